@@ -7,13 +7,23 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 // Events that were lost get their place back, and sinks that are past it get them before what waits behind them.
+// Each comes once, whatever becomes of the commit that makes it.
 func TestRestoreEvents(t *testing.T) {
+	for name, faults := range map[string][]embedded.FaultKind{
+		"answered": nil, "lost": {embedded.FaultUnknownLost}, "landed without an answer": {embedded.FaultUnknownLanded},
+	} {
+		t.Run(name, func(t *testing.T) { restoreEvents(t, faults) })
+	}
+}
+
+func restoreEvents(t *testing.T, faults []embedded.FaultKind) {
 	b := newBench(t)
 	ctx, id := context.Background(), ledger.BucketID{Budget: budgetID("spring")}
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
@@ -27,6 +37,7 @@ func TestRestoreEvents(t *testing.T) {
 	}
 	b.dropPointers(id, 5)
 	b.dropPointers(id, 6)
+	b.NextCommits(faults...)
 	for _, want := range []int{2, 0} {
 		if n, err := b.Outbox.Restore(ctx, id, 5); err != nil || n != want {
 			t.Errorf("%d events are made again, want %d; %v", n, want, err)

@@ -40,8 +40,8 @@ func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (
 		}
 		if made {
 			events += len(b.Entries)
-			from = b.First + uint64(len(b.Entries))
 		}
+		from = b.First + uint64(len(b.Entries))
 	}
 }
 
@@ -108,7 +108,7 @@ func (s *Outbox) placeOf(ctx context.Context, b *ledger.Block) (at event.Positio
 			if err != nil || len(pointers) == 0 {
 				return err
 			}
-			i := slices.IndexFunc(pointers, func(p pointer) bool { return p.bucket == b.Bucket && p.first == b.First })
+			i := pointerTo(b, pointers)
 			if there = i >= 0; there {
 				at = pointers[i].at
 				return nil
@@ -126,15 +126,24 @@ func (s *Outbox) placeOf(ctx context.Context, b *ledger.Block) (at event.Positio
 	}
 }
 
+// pointerTo is the index of the pointer that names a block, -1 for none.
+func pointerTo(b *ledger.Block, pointers []pointer) int {
+	return slices.IndexFunc(pointers, func(p pointer) bool { return p.bucket == b.Bucket && p.first == b.First })
+}
+
 // restore writes the pointer to a block in the first free place after another one. The block had a place there, so one is free
 // before that of the next block. made is false where somebody else was faster.
 func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Position) (made bool, err error) {
 	tenant := b.Bucket.Budget.Tenant
-	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		page := EventPage{Next: SameOrder(after)}
 		pointers, err := s.pointersAfter(tx.Snapshot(), &page, after.Incarnation, TrimPage)
 		if err != nil {
 			return err
+		}
+		if pointerTo(b, pointers) >= 0 {
+			made = made && a.MayHaveCommitted // by an attempt whose answer was lost
+			return nil
 		}
 		free := behind(after)
 		for _, p := range pointers {
@@ -144,10 +153,14 @@ func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Posit
 			free = behind(free)
 		}
 		k := s.keys.PointersFrom(free).Begin
-		_, taken, err := tx.Get(k).Wait()
-		if made = !taken; err != nil || taken {
+		_, taken, err := tx.Get(k).Wait() // of two that restore at once, one runs again
+		if err != nil {
 			return err
 		}
+		if taken {
+			return schema.Corrupt("outbox", fmt.Errorf("no place is free for the events of block %d of bucket %s", b.First, b.Bucket))
+		}
+		made = true
 		tx.Set(k, schema.EncodePointer(b.Bucket, b.First))
 		for i := range b.Entries {
 			if order := b.Entries[i].Order; order != "" && b.Entries[i].Benefit != ledger.JobBenefit {
