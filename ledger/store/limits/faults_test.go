@@ -52,3 +52,17 @@ func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
 		}
 	})
 }
+
+// A new limit is not called a repeated one because the answer to its own commit was lost.
+func TestCreateWithUnknownOutcome(t *testing.T) {
+	for _, fault := range []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded} {
+		w := open(t)
+		w.NextCommits(fault)
+		for _, want := range []bool{false, true} {
+			_, replayed, err := w.Limits.Create(t.Context(), &ledger.Limit{Tenant: "t1", Name: "all", Max: 9}, ledger.Caller{})
+			if err != nil || replayed != want {
+				t.Errorf("with fault %d: replayed is %t, want %t; %v", fault, replayed, want, err)
+			}
+		}
+	}
+}

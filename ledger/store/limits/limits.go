@@ -68,7 +68,8 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		return nil, false, r
 	}
 	k := s.keys.Limit(l.Tenant, l.Name)
-	err = s.approvals.Change(ctx, func(tx kv.Tx, _ kv.Attempt) (*approval.Request, func() error, error) {
+	wrote := false
+	err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		old, deleted := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
 		raw, ok, err := old.Wait()
 		if err != nil {
@@ -80,8 +81,12 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		}
 		n := *l // created after all others of that name, whose counters are not its own
 		n.Created, n.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(last)+1)), 1
-		if made, replayed = &n, ok; !ok {
-			return asked(l.Tenant, l.Name, by, nil, &n), func() error { tx.Set(k, schema.EncodeLimit(&n)); return nil }, nil
+		if made, replayed = &n, ok && (!wrote || !a.MayHaveCommitted); !ok {
+			return asked(l.Tenant, l.Name, by, nil, &n), func() error {
+				tx.Set(k, schema.EncodeLimit(&n))
+				wrote = true
+				return nil
+			}, nil
 		}
 		if made, err = schema.DecodeLimit(l.Tenant, l.Name, raw); err != nil {
 			return nil, nil, err
