@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
@@ -25,38 +27,71 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
+// years is a world whose old orders leave for files in a folder.
+type years struct {
+	*world
+	base  *storetest.Store // has the faults of commits in its hands
+	place string
+	kept  *files.Files
+	old   *scan.Archive
+}
+
+func newYears(t *testing.T) *years {
+	t.Helper()
+	w := &years{base: storetest.New(t)}
+	var err error
+	if w.place, err = filepath.EvalSymlinks(t.TempDir()); err != nil {
+		t.Fatal(err)
+	}
+	if w.kept, err = files.New(w.place, os.Getenv); err != nil {
+		t.Fatal(err)
+	}
+	w.start(t)
+	return w
+}
+
+// start starts a node, which knows nothing but the store and the files.
+func (w *years) start(t *testing.T) {
+	t.Helper()
+	st := w.base.Beside(w.base.Engine, store.Options{Archive: w.kept})
+	w.world = newWorld(t, st, func(d *rpc.Deps) {
+		var err error
+		cfg := scan.DefaultArchiveConfig()
+		cfg.MinEntries = 2
+		if w.old, err = scan.NewArchive(cfg, 0, archiver.Followers{Lists: true}, st.Archiver(), d.Executor, zerolog.Nop()); err != nil {
+			t.Fatal(err)
+		}
+		d.Archive = w.old
+	})
+}
+
+// written are the paths of all files.
+func (w *years) written() []string {
+	w.Helper()
+	names, err := filepath.Glob(filepath.Join(w.place, "*", "*", "*"))
+	if err != nil {
+		w.Fatal(err)
+	}
+	return names
+}
+
+// follow brings the lists of orders up to date: nothing leaves that they have not read.
+func (w *years) follow() {
+	w.Helper()
+	for more := true; more; {
+		var err error
+		if _, more, err = w.store.Lists.Follow(w.Context()); err != nil {
+			w.Fatal(err)
+		}
+	}
+}
+
 // S41, S45: orders leave for the archive while their callers repeat old commands. Each gets its first answer or GONE, nothing
 // has a second effect, and the story of an order is the same before and after.
 func TestYearsOfOrders(t *testing.T) {
 	t.Run(testengine.Name(), func(t *testing.T) {
-		ctx, place := context.Background(), t.TempDir()
-		place, err := filepath.EvalSymlinks(place)
-		if err != nil {
-			t.Fatal(err)
-		}
-		kept, err := files.New(place, os.Getenv)
-		if err != nil {
-			t.Fatal(err)
-		}
-		base := storetest.New(t)
-		st := base.Beside(base.Engine, store.Options{Archive: kept})
-		var old *scan.Archive
-		w := newWorld(t, st, func(d *rpc.Deps) {
-			var err error
-			cfg := scan.DefaultArchiveConfig()
-			cfg.MinEntries = 2
-			if old, err = scan.NewArchive(cfg, 0, archiver.Followers{Lists: true}, st.Archiver(), d.Executor, zerolog.Nop()); err != nil {
-				t.Fatal(err)
-			}
-			d.Archive = old
-		})
-		written := func() []string {
-			names, err := filepath.Glob(filepath.Join(place, "*", "*", "*"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			return names
-		}
+		ctx, w := context.Background(), newYears(t)
+		st, old, kept, written := w.store, w.old, w.kept, w.written
 		w.budget("SPRING", 2, 100_000, &cofferv1.BudgetPolicy{Retention: durationpb.New(time.Hour)})
 		w.budget("KEPT", 1, 1000, nil) // as long as the server says
 		const orders = 40
@@ -66,18 +101,13 @@ func TestYearsOfOrders(t *testing.T) {
 			firsts[i] = w.ok(w.client.Commit(ctx, commit(fmt.Sprint("o", i))))
 		}
 		w.ok(w.client.Reserve(ctx, reserve("KEPT", "kept", 100)))
-		_, err = w.client.Reserve(ctx, reserve("SPRING", "big", 1_000_000))
+		_, err := w.client.Reserve(ctx, reserve("SPRING", "big", 1_000_000))
 		w.refused(err, ledger.InsufficientBudget)
 		if _, err := w.client.SubmitFacts(ctx, &cofferv1.NewFact{Source: "shop", EventId: "e1", OrderId: "o7", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, ReferenceId: "p"}); err != nil {
 			t.Fatal(err)
 		}
 		told := w.story("o7")
-		for more := true; more; {
-			var err error
-			if _, more, err = st.Lists.Follow(ctx); err != nil {
-				t.Fatal(err)
-			}
-		}
+		w.follow()
 		plan := func() *cofferv1.PlanArchiveResponse {
 			p, err := w.client.PlanArchive(ctx)
 			if err != nil {
@@ -176,6 +206,88 @@ func TestYearsOfOrders(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+}
+
+// S44: each commit of archiving in turn gets no answer, having landed or not, and its node dies before it writes again. The
+// next node finishes the work: there is one file and one CHECKPOINT, and no order loses its story or takes effect again.
+func TestScenarioKilledWhileArchiving(t *testing.T) {
+	for name, fate := range map[string]embedded.FaultKind{"lost": embedded.FaultUnknownLost, "landed": embedded.FaultUnknownLanded} {
+		commits := int64(0)
+		for killed := true; killed; {
+			commits, killed = commits+1, false
+			t.Run(fmt.Sprintf("commit %d %s", commits, name), func(t *testing.T) { killed = killWhileArchiving(t, commits, fate) })
+		}
+		if commits < 8 {
+			t.Errorf("archiving took only %d commits: the test tested little", commits-1)
+		}
+	}
+}
+
+// killWhileArchiving reports whether archiving came as far as the commit at which its node was to die.
+func killWhileArchiving(t *testing.T, at int64, fate embedded.FaultKind) (killed bool) {
+	ctx, w := t.Context(), newYears(t)
+	w.budget("SPRING", 2, 1000, &cofferv1.BudgetPolicy{Retention: durationpb.New(time.Hour)})
+	stories := map[string]string{}
+	for _, order := range []string{"a", "b", "c"} {
+		w.ok(w.client.Reserve(ctx, reserve("SPRING", order, 100)))
+		w.ok(w.client.Commit(ctx, commit(order)))
+		stories[order] = w.story(order)
+	}
+	w.follow()
+	w.store.Clock.Advance(2 * time.Hour)
+	whole := func() {
+		t.Helper()
+		for order, want := range stories {
+			if got := w.story(order); got != want {
+				t.Errorf("the story was\n%s\nand is\n%s", want, got)
+			}
+			if got, err := w.client.Commit(ctx, commit(order)); !got.GetReplayed() && client.ReasonOf(err) != ledger.Gone {
+				t.Errorf("a repeated commit is answered with %v, %v", got, err)
+			}
+		}
+		w.expect("SPRING", 1000, 700, 0, 300, 0)
+		w.audit()
+	}
+
+	life, kill := context.WithCancel(ctx)
+	defer kill()
+	var commits atomic.Int64
+	w.base.OnCommit(func() embedded.Fault {
+		switch n := commits.Add(1); {
+		case n < at:
+			return embedded.Fault{}
+		case n == at:
+			return embedded.Fault{Kind: fate}
+		}
+		kill()
+		return embedded.Fault{Kind: embedded.FaultUnknownLost}
+	})
+	err := w.old.Pass(life)
+	if killed = commits.Load() >= at; err != nil && !killed {
+		t.Fatal(err)
+	}
+	if err := w.exec.Drain(ctx); err != nil {
+		t.Fatal(err)
+	}
+	w.base.OnCommit(nil)
+
+	w.start(t)
+	whole()
+	if err := w.old.Pass(ctx); err != nil {
+		t.Fatal(err)
+	}
+	whole()
+	for order := range stories {
+		_, err := w.client.Reserve(ctx, reserve("SPRING", order, 100))
+		w.refused(err, ledger.Gone)
+	}
+	if n := w.entries("SPRING"); len(n) != 1 || n[cofferv1.EntryType_ENTRY_TYPE_CHECKPOINT] != 1 || len(w.written()) != 1 {
+		t.Errorf("entries %v, files %q", n, w.written())
+	}
+	if seen, err := w.kept.CheckAll(ctx, func(string) {}); err != nil || len(seen) != 1 || seen[0].Fault != nil {
+		t.Errorf("the files are proved to be %+v, %v", seen, err)
+	}
+	return killed
 }
 
 // A clock that is years ahead makes no order old: people have a day to set it right.
