@@ -64,3 +64,33 @@ func TestScenarioNobodyHadTheSagaUndone(t *testing.T) {
 		}
 	})
 }
+
+// An approval that was given does not count for another amount, nor once the reservation has changed, nor twice.
+func TestScenarioGivenApprovalIsVoidAfterAChange(t *testing.T) {
+	o := openOffice(t)
+	o.budget("spring", 1, 100000, nil)
+	o.sets(&cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, AboveMinor: 10000, Currency: "BRL", People: 2})
+	o.paid("o-1", 50000)
+	id := o.waits("ana", refund("o-1", "r-1", 20000)).GetApprovalId()
+	for _, change := range []func(){
+		func() { o.waits("ana", refund("o-1", "r-1", 30000)) },
+		func() { o.ok(o.client.Reverse(t.Context(), refund("o-1", "r-0", 100))) },
+	} {
+		seen := o.request(id)
+		for range 2 {
+			if res, err := o.approve("ben", seen); err != nil || len(res.GetApproval().GetApprovers()) != 1 {
+				t.Fatalf("%v, %v", res, err)
+			}
+		}
+		change()
+		for _, who := range []string{"carla", "ben"} {
+			_, err := o.approve(who, seen)
+			o.refused(err, ledger.ApprovalChanged)
+		}
+		if r := o.request(id); len(r.GetApprovers()) != 0 {
+			t.Errorf("after the change: %v", r)
+		}
+	}
+	o.expect("spring", 100000, 50100, 0, 50000, 100)
+	o.audit()
+}

@@ -1,0 +1,94 @@
+package node
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// pairWithPeople runs two nodes whose callers have names. as gives the client of a token for one of the nodes.
+func pairWithPeople(t *testing.T) (nodes []*parts, as func(id string, node int) *client.Client) {
+	t.Helper()
+	tokens, list := map[string]string{}, "tokens:\n"
+	for _, e := range []access.Entry{
+		{ID: "ana", Roles: access.Operator},
+		{ID: "ana-phone", Person: "ana", Roles: access.Approver},
+		{ID: "ben", Roles: access.Approver},
+		{ID: "assistant", Roles: access.Proposer},
+	} {
+		token, sum, err := access.New(e.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.Tenant, e.Sum = access.EveryTenant, sum
+		tokens[e.ID], list = token, list+e.YAML(2)
+	}
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	write(t, file, []byte(list))
+	nodes, urls, pool := pair(t, func(c *Config) { c.Tokens = file })
+	tr := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}
+	t.Cleanup(tr.CloseIdleConnections)
+	return nodes, func(id string, node int) *client.Client {
+		return client.New(urls[node], client.WithHTTPClient(&http.Client{Transport: tr}), client.WithToken(tokens[id]), client.WithAttemptTimeout(patience))
+	}
+}
+
+// A command that travels to the node which has its bucket meets the same rules there, in the name of the same person.
+func TestApprovalsThroughAnotherNode(t *testing.T) {
+	nodes, as := pairWithPeople(t)
+	ctx, ana := t.Context(), as("ana", 0)
+	ok := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	refused := func(err error, code ledger.Code, why string) {
+		t.Helper()
+		if client.ReasonOf(err) != code || !strings.Contains(err.Error(), why) {
+			t.Fatalf("got %v, want %s: %s", err, code, why)
+		}
+	}
+	fund(t, ana, 1)
+	ok(ana.SetApprovalPolicy(ctx, &cofferv1.ApprovalPolicy{Rules: []*cofferv1.ApprovalRule{{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, AboveMinor: 10}}}))
+	forwarded := uint64(0)
+	for n := range nodes { // one of them does not have the bucket
+		order := fmt.Sprint("o", n)
+		ok(nil, reserve(ctx, ana, order, time.Hour))
+		ok(ana.Commit(ctx, &cofferv1.CommitRequest{OrderId: order, BenefitKey: "b"}))
+		before := nodes[n].exec.Stats().Forwarded
+		waits := func(who string, amount int64) (id string) {
+			t.Helper()
+			_, err := as(who, n).Reverse(ctx, &cofferv1.ReverseRequest{OrderId: order, BenefitKey: "b", RefundId: "r", AmountMinor: amount})
+			refused(err, ledger.ApprovalRequired, "the approval of another person")
+			_, id, _ = strings.Cut(err.Error(), "request ")
+			return id[:16]
+		}
+		waits("assistant", 5)
+		id := waits("ana", 40)
+		_, err := as("ana-phone", 1-n).Approve(ctx, id, 2, "")
+		refused(err, ledger.PermissionDenied, "asked for it, or changed it")
+		_, err = as("ben", 1-n).Approve(ctx, id, 1, "")
+		refused(err, ledger.ApprovalChanged, "it was changed since")
+		for i, through := range []int{n, 1 - n} {
+			res, err := as("ben", through).Approve(ctx, id, 2, "")
+			if err != nil || res.GetReplayed() != (i > 0) || res.GetOutcome().GetReversedMinor() != 40 || !slices.Equal(res.GetApproval().GetProposers(), []string{"assistant", "ana"}) {
+				t.Errorf("approval %d: %v, %v", i+1, res, err)
+			}
+		}
+		forwarded += nodes[n].exec.Stats().Forwarded - before
+	}
+	if failed := nodes[0].exec.Stats().ForwardFailed + nodes[1].exec.Stats().ForwardFailed; forwarded < 3 || failed > 0 {
+		t.Errorf("%d refunds were forwarded, and %d calls failed", forwarded, failed)
+	}
+}
