@@ -125,6 +125,20 @@ func TestScenarioAssistantMendsNothingAlone(t *testing.T) {
 	})
 }
 
+// A commit of a part that was proposed is approved as that: the rest stays reserved.
+func TestScenarioProposedCommitOfAPart(t *testing.T) {
+	inOffice(t, func(o *office) {
+		o.ok(o.client.Reserve(t.Context(), reserve("spring", "o-1", 700)))
+		_, err := o.as("assistant").Commit(t.Context(), &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "coupon:A", PaymentId: "p-1", AmountMinor: 300, Partial: true})
+		r := o.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId())
+		o.audit()
+		if _, err := o.approve("carla", r); err != nil {
+			t.Error(err)
+		}
+		o.expect("spring", 100000, 99300, 400, 300, 0)
+	})
+}
+
 // rulesFor are rules that ask for one approval.
 func rulesFor(ops ...string) (rules []*cofferv1.ApprovalRule) {
 	for _, op := range ops {

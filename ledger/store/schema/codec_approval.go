@@ -134,8 +134,13 @@ func DecodeRecent(v []byte) (r approval.Recent, err error) {
 	return r, d.end()
 }
 
-// approvalWithShare is the form of a request that gives a budget a retention, or a region.
-const approvalWithShare = CodecVersion + 1
+// Later forms of a request.
+const (
+	// approvalWithShare is that of one that gives a budget a retention, or a region.
+	approvalWithShare = CodecVersion + 1
+	// approvalOfPart is that of a commit that keeps the rest reserved. It has the fields of the first form.
+	approvalOfPart = CodecVersion + 2
+)
 
 // EncodeApproval makes the stored form of a request.
 func EncodeApproval(r *approval.Request) []byte {
@@ -143,6 +148,8 @@ func EncodeApproval(r *approval.Request) []byte {
 	p, form := &r.Command.Policy, uint64(CodecVersion)
 	if p.Retention != 0 || p.Region != "" {
 		form = approvalWithShare
+	} else if r.Command.Partial {
+		form = approvalOfPart
 	}
 	e.u(form)
 	e.flag(r.Policy != nil)
@@ -186,13 +193,14 @@ func EncodeApproval(r *approval.Request) []byte {
 
 // DecodeApproval reads a request.
 func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
-	d, form := newDecUpTo(v, approvalWithShare)
+	d, form := newDecUpTo(v, approvalOfPart)
 	r := &approval.Request{Tenant: tenant, ID: id}
 	if d.flag() {
 		r.Policy = d.rules(tenant)
 		r.Command.By.Person = d.str()
 	} else {
 		r.Command = d.command(tenant)
+		r.Command.Partial = form == approvalOfPart
 		if r.Command.Op.Beside() {
 			there, change := d.flag(), d.str()
 			if there {
