@@ -84,7 +84,7 @@ var settingDocs = map[string]string{
 	"integrity.freeze":     "Refuse new reservations of a budget in which a difference was found.",
 	"integrity.interval":   "From one pass over the budgets to the next (duration).",
 	"integrity.pass_limit": "Most budgets one pass looks at; the next goes on after them (budgets).",
-	"integrity.rate":       "Most entries replayed in a second; a look at a bucket counts as sixteen (entries per second).",
+	"integrity.rate":       "Most entries replayed in a second, new and old ones each; a look at a bucket counts as sixteen (entries per second).",
 	"integrity.full_every": "From one round over a bucket's whole ledger to the next (duration).",
 
 	"archive.files":       "Where files of old entries and settled orders go: a folder, or a bucket as s3://BUCKET/PREFIX. Empty: nothing leaves the store.",

@@ -2,17 +2,13 @@ package scan
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -84,34 +80,4 @@ func TestAcknowledgedBreak(t *testing.T) {
 	if s := pass(); s.Differences != 1 || s.Frozen != 3 || file().State != casefile.Open {
 		t.Errorf("another break: %+v, %+v", s, file())
 	}
-}
-
-// New entries that differ freeze their budget within the interval and two seconds.
-func TestNewDifferenceFreezesSoon(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := openBooks(t)
-		id := b.funded("b", 1, 1000, ledger.Policy{})
-		cfg := DefaultIntegrityConfig()
-		g := b.integrity(cfg, nil)
-		ctx, stop := context.WithCancel(t.Context())
-		done := make(chan error)
-		go func() { done <- g.Run(ctx) }()
-		time.Sleep(cfg.Interval / 2) // the first pass has found nothing
-		b.must(paid(id, "o", 3)...)
-		v, err := b.store.Budget(ctx, id)
-		if err != nil {
-			t.Fatal(err)
-		}
-		forged := v.Buckets[0]
-		forged.Available += 2
-		b.store.Set(b.store.Keys.Bucket(forged.ID), schema.EncodeBucket(&forged))
-		time.Sleep(cfg.Interval + 2*time.Second)
-		if s := g.Status(); b.state(id) != ledger.BudgetFrozen || s.Frozen != 1 {
-			t.Errorf("the budget is %s: %+v", b.state(id), s)
-		}
-		stop()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
 }

@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,10 +68,11 @@ type Integrity struct {
 	v    Verifier
 	all  Cases
 	exec Executor
-	loop loop
 	log  zerolog.Logger
 
-	next []byte // where the next pass begins, nil: at the first budget
+	// fresh replays new entries, and whole all of them. They run beside each other, so that a long ledger keeps no new
+	// entry waiting.
+	fresh, whole sweep
 
 	// proved are the cases whose buckets were replayed for them, and when.
 	proved map[string]time.Time
@@ -81,9 +83,16 @@ type Integrity struct {
 	lag   uint64 // of the round that is being made
 }
 
+// sweep goes over all budgets in one kind of round.
+type sweep struct {
+	loop
+	round schema.Round
+	next  []byte // where the next pass begins, nil: at the first budget
+}
+
 // IntegrityCounters count since the start.
 type IntegrityCounters struct {
-	// Passes completed and failed.
+	// Passes over new entries that completed, and passes of both kinds that Failed.
 	Passes, Failed uint64
 	// Looks at buckets, and Entries replayed.
 	Looks, Entries uint64
@@ -111,7 +120,11 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, all Cases, exec Executor, log
 		return nil, fmt.Errorf("integrity config: %w", err)
 	}
 	g := &Integrity{cfg: cfg, v: v, all: all, exec: exec, log: log, known: map[string]difference{}, proved: map[string]time.Time{}}
-	g.loop = newLoop("integrity", cfg.Interval, noStall, g.pass, log)
+	g.fresh.round, g.whole.round = schema.RoundNew, schema.RoundAll
+	for _, s := range []*sweep{&g.fresh, &g.whole} {
+		s.loop = newLoop("integrity", cfg.Interval, noStall, func(ctx context.Context) (bool, error) { return g.pass(ctx, s) }, log)
+	}
+	g.fresh.now = time.Now // the time that a pass takes is part of the interval
 	return g, nil
 }
 
@@ -122,19 +135,27 @@ func (g *Integrity) Run(ctx context.Context) error {
 	if !g.cfg.Enabled {
 		return nil
 	}
-	return g.loop.run(ctx)
+	ctx, stop := context.WithCancel(ctx)
+	ended := make(chan error)
+	go func() { ended <- g.fresh.run(ctx) }()
+	go func() { ended <- g.whole.run(ctx) }()
+	err := <-ended
+	stop()
+	return cmp.Or(err, <-ended)
 }
 
-// Pass makes one pass by hand, for tests and tools.
-func (g *Integrity) Pass(ctx context.Context) error { return g.loop.once(ctx) }
+// Pass makes one pass of each kind by hand, for tests and tools.
+func (g *Integrity) Pass(ctx context.Context) error {
+	return errors.Join(g.fresh.once(ctx), g.whole.once(ctx))
+}
 
 // Status tells how the loop does.
 func (g *Integrity) Status() IntegrityStatus {
-	l := g.loop.status()
+	fresh, whole := g.fresh.status(), g.whole.status()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s := IntegrityStatus{IntegrityCounters: g.count, Running: l.running, SincePass: l.sincePass, Differences: len(g.known)}
-	s.Passes, s.Failed = l.passes, l.failed
+	s := IntegrityStatus{IntegrityCounters: g.count, Running: fresh.running, SincePass: max(fresh.sincePass, whole.sincePass), Differences: len(g.known)}
+	s.Passes, s.Failed = fresh.passes, fresh.failed+whole.failed
 	return s
 }
 
@@ -142,11 +163,11 @@ func anyBudget(*ledger.Budget) bool { return true }
 
 // pass looks at budgets from where the last pass stopped, up to the last of
 // them or its limit. more says that buckets have entries left.
-func (g *Integrity) pass(ctx context.Context) (more bool, err error) {
+func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 	var faults []error
 	for left := g.cfg.PassLimit; left > 0; {
 		start := time.Now()
-		page, err := g.v.AllBudgets(ctx, g.next, min(left, views.MaxBudgetPage), anyBudget)
+		page, err := g.v.AllBudgets(ctx, s.next, min(left, views.MaxBudgetPage), anyBudget)
 		if err != nil {
 			return false, err
 		}
@@ -160,6 +181,9 @@ func (g *Integrity) pass(ctx context.Context) (more bool, err error) {
 			}
 			return nil
 		}
+		if s.round == schema.RoundAll {
+			page.Unreadable = nil // the other sweep tells of a budget's own rows
+		}
 		for i := range page.Unreadable {
 			u := &page.Unreadable[i]
 			var v *views.Budget
@@ -171,7 +195,7 @@ func (g *Integrity) pass(ctx context.Context) (more bool, err error) {
 			}
 		}
 		for i := range page.Budgets {
-			n, rest, err := g.budget(ctx, &page.Budgets[i], start)
+			n, rest, err := g.budget(ctx, &page.Budgets[i], s.round, start)
 			entries += n
 			more = more || rest
 			if err := note(err); err != nil {
@@ -179,7 +203,7 @@ func (g *Integrity) pass(ctx context.Context) (more bool, err error) {
 			}
 		}
 		left -= max(page.Looked, 1)
-		if g.next = page.Next; g.next == nil {
+		if s.next = page.Next; s.next == nil && s.round == schema.RoundNew {
 			g.mu.Lock()
 			g.count.Lag, g.lag = g.lag, 0
 			g.mu.Unlock()
@@ -190,7 +214,7 @@ func (g *Integrity) pass(ctx context.Context) (more bool, err error) {
 		if err := keepRate(ctx, start, int(entries), g.cfg.Rate); err != nil {
 			return false, err
 		}
-		if g.next == nil {
+		if s.next == nil {
 			break
 		}
 	}
@@ -199,23 +223,24 @@ func (g *Integrity) pass(ctx context.Context) (more bool, err error) {
 
 // budget steps over each bucket of a budget. It keeps the rate by itself, since
 // a budget may have much to replay.
-func (g *Integrity) budget(ctx context.Context, v *views.Budget, start time.Time) (entries uint64, more bool, err error) {
+func (g *Integrity) budget(ctx context.Context, v *views.Budget, round schema.Round, start time.Time) (entries uint64, more bool, err error) {
 	made := 0
 	for i := range v.Buckets {
 		if int(v.Buckets[i].ID.Index) < v.Made() {
 			made++
 		}
-		for _, round := range []schema.Round{schema.RoundNew, schema.RoundAll} {
-			n, rest, err := g.bucket(ctx, v, v.Buckets[i].ID, round)
-			entries += n
-			more = more || rest
-			if err != nil {
-				return entries, more, err
-			}
-			if err := keepRate(ctx, start, int(entries), g.cfg.Rate); err != nil {
-				return entries, more, err
-			}
+		n, rest, err := g.bucket(ctx, v, v.Buckets[i].ID, round)
+		entries += n
+		more = more || rest
+		if err != nil {
+			return entries, more, err
 		}
+		if err := keepRate(ctx, start, int(entries), g.cfg.Rate); err != nil {
+			return entries, more, err
+		}
+	}
+	if round == schema.RoundAll {
+		return entries, more, nil
 	}
 	if made != v.Made() {
 		problem := fmt.Sprintf("budget %s has %d of its %d bucket rows", v.ID, made, v.Made())

@@ -20,8 +20,8 @@ type IntegrityConfig struct {
 	// PassLimit is the most budgets one pass looks at; the next one goes on
 	// where it stopped.
 	PassLimit int `yaml:"pass_limit"`
-	// Rate is the most entries replayed in a second. Each look at a bucket
-	// counts as sixteen.
+	// Rate is the most entries replayed in a second: so many new ones, and as
+	// many in rounds over whole ledgers. Each look at a bucket counts as sixteen.
 	Rate int `yaml:"rate"`
 	// FullEvery is the time from one round over a bucket's whole ledger to the
 	// next.

@@ -182,7 +182,7 @@ func TestIntegrityDoubts(t *testing.T) {
 	}
 	// Entries that are left are counted, and the next pass follows at once.
 	v.step = audit.Verification{From: 10, To: 30, Head: 100, More: true}
-	if more, err := g.pass(t.Context()); err != nil || !more || g.Status().Lag != 70 {
+	if more, err := g.pass(t.Context(), &g.fresh); err != nil || !more || g.Status().Lag != 70 {
 		t.Errorf("%v, %v, %+v", more, err, g.Status())
 	}
 	// What the store does not answer fails the pass, and freezes nothing.
