@@ -81,3 +81,25 @@ func TestAcknowledgedBreak(t *testing.T) {
 		t.Errorf("another break: %+v, %+v", s, file())
 	}
 }
+
+// A budget that a person has opened stays open when the round over its whole ledger comes to the same difference.
+func TestFullRoundOverrulesNobody(t *testing.T) {
+	b := booksOf(t, storetest.New(t))
+	id := b.funded("b", 1, 1000, ledger.Policy{})
+	for i := range 8 {
+		b.must(paid(id, fmt.Sprint("o", i), 3)...)
+	}
+	passLeaves := func(want ledger.BudgetState) {
+		t.Helper()
+		if err := b.integrity(unhurried(), nil).Pass(t.Context()); err != nil || b.state(id) != want {
+			t.Fatalf("the budget is %s, want %s: %v", b.state(id), want, err)
+		}
+	}
+	b.forge(ledger.BucketID{Budget: id}, 4)
+	passLeaves(ledger.BudgetFrozen)
+	b.must(ledger.Command{Op: ledger.OpUnfreeze, Budget: id, ID: "a person"})
+	b.store.Clock.Advance(unhurried().FullEvery)
+	passLeaves(ledger.BudgetOpen)
+	b.forge(ledger.BucketID{Budget: id}, 8)
+	passLeaves(ledger.BudgetFrozen)
+}

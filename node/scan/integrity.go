@@ -290,7 +290,11 @@ func place(id ledger.BucketID, round schema.Round) string {
 // suspect looks at a bucket as a whole before it is called different: what was
 // recorded of it may be what is wrong.
 func (g *Integrity) suspect(ctx context.Context, v *views.Budget, step *audit.Verification, round schema.Round) error {
-	d := difference{at: place(step.Bucket, round), key: fmt.Sprintf("%d:%d:%d", step.Bucket.Index, round, step.From)}
+	key, err := g.keyOf(ctx, step, v.Policy.Floor(), round)
+	if err != nil {
+		return fmt.Errorf("bucket %s: %w", step.Bucket, err)
+	}
+	d := difference{at: place(step.Bucket, round), key: key}
 	if old := g.remembered(v.ID, d.at); old.key == d.key {
 		if settled, err := g.all.Settled(ctx, old.file); err != nil || !settled {
 			return errors.Join(err, g.differs(ctx, v, old))

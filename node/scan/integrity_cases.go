@@ -8,6 +8,8 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -33,6 +35,21 @@ func ofBudgetRows(id ledger.BudgetID, kind, problem string) difference {
 		at: id.String(), key: fmt.Sprintf("%s:%016x", kind, ledger.Hash64(0, problem)),
 		file: casefile.Case{Tenant: id.Tenant, Kind: casefile.ChainBreak, Subject: id.String(), Budget: id, Evidence: problem},
 	}
+}
+
+// keyOf names the difference that a step has found. One at which the replay of new entries has stopped has the same name
+// in both kinds of rounds, so that it freezes its budget once.
+func (g *Integrity) keyOf(ctx context.Context, step *audit.Verification, floor int64, round schema.Round) (string, error) {
+	if round == schema.RoundAll {
+		fresh, err := g.v.VerifyNext(ctx, step.Bucket, floor, schema.RoundNew, g.cfg.FullEvery)
+		if err != nil {
+			return "", err
+		}
+		if fresh.Problem != "" {
+			step, round = &fresh, schema.RoundNew
+		}
+	}
+	return fmt.Sprintf("%d:%d:%d", step.Bucket.Index, round, step.From), nil
 }
 
 // differs tells of a difference, once, opens its case and freezes the budget. v is nil where the budget cannot be read.
