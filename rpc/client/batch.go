@@ -54,7 +54,8 @@ var errNotSent = errors.New("the command was not sent")
 // on one benefit never share a batch, and their order is kept. The commands of a
 // call go together, in their order.
 type batcher struct {
-	limit   int // the most batches in flight, without those that take longer than slowAfter
+	limit   int           // the most batches in flight, without those that take longer than slowAfter
+	timeout time.Duration // of a call, in the queue and in flight; 0: none
 	execute func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error)
 
 	mu       sync.Mutex
@@ -62,6 +63,9 @@ type batcher struct {
 	waiting  int // commands in the queue
 	batches  int // in flight for less than slowAfter, or about to leave
 	inFlight int // commands in these batches
+	// expired is closed when the time is up of the calls that begin before lastStart.
+	expired   chan struct{}
+	lastStart time.Time
 }
 
 // sharedCall is a call whose commands go in a batch with those of others.
@@ -102,7 +106,7 @@ func (t *batch) endUnlessAwaited() {
 }
 
 // send sends the commands of one call once, in a batch, and gives one result each. Its
-// error is that of the batch or of ctx.
+// error is that of the batch, of ctx, or of the timeout.
 func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResult, error) {
 	c := &sharedCall{packed: p, done: make(chan struct{})}
 	b.mu.Lock()
@@ -113,18 +117,35 @@ func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResul
 	b.queue = append(b.queue, c)
 	b.waiting += c.commands
 	b.start()
+	expired := b.deadline()
 	b.mu.Unlock()
+	var err error
 	select {
 	case <-c.done:
+		return c.results, c.err
 	case <-ctx.Done():
-		if !b.leave(c) {
-			return nil, fmt.Errorf("%w: %w", errNotSent, ctx.Err())
-		}
-		if !c.answered() { // the answer may have come with the end
-			return nil, ctx.Err()
-		}
+		err = ctx.Err()
+	case <-expired:
+		err = context.DeadlineExceeded
+	}
+	if !b.leave(c) {
+		return nil, fmt.Errorf("%w: %w", errNotSent, err)
+	}
+	if !c.answered() { // the answer may have come with the end
+		return nil, err
 	}
 	return c.results, c.err
+}
+
+// deadline gives a channel that is closed when the time of a call that begins now is up.
+// Calls that begin within a hundredth of that time share one timer. The caller holds mu.
+func (b *batcher) deadline() <-chan struct{} {
+	if now := time.Now(); b.timeout > 0 && now.After(b.lastStart) {
+		expired := make(chan struct{})
+		b.expired, b.lastStart = expired, now.Add(b.timeout/100)
+		time.AfterFunc(b.lastStart.Add(b.timeout).Sub(now), func() { close(expired) })
+	}
+	return b.expired
 }
 
 // one is send for a single command. A refusal is an error, as if the command had been

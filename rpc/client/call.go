@@ -21,14 +21,14 @@ const (
 func call[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, *Req) (*Res, error), req *Req,
 ) (*Res, error) {
-	res, _, err := callTold(ctx, c, k, send, req, new(int))
+	res, _, err := callTold(ctx, c, k, within(c.opt.attemptTimeout, send), req, new(int))
 	return res, err
 }
 
 // callTold is call for callers that read more than one result from an answer. It adds
 // to attempts those that it made. With an answer, unknown says that an earlier attempt
 // may have taken effect all the same: a result that says "not done" speaks of the last
-// attempt only.
+// attempt only. send has to bound the time of an attempt by itself.
 func callTold[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, *Req) (*Res, error), req *Req, attempts *int,
 ) (res *Res, unknown bool, err error) {
@@ -38,7 +38,7 @@ func callTold[Req, Res any](
 	var before error
 	for {
 		*attempts++
-		res, err := once(ctx, c.opt.attemptTimeout, send, req)
+		res, err := send(ctx, req)
 		if err == nil {
 			return res, unknown, nil
 		}
@@ -66,16 +66,16 @@ func callTold[Req, Res any](
 	}
 }
 
-// once sends req one time, within its own deadline.
-func once[Req, Res any](
-	ctx context.Context, timeout time.Duration, send func(context.Context, *Req) (*Res, error), req *Req,
-) (*Res, error) {
-	if timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, timeout)
-		defer cancel()
+// within gives each use of send a deadline of its own; a timeout of 0 gives none.
+func within[Req, Res any](timeout time.Duration, send func(context.Context, *Req) (*Res, error)) func(context.Context, *Req) (*Res, error) {
+	if timeout <= 0 {
+		return send
 	}
-	return send(ctx, req)
+	return func(ctx context.Context, req *Req) (*Res, error) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		return send(ctx, req)
+	}
 }
 
 // delay is how long to wait before the next attempt, and never less than the server

@@ -11,7 +11,6 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
 
-	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
@@ -102,8 +101,8 @@ func WithHTTPClient(c *http.Client) Option { return func(o *clientOptions) { o.h
 // 1 never repeats.
 func WithMaxAttempts(n int) Option { return func(o *clientOptions) { o.maxAttempts = max(n, 1) } }
 
-// WithAttemptTimeout bounds one attempt. The context of a call bounds all of
-// them together.
+// WithAttemptTimeout bounds one attempt; one that shares a batch may take a hundredth
+// longer. The context of a call bounds all of them together.
 func WithAttemptTimeout(d time.Duration) Option {
 	return func(o *clientOptions) { o.attemptTimeout = d }
 }
@@ -165,9 +164,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		opt:          o, base: baseURL,
 	}
 	if !o.unary {
-		client.batcher = &batcher{limit: maxBatches, execute: func(ctx context.Context, req *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
-			return once(ctx, o.attemptTimeout, client.reservations.Execute, req)
-		}}
+		client.batcher = &batcher{limit: maxBatches, timeout: o.attemptTimeout, execute: within(o.attemptTimeout, client.reservations.Execute)}
 	}
 	return client
 }

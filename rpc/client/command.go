@@ -54,14 +54,25 @@ func together(calls []*sharedCall) *cofferv1.ExecuteRequest {
 // commandKind is the oneof of all commands.
 var commandKind = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs().ByName("command")
 
+// requestIn is the request that a command carries, nil for none.
+func requestIn(m *cofferv1.Command) proto.Message {
+	switch c := m.GetCommand().(type) { // nearly all are one of these, and reflection is slow
+	case *cofferv1.Command_Reserve:
+		return c.Reserve
+	case *cofferv1.Command_Commit:
+		return c.Commit
+	}
+	kind := m.ProtoReflect().WhichOneof(commandKind)
+	if kind == nil {
+		return nil
+	}
+	return m.ProtoReflect().Get(kind).Message().Interface()
+}
+
 // benefitOf names what a command works on, a benefit of an order or a job,
 // without its tenant. It is zero for a message without a command.
 func benefitOf(m *cofferv1.Command) ledger.OrderKey {
-	kind := m.ProtoReflect().WhichOneof(commandKind)
-	if kind == nil {
-		return ledger.OrderKey{}
-	}
-	switch c := m.ProtoReflect().Get(kind).Message().Interface().(type) {
+	switch c := requestIn(m).(type) {
 	case interface {
 		GetOrderId() string
 		GetBenefitKey() string
@@ -117,7 +128,8 @@ func command[Req any, Res interface{ GetOutcome() *cofferv1.Outcome }](
 ) (*cofferv1.Outcome, error) {
 	if c.shares(ctx) {
 		if p := pack(msg); p != nil {
-			return outcome(call(ctx, c, kindCommand, c.batcher.one, p))
+			res, _, err := callTold(ctx, c, kindCommand, c.batcher.one, p, new(int))
+			return outcome(res, err)
 		}
 	}
 	send := func(ctx context.Context, req *Req) (*Res, error) {

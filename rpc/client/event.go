@@ -121,7 +121,7 @@ func (c *Client) SkipParked(ctx context.Context, req *cofferv1.SkipParkedRequest
 		}
 		return res.GetEventIds(), nil
 	}
-	res, err := once(ctx, c.opt.attemptTimeout, c.sinks.SkipParked, req)
+	res, err := within(c.opt.attemptTimeout, c.sinks.SkipParked)(ctx, req)
 	if err != nil {
 		return nil, streamError(err)
 	}

@@ -143,7 +143,7 @@ func (c *Client) execute(ctx context.Context, msgs []*cofferv1.Command) func(con
 			}
 		}
 	}
-	return c.reservations.Execute
+	return within(c.opt.attemptTimeout, c.reservations.Execute)
 }
 
 // settle gives what is known of a command after one more answer. An outcome that was

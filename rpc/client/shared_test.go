@@ -164,12 +164,31 @@ func TestNamesThatLookLikePlacesStay(t *testing.T) {
 	wg.Wait()
 }
 
+// Calls share timers, and each has all of its time and at most a hundredth more.
+func TestEachCallHasItsTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := &batcher{limit: atOnce, batches: atOnce, timeout: time.Second}
+		var callers sync.WaitGroup
+		for range 500 {
+			callers.Go(func() {
+				start := time.Now()
+				_, err := one(t.Context(), g, orderCommandNamed("a"))
+				if took := time.Since(start); !errors.Is(err, context.DeadlineExceeded) || took < time.Second || took > 1010*time.Millisecond {
+					t.Errorf("a call ends after %s with %v", took, err)
+				}
+			})
+			<-time.After(3 * time.Millisecond)
+		}
+		callers.Wait()
+	})
+}
+
 // The time of an attempt runs while its commands wait for a batch, too. A call
 // that never left is certainly not done, and says so in one line.
 func TestAttemptTimeRunsInTheQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &batcher{limit: atOnce, batches: atOnce} // both are away, for ever
-		c := &Client{batcher: g, opt: clientOptions{maxAttempts: 3, attemptTimeout: time.Second, firstDelay: time.Millisecond}}
+		g := &batcher{limit: atOnce, batches: atOnce, timeout: time.Second} // both are away, for ever
+		c := &Client{batcher: g, opt: clientOptions{maxAttempts: 3, firstDelay: time.Millisecond}}
 		start := time.Now()
 		results, err := c.Execute(t.Context(), []*cofferv1.Command{orderCommandNamed("a"), orderCommandNamed("b")})
 		var e *Error
