@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// compressMinBytes is the smallest response worth compressing: below it,
-// compression costs more time than the bytes it saves.
-const compressMinBytes = 16 << 10
+// compressMinBytes is the smallest response worth compressing. The answers to a full batch of
+// usual commands stay below it: their callers would wait longer for gzip than for a datacenter's network.
+const compressMinBytes = 256 << 10
 
 // minMemory is the least that may be set aside for messages, or for events.
 const minMemory = 1 << 20
