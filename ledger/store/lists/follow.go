@@ -19,6 +19,8 @@ const (
 	// enoughEntries ends what one transaction indexes. Those of customers wait while it is
 	// applied: with eight times as many for some milliseconds.
 	enoughEntries = 256
+	// pagesInTurn is how many such transactions a busy partition gets before the others are looked at.
+	pagesInTurn = 16
 	// backfillBlocks is how many blocks are read at once of those that were there before;
 	// a block has up to 64 KiB.
 	backfillBlocks = 8
@@ -117,28 +119,41 @@ func (x *Lists) begin(ctx context.Context) error {
 	})
 }
 
-// partition indexes what comes after a position.
+// partition indexes what comes after a position, for one turn.
 func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, more bool, err error) {
-	page, err := x.outbox.ReadBlocks(ctx, at, enoughEntries)
-	if err != nil || page.Next == at {
-		return 0, false, err
+	for range pagesInTurn {
+		page, err := x.outbox.ReadBlocks(ctx, at, enoughEntries)
+		if err != nil || page.Next == at {
+			return entries, false, err
+		}
+		n, err := x.advance(ctx, at, page.Next, page.Blocks)
+		if errors.Is(err, errMoved) {
+			return entries, false, nil
+		}
+		if entries += n; err != nil || !page.More {
+			return entries, false, err
+		}
+		at = page.Next
 	}
+	return entries, true, nil
+}
+
+// advance indexes the blocks between two positions, and moves the cursor from one to the other.
+func (x *Lists) advance(ctx context.Context, from, to event.Position, blocks []*ledger.Block) (entries int, err error) {
+	cursor := x.keys.IndexCursor(from.Partition)
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		now, err := x.keys.PositionIn(tx.Get(x.keys.IndexCursor(at.Partition)), at.Partition)
+		now, err := x.keys.PositionIn(tx.Get(cursor), from.Partition)
 		if err != nil {
 			return err
 		}
-		if now != at {
+		if now != from {
 			return errMoved
 		}
-		tx.Set(x.keys.IndexCursor(at.Partition), schema.EncodePosition(page.Next))
-		entries, err = x.add(tx, page.Blocks, false)
+		tx.Set(cursor, schema.EncodePosition(to))
+		entries, err = x.add(tx, blocks, false)
 		return err
 	})
-	if errors.Is(err, errMoved) {
-		return 0, false, nil
-	}
-	return entries, page.More, err
+	return entries, err
 }
 
 // backfill indexes the next of the blocks that were there when the index began.
@@ -172,7 +187,7 @@ func (x *Lists) backfill(ctx context.Context) (entries int, more bool, err error
 
 // touched is a reservation that entries name.
 type touched struct {
-	key    ledger.OrderKey
+	key    schema.Key
 	stored kv.Value
 	by     []*ledger.Entry
 }
@@ -181,7 +196,7 @@ type touched struct {
 // run again where one of them changes meanwhile: who follows their events need not care, since
 // the change is an event that comes later.
 func (x *Lists) add(tx kv.Tx, blocks []*ledger.Block, pinned bool) (entries int, err error) {
-	rows := map[ledger.OrderKey]*touched{}
+	rows := make(map[ledger.OrderKey]*touched, enoughEntries)
 	var order []*touched
 	r := kv.Reader(tx)
 	if !pinned {
@@ -197,12 +212,15 @@ func (x *Lists) add(tx kv.Tx, blocks []*ledger.Block, pinned bool) (entries int,
 			key := ledger.OrderKey{Tenant: b.Bucket.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
 			t := rows[key]
 			if t == nil {
-				t = &touched{key: key, stored: r.Get(x.keys.Reservation(key))}
+				t = &touched{key: x.keys.Reservation(key)}
+				t.stored = r.Get(t.key)
 				rows[key], order = t, append(order, t)
 			}
 			t.by = append(t.by, en)
 		}
 	}
+	var res ledger.Reservation // one for all rows, whose slices are used again
+	names := schema.Names{}
 	for _, t := range order {
 		raw, ok, err := t.stored.Wait()
 		if err != nil {
@@ -211,26 +229,26 @@ func (x *Lists) add(tx kv.Tx, blocks []*ledger.Block, pinned bool) (entries int,
 		if !ok {
 			continue
 		}
-		if res, err := schema.DecodeReservation(t.key, raw); err == nil {
-			x.put(tx, t, res)
+		if x.keys.ReadReservation(kv.KeyValue{Key: t.key, Value: raw}, names, &res) == nil {
+			x.put(tx, &res, t.by)
 		}
 	}
 	return entries, nil
 }
 
 // put writes the rows of the attempts that entries name.
-func (x *Lists) put(tx kv.Tx, t *touched, res *ledger.Reservation) {
+func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) {
 	var last *ledger.Attempt
-	for _, en := range t.by {
+	for _, en := range entries {
 		a := res.Attempt(en.Attempt)
 		if a == nil {
 			continue
 		}
 		if a != last {
-			x.putState(tx, t.key, a, en.Type.Opens())
+			x.putState(tx, res.Key, a, en.Type.Opens())
 			last = a
 		}
-		x.putIDs(tx, t.key, a, en)
+		x.putIDs(tx, res.Key, a, en)
 	}
 }
 

@@ -20,6 +20,10 @@ type BlockPage struct {
 	More bool
 }
 
+// pageBlocks is the most blocks of a page. Under load a few of them have enough entries, and the pointers to all others are read
+// for nothing.
+const pageBlocks = 8 * BlocksAtOnce
+
 // ReadBlocks reads what comes after a cursor in its partition as the ledger has it: the
 // blocks of all tenants, until they have enough entries. It refuses cursors as ReadEvents
 // does. A block that cannot be read has no entries; the audit says why.
@@ -32,7 +36,7 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, enough in
 			return err
 		}
 		named := EventPage{Next: from}
-		pointers, err := s.pointersAfter(r, &named, current, TrimPage)
+		pointers, err := s.pointersAfter(r, &named, current, pageBlocks)
 		if err != nil {
 			return err
 		}
