@@ -40,23 +40,18 @@ type looked struct {
 
 // look reads reservations and says which of them may leave with a file.
 func (a *Archiver) look(r kv.Reader, f *leaving, keys []ledger.OrderKey) ([]looked, error) {
-	type pending struct {
-		row                           kv.Value
-		more, payments, facts, opened kv.Rows
-	}
-	asked := make([]pending, len(keys))
+	stored := make([]kv.Value, len(keys))
 	for i, k := range keys {
-		asked[i] = pending{
-			row: r.Get(a.keys.Reservation(k)), more: r.Range(a.keys.Allocations(k).All(), kv.RangeOptions{}),
-			payments: r.Range(a.keys.PaymentsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder}),
-			facts:    r.Range(a.keys.FactsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: 2 * fact.MaxPerOrder}),
-			opened:   r.Range(a.keys.CasesOfOrder(k.Tenant, k.Order), kv.RangeOptions{}),
-		}
+		stored[i] = r.Get(a.keys.Reservation(k))
 	}
+	more := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() })
+	payments := db.Ranges(r, keys, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k ledger.OrderKey) kv.Range { return a.keys.PaymentsOf(k.Tenant, k.Order).All() })
+	facts := db.Ranges(r, keys, kv.RangeOptions{Limit: 2 * fact.MaxPerOrder}, func(k ledger.OrderKey) kv.Range { return a.keys.FactsOf(k.Tenant, k.Order).All() })
+	opened := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.CasesOfOrder(k.Tenant, k.Order) })
 	out := make([]looked, len(keys))
 	for i, k := range keys {
-		p, l := &asked[i], &out[i]
-		raw, ok, err := p.row.Wait()
+		l := &out[i]
+		raw, ok, err := stored[i].Wait()
 		if err != nil {
 			return nil, err
 		}
@@ -72,14 +67,14 @@ func (a *Archiver) look(r kv.Reader, f *leaving, keys []ledger.OrderKey) ([]look
 		if l.verdict = settled(f, res); l.verdict != leaves {
 			continue
 		}
-		rows, _, err := p.more.Wait()
+		rows, _, err := more[i].Wait()
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range rows {
 			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
 		}
-		moves, err := a.inMotion(r, f, l, p.payments, p.facts, p.opened)
+		moves, err := a.inMotion(r, f, l, payments[i], facts[i], opened[i])
 		if err != nil {
 			return nil, err
 		}

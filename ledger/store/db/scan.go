@@ -1,7 +1,9 @@
 package db
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
@@ -69,4 +71,31 @@ func copyRows(arena []byte, page, rows []kv.KeyValue) ([]byte, []kv.KeyValue) {
 		page = append(page, kv.KeyValue{Key: arena[k:v:v], Value: arena[v:len(arena):len(arena)]})
 	}
 	return arena, page
+}
+
+// Ranges issues the reads of one small range for each key, all in one table, such as the payments of some orders. It first
+// looks whether there is any row from the lowest range to the highest: a table that a tenant does not use costs one read.
+func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, of func(K) kv.Range) []kv.Rows {
+	n := len(keys)
+	ranges, out := make([]kv.Range, n), make([]kv.Rows, n)
+	var all kv.Range
+	for i := range ranges {
+		ranges[i] = of(keys[i])
+		if i == 0 || bytes.Compare(ranges[i].Begin, all.Begin) < 0 {
+			all.Begin = ranges[i].Begin
+		}
+		if bytes.Compare(ranges[i].End, all.End) > 0 {
+			all.End = ranges[i].End
+		}
+	}
+	if n > 1 {
+		first := r.Range(all, kv.RangeOptions{Limit: 1})
+		if rows, _, err := first.Wait(); err != nil || len(rows) == 0 {
+			return slices.Repeat([]kv.Rows{first}, n) // its error, or its lack of rows, is the answer to each
+		}
+	}
+	for i := range ranges {
+		out[i] = r.Range(ranges[i], opt)
+	}
+	return out
 }

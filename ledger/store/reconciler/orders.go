@@ -78,10 +78,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, look Look) (resul
 	}
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		cutoff = r.db.Now()
-		read := make([]reading, len(orders))
-		for i, k := range orders {
-			read[i] = r.begin(tx, k)
-		}
+		read := r.begin(tx, orders...)
 		for i, k := range orders {
 			results[i] = Result{Key: k}
 			known, err := r.finish(tx, k, read[i])
@@ -116,7 +113,7 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, look Look) (resul
 // changeCases opens and closes the cases of an order, as one transaction sees it, and gives those that are open anew.
 func (r *Reconciler) changeCases(ctx context.Context, k Key, look Look) (opened []casefile.Case, err error) {
 	err = r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		known, err := r.finish(tx, k, r.begin(tx, k))
+		known, err := r.finish(tx, k, r.begin(tx, k)[0])
 		if err != nil {
 			return err
 		}
@@ -166,13 +163,17 @@ type reading struct {
 	reservations, payments, facts, cases kv.Rows
 }
 
-func (r *Reconciler) begin(tx kv.Reader, k Key) reading {
-	return reading{
-		reservations: tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1}),
-		payments:     tx.Range(r.keys.PaymentsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder}),
-		facts:        tx.Range(r.keys.FactsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}),
-		cases:        tx.Range(r.keys.CasesOfOrder(k.Tenant, k.Order), kv.RangeOptions{}),
+// begin issues the reads of some orders.
+func (r *Reconciler) begin(tx kv.Reader, orders ...Key) []reading {
+	payments := db.Ranges(tx, orders, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k Key) kv.Range { return r.keys.PaymentsOf(k.Tenant, k.Order).All() })
+	facts := db.Ranges(tx, orders, kv.RangeOptions{Limit: fact.MaxPerOrder}, func(k Key) kv.Range { return r.keys.FactsOf(k.Tenant, k.Order).All() })
+	opened := db.Ranges(tx, orders, kv.RangeOptions{}, func(k Key) kv.Range { return r.keys.CasesOfOrder(k.Tenant, k.Order) })
+	read := make([]reading, len(orders))
+	for i, k := range orders {
+		reservations := tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1})
+		read[i] = reading{reservations, payments[i], facts[i], opened[i]}
 	}
+	return read
 }
 
 func (r *Reconciler) finish(tx kv.Reader, k Key, from reading) (*order, error) {

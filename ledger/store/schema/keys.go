@@ -124,9 +124,7 @@ func (k Key) Bucket(b ledger.BucketID) Key { return k.Budget(b.Budget).Uint(uint
 
 // All is the range of the keys that continue k with further elements.
 func (k Key) All() kv.Range {
-	begin := append(append([]byte(nil), k...), 0x00)
-	end := append(append([]byte(nil), k...), 0xFF)
-	return kv.Range{Begin: begin, End: end}
+	return kv.Range{Begin: slices.Concat(k, Key{0x00}), End: slices.Concat(k, Key{0xFF})}
 }
 
 // Meta is the key of a row of the store's own.
