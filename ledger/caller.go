@@ -41,9 +41,10 @@ func (o Op) Proposable() bool {
 }
 
 // Approvable reports whether the command can need approval, as its kind and its caller have it. What a node does by itself
-// cannot, such as a reshard for more load: it has keys that no caller can use. What a lost region had is taken over by a person.
+// cannot, such as a reshard for more load: it has keys that no caller can use. Transfers between regions have such keys
+// also where a person makes them.
 func (c *Command) Approvable() bool {
-	return (c.Op.Approvable() || c.By.Proposes) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.recovers())
+	return (c.Op.Approvable() || c.By.Proposes) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.transfersByHand())
 }
 
 // checkCaller refuses to somebody who may only propose what nobody could approve.

@@ -41,10 +41,13 @@ func Recovery(b BudgetID, from, to string, before int64) Transfer {
 	return Transfer{From: from, To: to, ID: recovered + next(b, before)}
 }
 
+// levelled begins the ids of transfers that a node plans by itself.
+const levelled = "level-"
+
 // Levelling names the transfer by which a region sends a part of a budget to where it is spent: the next after it has
 // sent so much there. So the same plan is carried out once.
 func Levelling(b BudgetID, from, to string, before int64) Transfer {
-	return Transfer{From: from, To: to, ID: "level-" + next(b, before)}
+	return Transfer{From: from, To: to, ID: levelled + next(b, before)}
 }
 
 // Rest names the transfer of what has not come yet of money from a region that was taken over in part.
@@ -95,11 +98,19 @@ func TransferOf(key string) (t Transfer, ok bool) {
 	return t, ok
 }
 
-// recovers reports whether the command takes over what a lost region had. Other people may have to agree to that, while
-// a node that moves money by itself asks nobody.
-func (c *Command) recovers() bool {
+// transfersByHand reports whether a person sends money to another region, or takes over what a lost one had. Other people
+// may have to agree to that, while a node that moves money by itself asks nobody. The key alone does not tell them apart:
+// a person may use the key of a levelling, to send again what the other region has lost.
+func (c *Command) transfersByHand() bool {
 	t, ok := TransferOf(c.ID)
-	return ok && c.Op == OpFund && t.Recovered()
+	switch {
+	case !ok:
+		return false
+	case t.Recovered():
+		return c.Op == OpFund
+	default:
+		return c.Op == OpDefund && (c.By.Person != "" || !strings.HasPrefix(t.ID, levelled))
+	}
 }
 
 // checkTransfer refuses money that was meant for another region's share, or comes from one.
