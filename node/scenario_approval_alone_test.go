@@ -94,3 +94,23 @@ func TestScenarioGivenApprovalIsVoidAfterAChange(t *testing.T) {
 	o.expect("spring", 100000, 50100, 0, 50000, 100)
 	o.audit()
 }
+
+// A rejection ends when something else is asked for. The first amount then waits for people anew, who see the rejection.
+func TestScenarioRejectedAmountIsAskedForAgain(t *testing.T) {
+	inOffice(t, func(o *office) {
+		o.paid("o-1", 50000)
+		first := o.waits("ana", refund("o-1", "r-1", 20000))
+		if _, err := o.as("carla").Reject(t.Context(), first.GetApprovalId(), first.GetVersion(), "no receipt"); err != nil {
+			t.Fatal(err)
+		}
+		o.refused(lastError(o.as("ana").Reverse(t.Context(), refund("o-1", "r-1", 20000))), ledger.ApprovalRejected)
+		o.waits("ana", refund("o-1", "r-1", 20001))
+		again := o.waits("ana", refund("o-1", "r-1", 20000))
+		if no := again.GetStory()[1]; no.GetPerson() != "carla" || no.GetReason() != "no receipt" || no.GetAmountMinor() != 20000 {
+			t.Errorf("the story has lost the rejection: %v", again)
+		}
+		o.refused(lastError(o.approve("ben", first)), ledger.ApprovalChanged)
+		o.refused(lastError(o.approve("ana-phone", again)), ledger.PermissionDenied)
+		o.expect("spring", 100000, 50000, 0, 50000, 0)
+	})
+}

@@ -17,6 +17,8 @@
 //
 //   - A request has the key of its command. Whoever sends the same command joins it; another amount under the
 //     same key changes it.
+//   - A rejection holds for one version of a request, so that retries do not ask people again. Remembering all that was
+//     ever rejected would stop nobody, since the same can be asked for under another key.
 //   - What people agree to is the command, the version of what it is about (the reservation, or the budget's
 //     definition) and the rule that asked for them, all in one digest. Balances are no part of it: those of a
 //     hot budget change all the time.
