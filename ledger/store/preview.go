@@ -5,8 +5,11 @@ import (
 	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/limits"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -17,6 +20,18 @@ type Preview struct {
 	// and as the command would leave it. Both are nil for an order that has no budget yet, and
 	// Before for a budget that the command would make.
 	Before, After *views.Budget
+	// Limits are those that the command would take from or give back to.
+	Limits []LimitChange
+	// Events are those of the command's entries, without internal ones. They have no position yet.
+	Events []event.Event
+}
+
+// LimitChange is what is taken of a limit before and after a command, in the period that the
+// command's attempt belongs to.
+type LimitChange struct {
+	Before, After limits.Usage
+	// Attributes are the attempt's. They say whose use it is.
+	Attributes []ledger.Attribute
 }
 
 // errGivenUp ends the transaction of a preview.
@@ -65,8 +80,66 @@ func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
 		return p, err
 	}
 	p.Reply = out.Reply
-	p.After, err = b.view(id)
+	if p.After, err = b.view(id); err != nil || p.After == nil {
+		return p, err
+	}
+	if !c.Op.OnBudget() {
+		if p.Limits, err = b.limitChanges(id.Tenant, b.rows[c.Key].Attempt(c.Attempt)); err != nil {
+			return p, err
+		}
+	}
+	p.Events, err = b.events(p.After.Currency)
 	return p, err
+}
+
+// limitChanges says what the batch would change of the limits that count an attempt, which may
+// be nil. The batch must not have been flushed.
+func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitChange, err error) {
+	if a == nil {
+		return nil, nil
+	}
+	for i := range a.Uses {
+		u := &a.Uses[i]
+		count := b.count(u, schema.SubjectOf(u, a), tenant)
+		if count.change == 0 {
+			continue
+		}
+		l, err := b.limit(tenant, u.Limit).wait(tenant, u.Limit)
+		if err != nil {
+			return nil, err
+		}
+		if l == nil || !l.Created.Equal(u.Created) {
+			continue // the limit was deleted
+		}
+		before, err := b.s.Limits.UsageIn(b.tx, l, u, a.Attributes)
+		if err != nil {
+			return nil, err
+		}
+		after := *before
+		after.Taken += count.change
+		changes = append(changes, LimitChange{Before: *before, After: after, Attributes: a.Attributes})
+	}
+	return changes, nil
+}
+
+// events seals the blocks that the batch would write and reads their events, as the outbox
+// would. The batch cannot be flushed afterwards.
+func (b *batch) events(currency string) (all []event.Event, err error) {
+	for _, st := range b.order {
+		for _, row := range b.seal(st) {
+			block, err := b.s.keys.ReadBlock(row.key, row.value)
+			if err != nil {
+				return nil, schema.Corrupt("block of a preview", err)
+			}
+			for i := range block.Entries {
+				e := event.Event{Bucket: st.ID, Currency: currency, Time: block.Time, Writer: block.Writer, Entry: block.Entries[i]}
+				if !e.Internal() {
+					all = append(all, e)
+				}
+			}
+		}
+	}
+	return all, nil
 }
 
 // view is a budget as the commands so far have left it, nil where there is none.

@@ -321,18 +321,23 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 		if rej != nil {
 			return rej
 		}
-		use := views[0].Use
-		subject := use.Subject(attributes)
-		u = &Usage{Limit: l, Max: l.MaxOf(subject)}
-		u.Start, u.End = l.Window(at)
-		if use.Of == 0 {
-			u.Taken, err = s.takenByAll(r, tenant, &use)
-			return err
-		}
-		raw, _, err := r.Get(s.keys.Count(tenant, &use, subject)).Wait()
-		u.Taken = schema.DecodeCount(raw)
+		u, err = s.UsageIn(r, l, &views[0].Use, attributes)
 		return err
 	})
+	return u, err
+}
+
+// UsageIn reads what the subject of a use has taken of a limit, in the period of that use.
+func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attributes []ledger.Attribute) (u *Usage, err error) {
+	subject := use.Subject(attributes)
+	u = &Usage{Limit: l, Max: l.MaxOf(subject)}
+	u.Start, u.End = l.Window(use.Window)
+	if use.Of == 0 {
+		u.Taken, err = s.takenByAll(r, l.Tenant, use)
+		return u, err
+	}
+	raw, _, err := r.Get(s.keys.Count(l.Tenant, use, subject)).Wait()
+	u.Taken = schema.DecodeCount(raw)
 	return u, err
 }
 
