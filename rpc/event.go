@@ -10,7 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -210,7 +209,7 @@ func (s *subscription) send(events []*event.Event) error {
 		if !s.filter.Wants(e) {
 			continue
 		}
-		if err := s.stream.Send(&cofferv1.SubscribeResponse{Message: &cofferv1.SubscribeResponse_Event{Event: eventOf(e)}}); err != nil {
+		if err := s.stream.Send(&cofferv1.SubscribeResponse{Message: &cofferv1.SubscribeResponse_Event{Event: convert.EventOf(e)}}); err != nil {
 			return err
 		}
 	}
@@ -244,12 +243,4 @@ func (s *subscription) wait(ctx context.Context, bell <-chan struct{}) error {
 	case <-bell:
 	}
 	return nil
-}
-
-// eventOf is an event as it goes over the wire.
-func eventOf(e *event.Event) *cofferv1.Event {
-	return &cofferv1.Event{
-		Id: e.ID(), Type: e.Type(), Key: e.Key(), Sequence: e.Sequence(), NextSequence: e.Next(), Currency: e.Currency,
-		Entry: convert.EntryOf(&views.Entry{Entry: e.Entry, Bucket: e.Bucket, Time: e.Time}),
-	}
 }

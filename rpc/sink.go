@@ -278,7 +278,7 @@ func (s *sinkService) GetParked(ctx context.Context, m *cofferv1.GetParkedReques
 		}
 		res.Keys = append(res.Keys, parkedKeyOf(&k))
 		for _, e := range events {
-			res.Events = append(res.Events, eventOf(e))
+			res.Events = append(res.Events, convert.EventOf(e))
 		}
 	}
 	return res, nil

@@ -143,6 +143,15 @@ func PreviewedOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse {
 	if p.Err != nil || !op.OnBudget() {
 		m.Result = ReplyOf(op, &p.Reply)
 	}
+	for i := range p.Limits {
+		l := &p.Limits[i]
+		m.Limits = append(m.Limits, &cofferv1.LimitChange{Before: UsageOf(&l.Before, l.Attributes), After: UsageOf(&l.After, l.Attributes)})
+	}
+	for i := range p.Events {
+		e := EventOf(&p.Events[i])
+		e.Id = "" // only a commit gives an event its id
+		m.Events = append(m.Events, e)
+	}
 	return m
 }
 

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -162,6 +163,14 @@ func EntryOf(e *views.Entry) *cofferv1.Entry {
 		m.Peer = e.Peer.String()
 	}
 	return m
+}
+
+// EventOf is an event as it goes over the wire.
+func EventOf(e *event.Event) *cofferv1.Event {
+	return &cofferv1.Event{
+		Id: e.ID(), Type: e.Type(), Key: e.Key(), Sequence: e.Sequence(), NextSequence: e.Next(), Currency: e.Currency,
+		Entry: EntryOf(&views.Entry{Entry: e.Entry, Bucket: e.Bucket, Time: e.Time}),
+	}
 }
 
 // ReplayOf is the replay of a budget, bucket by bucket.

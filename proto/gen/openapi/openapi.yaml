@@ -2730,6 +2730,14 @@ components:
           pattern: ^[0-9]+$
           type: string
       type: object
+    LimitChange:
+      description: LimitChange is what is left of a limit before and after a command, in the period that the order or job belongs to.
+      properties:
+        after:
+          $ref: '#/components/schemas/LimitUsage'
+        before:
+          $ref: '#/components/schemas/LimitUsage'
+      type: object
     LimitException:
       description: LimitException is a subject with a maximum of its own.
       properties:
@@ -3826,6 +3834,16 @@ components:
           allOf:
             - $ref: '#/components/schemas/Budget'
           description: The budget or wallet that the command works on, as it is and as the command would leave it; unset where there is none.
+        events:
+          description: The events of the entries that the command would write, without internal ones. They have no ids yet.
+          items:
+            $ref: '#/components/schemas/Event'
+          type: array
+        limits:
+          description: The limits that the command would take from or give back to.
+          items:
+            $ref: '#/components/schemas/LimitChange'
+          type: array
         result:
           allOf:
             - $ref: '#/components/schemas/CommandResult'
@@ -9052,14 +9070,14 @@ tags:
     name: PaymentService
   - description: 'CreditService bills usage: a job is charged before the work, refunded when the work fails, and charged again when the "failed" work turns out to have succeeded. A wallet is a budget of kind WALLET; BudgetService freezes, closes and defunds it. A job has one charge, whatever is signalled and how often: send Refund on every failure and Reclaim on every success, without looking. Every command may be sent again, as those of ReservationService; Execute takes them, too. A job is an order with the benefit key "$job": that is its name in ReservationService.Resolve and Extend, in events and in ListEntries.'
     name: CreditService
-  - description: 'ReservationService spends benefits: Reserve → Commit → Release / Expire → Reverse. Every command may be sent again with the same key and values: it takes effect once and gives its first answer. The key of a command is tenant, order, benefit, attempt, operation and, where there is one, its id.'
-    name: ReservationService
-  - description: 'CaseService lists all that waits for a person: what does not agree between the ledger, orders, payments and refunds, and what other parts of the ledger could not do by themselves. A case closes itself once what it is about has gone.'
-    name: CaseService
   - description: 'EventService streams the ledger''s events: every entry of the tenant, once it is committed. A subscriber keeps its own cursor; for delivery that is kept here see SinkService.'
     name: EventService
   - description: 'SinkService keeps the places to which a tenant''s events are delivered: webhooks, NATS JetStream, Kafka. Delivery is at least once and in order per key; an event''s id is the same each time.'
     name: SinkService
+  - description: 'ReservationService spends benefits: Reserve → Commit → Release / Expire → Reverse. Every command may be sent again with the same key and values: it takes effect once and gives its first answer. The key of a command is tenant, order, benefit, attempt, operation and, where there is one, its id.'
+    name: ReservationService
+  - description: 'CaseService lists all that waits for a person: what does not agree between the ledger, orders, payments and refunds, and what other parts of the ledger could not do by themselves. A case closes itself once what it is about has gone.'
+    name: CaseService
   - description: 'LimitService keeps limits: how often, or how much, a customer, a code or everybody together may take within a period. Budgets and wallets list the limits that count what they pay, and several may list the same one. A reserve, charge or hold counts at once; what is released, expires or is refunded goes back to the period that it was taken from.'
     name: LimitService
   - description: OperatorService is for those who run the cluster; it spans tenants, and where a server asks for tokens it takes one for all of them.

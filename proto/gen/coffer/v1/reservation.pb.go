@@ -2625,8 +2625,13 @@ type PreviewResponse struct {
 	Result *CommandResult `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
 	// The budget or wallet that the command works on, as it is and as the command
 	// would leave it; unset where there is none.
-	Before        *Budget `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
-	After         *Budget `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	Before *Budget `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
+	After  *Budget `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	// The limits that the command would take from or give back to.
+	Limits []*LimitChange `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
+	// The events of the entries that the command would write, without internal ones.
+	// They have no ids yet.
+	Events        []*Event `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2682,11 +2687,79 @@ func (x *PreviewResponse) GetAfter() *Budget {
 	return nil
 }
 
+func (x *PreviewResponse) GetLimits() []*LimitChange {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
+func (x *PreviewResponse) GetEvents() []*Event {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+// LimitChange is what is left of a limit before and after a command, in the period
+// that the order or job belongs to.
+type LimitChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Before        *LimitUsage            `protobuf:"bytes,1,opt,name=before,proto3" json:"before,omitempty"`
+	After         *LimitUsage            `protobuf:"bytes,2,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LimitChange) Reset() {
+	*x = LimitChange{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LimitChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LimitChange) ProtoMessage() {}
+
+func (x *LimitChange) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
+func (*LimitChange) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *LimitChange) GetBefore() *LimitUsage {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *LimitChange) GetAfter() *LimitUsage {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
 var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\x9c\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\"\x9c\x04\n" +
 	"\x0eReserveRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -2910,11 +2983,16 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x06update\x18\b \x01(\v2\x1e.coffer.v1.UpdateBudgetRequestH\x00R\x06update\x12*\n" +
 	"\vapproval_id\x18\t \x01(\tB\a\xbaH\x04r\x02(@H\x00R\n" +
 	"approvalIdB\v\n" +
-	"\x02of\x12\x05\xbaH\x02\b\x01\"\x97\x01\n" +
+	"\x02of\x12\x05\xbaH\x02\b\x01\"\xf1\x01\n" +
 	"\x0fPreviewResponse\x120\n" +
 	"\x06result\x18\x01 \x01(\v2\x18.coffer.v1.CommandResultR\x06result\x12)\n" +
 	"\x06before\x18\x02 \x01(\v2\x11.coffer.v1.BudgetR\x06before\x12'\n" +
-	"\x05after\x18\x03 \x01(\v2\x11.coffer.v1.BudgetR\x05after*n\n" +
+	"\x05after\x18\x03 \x01(\v2\x11.coffer.v1.BudgetR\x05after\x12.\n" +
+	"\x06limits\x18\x04 \x03(\v2\x16.coffer.v1.LimitChangeR\x06limits\x12(\n" +
+	"\x06events\x18\x05 \x03(\v2\x10.coffer.v1.EventR\x06events\"i\n" +
+	"\vLimitChange\x12-\n" +
+	"\x06before\x18\x01 \x01(\v2\x15.coffer.v1.LimitUsageR\x06before\x12+\n" +
+	"\x05after\x18\x02 \x01(\v2\x15.coffer.v1.LimitUsageR\x05after*n\n" +
 	"\n" +
 	"Resolution\x12\x1a\n" +
 	"\x16RESOLUTION_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -2950,7 +3028,7 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(Resolution)(0),                     // 0: coffer.v1.Resolution
 	(*ReserveRequest)(nil),              // 1: coffer.v1.ReserveRequest
@@ -2986,60 +3064,63 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*ExecuteResponse)(nil),             // 31: coffer.v1.ExecuteResponse
 	(*PreviewRequest)(nil),              // 32: coffer.v1.PreviewRequest
 	(*PreviewResponse)(nil),             // 33: coffer.v1.PreviewResponse
-	nil,                                 // 34: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 35: coffer.v1.ListReservationsRequest.AttributesEntry
-	(*durationpb.Duration)(nil),         // 36: google.protobuf.Duration
-	(Rounding)(0),                       // 37: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 38: coffer.v1.Outcome
-	(Operation)(0),                      // 39: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 40: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 41: coffer.v1.Reservation
-	(ReservationState)(0),               // 42: coffer.v1.ReservationState
-	(*Job)(nil),                         // 43: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 44: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 45: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 46: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 47: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 48: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 49: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 50: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 51: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 52: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 53: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 54: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 55: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 56: coffer.v1.UpdateBudgetRequest
-	(*Budget)(nil),                      // 57: coffer.v1.Budget
+	(*LimitChange)(nil),                 // 34: coffer.v1.LimitChange
+	nil,                                 // 35: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 36: coffer.v1.ListReservationsRequest.AttributesEntry
+	(*durationpb.Duration)(nil),         // 37: google.protobuf.Duration
+	(Rounding)(0),                       // 38: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 39: coffer.v1.Outcome
+	(Operation)(0),                      // 40: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 41: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 42: coffer.v1.Reservation
+	(ReservationState)(0),               // 43: coffer.v1.ReservationState
+	(*Job)(nil),                         // 44: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 45: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 46: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 47: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 48: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 49: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 50: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 51: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 52: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 53: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 54: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 55: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 56: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 57: coffer.v1.UpdateBudgetRequest
+	(*Budget)(nil),                      // 58: coffer.v1.Budget
+	(*Event)(nil),                       // 59: coffer.v1.Event
+	(*LimitUsage)(nil),                  // 60: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	36, // 0: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	37, // 0: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
 	2,  // 1: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	34, // 2: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	37, // 3: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	35, // 2: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	38, // 3: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
 	3,  // 4: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
 	4,  // 5: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	38, // 6: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	38, // 7: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	36, // 8: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	38, // 9: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	38, // 10: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	38, // 11: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	39, // 6: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	39, // 7: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	37, // 8: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	39, // 9: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	39, // 10: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	39, // 11: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
 	15, // 12: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	38, // 13: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	38, // 14: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	39, // 15: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	39, // 13: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	39, // 14: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	40, // 15: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
 	0,  // 16: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	38, // 17: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	40, // 18: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	41, // 19: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	42, // 20: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	36, // 21: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	36, // 22: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	35, // 23: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	41, // 24: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	43, // 25: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	41, // 26: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	43, // 27: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	39, // 17: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	41, // 18: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	42, // 19: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	43, // 20: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	37, // 21: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	37, // 22: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	36, // 23: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	42, // 24: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	44, // 25: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	42, // 26: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	44, // 27: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
 	1,  // 28: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
 	6,  // 29: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
 	8,  // 30: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
@@ -3048,62 +3129,66 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	14, // 33: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
 	17, // 34: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
 	19, // 35: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	44, // 36: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	45, // 37: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	46, // 38: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	47, // 39: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	48, // 40: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	49, // 41: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	45, // 36: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	46, // 37: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	47, // 38: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	48, // 39: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	49, // 40: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	50, // 41: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
 	27, // 42: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	38, // 43: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	39, // 43: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
 	20, // 44: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
 	30, // 45: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	40, // 46: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	41, // 46: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
 	29, // 47: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
 	27, // 48: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	50, // 49: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	51, // 50: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	52, // 51: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	53, // 52: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	54, // 53: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	55, // 54: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	56, // 55: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	51, // 49: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	52, // 50: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	53, // 51: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	54, // 52: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	55, // 53: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	56, // 54: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	57, // 55: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
 	29, // 56: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	57, // 57: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	57, // 58: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	1,  // 59: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	6,  // 60: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	8,  // 61: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	10, // 62: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	12, // 63: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	14, // 64: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	14, // 65: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	17, // 66: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	19, // 67: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	21, // 68: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	23, // 69: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	25, // 70: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	32, // 71: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	28, // 72: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	5,  // 73: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	7,  // 74: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	9,  // 75: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	11, // 76: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	13, // 77: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	16, // 78: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	16, // 79: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	18, // 80: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	20, // 81: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	22, // 82: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	24, // 83: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	26, // 84: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	33, // 85: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	31, // 86: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	73, // [73:87] is the sub-list for method output_type
-	59, // [59:73] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	58, // 57: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	58, // 58: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	34, // 59: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	59, // 60: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	60, // 61: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	60, // 62: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	1,  // 63: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	6,  // 64: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	8,  // 65: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	10, // 66: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	12, // 67: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	14, // 68: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	14, // 69: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	17, // 70: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	19, // 71: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	21, // 72: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	23, // 73: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	25, // 74: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	32, // 75: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	28, // 76: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	5,  // 77: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	7,  // 78: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	9,  // 79: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	11, // 80: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	13, // 81: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	16, // 82: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	16, // 83: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	18, // 84: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	20, // 85: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	22, // 86: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	24, // 87: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	26, // 88: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	33, // 89: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	31, // 90: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	77, // [77:91] is the sub-list for method output_type
+	63, // [63:77] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -3113,6 +3198,7 @@ func file_coffer_v1_reservation_proto_init() {
 	}
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_credit_proto_init()
+	file_coffer_v1_event_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_reservation_proto_msgTypes[26].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
@@ -3152,7 +3238,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
