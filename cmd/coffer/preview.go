@@ -1,7 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -66,7 +69,37 @@ func (c *cli) preview(ctx context.Context, s *server, command proto.Message) err
 	if then := res.GetAfter(); then.GetVersion() != res.GetBefore().GetVersion() {
 		c.Printf("\n%s\n%s\n", policyText(then.GetPolicy(), then.GetCurrency()), termsText(then))
 	}
+	c.previewLimits(res.GetLimits())
+	c.previewEvents(res.GetEvents())
 	return nil
+}
+
+// previewLimits shows the limits that a command would change, if there are any.
+func (c *cli) previewLimits(changes []*cofferv1.LimitChange) {
+	if len(changes) == 0 {
+		return
+	}
+	c.Printf("\n")
+	t := c.Table([]string{"limit", "of", "left now", "left then", "maximum"}, "left now", "left then", "maximum")
+	for _, l := range changes {
+		now, cur := l.GetBefore(), l.GetBefore().GetCurrency()
+		t.Row(now.GetLimit(), cmp.Or(attributesText(now.GetAttributes()), "everybody"),
+			limitAmount(now.GetLeft(), cur), limitAmount(l.GetAfter().GetLeft(), cur), limitAmount(now.GetMax(), cur))
+	}
+	t.Print()
+}
+
+// previewEvents counts the events that a command would emit, and names their types. A command on a budget may have
+// an event for each bucket, so they do not get a line each.
+func (c *cli) previewEvents(events []*cofferv1.Event) {
+	if len(events) == 0 {
+		return
+	}
+	types := make([]string, len(events))
+	for i, e := range events {
+		types[i] = e.GetType()
+	}
+	c.Printf("\nit would emit %s: %s\n", terminal.Count(int64(len(events)), "event"), strings.Join(slices.Compact(types), ", "))
 }
 
 // hold puts a message into the field of another one that is of its type, if there is one.
