@@ -191,6 +191,7 @@ func TestScenarioTwoApproveAtOnce(t *testing.T) {
 }
 
 // S34: approval was asked for by one screen only; the same action by another way was carried out at once.
+// The console, the command line and imports have their tests in node/console and cmd/coffer.
 func TestScenarioEveryWayAsksForApproval(t *testing.T) {
 	inOffice(t, func(o *office) {
 		ctx := context.Background()

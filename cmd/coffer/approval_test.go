@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -44,4 +45,33 @@ func TestApprovals(t *testing.T) {
 	s.mayNot(t, phone, "PERMISSION_DENIED: person ana asked for it, or changed it, with this token or another one (allowed: another person than ana)", "approval", "approve", id, "--seen", "1")
 	contains(t, s.may(t, ben, "approval", "get", id), "with those before", "212.50 BRL")
 	contains(t, s.may(t, ben, "approval", "list", "--state", "done", "--json"), `"state":"APPROVAL_STATE_DONE"`)
+}
+
+// S34: a refund waits for approval whether it is typed or comes in a channel's statement. "coffer import" only reserves
+// and commits.
+func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
+	tokens, statement := filepath.Join(t.TempDir(), "tokens.yaml"), filepath.Join(t.TempDir(), "march.csv")
+	ana := newToken(t, tokens, "ana", "shop", "operator")
+	newToken(t, tokens, "ben", "shop", "approver")
+	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + tokens})
+	run := func(args string, more ...string) string {
+		return s.may(t, ana, append(strings.Fields(args), more...)...)
+	}
+	run("budget create SPRING --currency BRL")
+	run("budget fund SPRING --amount 1000.00 --key k")
+	run("approval policy set refund --above 100.00 --currency BRL")
+	run("order reserve o-1 coupon --budget SPRING --amount 250.00")
+	run("order commit o-1 coupon")
+	s.mayNot(t, ana, "APPROVAL_REQUIRED", "order", "refund", "o-1", "coupon", "--refund", "r-1", "--amount", "100.01")
+
+	run("payment start p-1 --order o-1 --amount 500.00 --currency BRL --channel bank")
+	run("payment report p-1 --result succeeded")
+	run("payment refund p-1 --refund r-2 --amount 400.00 --line coupon=20000")
+	if err := os.WriteFile(statement, []byte("P,R,A,C,D\np-1,r-2,-400.00,BRL,2026-03-02\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run("statement import --channel bank --column payment=P --column refund=R --column amount=A --column currency=C --column date=D", statement)
+	contains(t, run("fact list --state pending --json"), "APPROVAL_REQUIRED")
+	contains(t, run("approval list"), "100.01 BRL", "200.00 BRL")
+	contains(t, run("budget get SPRING --json"), `"available_minor":"75000"`, `"committed_minor":"25000"`)
 }

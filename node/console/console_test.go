@@ -184,7 +184,7 @@ func TestActions(t *testing.T) {
 	w.Audit()
 }
 
-// What needs the approval of somebody else leads to its request, which he sees, and the refund is made once.
+// S34: what needs the approval of somebody else leads to its request, which he sees, and the refund is made once.
 func TestApprovals(t *testing.T) {
 	w := newWorld(t, access.Operator, access.Approver)
 	at := serve(t, w.node(t))
@@ -198,6 +198,9 @@ func TestApprovals(t *testing.T) {
 	agrees.login(w.tokens["approver"], "")
 	p := asks.fill(asks.open("refund?id=o-1&benefit=coupon&attempt=1"), "amount", "5.00", "reason", "it broke")
 	p.has(t, "Refund coupon of order o-1", "open", "Asked by operator: 5.00 BRL", "0 of 1")
+	if got := w.Totals(storetest.Budget("SPRING")); got != (ledger.Balances{Funded: 5000, Available: 3750, Committed: 1250}) {
+		t.Errorf("before the approval the budget has %+v", got)
+	}
 	id := "?id=" + p.url.Query().Get("id")
 	asks.fill(asks.open("approve"+id+"&seen=1")).has(t, "Permission denied", "another person than operator")
 	agrees.open("approvals").has(t, "Refund coupon of order o-1", "5.00")
