@@ -83,7 +83,9 @@ type question struct {
 	Title, Area, Text string
 	// Changes are what the command would make different now.
 	Changes []change
-	Fields  []field
+	// Events says in words which events the command would emit.
+	Events string
+	Fields []field
 	// Check: the button shows what the command would do, and nothing is done yet.
 	Check  bool
 	Button string

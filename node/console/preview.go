@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -93,5 +94,30 @@ func (v *visit) preview(q *question, r *cofferv1.Reservation, c *cofferv1.Previe
 			q.Changes = append(q.Changes, change{t.Name, now[i].Text, t.Text})
 		}
 	}
+	for _, l := range res.GetLimits() {
+		q.Changes = append(q.Changes, limitChange(l.GetBefore(), l.GetAfter()))
+	}
+	q.Events = eventsText(res.GetEvents())
 	return nil
+}
+
+// limitChange says whose limit a command would change, and what is left of it now and then.
+func limitChange(now, then *cofferv1.LimitUsage) change {
+	name := []string{"Left of limit " + now.GetLimit()}
+	for _, by := range slices.Sorted(maps.Keys(now.GetAttributes())) {
+		name = append(name, by+" "+now.GetAttributes()[by])
+	}
+	return change{strings.Join(name, ", "), much(now.GetLeft(), now.GetCurrency()), much(then.GetLeft(), then.GetCurrency())}
+}
+
+// eventsText counts events and names their types. It is empty where there are none.
+func eventsText(events []*cofferv1.Event) string {
+	if len(events) == 0 {
+		return ""
+	}
+	types := make([]string, len(events))
+	for i, e := range events {
+		types[i] = e.GetType()
+	}
+	return count(int64(len(events)), "event", "events") + ": " + strings.Join(slices.Compact(types), ", ")
 }
