@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"io/fs"
 	"iter"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 
@@ -19,14 +17,11 @@ import (
 
 // Files are an archive in memory. Its zero value is empty.
 type Files struct {
-	// Dir is where large ones go instead: a test that has many keeps none of them in memory.
-	Dir string
-
 	mu  sync.Mutex
 	all map[string]*file
 }
 
-// file is one of them. What it has is exported for its way to the disk.
+// file is one of them. What it has is exported for the encoding that its digest is taken of.
 type file struct {
 	Head   archive.Header
 	Rows   []archive.Block
@@ -87,15 +82,7 @@ func (s *Files) Write(ctx context.Context, name string, content archive.Source) 
 		s.all = map[string]*file{}
 	}
 	s.all[name] = f
-	if s.Dir == "" {
-		return f.sealed, nil
-	}
-	s.all[name] = &file{sealed: f.sealed}
-	path := filepath.Join(s.Dir, name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return archive.Sealed{}, err
-	}
-	return f.sealed, os.WriteFile(path, raw.Bytes(), 0o600)
+	return f.sealed, nil
 }
 
 func (s *Files) find(name string) (*file, error) {
@@ -109,16 +96,7 @@ func (s *Files) find(name string) (*file, error) {
 
 // Open opens a file.
 func (s *Files) Open(_ context.Context, name string) (archive.File, error) {
-	f, err := s.find(name)
-	if err != nil || s.Dir == "" {
-		return f, err
-	}
-	raw, err := os.ReadFile(filepath.Join(s.Dir, name))
-	if err != nil {
-		return nil, err
-	}
-	f = new(file)
-	return f, gob.NewDecoder(bytes.NewReader(raw)).Decode(f)
+	return s.find(name)
 }
 
 // Sum tells which bytes a file has.
