@@ -134,6 +134,14 @@ func TestReconcileBesideTraffic(t *testing.T) {
 		ratios = append(ratios, float64(p99[at])/float64(p99[at+1]))
 	}
 	slices.Sort(ratios)
+	after := heap()
+	runtime.KeepAlive(x) // what the loop keeps counts
 	t.Logf("%d orders in %s: p99 of 500 reserves/s beside it ÷ without %.2f (%.2f to %.2f, %d rounds); heap %.0f MiB before, %.0f after, %.0f at most, garbage included",
-		orders, worked.Round(time.Second), ratios[len(ratios)/2], ratios[0], ratios[len(ratios)-1], len(ratios), before, heap(), most)
+		orders, worked.Round(time.Second), ratios[len(ratios)/2], ratios[0], ratios[len(ratios)-1], len(ratios), before, after, most)
+	if median := ratios[len(ratios)/2]; median >= 1.5 {
+		t.Errorf("customers wait %.2f times as long beside it (allowed: below 1.5)", median)
+	}
+	if after > before+16 {
+		t.Errorf("the heap has grown by %.0f MiB (allowed: 16)", after-before)
+	}
 }
