@@ -38,7 +38,7 @@ func (v *busyVerifier) VerifyNext(ctx context.Context, id ledger.BucketID, floor
 	return step, err
 }
 
-// New entries that differ freeze their budget within the interval and two seconds, whatever else there is to replay, and
+// New entries that differ freeze their budget within the interval and two seconds, beside a steady load of other entries, and
 // although they are written just after a look at it. The time is counted, and what was reserved can still be settled.
 func TestNewDifferenceFreezesSoon(t *testing.T) {
 	for name, c := range map[string]struct {
