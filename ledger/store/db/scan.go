@@ -74,7 +74,8 @@ func copyRows(arena []byte, page, rows []kv.KeyValue) ([]byte, []kv.KeyValue) {
 }
 
 // Ranges issues the reads of one small range for each key, all in one table, such as the payments of some orders. It first
-// looks whether there is any row from the lowest range to the highest: a table that a tenant does not use costs one read.
+// looks whether there is any row from the lowest range to the highest, so a table that is not used costs one read.
+// That look is waited for. Unless r is a snapshot, it conflicts with every write before the first row that it finds.
 func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, of func(K) kv.Range) []kv.Rows {
 	n := len(keys)
 	ranges, out := make([]kv.Range, n), make([]kv.Rows, n)
