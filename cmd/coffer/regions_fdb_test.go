@@ -4,10 +4,8 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 	"time"
 )
@@ -15,25 +13,10 @@ import (
 // regionsOf starts a cluster of the test's own over two regions, and gives what runs .ci/fdb regions on it.
 func regionsOf(t *testing.T, how ...string) (dir string, run func(what string, args ...string) string) {
 	t.Helper()
-	script, err := filepath.Abs("../../.ci/fdb")
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir = t.TempDir()
-	t.Cleanup(func() {
-		if err := exec.Command(script, "stop", dir).Run(); err != nil {
-			t.Error(err)
-		}
-	})
+	dir = clusterFolder(t)
 	run = func(what string, args ...string) string {
 		t.Helper()
-		cmd := exec.Command(script, append([]string{"regions", what, dir}, args...)...)
-		cmd.Stderr = os.Stderr
-		out, err := cmd.Output()
-		if err != nil {
-			t.Fatalf("regions %s %s: %v", what, args, err)
-		}
-		return strings.TrimSpace(string(out))
+		return fdbScript(t, append([]string{"regions", what, dir}, args...)...)
 	}
 	run("start", how...)
 	return dir, run

@@ -91,10 +91,16 @@ func TestSnapshotOfAServer(t *testing.T) {
 
 	copied := filepath.Join(top, "restored")
 	contains(t, must(t, "store", "restore", taken.Path, copied, "--audit"), "restored ", "incarnation raised from 1 to ", "coffer cluster live")
-	s = serve(t, copied)
+	f.goesOn(t, copied, before)
+}
+
+// goesOn serves a restored store, which has to have the orders that were answered before its backup, and reads on in it.
+func (f *follower) goesOn(t *testing.T, restored string, before []string) {
+	t.Helper()
+	s := serve(t, restored)
 	contains(t, s.log.String(), "the store is a copy, and quiet")
 	checkAudit(t, s.cli(t, "audit"))
-	c = client.New(s.url)
+	c := client.New(s.url)
 	defer c.Close()
 	f.follow(t, c, reserve(t, c, "new", 50))
 	all := &follower{at: map[uint64]string{}, events: f.events} // a reader that begins now
