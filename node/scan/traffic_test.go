@@ -56,7 +56,9 @@ func TestReconcileBesideTraffic(t *testing.T) {
 	if err != nil {
 		t.Skip("COFFER_TEST_RECONCILE says how many orders")
 	}
-	defer debug.SetGCPercent(debug.SetGCPercent(400)) // as the program does
+	// The runtime is set as the program sets it.
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 3))
 	engine, err := embedded.Open(embedded.Options{Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
@@ -132,6 +134,7 @@ func TestReconcileBesideTraffic(t *testing.T) {
 	var ratios []float64
 	for at := int64(1); p99[at+1] > 0; at += 2 {
 		ratios = append(ratios, float64(p99[at])/float64(p99[at+1]))
+		t.Logf("p99 %s beside it, %s without", p99[at].Round(time.Microsecond), p99[at+1].Round(time.Microsecond))
 	}
 	slices.Sort(ratios)
 	after := heap()
