@@ -25,7 +25,7 @@
 //   - Never what somebody has still to read: events that a sink, a relay, the lists or the reconciler have not got, and
 //     blocks that were not verified.
 //
-// The order's key stays, with the number of the file as its value: 16 bytes on disk, where a million orders with short ids
+// The order's key stays, with the number of the file as its value: 20 bytes on disk, where ten million orders with short ids
 // had left. So every command finds in its usual read that the order
 // has left, and is refused with GONE. The transaction that takes an order's row away compares it with what the file has, and
 // leaves one that has changed since.
