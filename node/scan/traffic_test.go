@@ -126,7 +126,7 @@ func TestReconcileBesideTraffic(t *testing.T) {
 			round := time.Since(start)
 			worked += round
 			phase.Add(1)
-			time.Sleep(round) // as long without it, so that what slows the machine slows both
+			time.Sleep(round / 2) // in turns with a time without it, so that what slows the machine slows both
 		}
 	})
 	p99 := b.foreground(ctx, spring, 500, &phase)
