@@ -133,7 +133,7 @@ func gauge[T any](name, help string, get func(*T) float64) stat[T] {
 
 var shardStats = stats[shard.Stats]{
 	gauge("coffer_queue_depth", "Commands accepted and not yet answered.", func(s *shard.Stats) float64 { return float64(s.Pending) }),
-	gauge("coffer_queues", "Queues with work waiting: of budgets, and of orders without one.", func(s *shard.Stats) float64 { return float64(s.Queues) }),
+	gauge("coffer_queues", "Budgets whose queues have work. The orders of a tenant that have no budget count as one more.", func(s *shard.Stats) float64 { return float64(s.Queues) }),
 	counter("coffer_batch_splits_total", "Batches that were halved.", func(s *shard.Stats) float64 { return float64(s.Splits) }),
 	counter("coffer_reroutes_total", "Commands that changed bucket queue.", func(s *shard.Stats) float64 { return float64(s.Reroutes) }),
 	counter("coffer_batch_conflicts_total", "Batches that another writer got in the way of.", func(s *shard.Stats) float64 { return float64(s.Conflicts) }),

@@ -16,7 +16,7 @@ import (
 type Config struct {
 	// BatchLimit is the most commands one transaction takes.
 	BatchLimit int `yaml:"batch_limit"`
-	// QueueLimit is the most commands that may wait in one queue of a budget, and the most
+	// QueueLimit is the most commands that may wait for one bucket, and the most
 	// of one tenant that may wait for another node. What comes then is refused with
 	// OVERLOADED. What a call asks of one benefit is taken or refused whole, and counts
 	// as one command where it waits for another node.

@@ -9,7 +9,7 @@
 //
 // It is the only path for changes: what clients send, what the expiry scanner
 // sends and what operators send all queue here. To follow one command, read call.go,
-// chain.go and queue.go, in this order.
+// chain.go, queue.go and batch.go, in this order.
 //
 // # Order
 //
@@ -22,15 +22,15 @@
 //
 // # Batches
 //
-// A queue takes what came while the last batch committed, so a lone caller is
+// A batch takes what came while the last one committed, so a lone caller is
 // served at once and many callers share one commit. It never waits for a timer.
 //
-// The buckets of a budget share a few queues, and so transactions. So a budget with many
-// buckets, which are there for other nodes to share its load, costs a node little more than
-// one with a single bucket.
+// Each bucket has a queue, and a budget's batcher takes queue after queue until a batch has
+// enough commands. So under light load the buckets share one transaction, and under heavy
+// load a few batches commit side by side, each with buckets of its own.
 //
 // A command on the budget as a whole, or a move between two buckets, commits
-// while no other batch of that budget does (budget_lock.go): it would conflict with
+// while no other batch of that budget does (lockBudget): it would conflict with
 // one or another of many busy buckets at every attempt.
 //
 // A route is a guess that the store checks: a batch that holds a command of
@@ -66,19 +66,19 @@
 //
 // From the call to the disk, file by file: rpc/reservation.go and rpc/execute.go hand the
 // command over; here executor.go lets it in, router.go names its bucket, chain.go and
-// forward.go find the queue, and queue.go makes the batch; ledger/store has apply.go,
+// forward.go find the queue, queue.go makes the batch and batch.go runs it; ledger/store has apply.go,
 // batch.go (load), batch_run.go (which asks ledger.Decide) and batch_flush.go; the engine of
 // one machine has commit.go and pipeline.go.
 //
 // A command changes goroutine five times on its way to the disk and back:
 //
-//	handler ──▶ queue ──▶ engine: check, apply ──▶ engine: sync ──▶ queue ──▶ handler
+//	handler ──▶ batch ──▶ engine: check, apply ──▶ engine: sync ──▶ batch ──▶ handler
 //
-// The queue has a goroutine of its own since callers may leave while their command
+// The batch has a goroutine of its own since callers may leave while their command
 // commits; the engine has two, so that it applies one group while the last is synced.
 // The command itself stays in its task: batches and the store point to it.
 //
-// Clients, queues and the engine each form batches, of different things: the client
-// shares one HTTP request, the queue one transaction and one block of entries, the
+// Clients, the executor and the engine each form batches, of different things: the client
+// shares one HTTP request, the executor one transaction and one block of entries, the
 // engine one sync of its log among the transactions of all buckets.
 package shard

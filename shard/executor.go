@@ -23,15 +23,14 @@ type Executor struct {
 	router  router
 	count   counters
 	loads   loads
-	locks   budgetLocks
 	turns   turns
 	peers   Peers            // nil: there are none
 	pending *admission.Limit // of the commands accepted and not yet answered
 
-	perBudget uint16 // how many queues the buckets of a budget share
+	perBudget int // the most batches that a budget has at a time
 
 	mu         sync.Mutex
-	queues     map[ledger.BucketID]*queue
+	batchers   map[ledger.BudgetID]*batcher
 	peerQueues map[string]*peerQueue // by node
 
 	draining atomic.Bool
@@ -39,9 +38,9 @@ type Executor struct {
 	ended    sync.Once     // closes idle
 }
 
-// minPerBudget is the least number of queues that the buckets of a budget share. With fewer,
-// commands wait for the store while processors are idle, above all with a store that is
-// reached by network; with more, batches get small.
+// minPerBudget is how many batches a budget may have at a time on a small machine; a large one
+// allows a batch for every two processors. With fewer, commands wait for the store while
+// processors are idle, above all with a store that is reached by network.
 const minPerBudget = 4
 
 // unroutedQueues is how many queues a tenant's commands on orders that have no
@@ -59,11 +58,11 @@ func New(cfg Config, st *store.Store) (*Executor, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("shard config: %w", err)
 	}
-	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), queues: map[ledger.BucketID]*queue{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
+	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), batchers: map[ledger.BudgetID]*batcher{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
 	e.router.store, e.turns.limit = st, maxBatches
 	// A container may have fewer processors than its machine, and Go more threads than both.
 	processors := min(runtime.NumCPU(), runtime.GOMAXPROCS(0))
-	e.perBudget = uint16(min(max(processors/2, minPerBudget), ledger.MaxBuckets))
+	e.perBudget = max(processors/2, minPerBudget)
 	return e, nil
 }
 

@@ -107,18 +107,12 @@ func (e *Executor) Loads(id ledger.BudgetID) map[uint16]BucketLoad {
 // waiting counts the commands that wait for each bucket of a budget.
 func (e *Executor) waiting(id ledger.BudgetID) map[uint16]int {
 	out := map[uint16]int{}
-	for i := range e.perBudget {
-		e.mu.Lock()
-		q := e.queues[ledger.BucketID{Budget: id, Index: i}]
-		e.mu.Unlock()
-		if q == nil {
-			continue
+	if b := e.batcherOf(id); b != nil {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		for i, q := range b.queues {
+			out[i] = q.commands
 		}
-		q.mu.Lock()
-		for _, c := range q.chains {
-			out[c.tasks[c.done].at.Index] += len(c.ready())
-		}
-		q.mu.Unlock()
 	}
 	return out
 }

@@ -1,72 +1,81 @@
 package shard
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/invariant"
-	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// maxHops is how often the store may send a command to another queue before its
-// caller is told to send the command again.
-const maxHops = 4
+// enoughCommands is the size from which a batch takes no further bucket. The transaction is
+// a small part of its cost then, and other buckets are better served beside it.
+const enoughCommands = 64
 
 // scanPerAbandoned bounds how many commands of a queue are looked at for each one that
 // was given up.
 const scanPerAbandoned = 16
 
-// queue holds the chains whose next command waits for one of its buckets, and commits one
-// batch of them at a time. It has a goroutine of its own, and ends when nothing is left;
-// the next chain gets a new queue.
+// queue holds the chains whose next command waits for one bucket. Its batcher's mutex guards it.
 type queue struct {
-	e  *Executor
-	id ledger.BucketID // the first of its buckets, or an unrouted queue's name
-
-	mu       sync.Mutex // its own, since all callers would wait for each other at one lock
+	index    uint16 // of the bucket
 	chains   []*chain
 	commands int // how many commands of the chains wait here
 	left     int // commands that were given up since the queue was last searched for them
-	ended    bool
 }
 
-// queueOf names the queue of a bucket. The buckets of a budget share a few queues, at most one
-// for every two processors on a large machine: more batches at a time would only be smaller
-// ones, and each costs a transaction.
-func (e *Executor) queueOf(at ledger.BucketID) ledger.BucketID {
-	if !unrouted(at) {
-		at.Index %= e.perBudget
-	}
-	return at
+// batcher makes batches from the queues of one budget. A queue is either ready or taken by
+// one batch, so a bucket never has two batches at a time:
+//
+//	enqueue ──▶ ready ──▶ take ──▶ commit ──▶ release ──▶ gone, if it is empty
+//	              ▲                              │
+//	              └──────────────────────────────┘
+//
+// A batcher ends with its last queue; the next chain gets a new one.
+type batcher struct {
+	e      *Executor
+	budget ledger.BudgetID     // without a key for a tenant's orders that have no bucket
+	access *semaphore.Weighted // see lockBudget
+
+	mu      sync.Mutex // its own, since all callers would wait for each other at one lock
+	queues  map[uint16]*queue
+	ready   []*queue // the longest waiting first
+	batches int      // that have begun; each has a goroutine
+	forming bool     // one of them has not taken its queues yet
+	ended   bool
 }
 
-// lockQueue finds or makes the queue of a bucket, and locks it.
-func (e *Executor) lockQueue(at ledger.BucketID) *queue {
-	id := e.queueOf(at)
+func newBatcher(e *Executor, id ledger.BudgetID) *batcher {
+	return &batcher{e: e, budget: id, access: semaphore.NewWeighted(maxBatches), queues: map[uint16]*queue{}}
+}
+
+// batcherOf gives the batcher of a budget, nil where the budget has no work.
+func (e *Executor) batcherOf(id ledger.BudgetID) *batcher {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.batchers[id]
+}
+
+// lockBatcher finds or makes the batcher of a budget, and locks it.
+func (e *Executor) lockBatcher(id ledger.BudgetID) *batcher {
 	for {
 		e.mu.Lock()
-		q := e.queues[id]
-		if q == nil {
-			q = &queue{e: e, id: id}
-			e.queues[id] = q
-			go q.run()
+		b := e.batchers[id]
+		if b == nil {
+			b = newBatcher(e, id)
+			e.batchers[id] = b
 		}
 		e.mu.Unlock()
-		if q.mu.Lock(); !q.ended {
-			return q
+		if b.mu.Lock(); !b.ended {
+			return b
 		}
-		q.mu.Unlock() // it ended since then
+		b.mu.Unlock() // it ended since then
 	}
 }
 
@@ -78,8 +87,16 @@ func (e *Executor) enqueue(c *chain) error {
 	if c.hasRoom() || t.cmd.Term != 0 {
 		limit = math.MaxInt
 	}
-	q := e.lockQueue(t.at)
-	defer q.mu.Unlock()
+	b := e.lockBatcher(t.at.Budget)
+	defer b.mu.Unlock()
+	q := b.queues[t.at.Index]
+	if q == nil {
+		q = &queue{index: t.at.Index}
+		b.queues[q.index], b.ready = q, append(b.ready, q)
+	}
+	if b.begin() {
+		go b.run()
+	}
 	if q.commands >= limit {
 		return &ledger.Rejection{
 			Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(q.commands + 1),
@@ -100,65 +117,97 @@ func waitsFor(at ledger.BucketID) string {
 	return "budget " + at.Budget.String()
 }
 
-// run commits batch after batch until nothing is left.
-func (q *queue) run() {
-	for {
+// begin counts one more batch if one is due, and reports whether it did. The caller holds mu,
+// and has to run that batch.
+func (b *batcher) begin() bool {
+	if len(b.ready) == 0 || b.forming || b.batches >= b.e.perBudget {
+		return false
+	}
+	b.batches++
+	b.forming = true
+	return true
+}
+
+// run commits a batch that has begun, and further ones while they are due.
+func (b *batcher) run() {
+	for more := true; more; {
 		// Callers that were just answered and commands on their way here run first,
 		// so that they join this batch. Where nobody waits for a processor that takes
 		// no time.
 		runtime.Gosched()
-		if q.end() {
-			return
+		b.e.turns.enter(b.budget.Tenant)
+		batch, from := b.take()
+		if len(batch) > 0 {
+			b.commit(batch)
 		}
-		q.e.turns.enter(q.id.Budget.Tenant)
-		if batch := q.next(); len(batch) > 0 {
-			q.commit(batch)
-		}
-		q.e.turns.leave()
+		b.e.turns.leave()
+		more = b.release(from)
 	}
 }
 
-// end takes the queue out of the executor if nothing is in it.
-func (q *queue) end() bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	invariant.Check(!q.ended, "queue %v commits two batches", q.id)
-	if len(q.chains) > 0 {
-		return false
-	}
-	q.ended = true
-	q.e.mu.Lock()
-	defer q.e.mu.Unlock()
-	invariant.Check(q.e.queues[q.id] == q, "there are two queues %v", q.id)
-	delete(q.e.queues, q.id)
-	return true
-}
-
-// next takes what waits, up to the limit, but for what was given up. Only a chain that
-// is longer than a whole batch is cut.
-func (q *queue) next() []part {
-	room, n, commands := q.e.cfg.BatchLimit, 0, 0
-	q.mu.Lock()
-	for _, c := range q.chains {
-		ready := len(c.ready())
-		if n > 0 && commands+ready > room {
+// take forms a batch from the queues that have waited longest. Under light load these are all
+// that are ready; under heavy load one is enough, and the next batch begins beside this one.
+func (b *batcher) take() (batch []part, from []*queue) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	invariant.Check(b.forming, "budget %v forms a batch that has not begun", b.budget)
+	limit, commands := b.e.cfg.BatchLimit, 0
+	for _, q := range b.ready {
+		if commands >= enoughCommands || commands > 0 && commands+q.commands > limit {
 			break
 		}
-		commands += ready
-		n++
+		commands += q.commands
+		batch, from = q.take(batch, limit), append(from, q)
 	}
-	q.commands -= commands
-	chains := q.chains[:n]
-	q.chains = q.chains[n:]
-	q.mu.Unlock()
-	batch := make([]part, 0, n)
-	for _, c := range chains {
-		if p := c.start(room); len(p.tasks) > 0 {
+	b.ready = slices.Delete(b.ready, 0, len(from))
+	b.forming = false
+	if b.begin() {
+		go b.run()
+	}
+	return batch, from
+}
+
+// take appends up to limit commands to a batch, but for those that were given up. Only a
+// chain that is longer than the limit is cut.
+func (q *queue) take(batch []part, limit int) []part {
+	n, commands := 0, 0
+	for _, c := range q.chains {
+		ready := len(c.ready())
+		if n > 0 && commands+ready > limit {
+			break
+		}
+		n, commands = n+1, commands+ready
+		if p := c.start(limit); len(p.tasks) > 0 {
 			batch = append(batch, p)
-			room -= len(p.tasks)
 		}
 	}
+	q.chains = q.chains[n:]
+	q.commands -= commands
 	return batch
+}
+
+// release ends a batch and gives its queues back. It reports whether the next batch has begun.
+func (b *batcher) release(from []*queue) (more bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, q := range from {
+		invariant.Check(b.queues[q.index] == q, "bucket %d of budget %v has two queues", q.index, b.budget)
+		if len(q.chains) > 0 {
+			b.ready = append(b.ready, q)
+		} else {
+			delete(b.queues, q.index)
+		}
+	}
+	b.batches--
+	if len(b.queues) > 0 {
+		return b.begin()
+	}
+	b.ended = true
+	b.e.mu.Lock()
+	defer b.e.mu.Unlock()
+	invariant.Check(b.batches == 0 && b.e.batchers[b.budget] == b, "the batcher of budget %v ends beside another batch", b.budget)
+	delete(b.e.batchers, b.budget)
+	return false
 }
 
 // sweep takes chains out of their queues whose caller has left. While a commit is
@@ -171,18 +220,20 @@ func (e *Executor) sweep(chains []chain) {
 		if !c.givenUp() {
 			continue
 		}
-		e.mu.Lock()
-		q := e.queues[e.queueOf(c.tasks[c.done].at)]
-		e.mu.Unlock()
-		if q != nil {
-			q.sweep(len(c.ready()))
+		at := c.tasks[c.done].at
+		if b := e.batcherOf(at.Budget); b != nil {
+			b.sweep(at.Index, len(c.ready()))
 		}
 	}
 }
 
-func (q *queue) sweep(abandoned int) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
+func (b *batcher) sweep(bucket uint16, abandoned int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	q := b.queues[bucket]
+	if q == nil {
+		return
+	}
 	if q.left += abandoned; q.left*scanPerAbandoned < q.commands {
 		return
 	}
@@ -194,154 +245,4 @@ func (q *queue) sweep(abandoned int) {
 		}
 		return left
 	})
-}
-
-// commit runs one batch, answers its commands, and takes their chains on.
-func (q *queue) commit(batch []part) {
-	q.settle(batch)
-	for _, p := range batch {
-		p.chain.proceed()
-	}
-}
-
-// settle runs a batch and answers its commands. A batch that a smaller one may fare better
-// than is run in halves.
-func (q *queue) settle(batch []part) {
-	start := time.Now()
-	out, err := q.apply(batch)
-	q.traceBatch(batch, start, out, err)
-	if err != nil && splits(err) {
-		if first, second := halves(batch); len(first) > 0 {
-			q.e.count.splits.Add(1)
-			q.settle(first)
-			if second[0].goesOn() {
-				q.settle(second)
-			}
-			return
-		}
-	}
-	for _, p := range batch {
-		if err != nil {
-			for range p.tasks {
-				p.chain.answer(ledger.Reply{Err: err})
-			}
-		} else {
-			q.answer(p, out[:len(p.tasks)])
-			out = out[len(p.tasks):]
-		}
-	}
-}
-
-// halves cuts a batch in two, or gives nothing for a single command. The buckets are kept
-// together, so that the commands of a damaged one are soon among themselves.
-func halves(batch []part) (first, second []part) {
-	slices.SortStableFunc(batch, func(a, b part) int { return cmp.Compare(a.tasks[0].at.Index, b.tasks[0].at.Index) })
-	if n := len(batch) / 2; n > 0 {
-		return batch[:n], batch[n:]
-	}
-	if p := batch[0]; len(p.tasks) > 1 {
-		n := len(p.tasks) / 2
-		return []part{{p.chain, p.tasks[:n]}}, []part{{p.chain, p.tasks[n:]}}
-	}
-	return nil, nil
-}
-
-// answer gives the commands of one chain what the store said. From a command on that
-// belongs to another bucket, the chain goes there.
-func (q *queue) answer(p part, out []store.Applied) {
-	for i := range p.tasks {
-		if to := out[i].Reroute; to != nil {
-			q.e.router.learn(out[i].Budget)
-			q.reroute(p.chain, p.tasks[i:], *to)
-			return
-		}
-		if out[i].Err == nil {
-			q.e.router.learn(out[i].Result.Definition)
-		}
-		p.chain.answer(out[i].Reply)
-	}
-}
-
-// reroute sends the next commands of a chain to the bucket that the store named.
-func (q *queue) reroute(c *chain, tasks []*task, to ledger.BucketID) {
-	q.e.count.reroutes.Add(uint64(len(tasks)))
-	if tasks[0].hops++; tasks[0].hops > maxHops {
-		c.answer(ledger.Reply{Err: &ledger.Rejection{
-			Code:    ledger.Unavailable,
-			Message: "the command's bucket kept changing", RetryAfter: 50 * time.Millisecond,
-		}})
-		return
-	}
-	for _, t := range tasks {
-		t.at = to
-	}
-}
-
-// apply runs the store's transaction. The batch serves many callers, so its
-// context is its own. A panic outside of a command's decision may have
-// happened anywhere: what became of the batch is unknown.
-func (q *queue) apply(batch []part) (out []store.Applied, err error) {
-	cmds := make([]*ledger.Command, 0, len(batch))
-	commands := map[ledger.BucketID]int{} // of each bucket
-	onBudget := false
-	for _, p := range batch {
-		if at := p.tasks[0].at; !unrouted(at) {
-			commands[at] += len(p.tasks)
-		}
-		for _, t := range p.tasks {
-			cmds = append(cmds, &t.cmd)
-			onBudget = onBudget || t.cmd.Op.OnBudget()
-		}
-	}
-	if len(commands) > 0 {
-		defer q.e.locks.lock(q.id.Budget, onBudget)()
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), q.e.cfg.CommitTimeout)
-	defer cancel()
-	defer func() {
-		if p := recover(); p != nil {
-			err = &ledger.Rejection{
-				Code: ledger.OutcomeUnknown, Message: "the batch failed inside the ledger",
-				Cause: fmt.Errorf("panic: %v\n%s", p, debug.Stack()),
-			}
-		}
-	}()
-	q.e.count.batch(len(cmds))
-	out, err = q.e.store.Apply(ctx, slices.Collect(maps.Keys(commands)), cmds)
-	if len(out) > 0 {
-		q.e.router.learn(out[len(out)-1].Budget)
-	}
-	attempts := attemptsOf(out, err)
-	if attempts > 1 {
-		q.e.count.conflicts.Add(1)
-		q.e.count.retries.Add(uint64(attempts - 1))
-	}
-	now := time.Now()
-	for id, n := range commands {
-		q.e.loads.batch(id, n, attempts, now)
-	}
-	return out, err
-}
-
-// attemptsOf is how often a batch's transaction was tried.
-func attemptsOf(out []store.Applied, err error) int {
-	var te *kv.TxError
-	switch {
-	case len(out) > 0:
-		return out[0].Attempts
-	case errors.As(err, &te):
-		return te.Attempts
-	}
-	return 1
-}
-
-// splits says whether a smaller batch may fare better: it was too large, or
-// one command among many has met a fault that is its own. A damaged store takes
-// no batch of any size.
-func splits(err error) bool {
-	var r *ledger.Rejection
-	if !errors.As(err, &r) || errors.Is(err, kv.ErrDamaged) {
-		return false
-	}
-	return r.Code == ledger.Internal || r.Code == ledger.Corrupt || errors.Is(err, kv.ErrTxTooLarge)
 }

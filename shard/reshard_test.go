@@ -311,12 +311,11 @@ func TestBudgetCommandsAmongBusyBuckets(t *testing.T) {
 
 func TestBudgetLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var ts budgetLocks
-		b := budget("b")
-		first, second := ts.lock(b, false), ts.lock(b, false)
+		b := newBatcher(nil, budget("b"))
+		first, second := b.lockBudget(false), b.lockBudget(false)
 		order := make(chan string, 4)
 		note := func(s string, alone bool) {
-			leave := ts.lock(b, alone)
+			leave := b.lockBudget(alone)
 			order <- s
 			time.Sleep(time.Second) // the clock runs: waiting here is seen as waiting
 			leave()
@@ -325,7 +324,7 @@ func TestBudgetLock(t *testing.T) {
 		synctest.Wait()
 		go note("bucket", false) // comes after the one that waits
 		synctest.Wait()
-		other := ts.lock(budget("other"), true)
+		other := newBatcher(nil, budget("other")).lockBudget(true)
 		other()
 		first()
 		synctest.Wait()
@@ -339,8 +338,11 @@ func TestBudgetLock(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
-		if got := <-order; got != "bucket" || len(ts.open) != 0 {
-			t.Errorf("%s went in next, %d locks are left", got, len(ts.open))
+		if got := <-order; got != "bucket" {
+			t.Errorf("%s went in next", got)
+		}
+		if !b.access.TryAcquire(maxBatches) {
+			t.Error("the lock is still held")
 		}
 	})
 }
@@ -349,14 +351,13 @@ func TestBudgetLock(t *testing.T) {
 // its buckets waiting: those that wait when one batch leaves go before the next.
 func TestBudgetLockIsFair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var ts budgetLocks
-		b := budget("b")
-		leave := ts.lock(b, true)
+		b := newBatcher(nil, budget("b"))
+		leave := b.lockBudget(true)
 		var through atomic.Int32
 		busy := make(chan struct{})
 		for range 3 {
 			go func() {
-				out := ts.lock(b, false)
+				out := b.lockBudget(false)
 				through.Add(1)
 				<-busy
 				out()
@@ -367,7 +368,7 @@ func TestBudgetLockIsFair(t *testing.T) {
 		go func() {
 			for range 2 {
 				leave()
-				leave = ts.lock(b, true)
+				leave = b.lockBudget(true)
 				next <- through.Load()
 			}
 			leave()
@@ -385,8 +386,8 @@ func TestBudgetLockIsFair(t *testing.T) {
 			}
 		}
 		synctest.Wait()
-		if len(ts.open) != 0 {
-			t.Errorf("%d locks are left", len(ts.open))
+		if !b.access.TryAcquire(maxBatches) {
+			t.Error("the lock is still held")
 		}
 	})
 }

@@ -120,8 +120,8 @@ func TestEverythingComesBack(t *testing.T) {
 		}
 		h.turns.mu.Lock()
 		defer h.turns.mu.Unlock()
-		if h.turns.running != 0 || h.turns.waiting.Len() != 0 || len(h.locks.open) != 0 {
-			t.Errorf("%d turns and %d budget locks are still in use", h.turns.running, len(h.locks.open))
+		if h.turns.running != 0 || h.turns.waiting.Len() != 0 {
+			t.Errorf("%d turns are still in use, and %d batches wait for one", h.turns.running, h.turns.waiting.Len())
 		}
 	}
 	for toPeer.works() {

@@ -9,21 +9,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// twoPerBucket is two reserves for each of a budget's n buckets.
-func twoPerBucket(t *testing.T, h *harness, id ledger.BudgetID, n int) (cmds []ledger.Command, at []uint16) {
-	t.Helper()
-	def, err := h.store.Definition(t.Context(), id)
+// reservesFor makes reserves of 1 unit for a budget, bucket by bucket: counts[i] of them for bucket i.
+// Their orders have numbers from first on.
+func (h *harness) reservesFor(id ledger.BudgetID, first int, counts ...int) (cmds []ledger.Command) {
+	h.t.Helper()
+	def, err := h.store.Definition(context.Background(), id)
 	if err != nil {
-		t.Fatal(err)
+		h.t.Fatal(err)
 	}
-	have := map[uint16]int{}
-	for i := 0; len(cmds) < 2*n; i++ {
-		b := def.Route(orderKey(i))
-		if have[b.Index]++; have[b.Index] <= 2 {
-			cmds, at = append(cmds, reserve(id, i, 1)), append(at, b.Index)
+	for bucket, n := range counts {
+		for i := first; n > 0; i++ {
+			if int(def.Route(orderKey(i)).Index) == bucket {
+				cmds, n = append(cmds, reserve(id, i, 1)), n-1
+			}
 		}
 	}
-	return cmds, at
+	return cmds
 }
 
 // What waits for several buckets of a budget goes into one transaction, and each bucket
@@ -32,7 +33,7 @@ func TestBucketsOfABudgetShareABatch(t *testing.T) {
 	h := open(t, DefaultConfig())
 	h.perBudget = 1
 	id := h.funded("b", 8, 8000, ledger.Policy{})
-	cmds, _ := twoPerBucket(t, h, id, 8)
+	cmds := h.reservesFor(id, 0, 2, 2, 2, 2, 2, 2, 2, 2)
 	opened := h.gate.shut()
 	h.start(reserve(id, 9999, 1))
 	<-h.gate.waiting
@@ -65,19 +66,19 @@ func TestBucketsOfABudgetShareABatch(t *testing.T) {
 }
 
 // A bucket whose row cannot be read fails its own commands, and none of the others that
-// wait in the same queue.
+// are in the same batch.
 func TestDamagedBucketHarmsNoOther(t *testing.T) {
 	h := open(t, DefaultConfig())
 	h.perBudget = 1
 	id := h.funded("b", 8, 8000, ledger.Policy{})
-	cmds, at := twoPerBucket(t, h, id, 8)
+	cmds := h.reservesFor(id, 0, 2, 2, 2, 2, 2, 2, 2, 2)
 	h.store.Set(h.store.Keys.Bucket(ledger.BucketID{Budget: id, Index: 5}), []byte{schema.CodecVersion, 1})
 	for i, r := range h.DoAll(context.Background(), cmds) {
 		switch {
-		case at[i] == 5:
+		case i/2 == 5:
 			h.code(r.Err, ledger.Corrupt)
 		case r.Err != nil:
-			t.Errorf("command %d on bucket %d: %v", i, at[i], r.Err)
+			t.Errorf("command %d on bucket %d: %v", i, i/2, r.Err)
 		}
 	}
 }

@@ -15,7 +15,8 @@ const _ = uint(1<<(sizeClasses-1) - maxBatchLimit) // does not compile where a b
 type Stats struct {
 	// Pending is the number of commands accepted and not yet answered.
 	Pending int64
-	// Queues is the number of queues with work: of budgets, and of orders without one.
+	// Queues is the number of budgets whose queues have work. A tenant's orders that have no
+	// budget count as one more.
 	Queues int
 	// Commands and Batches count what was sent to the store; Splits the
 	// batches that were halved, Reroutes the commands that changed queue.
@@ -76,7 +77,7 @@ func (e *Executor) Stats() Stats {
 		s.BatchSizes[i] = e.count.sizes[i].Load()
 	}
 	e.mu.Lock()
-	s.Queues = len(e.queues)
+	s.Queues = len(e.batchers)
 	e.mu.Unlock()
 	s.Active = e.loads.active(time.Now())
 	return s

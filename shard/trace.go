@@ -21,8 +21,8 @@ func recording(ctx context.Context) trace.Span {
 // traceBatch gives each recorded call in a batch a span of the batch's
 // transaction below its own: what comes before it in the call's span is the wait
 // in the bucket's queue.
-func (q *queue) traceBatch(batch []part, start time.Time, out []store.Applied, err error) {
-	var calls map[trace.Span]int // with how many of the batch's commands are theirs
+func traceBatch(batch []part, start time.Time, out []store.Applied, err error) {
+	var calls map[trace.Span][]*task // with those of the batch's commands that are theirs
 	all := 0
 	for _, p := range batch {
 		all += len(p.tasks)
@@ -30,19 +30,19 @@ func (q *queue) traceBatch(batch []part, start time.Time, out []store.Applied, e
 			continue
 		}
 		if calls == nil {
-			calls = map[trace.Span]int{}
+			calls = map[trace.Span][]*task{}
 		}
-		calls[p.chain.call.span] += len(p.tasks)
+		calls[p.chain.call.span] = append(calls[p.chain.call.span], p.tasks...)
 	}
 	if calls == nil {
 		return
 	}
 	end := time.Now()
-	for call, commands := range calls {
+	for call, tasks := range calls {
 		_, s := call.TracerProvider().Tracer(tracerName).Start(trace.ContextWithSpan(context.Background(), call), "batch",
 			trace.WithTimestamp(start), trace.WithAttributes(
-				attribute.String("coffer.bucket", q.id.String()),
-				attribute.Int("coffer.commands", commands),
+				attribute.String("coffer.bucket", tasks[0].at.String()),
+				attribute.Int("coffer.commands", len(tasks)),
 				attribute.Int("coffer.batch_commands", all),
 				attribute.Int("coffer.attempts", attemptsOf(out, err)),
 			))

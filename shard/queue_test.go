@@ -1,0 +1,118 @@
+package shard
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+)
+
+// stalled is a budget of six buckets whose commits wait at the gate.
+type stalled struct {
+	*harness
+	id   ledger.BudgetID
+	sent int
+}
+
+// stall runs a test with such a budget. Then it opens the gate, and all that was sent must be reserved without a conflict.
+func stall(t *testing.T, cfg Config, perBudget int, test func(*stalled)) {
+	t.Helper()
+	testengine.OnlyEmbedded(t, "it runs in fake time")
+	synctest.Test(t, func(t *testing.T) {
+		s := &stalled{harness: open(t, cfg)}
+		s.perBudget = perBudget
+		s.id = s.funded("b", 6, 60_000, ledger.Policy{})
+		synctest.Wait()
+		opened := s.gate.shut()
+		test(s)
+		opened()
+		synctest.Wait()
+		if got, stats := s.totals(s.id).Reserved, s.Stats(); got != int64(s.sent) || stats.Conflicts != 0 || stats.Queues != 0 {
+			t.Errorf("%d of %d units are reserved, with %d conflicts, and %d budgets have work", got, s.sent, stats.Conflicts, stats.Queues)
+		}
+	})
+}
+
+// send sends so many reserves to each bucket, one after the other.
+func (s *stalled) send(counts ...int) {
+	for _, c := range s.reservesFor(s.id, 10_000*s.sent, counts...) {
+		s.start(c)
+		s.sent++
+		synctest.Wait()
+	}
+}
+
+// want checks how many batches have come to the gate, and how many commands wait for each bucket.
+func (s *stalled) want(batches int, queued ...int) {
+	s.t.Helper()
+	synctest.Wait()
+	got := make([]int, len(queued))
+	for i := range got {
+		got[i] = s.queued(ledger.BucketID{Budget: s.id, Index: uint16(i)})
+	}
+	if n := len(s.gate.waiting); n != batches || !slices.Equal(got, queued) {
+		s.t.Errorf("%d batches came to the store and %v commands wait, want %d and %v", n, got, batches, queued)
+	}
+}
+
+func TestBatchesFollowTheLoad(t *testing.T) {
+	const full = enoughCommands
+	for _, tc := range []struct {
+		name           string
+		limit, batches int
+		sent, left     []int
+	}{
+		{"few commands share one batch", 512, 1, []int{2, 2, 2, 2, 2, 2}, []int{0, 0, 0, 0, 0, 0}},
+		{"a batch with enough takes no further bucket", 512, 2, []int{full - 1, 1, 1}, []int{0, 0, 0}},
+		{"a budget has four batches at most", 512, 4, []int{full, full, full, full, full, 1}, []int{0, 0, 0, 0, full, 1}},
+		{"a bucket that does not fit gets a batch of its own", 4, 2, []int{3, 2}, []int{0, 0}},
+		{"a bucket has one batch at a time", 4, 2, []int{9, 1}, []int{5, 0}},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			cfg := DefaultConfig()
+			cfg.BatchLimit = tc.limit
+			stall(t, cfg, 4, func(s *stalled) {
+				for range maxBatches { // no batch is formed before all commands wait
+					s.turns.enter("other")
+				}
+				s.send(tc.sent...)
+				for range maxBatches {
+					s.turns.leave()
+				}
+				s.want(tc.batches, tc.left...)
+			})
+		})
+	}
+}
+
+func TestSlowBatchHoldsUpOnlyItsOwnBuckets(t *testing.T) {
+	stall(t, DefaultConfig(), 4, func(s *stalled) {
+		s.send(3, 0, 0, 0, 1)
+		s.want(2, 2, 0, 0, 0, 0)
+	})
+}
+
+func TestBusyBucketKeepsNoOtherWaiting(t *testing.T) {
+	cfg := DefaultConfig()
+	cfg.BatchLimit = 2
+	stall(t, cfg, 1, func(s *stalled) {
+		s.send(7, 2, 2)
+		for i, left := range [][]int{{6, 2, 2}, {6, 0, 2}, {6, 0, 0}, {4, 0, 0}} {
+			s.want(i+1, left...)
+			s.gate.pass()
+		}
+	})
+}
+
+func TestFullQueueRefusesOnlyItsOwnBucket(t *testing.T) {
+	cfg := DefaultConfig()
+	cfg.QueueLimit = 2
+	stall(t, cfg, 1, func(s *stalled) {
+		s.send(3)
+		s.refused(s.reservesFor(s.id, 5000, 1)[0], ledger.Overloaded)
+		s.send(0, 0, 0, 0, 2)
+		s.want(1, 2, 0, 0, 0, 2)
+	})
+}
