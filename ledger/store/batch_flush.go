@@ -23,7 +23,7 @@ func (b *batch) touch(st *bucketState, en *ledger.Entry) {
 	st.Balances = en.After
 	st.Seq = en.Seq
 	if st.writer.Count == 0 {
-		st.writer.Entries = slices.Grow(st.writer.Entries, min(entrySize*len(b.rows), schema.MaxBlockBytes))
+		st.writer.Entries = slices.Grow(st.writer.Entries, min(entrySize*len(b.rows)/len(b.buckets), schema.MaxBlockBytes))
 	}
 	st.writer.Add(en)
 	if len(st.writer.Entries) >= schema.MaxBlockBytes-2048 {
