@@ -56,12 +56,6 @@ var commandKind = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs().
 
 // requestIn is the request that a command carries, nil for none.
 func requestIn(m *cofferv1.Command) proto.Message {
-	switch c := m.GetCommand().(type) { // nearly all are one of these, and reflection is slow
-	case *cofferv1.Command_Reserve:
-		return c.Reserve
-	case *cofferv1.Command_Commit:
-		return c.Commit
-	}
 	kind := m.ProtoReflect().WhichOneof(commandKind)
 	if kind == nil {
 		return nil
