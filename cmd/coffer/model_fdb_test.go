@@ -74,14 +74,7 @@ func (d *distance) carry(to, from net.Conn) {
 // network leads to the first of them alone, also for the others.
 func farCluster(t *testing.T, places ...string) (place string, d *distance) {
 	t.Helper()
-	dir := t.TempDir()
-	script := func(args ...string) {
-		t.Helper()
-		if out, err := exec.Command("../../.ci/fdb", args...).CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", args, err, out)
-		}
-	}
-	t.Cleanup(func() { script("stop", dir) })
+	dir := clusterFolder(t)
 	file, listen, list := filepath.Join(dir, "fdb.cluster"), filepath.Join(dir, "listen"), ""
 	for i := range max(1, len(places)) {
 		at := freePort(t)
@@ -96,7 +89,7 @@ func farCluster(t *testing.T, places ...string) (place string, d *distance) {
 			d = &distance{}
 			d.between(t, at, "127.0.0.2:"+port)
 		}
-		script("again", dir, port)
+		fdbScript(t, "again", dir, port)
 		if err := os.RemoveAll(listen); err != nil {
 			t.Fatal(err)
 		}
@@ -105,7 +98,7 @@ func farCluster(t *testing.T, places ...string) (place string, d *distance) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	if len(places) > 0 {
-		script("regions", "both", dir)
+		fdbScript(t, "regions", "both", dir)
 	}
 	return "fdb:" + file, d
 }
