@@ -27,7 +27,7 @@
 //
 // Each bucket has a queue, and a budget's batcher takes queue after queue until a batch has
 // enough commands. So under light load the buckets share one transaction, and under heavy
-// load a few batches commit side by side, each with buckets of its own.
+// load, or after a slow commit, a few batches commit side by side, each with buckets of its own.
 //
 // A command on the budget as a whole, or a move between two buckets, commits
 // while no other batch of that budget does (lockBudget): it would conflict with

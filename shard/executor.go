@@ -44,7 +44,7 @@ type Executor struct {
 const minPerBudget = 4
 
 // unroutedQueues is how many queues a tenant's commands on orders that have no
-// bucket are spread over, so that one slow commit does not hold up all of them.
+// bucket are spread over, so that several batches can take them side by side.
 const unroutedQueues = 16
 
 const _ = uint16(unroutedQueues - 1) // a queue's number stands where a bucket has its index

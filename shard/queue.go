@@ -14,9 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
-// enoughCommands is the size from which a batch takes no further bucket. The transaction is
-// a small part of its cost then, and other buckets are better served beside it.
+// enoughCommands is the size from which a batch leaves further buckets to other batches. The
+// transaction is a small part of its cost then.
 const enoughCommands = 64
+
+// slowBatch is how long a batch may take before its buckets are parted. One of them may be the
+// reason, and to share a transaction saves little beside such a wait.
+const slowBatch = 20 * time.Millisecond
 
 // scanPerAbandoned bounds how many commands of a queue are looked at for each one that
 // was given up.
@@ -26,8 +30,9 @@ const scanPerAbandoned = 16
 type queue struct {
 	index    uint16 // of the bucket
 	chains   []*chain
-	commands int // how many commands of the chains wait here
-	left     int // commands that were given up since the queue was last searched for them
+	commands int  // how many commands of the chains wait here
+	left     int  // commands that were given up since the queue was last searched for them
+	slow     bool // its last batch took longer than slowBatch
 }
 
 // batcher makes batches from the queues of one budget. A queue is either ready or taken by
@@ -114,7 +119,7 @@ func waitsFor(at ledger.BucketID) string {
 	if unrouted(at) {
 		return fmt.Sprintf("orders of tenant %q that have no bucket", at.Budget.Tenant)
 	}
-	return "budget " + at.Budget.String()
+	return fmt.Sprintf("bucket %d of budget %s", at.Index, at.Budget)
 }
 
 // begin counts one more batch if one is due, and reports whether it did. The caller holds mu,
@@ -137,23 +142,24 @@ func (b *batcher) run() {
 		runtime.Gosched()
 		b.e.turns.enter(b.budget.Tenant)
 		batch, from := b.take()
+		began := time.Now()
 		if len(batch) > 0 {
 			b.commit(batch)
 		}
 		b.e.turns.leave()
-		more = b.release(from)
+		more = b.release(from, time.Since(began) > slowBatch)
 	}
 }
 
-// take forms a batch from the queues that have waited longest. Under light load these are all
-// that are ready; under heavy load one is enough, and the next batch begins beside this one.
+// take forms a batch from the queues that have waited longest. Where it leaves some, the next
+// batch begins beside it.
 func (b *batcher) take() (batch []part, from []*queue) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	invariant.Check(b.forming, "budget %v forms a batch that has not begun", b.budget)
-	limit, commands := b.e.cfg.BatchLimit, 0
+	enough, limit, commands := b.enough(), b.e.cfg.BatchLimit, 0
 	for _, q := range b.ready {
-		if commands >= enoughCommands || commands > 0 && commands+q.commands > limit {
+		if commands > 0 && (commands >= enough || commands+q.commands > limit) {
 			break
 		}
 		commands += q.commands
@@ -165,6 +171,19 @@ func (b *batcher) take() (batch []part, from []*queue) {
 		go b.run()
 	}
 	return batch, from
+}
+
+// enough is the size from which the batch that is being formed takes no further queue: its even
+// part of what is ready, among the batches that the budget may still have. The caller holds mu.
+func (b *batcher) enough() int {
+	ready, least := 0, enoughCommands
+	for _, q := range b.ready {
+		ready += q.commands
+		if q.slow {
+			least = 1
+		}
+	}
+	return max(least, ready/(b.e.perBudget-b.batches+1))
 }
 
 // take appends up to limit commands to a batch, but for those that were given up. Only a
@@ -187,12 +206,13 @@ func (q *queue) take(batch []part, limit int) []part {
 }
 
 // release ends a batch and gives its queues back. It reports whether the next batch has begun.
-func (b *batcher) release(from []*queue) (more bool) {
+func (b *batcher) release(from []*queue, slow bool) (more bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, q := range from {
 		invariant.Check(b.queues[q.index] == q, "bucket %d of budget %v has two queues", q.index, b.budget)
 		if len(q.chains) > 0 {
+			q.slow = slow
 			b.ready = append(b.ready, q)
 		} else {
 			delete(b.queues, q.index)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
@@ -44,6 +45,18 @@ func (s *stalled) send(counts ...int) {
 	}
 }
 
+// sendAtOnce is send, but no batch is formed before all commands wait.
+func (s *stalled) sendAtOnce(counts ...int) {
+	for range maxBatches {
+		s.turns.enter("other")
+	}
+	s.send(counts...)
+	for range maxBatches {
+		s.turns.leave()
+	}
+	synctest.Wait()
+}
+
 // want checks how many batches have come to the gate, and how many commands wait for each bucket.
 func (s *stalled) want(batches int, queued ...int) {
 	s.t.Helper()
@@ -66,7 +79,8 @@ func TestBatchesFollowTheLoad(t *testing.T) {
 	}{
 		{"few commands share one batch", 512, 1, []int{2, 2, 2, 2, 2, 2}, []int{0, 0, 0, 0, 0, 0}},
 		{"a batch with enough takes no further bucket", 512, 2, []int{full - 1, 1, 1}, []int{0, 0, 0}},
-		{"a budget has four batches at most", 512, 4, []int{full, full, full, full, full, 1}, []int{0, 0, 0, 0, full, 1}},
+		{"four batches take all that fits into them", 512, 4, []int{full, full, full, full, full, full}, []int{0, 0, 0, 0, 0, 0}},
+		{"a budget has four batches at most", 4, 4, []int{4, 4, 4, 4, 4, 1}, []int{0, 0, 0, 0, 4, 1}},
 		{"a bucket that does not fit gets a batch of its own", 4, 2, []int{3, 2}, []int{0, 0}},
 		{"a bucket has one batch at a time", 4, 2, []int{9, 1}, []int{5, 0}},
 	} {
@@ -74,13 +88,7 @@ func TestBatchesFollowTheLoad(t *testing.T) {
 			cfg := DefaultConfig()
 			cfg.BatchLimit = tc.limit
 			stall(t, cfg, 4, func(s *stalled) {
-				for range maxBatches { // no batch is formed before all commands wait
-					s.turns.enter("other")
-				}
-				s.send(tc.sent...)
-				for range maxBatches {
-					s.turns.leave()
-				}
+				s.sendAtOnce(tc.sent...)
 				s.want(tc.batches, tc.left...)
 			})
 		})
@@ -92,6 +100,20 @@ func TestSlowBatchHoldsUpOnlyItsOwnBuckets(t *testing.T) {
 		s.send(3, 0, 0, 0, 1)
 		s.want(2, 2, 0, 0, 0, 0)
 	})
+}
+
+// One bucket may be why a batch was slow, and the others must not be tied to it for ever.
+func TestBucketsOfASlowBatchPart(t *testing.T) {
+	for took, next := range map[time.Duration]int{slowBatch / 2: 1, 2 * slowBatch: 4} {
+		stall(t, DefaultConfig(), 4, func(s *stalled) {
+			s.sendAtOnce(1, 1, 1, 1)
+			s.send(1, 1, 1, 1)
+			s.want(1, 1, 1, 1, 1)
+			time.Sleep(took)
+			s.gate.pass()
+			s.want(1+next, 0, 0, 0, 0)
+		})
+	}
 }
 
 func TestBusyBucketKeepsNoOtherWaiting(t *testing.T) {
