@@ -63,7 +63,7 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		}
 		entries, more = entries+n, more || rest
 	}
-	n, rest, err := x.backfill(ctx)
+	n, rest, err := x.backfill(ctx, backfillBlocks)
 	return entries + n, more || rest, err
 }
 
@@ -127,6 +127,11 @@ func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, 
 			return entries, false, err
 		}
 		n, err := x.advance(ctx, at, page.Next, page.Blocks)
+		for errors.Is(err, kv.ErrTxTooLarge) && len(page.Blocks) > 1 { // orders with long attributes
+			half := len(page.Blocks) / 2
+			page.Blocks, page.Next, page.More = page.Blocks[:half], page.Ends[half-1], true
+			n, err = x.advance(ctx, at, page.Next, page.Blocks)
+		}
 		if errors.Is(err, errMoved) {
 			return entries, false, nil
 		}
@@ -156,15 +161,16 @@ func (x *Lists) advance(ctx context.Context, from, to event.Position, blocks []*
 	return entries, err
 }
 
-// backfill indexes the next of the blocks that were there when the index began.
-func (x *Lists) backfill(ctx context.Context) (entries int, more bool, err error) {
+// backfill indexes the next of the blocks that were there when the index began: up to limit
+// of them, and fewer where their rows do not fit into a transaction.
+func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		from, ok, err := tx.Get(x.keys.IndexBackfill()).Wait()
 		if err != nil || !ok {
 			return err
 		}
 		rest := kv.Range{Begin: x.keys.Absolute(from), End: x.keys.Table(schema.TableBlock).All().End}
-		rows, cut, err := tx.Snapshot().Range(rest, kv.RangeOptions{Limit: backfillBlocks}).Wait()
+		rows, cut, err := tx.Snapshot().Range(rest, kv.RangeOptions{Limit: limit}).Wait()
 		if err != nil {
 			return err
 		}
@@ -182,6 +188,9 @@ func (x *Lists) backfill(ctx context.Context) (entries int, more bool, err error
 		entries, err = x.add(tx, blocks, true)
 		return err
 	})
+	if errors.Is(err, kv.ErrTxTooLarge) && limit > 1 {
+		return x.backfill(ctx, limit/2)
+	}
 	return entries, more, err
 }
 

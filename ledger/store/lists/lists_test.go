@@ -252,3 +252,32 @@ func TestIndexFollowsEverything(t *testing.T) {
 		}
 	})
 }
+
+// Attributes are not in the ledger's entries, so a few blocks can make more rows than a transaction takes.
+func TestFullBlocksOfLongAttributes(t *testing.T) {
+	const blocks, each = 4, 500
+	s := storetest.New(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", blocks*each))
+	follow(s)
+	attributes := make([]ledger.Attribute, ledger.MaxAttributes)
+	for i := range attributes {
+		attributes[i] = ledger.Attribute{Name: fmt.Sprintf("%0*d", ledger.MaxAttributeName, i), Value: fmt.Sprintf("%0*d", ledger.MaxIDBytes, i)}
+	}
+	for b := range blocks {
+		cmds := make([]ledger.Command, each)
+		for i := range cmds {
+			cmds[i] = storetest.Reserve("spring", fmt.Sprint("o", b*each+i), 1)
+			cmds[i].Attributes = attributes
+		}
+		s.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, cmds...)
+	}
+	for _, how := range []string{"followed", "made again"} {
+		follow(s)
+		if n := len(list(s, lists.Query{Attributes: attributes[:1]}, 0)); n != blocks*each {
+			t.Errorf("the index that was %s has %d of %d orders", how, n, blocks*each)
+		}
+		if err := s.Lists.Drop(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
