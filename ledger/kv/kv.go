@@ -17,7 +17,7 @@ const (
 	// MaxValueBytes is the largest value.
 	MaxValueBytes = 100_000
 	// MaxTxBytes bounds the keys, values and conflict ranges of one
-	// transaction. Stay below a tenth of it.
+	// transaction, with some dozen bytes more for each. Stay below a tenth of it.
 	MaxTxBytes = 10_000_000
 	// MaxTxAge is how long after its read version a transaction may still
 	// read and commit.

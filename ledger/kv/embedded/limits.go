@@ -15,6 +15,14 @@ var keysEnd = []byte{0xFF}
 // two for the place in its group. The last two are the caller's.
 const stampLen = kv.StampBytes - 2
 
+// What FoundationDB 7.3 counts against a transaction's size besides keys and values:
+// its client's sizeof(MutationRef) and sizeof(KeyRangeRef). It merges what repeats or
+// overlaps before it counts, which this engine does not.
+const (
+	mutationBytes = 44
+	conflictBytes = 24
+)
+
 func checkReadKey(op string, key []byte) error {
 	if len(key) > kv.MaxKeyBytes {
 		return keyTooLarge(op, len(key))

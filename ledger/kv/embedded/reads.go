@@ -35,7 +35,7 @@ func (r *readSet) release() {
 
 func (r *readSet) addPoint(hash uint64, key []byte) {
 	r.points = append(r.points, point{hash, r.keys.copy(key)})
-	r.bytes += 2*len(key) + 1
+	r.bytes += conflictBytes + 2*len(key) + 1
 }
 
 func (r *readSet) addRange(begin, end []byte) {
@@ -43,7 +43,7 @@ func (r *readSet) addRange(begin, end []byte) {
 		return
 	}
 	r.ranges = append(r.ranges, span{r.keys.copy(begin), r.keys.copy(end)})
-	r.bytes += len(begin) + len(end)
+	r.bytes += conflictBytes + len(begin) + len(end)
 }
 
 // touches says whether anything in the set lies in sp.

@@ -235,7 +235,7 @@ func (t *tx) AddWriteConflict(r kv.Range) {
 		return
 	}
 	w := t.writeSet()
-	w.bytes += len(r.Begin) + len(r.End)
+	w.bytes += conflictBytes + len(r.Begin) + len(r.End)
 	if isPoint(r) {
 		w.points = append(w.points, point{t.store.hash(r.Begin), w.keys.copy(r.Begin)})
 		return

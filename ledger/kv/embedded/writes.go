@@ -199,7 +199,7 @@ func (w *writeSet) set(hash uint64, key, value []byte) {
 func (w *writeSet) clear(hash uint64, key []byte) {
 	k := w.keys.copy(key)
 	w.ops = append(w.ops, op{kind: opClear, hash: hash, key: k})
-	w.bytes += opBytes(key, nil)
+	w.bytes += opBytes(key, nil) + len(key) + 1 // as a range, which has an end
 	o, _ := w.enter(hash, k)
 	o.state, o.value, o.adds = stateAbsent, nil, nil
 }
@@ -207,7 +207,7 @@ func (w *writeSet) clear(hash uint64, key []byte) {
 func (w *writeSet) clearRange(begin, end []byte) {
 	sp := span{w.keys.copy(begin), w.keys.copy(end)}
 	w.ops = append(w.ops, op{kind: opClearRange, key: sp.begin, value: sp.end})
-	w.bytes += 2 * (len(begin) + len(end))
+	w.bytes += mutationBytes + conflictBytes + 2*(len(begin)+len(end))
 	for i := range w.own {
 		if o := &w.own[i]; sp.contains(o.key) {
 			o.state, o.value, o.adds = stateAbsent, nil, nil
@@ -245,7 +245,7 @@ func (w *writeSet) add(hash uint64, key, operand []byte) {
 func (w *writeSet) stampedKey(key []byte, offset int, value []byte, after kv.Version) {
 	k, v := w.keys.copy(key), w.values.copy(value)
 	w.ops = append(w.ops, op{kind: opStampedKey, offset: int32(offset), key: k, value: v})
-	w.bytes += opBytes(key, value)
+	w.bytes += mutationBytes + len(key) + kv.StampOffsetBytes + len(value) // no conflict range yet
 	low, high := w.keys.copy(key), w.keys.grow(len(key)+1)
 	var stamp [stampLen]byte
 	binary.BigEndian.PutUint64(stamp[:], uint64(after))
@@ -261,7 +261,7 @@ func (w *writeSet) stampedKey(key []byte, offset int, value []byte, after kv.Ver
 func (w *writeSet) stampedValue(hash uint64, key, value []byte, offset int) {
 	k, v := w.keys.copy(key), w.values.copy(value)
 	w.ops = append(w.ops, op{kind: opStampedValue, offset: int32(offset), hash: hash, key: k, value: v})
-	w.bytes += opBytes(key, value)
+	w.bytes += opBytes(key, value) + kv.StampOffsetBytes
 	o, _ := w.enter(hash, k)
 	o.state, o.value, o.adds = stateUnreadable, nil, nil
 }
@@ -285,7 +285,9 @@ func (w *writeSet) inOrder() []int32 {
 
 // opBytes is what a write of one key counts against the transaction's size:
 // the mutation, and the two ends of its write conflict range.
-func opBytes(key, value []byte) int { return 3*len(key) + len(value) + 1 }
+func opBytes(key, value []byte) int {
+	return mutationBytes + conflictBytes + 3*len(key) + len(value) + 1
+}
 
 // addLittleEndian puts base+operand into sum, which has operand's length, and
 // returns it: base is cut or zero-extended to that length and the carry out

@@ -78,8 +78,7 @@ var limitCases = []testCase{
 		}
 	}},
 	{"transaction size at and over its edge", func(e *env) {
-		// Engines count keys and conflict ranges a little differently, so the
-		// edge is met from 1% on either side.
+		// The edge is met from 1% on either side; the next case meets it to the byte.
 		value := bytes.Repeat([]byte{7}, kv.MaxValueBytes)
 		write := func(n int) kv.Tx {
 			tx := e.begin()
@@ -100,6 +99,45 @@ var limitCases = []testCase{
 		}
 		e.fails(write(kv.MaxTxBytes/kv.MaxValueBytes+1), kv.ErrTxTooLarge)
 		e.stored("100", absent)
+	}},
+	{"transaction size counts every mutation and conflict range", func(e *env) {
+		// What FoundationDB 7.3 counts besides keys and values.
+		const mutation, conflict = 44, 24
+		k := len(e.key("a"))
+		point, span := conflict+2*k+1, conflict+2*k
+		set := mutation + k + point
+		value := make([]byte, kv.MaxValueBytes)
+		stamp := value[:10]
+		stamped := len(stamp) + kv.StampOffsetBytes
+		// Nothing here overlaps or touches, for FoundationDB would merge it.
+		ops := []struct {
+			size int
+			do   func(kv.Tx)
+		}{
+			{point, func(tx kv.Tx) { e.want(tx, "a", absent) }},
+			{span, func(tx kv.Tx) { tx.AddReadConflict(e.rng("b", "c")) }},
+			{span, func(tx kv.Tx) { tx.AddWriteConflict(e.rng("d", "e")) }},
+			{mutation + 2*k + span, func(tx kv.Tx) { tx.ClearRange(e.rng("f", "g")) }},
+			{mutation + 2*k + 1 + point, func(tx kv.Tx) { tx.Clear(e.key("h")) }},
+			{set + 1, func(tx kv.Tx) { tx.Add(e.key("i"), []byte{1}) }},
+			{set + stamped, func(tx kv.Tx) { tx.SetStampedValue(e.key("j"), stamp, 0) }},
+			{mutation + k + stamped, func(tx kv.Tx) { tx.SetStampedKey(append(e.key("k"), stamp...), k, nil) }},
+		}
+		write := func(size int) kv.Tx {
+			tx := e.begin()
+			for _, op := range ops {
+				op.do(tx)
+				size -= op.size
+			}
+			for name := byte(0x80); size > 0; name++ {
+				n := min(size-set, len(value))
+				tx.Set(append(e.key(""), name), value[:n])
+				size -= set + n
+			}
+			return tx
+		}
+		e.fails(write(kv.MaxTxBytes+1), kv.ErrTxTooLarge)
+		e.commit(write(kv.MaxTxBytes))
 	}},
 	{"system keys rejected", func(e *env) {
 		for _, key := range []string{"\xff", "\xff0123456789", "\xff\xff/0123456789"} {
