@@ -146,7 +146,7 @@ func (c Config) combination() (errs []error) {
 		}
 	}
 	if simple := []string{"hot", "spread", "batch", "zipf"}; (c.Target == "noop" || c.Target == "tigerbeetle") && !slices.Contains(simple, c.Workload) {
-		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s (allowed: %s): it takes reserves and commits alone", c.Workload, c.Target, strings.Join(simple, ", ")))
+		errs = append(errs, fmt.Errorf("workload %s does not run on the target %s (allowed: %s)", c.Workload, c.Target, strings.Join(simple, ", ")))
 	}
 	if c.Target == "postgres" && c.Workload == "expiry-storm" {
 		errs = append(errs, errors.New("workload expiry-storm does not run on postgres: its schema has no scanner"))

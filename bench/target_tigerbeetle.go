@@ -35,7 +35,7 @@ type tigerbeetle struct {
 
 func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
 	if _, err := exec.LookPath("tigerbeetle"); err != nil {
-		return nil, fmt.Errorf("the program tigerbeetle is not there; install the version that %s/go.mod names: %w", tigerbeetleModule, err)
+		return nil, fmt.Errorf("get its program from github.com/tigerbeetle/tigerbeetle, in the version of the client in %s/go.mod: %w", tigerbeetleModule, err)
 	}
 	if _, err := os.Stat(filepath.Join(tigerbeetleModule, "go.mod")); err != nil {
 		return nil, fmt.Errorf("run this in the folder of Coffer's source, which has the program for TigerBeetle: %w", err)
