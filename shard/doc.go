@@ -66,9 +66,9 @@
 //
 // From the call to the disk, file by file: rpc/reservation.go and rpc/execute.go hand the
 // command over; here executor.go lets it in, router.go names its bucket, chain.go and
-// forward.go find the queue, queue.go makes the batch and batch.go runs it; ledger/store has apply.go,
-// batch.go (load), batch_run.go (which asks ledger.Decide) and batch_flush.go; the engine of
-// one machine has commit.go and pipeline.go.
+// forward.go find the queue, queue.go makes the batch and batch.go runs it; ledger/store has
+// apply.go, batch.go (load), batch_run.go (which asks ledger.Decide) and batch_flush.go; the
+// engine of one machine has commit.go and pipeline.go.
 //
 // A command changes goroutine five times on its way to the disk and back:
 //
