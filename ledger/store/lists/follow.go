@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// enoughEntries ends what one transaction indexes. Those of customers wait while it is
-	// applied: with eight times as many for some milliseconds.
-	enoughEntries = 256
+	// pageEntries is the most that one transaction indexes, unless a single block has more.
+	// Those of customers wait while it is applied: with eight times as many for some milliseconds.
+	pageEntries = 256
 	// pagesInTurn is how many such transactions a busy partition gets before the others are looked at.
 	pagesInTurn = 16
 	// backfillBlocks is how many blocks are read at once of those that were there before;
@@ -122,16 +122,11 @@ func (x *Lists) begin(ctx context.Context) error {
 // partition indexes what comes after a position, for one turn.
 func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, more bool, err error) {
 	for range pagesInTurn {
-		page, err := x.outbox.ReadBlocks(ctx, at, enoughEntries)
+		page, err := x.outbox.ReadBlocks(ctx, at, pageEntries)
 		if err != nil || page.Next == at {
 			return entries, false, err
 		}
 		n, err := x.advance(ctx, at, page.Next, page.Blocks)
-		for errors.Is(err, kv.ErrTxTooLarge) && len(page.Blocks) > 1 { // orders with long attributes
-			half := len(page.Blocks) / 2
-			page.Blocks, page.Next, page.More = page.Blocks[:half], page.Ends[half-1], true
-			n, err = x.advance(ctx, at, page.Next, page.Blocks)
-		}
 		if errors.Is(err, errMoved) {
 			return entries, false, nil
 		}
@@ -205,14 +200,16 @@ type touched struct {
 // run again where one of them changes meanwhile: who follows their events need not care, since
 // the change is an event that comes later.
 func (x *Lists) add(tx kv.Tx, blocks []*ledger.Block, pinned bool) (entries int, err error) {
-	rows := make(map[ledger.OrderKey]*touched, enoughEntries)
+	for _, b := range blocks {
+		entries += len(b.Entries)
+	}
+	rows := make(map[ledger.OrderKey]*touched, entries)
 	var order []*touched
 	r := kv.Reader(tx)
 	if !pinned {
 		r = tx.Snapshot()
 	}
 	for _, b := range blocks {
-		entries += len(b.Entries)
 		for i := range b.Entries {
 			en := &b.Entries[i]
 			if en.Order == "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -279,5 +280,38 @@ func TestFullBlocksOfLongAttributes(t *testing.T) {
 		if err := s.Lists.Drop(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestPagesOfBlocksKeepTheirLimit(t *testing.T) {
+	s := storetest.New(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1000))
+	bucket := ledger.BucketID{Budget: storetest.Budget("spring")}
+	at, err := s.Outbox.EndOfEvents(t.Context(), schema.PartitionOf(bucket))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const limit = 20
+	pages := [][]int{{12, 8}, {12}, {9}, {30}, slices.Repeat([]int{1}, limit), {1, 2}} // the entries of each block
+	for b, entries := range slices.Concat(pages...) {
+		cmds := make([]ledger.Command, entries)
+		for i := range cmds {
+			cmds[i] = storetest.Reserve("spring", fmt.Sprintf("o%d-%d", b, i), 1)
+		}
+		s.Batch(bucket, cmds...)
+	}
+	for i, want := range pages {
+		page, err := s.Outbox.ReadBlocks(t.Context(), at, limit)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []int
+		for _, b := range page.Blocks {
+			got = append(got, len(b.Entries))
+		}
+		if more := i < len(pages)-1; !slices.Equal(got, want) || page.More != more || len(page.Ends) != len(want) {
+			t.Fatalf("page %d has blocks of %v entries, %d ends and more=%t, want %v and more=%t", i, got, len(page.Ends), page.More, want, more)
+		}
+		at = page.Next
 	}
 }

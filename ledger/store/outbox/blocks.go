@@ -24,10 +24,10 @@ type BlockPage struct {
 // for nothing.
 const pageBlocks = 8 * BlocksAtOnce
 
-// ReadBlocks reads what comes after a cursor in its partition as the ledger has it: the
-// blocks of all tenants, until they have enough entries. It refuses cursors as ReadEvents
-// does. A block that cannot be read has no entries; the audit says why.
-func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, enough int) (BlockPage, error) {
+// ReadBlocks reads what comes after a cursor in its partition as the ledger has it: blocks of
+// all tenants with up to limit entries, or one block that has more. It refuses cursors as
+// ReadEvents does. A block that cannot be read has no entries; the audit says why.
+func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int) (BlockPage, error) {
 	var page BlockPage
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		r := tx.Snapshot()
@@ -41,46 +41,41 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, enough in
 			return err
 		}
 		page = BlockPage{Next: named.Next, More: named.More}
-		for entries := 0; len(pointers) > 0; {
-			n := min(len(pointers), BlocksAtOnce)
-			blocks, err := s.blocksAt(r, pointers[:n])
-			if err != nil {
-				return err
-			}
-			page.Blocks = append(page.Blocks, blocks...)
-			for i, b := range blocks {
-				entries += len(b.Entries)
-				page.Ends = append(page.Ends, SameOrder(pointers[i].at))
-			}
-			last := pointers[n-1].at
-			if pointers = pointers[n:]; len(pointers) > 0 && entries >= enough {
-				page.Next, page.More = SameOrder(last), true
-				return nil
-			}
+		if page.Blocks, err = s.blocksAt(r, pointers, limit); err != nil {
+			return err
+		}
+		for i := range page.Blocks {
+			page.Ends = append(page.Ends, SameOrder(pointers[i].at))
+		}
+		if n := len(page.Blocks); n < len(pointers) {
+			page.Next, page.More = page.Ends[n-1], true
 		}
 		return nil
 	})
 	return page, err
 }
 
-// blocksAt reads the blocks that pointers name, together.
-func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer) ([]*ledger.Block, error) {
-	rows := make([]kv.Value, len(pointers))
-	for i, p := range pointers {
-		rows[i] = r.Get(s.keys.Block(p.bucket, p.first))
-	}
-	out := make([]*ledger.Block, len(pointers))
-	for i, v := range rows {
-		b, err := s.blockIn(&pointers[i], v)
+// blocksAt reads the first of the blocks that pointers name, and further ones while all have
+// at most limit entries.
+func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []*ledger.Block, err error) {
+	var rows []kv.Value
+	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
+		// It reads ahead as many blocks as have fitted so far, so large ones are not read for nothing.
+		for _, p := range pointers[len(rows):min(len(pointers), i+min(i+1, BlocksAtOnce))] {
+			rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
+		}
+		b, err := s.blockIn(&pointers[i], rows[i])
 		switch {
 		case schema.IsCorrupt(err):
 			b = &ledger.Block{Bucket: pointers[i].bucket, First: pointers[i].first}
 		case err != nil:
 			return nil, err
 		}
-		out[i] = b
+		if entries += len(b.Entries); i == 0 || entries <= limit {
+			blocks = append(blocks, b)
+		}
 	}
-	return out, nil
+	return blocks, nil
 }
 
 // blockIn waits for the block that a pointer names.

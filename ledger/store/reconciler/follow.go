@@ -19,8 +19,8 @@ import (
 
 // Bounds of what is followed at once.
 const (
-	// enoughEntries ends what one call of Entries reads.
-	enoughEntries = 1024
+	// pageEntries is the most that one call of Entries reads, unless a single block has more.
+	pageEntries = 1024
 	// changedAtOnce is the most orders that one call of Changed, Open or All gives.
 	changedAtOnce = 1024
 )
@@ -101,10 +101,10 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	if from.IsZero() {
 		from = outbox.StartOfEvents(partition)
 	}
-	page, err := r.outbox.ReadBlocks(ctx, from, enoughEntries)
+	page, err := r.outbox.ReadBlocks(ctx, from, pageEntries)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed}) {
 		p.Lost = true
-		page, err = r.outbox.ReadBlocks(ctx, outbox.StartOfEvents(partition), enoughEntries)
+		page, err = r.outbox.ReadBlocks(ctx, outbox.StartOfEvents(partition), pageEntries)
 	}
 	if err != nil {
 		return p, err
