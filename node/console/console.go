@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/rs/zerolog"
 
@@ -28,7 +27,6 @@ type Console struct {
 	// tenant is that of people who name none.
 	tenant string
 	log    zerolog.Logger
-	pages  map[string]*template.Template
 	assets map[string]asset
 
 	budgets      cofferv1connect.BudgetServiceClient
@@ -48,11 +46,8 @@ type Console struct {
 
 // New makes the console of a server; tenant is that of callers who name none.
 func New(server *rpc.Server, tenant string, log zerolog.Logger) (*Console, error) {
-	c := &Console{server: server, tenant: tenant, log: log, pages: map[string]*template.Template{}, assets: map[string]asset{}}
+	c := &Console{server: server, tenant: tenant, log: log, assets: map[string]asset{}}
 	if err := c.loadAssets(); err != nil {
-		return nil, err
-	}
-	if err := c.loadPages(); err != nil {
 		return nil, err
 	}
 	to := server.InProcess()
@@ -158,33 +153,13 @@ func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(a.content)
 }
 
-// loadPages reads the templates: frame.html is around each of the others.
-func (c *Console) loadPages() error {
-	frame, err := template.New("frame.html").Funcs(words).Funcs(template.FuncMap{
+// parse reads the template of a page, with frame.html around it. Templates are not kept: all of
+// them would be a third of the objects that live in a node, and orders would wait while the
+// garbage collector goes through those, again and again.
+func (c *Console) parse(name string) (*template.Template, error) {
+	return template.New("frame.html").Funcs(words).Funcs(template.FuncMap{
 		"asset": func(name string) string { return name + "?v=" + c.assets[name].version },
-	}).ParseFS(files, "pages/frame.html", "pages/parts.html")
-	if err != nil {
-		return fmt.Errorf("console: %w", err)
-	}
-	list, err := fs.Glob(files, "pages/*.html")
-	if err != nil {
-		return fmt.Errorf("console: %w", err)
-	}
-	for _, file := range list {
-		name := strings.TrimSuffix(path.Base(file), ".html")
-		if name == "frame" || name == "parts" {
-			continue
-		}
-		whole, err := frame.Clone()
-		if err == nil {
-			whole, err = whole.ParseFS(files, file)
-		}
-		if err != nil {
-			return fmt.Errorf("console: %w", err)
-		}
-		c.pages[name] = whole
-	}
-	return nil
+	}).ParseFS(files, "pages/frame.html", "pages/parts.html", "pages/"+name+".html")
 }
 
 // bare are the pages for people who are not known.
@@ -197,7 +172,11 @@ func (c *Console) write(w http.ResponseWriter, status int, name string, data any
 	if slices.Contains(bare, name) {
 		around = "bare"
 	}
-	if err := c.pages[name].ExecuteTemplate(&b, around, data); err != nil {
+	t, err := c.parse(name)
+	if err == nil {
+		err = t.ExecuteTemplate(&b, around, data)
+	}
+	if err != nil {
 		c.log.Error().Err(err).Str("page", name).Msg("page failed")
 		http.Error(w, "this page cannot be shown; the node's log says why", http.StatusInternalServerError)
 		return
