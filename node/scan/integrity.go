@@ -250,10 +250,10 @@ func (g *Integrity) budget(ctx context.Context, v *views.Budget, round schema.Ro
 	return entries, more, nil
 }
 
-// bucket steps over a bucket in one kind of round. entries is what that counts
-// as.
+// bucket steps over a bucket in one kind of round, and keeps the rate from step to
+// step. entries is what that counts as.
 func (g *Integrity) bucket(ctx context.Context, v *views.Budget, id ledger.BucketID, round schema.Round) (entries uint64, more bool, err error) {
-	floor := v.Policy.Floor()
+	floor, start := v.Policy.Floor(), time.Now()
 	var step audit.Verification
 	for range maxSteps {
 		step, err = g.v.VerifyNext(ctx, id, floor, round, g.cfg.FullEvery)
@@ -272,6 +272,9 @@ func (g *Integrity) bucket(ctx context.Context, v *views.Budget, id ledger.Bucke
 		if !step.More {
 			g.agrees(v.ID, place(id, round))
 			return entries, false, nil
+		}
+		if err := keepRate(ctx, start, int(entries), g.cfg.Rate); err != nil {
+			return entries, false, err
 		}
 	}
 	if round == schema.RoundNew {

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -285,4 +287,32 @@ func TestIntegrityLeavesHealthyBudgetsAlone(t *testing.T) {
 		}
 	}
 	b.store.Audit()
+}
+
+// A hot bucket has many steps to replay, and orders must find a processor between them.
+func TestIntegrityKeepsItsRateWithinABucket(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it runs in fake time")
+	synctest.Test(t, func(t *testing.T) {
+		const step, steps = audit.VerifyBlocks, 3 // each block has one entry
+		b := openBooks(t)
+		hot := b.funded("hot", 1, 1000, ledger.Policy{})
+		for i := range step * steps {
+			b.must(paid(hot, fmt.Sprint(i), 1)[0])
+		}
+		cfg := DefaultIntegrityConfig()
+		cfg.Rate = step + lookEntries // one step a second
+		g := b.integrity(cfg, nil)
+		passed := make(chan error)
+		go func() { passed <- g.Pass(t.Context()) }()
+		for second := range uint64(steps) {
+			synctest.Wait()
+			if got, want := g.Status().Entries, (second+1)*step; got != want {
+				t.Errorf("%d entries are replayed after %d s, want %d", got, second, want)
+			}
+			time.Sleep(time.Second)
+		}
+		if err := <-passed; err != nil {
+			t.Fatal(err)
+		}
+	})
 }
