@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,10 +54,9 @@ func (b *batcher) settle(batch []part) {
 	}
 }
 
-// halves cuts a batch in two, or gives nothing for a single command. The buckets are kept
-// together, so that the commands of a damaged one are soon among themselves.
+// halves cuts a batch in two, or gives nothing for a single command. A batch is formed bucket
+// by bucket, so the commands of a damaged one are soon among themselves.
 func halves(batch []part) (first, second []part) {
-	slices.SortStableFunc(batch, func(a, b part) int { return cmp.Compare(a.tasks[0].at.Index, b.tasks[0].at.Index) })
 	if n := len(batch) / 2; n > 0 {
 		return batch[:n], batch[n:]
 	}

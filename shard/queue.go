@@ -189,6 +189,7 @@ func (b *batcher) enough() int {
 // take appends up to limit commands to a batch, but for those that were given up. Only a
 // chain that is longer than the limit is cut.
 func (q *queue) take(batch []part, limit int) []part {
+	batch = slices.Grow(batch, min(len(q.chains), limit))
 	n, commands := 0, 0
 	for _, c := range q.chains {
 		ready := len(c.ready())

@@ -102,6 +102,17 @@ func TestSlowBatchHoldsUpOnlyItsOwnBuckets(t *testing.T) {
 	})
 }
 
+func TestCommandOnABudgetHoldsUpOnlyThatBudget(t *testing.T) {
+	stall(t, DefaultConfig(), 4, func(s *stalled) {
+		s.start(ledger.Command{Op: ledger.OpFund, Budget: s.id, Amount: 6, Currency: "BRL", ID: "more"})
+		s.want(1)
+		s.send(0, 0, 0, 1)
+		s.want(1)
+		s.start(ledger.Command{Op: ledger.OpCreate, Budget: budget("other"), Currency: "BRL", Buckets: 1})
+		s.want(2)
+	})
+}
+
 // One bucket may be why a batch was slow, and the others must not be tied to it for ever.
 func TestBucketsOfASlowBatchPart(t *testing.T) {
 	for took, next := range map[time.Duration]int{slowBatch / 2: 1, 2 * slowBatch: 4} {

@@ -324,8 +324,6 @@ func TestBudgetLock(t *testing.T) {
 		synctest.Wait()
 		go note("bucket", false) // comes after the one that waits
 		synctest.Wait()
-		other := newBatcher(nil, budget("other")).lockBudget(true)
-		other()
 		first()
 		synctest.Wait()
 		if len(order) != 0 {
