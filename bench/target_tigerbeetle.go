@@ -46,7 +46,8 @@ func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
 	}
 	t := &tigerbeetle{remove: remove}
 	t.program = exec.CommandContext(ctx, "go", "run", "-C", tigerbeetleModule, ".", dir) //nolint:gosec // our own folder
-	t.program.Env = append(os.Environ(), "TMPDIR="+dir)                                  // whose disk it measures
+	// It measures the disk of TMPDIR. With cgo asked for, Go says so when it finds no C compiler.
+	t.program.Env = append(os.Environ(), "TMPDIR="+dir, "CGO_ENABLED=1")
 	t.program.Stderr = &t.log
 	var out io.Reader
 	if t.configs, err = t.program.StdinPipe(); err == nil {

@@ -95,6 +95,14 @@ func (c *cli) compareTables(res *bench.Comparison) {
 		r.Row(q.Of, q.To, two(q.Median), two(q.Low), two(q.High), two(q.P99))
 	}
 	r.Print()
+	c.Printf("\n")
+	var engines []string
+	for i := range res.Sides {
+		if engine := res.Sides[i].Results[0].Conditions.Engine; !slices.Contains(engines, engine) {
+			engines = append(engines, engine)
+			c.Printf("engine: %s\n", engine)
+		}
+	}
 	k := res.Sides[0].Results[0].Conditions
-	c.Printf("\nmedians of %d rounds; %s, %d cores, %s, %s\naudit: ok\n", res.Rounds, k.CPU, k.Cores, k.OS, k.Go)
+	c.Printf("medians of %s; %s, %d cores, %s, %s\naudit: ok\n", terminal.Count(int64(res.Rounds), "round"), k.CPU, k.Cores, k.OS, k.Go)
 }
