@@ -26,7 +26,7 @@ func (b *batch) touch(st *bucketState, en *ledger.Entry) {
 		st.writer.Entries = slices.Grow(st.writer.Entries, min(entrySize*len(b.rows)/len(b.buckets), schema.MaxBlockBytes))
 	}
 	st.writer.Add(en)
-	if len(st.writer.Entries) >= schema.MaxBlockBytes-2048 {
+	if st.writer.Full() {
 		st.full = append(st.full, st.writer)
 		st.writer = schema.BlockWriter{}
 	}

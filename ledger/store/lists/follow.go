@@ -17,7 +17,7 @@ import (
 
 const (
 	// pageEntries is the most that one transaction indexes, unless a single block has more.
-	// Those of customers wait while it is applied: with eight times as many for some milliseconds.
+	// Their rows always fit, and the commands that commit behind them do not wait long.
 	pageEntries = 256
 	// pagesInTurn is how many such transactions a busy partition gets before the others are looked at.
 	pagesInTurn = 16
@@ -130,8 +130,11 @@ func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, 
 		if errors.Is(err, errMoved) {
 			return entries, false, nil
 		}
-		if entries += n; err != nil || !page.More {
+		if err != nil {
 			return entries, false, err
+		}
+		if entries += n; !page.More {
+			return entries, false, nil
 		}
 		at = page.Next
 	}
@@ -186,7 +189,10 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 	if errors.Is(err, kv.ErrTxTooLarge) && limit > 1 {
 		return x.backfill(ctx, limit/2)
 	}
-	return entries, more, err
+	if err != nil {
+		return 0, false, err
+	}
+	return entries, more, nil
 }
 
 // touched is a reservation that entries name.

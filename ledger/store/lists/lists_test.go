@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -254,16 +255,21 @@ func TestIndexFollowsEverything(t *testing.T) {
 	})
 }
 
+func longestAttributes() []ledger.Attribute {
+	attributes := make([]ledger.Attribute, ledger.MaxAttributes)
+	for i := range attributes {
+		attributes[i] = ledger.Attribute{Name: fmt.Sprintf("%0*d", ledger.MaxAttributeName, i), Value: fmt.Sprintf("%0*d", ledger.MaxIDBytes, i)}
+	}
+	return attributes
+}
+
 // Attributes are not in the ledger's entries, so a few blocks can make more rows than a transaction takes.
 func TestFullBlocksOfLongAttributes(t *testing.T) {
 	const blocks, each = 4, 500
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", blocks*each))
 	follow(s)
-	attributes := make([]ledger.Attribute, ledger.MaxAttributes)
-	for i := range attributes {
-		attributes[i] = ledger.Attribute{Name: fmt.Sprintf("%0*d", ledger.MaxAttributeName, i), Value: fmt.Sprintf("%0*d", ledger.MaxIDBytes, i)}
-	}
+	attributes := longestAttributes()
 	for b := range blocks {
 		cmds := make([]ledger.Command, each)
 		for i := range cmds {
@@ -279,6 +285,30 @@ func TestFullBlocksOfLongAttributes(t *testing.T) {
 		}
 		if err := s.Lists.Drop(t.Context()); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// The shorter the ids of orders, the more of them a block has room for.
+func TestLargestBatchOfLongestNames(t *testing.T) {
+	const orders = 1024
+	long := strings.Repeat("x", ledger.MaxIDBytes)
+	budget := ledger.BudgetID{Tenant: long, Funder: long, Key: long}
+	for _, idBytes := range []int{30, 100, ledger.MaxIDBytes} {
+		s := storetest.New(t)
+		create, fund := storetest.Create("", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "", "f", orders)
+		create.Budget, fund.Budget = budget, budget
+		s.Must(create, fund)
+		follow(s)
+		cmds := slices.Repeat([]ledger.Command{storetest.Reserve("", "", 1)}, orders)
+		for i := range cmds {
+			cmds[i].Key = ledger.OrderKey{Tenant: long, Order: fmt.Sprintf("%0*d", idBytes, i), Benefit: long}
+			cmds[i].Budget, cmds[i].Attributes, cmds[i].Correlation = budget, longestAttributes(), "c"
+		}
+		s.Batch(ledger.BucketID{Budget: budget}, cmds...)
+		follow(s)
+		if n := len(list(s, lists.Query{Budget: budget}, 0)); n != orders {
+			t.Errorf("the index has %d of %d orders with ids of %d bytes", n, orders, idBytes)
 		}
 	}
 }

@@ -25,8 +25,9 @@ type BlockPage struct {
 const pageBlocks = 8 * BlocksAtOnce
 
 // ReadBlocks reads what comes after a cursor in its partition as the ledger has it: blocks of
-// all tenants with up to limit entries, or one block that has more. It refuses cursors as
-// ReadEvents does. A block that cannot be read has no entries; the audit says why.
+// all tenants with up to limit entries together, or one block that has more. limit must be
+// positive. It refuses cursors as ReadEvents does. A block that cannot be read has no entries;
+// the audit says why.
 func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int) (BlockPage, error) {
 	var page BlockPage
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -55,12 +56,12 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 	return page, err
 }
 
-// blocksAt reads the first of the blocks that pointers name, and further ones while all have
-// at most limit entries.
+// blocksAt reads the first of the blocks that pointers name, and further ones while they have
+// at most limit entries together.
 func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []*ledger.Block, err error) {
 	var rows []kv.Value
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
-		// It reads ahead as many blocks as have fitted so far, so large ones are not read for nothing.
+		// It reads ahead as many blocks as have fitted so far, so few large ones are read in vain.
 		for _, p := range pointers[len(rows):min(len(pointers), i+min(i+1, BlocksAtOnce))] {
 			rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
 		}

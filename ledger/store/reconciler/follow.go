@@ -19,7 +19,7 @@ import (
 
 // Bounds of what is followed at once.
 const (
-	// pageEntries is the most that one call of Entries reads, unless a single block has more.
+	// pageEntries is the most that one call of Entries takes, unless a single block has more.
 	pageEntries = 1024
 	// changedAtOnce is the most orders that one call of Changed, Open or All gives.
 	changedAtOnce = 1024

@@ -13,6 +13,9 @@ const (
 	// MaxBlockBytes is where a block is closed and the next one begun; with
 	// the largest entry it stays below 64 KiB.
 	MaxBlockBytes = 62 << 10
+	// fullBlockEntries closes a block of short entries. The index of orders takes a block in
+	// one transaction, which has room for so many with the longest names and attributes.
+	fullBlockEntries = 512
 	// maxBlockEntries bounds what a decoder takes on.
 	maxBlockEntries = 1 << 14
 	// MaxDueItems is how many reservations one expiry row names at most.
@@ -74,6 +77,11 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	if en.Peer != nil {
 		e.place(*en.Peer)
 	}
+}
+
+// Full reports whether the next entry belongs into a new block.
+func (w *BlockWriter) Full() bool {
+	return len(w.Entries) >= MaxBlockBytes-2048 || w.Count >= fullBlockEntries
 }
 
 // Seal returns the block's value and empties the writer.
