@@ -88,6 +88,10 @@ type sweep struct {
 	loop
 	round schema.Round
 	next  []byte // where the next pass begins, nil: at the first budget
+
+	// began is when the page of budgets was begun, and entries what its steps count as so far.
+	began   time.Time
+	entries int
 }
 
 // IntegrityCounters count since the start.
@@ -166,12 +170,11 @@ func anyBudget(*ledger.Budget) bool { return true }
 func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 	var faults []error
 	for left := g.cfg.PassLimit; left > 0; {
-		start := time.Now()
+		s.began, s.entries = time.Now(), 0
 		page, err := g.v.AllBudgets(ctx, s.next, min(left, views.MaxBudgetPage), anyBudget)
 		if err != nil {
 			return false, err
 		}
-		entries := uint64(0)
 		note := func(err error) error {
 			if ctx.Err() != nil || fenced(err) {
 				return errors.Join(err, ctx.Err())
@@ -195,8 +198,7 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 			}
 		}
 		for i := range page.Budgets {
-			n, rest, err := g.budget(ctx, &page.Budgets[i], s.round, start)
-			entries += n
+			rest, err := g.budget(ctx, &page.Budgets[i], s)
 			more = more || rest
 			if err := note(err); err != nil {
 				return false, err
@@ -211,7 +213,7 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 				return false, err
 			}
 		}
-		if err := keepRate(ctx, start, int(entries), g.cfg.Rate); err != nil {
+		if err := keepRate(ctx, s.began, s.entries, g.cfg.Rate); err != nil {
 			return false, err
 		}
 		if s.next == nil {
@@ -221,68 +223,62 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 	return more, errors.Join(faults...)
 }
 
-// budget steps over each bucket of a budget. It keeps the rate by itself, since
-// a budget may have much to replay.
-func (g *Integrity) budget(ctx context.Context, v *views.Budget, round schema.Round, start time.Time) (entries uint64, more bool, err error) {
+// budget steps over each bucket of a budget.
+func (g *Integrity) budget(ctx context.Context, v *views.Budget, s *sweep) (more bool, err error) {
 	made := 0
 	for i := range v.Buckets {
 		if int(v.Buckets[i].ID.Index) < v.Made() {
 			made++
 		}
-		n, rest, err := g.bucket(ctx, v, v.Buckets[i].ID, round)
-		entries += n
+		rest, err := g.bucket(ctx, v, v.Buckets[i].ID, s)
 		more = more || rest
 		if err != nil {
-			return entries, more, err
-		}
-		if err := keepRate(ctx, start, int(entries), g.cfg.Rate); err != nil {
-			return entries, more, err
+			return more, err
 		}
 	}
-	if round == schema.RoundAll {
-		return entries, more, nil
+	if s.round == schema.RoundAll {
+		return more, nil
 	}
 	if made != v.Made() {
 		problem := fmt.Sprintf("budget %s has %d of its %d bucket rows", v.ID, made, v.Made())
-		return entries, more, g.differs(ctx, v, ofBudgetRows(v.ID, "rows", problem))
+		return more, g.differs(ctx, v, ofBudgetRows(v.ID, "rows", problem))
 	}
 	g.agrees(v.ID, v.ID.String())
-	return entries, more, nil
+	return more, nil
 }
 
-// bucket steps over a bucket in one kind of round, and keeps the rate from step to
-// step. entries is what that counts as.
-func (g *Integrity) bucket(ctx context.Context, v *views.Budget, id ledger.BucketID, round schema.Round) (entries uint64, more bool, err error) {
-	floor, start := v.Policy.Floor(), time.Now()
+// bucket steps over a bucket at the rate that is set. more says that it has entries left.
+func (g *Integrity) bucket(ctx context.Context, v *views.Budget, id ledger.BucketID, s *sweep) (more bool, err error) {
+	floor := v.Policy.Floor()
 	var step audit.Verification
 	for range maxSteps {
-		step, err = g.v.VerifyNext(ctx, id, floor, round, g.cfg.FullEvery)
+		if err := keepRate(ctx, s.began, s.entries, g.cfg.Rate); err != nil {
+			return false, err
+		}
+		step, err = g.v.VerifyNext(ctx, id, floor, s.round, g.cfg.FullEvery)
 		if err != nil {
-			return entries, false, fmt.Errorf("bucket %s: %w", id, err)
+			return false, fmt.Errorf("bucket %s: %w", id, err)
 		}
 		n := step.To - min(step.From, step.To)
-		entries += n + lookEntries
+		s.entries += int(n) + lookEntries
 		g.mu.Lock()
 		g.count.Looks++
 		g.count.Entries += n
 		g.mu.Unlock()
 		if step.Problem != "" {
-			return entries, false, g.suspect(ctx, v, &step, round)
+			return false, g.suspect(ctx, v, &step, s.round)
 		}
 		if !step.More {
-			g.agrees(v.ID, place(id, round))
-			return entries, false, nil
-		}
-		if err := keepRate(ctx, start, int(entries), g.cfg.Rate); err != nil {
-			return entries, false, err
+			g.agrees(v.ID, place(id, s.round))
+			return false, nil
 		}
 	}
-	if round == schema.RoundNew {
+	if s.round == schema.RoundNew {
 		g.mu.Lock()
 		g.lag += step.Head - min(step.To, step.Head)
 		g.mu.Unlock()
 	}
-	return entries, true, nil
+	return true, nil
 }
 
 // place names where a difference is.

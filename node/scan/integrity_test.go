@@ -289,27 +289,29 @@ func TestIntegrityLeavesHealthyBudgetsAlone(t *testing.T) {
 	b.store.Audit()
 }
 
-// A hot bucket has many steps to replay, and orders must find a processor between them.
-func TestIntegrityKeepsItsRateWithinABucket(t *testing.T) {
+// Orders must find a processor between any two steps, be they of one bucket or of several budgets.
+func TestIntegrityKeepsItsRateAtEveryStep(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
-		const step, steps = audit.VerifyBlocks, 3 // each block has one entry
 		b := openBooks(t)
 		hot := b.funded("hot", 1, 1000, ledger.Policy{})
-		for i := range step * steps {
+		for i := range 3 * audit.VerifyBlocks {
 			b.must(paid(hot, fmt.Sprint(i), 1)[0])
 		}
+		b.funded("quiet", 8, 1000, ledger.Policy{})
 		cfg := DefaultIntegrityConfig()
-		cfg.Rate = step + lookEntries // one step a second
+		cfg.Rate = 1
 		g := b.integrity(cfg, nil)
 		passed := make(chan error)
 		go func() { passed <- g.Pass(t.Context()) }()
-		for second := range uint64(steps) {
+		start := time.Now()
+		for steps := uint64(1); steps <= 4+8; steps++ {
 			synctest.Wait()
-			if got, want := g.Status().Entries, (second+1)*step; got != want {
-				t.Errorf("%d entries are replayed after %d s, want %d", got, second, want)
+			s := g.Status()
+			if s.Looks != steps {
+				t.Errorf("%d steps are made after %s, want %d", s.Looks, time.Since(start), steps)
 			}
-			time.Sleep(time.Second)
+			time.Sleep(time.Duration(s.Entries+s.Looks*lookEntries)*time.Second - time.Since(start))
 		}
 		if err := <-passed; err != nil {
 			t.Fatal(err)
