@@ -14,12 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
-// enoughCommands is the size from which a batch leaves further buckets to other batches. The
-// transaction is a small part of its cost then.
+// enoughCommands is the least size at which a batch leaves further buckets to other batches.
+// The transaction is a small part of its cost then.
 const enoughCommands = 64
 
-// slowBatch is how long a batch may take before its buckets are parted. One of them may be the
-// reason, and to share a transaction saves little beside such a wait.
+// slowBatch is how long a batch may take, its wait for the budget's lock included. After a slower
+// one, the buckets that still have commands are parted among the batches that are free. One of
+// them may be the reason, and to share a transaction saves little beside such a wait.
 const slowBatch = 20 * time.Millisecond
 
 // scanPerAbandoned bounds how many commands of a queue are looked at for each one that
@@ -159,10 +160,11 @@ func (b *batcher) take() (batch []part, from []*queue) {
 	invariant.Check(b.forming, "budget %v forms a batch that has not begun", b.budget)
 	enough, limit, commands := b.enough(), b.e.cfg.BatchLimit, 0
 	for _, q := range b.ready {
-		if commands > 0 && (commands >= enough || commands+q.commands > limit) {
+		with := commands + q.commands
+		if commands > 0 && (commands >= enough || with > limit || q.slow && with > enough) {
 			break
 		}
-		commands += q.commands
+		commands = with
 		batch, from = q.take(batch, limit), append(from, q)
 	}
 	b.ready = slices.Delete(b.ready, 0, len(from))
@@ -174,7 +176,8 @@ func (b *batcher) take() (batch []part, from []*queue) {
 }
 
 // enough is the size from which the batch that is being formed takes no further queue: its even
-// part of what is ready, among the batches that the budget may still have. The caller holds mu.
+// part of what is ready, among the batches that the budget may still have. That is at least
+// enoughCommands, unless a queue was slow. The caller holds mu.
 func (b *batcher) enough() int {
 	ready, least := 0, enoughCommands
 	for _, q := range b.ready {

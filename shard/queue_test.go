@@ -127,6 +127,16 @@ func TestBucketsOfASlowBatchPart(t *testing.T) {
 	}
 }
 
+func TestQuietBucketOfASlowBatchPartsFromABusyOne(t *testing.T) {
+	stall(t, DefaultConfig(), 4, func(s *stalled) {
+		s.sendAtOnce(1, 1)
+		s.send(1, 10)
+		time.Sleep(2 * slowBatch)
+		s.gate.pass()
+		s.want(1+2, 0, 0)
+	})
+}
+
 func TestBusyBucketKeepsNoOtherWaiting(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.BatchLimit = 2
