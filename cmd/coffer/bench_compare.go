@@ -95,12 +95,12 @@ func (c *cli) compareTables(res *bench.Comparison) {
 		r.Row(q.Of, q.To, two(q.Median), two(q.Low), two(q.High), two(q.P99))
 	}
 	r.Print()
-	c.Printf("\n")
+	c.Printf("\nA higher ratio and a lower p99 ratio speak for the first side.\n")
 	var engines []string
 	for i := range res.Sides {
 		if engine := res.Sides[i].Results[0].Conditions.Engine; !slices.Contains(engines, engine) {
 			engines = append(engines, engine)
-			c.Printf("engine: %s\n", engine)
+			c.Printf("%s: %s\n", res.Sides[i].Name, engine)
 		}
 	}
 	k := res.Sides[0].Results[0].Conditions

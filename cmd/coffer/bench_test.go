@@ -40,7 +40,7 @@ func TestBenchExhaust(t *testing.T) {
 func TestBenchCompare(t *testing.T) {
 	args := append([]string{"bench", "compare", "executor", "raw", "--workload", "batch"}, quick...)
 	out := must(t, append(args, "--rounds", "2")...)
-	contains(t, out, "divided by", "executor", "raw", "lowest", "engine: embedded (Pebble)", "medians of 2 rounds", "audit: ok")
+	contains(t, out, "divided by", "executor", "raw", "lowest", "executor: embedded (Pebble)", "medians of 2 rounds", "audit: ok")
 	c := decode[bench.Comparison](t, must(t, append(args, "--rounds", "1", "--json")...))
 	if len(c.Sides) != 2 || len(c.Ratios) != 1 || len(c.Ratios[0].Rounds) != 1 || c.Ratios[0].Median <= 0 || !c.Sides[0].Audit.OK {
 		t.Errorf("%+v", c.Ratios)
