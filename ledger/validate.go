@@ -106,8 +106,8 @@ func (c *Command) validateOpening() *Rejection {
 	if r := CheckAttributes(c.Attributes); r != nil {
 		return r
 	}
-	if c.Op == OpCharge {
-		return c.withoutID(c.Op)
+	if r := c.withoutID(c.Op); r != nil || c.Op == OpCharge {
+		return r
 	}
 	if c.Op == OpReserve && c.Quote != nil {
 		if r := c.Quote.validate(c.Amount); r != nil {
