@@ -104,7 +104,7 @@ func (u *Use) Count(l *Leg) int64 {
 
 // Subject is whose use it is, given the attributes of its attempt.
 func (u *Use) Subject(attributes []Attribute) string {
-	var values []string
+	values := make([]string, 0, MaxAttributes)
 	for i, a := range attributes {
 		if u.Of&(1<<i) != 0 {
 			values = append(values, a.Value)
@@ -224,7 +224,8 @@ func CheckAttributes(attributes []Attribute) *Rejection {
 		if i > 0 && attributes[i-1].Name >= a.Name {
 			return invalid("attributes."+a.Name, clip(a.Value), "one value a name", "comes twice")
 		}
-		if r := checkID("attributes."+a.Name, a.Value); r != nil {
+		if r := checkID(a.Name, a.Value); r != nil {
+			r.Field = "attributes." + r.Field
 			return r
 		}
 	}
@@ -232,16 +233,12 @@ func CheckAttributes(attributes []Attribute) *Rejection {
 }
 
 func checkAttributeName(field, name string) *Rejection {
+	foreign := func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' && c != '-' }
+	if name != "" && len(name) <= MaxAttributeName && !strings.ContainsFunc(name, foreign) {
+		return nil
+	}
 	allowed := fmt.Sprintf("a name of 1 to %d of the characters a-z, 0-9, _ and -", MaxAttributeName)
-	if name == "" || len(name) > MaxAttributeName {
-		return invalid(field, clip(name), allowed, "is no name of an attribute")
-	}
-	for _, c := range []byte(name) {
-		if (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' && c != '-' {
-			return invalid(field, clip(name), allowed, "is no name of an attribute")
-		}
-	}
-	return nil
+	return invalid(field, clip(name), allowed, "is no name of an attribute")
 }
 
 // Check refuses a limit that can never be right.
