@@ -4,7 +4,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"sync/atomic"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -114,9 +113,7 @@ func (fs engineFS) watch(name string, f vfs.File, err error) (vfs.File, error) {
 	case err != nil:
 		return nil, fs.returns(err)
 	case isLog:
-		log := &logFile{fs: fs}
-		log.watchedFile = watchedFile{f, log.wrote}
-		return log, nil
+		return fs.newLog(f)
 	}
 	return watchedFile{f, fs.returns}, nil
 }
@@ -147,40 +144,6 @@ func (f watchedFile) Stat() (vfs.FileInfo, error) {
 }
 
 func (f watchedFile) Close() error { return f.fault(f.File.Close()) }
-
-// logFile is a log. The engine gives the first fault of a write to the commits that
-// wait for it, and writes no more. But it still ends the log before it begins another,
-// and would panic at the fault then. Close of the store ends the last log, and may fail.
-type logFile struct {
-	watchedFile
-	fs     engineFS
-	broken atomic.Pointer[error] // the first fault
-}
-
-func (f *logFile) wrote(err error) error {
-	if err != nil && f.broken.CompareAndSwap(nil, &err) {
-		return f.fs.returns(err)
-	}
-	return f.end(err)
-}
-
-func (f *logFile) Stat() (vfs.FileInfo, error) {
-	info, err := f.File.Stat()
-	return info, f.end(err)
-}
-
-func (f *logFile) Close() error { return f.end(f.File.Close()) }
-
-// end returns the log's fault once the pipeline has ended, and stays at one before.
-func (f *logFile) end(err error) error {
-	if first := f.broken.Load(); first != nil {
-		err = *first
-	}
-	if over(f.fs.s.ended) {
-		return err
-	}
-	return f.fs.s.stay(err)
-}
 
 // stay stops the store at a fault from which the engine could not go on, and never
 // returns then.

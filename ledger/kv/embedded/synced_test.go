@@ -3,7 +3,6 @@ package embedded
 import (
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -34,18 +33,11 @@ func logsOf(t *testing.T, fs vfs.FS) []string {
 	return names
 }
 
-// cut leaves a share of a file.
+// cut leaves a share of a log's records.
 func cut(t *testing.T, fs vfs.FS, name string, share float64) {
 	t.Helper()
-	f, err := fs.Open(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := io.ReadAll(f)
-	if err = errors.Join(err, f.Close()); err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, fs, name, string(b[:int(float64(len(b))*share)]))
+	records, _ := readLog(t, fs, name)
+	writeFile(t, fs, name, string(records[:int(float64(len(records))*share)]))
 }
 
 // refusedAsLost checks that neither those who write nor those who read open a store,

@@ -1,0 +1,74 @@
+package embedded
+
+import (
+	"errors"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// logFile is a log. The engine gives the first fault of a write to the commits that
+// wait for it, and writes no more. But it still ends the log before it begins another,
+// and would panic at the fault then. Close of the store ends the last log, and may fail.
+type logFile struct {
+	watchedFile
+	fs     engineFS
+	broken atomic.Pointer[error] // the first fault
+	// written is where the next record goes, and size where the file ends. One goroutine writes.
+	written, size int64
+}
+
+// aheadShare is how many bytes of a write buffer there are to a zero that is written ahead of
+// its log. With the default buffer that is 256 KiB at a time.
+const aheadShare = 256
+
+// newLog makes a log of a file that is new, or that the engine uses again.
+func (fs engineFS) newLog(f vfs.File) (vfs.File, error) {
+	log := &logFile{fs: fs}
+	log.watchedFile = watchedFile{f, log.wrote}
+	info, err := log.Stat()
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	log.size = info.Size()
+	return log, nil
+}
+
+// Write appends records. Where they make the file longer, it writes zeros behind them, which the
+// next records replace: a sync of a file that has grown must also write its size and where its
+// new blocks are, and takes twice as long. The engine saves that by using old logs again, but
+// only after it has filled five. It reads zeros as it reads what is left in an old log.
+func (f *logFile) Write(records []byte) (int, error) {
+	n, err := f.watchedFile.Write(records)
+	if f.written += int64(n); err != nil || f.written <= f.size {
+		return n, err
+	}
+	zeros, err := f.WriteAt(make([]byte, f.fs.s.opt.MemTableBytes/aheadShare), f.written)
+	f.size = f.written + int64(zeros)
+	return n, f.wrote(err)
+}
+
+func (f *logFile) wrote(err error) error {
+	if err != nil && f.broken.CompareAndSwap(nil, &err) {
+		return f.fs.returns(err)
+	}
+	return f.end(err)
+}
+
+func (f *logFile) Stat() (vfs.FileInfo, error) {
+	info, err := f.File.Stat()
+	return info, f.end(err)
+}
+
+func (f *logFile) Close() error { return f.end(f.File.Close()) }
+
+// end returns the log's fault once the pipeline has ended, and stays at one before.
+func (f *logFile) end(err error) error {
+	if first := f.broken.Load(); first != nil {
+		err = *first
+	}
+	if over(f.fs.s.ended) {
+		return err
+	}
+	return f.fs.s.stay(err)
+}

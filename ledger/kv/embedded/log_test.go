@@ -1,0 +1,89 @@
+package embedded
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+// readLog gives a log without the zeros at its end, and the size of its file.
+func readLog(t *testing.T, fs vfs.FS, name string) (records []byte, size int) {
+	t.Helper()
+	f, err := fs.Open(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := io.ReadAll(f)
+	if err = errors.Join(err, f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return bytes.TrimRight(b, "\x00"), len(b)
+}
+
+// Few commits make the log's file longer, and zeros replace no record, wherever power is lost.
+func TestLogGrowsInSteps(t *testing.T) {
+	const commits, ahead = 200, testMemTable / aheadShare
+	fs := vfs.NewCrashableMem()
+	s := mustOpen(t, memOptions(fs))
+	var records []byte
+	size, steps := 0, 0
+	for i := range commits {
+		key := fmt.Sprint("k", i)
+		set(t, s, key, bytes.Repeat([]byte{1}, 100))
+		logs, before := logsOf(t, fs), size
+		if records, size = readLog(t, fs, logs[len(logs)-1]); size != before {
+			steps++
+		}
+		if size > len(records)+ahead+16 { // a record may end with zeros of its own
+			t.Fatalf("a log of %d bytes has a file of %d, want at most %d zeros", len(records), size, ahead)
+		}
+		if i%7 != 0 {
+			continue
+		}
+		after := mustOpen(t, memOptions(fs.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 50, RNG: rand.New(rand.NewPCG(1, uint64(i)))})))
+		if !holds(t, after, "k0") || !holds(t, after, key) {
+			t.Errorf("after a loss of power, k0 or %s is gone", key)
+		}
+		if err := after.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if most := len(records)/ahead + 1; steps > most {
+		t.Errorf("%d of %d commits made the file longer, want at most %d", steps, commits, most)
+	}
+}
+
+// A log that is used again has its blocks already, and gets zeros only beyond them.
+func TestLogThatIsUsedAgainGetsNoZeros(t *testing.T) {
+	mem := vfs.NewMem()
+	fs := engineFS{mem, mustOpen(t, memOptions(mem))}
+	writeFile(t, mem, "/old", "what an earlier log has left")
+	f, err := fs.ReuseForWrite("/old", "/s/data/999999.log", vfs.WriteCategoryUnspecified)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		write, want string
+		size        int
+	}{
+		{"NEW ", "NEW  an earlier log has left", 28},
+		{"RECORDS UP TO ITS END...", "NEW RECORDS UP TO ITS END...", 28},
+		{"!", "NEW RECORDS UP TO ITS END...!", 29 + testMemTable/aheadShare},
+		{"!", "NEW RECORDS UP TO ITS END...!!", 29 + testMemTable/aheadShare},
+	} {
+		if n, err := f.Write([]byte(step.write)); err != nil || n != len(step.write) {
+			t.Fatalf("write %q: %d bytes, %v", step.write, n, err)
+		}
+		if got, size := readLog(t, mem, "/s/data/999999.log"); string(got) != step.want || size != step.size {
+			t.Errorf("after %q the log is %q in %d bytes, want %q in %d", step.write, got, size, step.want, step.size)
+		}
+	}
+	if err := f.Close(); err != nil {
+		t.Error(err)
+	}
+}
