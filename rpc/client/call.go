@@ -19,7 +19,7 @@ const (
 // call sends req until it has an answer, attempts or time run out, or the
 // error is one that sending it again cannot change.
 func call[Req, Res any](
-	ctx context.Context, c *Client, k kind, send func(context.Context, *Req) (*Res, error), req *Req,
+	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req,
 ) (*Res, error) {
 	res, _, err := callTold(ctx, c, k, within(c.opt.attemptTimeout, send), req, new(int))
 	return res, err
@@ -30,7 +30,7 @@ func call[Req, Res any](
 // may have taken effect all the same: a result that says "not done" speaks of the last
 // attempt only. send has to bound the time of an attempt by itself.
 func callTold[Req, Res any](
-	ctx context.Context, c *Client, k kind, send func(context.Context, *Req) (*Res, error), req *Req, attempts *int,
+	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req, attempts *int,
 ) (res *Res, unknown bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, false, judge(err, false).err // nothing was sent
@@ -67,11 +67,11 @@ func callTold[Req, Res any](
 }
 
 // within gives each use of send a deadline of its own; a timeout of 0 gives none.
-func within[Req, Res any](timeout time.Duration, send func(context.Context, *Req) (*Res, error)) func(context.Context, *Req) (*Res, error) {
+func within[Req, Res any](timeout time.Duration, send func(context.Context, Req) (*Res, error)) func(context.Context, Req) (*Res, error) {
 	if timeout <= 0 {
 		return send
 	}
-	return func(ctx context.Context, req *Req) (*Res, error) {
+	return func(ctx context.Context, req Req) (*Res, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		return send(ctx, req)

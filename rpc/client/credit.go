@@ -41,32 +41,32 @@ func (c *Client) Statement(ctx context.Context, req *cofferv1.StatementRequest) 
 
 // Charge takes a job's cost from a wallet.
 func (c *Client) Charge(ctx context.Context, req *cofferv1.ChargeRequest) (*cofferv1.Outcome, error) {
-	return command(ctx, c, &cofferv1.Command{Command: &cofferv1.Command_Charge{Charge: req}}, c.credits.Charge, req)
+	return command(ctx, c, c.credits.Charge, req)
 }
 
 // Refund is for every failure of a job: it gives back what was charged.
 func (c *Client) Refund(ctx context.Context, req *cofferv1.RefundRequest) (*cofferv1.Outcome, error) {
-	return command(ctx, c, &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: req}}, c.credits.Refund, req)
+	return command(ctx, c, c.credits.Refund, req)
 }
 
 // ReclaimCharge is for every success of a job: it takes a refund back.
 func (c *Client) ReclaimCharge(ctx context.Context, req *cofferv1.CreditServiceReclaimRequest) (*cofferv1.Outcome, error) {
-	return command(ctx, c, &cofferv1.Command{Command: &cofferv1.Command_ReclaimCharge{ReclaimCharge: req}}, c.credits.Reclaim, req)
+	return command(ctx, c, c.credits.Reclaim, req)
 }
 
 // Hold keeps an estimate of a job's cost.
 func (c *Client) Hold(ctx context.Context, req *cofferv1.HoldRequest) (*cofferv1.Outcome, error) {
-	return command(ctx, c, &cofferv1.Command{Command: &cofferv1.Command_Hold{Hold: req}}, c.credits.Hold, req)
+	return command(ctx, c, c.credits.Hold, req)
 }
 
 // Settle charges a job's actual cost.
 func (c *Client) Settle(ctx context.Context, req *cofferv1.SettleRequest) (*cofferv1.Outcome, error) {
-	return command(ctx, c, &cofferv1.Command{Command: &cofferv1.Command_Settle{Settle: req}}, c.credits.Settle, req)
+	return command(ctx, c, c.credits.Settle, req)
 }
 
 // ReleaseHold gives a job's hold back; before its charge it leaves a tombstone.
 func (c *Client) ReleaseHold(ctx context.Context, req *cofferv1.ReleaseHoldRequest) (*cofferv1.Outcome, error) {
-	return command(ctx, c, &cofferv1.Command{Command: &cofferv1.Command_ReleaseHold{ReleaseHold: req}}, c.credits.ReleaseHold, req)
+	return command(ctx, c, c.credits.ReleaseHold, req)
 }
 
 // GetJob reads all attempts at a job, and what happened.

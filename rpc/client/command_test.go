@@ -1,0 +1,45 @@
+package client
+
+import (
+	"bytes"
+	"cmp"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// What is packed by hand is the message that the library would write, for every kind of command
+// and for lengths of one, two and three bytes.
+func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
+	sizes := []int{0, 5, 121, 122, 123, 124, 125, 126, 127, 128, 20_000}
+	var all []*cofferv1.Command
+	for i := range commandKind.Fields().Len() {
+		for _, size := range sizes {
+			c := &cofferv1.Command{}
+			req := c.ProtoReflect().Mutable(commandKind.Fields().Get(i)).Message()
+			name := cmp.Or(req.Descriptor().Fields().ByName("order_id"), req.Descriptor().Fields().ByName("job_id"))
+			req.Set(name, protoreflect.ValueOfString(strings.Repeat("x", size)))
+			all = append(all, c)
+		}
+	}
+	want, err := proto.Marshal(&cofferv1.ExecuteRequest{Commands: all})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := pack(all...)
+	if !bytes.Equal(p.wire, want) || p.commands != len(all) {
+		t.Errorf("%d commands are packed as %d in %d bytes, which are not the library's %d", len(all), p.commands, len(p.wire), len(want))
+	}
+	for i := range all {
+		if got, want := len(p.benefits[i].Order), sizes[i%len(sizes)]; got != want {
+			t.Errorf("command %d works on an order of %d bytes, want %d", i, got, want)
+		}
+	}
+	if p := pack(all[0], &cofferv1.Command{}); p != nil {
+		t.Errorf("a command without a request is shared, as %x", p.wire)
+	}
+}
