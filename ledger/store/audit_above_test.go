@@ -129,10 +129,10 @@ func TestAuditLooksAboveTheCut(t *testing.T) {
 			b.Drop(b.Keys.Bucket(id))
 		}},
 		{"a pointer to the middle of a block", map[string][]string{pointer: {"block 30"}}, func(b *bench, id ledger.BucketID) {
-			b.again(schema.EncodePointer(id, 24), schema.EncodePointer(id, 30), 1)
+			b.again(schema.EncodePlainPointer(id, 24), schema.EncodePointer(id, 30), 1)
 		}},
 		{"a pointer many times", map[string][]string{pointer: {"21 pointers"}}, func(b *bench, id ledger.BucketID) {
-			b.again(schema.EncodePointer(id, 24), schema.EncodePointer(id, 24), 20)
+			b.again(schema.EncodePlainPointer(id, 24), schema.EncodePointer(id, 24), 20)
 		}},
 		{"more receipts than entries", map[string][]string{receipt: {"21 receipts"}, "expiry_index_complete": nil}, func(b *bench, _ ledger.BucketID) {
 			r, err := b.Reservation(context.Background(), orderKey("u3"))

@@ -60,8 +60,10 @@ type bucketState struct {
 	// peeked: read by snapshot only, so that the read adds no conflict.
 	peeked bool
 	dirty  bool
-	writer schema.BlockWriter
-	full   []schema.BlockWriter // blocks before writer's that have no room left
+	// attributes: a command with attributes has written an entry, so its blocks are not plain.
+	attributes bool
+	writer     schema.BlockWriter
+	full       []schema.BlockWriter // blocks before writer's that have no room left
 }
 
 // sealed is a finished block.

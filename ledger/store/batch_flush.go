@@ -102,11 +102,14 @@ func (b *batch) flush() attempted {
 			b.tx.Set(b.s.keys.Rewind(st.ID, blocks[0].first), nil)
 		}
 		b.tx.Set(st.key, schema.EncodeBucket(&st.Bucket))
-		partition := schema.PartitionOf(st.ID)
+		partition, pointer := schema.PartitionOf(st.ID), schema.EncodePointer
+		if !st.attributes && at.Equal(b.now) {
+			pointer = schema.EncodePlainPointer
+		}
 		for _, bl := range blocks {
 			b.tx.Set(bl.key, bl.value)
 			k, offset := b.s.keys.Outbox(b.incarnation, partition, user)
-			b.tx.SetStampedKey(k, offset, schema.EncodePointer(st.ID, bl.first))
+			b.tx.SetStampedKey(k, offset, pointer(st.ID, bl.first))
 			user++
 			mark.blocks = append(mark.blocks, blockMark{bl.key, bl.hash})
 		}

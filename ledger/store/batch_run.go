@@ -210,6 +210,7 @@ func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketStat
 	if d.Entry != nil {
 		b.touch(bucket, d.Entry)
 		b.keepGrants(bucket, d.Grants)
+		bucket.attributes = bucket.attributes || len(c.Attributes) > 0
 		row.EventSeq++
 	}
 	if d.SinkEntry != nil {

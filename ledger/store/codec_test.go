@@ -235,7 +235,9 @@ func TestCodecsRoundTrip(t *testing.T) {
 	t.Run("pointer", rapid.MakeCheck(func(t *rapid.T) {
 		b, first := genBucketID(t, genID.Draw(t, "tenant")), rapid.Uint64().Draw(t, "first")
 		gotB, gotFirst, err := schema.DecodePointer(schema.EncodePointer(b, first))
-		same(t, []any{b, first}, []any{gotB, gotFirst}, err)
+		same(t, []any{b, first, false}, []any{gotB, gotFirst, schema.IsPlainPointer(schema.EncodePointer(b, first))}, err)
+		gotB, gotFirst, err = schema.DecodePointer(schema.EncodePlainPointer(b, first))
+		same(t, []any{b, first, true}, []any{gotB, gotFirst, schema.IsPlainPointer(schema.EncodePlainPointer(b, first))}, err)
 	}))
 	t.Run("block", rapid.MakeCheck(func(t *rapid.T) { blockRoundTrip(t, s) }))
 }

@@ -15,4 +15,8 @@
 // An attempt has one row, under the state that it has. Follow reads the state from the
 // reservation. An attempt that was made and settled since the last time is written once, and
 // of any other the rows of its earlier states are removed.
+//
+// Reading reservations is most of the work, and doubles the reads of a sale on FoundationDB. An
+// attempt that was just opened needs no read, unless it has what no entry says, such as
+// attributes. The outbox pointer tells whether a block has none of those: it is plain then.
 package lists

@@ -3,7 +3,6 @@ package lists
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -126,7 +125,7 @@ func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, 
 		if err != nil || page.Next == at {
 			return entries, false, err
 		}
-		n, err := x.advance(ctx, at, page.Next, page.Blocks)
+		n, err := x.advance(ctx, at, &page)
 		if errors.Is(err, errMoved) {
 			return entries, false, nil
 		}
@@ -141,8 +140,8 @@ func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, 
 	return entries, true, nil
 }
 
-// advance indexes the blocks between two positions, and moves the cursor from one to the other.
-func (x *Lists) advance(ctx context.Context, from, to event.Position, blocks []*ledger.Block) (entries int, err error) {
+// advance indexes the page that comes after a position, and moves the cursor past it.
+func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.BlockPage) (entries int, err error) {
 	cursor := x.keys.IndexCursor(from.Partition)
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		now, err := x.keys.PositionIn(tx.Get(cursor), from.Partition)
@@ -152,8 +151,9 @@ func (x *Lists) advance(ctx context.Context, from, to event.Position, blocks []*
 		if now != from {
 			return errMoved
 		}
-		tx.Set(cursor, schema.EncodePosition(to))
-		entries, err = x.add(tx, blocks, false)
+		tx.Set(cursor, schema.EncodePosition(page.Next))
+		// A reservation that changes meanwhile is no conflict: the change is an event that comes later.
+		entries, err = x.add(tx, tx.Snapshot(), page.Blocks, page.Plain)
 		return err
 	})
 	return entries, err
@@ -183,7 +183,7 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		} else {
 			tx.Clear(x.keys.IndexBackfill())
 		}
-		entries, err = x.add(tx, blocks, true)
+		entries, err = x.add(tx, tx, blocks, make([]bool, len(blocks))) // what changes meanwhile makes it run again
 		return err
 	})
 	if errors.Is(err, kv.ErrTxTooLarge) && limit > 1 {
@@ -193,136 +193,4 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		return 0, false, err
 	}
 	return entries, more, nil
-}
-
-// touched is a reservation that entries name.
-type touched struct {
-	key    schema.Key
-	stored kv.Value
-	by     []*ledger.Entry
-}
-
-// add writes the rows of all reservations that the blocks name. pinned makes the transaction
-// run again where one of them changes meanwhile: who follows their events need not care, since
-// the change is an event that comes later.
-func (x *Lists) add(tx kv.Tx, blocks []*ledger.Block, pinned bool) (entries int, err error) {
-	for _, b := range blocks {
-		entries += len(b.Entries)
-	}
-	rows := make(map[ledger.OrderKey]*touched, entries)
-	var order []*touched
-	r := kv.Reader(tx)
-	if !pinned {
-		r = tx.Snapshot()
-	}
-	for _, b := range blocks {
-		for i := range b.Entries {
-			en := &b.Entries[i]
-			if en.Order == "" {
-				continue
-			}
-			key := ledger.OrderKey{Tenant: b.Bucket.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
-			t := rows[key]
-			if t == nil {
-				t = &touched{key: x.keys.Reservation(key)}
-				t.stored = r.Get(t.key)
-				rows[key], order = t, append(order, t)
-			}
-			t.by = append(t.by, en)
-		}
-	}
-	var res ledger.Reservation // one for all rows, whose slices are used again
-	names := schema.Names{}
-	for _, t := range order {
-		raw, ok, err := t.stored.Wait()
-		if err != nil {
-			return 0, err
-		}
-		if !ok {
-			continue
-		}
-		if x.keys.ReadReservation(kv.KeyValue{Key: t.key, Value: raw}, names, &res) == nil {
-			x.put(tx, &res, t.by)
-		}
-	}
-	return entries, nil
-}
-
-// put writes the rows of the attempts that entries name.
-func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) {
-	var last *ledger.Attempt
-	for _, en := range entries {
-		a := res.Attempt(en.Attempt)
-		if a == nil {
-			continue
-		}
-		if a != last {
-			x.putState(tx, res.Key, a, en.Type.Opens())
-			last = a
-		}
-		x.putIDs(tx, res.Key, a, en)
-	}
-}
-
-// putState puts an attempt under the state that it has. One that was made since the last time
-// stands nowhere yet.
-func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, made bool) {
-	budget := a.Leg.Bucket.Budget
-	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
-	if made {
-		for _, at := range a.Attributes {
-			tx.Set(x.keys.With(key.Tenant, at).Attempt(key, a), nil)
-		}
-		return
-	}
-	was := map[ledger.State]bool{a.State: true}
-	for i := range a.Receipts {
-		if s := a.Receipts[i].Outcome.State; !was[s] {
-			was[s] = true
-			tx.Clear(x.keys.InState(budget, s).Attempt(key, a))
-		}
-	}
-}
-
-// putIDs has a reservation found by the ids that came with an entry's command: that of the
-// payment, refund or operation, and the correlation id, which the first entry had unless it is
-// another one.
-func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
-	put := func(id string) {
-		if id != "" {
-			tx.Set(x.keys.WithID(key.Tenant, id).Str(key.Order).Str(key.Benefit), nil)
-		}
-	}
-	for i := range a.Receipts {
-		if rc := &a.Receipts[i]; rc.Outcome.Seq == en.Seq {
-			put(rc.ID)
-		}
-	}
-	if en.Type.Opens() || en.Correlation != a.Correlation {
-		put(en.Correlation)
-	}
-}
-
-// Forget removes an order that has left for the archive. ids are correlation ids of its commands that the row does not have.
-func (x *Lists) Forget(tx kv.Tx, res *ledger.Reservation, ids []string) {
-	ids = slices.Clone(ids)
-	for i := range res.Attempts {
-		a := &res.Attempts[i]
-		if a.State.HasLeg() {
-			tx.Clear(x.keys.InState(a.Leg.Bucket.Budget, a.State).Attempt(res.Key, a))
-		}
-		for _, at := range a.Attributes {
-			tx.Clear(x.keys.With(res.Key.Tenant, at).Attempt(res.Key, a))
-		}
-		ids = append(ids, a.Correlation)
-		for j := range a.Receipts {
-			ids = append(ids, a.Receipts[j].ID)
-		}
-	}
-	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
-		if id != "" {
-			tx.Clear(x.keys.WithID(res.Key.Tenant, id).Str(res.Key.Order).Str(res.Key.Benefit))
-		}
-	}
 }

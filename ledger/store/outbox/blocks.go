@@ -15,6 +15,8 @@ type BlockPage struct {
 	Blocks []*ledger.Block
 	// Ends are the cursors past each of the blocks, for those who stop at one.
 	Ends []event.Position
+	// Plain says of each block whether it is known to be plain (schema.EncodePlainPointer).
+	Plain []bool
 	// Next is the cursor to go on from, More says that there is more already.
 	Next event.Position
 	More bool
@@ -46,7 +48,7 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 			return err
 		}
 		for i := range page.Blocks {
-			page.Ends = append(page.Ends, SameOrder(pointers[i].at))
+			page.Ends, page.Plain = append(page.Ends, SameOrder(pointers[i].at)), append(page.Plain, pointers[i].plain)
 		}
 		if n := len(page.Blocks); n < len(pointers) {
 			page.Next, page.More = page.Ends[n-1], true

@@ -149,6 +149,7 @@ type pointer struct {
 	at     event.Position
 	bucket ledger.BucketID
 	first  uint64
+	plain  bool // see schema.EncodePlainPointer
 }
 
 // pointersAfter reads the next pointers, those of one incarnation, and moves the
@@ -225,6 +226,7 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 	if p.bucket, p.first, err = schema.DecodePointer(row.Value); err != nil {
 		return p, schema.Corrupt("outbox pointer", err)
 	}
+	p.plain = schema.IsPlainPointer(row.Value)
 	return p, nil
 }
 

@@ -151,20 +151,40 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 	return b, nil
 }
 
+// pointerPlain is the form of a pointer to a plain block. The forms differ in nothing else.
+const pointerPlain = 2
+
 // EncodePointer makes the stored form of an outbox pointer. It names a block, whose
 // entries are the events.
 func EncodePointer(b ledger.BucketID, first uint64) []byte {
+	return encodePointer(CodecVersion, b, first)
+}
+
+// EncodePlainPointer is EncodePointer for a plain block: every attempt that the block opens was
+// created at the block's time, and has no attributes. The index of orders needs nothing of such
+// an attempt that its entry does not say.
+func EncodePlainPointer(b ledger.BucketID, first uint64) []byte {
+	return encodePointer(pointerPlain, b, first)
+}
+
+func encodePointer(form uint64, b ledger.BucketID, first uint64) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.u(form)
 	e.str(b.Budget.Tenant)
 	e.place(b)
 	e.u(first)
 	return e
 }
 
+// IsPlainPointer reports whether EncodePlainPointer made a pointer.
+func IsPlainPointer(v []byte) bool {
+	_, form := newDecUpTo(v, pointerPlain)
+	return form == pointerPlain
+}
+
 // DecodePointer reads an outbox pointer: a block.
 func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {
-	d := newDec(v)
+	d, _ := newDecUpTo(v, pointerPlain)
 	tenant := d.str()
 	b = d.place(tenant)
 	first = d.u()

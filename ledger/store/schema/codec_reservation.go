@@ -137,11 +137,12 @@ func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
 // DecodeReservation reads a reservation with its receipts.
 func DecodeReservation(k ledger.OrderKey, v []byte) (*ledger.Reservation, error) {
 	r := &ledger.Reservation{Key: k}
-	return r, decodeReservation(v, nil, r)
+	return r, ReadReservationValue(v, nil, r)
 }
 
-// decodeReservation reads a row but for its key, into the slices that r has.
-func decodeReservation(v []byte, shared Names, r *ledger.Reservation) error {
+// ReadReservationValue reads a row but for its key, which r has already, into the slices that r
+// has. With shared names it is valid only as long as the row is.
+func ReadReservationValue(v []byte, shared Names, r *ledger.Reservation) error {
 	d, form := newDecUpTo(v, reservationArchived)
 	d.shared, d.long = shared, form < reservationShort
 	if r.Archive = 0; form == reservationArchived {
@@ -304,7 +305,7 @@ func (s *Keys) ReadReservation(row kv.KeyValue, shared Names, res *ledger.Reserv
 	if res.Key, err = s.ReservationOf(row.Key, shared); err != nil {
 		return Corrupt("reservation key", err)
 	}
-	if err = decodeReservation(row.Value, shared, res); err != nil {
+	if err = ReadReservationValue(row.Value, shared, res); err != nil {
 		return Corrupt("reservation "+res.Key.String(), err)
 	}
 	return nil

@@ -1,0 +1,98 @@
+package lists_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/lists"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+)
+
+// indexRows are the keys of the index, without its cursors.
+func indexRows(s *storetest.Store) (keys []string) {
+	for _, row := range s.Rows(kv.Range{Begin: kv.After(s.Keys.IndexBackfill()), End: s.Keys.IndexAll().End}) {
+		keys = append(keys, fmt.Sprintf("%q", s.Keys.Relative(row.Key)))
+	}
+	return keys
+}
+
+// anyCommand draws a command on one of a few orders of the budget spring, or jobs of the wallet acme.
+func anyCommand(rt *rapid.T, at ledger.BudgetID) ledger.Command {
+	order := fmt.Sprint("o", rapid.IntRange(0, 7).Draw(rt, "order"))
+	c := storetest.Reserve(at.Key, order, 10)
+	if at.Key == "spring" {
+		c.Op = rapid.SampledFrom([]ledger.Op{ledger.OpReserve, ledger.OpReserve, ledger.OpCommit, ledger.OpRelease}).Draw(rt, "op")
+	} else {
+		c.Key = ledger.JobKey(at.Tenant, order)
+		c.Op = rapid.SampledFrom([]ledger.Op{ledger.OpCharge, ledger.OpHold, ledger.OpSettle, ledger.OpRefund}).Draw(rt, "op")
+	}
+	c.Attempt = uint32(rapid.IntRange(1, 2).Draw(rt, "attempt"))
+	c.Correlation = rapid.SampledFrom([]string{"", "trace-1", "trace-2"}).Draw(rt, "correlation")
+	switch {
+	case c.Op.Opens() && rapid.IntRange(0, 3).Draw(rt, "attributes") == 0:
+		c.Attributes = []ledger.Attribute{{Name: "customer", Value: "c1"}}
+	case !c.Op.Opens() && c.Op != ledger.OpRefund:
+		c.ID = "id-" + order
+	}
+	return c
+}
+
+// What follows from plain blocks is, byte for byte, what follows from the reservations.
+func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		s := storetest.New(t)
+		wallet := storetest.Create("acme", 1, ledger.Policy{})
+		wallet.Kind = ledger.KindWallet
+		s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f1", 1000),
+			wallet, storetest.OnBudget(ledger.OpFund, "acme", "f2", 1000))
+		follow(s)
+		for range rapid.IntRange(1, 12).Draw(rt, "batches") {
+			// A clock that goes back a little leaves a block with a later time than its attempts.
+			s.Clock.Advance(rapid.SampledFrom([]time.Duration{0, 1500 * time.Microsecond, time.Second, -20 * time.Millisecond}).Draw(rt, "passed"))
+			at := storetest.Budget(rapid.SampledFrom([]string{"spring", "acme"}).Draw(rt, "budget"))
+			cmds := make([]ledger.Command, rapid.IntRange(1, 3).Draw(rt, "commands"))
+			for i := range cmds {
+				cmds[i] = anyCommand(rt, at)
+			}
+			s.Batch(ledger.BucketID{Budget: at}, cmds...)
+			if rapid.Bool().Draw(rt, "follows") {
+				follow(s)
+			}
+		}
+		follow(s)
+		followed := indexRows(s)
+		if err := s.Lists.Drop(t.Context()); err != nil {
+			rt.Fatal(err)
+		}
+		follow(s)
+		if again := indexRows(s); !slices.Equal(followed, again) {
+			rt.Errorf("the index that followed has\n%v\nand the one made from the reservations\n%v", followed, again)
+		}
+	})
+}
+
+// The reservations are gone while the index follows, so it has only those that it need not read.
+func TestPlainBlockIsIndexedWithoutItsReservations(t *testing.T) {
+	s := storetest.New(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
+	follow(s)
+	attributed := storetest.Reserve("spring", "attributed", 1)
+	attributed.Attributes = []ledger.Attribute{{Name: "customer", Value: "c1"}}
+	s.Must(storetest.Reserve("spring", "plain", 1), attributed, storetest.Reserve("spring", "paid", 1), storetest.On(ledger.OpCommit, "paid", "p", 0))
+
+	table := s.Keys.Table(schema.TableReservation).All()
+	rows := s.Rows(table)
+	s.Tamper(func(tx kv.Tx) { tx.ClearRange(table) })
+	follow(s)
+	for _, row := range rows {
+		s.Set(row.Key, row.Value)
+	}
+	want(t, "indexed without a read", list(s, lists.Query{}, 0), "plain")
+}
