@@ -1,8 +1,10 @@
 package store
 
 import (
+	"bytes"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -22,6 +24,7 @@ type batch struct {
 	buckets  map[ledger.BucketID]*bucketState
 	rows     map[ledger.OrderKey]*rowState
 	receipts map[receiptID]*receiptState
+	read     []pending                // the rows and receipts, in the order of their keys
 	allocs   map[allocKey]*allocState // nil: none was needed
 	limits   limitsState
 	order    []*bucketState // touched buckets, in the order they were touched
@@ -107,6 +110,7 @@ func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 
 // pending is a row that the engine was asked for, and which of the two it is.
 type pending struct {
+	key     schema.Key
 	stored  kv.Value
 	row     *rowState
 	receipt *receiptState
@@ -142,7 +146,7 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 			}
 			r := &receiptState{id: id, key: b.s.keys.Receipt(id.tenant, id.command)}
 			b.receipts[id] = r
-			reads = append(reads, pending{stored: b.tx.Get(r.key), receipt: r})
+			reads = append(reads, pending{key: r.key, receipt: r})
 			continue
 		}
 		if b.rows[c.Key] != nil {
@@ -150,7 +154,13 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 		}
 		r := &rowState{Reservation: ledger.Reservation{Key: c.Key}, key: b.s.keys.Reservation(c.Key)}
 		b.rows[c.Key] = r
-		reads = append(reads, pending{stored: b.tx.Get(r.key), row: r})
+		reads = append(reads, pending{key: r.key, row: r})
+	}
+	// The embedded engine finds a key sooner after its neighbour, to read it and to write it.
+	slices.SortFunc(reads, func(a, b pending) int { return bytes.Compare(a.key, b.key) })
+	b.read = reads
+	for i := range reads {
+		reads[i].stored = b.tx.Get(reads[i].key)
 	}
 	if err := b.keepIncarnation(incarnation); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 )
 
 // entrySize is what an encoded entry of a common order takes, about.
-const entrySize = 160
+const entrySize = 64
 
 // touch marks a bucket as changed and applies an entry to it: its balances
 // become the entry's, and the entry joins the bucket's next block.
@@ -66,8 +66,9 @@ func (b *batch) addDue(a *ledger.Attempt, k ledger.OrderKey, seq uint64) {
 func (b *batch) flush() attempted {
 	var mark attempted
 	var v []byte
-	for _, r := range b.rows {
-		if !r.dirty {
+	for _, p := range b.read {
+		r := p.row
+		if r == nil || !r.dirty {
 			continue
 		}
 		v = schema.AppendReservation(v[:0], &r.Reservation)
