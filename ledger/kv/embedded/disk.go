@@ -88,7 +88,12 @@ func (fs engineFS) List(dir string) ([]string, error) {
 	return names, fs.returns(err)
 }
 
-func (fs engineFS) Remove(name string) error { return fs.returns(fs.FS.Remove(name)) }
+func (fs engineFS) Remove(name string) error {
+	if strings.HasSuffix(name, ".log") && fs.s.oldLogs.keep(name) {
+		return nil
+	}
+	return fs.returns(fs.FS.Remove(name))
+}
 
 func (fs engineFS) Rename(oldname, newname string) error {
 	return fs.returns(fs.FS.Rename(oldname, newname))

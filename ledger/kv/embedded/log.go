@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"errors"
+	"sync"
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -71,4 +72,33 @@ func (f *logFile) end(err error) error {
 		return err
 	}
 	return f.fs.s.stay(err)
+}
+
+// oldLogs are the logs that an open has put into tables. The engine would remove them before it
+// begins the next one, and an open that ended in between would leave a folder without any log,
+// which reads as damage (needLog). So they stay until the open has succeeded.
+type oldLogs struct {
+	mu      sync.Mutex
+	names   []string
+	removed bool
+}
+
+// keep takes a log that the engine wants to remove, and reports whether the log has to stay for now.
+func (l *oldLogs) keep(name string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.removed {
+		l.names = append(l.names, name)
+	}
+	return !l.removed
+}
+
+// remove removes the logs that were kept. None is kept afterwards.
+func (l *oldLogs) remove(fs vfs.FS) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, name := range l.names {
+		_ = fs.Remove(name) // a log that stays does no harm, and the next open removes it
+	}
+	l.names, l.removed = nil, true
 }

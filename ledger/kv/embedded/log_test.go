@@ -6,9 +6,13 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"runtime"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
 // readLog gives a log without the zeros at its end, and the size of its file.
@@ -85,5 +89,30 @@ func TestLogThatIsUsedAgainGetsNoZeros(t *testing.T) {
 	}
 	if err := f.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// An open puts what its logs have into tables before it begins the next log. A process that ends in
+// between must not leave a folder without any log, which the next open would take for damage.
+func TestOpenKeepsALogAtAllTimes(t *testing.T) {
+	mem := filled(t, closed)
+	var before []string
+	s := mustOpen(t, memOptions(errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+		if op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".log") {
+			for range 100_000 {
+				runtime.Gosched() // so that the engine's removal of files comes first
+			}
+			before = logsOf(t, mem)
+		}
+		return nil
+	}))))
+	if !holds(t, s, "k199") {
+		t.Error("a row is missing")
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if after := logsOf(t, mem); len(before) == 0 || len(after) != 1 || slices.Contains(before, after[0]) {
+		t.Errorf("the logs are %v before the next one begins, and %v in the end; want the old ones, and then the new one alone", before, after)
 	}
 }

@@ -43,6 +43,7 @@ type Store struct {
 	stalled    atomic.Bool
 	mergeFault atomic.Pointer[error] // of the flush or merge that failed last
 	watches    watches
+	oldLogs    oldLogs
 
 	// closing is held shared to put something into queue.
 	closing sync.RWMutex
@@ -187,6 +188,7 @@ func (s *Store) openPebble(data string, readOnly bool) (*pebble.DB, error) {
 	}
 	if !readOnly {
 		s.stage.Store(stageOpen)
+		s.oldLogs.remove(s.opt.FS)
 	}
 	return db, nil
 }
