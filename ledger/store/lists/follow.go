@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	// pageEntries is the most that one transaction indexes: as many as a block has at most.
-	// Their rows always fit, and the commands that commit behind them do not wait long.
-	pageEntries = 512
+	// pageEntries is the most that one transaction indexes, unless a single block has more. Their
+	// rows fit with the longest names and attributes, of which 485 fill a transaction, and the
+	// commands that commit behind them do not wait long.
+	pageEntries = 400
 	// pagesInTurn is how many such transactions a busy partition gets before the others are looked at.
 	pagesInTurn = 16
 	// backfillBlocks is how many blocks are read at once of those that were there before;

@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"pgregory.net/rapid"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -310,6 +312,31 @@ func TestLargestBatchOfLongestNames(t *testing.T) {
 		if n := len(list(s, lists.Query{Budget: budget}, 0)); n != orders {
 			t.Errorf("the index has %d of %d orders with ids of %d bytes", n, orders, idBytes)
 		}
+	}
+}
+
+// A page of several blocks has more bytes than any one block, and its rows must fit all the same.
+func TestPagesOfLongestNames(t *testing.T) {
+	const blocks, each = 40, 16
+	long := strings.Repeat("x", ledger.MaxIDBytes)
+	budget := ledger.BudgetID{Tenant: long, Funder: long, Key: long}
+	s := storetest.Open(t, testengine.Embedded(t, vfs.NewMem(), nil), store.Options{Prefix: []byte(long[:64])})
+	create, fund := storetest.Create("", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "", "f", blocks*each)
+	create.Budget, fund.Budget = budget, budget
+	s.Must(create, fund)
+	follow(s)
+	for b := range blocks {
+		cmds := slices.Repeat([]ledger.Command{storetest.Reserve("", "", 1)}, each)
+		for i := range cmds {
+			id := fmt.Sprintf("%0*d", ledger.MaxIDBytes, b*each+i)
+			cmds[i].Key = ledger.OrderKey{Tenant: long, Order: id, Benefit: long}
+			cmds[i].Budget, cmds[i].Attributes, cmds[i].Correlation = budget, longestAttributes(), id
+		}
+		s.Batch(ledger.BucketID{Budget: budget}, cmds...)
+	}
+	follow(s)
+	if n := len(list(s, lists.Query{Budget: budget}, 0)); n != blocks*each {
+		t.Errorf("the index has %d of %d orders", n, blocks*each)
 	}
 }
 
