@@ -96,3 +96,29 @@ func TestPlainBlockIsIndexedWithoutItsReservations(t *testing.T) {
 	}
 	want(t, "indexed without a read", list(s, lists.Query{}, 0), "plain")
 }
+
+// An event that is restored stands behind the index's cursor, and is indexed all the same.
+func TestRestoredEventsAreIndexed(t *testing.T) {
+	s := storetest.New(t)
+	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
+	follow(s)
+	s.Must(storetest.Reserve("spring", "paid", 1), storetest.On(ledger.OpCommit, "paid", "p", 0), storetest.Reserve("spring", "held", 1))
+	pointers := s.Rows(s.Keys.Table(schema.TableOutbox).All())
+	lost := pointers[len(pointers)-2]
+	s.Drop(lost.Key)
+	follow(s)
+	want(t, "committed while the event is lost", list(s, lists.Query{State: ledger.StateCommitted}, 0))
+
+	bucket, first, err := schema.DecodePointer(lost.Value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Outbox.Restore(t.Context(), bucket, first); err != nil {
+		t.Fatal(storetest.Causes(err))
+	}
+	follow(s)
+	want(t, "committed", list(s, lists.Query{State: ledger.StateCommitted}, 0), "paid")
+	if rows := s.Rows(s.Keys.InState(bucket.Budget, ledger.StateReserved).All()); len(rows) != 1 {
+		t.Errorf("%d rows for one hold", len(rows))
+	}
+}

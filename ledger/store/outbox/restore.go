@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -167,9 +168,22 @@ func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Posit
 				tx.Set(s.keys.ChangedOrder(s.db.Now(), tenant, order), nil) // nobody has compared it since
 			}
 		}
+		if err := s.indexAgain(tx, b); err != nil {
+			return err
+		}
 		return s.handOut(tx, tenant, &pointer{at: free, bucket: b.Bucket, first: b.First})
 	})
 	return made, err
+}
+
+// indexAgain has the index of orders read the ledger again from a block on, whose place among the events it may have passed.
+func (s *Outbox) indexAgain(tx kv.Tx, b *ledger.Block) error {
+	block := s.keys.Relative(s.keys.Block(b.Bucket, b.First))
+	next, reading, err := tx.Get(s.keys.IndexBackfill()).Wait()
+	if err == nil && (!reading || bytes.Compare(block, next) < 0) {
+		tx.Set(s.keys.IndexBackfill(), block)
+	}
+	return err
 }
 
 // behind is the place right behind a pointer's.
