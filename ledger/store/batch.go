@@ -24,7 +24,7 @@ type batch struct {
 	buckets  map[ledger.BucketID]*bucketState
 	rows     map[ledger.OrderKey]*rowState
 	receipts map[receiptID]*receiptState
-	read     []pending                // the rows and receipts, in the order of their keys
+	read     []pending                // all rows and receipts, in the order of their keys; flush goes by it
 	allocs   map[allocKey]*allocState // nil: none was needed
 	limits   limitsState
 	order    []*bucketState // touched buckets, in the order they were touched

@@ -15,6 +15,9 @@ import (
 // What is packed by hand is the message that the library would write, for every kind of command
 // and for lengths of one, two and three bytes.
 func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
+	if all, kinds := new(cofferv1.Command).ProtoReflect().Descriptor().Fields().Len(), commandKind.Fields().Len(); all != kinds {
+		t.Errorf("a command has %d fields beside its request, which pack leaves out", all-kinds)
+	}
 	sizes := []int{0, 5, 121, 122, 123, 124, 125, 126, 127, 128, 20_000}
 	var all []*cofferv1.Command
 	for i := range commandKind.Fields().Len() {

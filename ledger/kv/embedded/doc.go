@@ -110,7 +110,8 @@
 //
 // A log has marks of what was synced before each of its records, so a bad record
 // that synced ones follow in a later block of 32 KiB is damage, too. In the last
-// block it reads as the torn end that a loss of power leaves, and ends the log.
+// block that has records it reads as the torn end that a loss of power leaves, and
+// ends the log. Zeros may follow that block (log.go).
 //
 // # Lost logs
 //

@@ -19,8 +19,8 @@ type logFile struct {
 	written, size int64
 }
 
-// aheadShare is how many bytes of a write buffer there are to a zero that is written ahead of
-// its log. With the default buffer that is 256 KiB at a time.
+// aheadShare sizes the zeros that are written ahead of a log: a 256th of a write buffer at a
+// time, which is 256 KiB by default.
 const aheadShare = 256
 
 // newLog makes a log of a file that is new, or that the engine uses again.

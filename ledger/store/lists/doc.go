@@ -12,11 +12,12 @@
 // that have changed since. Where there is no index, or it was dropped, Follow makes it from
 // the blocks, and lists are incomplete until that is done.
 //
-// An attempt has one row, under the state that it has. Follow reads the state from the
-// reservation. An attempt that was made and settled since the last time is written once, and
-// of any other the rows of its earlier states are removed.
+// An attempt has one row, under the state that it has. An attempt that was made and settled
+// since the last time is written once, and of any other the rows of its earlier states are
+// removed.
 //
-// Reading reservations is most of the work, and doubles the reads of a sale on FoundationDB. An
-// attempt that was just opened needs no read, unless it has what no entry says, such as
-// attributes. The outbox pointer tells whether a block has none of those: it is plain then.
+// Follow reads the state from the reservation, with one exception, which saves half of the reads
+// of a sale. An entry that opens an attempt says all that the index needs, unless the attempt has
+// attributes, or a clock went back and the block has a later time. A block without such attempts
+// is plain, and its outbox pointer says so. A reservation that only such an entry names is not read.
 package lists

@@ -184,7 +184,8 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		} else {
 			tx.Clear(x.keys.IndexBackfill())
 		}
-		entries, err = x.add(tx, tx, blocks, make([]bool, len(blocks))) // what changes meanwhile makes it run again
+		// No block is known to be plain here. A reservation that changes meanwhile makes the transaction run again.
+		entries, err = x.add(tx, tx, blocks, make([]bool, len(blocks)))
 		return err
 	})
 	if errors.Is(err, kv.ErrTxTooLarge) && limit > 1 {

@@ -18,9 +18,9 @@ type touched struct {
 	stored kv.Value
 }
 
-// touchedBy sorts the entries of blocks by reservation. plain says of each block whether it is plain.
+// touchedBy groups the entries of blocks by reservation. plain says of each block whether it is plain.
 func touchedBy(blocks []*ledger.Block, plain []bool, entries int) []touched {
-	all, by := make([]touched, 0, entries), make([]*ledger.Entry, 0, entries)
+	all, by := make([]touched, 0, entries), make([]*ledger.Entry, 0, entries) // neither grows, so pointers into them stay
 	of := make(map[ledger.OrderKey]*touched, entries)
 	for n, b := range blocks {
 		for i := range b.Entries {
