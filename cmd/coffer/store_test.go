@@ -303,7 +303,8 @@ func TestCutLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Truncate(newest, int64(len(whole)/2)); err != nil {
+	records := strings.TrimRight(string(whole), "\x00") // zeros are written ahead of them
+	if err := os.Truncate(newest, int64(len(records)/2)); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"store", "check"}, {"audit"}, {"serve", "--listen", "127.0.0.1:0", "--log-level", "error"}} {
