@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger/saga"
@@ -34,6 +35,7 @@ func TestVerify(t *testing.T) {
 	if got := broken(t, &participanttest.Service{}); got != nil {
 		t.Errorf("a good service breaks %q", got)
 	}
+	var mu sync.Mutex // of seen: some messages come at once
 	seen := map[string]bool{}
 	for name, tc := range map[string]struct {
 		fault func(saga.Body) int
@@ -60,7 +62,12 @@ func TestVerify(t *testing.T) {
 			return 0
 		}, "a cancel is taken, also when it comes again"},
 	} {
-		if got := broken(t, &participanttest.Service{Before: tc.fault}); !slices.Contains(got, tc.want) {
+		fault := func(b saga.Body) int {
+			mu.Lock()
+			defer mu.Unlock()
+			return tc.fault(b)
+		}
+		if got := broken(t, &participanttest.Service{Before: fault}); !slices.Contains(got, tc.want) {
 			t.Errorf("%s: found is %q, want %q", name, got, tc.want)
 		}
 	}
