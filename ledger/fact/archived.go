@@ -60,5 +60,6 @@ func (p *planner) doneInArchive(f *Row) bool {
 		return false
 	}
 	v := newPlanner(old).plan(f)
-	return v.State == Applied && len(v.Send) == 0 && len(v.Effects) > 0
+	// The failure of a delivered charge has no effect, so a fact about a charge needs none.
+	return v.State == Applied && len(v.Send) == 0 && (len(v.Effects) > 0 || f.Kind.job())
 }

@@ -47,7 +47,7 @@ const (
 )
 
 // regressionSeeds have each found a fault. The default run includes them.
-var regressionSeeds = []uint64{57, 91, 123, 178, 209, 226, 235, 274, 318, 329}
+var regressionSeeds = []uint64{57, 91, 123, 178, 209, 226, 235, 274, 318, 329, 1816}
 
 // exercised are the counts that the default run must reach at least once.
 var exercised = []string{
