@@ -38,6 +38,7 @@ type three struct {
 	*testing.T
 	place string
 	nodes [3]*process
+	pace  time.Duration // each caller's pause between orders
 
 	next, done atomic.Int64
 	stop       atomic.Bool
@@ -162,6 +163,7 @@ func (w *three) load(callers int) {
 		w.wg.Go(func() {
 			for !w.stop.Load() {
 				w.order(int(w.next.Add(1)))
+				time.Sleep(w.pace)
 			}
 		})
 	}

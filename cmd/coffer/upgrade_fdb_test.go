@@ -77,7 +77,8 @@ func newDrill(t *testing.T) *drill {
 	if d.v010 == "" || d.v020 == "" {
 		t.Skip("COFFER_TEST_BINARY_010 and COFFER_TEST_BINARY_020 name no binaries")
 	}
-	d.three = &three{T: t, place: onCluster(t)}
+	// An unpaced load would grow the store faster than the audits between the steps can read it.
+	d.three = &three{T: t, place: onCluster(t), pace: 250 * time.Millisecond}
 	var peers []string
 	for i := range d.nodes {
 		d.nodes[i] = &process{id: fmt.Sprint("n", i+1), gone: true}

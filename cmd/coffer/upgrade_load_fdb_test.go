@@ -79,6 +79,7 @@ func (d *drill) loadPayments(callers int) {
 				d.mu.Lock()
 				d.outcomes[id] = state
 				d.mu.Unlock()
+				time.Sleep(d.pace)
 			}
 		})
 	}
