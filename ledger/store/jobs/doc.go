@@ -1,16 +1,13 @@
-// Package jobs keeps everything that waits until it is due: the jobs of queues with their
-// leases and dead letters, the facts that other systems tell of orders, payments whose outcome is
-// open, and sagas. It imports the packages of the domain, ledger/kv, and ledger/store/approvals, cases, db and schema.
+// Package jobs stores scheduled work: queue tasks (called jobs in the API) with their leases and dead letters, facts
+// that other systems report about orders, payments, and sagas. It imports the domain packages, ledger/kv, and
+// ledger/store/approvals, cases, db and schema.
 //
-// What becomes of them is decided by ledger/work, ledger/fact, ledger/payment and ledger/saga. A row is
-// written together with its place in the due-index, its counters and the signal to those
-// who wait, by putJob, putFact, writePayment and changeSaga alone, so these never disagree. No balance is among
-// them: what a fact asks for goes through the store's commands like everything else.
+// The rules live in ledger/work, ledger/fact, ledger/payment and ledger/saga. Only putJob, putFact, writePayment and
+// changeSaga write rows. They update the due index, counters and wake-up signal in the same transaction, which keeps
+// them consistent. This package never changes a balance: facts do so through the store's ordinary commands.
 //
-// The end of work that a wallet paid for is told to the ledger by a fact, which the transaction
-// that ends the job writes with it (charge.go). The wallet's entry follows within a second, when the
-// intake settles the fact: once, however often the node dies in between. It is not written in
-// the same transaction, since then workers would compete with the batches of the wallet, which
-// alone change its balance; and a refund that has to wait, for a settlement or for the debt
-// cap, would keep the job from ending.
+// The transaction that ends a task paid for by a wallet also writes a fact (charge.go). The intake applies that fact
+// to the wallet within a second, exactly once even across crashes. Writing the wallet entry in the same transaction
+// would make workers contend with the wallet's batches, and a refund blocked by a settlement or the debt cap would
+// keep the task from ending.
 package jobs

@@ -14,37 +14,36 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Submitted is what became of one fact of a SubmitFacts.
+// Submitted is the result of SubmitFacts for one fact.
 type Submitted struct {
 	fact.Row
-	// Replayed: it had come before; this is its row as it is now.
+	// Replayed reports that the fact is a duplicate; Row is then its current state.
 	Replayed bool
 	Err      error
 }
 
-// SubmitFacts stores facts in one transaction, before anything is done about
-// them; each is accepted or refused by itself. Facts must be normalized and
-// valid, of one tenant, and at most fact.MaxBatch.
+// SubmitFacts stores facts in one transaction without applying them. Each is accepted or rejected individually. The
+// facts must be normalized and valid, belong to one tenant, and number at most fact.MaxBatch.
 func (s *Jobs) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]Submitted, error) {
 	now := s.db.Now()
 	var out []Submitted
 	written := map[fact.ID]bool{}
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		out = make([]Submitted, len(facts))
-		names := make([]kv.Value, len(facts))
+		inboxRows := make([]kv.Value, len(facts))
 		for i := range facts {
-			names[i] = tx.Get(s.keys.Inbox(facts[i].ID))
+			inboxRows[i] = tx.Get(s.keys.Inbox(facts[i].ID))
 		}
-		seen, held := map[fact.ID]*fact.Row{}, map[string]int{}
+		seen, counts := map[fact.ID]*fact.Row{}, map[string]int{}
 		for i := range facts {
 			cur := seen[facts[i].ID]
 			if cur == nil {
 				var err error
-				if cur, err = s.factNamed(tx, facts[i].ID, names[i]); err != nil {
+				if cur, err = s.factFromInbox(tx, facts[i].ID, inboxRows[i]); err != nil {
 					return err
 				}
 			}
-			if err := s.submit(tx, now, cur, facts[i], sch, held, &out[i]); err != nil {
+			if err := s.submit(tx, now, cur, facts[i], sch, counts, &out[i]); err != nil {
 				return err
 			}
 			o := &out[i]
@@ -62,40 +61,40 @@ func (s *Jobs) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Sche
 	return out, err
 }
 
-// submit stores one fact. held counts the facts of the orders it has met.
-func (s *Jobs) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch fact.Schedule, held map[string]int, out *Submitted) error {
+// submit stores one fact. counts caches the number of facts per order.
+func (s *Jobs) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch fact.Schedule, counts map[string]int, out *Submitted) error {
 	row, replayed, rej := fact.Submit(now, cur, f, sch)
 	if rej != nil {
 		out.Err = rej
-		return nil //nolint:nilerr // the refusal is the fact's own answer
+		return nil //nolint:nilerr // the rejection is returned per fact
 	}
 	out.Row, out.Replayed = row, replayed
 	if replayed {
 		return nil
 	}
-	if _, known := held[f.Order]; !known {
+	if _, known := counts[f.Order]; !known {
 		rows, _, err := tx.Snapshot().Range(s.keys.FactsOf(f.Tenant, f.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}).Wait()
 		if err != nil {
 			return err
 		}
-		held[f.Order] = len(rows)
+		counts[f.Order] = len(rows)
 	}
-	if held[f.Order] >= fact.MaxPerOrder {
+	if counts[f.Order] >= fact.MaxPerOrder {
 		*out = Submitted{Err: &ledger.Rejection{
-			Code: ledger.FactLimit, Field: "order_id", Value: fmt.Sprintf("%.40q", f.Order), Limit: fmt.Sprintf("%d facts of an order", fact.MaxPerOrder),
-			Message: "has as many",
+			Code: ledger.FactLimit, Field: "order_id", Value: fmt.Sprintf("%.40q", f.Order), Limit: fmt.Sprintf("%d facts per order", fact.MaxPerOrder),
+			Message: "has reached the limit",
 		}}
 		return nil
 	}
-	held[f.Order]++
+	counts[f.Order]++
 	tx.Set(s.keys.Inbox(f.ID), schema.EncodeInbox(f.Order))
 	tx.Set(s.keys.ChangedOrder(now, f.Tenant, f.Order), nil)
 	return s.putFact(tx, nil, &row)
 }
 
-// factNamed reads the fact that an inbox row names, nil where there is none.
-func (s *Jobs) factNamed(r kv.Reader, id fact.ID, name kv.Value) (*fact.Row, error) {
-	raw, ok, err := name.Wait()
+// factFromInbox reads the fact that an inbox row points to, or nil if the inbox row is absent.
+func (s *Jobs) factFromInbox(r kv.Reader, id fact.ID, inboxRow kv.Value) (*fact.Row, error) {
+	raw, ok, err := inboxRow.Wait()
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -108,7 +107,7 @@ func (s *Jobs) factNamed(r kv.Reader, id fact.ID, name kv.Value) (*fact.Row, err
 		return nil, err
 	}
 	if !ok {
-		return nil, schema.Corrupt("inbox row", fmt.Errorf("it names a fact of order %.40q that has no row", order))
+		return nil, schema.Corrupt("inbox row", fmt.Errorf("points to a missing fact of order %.40q", order))
 	}
 	row, err := schema.DecodeFact(order, id, v)
 	if err != nil {
@@ -117,8 +116,7 @@ func (s *Jobs) factNamed(r kv.Reader, id fact.ID, name kv.Value) (*fact.Row, err
 	return &row, nil
 }
 
-// putFact writes a fact with all that follows from it: the list of its state,
-// its place in the due-index, the gauges, and the case of an exception.
+// putFact writes a fact and updates the state index, the due index, the gauges and its exception case.
 func (s *Jobs) putFact(tx kv.Tx, old, next *fact.Row) error {
 	if old != nil {
 		tx.Clear(s.keys.FactState(old))
@@ -144,7 +142,8 @@ func (s *Jobs) putFact(tx kv.Tx, old, next *fact.Row) error {
 	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, "the message was applied after all"))
 }
 
-// ForgetFact removes a settled fact, whose order has left for the archive. Should it come again it is a new one, and refused.
+// ForgetFact deletes a settled fact of an archived order. If the fact is submitted again, it is treated as new and
+// rejected.
 func (s *Jobs) ForgetFact(tx kv.Tx, row *fact.Row) {
 	tx.Clear(s.keys.Fact(row.Order, row.ID))
 	tx.Clear(s.keys.FactState(row))
@@ -152,17 +151,16 @@ func (s *Jobs) ForgetFact(tx kv.Tx, row *fact.Row) {
 	tx.Add(s.keys.FactGauge(row.State), schema.Plus(-1))
 }
 
-// markedAtOnce is how many facts one transaction marks: with so many of the
-// largest it is still small.
-const markedAtOnce = 32
+// markBatchSize is the number of facts marked per transaction. It keeps the transaction small even with the largest
+// facts.
+const markBatchSize = 32
 
-// MarkFacts brings the facts of one order up to the verdicts on them. A fact
-// that has changed since its plan was made is left alone: whoever changed it has
-// planned anew. It gives how many rows changed, or may have: none means that
-// things are as the plan saw them.
+// MarkFacts applies a plan's verdicts to the facts of one order. It skips facts that changed after the plan was made,
+// because their writer plans again. It returns the number of rows that changed or may have changed; zero means that
+// the plan was up to date.
 func (s *Jobs) MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (changed int, err error) {
-	for part := range slices.Chunk(verdicts, markedAtOnce) {
-		n, err := s.markFacts(ctx, order, part, sch)
+	for batch := range slices.Chunk(verdicts, markBatchSize) {
+		n, err := s.markFacts(ctx, order, batch, sch)
 		if changed += n; err != nil {
 			return changed, err
 		}
@@ -176,7 +174,7 @@ func (s *Jobs) markFacts(ctx context.Context, order string, verdicts []fact.Verd
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		changed = 0
 		if a.MayHaveCommitted {
-			changed++ // by the attempt before
+			changed++ // the previous attempt may have changed rows
 		}
 		values := make([]kv.Value, len(verdicts))
 		for i := range verdicts {
@@ -206,26 +204,25 @@ func (s *Jobs) markFacts(ctx context.Context, order string, verdicts []fact.Verd
 	return changed, err
 }
 
-// ResolveFact closes an exception. The same call again gives the same answer.
+// ResolveFact resolves a fact that is in the exception state. It is idempotent.
 func (s *Jobs) ResolveFact(ctx context.Context, id fact.ID, reason string) (row fact.Row, replayed bool, err error) {
 	now := s.db.Now()
 	wrote := false
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		cur, err := s.factNamed(tx, id, tx.Get(s.keys.Inbox(id)))
+		cur, err := s.factFromInbox(tx, id, tx.Get(s.keys.Inbox(id)))
 		if err != nil {
 			return err
 		}
 		if cur == nil {
 			return fact.Missing(id)
 		}
-		// The row itself is read in factNamed, so a planner that marks it at
-		// the same moment and this call see each other.
-		next, again, rej := fact.Resolve(now, *cur, reason)
+		// factFromInbox read the fact's row, so this transaction conflicts with a concurrent MarkFacts.
+		next, duplicate, rej := fact.Resolve(now, *cur, reason)
 		if rej != nil {
 			return rej
 		}
-		row, replayed = next, again && (!a.MayHaveCommitted || !wrote)
-		if again {
+		row, replayed = next, duplicate && (!a.MayHaveCommitted || !wrote)
+		if duplicate {
 			return nil
 		}
 		wrote = true

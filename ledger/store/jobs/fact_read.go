@@ -11,11 +11,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Fact reads one fact.
+// Fact returns the fact with the given ID.
 func (s *Jobs) Fact(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	var row *fact.Row
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		if row, err = s.factNamed(r, id, r.Get(s.keys.Inbox(id))); err == nil && row == nil {
+		if row, err = s.factFromInbox(r, id, r.Get(s.keys.Inbox(id))); err == nil && row == nil {
 			return fact.Missing(id)
 		}
 		return err
@@ -23,8 +23,8 @@ func (s *Jobs) Fact(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	return row, err
 }
 
-// Facts lists a tenant's facts: those of one state by the time they were
-// received, or, with state zero, all by order.
+// Facts lists a tenant's facts in the given state, by time received. If state is zero, it lists all facts, sorted by
+// order ID.
 func (s *Jobs) Facts(ctx context.Context, tenant string, state fact.State, page db.Page) (facts []fact.Row, next string, err error) {
 	list := "facts/" + state.String() + "/" + tenant
 	rng := s.keys.AllFacts(tenant)
@@ -41,16 +41,16 @@ func (s *Jobs) Facts(ctx context.Context, tenant string, state fact.State, page 
 		if err != nil {
 			return err
 		}
-		weight := 0
+		pageBytes := 0
 		for i, row := range rows {
-			f, ok, err := s.listed(r, state, row)
+			f, ok, err := s.factFromListRow(r, state, row)
 			if err != nil {
 				return err
 			}
 			if ok {
 				facts = append(facts, f)
 			}
-			if weight += 256 + 64*len(f.Lines) + 128*len(f.Effects); (weight >= maxPageBytes && i < len(rows)-1) || (more && i == len(rows)-1) {
+			if pageBytes += 256 + 64*len(f.Lines) + 128*len(f.Effects); (pageBytes >= maxPageBytes && i < len(rows)-1) || (more && i == len(rows)-1) {
 				next = s.db.PageToken(list, row.Key)
 				return nil
 			}
@@ -60,8 +60,8 @@ func (s *Jobs) Facts(ctx context.Context, tenant string, state fact.State, page 
 	return facts, next, err
 }
 
-// listed is the fact that a row of a list is or names.
-func (s *Jobs) listed(r kv.Reader, state fact.State, row kv.KeyValue) (f fact.Row, ok bool, err error) {
+// factFromListRow decodes a fact row or, if state is set, reads the fact that a state index row points to.
+func (s *Jobs) factFromListRow(r kv.Reader, state fact.State, row kv.KeyValue) (f fact.Row, ok bool, err error) {
 	if state == 0 {
 		f, err = s.keys.DecodeFactRow(row)
 		return f, err == nil, err
@@ -80,8 +80,7 @@ func (s *Jobs) listed(r kv.Reader, state fact.State, row kv.KeyValue) (f fact.Ro
 	return f, true, nil
 }
 
-// DueFacts gives up to n orders of a tenant with a fact that is due to be looked
-// at again, the longest due first, each once.
+// DueFacts returns up to n distinct orders of a tenant that have a fact due for processing, most overdue first.
 func (s *Jobs) DueFacts(ctx context.Context, tenant string, n int) (orders []string, err error) {
 	now := s.db.Now()
 	err = s.db.Read(ctx, func(r kv.Reader) error {
@@ -106,18 +105,18 @@ func (s *Jobs) DueFacts(ctx context.Context, tenant string, n int) (orders []str
 	return orders, err
 }
 
-// FactGauges are the figures of all facts of the store.
+// FactGauges holds store-wide fact statistics.
 type FactGauges struct {
 	Pending, Applied, Exceptions, Resolved int64
-	// OldestPending is when the fact was received that has waited longest,
-	// among the first maxGaugeTenants tenants that have one; zero for none.
+	// OldestPending is when the oldest pending fact was received, or zero if there is none. Only the first
+	// maxGaugeTenants tenants with pending facts are checked.
 	OldestPending time.Time
 }
 
-// maxGaugeTenants bounds what FactGauges looks at.
+// maxGaugeTenants limits the number of tenants that a gauge query checks.
 const maxGaugeTenants = 256
 
-// FactGauges reads the figures of all facts.
+// FactGauges returns store-wide fact statistics.
 func (s *Jobs) FactGauges(ctx context.Context) (FactGauges, error) {
 	var g FactGauges
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -148,7 +147,7 @@ func (s *Jobs) FactGauges(ctx context.Context) (FactGauges, error) {
 	return g, err
 }
 
-// oldestPending looks at the first waiting fact of each tenant that has one.
+// oldestPending sets g.OldestPending from the first pending fact of each tenant.
 func (s *Jobs) oldestPending(r kv.Reader, g *FactGauges) error {
 	rng := s.keys.LaneOf(schema.LaneFact).All()
 	for range maxGaugeTenants {

@@ -9,18 +9,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// LaneNotes is the section of the due-index with what budgets' ledgers are still to be told.
+// LaneNotes holds notes waiting to be appended to a budget's ledger.
 const LaneNotes Lane = schema.LaneNote
 
-// LaneAsked is the section of the due-index with requests for approval that wait, by the time they expire.
+// LaneAsked holds open approval requests, by expiry time.
 const LaneAsked Lane = schema.LaneAsked
 
-// Tell has the ledger of a budget told that something happened, once the transaction has committed: the
-// scanner of work sends the command, so the change itself need not wait for the budget. It may be told of
-// the same at the same time only once.
+// Tell queues a note for a budget's ledger. The work scanner appends it after tx commits, so tx does not contend for
+// the budget. Identical notes with the same timestamp are recorded once.
 func Tell(tx kv.Tx, keys *schema.Keys, n *ledger.Noted) { tx.Set(keys.Note(n), nil) }
 
-// Notes gives up to n of a tenant's that are due, the oldest first.
+// Notes returns up to n of a tenant's due notes, oldest first.
 func (s *Jobs) Notes(ctx context.Context, tenant string, n int) (notes []ledger.Noted, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		notes = nil
@@ -40,7 +39,7 @@ func (s *Jobs) Notes(ctx context.Context, tenant string, n int) (notes []ledger.
 	return notes, err
 }
 
-// Told removes notes that were written.
+// Told dequeues notes that have been appended to their ledgers.
 func (s *Jobs) Told(ctx context.Context, notes []ledger.Noted) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {

@@ -29,7 +29,7 @@ func (s *Jobs) OrderFacts(ctx context.Context, tenant, order string) (v *fact.Vi
 			return err
 		}
 		v.Payments = payment.Summaries(payments, carts)
-		return s.budgetsIn(r, v)
+		return s.loadBudgets(r, v)
 	})
 	if err == nil {
 		s.readArchived(ctx, v)
@@ -37,16 +37,16 @@ func (s *Jobs) OrderFacts(ctx context.Context, tenant, order string) (v *fact.Vi
 	return v, err
 }
 
-// Archive reads a reservation, also an archived one; *views.Views is one.
+// Archive reads reservations, including archived ones. *views.Views implements it.
 type Archive interface {
 	Reservation(ctx context.Context, k ledger.OrderKey) (*ledger.Reservation, error)
 }
 
-// UseArchive lets plans see archived orders. Call it before any other method.
+// UseArchive makes archived orders visible to plans. Call it before any other method.
 func (s *Jobs) UseArchive(a Archive) { s.archive = a }
 
-// readArchived adds the archived rows of an order with an open fact. A row that cannot be read is left out: the
-// fact is an exception either way, and only lacks the amount.
+// readArchived adds the archived reservations of an order that has an open fact. It skips unreadable rows: the fact
+// becomes an exception either way and only lacks the amount.
 func (s *Jobs) readArchived(ctx context.Context, v *fact.View) {
 	if s.archive == nil || !s.db.KnownFormat3() || !slices.ContainsFunc(v.Facts, func(f fact.Row) bool { return f.State.Open() }) {
 		return
@@ -60,8 +60,7 @@ func (s *Jobs) readArchived(ctx context.Context, v *fact.View) {
 	}
 }
 
-// readOrder issues the reads of an order's facts and reservations. The function that it returns
-// waits for them.
+// readOrder starts reading an order's facts and reservations and returns a function that waits for the result.
 func (s *Jobs) readOrder(r kv.Reader, tenant, order string) func() (*fact.View, error) {
 	now := s.db.Now()
 	facts := r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder * 2})
@@ -96,26 +95,25 @@ func (s *Jobs) readOrder(r kv.Reader, tenant, order string) func() (*fact.View, 
 	}
 }
 
-// recordCart issues the reads for the cart of a new payment. The function that it returns waits
-// for them and writes the cart. A store below format 3 gets none, nor does an order with more
-// benefits than a plan looks at.
+// recordCart starts reading the cart of a new payment and returns a function that waits for the result and writes the
+// cart. No cart is written below store format 3, or if the order has more than fact.MaxLines benefits.
 func (s *Jobs) recordCart(tx kv.Tx, r *payment.Request) func() error {
-	gate, view := s.db.Format3(tx), s.readOrder(tx, r.Tenant, r.Order)
+	format3, view := s.db.Format3(tx), s.readOrder(tx, r.Tenant, r.Order)
 	return func() error {
-		raised, err := gate.Wait()
+		hasFormat3, err := format3.Wait()
 		if err != nil {
 			return err
 		}
 		v, err := view()
-		if err == nil && raised && !v.More {
+		if err == nil && hasFormat3 && !v.More {
 			tx.Set(s.keys.Cart(r.Tenant, r.Order, r.ID), schema.EncodeCart(v.Cart()))
 		}
 		return err
 	}
 }
 
-// budgetsIn reads the budgets of a view's reservations.
-func (s *Jobs) budgetsIn(r kv.Reader, v *fact.View) error {
+// loadBudgets fills v.Budgets with the budgets of v's reservations.
+func (s *Jobs) loadBudgets(r kv.Reader, v *fact.View) error {
 	v.Budgets = map[ledger.BudgetID]*ledger.Budget{}
 	values := map[ledger.BudgetID]kv.Value{}
 	for i := range v.Reservations {

@@ -19,51 +19,53 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// PaymentKey names a payment.
+// PaymentKey identifies a payment.
 type PaymentKey struct{ Tenant, ID string }
 
-// StartPayment stores a payment before anything is sent. The request must be normalized and valid.
+// StartPayment registers a payment before it is sent to the channel. The request must be normalized and valid.
 func (s *Jobs) StartPayment(ctx context.Context, r payment.Request) (payment.Change, error) {
 	return s.decidePayment(ctx, PaymentKey{r.Tenant, r.ID}, &r, func(b *payment.Book, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Start(r) })
 }
 
-// ReportPayment takes what somebody says about a payment, or about a refund of it.
+// ReportPayment applies a status report for a payment or one of its refunds.
 func (s *Jobs) ReportPayment(ctx context.Context, k PaymentKey, r payment.Report) (payment.Change, error) {
 	return s.notifyPayment(ctx, k, payment.Notice{Report: &r}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) })
 }
 
-// RefundPayment begins a refund, or notes a chargeback.
+// RefundPayment starts a refund or records a chargeback.
 func (s *Jobs) RefundPayment(ctx context.Context, k PaymentKey, r payment.Return) (payment.Change, error) {
 	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Refund(p, r) })
 }
 
-// LookAtPayment does what is due for a payment. Questions for a channel's queue are enqueued with it.
+// LookAtPayment runs a payment's scheduled check. If the channel has a queue, status queries are enqueued in the same
+// transaction.
 func (s *Jobs) LookAtPayment(ctx context.Context, k PaymentKey) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Look(p), nil })
 }
 
-// PostponePayment puts off what is due for a payment, since its channel cannot be asked now.
+// PostponePayment delays a payment's scheduled check by d, for use when its channel cannot be queried.
 func (s *Jobs) PostponePayment(ctx context.Context, k PaymentKey, d time.Duration) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Postpone(p, d), nil
 	})
 }
 
-// paymentDecision decides about a payment, with all payments of its order before it.
+// paymentDecision computes a change to p. The book b holds all payments of p's order.
 type paymentDecision func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection)
 
-// changePayment runs one decision on a payment that is there.
+// changePayment applies a decision to an existing payment.
 func (s *Jobs) changePayment(ctx context.Context, k PaymentKey, decide paymentDecision) (payment.Change, error) {
 	return s.decidePayment(ctx, k, nil, decide)
 }
 
-// decidePayment runs one decision. start is the request of a payment that may be new, and nil of one that must be there.
+// decidePayment applies a decision. If start is nil the payment must exist; otherwise start is the request that may
+// create it.
 func (s *Jobs) decidePayment(ctx context.Context, k PaymentKey, start *payment.Request, decide paymentDecision) (payment.Change, error) {
-	d := deciding{jobs: s, key: k, now: s.db.Now(), start: start, decide: decide}
+	d := paymentTxn{jobs: s, key: k, now: s.db.Now(), start: start, decide: decide}
 	return d.run(ctx)
 }
 
-func (d *deciding) run(ctx context.Context) (payment.Change, error) {
+func (d *paymentTxn) run(ctx context.Context) (payment.Change, error) {
 	err := d.jobs.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		_, write, err := d.try(tx, a)
 		if err != nil || write == nil {
@@ -71,62 +73,62 @@ func (d *deciding) run(ctx context.Context) (payment.Change, error) {
 		}
 		return write()
 	})
-	return d.made, err
+	return d.result, err
 }
 
-// SettlePayment takes the word of a person about a payment, or about a refund of it. Other people may have to agree.
+// SettlePayment applies an operator's verdict on a payment or one of its refunds. It may require approval.
 func (s *Jobs) SettlePayment(ctx context.Context, k PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error) {
-	d := deciding{jobs: s, key: k, now: s.db.Now(), decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
+	d := paymentTxn{jobs: s, key: k, now: s.db.Now(), decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		p, write, err := d.try(tx, a)
 		if err != nil || write == nil {
 			return nil, nil, err
 		}
-		if next := &d.made.Payment; next.Known() == p.Known() && slices.Equal(next.Accepted, p.Accepted) {
-			return nil, nil, nil // he, or somebody else, has said so before
+		if next := &d.result.Payment; next.Known() == p.Known() && slices.Equal(next.Accepted, p.Accepted) {
+			return nil, nil, nil // the same verdict is already recorded
 		}
 		id, amount := p.ID, p.Amount
 		if r.Refund != "" {
 			id += "/" + r.Refund
 		}
-		want := approval.Beside(ledger.OpSettlePayment, p.Tenant, p.Order, id, by, p.Known(), schema.EncodeVerdict(&r))
-		want.Amount, want.Total, want.Currency = amount, amount, p.Currency
-		return want, write, nil
+		request := approval.Beside(ledger.OpSettlePayment, p.Tenant, p.Order, id, by, p.Known(), schema.EncodeVerdict(&r))
+		request.Amount, request.Total, request.Currency = amount, amount, p.Currency
+		return request, write, nil
 	})
-	return d.made, err
+	return d.result, err
 }
 
-// RedoSettlement takes the word of a person about a payment that a request has, once enough people have agreed.
+// RedoSettlement applies the operator's verdict in an approved request.
 func (s *Jobs) RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error) {
-	said, err := schema.DecodeVerdict(r.Change)
+	verdict, err := schema.DecodeVerdict(r.Change)
 	if err != nil {
 		return payment.Change{}, schema.Corrupt("approval request "+r.ID, err)
 	}
 	id := r.Command.ID
-	if said.Refund != "" { // the request has the refund's id in a field, so exactly that much was appended
-		id = strings.TrimSuffix(id, "/"+said.Refund)
+	if verdict.Refund != "" { // SettlePayment appended exactly this suffix
+		id = strings.TrimSuffix(id, "/"+verdict.Refund)
 	}
-	return s.SettlePayment(ctx, PaymentKey{r.Tenant, id}, said, r.Command.By)
+	return s.SettlePayment(ctx, PaymentKey{r.Tenant, id}, verdict, r.Command.By)
 }
 
-// deciding is a decision about a payment, over all attempts of its transaction.
-type deciding struct {
+// paymentTxn holds the state of a payment decision across transaction attempts.
+type paymentTxn struct {
 	jobs   *Jobs
 	key    PaymentKey
 	now    time.Time
 	start  *payment.Request
 	decide paymentDecision
-	// notice is what the decision applies, if it may be deferred; backlog waits for those that were.
+	// notice is set if the decision may be deferred. backlog waits for the read of the notices deferred earlier.
 	notice  payment.Notice
 	backlog func() (payment.Backlog, error)
 
-	made  payment.Change
-	wrote []byte
+	result payment.Change
+	wrote  []byte
 }
 
-// try decides in one attempt. It gives the payment as it was, nil for a new one, and what writes the decision, nil where
-// nothing changes.
-func (d *deciding) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func() error, err error) {
+// try runs the decision in one transaction attempt. It returns the previous payment (nil if new) and a function that
+// writes the change (nil if nothing changed).
+func (d *paymentTxn) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func() error, err error) {
 	s, k := d.jobs, d.key
 	d.backlog = s.readBacklog(tx, k)
 	recordCart := func() error { return nil }
@@ -151,19 +153,19 @@ func (d *deciding) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func()
 	case p != nil:
 		r = &p.Request
 	case known:
-		return nil, nil, schema.Corrupt("payment "+k.ID, errors.New("it has no row"))
+		return nil, nil, schema.Corrupt("payment "+k.ID, errors.New("row is missing"))
 	}
 	if a.MayHaveCommitted && p != nil && bytes.Equal(schema.EncodePayment(p), d.wrote) {
-		return p, nil, nil // the attempt before has landed, and this is its answer
+		return p, nil, nil // the previous attempt committed; keep its result
 	}
-	if b.Channel, err = s.channelIn(tx, k.Tenant, r.Channel); err != nil {
+	if b.Channel, err = s.readChannel(tx, k.Tenant, r.Channel); err != nil {
 		return nil, nil, err
 	}
 	var rej *ledger.Rejection
-	if d.made, rej = d.decide(b, p); rej != nil {
+	if d.result, rej = d.decide(b, p); rej != nil {
 		return d.deferNotice(tx, p, rej)
 	}
-	if d.made.Replayed {
+	if d.result.Replayed {
 		return p, nil, nil
 	}
 	return p, func() error {
@@ -173,19 +175,19 @@ func (d *deciding) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func()
 		if err := d.drain(tx, b); err != nil {
 			return err
 		}
-		d.wrote = schema.EncodePayment(&d.made.Payment)
-		return s.writePayment(tx, b, &d.made, d.wrote)
+		d.wrote = schema.EncodePayment(&d.result.Payment)
+		return s.writePayment(tx, b, &d.result, d.wrote)
 	}, nil
 }
 
-// orderOf finds the order of a payment.
+// orderOf returns the order that a payment belongs to.
 func (s *Jobs) orderOf(r kv.Reader, k PaymentKey) (order string, known bool, err error) {
 	raw, ok, err := r.Get(s.keys.PaymentName(k.Tenant, k.ID)).Wait()
 	if err != nil || !ok {
 		return "", false, err
 	}
 	if order, err = schema.DecodeInbox(raw); err != nil {
-		return "", false, schema.Corrupt("payment's name", err)
+		return "", false, schema.Corrupt("payment ID index", err)
 	}
 	return order, true, nil
 }
@@ -205,11 +207,11 @@ func (s *Jobs) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Payme
 	return all, nil
 }
 
-// writePayment writes a payment with all that follows from it: its places, the facts that it tells, the
-// questions for its channel's queue, and the cases of its order that came and went.
+// writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
+// its order's cases.
 func (s *Jobs) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value []byte) error {
 	next, old := &c.Payment, b.Find(c.Payment.ID)
-	var told []fact.Fact
+	var oldFacts []fact.Fact
 	if old == nil || old.Status() != next.Status() {
 		tx.Add(s.keys.PaymentGauge(next), schema.Plus(1))
 		if old != nil {
@@ -217,7 +219,7 @@ func (s *Jobs) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value 
 		}
 	}
 	if old != nil {
-		told = old.Facts()
+		oldFacts = old.Facts()
 		tx.Clear(s.keys.PaymentStatus(old))
 		tx.Clear(s.keys.PaymentVia(old))
 		if !old.Due.IsZero() {
@@ -240,21 +242,21 @@ func (s *Jobs) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value 
 		tx.Set(s.keys.PaymentPast(next), schema.EncodePast(past))
 	}
 	for _, f := range next.Facts() {
-		if !slices.ContainsFunc(told, func(o fact.Fact) bool { return o.ID == f.ID }) {
-			if err := s.tellFact(tx, b.Now, f); err != nil {
+		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
+			if err := s.submitInternalFact(tx, b.Now, f); err != nil {
 				return err
 			}
 		}
 	}
-	if err := s.askQueue(tx, b, c); err != nil {
+	if err := s.enqueueQueries(tx, b, c); err != nil {
 		return err
 	}
 	return s.cases.Change(tx, b.Now, payment.Cases(b.All), payment.Cases(b.With(next)), c.Why)
 }
 
-// askQueue makes a job of each question for a channel that has a queue. A tenant's full queue loses the
-// question and not the payment: the next rung asks again.
-func (s *Jobs) askQueue(tx kv.Tx, b *payment.Book, c *payment.Change) error {
+// enqueueQueries enqueues a task for each status query if the channel has a queue. If the tenant's queues are full,
+// the query is dropped and the next scheduled check repeats it.
+func (s *Jobs) enqueueQueries(tx kv.Tx, b *payment.Book, c *payment.Change) error {
 	if b.Channel.Queue == "" || len(c.Questions) == 0 {
 		return nil
 	}

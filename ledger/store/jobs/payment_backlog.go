@@ -9,13 +9,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// notifyPayment applies a notice, or stores it in the payment's backlog if it came too early.
+// notifyPayment applies a notice, or stores it in the payment's backlog if it arrived too early.
 func (s *Jobs) notifyPayment(ctx context.Context, k PaymentKey, n payment.Notice, decide paymentDecision) (payment.Change, error) {
-	d := deciding{jobs: s, key: k, now: s.db.Now(), notice: n, decide: decide}
+	d := paymentTxn{jobs: s, key: k, now: s.db.Now(), notice: n, decide: decide}
 	return d.run(ctx)
 }
 
-// readBacklog starts to read the notices that wait for a payment, and returns the function that waits for them.
+// readBacklog starts reading a payment's deferred notices and returns a function that waits for the result.
 func (s *Jobs) readBacklog(r kv.Reader, k PaymentKey) func() (payment.Backlog, error) {
 	key := s.keys.PaymentBacklog(k.Tenant, k.ID)
 	row := r.Get(key)
@@ -28,16 +28,16 @@ func (s *Jobs) readBacklog(r kv.Reader, k PaymentKey) func() (payment.Backlog, e
 	}
 }
 
-// deferNotice handles a refused decision. It returns the write that stores an early notice, and otherwise the refusal,
-// as it does below format 3. p is nil if the payment is not registered.
-func (d *deciding) deferNotice(tx kv.Tx, p *payment.Payment, refusal *ledger.Rejection) (*payment.Payment, func() error, error) {
-	if !d.notice.Early(p, refusal) {
-		return nil, nil, refusal
+// deferNotice handles a rejected decision. If the notice arrived early and the store has format 3, it returns a
+// function that stores the notice; otherwise it returns the rejection. p is nil if the payment is not registered.
+func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger.Rejection) (*payment.Payment, func() error, error) {
+	if !d.notice.Early(p, rejection) {
+		return nil, nil, rejection
 	}
-	if raised, err := d.jobs.db.Format3(tx).Wait(); err != nil {
+	if hasFormat3, err := d.jobs.db.Format3(tx).Wait(); err != nil {
 		return nil, nil, err
-	} else if !raised {
-		return nil, nil, refusal
+	} else if !hasFormat3 {
+		return nil, nil, rejection
 	}
 	old, err := d.backlog()
 	if err != nil {
@@ -48,9 +48,9 @@ func (d *deciding) deferNotice(tx kv.Tx, p *payment.Payment, refusal *ledger.Rej
 	if rej != nil {
 		return nil, nil, rej
 	}
-	d.made = payment.Change{Standing: payment.Deferred, Replayed: !changed}
-	if d.made.Payment.Request = (payment.Request{Tenant: d.key.Tenant, ID: d.key.ID}); p != nil {
-		d.made.Payment = *p
+	d.result = payment.Change{Standing: payment.Deferred, Replayed: !changed}
+	if d.result.Payment.Request = (payment.Request{Tenant: d.key.Tenant, ID: d.key.ID}); p != nil {
+		d.result.Payment = *p
 	}
 	if !changed {
 		return p, nil, nil
@@ -58,18 +58,18 @@ func (d *deciding) deferNotice(tx kv.Tx, p *payment.Payment, refusal *ledger.Rej
 	return p, func() error { return d.putBacklog(tx, &old, &next) }, nil
 }
 
-// drain applies the waiting notices that fit the decided change, and updates the backlog.
-func (d *deciding) drain(tx kv.Tx, b *payment.Book) error {
+// drain applies the deferred notices that have become applicable and updates the backlog.
+func (d *paymentTxn) drain(tx kv.Tx, b *payment.Book) error {
 	old, err := d.backlog()
 	if err != nil || old.Empty() {
 		return err
 	}
 	next := old
-	b.Drain(&d.made, &next)
+	b.Drain(&d.result, &next)
 	return d.putBacklog(tx, &old, &next)
 }
 
-func (d *deciding) putBacklog(tx kv.Tx, old, next *payment.Backlog) error {
+func (d *paymentTxn) putBacklog(tx kv.Tx, old, next *payment.Backlog) error {
 	if key := d.jobs.keys.PaymentBacklog(d.key.Tenant, d.key.ID); next.Empty() {
 		tx.Clear(key)
 	} else {

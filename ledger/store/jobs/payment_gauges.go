@@ -9,24 +9,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxGauges bounds the counters of channels that PaymentGauges reads.
+// maxGauges limits the number of counters that PaymentGauges reads.
 const maxGauges = 1000
 
-// PaymentCount is how many payments a channel has with a status.
+// PaymentCount is the number of a channel's payments with one status.
 type PaymentCount struct {
 	Tenant, Channel string
 	Status          payment.State
 	Count           int64
 }
 
-// PaymentGauges are the figures of all payments of the store.
+// PaymentGauges holds store-wide payment statistics.
 type PaymentGauges struct {
 	Counts []PaymentCount
-	// OldestUnknown is when the payment began whose outcome is unknown for longest, zero for none.
+	// OldestUnknown is the start time of the oldest payment with an unknown outcome, or zero if there is none.
 	OldestUnknown time.Time
 }
 
-// PaymentGauges reads the figures of all payments.
+// PaymentGauges returns store-wide payment statistics.
 func (s *Jobs) PaymentGauges(ctx context.Context) (g PaymentGauges, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		g = PaymentGauges{}
@@ -34,11 +34,11 @@ func (s *Jobs) PaymentGauges(ctx context.Context) (g PaymentGauges, err error) {
 		if err != nil {
 			return err
 		}
-		last := "" // tenant whose oldest payment is known
+		last := "" // last tenant passed to oldestUnknown
 		for _, row := range rows {
 			c := PaymentCount{Count: schema.DecodeCount(row.Value)}
 			if c.Tenant, c.Channel, c.Status, err = s.keys.ReadPaymentGauge(row.Key); err != nil {
-				return schema.Corrupt("counter of payments", err)
+				return schema.Corrupt("payment counter", err)
 			}
 			if g.Counts = append(g.Counts, c); c.Status == payment.Unknown && c.Count > 0 && c.Tenant != last {
 				last = c.Tenant
@@ -52,7 +52,7 @@ func (s *Jobs) PaymentGauges(ctx context.Context) (g PaymentGauges, err error) {
 	return g, err
 }
 
-// oldestUnknown looks at a tenant's first payment whose outcome is unknown.
+// oldestUnknown updates *oldest from the tenant's oldest payment with an unknown outcome.
 func (s *Jobs) oldestUnknown(r kv.Reader, tenant string, oldest *time.Time) error {
 	rows, _, err := r.Range(s.keys.PaymentsIn(tenant, payment.Unknown).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil || len(rows) == 0 {
@@ -62,7 +62,7 @@ func (s *Jobs) oldestUnknown(r kv.Reader, tenant string, oldest *time.Time) erro
 	if err != nil {
 		return schema.Corrupt("payment list key", err)
 	}
-	p, err := s.paymentIn(r, PaymentKey{tenant, id}, order)
+	p, err := s.readPayment(r, PaymentKey{tenant, id}, order)
 	if err == nil && (oldest.IsZero() || p.Started.Before(*oldest)) {
 		*oldest = p.Started
 	}

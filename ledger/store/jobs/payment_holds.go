@@ -11,21 +11,21 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Asked is a hold that a payment may still need.
+// Asked is a hold whose order has a payment in flight.
 type Asked struct {
 	Key     ledger.OrderKey
 	Attempt ledger.Attempt
 	Budget  *ledger.Budget
-	// Payment is the one that may still succeed.
+	// Payment is the payment that may still succeed.
 	Payment payment.Payment
 }
 
-// HoldsAsked returns those of the given holds whose order has a payment that may still succeed.
-// A success commits every hold of its order, whatever the attempt.
-func (s *Jobs) HoldsAsked(ctx context.Context, holds []schema.DueKey) (asked []Asked, err error) {
+// HoldsAsked returns the holds whose order has a payment that may still succeed. A successful payment commits every
+// hold of its order, regardless of attempt.
+func (s *Jobs) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []Asked, err error) {
 	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsJob() })
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		asked = nil
+		held = nil
 		if rows, _, err := r.Range(s.keys.LaneOf(schema.LanePayment).All(), kv.RangeOptions{Limit: 1}).Wait(); err != nil || len(rows) == 0 {
 			return err // no payment is open
 		}
@@ -34,7 +34,7 @@ func (s *Jobs) HoldsAsked(ctx context.Context, holds []schema.DueKey) (asked []A
 			payments[i] = r.Range(s.keys.PaymentsOf(h.Tenant, h.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 			reservations[i] = r.Get(s.keys.Reservation(h.OrderKey))
 		}
-		var v fact.View // for its budgets
+		var v fact.View // only used to load budgets
 		for i, h := range holds {
 			p, err := s.firstOpen(payments[i])
 			if err != nil {
@@ -53,18 +53,18 @@ func (s *Jobs) HoldsAsked(ctx context.Context, holds []schema.DueKey) (asked []A
 			}
 			if a := res.Attempt(h.Attempt); a != nil && a.State == ledger.StateReserved {
 				v.Reservations = append(v.Reservations, *res)
-				asked = append(asked, Asked{Key: res.Key, Attempt: *a, Payment: *p})
+				held = append(held, Asked{Key: res.Key, Attempt: *a, Payment: *p})
 			}
 		}
-		if err := s.budgetsIn(r, &v); err != nil {
+		if err := s.loadBudgets(r, &v); err != nil {
 			return err
 		}
-		for i := range asked {
-			asked[i].Budget = v.Budgets[asked[i].Attempt.Leg.Bucket.Budget]
+		for i := range held {
+			held[i].Budget = v.Budgets[held[i].Attempt.Leg.Bucket.Budget]
 		}
 		return nil
 	})
-	return asked, err
+	return held, err
 }
 
 // firstOpen returns a payment that may still succeed, or nil.

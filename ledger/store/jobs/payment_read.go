@@ -13,19 +13,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxPast bounds the payments of a channel's past that advice rests on: the latest ones.
-const maxPast = 1000
+// maxHistory limits advice to a channel's most recent outcomes.
+const maxHistory = 1000
 
-// PaymentView is a payment with what belongs to it.
+// PaymentView is a payment with its channel and advice.
 type PaymentView struct {
 	payment.Payment
 	Now     time.Time
 	Channel payment.Channel
-	// Advice is there while the payment's outcome is unknown.
+	// Advice is set only while the payment's outcome is unknown.
 	Advice *payment.Advice
 }
 
-// Payment reads a payment.
+// Payment returns a payment with its channel and advice.
 func (s *Jobs) Payment(ctx context.Context, k PaymentKey) (*PaymentView, error) {
 	var v *PaymentView
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -37,19 +37,19 @@ func (s *Jobs) Payment(ctx context.Context, k PaymentKey) (*PaymentView, error) 
 			return payment.NotFound(k.ID)
 		}
 		v = &PaymentView{Now: s.db.Now()}
-		if v.Payment, err = s.paymentIn(r, k, order); err != nil {
+		if v.Payment, err = s.readPayment(r, k, order); err != nil {
 			return err
 		}
-		if v.Channel, err = s.channelIn(r, k.Tenant, v.Payment.Channel); err != nil || v.State != payment.Unknown {
+		if v.Channel, err = s.readChannel(r, k.Tenant, v.Payment.Channel); err != nil || v.State != payment.Unknown {
 			return err
 		}
-		past, err := s.pastOf(r, k.Tenant, v.Payment.Channel)
+		past, err := s.readHistory(r, k.Tenant, v.Payment.Channel)
 		if err != nil {
 			return err
 		}
-		like := v.Payment // as if it ended now
-		like.Settled = v.Now
-		now, _ := like.Past()
+		hypothetical := v.Payment // pretend that the payment settled now
+		hypothetical.Settled = v.Now
+		now, _ := hypothetical.Past()
 		a := payment.Advise(past, now)
 		v.Advice = &a
 		return nil
@@ -57,8 +57,8 @@ func (s *Jobs) Payment(ctx context.Context, k PaymentKey) (*PaymentView, error) 
 	return v, err
 }
 
-// paymentIn reads a payment that must be there.
-func (s *Jobs) paymentIn(r kv.Reader, k PaymentKey, order string) (payment.Payment, error) {
+// readPayment reads a payment that must exist.
+func (s *Jobs) readPayment(r kv.Reader, k PaymentKey, order string) (payment.Payment, error) {
 	raw, err := db.Wanted(r.Get(s.keys.Payment(k.Tenant, order, k.ID)), "payment "+k.ID)
 	if err != nil {
 		return payment.Payment{}, err
@@ -70,9 +70,9 @@ func (s *Jobs) paymentIn(r kv.Reader, k PaymentKey, order string) (payment.Payme
 	return p, nil
 }
 
-// pastOf reads how a channel's payments ended that had been unknown, the oldest first.
-func (s *Jobs) pastOf(r kv.Reader, tenant, channel string) ([]payment.Past, error) {
-	rows, _, err := r.Range(s.keys.PaymentPastsOf(tenant, channel).All(), kv.RangeOptions{Limit: maxPast, Reverse: true}).Wait()
+// readHistory returns the final outcomes of a channel's payments that were once unknown, oldest first.
+func (s *Jobs) readHistory(r kv.Reader, tenant, channel string) ([]payment.Past, error) {
+	rows, _, err := r.Range(s.keys.PaymentPastsOf(tenant, channel).All(), kv.RangeOptions{Limit: maxHistory, Reverse: true}).Wait()
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (s *Jobs) pastOf(r kv.Reader, tenant, channel string) ([]payment.Past, erro
 	for _, row := range rows {
 		p, err := schema.DecodePast(row.Value)
 		if err != nil {
-			return nil, schema.Corrupt("past of a payment", err)
+			return nil, schema.Corrupt("payment history", err)
 		}
 		past = append(past, p)
 	}
@@ -88,8 +88,8 @@ func (s *Jobs) pastOf(r kv.Reader, tenant, channel string) ([]payment.Past, erro
 	return past, nil
 }
 
-// PaymentQuery says which payments are listed: those of an order, those with a status by the time they
-// began, or all by order.
+// PaymentQuery filters payments by order, status or both. Results are sorted by start time if only Status is set, and
+// by order ID if neither is.
 type PaymentQuery struct {
 	Order  string
 	Status payment.State
@@ -114,7 +114,7 @@ func (s *Jobs) Payments(ctx context.Context, tenant string, q PaymentQuery, page
 		if err != nil {
 			return err
 		}
-		weight := 0
+		pageBytes := 0
 		for i, row := range rows {
 			if q.Order == "" && q.Status != 0 {
 				tenant, order, id, err := s.keys.ReadPaymentStatus(row.Key)
@@ -133,7 +133,7 @@ func (s *Jobs) Payments(ctx context.Context, tenant string, q PaymentQuery, page
 			if q.Order == "" || q.Status == 0 || p.Status() == q.Status {
 				all = append(all, p)
 			}
-			if weight += len(row.Value); weight >= maxPageBytes && i < len(rows)-1 || more && i == len(rows)-1 {
+			if pageBytes += len(row.Value); pageBytes >= maxPageBytes && i < len(rows)-1 || more && i == len(rows)-1 {
 				next = s.db.PageToken(list, rows[i].Key)
 				return nil
 			}
@@ -143,7 +143,7 @@ func (s *Jobs) Payments(ctx context.Context, tenant string, q PaymentQuery, page
 	return all, next, err
 }
 
-// DuePayments gives up to n payments of a tenant that are due to be looked at, the longest due first.
+// DuePayments returns up to n of a tenant's payments that are due for a check, most overdue first.
 func (s *Jobs) DuePayments(ctx context.Context, tenant string, n int) (due []PaymentView, err error) {
 	now := s.db.Now()
 	err = s.db.Read(ctx, func(r kv.Reader) error {
@@ -158,10 +158,10 @@ func (s *Jobs) DuePayments(ctx context.Context, tenant string, n int) (due []Pay
 				return schema.Corrupt("due-index key", err)
 			}
 			v := PaymentView{Now: now}
-			if v.Payment, err = s.paymentIn(r, PaymentKey{tenant, id}, order); err != nil {
+			if v.Payment, err = s.readPayment(r, PaymentKey{tenant, id}, order); err != nil {
 				return err
 			}
-			if v.Channel, err = s.channelIn(r, tenant, v.Payment.Channel); err != nil {
+			if v.Channel, err = s.readChannel(r, tenant, v.Payment.Channel); err != nil {
 				return err
 			}
 			due = append(due, v)
@@ -171,8 +171,8 @@ func (s *Jobs) DuePayments(ctx context.Context, tenant string, n int) (due []Pay
 	return due, err
 }
 
-// channelIn reads a channel, or gives the defaults of one that nobody has configured.
-func (s *Jobs) channelIn(r kv.Reader, tenant, name string) (payment.Channel, error) {
+// readChannel reads a channel. It returns the defaults if the channel is not configured.
+func (s *Jobs) readChannel(r kv.Reader, tenant, name string) (payment.Channel, error) {
 	raw, ok, err := r.Get(s.keys.Channel(tenant, name)).Wait()
 	if err != nil || !ok {
 		return payment.Channel{Tenant: tenant, Name: name}.Normalize(), err
@@ -184,31 +184,31 @@ func (s *Jobs) channelIn(r kv.Reader, tenant, name string) (payment.Channel, err
 	return c, nil
 }
 
-// ChannelView is a channel with how well its advice foretells.
+// ChannelView is a channel with the measured accuracy of its advice.
 type ChannelView struct {
 	payment.Channel
 	Calibration payment.Calibration
 }
 
-// Channel reads a channel that somebody has configured.
+// Channel returns a configured channel.
 func (s *Jobs) Channel(ctx context.Context, tenant, name string) (*ChannelView, error) {
 	var v *ChannelView
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		c, err := s.channelIn(r, tenant, name)
+		c, err := s.readChannel(r, tenant, name)
 		if err != nil {
 			return err
 		}
 		if c.Version == 0 {
-			return noChannel(name)
+			return channelNotFound(name)
 		}
-		past, err := s.pastOf(r, tenant, name)
+		past, err := s.readHistory(r, tenant, name)
 		v = &ChannelView{Channel: c, Calibration: payment.Calibrate(past)}
 		return err
 	})
 	return v, err
 }
 
-func noChannel(name string) *ledger.Rejection {
+func channelNotFound(name string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.ChannelNotFound, Field: "channel", Value: name, Message: "is not configured"}
 }
 
@@ -227,8 +227,8 @@ func (s *Jobs) Channels(ctx context.Context, tenant string, page db.Page) (all [
 		}
 		for _, row := range rows {
 			k := s.keys.Read(row.Key, schema.TablePayment)
-			k.Str()  // the tenant
-			k.Uint() // the sub-table
+			k.Str()  // tenant
+			k.Uint() // sub-table
 			name := k.Str()
 			c, err := schema.DecodeChannel(tenant, name, row.Value)
 			if err = errors.Join(k.End(), err); err != nil {

@@ -15,9 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Recall goes through the due-index of work for what a clock far ahead has put off.
-// Jobs come back as their policy says; waiting facts and payments are looked at again at
-// once, which does them no harm.
+// Recall repairs due times that were written while the clock was far ahead. Tasks are rescheduled according to their
+// policy. Facts and payments become due immediately, which is harmless.
 func (s *Jobs) Recall(ctx context.Context) error {
 	until := s.db.Now().Add(db.MaxClockLead)
 	for _, lane := range []uint64{schema.LaneReady, schema.LaneLeased} {
@@ -28,7 +27,7 @@ func (s *Jobs) Recall(ctx context.Context) error {
 				if r.End() != nil || !due.After(until) {
 					continue
 				}
-				if _, err := s.changeJob(ctx, k, recalled); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.JobNotFound}) {
+				if _, err := s.changeJob(ctx, k, recallJob); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.JobNotFound}) {
 					return err
 				}
 			}
@@ -58,7 +57,7 @@ func (s *Jobs) Recall(ctx context.Context) error {
 	})
 }
 
-// recallPayments brings payments back whose next look was put off.
+// recallPayments reschedules payments that are due after until.
 func (s *Jobs) recallPayments(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LanePayment).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
@@ -100,13 +99,12 @@ func (s *Jobs) recallFact(ctx context.Context, order string, id fact.ID) error {
 	})
 }
 
-// recalled brings a job back that a clock far ahead has put off: it is due no later,
-// counted from now, than it could have been put off by a clock that is right.
-func recalled(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
-	longest, wait := time.Duration(0), time.Duration(0)
+// recallJob reschedules a task that is due later than a correct clock could have scheduled it.
+func recallJob(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
+	maxWait, wait := time.Duration(0), time.Duration(0)
 	switch {
 	case j.State == work.Leased:
-		longest, wait = work.LimitLease, work.DefaultLease // a worker that lives extends it
+		maxWait, wait = work.LimitLease, work.DefaultLease // a live worker extends the lease
 	case j.State != work.Ready:
 		return work.Decision{Job: j, Replayed: true}, nil
 	case j.Attempt > 0:
@@ -114,14 +112,14 @@ func recalled(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 	case j.Leases == 0:
 		wait = j.Delay
 	}
-	if !j.Due.After(now.Add(max(longest, wait))) {
+	if !j.Due.After(now.Add(max(maxWait, wait))) {
 		return work.Decision{Job: j, Replayed: true}, nil
 	}
 	j.Due = now.Add(wait)
 	return work.Decision{Job: j}, nil
 }
 
-// recallSagas brings sagas back whose next look was put off.
+// recallSagas reschedules sagas that are due after until.
 func (s *Jobs) recallSagas(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneSaga).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {

@@ -13,10 +13,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// SagaChange is what somebody does to a saga: cur is nil where there is none. It may run several times.
+// SagaChange computes the next state of a saga. cur is nil if the saga does not exist. The function may be called
+// more than once.
 type SagaChange func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection)
 
-// Drive changes a saga that is there, or only looks at it with a nil change.
+// Drive returns a SagaChange that applies change to an existing saga. With a nil change, the saga is only advanced.
 func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) SagaChange {
 	return func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 		if cur == nil {
@@ -29,93 +30,92 @@ func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejectio
 	}
 }
 
-// ChangeSaga changes a saga and goes on with it, in one transaction. The calls are the caller's to
-// make: they count as sent, and nobody else makes them before their time is up. Messages to queues
-// are not among them; their jobs are written with the saga.
+// ChangeSaga applies change and advances the saga in one transaction. The caller must make the returned calls: they
+// are recorded as sent and are not retried before their timeout. Calls to queues are not returned; they are enqueued
+// in the same transaction.
 func (s *Jobs) ChangeSaga(ctx context.Context, k saga.Key, change SagaChange) (*saga.Saga, []saga.Call, error) {
 	return s.changeSaga(ctx, DueSaga{Key: k}, change)
 }
 
-// WakeSaga goes on with a saga that DueSagas found, or forgets it where it was kept long enough.
+// WakeSaga advances a saga returned by DueSagas, or deletes it if its retention period has ended.
 func (s *Jobs) WakeSaga(ctx context.Context, d DueSaga) ([]saga.Call, error) {
 	_, calls, err := s.changeSaga(ctx, d, Drive(d.Key, nil))
 	return calls, err
 }
 
-// changeSaga also takes the saga from the place where it was found, if it was.
+// changeSaga implements ChangeSaga and WakeSaga. If d.Due is set, it also clears that due index row.
 func (s *Jobs) changeSaga(ctx context.Context, d DueSaga, change SagaChange) (next *saga.Saga, calls []saga.Call, err error) {
 	now, k, found := s.db.Now(), d.Key, !d.Due.IsZero()
 	var wrote []byte
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		raw, there, err := tx.Get(s.keys.Saga(k)).Wait()
+		raw, exists, err := tx.Get(s.keys.Saga(k)).Wait()
 		if err != nil {
 			return err
 		}
-		if there && a.MayHaveCommitted && bytes.Equal(raw, wrote) {
-			return nil // the attempt before has landed, and these are its calls
+		if exists && a.MayHaveCommitted && bytes.Equal(raw, wrote) {
+			return nil // the previous attempt committed; keep its calls
 		}
 		var cur *saga.Saga
-		if there {
-			if cur, err = sagaOf(k, raw); err != nil {
+		if exists {
+			if cur, err = decodeSaga(k, raw); err != nil {
 				return err
 			}
 		}
-		before := s.sagaTraces(cur)
+		before := s.sagaIndexes(cur)
 		if found {
-			before.places = append(before.places, s.keys.SagaDue(k, d.Due))
+			before.indexKeys = append(before.indexKeys, s.keys.SagaDue(k, d.Due))
 		}
 		if found && (cur == nil || cur.Over() && !cur.Due.After(now)) {
 			next, calls = nil, nil
 			tx.Clear(s.keys.Saga(k))
-			return s.leaveTraces(tx, now, before, sagaTraces{})
+			return s.updateIndexes(tx, now, before, sagaIndexes{})
 		}
 		var rej *ledger.Rejection
 		if next, rej = change(now, cur); rej != nil {
 			return rej
 		}
-		if calls, err = s.goOn(tx, now, next); err != nil {
+		if calls, err = s.advance(tx, now, next); err != nil {
 			return err
 		}
 		if wrote = schema.EncodeSaga(next); bytes.Equal(wrote, raw) && !found {
 			return nil
 		}
 		tx.Set(s.keys.Saga(k), wrote)
-		return s.leaveTraces(tx, now, before, s.sagaTraces(next))
+		return s.updateIndexes(tx, now, before, s.sagaIndexes(next))
 	})
-	if err != nil { // a call that is not known to be written must not be made
+	if err != nil { // calls must not be made unless they are known to be recorded
 		return nil, nil, err
 	}
 	return next, calls, nil
 }
 
-// sagaTraces are what other rows say of a saga.
-type sagaTraces struct {
-	// places are the rows by which it is found.
-	places []schema.Key
-	status saga.Status
-	cases  []casefile.Case
-	last   string // what happened last to a step
+// sagaIndexes is the state derived from a saga: index rows, gauge status and cases.
+type sagaIndexes struct {
+	indexKeys []schema.Key
+	status    saga.Status
+	cases     []casefile.Case
+	lastEvent string // most recent step event
 }
 
-// sagaTraces gives those of a saga, none for nil.
-func (s *Jobs) sagaTraces(g *saga.Saga) (t sagaTraces) {
+// sagaIndexes returns the derived state of g, which is empty if g is nil.
+func (s *Jobs) sagaIndexes(g *saga.Saga) (t sagaIndexes) {
 	if g == nil {
 		return t
 	}
-	t = sagaTraces{[]schema.Key{s.keys.SagaStatus(g.Key, g.Status(), g.Created)}, g.Status(), g.Cases(), g.LastStep()}
+	t = sagaIndexes{[]schema.Key{s.keys.SagaStatus(g.Key, g.Status(), g.Created)}, g.Status(), g.Cases(), g.LastStep()}
 	if !g.Due.IsZero() {
-		t.places = append(t.places, s.keys.SagaDue(g.Key, g.Due))
+		t.indexKeys = append(t.indexKeys, s.keys.SagaDue(g.Key, g.Due))
 	}
 	return t
 }
 
-// leaveTraces writes what other rows say of a saga from now on.
-func (s *Jobs) leaveTraces(tx kv.Tx, now time.Time, before, after sagaTraces) error {
-	for _, at := range before.places {
-		tx.Clear(at)
+// updateIndexes replaces a saga's index rows and updates its gauges and cases.
+func (s *Jobs) updateIndexes(tx kv.Tx, now time.Time, before, after sagaIndexes) error {
+	for _, key := range before.indexKeys {
+		tx.Clear(key)
 	}
-	for _, at := range after.places {
-		tx.Set(at, nil)
+	for _, key := range after.indexKeys {
+		tx.Set(key, nil)
 	}
 	if before.status != after.status {
 		if before.status != 0 {
@@ -125,36 +125,37 @@ func (s *Jobs) leaveTraces(tx kv.Tx, now time.Time, before, after sagaTraces) er
 			tx.Add(s.keys.SagaGauge(after.status), schema.Plus(1))
 		}
 	}
-	return s.cases.Change(tx, now, before.cases, after.cases, after.last)
+	return s.cases.Change(tx, now, before.cases, after.cases, after.lastEvent)
 }
 
-// goOn advances a saga as far as the jobs that it waits for let it. In a quiet store it is due, and
-// goes on when that ends.
-func (s *Jobs) goOn(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Call, err error) {
-	if quiet, err := s.db.Quiet(tx.Snapshot()); err != nil || quiet && !g.Over() {
+// advance runs a saga as far as its pending tasks allow. In a standby store it only marks the saga as due, so the
+// saga resumes when standby ends.
+func (s *Jobs) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Call, err error) {
+	if standby, err := s.db.Quiet(tx.Snapshot()); err != nil || standby && !g.Over() {
 		g.Due = now
 		return nil, err
 	}
 	for again := true; again; {
-		if err := s.seeJobs(tx, now, g); err != nil {
+		if err := s.observeJobs(tx, now, g); err != nil {
 			return nil, err
 		}
 		phase := g.Phase
-		more, done, err := s.sendJobs(tx, now, g.Advance(now))
+		more, done, err := s.enqueueCalls(tx, now, g.Advance(now))
 		if err != nil {
 			return nil, err
 		}
 		calls = append(calls, more...)
-		again = done || phase != g.Phase // nobody needs the jobs of a saga that is undone
+		again = done || phase != g.Phase // a rollback may make pending tasks obsolete
 	}
 	return calls, nil
 }
 
-// seeJobs tells a saga what has become of the jobs that it waits for.
-func (s *Jobs) seeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
+// observeJobs passes the state of each awaited task to the saga and deletes the tasks that the saga has finished
+// with.
+func (s *Jobs) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 	for i := range g.Steps {
-		k, waits := g.AwaitedJob(i)
-		if !waits {
+		k, awaited := g.AwaitedJob(i)
+		if !awaited {
 			continue
 		}
 		j, err := s.JobIn(k, tx.Get(s.keys.Job(k)))
@@ -171,15 +172,15 @@ func (s *Jobs) seeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 	return nil
 }
 
-// sendJobs puts the messages for workers into their queues and gives the others. A job that had
-// failed for good has all its tries again; done says that one had been done before.
-func (s *Jobs) sendJobs(tx kv.Tx, now time.Time, all []saga.Call) (others []saga.Call, done bool, err error) {
-	for i := range all {
-		if all[i].Step.Queue == "" {
-			others = append(others, all[i])
+// enqueueCalls enqueues the calls that target queues and returns the rest. A dead letter is replayed with its
+// attempts reset. done reports whether any of the tasks had already completed.
+func (s *Jobs) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others []saga.Call, done bool, err error) {
+	for i := range calls {
+		if calls[i].Step.Queue == "" {
+			others = append(others, calls[i])
 			continue
 		}
-		r := all[i].Job()
+		r := calls[i].Job()
 		cur, err := s.JobIn(r.Key, tx.Get(s.keys.Job(r.Key)))
 		if err != nil {
 			return nil, false, err
@@ -205,8 +206,8 @@ func (s *Jobs) sendJobs(tx kv.Tx, now time.Time, all []saga.Call) (others []saga
 	return others, done, nil
 }
 
-// tellSaga has the saga looked at whose job has ended.
-func (s *Jobs) tellSaga(tx kv.Tx, old, next *work.Job) {
+// scheduleSaga makes a saga due when one of its tasks ends.
+func (s *Jobs) scheduleSaga(tx kv.Tx, old, next *work.Job) {
 	if old == nil || next == nil || old.State == next.State || next.Ended.IsZero() {
 		return
 	}

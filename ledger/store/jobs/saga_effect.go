@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// StepEffect reads an existing attempt and the saga that opened it, whose id is the attempt's correlation id.
+// StepEffect reads an existing attempt and the saga that opened it. The attempt's correlation ID is the saga's ID.
 func (s *Jobs) StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (e saga.Effect, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		raw, err := db.Wanted(r.Get(s.keys.Reservation(k)), "reservation "+k.String())

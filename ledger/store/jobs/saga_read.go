@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Saga reads one saga.
+// Saga returns the saga with the given key.
 func (s *Jobs) Saga(ctx context.Context, k saga.Key) (*saga.Saga, error) {
 	var g *saga.Saga
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -24,16 +24,16 @@ func (s *Jobs) Saga(ctx context.Context, k saga.Key) (*saga.Saga, error) {
 	return g, err
 }
 
-// SagaIn reads one in a transaction, nil where there is none.
+// SagaIn reads a saga within a transaction. It returns nil if the saga does not exist.
 func (s *Jobs) SagaIn(r kv.Reader, k saga.Key) (*saga.Saga, error) {
 	raw, ok, err := r.Get(s.keys.Saga(k)).Wait()
 	if err != nil || !ok {
 		return nil, err
 	}
-	return sagaOf(k, raw)
+	return decodeSaga(k, raw)
 }
 
-func sagaOf(k saga.Key, raw []byte) (*saga.Saga, error) {
+func decodeSaga(k saga.Key, raw []byte) (*saga.Saga, error) {
 	g, err := schema.DecodeSaga(k, raw)
 	if err != nil {
 		return nil, schema.Corrupt("saga "+k.ID, err)
@@ -41,7 +41,7 @@ func sagaOf(k saga.Key, raw []byte) (*saga.Saga, error) {
 	return g, nil
 }
 
-// Sagas lists a tenant's sagas: those with a status, the oldest first, or with status zero all by id.
+// Sagas lists a tenant's sagas with the given status, oldest first. If st is zero, it lists all sagas by ID.
 func (s *Jobs) Sagas(ctx context.Context, tenant string, st saga.Status, page db.Page) (sagas []*saga.Saga, next string, err error) {
 	list, rng := "sagas/"+st.String()+"/"+tenant, s.keys.SagasOf(tenant).All()
 	if st != 0 {
@@ -57,7 +57,7 @@ func (s *Jobs) Sagas(ctx context.Context, tenant string, st saga.Status, page db
 		if err != nil {
 			return err
 		}
-		weight := 0
+		pageBytes := 0
 		for i, row := range rows {
 			k, sub, err := s.keys.ReadSaga(row.Key)
 			if err != nil {
@@ -65,7 +65,7 @@ func (s *Jobs) Sagas(ctx context.Context, tenant string, st saga.Status, page db
 			}
 			var g *saga.Saga
 			if sub == schema.SagaRows {
-				g, err = sagaOf(k, row.Value)
+				g, err = decodeSaga(k, row.Value)
 			} else {
 				g, err = s.SagaIn(r, k)
 			}
@@ -74,9 +74,9 @@ func (s *Jobs) Sagas(ctx context.Context, tenant string, st saga.Status, page db
 			}
 			if g != nil {
 				sagas = append(sagas, g)
-				weight += sagaWeight
+				pageBytes += sagaWeight
 			}
-			if last := i == len(rows)-1; weight >= maxPageBytes && !last || more && last {
+			if last := i == len(rows)-1; pageBytes >= maxPageBytes && !last || more && last {
 				next = s.db.PageToken(list, row.Key)
 				return nil
 			}
@@ -86,16 +86,16 @@ func (s *Jobs) Sagas(ctx context.Context, tenant string, st saga.Status, page db
 	return sagas, next, err
 }
 
-// sagaWeight is about the size of a saga in a list.
+// sagaWeight is the estimated size of a listed saga, in bytes.
 const sagaWeight = 8 << 10
 
-// DueSaga is a saga that somebody has to look at, and the place where it was found.
+// DueSaga identifies a saga's row in the due index.
 type DueSaga struct {
 	saga.Key
 	Due time.Time
 }
 
-// DueSagas gives up to n sagas of a tenant that are due, the longest due first.
+// DueSagas returns up to n of a tenant's due sagas, most overdue first.
 func (s *Jobs) DueSagas(ctx context.Context, tenant string, n int) (due []DueSaga, err error) {
 	now := s.db.Now()
 	err = s.db.Read(ctx, func(r kv.Reader) error {
@@ -116,16 +116,16 @@ func (s *Jobs) DueSagas(ctx context.Context, tenant string, n int) (due []DueSag
 	return due, err
 }
 
-// SagaGauges are the figures of all sagas of the store.
+// SagaGauges holds store-wide saga statistics.
 type SagaGauges struct {
-	// Count is how many there are, by status.
+	// Count is the number of sagas per status.
 	Count map[saga.Status]int64
-	// OldestStuck is when the saga began that has a step which gave up and is the oldest of these,
-	// among the first maxGaugeTenants tenants; zero for none.
+	// OldestStuck is the creation time of the oldest saga with a step that exhausted its retries, or zero if there is
+	// none. Only the first maxGaugeTenants tenants are checked.
 	OldestStuck time.Time
 }
 
-// SagaGauges reads the figures of all sagas.
+// SagaGauges returns store-wide saga statistics.
 func (s *Jobs) SagaGauges(ctx context.Context) (g SagaGauges, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		g = SagaGauges{Count: map[saga.Status]int64{}}
@@ -145,7 +145,7 @@ func (s *Jobs) SagaGauges(ctx context.Context) (g SagaGauges, err error) {
 	return g, err
 }
 
-// oldestStuck looks at the first stuck saga of each tenant.
+// oldestStuck computes SagaGauges.OldestStuck from the first stuck saga of each tenant.
 func (s *Jobs) oldestStuck(r kv.Reader) (oldest time.Time, err error) {
 	rng := s.keys.Table(schema.TableSaga).All()
 	rng.Begin = s.keys.Table(schema.TableSaga).Str("").All().End

@@ -13,53 +13,53 @@ import (
 )
 
 const (
-	// maxStatements is how many statements of a channel are looked at, the latest ones, to see what they cover.
+	// maxStatements limits lookups and coverage checks to a channel's most recent statements.
 	maxStatements = 1000
-	// judgedAtOnce is how many payments one call looks at that may be missing in a statement.
-	judgedAtOnce = 200
+	// missingPageSize is the number of payments that one MissingPayments call checks.
+	missingPageSize = 200
 )
 
-// BookPayment takes a booking of a channel's statement.
+// BookPayment applies one booking from a channel's statement.
 func (s *Jobs) BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error) {
 	return s.changePayment(ctx, PaymentKey{tenant, k.Payment}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Booking(p, channel, k)
 	})
 }
 
-// BookPayments applies bookings of one payment in one transaction; see [payment.Book.Bookings]. Each is taken or refused
-// by itself.
-func (s *Jobs) BookPayments(ctx context.Context, tenant, channel string, all []payment.Booking) (each []payment.Change, refused []*ledger.Rejection, err error) {
+// BookPayments applies bookings of one payment in one transaction; see [payment.Book.Bookings]. Each is accepted or
+// rejected individually.
+func (s *Jobs) BookPayments(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	return s.book(ctx, tenant, channel, all, false)
 }
 
-// TryBookings returns what BookPayments would, and writes nothing.
-func (s *Jobs) TryBookings(ctx context.Context, tenant, channel string, all []payment.Booking) (would []payment.Change, refused []*ledger.Rejection, err error) {
+// TryBookings is a dry run of BookPayments.
+func (s *Jobs) TryBookings(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	return s.book(ctx, tenant, channel, all, true)
 }
 
-func (s *Jobs) book(ctx context.Context, tenant, channel string, all []payment.Booking, dry bool) (each []payment.Change, refused []*ledger.Rejection, err error) {
+func (s *Jobs) book(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	_, err = s.changePayment(ctx, PaymentKey{tenant, all[0].Payment}, func(b *payment.Book, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
-		each, refused, total = b.Bookings(p, channel, all)
-		total.Replayed = total.Replayed || dry
+		changes, rejections, total = b.Bookings(p, channel, all)
+		total.Replayed = total.Replayed || dryRun
 		return total, nil
 	})
-	return each, refused, err
+	return changes, rejections, err
 }
 
-// MissPayment takes that a payment is in none of the statements that cover its time.
+// MissPayment records that a payment is missing from the statements that cover its booking window.
 func (s *Jobs) MissPayment(ctx context.Context, k PaymentKey) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Missing(p), nil
 	})
 }
 
-// PutStatement notes that a statement was taken, with its case where bookings of it are unknown. The same one
-// again replaces it, also with other days.
+// PutStatement records an imported statement and opens a case if it has unknown bookings. It replaces any statement
+// with the same ID, even one with a different date range.
 func (s *Jobs) PutStatement(ctx context.Context, st payment.Statement) error {
 	st.Taken = s.db.Now()
 	const why = "the statement was taken again, and all of its bookings are known"
 	_, err := s.changeStatement(ctx, st.Tenant, st.Channel, st.ID, why, func(old *payment.Statement) (payment.Statement, *ledger.Rejection) {
-		if old != nil && st.Unknown <= old.Unknown { // what a person said of it stays
+		if old != nil && st.Unknown <= old.Unknown { // keep the operator's resolution
 			st.Resolution = old.Resolution
 		}
 		return st, nil
@@ -67,11 +67,11 @@ func (s *Jobs) PutStatement(ctx context.Context, st payment.Statement) error {
 	return err
 }
 
-// ResolveStatement says what became of a statement's unknown bookings.
+// ResolveStatement records an operator's resolution of a statement's unknown bookings.
 func (s *Jobs) ResolveStatement(ctx context.Context, tenant, channel, id, reason string) (payment.Statement, error) {
 	return s.changeStatement(ctx, tenant, channel, id, reason, func(old *payment.Statement) (payment.Statement, *ledger.Rejection) {
 		if old == nil {
-			return payment.Statement{}, &ledger.Rejection{Code: ledger.StatementNotFound, Field: "statement_id", Value: id, Message: "is no statement of channel " + channel}
+			return payment.Statement{}, &ledger.Rejection{Code: ledger.StatementNotFound, Field: "statement_id", Value: id, Message: "is not a statement of channel " + channel}
 		}
 		st := *old
 		st.Resolution = reason
@@ -79,9 +79,9 @@ func (s *Jobs) ResolveStatement(ctx context.Context, tenant, channel, id, reason
 	})
 }
 
-// changeStatement writes a statement, with its case. why closes a case that has gone.
+// changeStatement writes a statement and updates its case. If the case closes, reason is its resolution.
 func (s *Jobs) changeStatement(
-	ctx context.Context, tenant, channel, id, why string, change func(old *payment.Statement) (payment.Statement, *ledger.Rejection),
+	ctx context.Context, tenant, channel, id, reason string, change func(old *payment.Statement) (payment.Statement, *ledger.Rejection),
 ) (st payment.Statement, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		old, err := s.StatementNamed(tx, tenant, channel, id)
@@ -98,12 +98,12 @@ func (s *Jobs) changeStatement(
 			tx.Clear(s.keys.Statement(old))
 		}
 		tx.Set(s.keys.Statement(&st), schema.EncodeStatement(&st))
-		return s.cases.Change(tx, s.db.Now(), before, st.Cases(), why)
+		return s.cases.Change(tx, s.db.Now(), before, st.Cases(), reason)
 	})
 	return st, err
 }
 
-// StatementNamed finds one of a channel's latest statements, nil where there is none of that id.
+// StatementNamed returns the statement with the given ID, or nil if it is not among the channel's recent statements.
 func (s *Jobs) StatementNamed(r kv.Reader, tenant, channel, id string) (*payment.Statement, error) {
 	rows, _, err := r.Range(s.keys.StatementsOf(tenant, channel).All(), kv.RangeOptions{Limit: maxStatements, Reverse: true}).Wait()
 	if err != nil {
@@ -124,7 +124,7 @@ func (s *Jobs) channelStatements(ctx context.Context, tenant, channel string) (a
 	return all, err
 }
 
-// Statements lists a channel's statements, the latest first.
+// Statements lists a channel's statements, newest first.
 func (s *Jobs) Statements(ctx context.Context, tenant, channel string, page db.Page) (all []payment.Statement, next string, err error) {
 	list, rng := "statements/"+tenant+"\x00"+channel, s.keys.StatementsOf(tenant, channel).All()
 	last, size, err := s.db.PageBefore(page, list, rng)
@@ -155,8 +155,8 @@ func (s *Jobs) Statements(ctx context.Context, tenant, channel string, page db.P
 	return all, next, err
 }
 
-// MissingPayments gives payments that a statement should have had: those around its days that no statement has
-// booked, although statements cover all days on which they may be. next leads on, empty at the end.
+// MissingPayments returns the payments near st's date range that no statement has booked although statements cover
+// their whole booking window. next is the token of the next page, or empty after the last page.
 func (s *Jobs) MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []PaymentKey, next string, err error) {
 	all, err := s.channelStatements(ctx, st.Tenant, st.Channel)
 	if err != nil {
@@ -165,7 +165,7 @@ func (s *Jobs) MissingPayments(ctx context.Context, st *payment.Statement, token
 	list := "missing/" + st.Tenant + "\x00" + st.Channel + "\x00" + st.ID
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		missing, next = nil, ""
-		ch, err := s.channelIn(r, st.Tenant, st.Channel)
+		ch, err := s.readChannel(r, st.Tenant, st.Channel)
 		if err != nil {
 			return err
 		}
@@ -174,16 +174,16 @@ func (s *Jobs) MissingPayments(ctx context.Context, st *payment.Statement, token
 		if err != nil {
 			return err
 		}
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: judgedAtOnce}).Wait()
+		rows, more, err := r.Range(from, kv.RangeOptions{Limit: missingPageSize}).Wait()
 		if err != nil {
 			return err
 		}
 		for _, row := range rows {
 			tenant, order, id, err := s.keys.ReadPaymentVia(row.Key)
 			if err != nil {
-				return schema.Corrupt("payments' key", err)
+				return schema.Corrupt("payment channel index key", err)
 			}
-			p, err := s.paymentIn(r, PaymentKey{tenant, id}, order)
+			p, err := s.readPayment(r, PaymentKey{tenant, id}, order)
 			if err != nil {
 				return err
 			}

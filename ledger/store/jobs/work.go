@@ -15,21 +15,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// WorkLimits bound the queues of one tenant. They keep a store usable and are
-// not exact: callers at the same moment may pass one by as many as they are,
-// because exactness would make every enqueue of a tenant wait for the others.
+// WorkLimits limits a tenant's queues. The limits are soft: each concurrent caller may exceed them, because exact
+// limits would serialize all of a tenant's enqueues.
 type WorkLimits struct {
-	// OpenJobs is the most jobs of a tenant, over all its queues, that are
-	// ready, leased or dead letters.
+	// OpenJobs is the maximum number of ready, leased and dead tasks across a tenant's queues.
 	OpenJobs int64
-	// Leases is the most jobs of one queue that are leased at once.
+	// Leases is the maximum number of concurrently leased tasks per queue.
 	Leases int64
 }
 
-// DefaultWorkLimits are the limits where Options name none.
+// DefaultWorkLimits returns the limits used when none are configured.
 func DefaultWorkLimits() WorkLimits { return WorkLimits{OpenJobs: 1_000_000, Leases: 10_000} }
 
-// Jobs keeps queues of jobs and facts: everything that waits until it is due.
+// Jobs stores queue tasks, facts, payments and sagas.
 type Jobs struct {
 	db        *db.DB
 	keys      *schema.Keys
@@ -40,28 +38,27 @@ type Jobs struct {
 	archive   Archive
 }
 
-// New makes the part of a store that keeps queues and facts.
+// New returns a Jobs backed by d.
 func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits WorkLimits) *Jobs {
 	return &Jobs{db: d, keys: &d.Keys, cases: c, approvals: a, Limits: limits, gates: newLeaseGates()}
 }
 
-// Now is the ledger's time, which due times are compared with.
+// Now returns the ledger's current time, against which due times are compared.
 func (s *Jobs) Now() time.Time { return s.db.Now() }
 
-// Enqueued is what became of one job of an Enqueue.
+// Enqueued is the result of Enqueue for one task.
 type Enqueued struct {
 	work.Decision
 	Err error
 }
 
-// Enqueue makes jobs in one transaction; each is accepted or refused by itself.
-// Requests must be normalized and valid, of one queue, and at most
-// work.MaxBatch with work.MaxBatchBytes of payload. A job that is there already
-// is answered with its row as it is now.
+// Enqueue creates tasks in one transaction. Each is accepted or rejected individually, and a duplicate returns the
+// current state of the existing task. The requests must be normalized and valid, target one queue, and stay within
+// work.MaxBatch and work.MaxBatchBytes.
 func (s *Jobs) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, error) {
 	now := s.db.Now()
 	var out []Enqueued
-	written := map[work.Key]bool{} // by an attempt that may have landed
+	written := map[work.Key]bool{} // by an attempt that may have committed
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		out = make([]Enqueued, len(reqs))
 		rows := make([]kv.Value, len(reqs))
@@ -90,7 +87,7 @@ func (s *Jobs) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, er
 				seen[reqs[i].Key] = &d.Job
 				written[reqs[i].Key] = true
 			} else if a.MayHaveCommitted && written[reqs[i].Key] && cur != seen[reqs[i].Key] {
-				d.Replayed = false // the row is this call's own
+				d.Replayed = false // written by an earlier attempt of this call
 				seen[reqs[i].Key] = &d.Job
 			}
 		}
@@ -102,13 +99,13 @@ func (s *Jobs) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, er
 func (s *Jobs) enqueue(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, open int64) (Enqueued, error) {
 	if limit := s.Limits.OpenJobs; cur == nil && open >= limit {
 		return Enqueued{Err: &ledger.Rejection{
-			Code: ledger.QueueFull, Field: "queue", Value: fmt.Sprintf("%.40q", r.Key.Queue), Limit: fmt.Sprintf("%d open jobs of a tenant", limit),
-			Message: fmt.Sprintf("cannot take a job while %d of the tenant are open", open), RetryAfter: time.Second,
+			Code: ledger.QueueFull, Field: "queue", Value: fmt.Sprintf("%.40q", r.Key.Queue), Limit: fmt.Sprintf("%d open jobs per tenant", limit),
+			Message: fmt.Sprintf("cannot accept a job while the tenant has %d open jobs", open), RetryAfter: time.Second,
 		}}, nil
 	}
 	d, rej := work.Enqueue(now, cur, r)
 	if rej != nil {
-		return Enqueued{Err: rej}, nil //nolint:nilerr // the refusal is the job's own answer
+		return Enqueued{Err: rej}, nil //nolint:nilerr // the rejection is returned per task
 	}
 	if d.Changed() {
 		return Enqueued{Decision: d}, s.putJob(tx, nil, &d.Job)
@@ -116,49 +113,48 @@ func (s *Jobs) enqueue(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, o
 	return Enqueued{Decision: d}, nil
 }
 
-// CompleteJob, FailJob, ReturnJob and ExtendJob are what the holder of a lease
-// may do; ReplayJob and DiscardJob what a person may do with a dead letter. The
-// same call again gives the first answer.
+// CompleteJob, FailJob, ReturnJob and ExtendJob are for lease holders. ReplayJob and DiscardJob are for operators
+// handling dead letters. All are idempotent.
 
-// CompleteJob ends a job for good.
+// CompleteJob marks a leased task as done.
 func (s *Jobs) CompleteJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Complete(now, j, token)
 	})
 }
 
-// FailJob counts an attempt and sets the next one, or makes a dead letter.
+// FailJob records a failed attempt and either schedules a retry or dead-letters the task.
 func (s *Jobs) FailJob(ctx context.Context, k work.Key, token, reason string, permanent bool) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Fail(now, j, token, reason, permanent)
 	})
 }
 
-// ReturnJob gives a job back as it was.
+// ReturnJob releases a lease without counting an attempt.
 func (s *Jobs) ReturnJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) { return work.Return(now, j, token) })
 }
 
-// ExtendJob gives a lease more time.
+// ExtendJob extends a lease.
 func (s *Jobs) ExtendJob(ctx context.Context, k work.Key, token string, d time.Duration) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Extend(now, j, token, d)
 	})
 }
 
-// ReplayJob makes a dead letter a job again.
+// ReplayJob requeues a dead letter.
 func (s *Jobs) ReplayJob(ctx context.Context, k work.Key) (work.Decision, error) {
 	return s.changeJob(ctx, k, work.Replay)
 }
 
-// DiscardJob gives a dead letter up.
+// DiscardJob discards a dead letter.
 func (s *Jobs) DiscardJob(ctx context.Context, k work.Key, reason string) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Discard(now, j, reason)
 	})
 }
 
-// changeJob runs one decision on one job.
+// changeJob applies decide to an existing task in a transaction.
 func (s *Jobs) changeJob(ctx context.Context, k work.Key, decide func(time.Time, work.Job) (work.Decision, *ledger.Rejection)) (work.Decision, error) {
 	now := s.db.Now()
 	var d work.Decision
@@ -180,14 +176,14 @@ func (s *Jobs) changeJob(ctx context.Context, k work.Key, decide func(time.Time,
 			return s.putJob(tx, j, &d.Job)
 		}
 		if a.MayHaveCommitted && wrote {
-			d.Replayed = false // this call's own first answer
+			d.Replayed = false // written by an earlier attempt of this call
 		}
 		return nil
 	})
 	return d, err
 }
 
-// JobIn decodes a job's row, nil where there is none.
+// JobIn waits for v and decodes it as a task. It returns nil if the row is absent.
 func (s *Jobs) JobIn(k work.Key, v kv.Value) (*work.Job, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
@@ -200,8 +196,8 @@ func (s *Jobs) JobIn(k work.Key, v kv.Value) (*work.Job, error) {
 	return &j, nil
 }
 
-// LaneFor is where a job of this state stands in the due-index; a dead letter
-// stands nowhere, so nothing but a person finds it.
+// LaneFor returns the due index lane for tasks in state st. It returns false for dead letters, which only an operator
+// can reschedule.
 func LaneFor(st work.State) (uint64, bool) {
 	switch st {
 	case work.Ready:
@@ -215,16 +211,14 @@ func LaneFor(st work.State) (uint64, bool) {
 	return 0, false
 }
 
-// putJob writes a job with all that follows from it: its place in the
-// due-index, the list of dead letters, the counters, the signal, and what its end
-// says to whoever paid for it and to the saga that waits for it. old is the
-// row that was read in this transaction, nil for none; next is nil when the row
-// goes. So index and row never disagree.
+// putJob writes a task, updates the due index, dead-letter index, counters and wake-up signal, and notifies the
+// wallet or saga that waits for the task to end. old is the row as read in this transaction, or nil for a new task. A
+// nil next deletes the task.
 func (s *Jobs) putJob(tx kv.Tx, old, next *work.Job) error {
-	if err := s.tellCharge(tx, old, next); err != nil {
+	if err := s.submitChargeFact(tx, old, next); err != nil {
 		return err
 	}
-	s.tellSaga(tx, old, next)
+	s.scheduleSaga(tx, old, next)
 	var open int64
 	var place work.Place
 	if old != nil {
@@ -266,15 +260,15 @@ func (s *Jobs) putJob(tx kv.Tx, old, next *work.Job) error {
 	if open != 0 {
 		tx.Add(s.keys.OpenJobs(place.Tenant), schema.Plus(open))
 	}
-	was, is := old != nil && old.State == work.Dead, next != nil && next.State == work.Dead
-	if was == is {
+	wasDead, isDead := old != nil && old.State == work.Dead, next != nil && next.State == work.Dead
+	if wasDead == isDead {
 		return nil
 	}
 	return s.SeeDead(tx, place)
 }
 
-// SeeDead opens the case of a queue that has dead letters, and closes that of one that has none. It comes after the
-// list of dead letters was changed.
+// SeeDead opens a queue's case if the queue has dead letters and closes the case otherwise. Call it after changing
+// the dead-letter index.
 func (s *Jobs) SeeDead(tx kv.Tx, p work.Place) error {
 	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed for good"}}
 	rows, _, err := tx.Range(s.keys.DeadOf(p).All(), kv.RangeOptions{Limit: 1}).Wait()

@@ -14,14 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Lease leases up to n (at most work.MaxBatch) jobs of a queue that are due, the
-// longest due first, to a worker for d. Leases that ran out are ended first and
-// their jobs are due again. No job due is an empty answer and no error.
+// Lease leases up to n (at most work.MaxBatch) due tasks to a worker for d, most overdue first. It first reclaims
+// expired leases. If no task is due, the result is empty.
 //
-// All jobs of one call carry one token, drawn at random before the transaction,
-// so that a call whose commit was unknown finds its own leases again.
+// All tasks of one call share a random token, chosen before the transaction, so a retry after an unknown commit
+// result recognizes its own leases.
 func (s *Jobs) Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error) {
-	gate := s.gates.of(p)
+	gate := s.gates.forQueue(p)
 	select {
 	case gate <- struct{}{}:
 		defer func() { <-gate }()
@@ -31,7 +30,7 @@ func (s *Jobs) Lease(ctx context.Context, p work.Place, n int, d time.Duration, 
 	l := lease{s: s, place: p, n: min(n, work.MaxBatch), d: d, worker: worker, token: rand.Text(), now: s.db.Now()}
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if a.MayHaveCommitted {
-			if landed, err := l.landed(tx); landed || err != nil {
+			if committed, err := l.committed(tx); committed || err != nil {
 				return err
 			}
 		}
@@ -43,9 +42,8 @@ func (s *Jobs) Lease(ctx context.Context, p work.Place, n int, d time.Duration, 
 	return l.jobs, nil
 }
 
-// leaseGates let one Lease of a queue run at a time in this process: they all
-// want the same rows, and would only make each other's transactions fail.
-// Between processes the transactions decide.
+// leaseGates serializes Lease calls per queue within this process, because concurrent calls would conflict on the
+// same rows. Across processes, transactions resolve the conflicts.
 type leaseGates [64]chan struct{}
 
 func newLeaseGates() *leaseGates {
@@ -56,11 +54,11 @@ func newLeaseGates() *leaseGates {
 	return &g
 }
 
-func (g *leaseGates) of(p work.Place) chan struct{} {
+func (g *leaseGates) forQueue(p work.Place) chan struct{} {
 	return g[ledger.Hash64(0, p.Tenant, p.Queue)%uint64(len(g))]
 }
 
-// lease is one call of Lease.
+// lease holds the state of one Lease call.
 type lease struct {
 	s      *Jobs
 	place  work.Place
@@ -73,9 +71,8 @@ type lease struct {
 	tried  []work.Key // leased by an earlier attempt
 }
 
-// landed looks whether an earlier attempt took effect, and gives what it
-// leased.
-func (l *lease) landed(tx kv.Tx) (bool, error) {
+// committed reports whether an earlier attempt committed and, if so, stores its tasks in l.jobs.
+func (l *lease) committed(tx kv.Tx) (bool, error) {
 	var found []work.Job
 	for _, k := range l.tried {
 		j, err := l.s.JobIn(k, tx.Get(l.s.keys.Job(k)))
@@ -95,7 +92,7 @@ func (l *lease) landed(tx kv.Tx) (bool, error) {
 
 func (l *lease) run(tx kv.Tx) error {
 	l.jobs = nil
-	held, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, work.Leased))
+	leased, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, work.Leased))
 	if err != nil {
 		return err
 	}
@@ -105,7 +102,7 @@ func (l *lease) run(tx kv.Tx) error {
 	}
 	for i := range lapsed {
 		if next, ok := work.Lapse(l.now, lapsed[i]); ok {
-			held--
+			leased--
 			if err := l.grant(tx, &lapsed[i], next); err != nil {
 				return err
 			}
@@ -118,12 +115,12 @@ func (l *lease) run(tx kv.Tx) error {
 	if err != nil {
 		return err
 	}
-	if limit := l.s.Limits.Leases; len(ready) > 0 && held+int64(len(l.jobs)+len(ready)) > limit {
-		ready = ready[:max(0, min(int64(len(ready)), limit-held-int64(len(l.jobs))))]
+	if limit := l.s.Limits.Leases; len(ready) > 0 && leased+int64(len(l.jobs)+len(ready)) > limit {
+		ready = ready[:max(0, min(int64(len(ready)), limit-leased-int64(len(l.jobs))))]
 		if len(ready) == 0 && len(l.jobs) == 0 {
 			return &ledger.Rejection{
-				Code: ledger.LeaseLimit, Field: "queue", Value: fmt.Sprintf("%.40q", l.place.Queue), Limit: fmt.Sprintf("%d leases at once", limit),
-				Message: fmt.Sprintf("has %d jobs leased", held), RetryAfter: time.Second,
+				Code: ledger.LeaseLimit, Field: "queue", Value: fmt.Sprintf("%.40q", l.place.Queue), Limit: fmt.Sprintf("%d concurrent leases", limit),
+				Message: fmt.Sprintf("has %d jobs leased", leased), RetryAfter: time.Second,
 			}
 		}
 	}
@@ -135,22 +132,20 @@ func (l *lease) run(tx kv.Tx) error {
 	return nil
 }
 
-// grant leases a job, or writes what became of it when it cannot be leased (its
-// last lease made it a dead letter).
+// grant leases j and writes it. If its expired lease made j a dead letter, grant writes it without leasing it.
 func (l *lease) grant(tx kv.Tx, old *work.Job, j work.Job) error {
 	next, ok := work.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
 		l.jobs = append(l.jobs, next)
-		if !slices.Contains(l.tried, next.Key) { // a later attempt leases mostly the same
+		if !slices.Contains(l.tried, next.Key) { // retries mostly lease the same tasks
 			l.tried = append(l.tried, next.Key)
 		}
 	}
 	return l.s.putJob(tx, old, &next)
 }
 
-// dueJobs reads up to n jobs of a lane that are due. The index is read without a
-// conflict and the rows with one: who else takes one of these jobs makes this
-// transaction fail, who enqueues another one does not.
+// dueJobs reads up to n due tasks of a lane. Only the task rows are in the conflict range, not the index, so the
+// transaction conflicts with a competing lease but not with an enqueue.
 func (s *Jobs) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n int) ([]work.Job, error) {
 	rows, _, err := tx.Snapshot().Range(s.keys.DueBy(lane, p, now), kv.RangeOptions{Limit: n}).Wait()
 	if err != nil {
@@ -173,19 +168,18 @@ func (s *Jobs) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n int
 			return nil, err
 		}
 		if j == nil {
-			return nil, schema.Corrupt("due-index", fmt.Errorf("it names job %s, which has no row", keys[i]))
+			return nil, schema.Corrupt("due-index", fmt.Errorf("points to missing job %s", keys[i]))
 		}
 		jobs = append(jobs, *j)
 	}
 	return jobs, nil
 }
 
-// HeldJobs says which of the leases, by job, still hold: what a worker was given
-// and has neither ended nor lost.
+// HeldJobs returns the tasks that are still leased with the given tokens.
 func (s *Jobs) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error) {
-	held := map[work.Key]bool{}
+	leased := map[work.Key]bool{}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		clear(held)
+		clear(leased)
 		values := make(map[work.Key]kv.Value, len(leases))
 		for k := range leases {
 			values[k] = r.Get(s.keys.Job(k))
@@ -196,17 +190,16 @@ func (s *Jobs) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[wo
 				return err
 			}
 			if j != nil && j.State == work.Leased && j.Token == leases[k] {
-				held[k] = true
+				leased[k] = true
 			}
 		}
 		return nil
 	})
-	return held, err
+	return leased, err
 }
 
-// WaitDue returns when a job of the queue may be due: one became ready, one
-// that waited or a lease that ran out has come due, or limit has passed. It may
-// return for nothing. A watch that cannot be had leaves the limit as the poll.
+// WaitDue blocks until a task of the queue may be due or limit has elapsed. It may return spuriously. If the queue
+// cannot be watched, limit acts as the polling interval.
 func (s *Jobs) WaitDue(ctx context.Context, p work.Place, limit time.Duration) error {
 	wctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -214,7 +207,7 @@ func (s *Jobs) WaitDue(ctx context.Context, p work.Place, limit time.Duration) e
 	if w, err := s.db.KV.Watch(wctx, s.keys.WorkSignal(p)); err == nil {
 		changed = w.Done()
 	}
-	next, ok, err := s.nextDue(ctx, p) // after the watch was made: nothing is missed
+	next, ok, err := s.nextDue(ctx, p) // read after starting the watch, so no wake-up is lost
 	if err != nil {
 		return err
 	}
@@ -235,8 +228,7 @@ func (s *Jobs) WaitDue(ctx context.Context, p work.Place, limit time.Duration) e
 	return nil
 }
 
-// nextDue is when the first job of a queue is due: ready, or leased and out of
-// time.
+// nextDue returns the earliest time at which a ready task becomes due or a lease expires.
 func (s *Jobs) nextDue(ctx context.Context, p work.Place) (next time.Time, ok bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		ok = false

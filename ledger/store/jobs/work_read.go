@@ -10,24 +10,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// maxJobScan bounds the rows one page of a filtered list looks at; a page that
-// finds too little ends early and has a token.
+// maxJobScan limits the rows scanned for one page of a filtered list. At the limit, a short page is returned with a
+// token.
 const maxJobScan = 2000
 
-// maxPageBytes bounds the payload of one page of jobs.
+// maxPageBytes limits the payload size of one page.
 const maxPageBytes = 1 << 20
 
-// QueueStats are the figures of one queue.
+// QueueStats holds the statistics of one queue.
 type QueueStats struct {
 	work.Place
-	// Jobs by state. Ready ones may be due later.
+	// Task counts by state. Ready includes tasks that are not due yet.
 	Ready, Leased, Dead, Done, Discarded int64
-	// OldestDue is the earliest time a ready job is due; zero if there is
-	// none.
+	// OldestDue is the earliest due time of a ready task, or zero if there is none.
 	OldestDue time.Time
 }
 
-// QueueJob reads one job of a queue.
+// QueueJob returns the task with the given key.
 func (s *Jobs) QueueJob(ctx context.Context, k work.Key) (*work.Job, error) {
 	var j *work.Job
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -39,7 +38,7 @@ func (s *Jobs) QueueJob(ctx context.Context, k work.Key) (*work.Job, error) {
 	return j, err
 }
 
-// QueueJobs lists a queue's jobs by id; those of one state if it is not zero.
+// QueueJobs lists a queue's tasks by ID, filtered by state unless state is zero.
 func (s *Jobs) QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error) {
 	list := "jobs/" + p.Tenant + "\x00" + p.Queue
 	from, size, err := s.db.OpenPage(page, list, s.keys.JobsOf(p).All())
@@ -48,7 +47,7 @@ func (s *Jobs) QueueJobs(ctx context.Context, p work.Place, state work.State, pa
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		jobs, next = nil, ""
-		rng, looked, weight := from, 0, 0
+		rng, scanned, pageBytes := from, 0, 0
 		for {
 			rows, more, err := r.Range(rng, kv.RangeOptions{Limit: 100}).Wait()
 			if err != nil {
@@ -63,12 +62,12 @@ func (s *Jobs) QueueJobs(ctx context.Context, p work.Place, state work.State, pa
 				if err != nil {
 					return schema.Corrupt("job "+k.String(), err)
 				}
-				looked++
+				scanned++
 				if state == 0 || j.State == state {
 					jobs = append(jobs, j)
-					weight += len(j.Payload)
+					pageBytes += len(j.Payload)
 				}
-				if len(jobs) == size || looked >= maxJobScan || weight >= maxPageBytes {
+				if len(jobs) == size || scanned >= maxJobScan || pageBytes >= maxPageBytes {
 					next = s.db.PageToken(list, row.Key)
 					return nil
 				}
@@ -82,7 +81,7 @@ func (s *Jobs) QueueJobs(ctx context.Context, p work.Place, state work.State, pa
 	return jobs, next, err
 }
 
-// DeadJobs lists a queue's dead letters, the oldest first.
+// DeadJobs lists a queue's dead letters, oldest first.
 func (s *Jobs) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error) {
 	list := "dead/" + p.Tenant + "\x00" + p.Queue
 	from, size, err := s.db.OpenPage(page, list, s.keys.DeadOf(p).All())
@@ -95,7 +94,7 @@ func (s *Jobs) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs [
 		if err != nil {
 			return err
 		}
-		weight := 0
+		pageBytes := 0
 		for i, row := range rows {
 			k, err := s.keys.ReadDead(row.Key)
 			if err != nil {
@@ -109,7 +108,7 @@ func (s *Jobs) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs [
 				continue
 			}
 			jobs = append(jobs, *j)
-			if weight += len(j.Payload); weight >= maxPageBytes && i < len(rows)-1 {
+			if pageBytes += len(j.Payload); pageBytes >= maxPageBytes && i < len(rows)-1 {
 				next = s.db.PageToken(list, row.Key)
 				return nil
 			}
@@ -122,8 +121,7 @@ func (s *Jobs) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs [
 	return jobs, next, err
 }
 
-// Queues lists a tenant's queues by name, with their figures. A queue is there
-// once a job was.
+// Queues lists a tenant's queues by name, with their statistics. A queue exists once it has had a task.
 func (s *Jobs) Queues(ctx context.Context, tenant string, page db.Page) (stats []QueueStats, next string, err error) {
 	list := "queues/" + tenant
 	from, size, err := s.db.OpenPage(page, list, s.keys.JobCountsOf(tenant).All())
@@ -162,7 +160,7 @@ func (s *Jobs) Queues(ctx context.Context, tenant string, page db.Page) (stats [
 	return stats, next, err
 }
 
-// QueueStats reads a queue's counters and the last counter's key.
+// QueueStats returns a queue's statistics and the key of its last counter.
 func (s *Jobs) QueueStats(r kv.Reader, p work.Place) (QueueStats, []byte, error) {
 	st := QueueStats{Place: p}
 	rows, _, err := r.Range(s.keys.JobCountsOf(p.Tenant).Str(p.Queue).All(), kv.RangeOptions{Limit: 16}).Wait()
@@ -200,7 +198,7 @@ func (s *Jobs) QueueStats(r kv.Reader, p work.Place) (QueueStats, []byte, error)
 	return st, last, nil
 }
 
-// Queue gives the figures of one queue; all zero where no job ever was.
+// Queue returns a queue's statistics, which are zero if the queue has never had a task.
 func (s *Jobs) Queue(ctx context.Context, p work.Place) (QueueStats, error) {
 	var st QueueStats
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {

@@ -9,44 +9,43 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Owner is a queue that has something due, and since when.
+// Owner is a queue or tenant with due work. Due is its earliest due time.
 type Owner struct {
 	work.Place
 	Due time.Time
 }
 
-// Lane names a part of the due-index that is swept.
+// Lane identifies a section of the due index.
 type Lane uint64
 
-// Lanes that need a sweep. Ready jobs are the workers' to find.
+// Lanes that the scanner processes. Workers poll for ready tasks themselves.
 const (
-	LaneLeased Lane = schema.LaneLeased // leases that ran out
-	LaneKept   Lane = schema.LaneKept   // finished jobs whose time to be kept has passed
-	LaneFacts  Lane = schema.LaneFact   // facts to be looked at again
-	// LanePayments has payments whose outcome is open.
+	LaneLeased Lane = schema.LaneLeased // leased tasks, by lease expiry
+	LaneKept   Lane = schema.LaneKept   // finished tasks, by end of retention
+	LaneFacts  Lane = schema.LaneFact   // facts, by next retry
+	// LanePayments holds payments with an open outcome, by next check.
 	LanePayments Lane = schema.LanePayment
-	// LaneSagas has sagas that somebody has to look at.
+	// LaneSagas holds sagas, by next wake-up.
 	LaneSagas Lane = schema.LaneSaga
 )
 
-// DueOwners finds the queues (for facts: the tenants) that have something due in
-// a lane, from after on and then from the beginning, up to limit. It looks at
-// one row of each, so a long backlog of one costs no more than a short one. In a
-// quiet store no payment and no saga is due.
+// DueOwners returns up to limit queues (or tenants, in lanes without queues) that have due work in a lane. It starts
+// past after and wraps around. It reads one row per owner, so its cost does not depend on backlog size. In a standby
+// store, payments and sagas are never due.
 func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit int) ([]Owner, error) {
 	now := s.db.Now()
 	var out []Owner
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		out = nil
 		if l == LanePayments || l == LaneSagas {
-			if quiet, err := s.db.Quiet(r); err != nil || quiet {
+			if standby, err := s.db.Quiet(r); err != nil || standby {
 				return err
 			}
 		}
 		whole := s.keys.LaneOf(uint64(l)).All()
-		turn := s.keys.LanePlace(uint64(l), after).All().End
-		for _, rng := range []kv.Range{{Begin: turn, End: whole.End}, {Begin: whole.Begin, End: turn}} {
-			for looked := 0; len(out) < limit && looked < 4*limit; looked++ {
+		pivot := s.keys.LanePlace(uint64(l), after).All().End
+		for _, rng := range []kv.Range{{Begin: pivot, End: whole.End}, {Begin: whole.Begin, End: pivot}} {
+			for scanned := 0; len(out) < limit && scanned < 4*limit; scanned++ {
 				rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
 				if err != nil {
 					return err
@@ -69,7 +68,7 @@ func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit in
 	return out, err
 }
 
-// LapseJobs ends up to n leases of a queue that ran out.
+// LapseJobs reclaims up to n expired leases of a queue.
 func (s *Jobs) LapseJobs(ctx context.Context, p work.Place, n int) (lapsed int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -91,7 +90,7 @@ func (s *Jobs) LapseJobs(ctx context.Context, p work.Place, n int) (lapsed int, 
 	return lapsed, err
 }
 
-// ForgetJobs removes up to n finished jobs of a queue whose time has passed.
+// ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
 func (s *Jobs) ForgetJobs(ctx context.Context, p work.Place, n int) (removed int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {

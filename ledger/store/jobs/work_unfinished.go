@@ -8,10 +8,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// UnfinishedWork visits a tenant's jobs that are open or dead letters. If there is any, it scans all of the tenant's
-// jobs, so that none is missed while it changes its state.
+// UnfinishedWork calls visit for each of a tenant's open or dead tasks. If there are any, it scans all of the
+// tenant's tasks rather than the indexes, so it cannot miss a task that changes state.
 func (s *Jobs) UnfinishedWork(ctx context.Context, tenant string, visit func(*work.Job)) error {
-	var some bool
+	var hasUnfinished bool
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		dead := r.Range(s.keys.Table(schema.TableDead).Str(tenant).All(), kv.RangeOptions{Limit: 1})
 		open, _, err := r.Get(s.keys.OpenJobs(tenant)).Wait()
@@ -19,10 +19,10 @@ func (s *Jobs) UnfinishedWork(ctx context.Context, tenant string, visit func(*wo
 			return err
 		}
 		rows, _, err := dead.Wait()
-		some = schema.DecodeCount(open) > 0 || len(rows) > 0
+		hasUnfinished = schema.DecodeCount(open) > 0 || len(rows) > 0
 		return err
 	})
-	if err != nil || !some {
+	if err != nil || !hasUnfinished {
 		return err
 	}
 	return s.db.Scan(ctx, s.keys.Table(schema.TableJob).Str(tenant).Uint(schema.JobRows).All(), func(rows []kv.KeyValue) error {
