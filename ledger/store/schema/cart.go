@@ -10,29 +10,28 @@ import (
 //
 //	m, tenant, 16, h(order), order, payment
 //
-// A cart is written once, when its payment starts. It has a row of its own so that reports do
-// not rewrite it.
+// A cart is written once, when its payment starts. It has a separate row so that status reports do not rewrite it.
 const PaymentCarts = 16
 
-// CartsOf begins the keys of the carts of an order's payments.
+// CartsOf returns the key prefix of the carts of an order's payments.
 func (s *Keys) CartsOf(tenant, order string) Key {
 	return s.payments(tenant, PaymentCarts).Uint(uint64(byte(ledger.Hash64(0, tenant, order)))).Str(order)
 }
 
-// Cart is the key of a payment's cart.
+// Cart returns the key of a payment's cart.
 func (s *Keys) Cart(tenant, order, payment string) Key { return s.CartsOf(tenant, order).Str(payment) }
 
-// ReadCart reads a key that Cart made.
+// ReadCart parses a key built by Cart.
 func (s *Keys) ReadCart(k []byte) (tenant, order, payment string, err error) {
 	r := s.Read(k, TablePayment)
 	tenant = r.Str()
-	r.is(PaymentCarts)
+	r.expect(PaymentCarts)
 	r.Uint() // h(order)
 	order, payment = r.Str(), r.Str()
 	return tenant, order, payment, r.End()
 }
 
-// EncodeCart returns the stored form of a cart.
+// EncodeCart encodes a cart.
 func EncodeCart(c fact.Cart) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -40,14 +39,14 @@ func EncodeCart(c fact.Cart) []byte {
 	return e
 }
 
-// DecodeCart reads a cart.
+// DecodeCart decodes a cart.
 func DecodeCart(v []byte) (fact.Cart, error) {
 	d := newDec(v)
 	c := d.lines()
 	return c, d.end()
 }
 
-// DecodeCartRows waits for a range of CartsOf and returns its carts by payment id.
+// DecodeCartRows waits for a CartsOf range read and returns the carts by payment ID.
 func (s *Keys) DecodeCartRows(pending kv.Rows) (map[string]fact.Cart, error) {
 	rows, _, err := pending.Wait()
 	if err != nil || len(rows) == 0 {

@@ -10,19 +10,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// CodecVersion is the first form of a value. Every stored value starts with the version
-// of its form. Integers are varints, strings and bytes have their length in front, times
-// are Unix milliseconds with 0 for none.
+// CodecVersion is the first encoding version. Every stored value starts with its version. Integers are varints,
+// strings and byte slices are length-prefixed, and times are Unix milliseconds, with 0 for the zero time.
 const CodecVersion = 1
 
-// Reasons why a stored value cannot be read.
+// Decoding errors. Their messages are stored in cases and compared later, so they must not change.
 var (
 	ErrTruncated = errors.New("value is cut short")
 	ErrTrailing  = errors.New("value has bytes after its end")
 	ErrValue     = errors.New("value is out of its range")
 )
 
-// enc appends to a value.
+// enc builds an encoded value. Its methods u and i append unsigned and signed varints.
 type enc []byte
 
 func (e *enc) u(v uint64)   { *e = binary.AppendUvarint(*e, v) }
@@ -37,19 +36,19 @@ func (e *enc) time(t time.Time) {
 	e.i(t.UnixMilli())
 }
 
-// timeFrom writes a time that is close to another one.
+// timeFrom writes t as an offset from base.
 func (e *enc) timeFrom(base, t time.Time) {
 	if t.IsZero() {
 		e.u(0)
 		return
 	}
-	after := UnixMilli(t) - UnixMilli(base)
-	e.u(uint64(after<<1^after>>63) + 1)
+	offset := UnixMilli(t) - UnixMilli(base)
+	e.u(uint64(offset<<1^offset>>63) + 1)
 }
 
-// again writes a string that is often the same as the one before it.
-func (e *enc) again(s, before string) {
-	if s == before {
+// strOrRepeat writes s, or a single zero byte if s equals prev.
+func (e *enc) strOrRepeat(s, prev string) {
+	if s == prev {
 		e.u(0)
 		return
 	}
@@ -73,34 +72,32 @@ func (e *enc) balances(b *ledger.Balances) {
 	e.i(b.Reversed)
 }
 
-// place writes a bucket; the tenant is known from the key.
-func (e *enc) place(b ledger.BucketID) {
+// bucketID writes a bucket ID without its tenant, which is in the key.
+func (e *enc) bucketID(b ledger.BucketID) {
 	e.str(b.Budget.Funder)
 	e.str(b.Budget.Key)
 	e.u(uint64(b.Index))
 }
 
-// dec reads a value; its first error sticks.
+// dec decodes a value; its methods mirror those of enc. It keeps the first error.
 type dec struct {
 	b   []byte
 	err error
-	// shared, if not nil, is where names that many rows have in common are
-	// taken from, and raw bytes stay where they are: for a reader that keeps
-	// nothing of a row.
-	shared Names
-	// long: the value has the first form, though there is a shorter one.
-	long bool
+	// interned, if not nil, interns common strings and makes byte slices alias the input. It is for callers that do
+	// not retain the decoded row.
+	interned Names
+	// longForm is set if the value uses version 1, which predates the compact encoding.
+	longForm bool
 }
 
-// Names holds one copy of strings that come again and again. It is not safe
-// for concurrent use.
+// Names interns frequently repeated strings. It is not safe for concurrent use.
 type Names map[string]string
 
-// maxNames bounds a names: what does not fit is copied each time.
+// maxNames limits the size of a Names. Further strings are copied on each use.
 const maxNames = 1 << 14
 
-// of is string(b), without a copy where it was met before.
-func (n Names) of(b []byte) string {
+// intern returns string(b), without allocating if the string was seen before.
+func (n Names) intern(b []byte) string {
 	if s, ok := n[string(b)]; ok {
 		return s
 	}
@@ -111,22 +108,21 @@ func (n Names) of(b []byte) string {
 	return s
 }
 
-func newDec(b []byte) dec { return newSharedDec(b, nil) }
+func newDec(b []byte) dec { return newInterningDec(b, nil) }
 
-func newSharedDec(b []byte, shared Names) dec {
+func newInterningDec(b []byte, interned Names) dec {
 	d, _ := newDecUpTo(b, CodecVersion)
-	d.shared = shared
+	d.interned = interned
 	return d
 }
 
-// newDecUpTo starts a value of which there is more than one form, and tells
-// which one this is.
-func newDecUpTo(b []byte, newest uint64) (d dec, form uint64) {
+// newDecUpTo returns a decoder for a value with any version up to newest, and that version.
+func newDecUpTo(b []byte, newest uint64) (d dec, version uint64) {
 	d = dec{b: b}
-	if form = d.u(); d.err == nil && (form < CodecVersion || form > newest) {
-		d.err = fmt.Errorf("value has form %d, this version reads %d", form, newest)
+	if version = d.u(); d.err == nil && (version < CodecVersion || version > newest) {
+		d.err = fmt.Errorf("value has form %d, this version reads %d", version, newest)
 	}
-	return d, form
+	return d, version
 }
 
 func (d *dec) fail(err error) {
@@ -156,8 +152,8 @@ func (d *dec) i() int64 {
 	return v
 }
 
-// max reads an unsigned number that must not be above limit.
-func (d *dec) max(limit uint64) uint64 {
+// bounded reads an unsigned varint and fails if it exceeds limit.
+func (d *dec) bounded(limit uint64) uint64 {
 	v := d.u()
 	if v > limit {
 		d.fail(ErrValue)
@@ -176,13 +172,13 @@ func (d *dec) take(n uint64) []byte {
 	return out
 }
 
-func (d *dec) str() string  { return string(d.take(d.u())) }
-func (d *dec) name() string { return d.shared.of(d.take(d.u())) }
-func (d *dec) flag() bool   { return d.max(1) == 1 }
+func (d *dec) str() string         { return string(d.take(d.u())) }
+func (d *dec) internedStr() string { return d.interned.intern(d.take(d.u())) }
+func (d *dec) flag() bool          { return d.bounded(1) == 1 }
 
 func (d *dec) raw() []byte {
 	b := d.take(d.u())
-	if d.shared != nil {
+	if d.interned != nil {
 		return b[:len(b):len(b)]
 	}
 	return append([]byte(nil), b...)
@@ -201,12 +197,12 @@ func (d *dec) time() time.Time {
 	return time.UnixMilli(v).UTC()
 }
 
-// signed is the number that a varint stands for.
-func signed(v uint64) int64 { return int64(v>>1) ^ -int64(v&1) }
+// unzigzag decodes a zigzag-encoded integer.
+func unzigzag(v uint64) int64 { return int64(v>>1) ^ -int64(v&1) }
 
-// timeFrom reads what the encoder's timeFrom wrote; the first form has the whole time.
+// timeFrom reverses enc.timeFrom. Version 1 stores the absolute time.
 func (d *dec) timeFrom(base time.Time) time.Time {
-	if d.long {
+	if d.longForm {
 		return d.time()
 	}
 	v := d.u()
@@ -214,19 +210,19 @@ func (d *dec) timeFrom(base time.Time) time.Time {
 		return time.Time{}
 	}
 	v--
-	return time.UnixMilli(UnixMilli(base) + signed(v)).UTC()
+	return time.UnixMilli(UnixMilli(base) + unzigzag(v)).UTC()
 }
 
-// again reads what the encoder's again wrote; the first form has the whole string.
-func (d *dec) again(before string) string {
-	if d.long {
-		return d.name()
+// strOrRepeat reverses enc.strOrRepeat. Version 1 always stores the string.
+func (d *dec) strOrRepeat(prev string) string {
+	if d.longForm {
+		return d.internedStr()
 	}
 	n := d.u()
 	if n == 0 {
-		return before
+		return prev
 	}
-	return d.shared.of(d.take(n - 1))
+	return d.interned.intern(d.take(n - 1))
 }
 
 func (d *dec) balances() (b ledger.Balances) {
@@ -234,11 +230,11 @@ func (d *dec) balances() (b ledger.Balances) {
 	return b
 }
 
-func (d *dec) place(tenant string) ledger.BucketID {
-	b := ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant, Funder: d.name(), Key: d.name()}}
-	b.Index = uint16(d.max(ledger.Unallocated))
+func (d *dec) bucketID(tenant string) ledger.BucketID {
+	b := ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant, Funder: d.internedStr(), Key: d.internedStr()}}
+	b.Index = uint16(d.bounded(ledger.Unallocated))
 	if b.Budget.IsZero() {
-		d.fail(ErrValue) // no bucket is without a budget; where there may be none, a flag says so
+		d.fail(ErrValue) // optional buckets are marked by a flag, never by an empty budget
 	}
 	return b
 }
@@ -250,19 +246,18 @@ func (d *dec) end() error {
 	return d.err
 }
 
-// Corrupt is the answer to a row that cannot be what it should.
+// Corrupt returns the rejection for an invalid stored row. what describes the row.
 func Corrupt(what string, err error) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.Corrupt, Message: "stored " + what + " cannot be read", Cause: err}
 }
 
-// IsCorrupt says that a stored row could not be read, though the store that has
-// it is well.
+// IsCorrupt reports whether err is caused by an invalid row rather than by damage to the storage engine.
 func IsCorrupt(err error) bool {
 	var r *ledger.Rejection
 	return errors.As(err, &r) && r.Code == ledger.Corrupt && !errors.Is(err, kv.ErrDamaged)
 }
 
-// Unwrapped is the cause of a rejection: what is wrong with the row.
+// Unwrapped returns the error that err wraps, or err itself if it wraps none.
 func Unwrapped(err error) error {
 	if c := errors.Unwrap(err); c != nil {
 		return c
@@ -270,7 +265,7 @@ func Unwrapped(err error) error {
 	return err
 }
 
-// UnixMilli is a time in milliseconds since 1970, 0 for the zero time.
+// UnixMilli returns t in Unix milliseconds, or 0 for the zero time.
 func UnixMilli(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -278,7 +273,7 @@ func UnixMilli(t time.Time) int64 {
 	return t.UnixMilli()
 }
 
-// MetaNumber reads a number of the store's own rows.
+// MetaNumber decodes the number in a metadata row.
 func MetaNumber(name string, v []byte) (uint64, error) {
 	if name == MetaIncarnation {
 		n, _, err := DecodeIncarnation(v)
@@ -290,25 +285,25 @@ func MetaNumber(name string, v []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(v), nil
 }
 
-// Names of the store's own rows.
+// Names of the store's metadata rows.
 const (
 	MetaFormat      = "format"
 	MetaIncarnation = "incarnation"
-	MetaLive        = "live" // the incarnation that is the live one; none: there was never another
+	MetaLive        = "live" // the live incarnation; absent if there has been only one
 	MetaProbe       = "probe"
-	MetaCases       = "cases" // those of earlier versions are in the list
+	MetaCases       = "cases" // set once cases from earlier versions are indexed
 )
 
-// MaxIncarnation bounds an incarnation: it stands in keys.
+// MaxIncarnation limits the incarnation number, which is part of keys.
 const MaxIncarnation = 1 << 32
 
 // FormatVersion is the label of stores of formats 1 and 2. MaxFormat is the current format.
 const FormatVersion = 1
 
-// Reasons why Open refuses what is under the prefix.
+// Errors returned when opening a store.
 var (
-	// ErrFormat says that the data was written by another version of the layout.
+	// ErrFormat means that the store has an unsupported format.
 	ErrFormat = errors.New("store has another format")
-	// ErrNoLedger says that a read-only Open found no ledger.
+	// ErrNoLedger means that a read-only Open found no ledger.
 	ErrNoLedger = errors.New("there is no ledger in the store")
 )

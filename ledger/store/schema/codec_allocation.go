@@ -2,7 +2,7 @@ package schema
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// EncodeAllocation makes the stored form of an allocation.
+// EncodeAllocation encodes an allocation.
 func EncodeAllocation(a *ledger.Allocation) []byte {
 	e := enc(make([]byte, 0, 32+32*len(a.Lines)))
 	e.u(CodecVersion)
@@ -30,19 +30,19 @@ func EncodeAllocation(a *ledger.Allocation) []byte {
 	return e
 }
 
-// DecodeAllocation reads an allocation.
+// DecodeAllocation decodes an allocation.
 func DecodeAllocation(v []byte) (*ledger.Allocation, error) {
 	d := newDec(v)
 	a := &ledger.Allocation{}
 	q := &a.Quote
 	q.ID = d.str()
-	q.Rounding = ledger.Rounding(d.max(uint64(ledger.RoundUp)))
-	for range d.max(ledger.MaxFunders) {
+	q.Rounding = ledger.Rounding(d.bounded(uint64(ledger.RoundUp)))
+	for range d.bounded(ledger.MaxFunders) {
 		q.Funders = append(q.Funders, ledger.Funder{ID: d.str(), Weight: d.i()})
 	}
 	cells := max(1, len(q.Funders))
 	a.Total = d.i()
-	for range d.max(ledger.MaxQuoteLines) {
+	for range d.bounded(ledger.MaxQuoteLines) {
 		q.Lines = append(q.Lines, ledger.QuoteLine{ID: d.str(), Quantity: d.i(), Amount: d.i()})
 		l := ledger.LineAllocation{Returned: d.i(), Cells: make([]ledger.Cell, cells)}
 		for f := range l.Cells {
@@ -56,7 +56,7 @@ func DecodeAllocation(v []byte) (*ledger.Allocation, error) {
 	return a, d.end()
 }
 
-// EncodeSplit makes the stored form of what a refund took.
+// EncodeSplit encodes a refund's split across lines and funders.
 func EncodeSplit(s *ledger.Split) []byte {
 	e := enc(make([]byte, 0, 8+16*len(s.Lines)))
 	e.u(CodecVersion)
@@ -72,14 +72,13 @@ func EncodeSplit(s *ledger.Split) []byte {
 	return e
 }
 
-// DecodeSplit reads a refund's split, whose lines and funders are those of the
-// allocation.
+// DecodeSplit decodes a refund's split, whose lines and funders refer to a.
 func DecodeSplit(v []byte, a *ledger.Allocation) (*ledger.Split, error) {
 	d := newDec(v)
 	s := &ledger.Split{}
-	n := d.max(uint64(len(a.Lines)))
+	n := d.bounded(uint64(len(a.Lines)))
 	for range n {
-		l := ledger.SplitLine{Index: int(d.max(ledger.MaxQuoteLines)), Quantity: d.i(), Amounts: make([]int64, max(1, len(a.Quote.Funders)))}
+		l := ledger.SplitLine{Index: int(d.bounded(ledger.MaxQuoteLines)), Quantity: d.i(), Amounts: make([]int64, max(1, len(a.Quote.Funders)))}
 		for f := range l.Amounts {
 			l.Amounts[f] = d.i()
 		}

@@ -5,7 +5,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 )
 
-// command writes a command that people have to agree to, whichever it is.
+// command writes a command of any type for an approval request.
 func (e *enc) command(c *ledger.Command) {
 	e.u(uint64(c.Op))
 	e.str(c.Key.Order)
@@ -24,7 +24,7 @@ func (e *enc) command(c *ledger.Command) {
 	e.dur(c.TTL)
 	e.u(uint64(c.Priority))
 	e.strs(c.Kinds)
-	e.u(uint64(c.Buckets)) //nolint:gosec // it was checked
+	e.u(uint64(c.Buckets)) //nolint:gosec // validated by the caller
 	e.policy(&c.Policy)
 	e.terms(&c.Policy)
 	e.strs(c.Limits)
@@ -36,7 +36,7 @@ func (e *enc) command(c *ledger.Command) {
 }
 
 func (d *dec) command(tenant string) ledger.Command {
-	op := ledger.Op(d.max(255))
+	op := ledger.Op(d.bounded(255))
 	if !op.Valid() && !op.Beside() {
 		d.fail(ErrValue)
 	}
@@ -48,16 +48,16 @@ func (d *dec) command(tenant string) ledger.Command {
 		c.Key.Tenant = tenant
 	}
 	c.Amount, c.Currency = d.i(), d.str()
-	for range d.max(ledger.MaxRefundLines) {
+	for range d.bounded(ledger.MaxRefundLines) {
 		if c.Lines = append(c.Lines, ledger.RefundLine{ID: d.str(), Quantity: d.i()}); d.err != nil {
 			return c
 		}
 	}
-	c.TTL, c.Priority, c.Kinds = d.dur(), uint16(d.max(1<<16-1)), d.strs(ledger.MaxKinds)
-	c.Buckets = int(d.max(ledger.MaxBuckets)) //nolint:gosec // up to 256
+	c.TTL, c.Priority, c.Kinds = d.dur(), uint16(d.bounded(1<<16-1)), d.strs(ledger.MaxKinds)
+	c.Buckets = int(d.bounded(ledger.MaxBuckets)) //nolint:gosec // up to 256
 	d.policy(tenant, &c.Policy)
 	d.terms(&c.Policy)
-	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.max(1<<16-1)), d.u()
+	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.bounded(1<<16-1)), d.u()
 	c.Correlation, c.By = d.str(), ledger.Caller{Person: d.str(), Proposes: d.flag()}
 	return c
 }
@@ -66,14 +66,14 @@ func (e *enc) rule(r *approval.Rule) {
 	e.u(uint64(r.Op))
 	e.i(r.Above)
 	e.str(r.Currency)
-	e.u(uint64(r.People)) //nolint:gosec // it was checked
+	e.u(uint64(r.People)) //nolint:gosec // validated by the caller
 	e.dur(r.Valid)
 	e.strs(r.Roles)
 }
 
 func (d *dec) rule() approval.Rule {
 	return approval.Rule{
-		Op: ledger.Op(d.max(255)), Above: d.i(), Currency: d.str(), People: int(d.max(approval.MaxPeople)), //nolint:gosec // a small number
+		Op: ledger.Op(d.bounded(255)), Above: d.i(), Currency: d.str(), People: int(d.bounded(approval.MaxPeople)), //nolint:gosec // a small number
 		Valid: d.dur(), Roles: d.strs(approval.MaxPeople),
 	}
 }
@@ -88,7 +88,7 @@ func (e *enc) rules(p *approval.Policy) {
 
 func (d *dec) rules(tenant string) *approval.Policy {
 	p := &approval.Policy{Tenant: tenant, Version: d.u()}
-	for range d.max(approval.MaxRules) {
+	for range d.bounded(approval.MaxRules) {
 		if p.Rules = append(p.Rules, d.rule()); d.err != nil {
 			break
 		}
@@ -96,7 +96,7 @@ func (d *dec) rules(tenant string) *approval.Policy {
 	return p
 }
 
-// EncodeApprovalPolicy makes the stored form of a policy.
+// EncodeApprovalPolicy encodes a policy.
 func EncodeApprovalPolicy(p *approval.Policy) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -104,14 +104,14 @@ func EncodeApprovalPolicy(p *approval.Policy) []byte {
 	return e
 }
 
-// DecodeApprovalPolicy reads a policy.
+// DecodeApprovalPolicy decodes a policy.
 func DecodeApprovalPolicy(tenant string, v []byte) (*approval.Policy, error) {
 	d := newDec(v)
 	p := d.rules(tenant)
 	return p, d.end()
 }
 
-// EncodeRecent makes the stored form of what somebody has moved lately.
+// EncodeRecent encodes the amounts that a user has moved recently.
 func EncodeRecent(r approval.Recent) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -123,10 +123,10 @@ func EncodeRecent(r approval.Recent) []byte {
 	return e
 }
 
-// DecodeRecent reads what somebody has moved lately.
+// DecodeRecent decodes a value written by EncodeRecent.
 func DecodeRecent(v []byte) (r approval.Recent, err error) {
 	d := newDec(v)
-	for range d.max(approval.MaxRecent) {
+	for range d.bounded(approval.MaxRecent) {
 		if r = append(r, approval.Movement{At: d.time(), Amount: d.i()}); d.err != nil {
 			break
 		}
@@ -134,24 +134,24 @@ func DecodeRecent(v []byte) (r approval.Recent, err error) {
 	return r, d.end()
 }
 
-// Later forms of a request.
+// Later encoding versions of an approval request.
 const (
-	// approvalWithShare is that of one that gives a budget a retention, or a region.
-	approvalWithShare = CodecVersion + 1
-	// approvalOfPart is that of a commit that keeps the rest reserved. It has the fields of the first form.
-	approvalOfPart = CodecVersion + 2
+	// approvalWithRegion adds a budget's retention and region.
+	approvalWithRegion = CodecVersion + 1
+	// approvalPartialCommit marks a commit that keeps the remainder reserved. It has the fields of version 1.
+	approvalPartialCommit = CodecVersion + 2
 )
 
-// EncodeApproval makes the stored form of a request.
+// EncodeApproval encodes an approval request.
 func EncodeApproval(r *approval.Request) []byte {
 	e := enc(make([]byte, 0, 256+64*len(r.Story)))
-	p, form := &r.Command.Policy, uint64(CodecVersion)
+	p, version := &r.Command.Policy, uint64(CodecVersion)
 	if p.Retention != 0 || p.Region != "" {
-		form = approvalWithShare
+		version = approvalWithRegion
 	} else if r.Command.Partial {
-		form = approvalOfPart
+		version = approvalPartialCommit
 	}
-	e.u(form)
+	e.u(version)
 	e.flag(r.Policy != nil)
 	if r.Policy != nil {
 		e.rules(r.Policy)
@@ -184,26 +184,26 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.i(l.Amount)
 		e.str(l.Text)
 	}
-	if form == approvalWithShare {
+	if version == approvalWithRegion {
 		e.dur(p.Retention)
 		e.str(p.Region)
 	}
 	return e
 }
 
-// DecodeApproval reads a request.
+// DecodeApproval decodes an approval request.
 func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
-	d, form := newDecUpTo(v, approvalOfPart)
+	d, version := newDecUpTo(v, approvalPartialCommit)
 	r := &approval.Request{Tenant: tenant, ID: id}
 	if d.flag() {
 		r.Policy = d.rules(tenant)
 		r.Command.By.Person = d.str()
 	} else {
 		r.Command = d.command(tenant)
-		r.Command.Partial = form == approvalOfPart
+		r.Command.Partial = version == approvalPartialCommit
 		if r.Command.Op.Beside() {
-			there, change := d.flag(), d.str()
-			if there {
+			hasChange, change := d.flag(), d.str()
+			if hasChange {
 				r.Change = []byte(change)
 			}
 		}
@@ -213,14 +213,14 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		r.Budget.Tenant = tenant
 	}
 	r.Amount, r.Total, r.Currency, r.Rule, r.Digest, r.Version = d.i(), d.i(), d.str(), d.rule(), d.hash(), d.u()
-	r.Proposers, r.State, r.Expires = d.strs(approval.MaxProposers), approval.State(d.max(uint64(approval.Done))), d.time()
-	for range d.max(approval.MaxStory) {
-		l := approval.Line{At: d.time(), Act: approval.Act(d.max(uint64(approval.Performed))), Person: d.str(), Amount: d.i(), Text: d.str()}
+	r.Proposers, r.State, r.Expires = d.strs(approval.MaxProposers), approval.State(d.bounded(uint64(approval.Done))), d.time()
+	for range d.bounded(approval.MaxStory) {
+		l := approval.Line{At: d.time(), Act: approval.Act(d.bounded(uint64(approval.Performed))), Person: d.str(), Amount: d.i(), Text: d.str()}
 		if r.Story = append(r.Story, l); d.err != nil {
 			break
 		}
 	}
-	if form == approvalWithShare {
+	if version == approvalWithRegion {
 		r.Command.Policy.Retention, r.Command.Policy.Region = d.dur(), d.str()
 	}
 	if r.State == 0 || len(r.Story) == 0 {

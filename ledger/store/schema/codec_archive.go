@@ -7,10 +7,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/archive"
 )
 
-// ArchiveStep is how far a file of the archive is.
+// ArchiveStep is the progress of an archive file.
 type ArchiveStep uint8
 
-// Steps of a file, in their order; package archiver says what each does.
+// Archive steps, in order. Package archiver describes them.
 const (
 	ArchivePlanned ArchiveStep = iota + 1
 	ArchiveWritten
@@ -22,22 +22,22 @@ func (s ArchiveStep) String() string {
 	return [...]string{"", "PLANNED", "WRITTEN", "CUT", "DONE"}[min(int(s), 4)]
 }
 
-// ArchiveFile is what the store knows of a file of the archive.
+// ArchiveFile is the store's record of an archive file.
 type ArchiveFile struct {
 	archive.Header
 	Step ArchiveStep
-	// Sealed is what the file is, once it is written.
+	// Sealed is set once the file is written.
 	archive.Sealed
 }
 
-// Begin is where the ledger of a bucket begins in the store: behind the entries that are in the archive.
+// Begin is the start of a bucket's ledger in the store. Earlier entries are archived.
 type Begin struct {
-	// Seq is the last entry that has left, 0 for none, and Point what the bucket was then.
+	// Seq is the last archived entry, or 0 if there is none. Point is the bucket's state after that entry.
 	Seq uint64
 	archive.Point
-	// Until: no entry of the budget that was made before this time is in the store.
+	// Until is the time before which all of the budget's entries are archived.
 	Until time.Time
-	// Gone is what orders that have left committed and reversed of the bucket.
+	// Gone holds the amounts that archived orders committed and reversed in the bucket.
 	Gone ledger.Balances
 }
 
@@ -51,7 +51,7 @@ func (d *dec) point() archive.Point {
 	return archive.Point{Hash: d.hash(), Time: d.time(), Balances: d.balances()}
 }
 
-// EncodeBegin makes the stored form of where a bucket's ledger begins.
+// EncodeBegin encodes a Begin.
 func EncodeBegin(b *Begin) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -62,7 +62,7 @@ func EncodeBegin(b *Begin) []byte {
 	return e
 }
 
-// DecodeBegin reads where a bucket's ledger begins: at its first entry, where nothing is stored.
+// DecodeBegin decodes a Begin. An empty value means that nothing is archived.
 func DecodeBegin(v []byte) (b Begin, err error) {
 	if len(v) == 0 {
 		return b, nil
@@ -72,7 +72,7 @@ func DecodeBegin(v []byte) (b Begin, err error) {
 	return b, d.end()
 }
 
-// EncodeArchiveFile makes the stored form of what is known of a file of the archive.
+// EncodeArchiveFile encodes an ArchiveFile.
 func EncodeArchiveFile(f *ArchiveFile) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -98,37 +98,37 @@ func EncodeArchiveFile(f *ArchiveFile) []byte {
 	return e
 }
 
-// DecodeArchiveFile reads what is known of a file of the archive, whose number its key has.
+// DecodeArchiveFile decodes an ArchiveFile. number comes from the row's key.
 func DecodeArchiveFile(number uint64, v []byte) (*ArchiveFile, error) {
 	d := newDec(v)
-	f := &ArchiveFile{Step: ArchiveStep(d.max(uint64(ArchiveDone)))}
+	f := &ArchiveFile{Step: ArchiveStep(d.bounded(uint64(ArchiveDone)))}
 	f.Number = number
 	f.Budget = ledger.BudgetID{Tenant: d.str(), Funder: d.str(), Key: d.str()}
 	f.Incarnation, f.Currency, f.Planned, f.Until = d.u(), d.str(), d.time(), d.time()
-	f.Digest, f.Size = d.hash(), int64(d.u()) //nolint:gosec // as written
-	f.Cuts = make([]archive.Cut, d.max(ledger.MaxBuckets+1))
+	f.Digest, f.Size = d.hash(), int64(d.u()) //nolint:gosec // written by this package
+	f.Cuts = make([]archive.Cut, d.bounded(ledger.MaxBuckets+1))
 	for i := range f.Cuts {
-		f.Cuts[i] = archive.Cut{Bucket: uint16(d.max(ledger.Unallocated)), From: d.u(), To: d.u(), Before: d.point(), After: d.point()}
+		f.Cuts[i] = archive.Cut{Bucket: uint16(d.bounded(ledger.Unallocated)), From: d.u(), To: d.u(), Before: d.point(), After: d.point()}
 	}
 	return f, d.end()
 }
 
-// ReadArchiveFile reads the number of a file from its key, and what is known of it.
+// ReadArchiveFile decodes an ArchiveFile from a row's key and value.
 func (s *Keys) ReadArchiveFile(k, v []byte) (*ArchiveFile, error) {
 	r := s.Read(k, TableArchive)
-	r.is(archiveFiles)
+	r.expect(archiveFiles)
 	number := r.Uint()
 	if err := r.End(); err != nil {
-		return nil, Corrupt("key of an archive's file", err)
+		return nil, Corrupt("archive file key", err)
 	}
 	f, err := DecodeArchiveFile(number, v)
 	if err != nil {
-		return nil, Corrupt("file of the archive", err)
+		return nil, Corrupt("archive file record", err)
 	}
 	return f, nil
 }
 
-// EncodePause makes the stored form of a time until which nothing is taken away.
+// EncodePause encodes the time until which the archiver must not delete rows.
 func EncodePause(until time.Time) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -136,7 +136,7 @@ func EncodePause(until time.Time) []byte {
 	return e
 }
 
-// DecodePause reads what EncodePause made; of nothing, the zero time.
+// DecodePause decodes a value written by EncodePause. An empty value yields the zero time.
 func DecodePause(v []byte) (time.Time, error) {
 	if len(v) == 0 {
 		return time.Time{}, nil
@@ -146,11 +146,11 @@ func DecodePause(v []byte) (time.Time, error) {
 	return t, d.end()
 }
 
-// Steady is what the archive has seen of the ledger's time: when it looked last, and since when no two looks were far apart,
-// zero for as long as it knows.
+// Steady lets the archiver detect clock jumps. Last is the ledger time at its latest check. Since is when the last
+// large gap between checks ended, or zero if there was none.
 type Steady struct{ Since, Last time.Time }
 
-// EncodeSteady makes the stored form.
+// EncodeSteady encodes a Steady.
 func EncodeSteady(s *Steady) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -159,7 +159,7 @@ func EncodeSteady(s *Steady) []byte {
 	return e
 }
 
-// DecodeSteady reads what EncodeSteady made.
+// DecodeSteady decodes a Steady.
 func DecodeSteady(v []byte) (Steady, error) {
 	d := newDec(v)
 	s := Steady{Since: d.time(), Last: d.time()}

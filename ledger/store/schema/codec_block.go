@@ -8,41 +8,37 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Bounds of one block.
+// Block size limits.
 const (
-	// MaxBlockBytes is where a block is closed and the next one begun; with
-	// the largest entry it stays below 64 KiB.
+	// MaxBlockBytes is the size limit of a block. Even with the largest entry, a block stays below 64 KiB.
 	MaxBlockBytes = 62 << 10
-	// fullBlockEntries closes a block of short entries. The index of orders takes a block in
-	// one transaction, which has room for so many with the longest names and attributes.
+	// fullBlockEntries limits the entries per block. The order index processes a block in one transaction, which fits
+	// this many entries with the longest names and attributes.
 	fullBlockEntries = 512
-	// maxBlockEntries bounds what a decoder takes on.
+	// maxBlockEntries is the largest entry count that a decoder accepts.
 	maxBlockEntries = 1 << 14
-	// MaxDueItems is how many reservations one expiry row names at most.
+	// MaxDueItems is the maximum number of reservations per expiry row.
 	MaxDueItems = 256
 )
 
-// blockShort is the second form of a block. An entry leaves out what follows from the
-// one before it in the block: its balances, where they are those changed by its delta, and
-// its benefit, where it is the same.
+// blockShort is the compact block encoding. An entry omits its balances if they equal the previous entry's plus its
+// delta, and its benefit if it is unchanged.
 const blockShort = 2
 
 // BlockWriter encodes the entries that one batch writes to one bucket.
 //
-// A block's value is a header (form, count, first seq, previous hash, time,
-// writer) and the entries. Its hash is SHA-256 over the block's key without
-// the store's prefix, and the value: so it covers where the block stands, all
-// it says, and through the previous hash every block before it.
+// A block's value is a header (version, count, first seq, previous hash, time, writer) followed by the entries. Its
+// hash is the SHA-256 of its key, without the store prefix, and its value. The hash therefore covers the block's
+// position, its content and all earlier blocks.
 type BlockWriter struct {
 	First   uint64
 	Count   uint64
 	Entries enc
-	before  entryBefore
+	prev    prevEntry
 }
 
-// entryBefore is what an entry may leave out because the one before it in its block has
-// it. Before the first entry all of it is zero.
-type entryBefore struct {
+// prevEntry holds the fields that the next entry may omit. It is zero at the start of a block.
+type prevEntry struct {
 	after   ledger.Balances
 	benefit string
 }
@@ -57,34 +53,34 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	e.u(uint64(en.Type))
 	e.str(en.Order)
 	if en.Order != "" {
-		e.again(en.Benefit, w.before.benefit)
+		e.strOrRepeat(en.Benefit, w.prev.benefit)
 		e.u(uint64(en.Attempt))
 		e.u(uint64(en.EventSeq))
-		w.before.benefit = en.Benefit
+		w.prev.benefit = en.Benefit
 	}
 	e.balances(&en.Delta)
-	after, ok := w.before.after.Add(en.Delta)
-	follows := ok && after == en.After
-	e.flag(follows)
-	if !follows {
+	after, ok := w.prev.after.Add(en.Delta)
+	derivable := ok && after == en.After
+	e.flag(derivable)
+	if !derivable {
 		e.balances(&en.After)
 	}
-	w.before.after = en.After
+	w.prev.after = en.After
 	e.u(en.RefersTo)
 	e.str(en.Cause)
 	e.str(en.Correlation)
 	e.flag(en.Peer != nil)
 	if en.Peer != nil {
-		e.place(*en.Peer)
+		e.bucketID(*en.Peer)
 	}
 }
 
-// Full reports whether the next entry belongs into a new block.
+// Full reports whether the next entry must start a new block.
 func (w *BlockWriter) Full() bool {
 	return len(w.Entries) >= MaxBlockBytes-2048 || w.Count >= fullBlockEntries
 }
 
-// Seal returns the block's value and empties the writer.
+// Seal returns the block's value and resets the writer.
 func (w *BlockWriter) Seal(prev [32]byte, at time.Time, writer string) []byte {
 	e := enc(make([]byte, 0, len(w.Entries)+64+len(writer)))
 	e.u(blockShort)
@@ -94,11 +90,11 @@ func (w *BlockWriter) Seal(prev [32]byte, at time.Time, writer string) []byte {
 	e.time(at)
 	e.str(writer)
 	e = append(e, w.Entries...)
-	w.Count, w.Entries, w.before = 0, w.Entries[:0], entryBefore{}
+	w.Count, w.Entries, w.prev = 0, w.Entries[:0], prevEntry{}
 	return e
 }
 
-// BlockHash is the hash by which a block is chained to the next one.
+// BlockHash returns the hash that chains a block to the next one.
 func BlockHash(identity, value []byte) [32]byte {
 	h := sha256.New()
 	_, _ = h.Write(identity)
@@ -106,8 +102,7 @@ func BlockHash(identity, value []byte) [32]byte {
 	return [32]byte(h.Sum(nil))
 }
 
-// DecodeBlock reads a stored block and checks that it stands where its key
-// says; its hash is computed, not stored.
+// DecodeBlock decodes a block, checks that it matches its key, and computes its hash.
 func (s *Keys) DecodeBlock(k, v []byte) (*ledger.Block, error) {
 	b, err := s.ReadBlock(k, v)
 	if err == nil {
@@ -116,13 +111,13 @@ func (s *Keys) DecodeBlock(k, v []byte) (*ledger.Block, error) {
 	return b, err
 }
 
-// DecodeBlockTime reads when a block was written.
+// DecodeBlockTime returns the time at which a block was written.
 func DecodeBlockTime(v []byte) (time.Time, error) {
 	h, err := ReadHeader(v)
 	return h.At(), err
 }
 
-// ReadBlock is DecodeBlock without the hash, which is most of the work.
+// ReadBlock is like DecodeBlock but skips the hash, which is the most expensive step.
 func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 	r := s.Read(k, TableBlock)
 	b := &ledger.Block{Bucket: r.Bucket()}
@@ -151,70 +146,66 @@ func (s *Keys) ReadBlock(k, v []byte) (*ledger.Block, error) {
 	return b, nil
 }
 
-// pointerPlain is the form of a pointer to a plain block. The forms differ in nothing else.
+// pointerPlain is the version that marks a pointer to a plain block. The fields are unchanged.
 const pointerPlain = 2
 
-// EncodePointer makes the stored form of an outbox pointer. It names a block, whose
-// entries are the events.
+// EncodePointer encodes an outbox pointer. It refers to a block, whose entries are the events.
 func EncodePointer(b ledger.BucketID, first uint64) []byte {
 	return encodePointer(CodecVersion, b, first)
 }
 
-// EncodePlainPointer is EncodePointer for a plain block: every attempt that the block opens was
-// created at the block's time, and has no attributes. The index of orders needs nothing of such
-// an attempt that its entry does not say.
+// EncodePlainPointer is like EncodePointer for a plain block, in which every new attempt was created at the block's
+// time and has no attributes. The order index can index such attempts from their entries alone.
 func EncodePlainPointer(b ledger.BucketID, first uint64) []byte {
 	return encodePointer(pointerPlain, b, first)
 }
 
-func encodePointer(form uint64, b ledger.BucketID, first uint64) []byte {
+func encodePointer(version uint64, b ledger.BucketID, first uint64) []byte {
 	var e enc
-	e.u(form)
+	e.u(version)
 	e.str(b.Budget.Tenant)
-	e.place(b)
+	e.bucketID(b)
 	e.u(first)
 	return e
 }
 
-// IsPlainPointer reports whether EncodePlainPointer made a pointer.
+// IsPlainPointer reports whether v was written by EncodePlainPointer.
 func IsPlainPointer(v []byte) bool {
-	_, form := newDecUpTo(v, pointerPlain)
-	return form == pointerPlain
+	_, version := newDecUpTo(v, pointerPlain)
+	return version == pointerPlain
 }
 
-// DecodePointer reads an outbox pointer: a block.
+// DecodePointer returns the block that an outbox pointer refers to.
 func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {
 	d, _ := newDecUpTo(v, pointerPlain)
 	tenant := d.str()
-	b = d.place(tenant)
+	b = d.bucketID(tenant)
 	first = d.u()
 	return b, first, d.end()
 }
 
-// Round says what VerifyNext does.
+// Round selects the blocks that VerifyNext verifies.
 type Round uint8
 
-// Rounds.
+// Verification rounds.
 const (
-	// RoundNew replays what was written since the last time, so that a bucket's
-	// row and its newest blocks are never unproved for long.
+	// RoundNew replays the blocks written since the last run, so new data is verified promptly.
 	RoundNew Round = iota
-	// RoundAll goes through the whole ledger again, from the first block, over
-	// and over: what was proved once may have changed on disk.
+	// RoundAll repeatedly replays the whole ledger to detect later corruption on disk.
 	RoundAll
 )
 
-// Verified is how far a bucket was replayed, all of it in order.
+// Verified is a checkpoint up to which a bucket's ledger was replayed without errors.
 type Verified struct {
 	Seq     uint64
 	Hash    [32]byte
 	Time    int64
 	Sum     ledger.Balances
-	Began   time.Time // of RoundAll: this round
-	Through bool      // of RoundAll: this round has come to the end
+	Began   time.Time // RoundAll only: when the round started
+	Through bool      // RoundAll only: the round is complete
 }
 
-// EncodeVerified makes the stored form of how far a bucket was verified.
+// EncodeVerified encodes a verification checkpoint.
 func EncodeVerified(v *Verified) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -227,7 +218,7 @@ func EncodeVerified(v *Verified) []byte {
 	return e
 }
 
-// DecodeVerified reads how far a bucket was verified.
+// DecodeVerified decodes a verification checkpoint.
 func DecodeVerified(b []byte) (v Verified, err error) {
 	d := newDec(b)
 	v.Seq = d.u()

@@ -7,34 +7,33 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// maxCallIDs is how many correlation ids are kept of calls that are counted together.
+// maxCallIDs is the number of correlation IDs kept per Calls record.
 const maxCallIDs = 4
 
-// CallKey names calls that are counted together: those with one command that got one answer.
+// CallKey groups the calls that sent the same command and got the same response.
 type CallKey struct {
 	ledger.OrderKey
 	Attempt uint32
 	Op      ledger.Op
-	// ID is that of the payment, refund or operation.
+	// ID is the payment, refund or operation ID.
 	ID string
-	// Reason is why the command was refused; empty where it had taken effect before and got
-	// its first answer again.
+	// Reason is the rejection code, or empty for a duplicate that got the original response.
 	Reason ledger.Code
 }
 
-// Calls are those with one key that came from First to Last.
+// Calls aggregates the calls with one key that arrived between First and Last.
 type Calls struct {
 	CallKey
 	Count       uint64
 	First, Last time.Time
-	// Detail is the newest refusal in words.
+	// Detail is the message of the latest rejection.
 	Detail string
-	// Correlations are the newest few correlation ids, the newest first.
+	// Correlations holds the most recent correlation IDs, newest first.
 	Correlations []string
 }
 
-// Join counts other calls with the same key together with these, in any order. It changes
-// nothing that the others refer to.
+// Join merges o, which must have the same key, into c. Records may be merged in any order. Join does not modify o or
+// its slices.
 func (c *Calls) Join(o *Calls) {
 	earlier, later := c, o
 	if o.Last.Before(c.Last) {
@@ -53,7 +52,7 @@ func (c *Calls) Join(o *Calls) {
 	*c = Calls{CallKey: c.CallKey, Count: c.Count + o.Count, First: first, Last: later.Last, Detail: later.Detail, Correlations: ids}
 }
 
-// EncodeCalls makes the stored form of calls.
+// EncodeCalls encodes a Calls record.
 func EncodeCalls(c *Calls) []byte {
 	e := enc(make([]byte, 0, 64+len(c.Detail)))
 	e.u(CodecVersion)
@@ -65,7 +64,7 @@ func EncodeCalls(c *Calls) []byte {
 	return e
 }
 
-// DecodeCalls reads calls.
+// DecodeCalls decodes a Calls record.
 func DecodeCalls(k CallKey, v []byte) (Calls, error) {
 	d := newDec(v)
 	c := Calls{CallKey: k, Count: d.u(), First: d.time()}
@@ -73,10 +72,10 @@ func DecodeCalls(k CallKey, v []byte) (Calls, error) {
 	return c, d.end()
 }
 
-// CallRing is where calls are written: a generation, and the bytes that its rows take.
+// CallRing is the call log's current generation and that generation's size.
 type CallRing struct{ Generation, Bytes uint64 }
 
-// EncodeCallRing makes the stored form of the ring's row.
+// EncodeCallRing encodes a CallRing.
 func EncodeCallRing(r CallRing) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -85,9 +84,9 @@ func EncodeCallRing(r CallRing) []byte {
 	return e
 }
 
-// DecodeCallRing reads the ring's row.
+// DecodeCallRing decodes a CallRing.
 func DecodeCallRing(v []byte) (CallRing, error) {
 	d := newDec(v)
-	r := CallRing{Generation: d.max(CallGenerations - 1), Bytes: d.u()}
+	r := CallRing{Generation: d.bounded(CallGenerations - 1), Bytes: d.u()}
 	return r, d.end()
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// caseForm is the form of a case that names a budget and may have been dismissed; the first one had neither.
-const caseForm = CodecVersion + 1
+// caseWithBudget is the encoding version that adds a case's budget and dismissed flag.
+const caseWithBudget = CodecVersion + 1
 
-// EncodeCaseFile makes the stored form of a case.
+// EncodeCaseFile encodes a case.
 func EncodeCaseFile(c *casefile.Case) []byte {
 	var e enc
-	e.u(caseForm)
+	e.u(caseWithBudget)
 	e.u(uint64(c.Kind))
 	e.str(c.Subject)
 	e.str(c.Order)
@@ -30,20 +30,20 @@ func EncodeCaseFile(c *casefile.Case) []byte {
 	return e
 }
 
-// DecodeCaseFile reads a case with its key.
+// DecodeCaseFile decodes a case from a row's key and value.
 func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 	r := s.Read(row.Key, TableCase)
-	c := casefile.Case{Tenant: r.Str(), Opened: time.UnixMilli(int64(r.Uint())).UTC()} //nolint:gosec // as written
+	c := casefile.Case{Tenant: r.Str(), Opened: time.UnixMilli(int64(r.Uint())).UTC()} //nolint:gosec // written by this package
 	r.Str()
 	id := r.Str()
 	if err := r.End(); err != nil {
 		return c, err
 	}
-	d, form := newDecUpTo(row.Value, caseForm)
-	c.Kind = casefile.Kind(d.max(255))
+	d, version := newDecUpTo(row.Value, caseWithBudget)
+	c.Kind = casefile.Kind(d.bounded(255))
 	c.Subject, c.Order, c.Amount, c.Currency, c.Evidence = d.str(), d.str(), d.i(), d.str(), d.str()
-	c.State, c.Closed, c.Resolution = casefile.State(d.max(255)), d.time(), d.str()
-	if form == caseForm {
+	c.State, c.Closed, c.Resolution = casefile.State(d.bounded(255)), d.time(), d.str()
+	if version == caseWithBudget {
 		c.Budget = ledger.BudgetID{Funder: d.str(), Key: d.str()}
 		c.Dismissed = d.flag()
 	}
@@ -56,7 +56,7 @@ func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 	return c, d.end()
 }
 
-// EncodeOpened makes the stored form of when a case was opened.
+// EncodeOpened encodes the time at which a case was opened.
 func EncodeOpened(t time.Time) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -64,7 +64,7 @@ func EncodeOpened(t time.Time) []byte {
 	return e
 }
 
-// DecodeOpened reads when a case was opened.
+// DecodeOpened decodes the time at which a case was opened.
 func DecodeOpened(v []byte) (time.Time, error) {
 	d := newDec(v)
 	t := d.time()

@@ -7,37 +7,36 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Leader is who may run what one node alone shall run, and since when.
+// Leader identifies the node that runs the cluster's singleton tasks.
 type Leader struct {
-	// Term grows with every claim; 0: nobody has claimed one yet.
+	// Term increases with each claim. It is 0 before the first claim.
 	Term uint64
 	Node string
-	// Since is the claim, by the claimant's clock.
+	// Since is the time of the claim, by the claimant's clock.
 	Since time.Time
-	// Beats counts the leader's heartbeats. Its value means nothing; that
-	// it changed, as an observer saw it, does.
+	// Beats counts the leader's heartbeats. Observers only check whether it changes.
 	Beats uint64
 }
 
-// FenceOff refuses what was begun in another term than l's.
+// FenceOff returns the rejection for work that was started in a term other than l's.
 func (l Leader) FenceOff(term uint64) *ledger.Rejection {
 	return l.Refuse(term, "is not the current one", fmt.Sprint(l.Term))
 }
 
-// Refuse refuses a term, and says who leads: two processes may have been given
-// the same one where not all of them hold elections together.
-func (l Leader) Refuse(term uint64, why, allowed string) *ledger.Rejection {
-	who := "nobody"
+// Refuse returns a Fenced rejection for term. The message names the leader, because two processes can hold the same
+// term if they do not take part in the same elections.
+func (l Leader) Refuse(term uint64, reason, allowed string) *ledger.Rejection {
+	leader := "nobody"
 	if l.Node != "" {
-		who = fmt.Sprintf("%q", l.Node)
+		leader = fmt.Sprintf("%q", l.Node)
 	}
 	return &ledger.Rejection{
 		Code: ledger.Fenced, Field: "term", Value: fmt.Sprint(term), Limit: allowed,
-		Message: fmt.Sprintf("%s, in which %s leads", why, who),
+		Message: fmt.Sprintf("%s, in which %s leads", reason, leader),
 	}
 }
 
-// EncodeLeader makes the stored form of the leader's row.
+// EncodeLeader encodes the leader's row.
 func EncodeLeader(l Leader) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -47,42 +46,40 @@ func EncodeLeader(l Leader) []byte {
 	return e
 }
 
-// DecodeLeader reads the leader's row.
+// DecodeLeader decodes the leader's row.
 func DecodeLeader(v []byte) (Leader, error) {
 	d := newDec(v)
 	l := Leader{Term: d.u(), Node: d.str(), Since: d.time()}
 	return l, d.end()
 }
 
-// Bounds of the nodes over one store.
+// Cluster limits.
 const (
 	MaxMembers = 64
-	// MaxAddress bounds the address of a node.
+	// MaxAddress is the maximum length of a node's address.
 	MaxAddress = 512
 )
 
-// Member is a node's heartbeat, as the node wrote it last. What it says of
-// time is nothing: that Beat changed, as an observer saw it by its own clock, is
-// what tells that the node lives.
+// Member is a node's latest heartbeat. It has no timestamp: an observer considers the node alive if Beat changed
+// recently by the observer's own clock.
 type Member struct {
 	Node string
-	// Address is the base URL by which the other nodes reach it, or where it says
-	// that it is.
+	// Address is the base URL that the node advertises to other nodes.
 	Address string
-	// Run tells one start of the node from another, Beat grows with each sign.
+	// Run identifies one start of the node. Beat increases with each heartbeat.
 	Run, Beat uint64
-	// Draining: the node gives its buckets to the others.
+	// Draining is set while the node hands its buckets over to other nodes.
 	Draining bool
-	// Sees are the nodes that this one sends commands to, itself included; none
-	// where it shares no buckets, or not yet.
+	// Sees lists the nodes that this node routes commands to, including itself. It is empty while the node does not
+	// share buckets.
 	Sees []string
-	// Buckets is how many buckets it worked on lately.
+	// Buckets is the number of buckets that the node has served recently.
 	Buckets uint64
-	// Term is the term it leads in, 0 where it does not lead.
+	// Term is the node's leadership term, or 0 if it is not the leader.
 	Term uint64
 }
 
-// EncodeMember makes the stored form of a node's heartbeat.
+// EncodeMember encodes a node's heartbeat.
 func EncodeMember(m *Member) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -99,26 +96,25 @@ func EncodeMember(m *Member) []byte {
 	return e
 }
 
-// DecodeMember reads a node's heartbeat.
+// DecodeMember decodes a node's heartbeat.
 func DecodeMember(node string, v []byte) (Member, error) {
 	d := newDec(v)
 	m := Member{Node: node, Address: d.str(), Run: d.u(), Beat: d.u(), Draining: d.flag(), Buckets: d.u(), Term: d.u()}
-	for range d.max(MaxMembers) {
+	for range d.bounded(MaxMembers) {
 		m.Sees = append(m.Sees, d.str())
 	}
 	return m, d.end()
 }
 
-// Session says whose token a person has logged in with.
+// Session is a console login, tied to the token that the user logged in with.
 type Session struct {
-	// Token is the token's id, Sum that of its secret: a new token that has the id of an
-	// old one is another one.
+	// Token is the token's ID. Sum is the hash of its secret, which distinguishes a new token that reuses the ID.
 	Token string
 	Sum   [32]byte
 	Ends  time.Time
 }
 
-// EncodeSession makes the stored form of a session.
+// EncodeSession encodes a session.
 func EncodeSession(s *Session) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -128,7 +124,7 @@ func EncodeSession(s *Session) []byte {
 	return e
 }
 
-// DecodeSession reads a session.
+// DecodeSession decodes a session.
 func DecodeSession(v []byte) (Session, error) {
 	d := newDec(v)
 	s := Session{Token: d.str(), Sum: d.hash(), Ends: d.time()}

@@ -20,11 +20,11 @@ func (e *enc) position(p event.Position) {
 func (d *dec) position(partition uint64) event.Position {
 	p := event.Position{Incarnation: d.u(), Partition: partition}
 	copy(p.Stamp[:], d.take(event.StampSize))
-	p.Index = uint32(d.max(WholeBlock))
+	p.Index = uint32(d.bounded(WholeBlock))
 	return p
 }
 
-// EncodeSink makes the stored form of a sink.
+// EncodeSink encodes a sink.
 func EncodeSink(s *Sink) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -47,10 +47,10 @@ func EncodeSink(s *Sink) []byte {
 	return e
 }
 
-// DecodeSink reads a sink.
+// DecodeSink decodes a sink.
 func DecodeSink(id SinkID, v []byte) (*Sink, error) {
 	d := newDec(v)
-	s := &Sink{SinkID: id, State: SinkState(d.max(uint64(SinkPaused)))}
+	s := &Sink{SinkID: id, State: SinkState(d.bounded(uint64(SinkPaused)))}
 	if s.State == 0 {
 		d.fail(ErrValue)
 	}
@@ -58,17 +58,17 @@ func DecodeSink(id SinkID, v []byte) (*Sink, error) {
 	s.Created, s.Changed = d.time(), d.time()
 	s.Reason, s.Config = d.str(), d.raw()
 	s.Filter.Tenant = id.Tenant
-	for range d.max(event.MaxFilterBudgets) {
+	for range d.bounded(event.MaxFilterBudgets) {
 		s.Filter.Budgets = append(s.Filter.Budgets, ledger.BudgetID{Tenant: id.Tenant, Funder: d.str(), Key: d.str()})
 	}
-	for range d.max(event.MaxFilterTypes) {
+	for range d.bounded(event.MaxFilterTypes) {
 		s.Filter.Types = append(s.Filter.Types, d.str())
 	}
 	s.Filter.Internal = d.flag()
 	return s, d.end()
 }
 
-// EncodeCursor makes the stored form of a sink's cursor.
+// EncodeCursor encodes a sink's cursor.
 func EncodeCursor(c *Cursor) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -81,7 +81,7 @@ func EncodeCursor(c *Cursor) []byte {
 	return e
 }
 
-// DecodeCursor reads a sink's cursor.
+// DecodeCursor decodes a sink's cursor.
 func DecodeCursor(partition uint64, v []byte) (c Cursor, err error) {
 	d := newDec(v)
 	c.At = d.position(partition)
@@ -90,7 +90,7 @@ func DecodeCursor(partition uint64, v []byte) (c Cursor, err error) {
 	return c, d.end()
 }
 
-// EncodeRelayLease makes the stored form of a relay's lease.
+// EncodeRelayLease encodes a relay's lease.
 func EncodeRelayLease(l *RelayLease) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -101,14 +101,14 @@ func EncodeRelayLease(l *RelayLease) []byte {
 	return e
 }
 
-// DecodeRelayLease reads a relay's lease.
+// DecodeRelayLease decodes a relay's lease.
 func DecodeRelayLease(partition uint64, v []byte) (RelayLease, error) {
 	d := newDec(v)
 	l := RelayLease{Partition: partition, Token: d.str(), Node: d.str(), Epoch: d.u(), Beat: d.u()}
 	return l, d.end()
 }
 
-// EncodeRelayMember makes the stored form of a relay that lives.
+// EncodeRelayMember encodes a relay's heartbeat.
 func EncodeRelayMember(m *RelayMember) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -117,14 +117,14 @@ func EncodeRelayMember(m *RelayMember) []byte {
 	return e
 }
 
-// DecodeRelayMember reads a relay that lives.
+// DecodeRelayMember decodes a relay's heartbeat.
 func DecodeRelayMember(token string, v []byte) (RelayMember, error) {
 	d := newDec(v)
 	m := RelayMember{Token: token, Node: d.str(), Beat: d.u()}
 	return m, d.end()
 }
 
-// EncodeParkedKey makes the stored form of a parked key.
+// EncodeParkedKey encodes a parked key.
 func EncodeParkedKey(k *ParkedKey) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -135,21 +135,20 @@ func EncodeParkedKey(k *ParkedKey) []byte {
 	return e
 }
 
-// DecodeParkedKey reads a parked key.
+// DecodeParkedKey decodes a parked key.
 func DecodeParkedKey(partition uint64, name string, v []byte) (k ParkedKey, err error) {
 	d := newDec(v)
 	k = ParkedKey{Partition: partition, Key: name, Since: d.time(), Reason: d.str()}
-	k.Tries = uint32(d.max(1<<32 - 1))
+	k.Tries = uint32(d.bounded(1<<32 - 1))
 	k.Events = d.u()
 	return k, d.end()
 }
 
-// EncodeParkedEvent makes the stored form of a parked event. It keeps the block that the
-// event is in, so that it can be read after its
-// pointer was trimmed.
+// EncodeParkedEvent encodes a parked event. It stores the event's block, so the event stays readable after its outbox
+// pointer is trimmed.
 func EncodeParkedEvent(b ledger.BucketID, first uint64) []byte { return EncodePointer(b, first) }
 
-// EncodeSkip makes the stored form of a skipped event.
+// EncodeSkip encodes a skipped event.
 func EncodeSkip(s *SkippedEvent) []byte {
 	e := enc(EncodePointer(s.Bucket, s.First))
 	e.str(s.Key)
@@ -158,16 +157,16 @@ func EncodeSkip(s *SkippedEvent) []byte {
 	return e
 }
 
-// DecodeSkip reads a skipped event.
+// DecodeSkip decodes a skipped event.
 func DecodeSkip(at event.Position, v []byte) (s SkippedEvent, err error) {
 	d := newDec(v)
 	tenant := d.str()
-	s = SkippedEvent{At: at, Bucket: d.place(tenant), First: d.u()}
+	s = SkippedEvent{At: at, Bucket: d.bucketID(tenant), First: d.u()}
 	s.Key, s.Reason, s.Time = d.str(), d.str(), d.time()
 	return s, d.end()
 }
 
-// EncodePosition makes the stored form of a position in a partition, which the row's key names.
+// EncodePosition encodes a position without its partition, which is in the row's key.
 func EncodePosition(p event.Position) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -175,7 +174,7 @@ func EncodePosition(p event.Position) []byte {
 	return e
 }
 
-// PositionIn waits for a row with a position in a partition; zero where there is none.
+// PositionIn waits for v and decodes it as a position. It returns the zero position if the row is absent.
 func (s *Keys) PositionIn(v kv.Value, partition uint64) (event.Position, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
@@ -189,8 +188,7 @@ func (s *Keys) PositionIn(v kv.Value, partition uint64) (event.Position, error) 
 	return p, nil
 }
 
-// EncodeTrimmedBlock makes the stored form of the block up to which a bucket's pointers
-// were trimmed.
+// EncodeTrimmedBlock encodes the block up to which a bucket's pointers were trimmed.
 func EncodeTrimmedBlock(first uint64) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -198,23 +196,22 @@ func EncodeTrimmedBlock(first uint64) []byte {
 	return e
 }
 
-// DecodeTrimmedBlock reads the block up to which a bucket's pointers were trimmed.
+// DecodeTrimmedBlock decodes the block up to which a bucket's pointers were trimmed.
 func DecodeTrimmedBlock(v []byte) (uint64, error) {
 	d := newDec(v)
 	first := d.u()
 	return first, d.end()
 }
 
-// SinkID names a sink of a tenant.
+// SinkID identifies a tenant's sink.
 type SinkID struct{ Tenant, Name string }
 
 func (id SinkID) String() string { return id.Tenant + "/" + id.Name }
 
-// SinkState is what a sink does.
+// SinkState is the delivery state of a sink.
 type SinkState uint8
 
-// States of a sink. A paused one keeps its cursors, and what it has not got is
-// not trimmed.
+// Sink states. A paused sink keeps its cursors, and its undelivered events are not trimmed.
 const (
 	SinkRunning SinkState = iota + 1
 	SinkPaused
@@ -230,68 +227,65 @@ func (s SinkState) String() string {
 	return ""
 }
 
-// Sink is a place to which a tenant's events are delivered.
+// Sink is a destination for a tenant's events.
 type Sink struct {
 	SinkID
-	// Config is the driver's, in a form that the store does not read.
+	// Config is the driver's configuration, which is opaque to the store.
 	Config []byte
 	Filter event.Filter
 	State  SinkState
-	// Reason is why it was paused.
+	// Reason explains why the sink was paused.
 	Reason string
-	// Version counts changes from 1.
+	// Version starts at 1 and increases with each change.
 	Version          uint64
 	Created, Changed time.Time
 }
 
-// Cursor is how far a sink is in one partition.
+// Cursor is a sink's progress in one partition.
 type Cursor struct {
-	// At: everything up to it was delivered, held back by the filter, parked or
-	// skipped.
+	// At is the position up to which all events were delivered, filtered out, parked or skipped.
 	At event.Position
-	// Moves rises each time that a person moves the cursor. A sink that is made
-	// again under a name begins above where the one before it ended, so that a
-	// relay that still delivers to that one cannot move it.
+	// Moves increases each time an operator moves the cursor. A recreated sink starts above its predecessor's value,
+	// so a relay still delivering to the old sink cannot advance the cursor.
 	Moves uint64
-	// Delivered counts events, Parked those that wait for a person.
+	// Delivered and Parked count the delivered and the parked events.
 	Delivered, Parked uint64
-	// Trouble is what keeps the sink from going on, Since when it began.
+	// Trouble is the error that blocks delivery, and Since is when it started.
 	Trouble string
 	Since   time.Time
 }
 
-// RelayLease is who delivers the events of a partition.
+// RelayLease identifies the relay that delivers a partition's events.
 type RelayLease struct {
 	Partition uint64
-	// Token is the relay's, drawn at random when it started; empty when nobody
-	// has the lease. Node is its name, for people.
+	// Token is the random ID that the relay chose at startup, or empty if the lease is free. Node is the relay's
+	// display name.
 	Token, Node string
-	// Epoch counts the holders, Beat the heartbeats of this one.
+	// Epoch counts lease holders. Beat counts the current holder's heartbeats.
 	Epoch, Beat uint64
 }
 
-// RelayMember is a relay that lives, whether it has a lease or not.
+// RelayMember is the heartbeat of a live relay, with or without a lease.
 type RelayMember struct {
 	Token, Node string
 	Beat        uint64
 }
 
-// ParkedKey is a key whose events are put aside: they are tried again apart from
-// all others, or wait for a person.
+// ParkedKey is an ordering key whose events are set aside for separate retries or manual review.
 type ParkedKey struct {
 	Partition uint64
 	Key       string
-	// Since when, why, and after how many tries.
+	// Since, Reason and Tries record when and why the key was parked, and after how many attempts.
 	Since  time.Time
 	Reason string
 	Tries  uint32
-	// Events that wait, the refused one among them.
+	// Events is the number of waiting events, including the rejected one.
 	Events uint64
-	// Retrying: the relay tries the key again by itself. Else it waits for a person.
+	// Retrying is set if the relay retries the key automatically. Otherwise the key needs manual review.
 	Retrying bool
 }
 
-// SkippedEvent is an event that a person decided not to deliver.
+// SkippedEvent is an event that an operator chose not to deliver.
 type SkippedEvent struct {
 	At          event.Position
 	Key, Reason string
@@ -301,5 +295,5 @@ type SkippedEvent struct {
 	First  uint64
 }
 
-// WholeBlock is the index of a cursor that has all events of its block.
+// WholeBlock is the index of a cursor that is past all events of its block.
 const WholeBlock = math.MaxUint32

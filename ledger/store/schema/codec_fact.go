@@ -6,25 +6,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Forms of a fact.
+// Encoding versions of a fact.
 const (
-	factWithPerson = CodecVersion + 1 // says who brought it
-	// factWithStake also has the money at stake. Its sources, recorded carts and
-	// View.Archived, exist only in format 3.
+	factWithUser = CodecVersion + 1 // adds the submitting user
+	// factWithStake adds the amount at stake. Its sources, recorded carts and View.Archived, exist only in format 3.
 	factWithStake = CodecVersion + 2
 )
 
-// EncodeFact makes the stored form of a fact.
+// EncodeFact encodes a fact.
 func EncodeFact(r *fact.Row) []byte {
 	e := enc(make([]byte, 0, 160+64*len(r.Effects)))
-	form := uint64(CodecVersion)
+	version := uint64(CodecVersion)
 	switch {
 	case r.Stake != fact.Stake{}:
-		form = factWithStake
+		version = factWithStake
 	case r.By != "":
-		form = factWithPerson
+		version = factWithUser
 	}
-	e.u(form)
+	e.u(version)
 	e.u(uint64(r.State))
 	e.u(uint64(r.Version))
 	e.u(uint64(r.Kind))
@@ -45,10 +44,10 @@ func EncodeFact(r *fact.Row) []byte {
 	for i := range r.Effects {
 		e.effect(&r.Effects[i])
 	}
-	if form >= factWithPerson {
+	if version >= factWithUser {
 		e.str(r.By)
 	}
-	if form >= factWithStake {
+	if version >= factWithStake {
 		e.i(r.Stake.Amount)
 		e.str(r.Stake.Currency)
 	}
@@ -65,7 +64,7 @@ func (e *enc) lines(lines []fact.Line) {
 }
 
 func (d *dec) lines() (lines []fact.Line) {
-	for range d.max(fact.MaxLines) {
+	for range d.bounded(fact.MaxLines) {
 		if lines = append(lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.i()}); d.err != nil {
 			break
 		}
@@ -87,60 +86,60 @@ func (e *enc) effect(f *fact.Effect) {
 	e.time(o.At)
 	e.flag(!o.Bucket.Budget.IsZero())
 	if !o.Bucket.Budget.IsZero() {
-		e.place(o.Bucket)
+		e.bucketID(o.Bucket)
 	}
 	e.u(o.Seq)
 	e.flag(o.Late)
 }
 
-// DecodeFact reads a fact.
+// DecodeFact decodes a fact.
 func DecodeFact(order string, id fact.ID, v []byte) (fact.Row, error) {
-	d, form := newDecUpTo(v, factWithStake)
+	d, version := newDecUpTo(v, factWithStake)
 	r := fact.Row{Fact: fact.Fact{ID: id, Order: order}}
-	r.State = fact.State(d.max(255))
-	r.Version = uint32(d.max(1<<32 - 1))
-	r.Kind = fact.Kind(d.max(255))
+	r.State = fact.State(d.bounded(255))
+	r.Version = uint32(d.bounded(1<<32 - 1))
+	r.Kind = fact.Kind(d.bounded(255))
 	if !r.State.Valid() || !r.Kind.Valid() {
 		d.fail(ErrValue)
 	}
 	r.Ref = d.str()
-	r.Attempt = uint32(d.max(1<<32 - 1))
+	r.Attempt = uint32(d.bounded(1<<32 - 1))
 	r.Currency, r.Correlation = d.str(), d.str()
 	r.Lines = d.lines()
 	r.Reason, r.Code = d.str(), ledger.Code(d.str())
 	r.Received, r.Settled, r.Deadline, r.Due = d.time(), d.time(), d.time(), d.time()
-	r.Tries = uint32(d.max(1<<32 - 1))
+	r.Tries = uint32(d.bounded(1<<32 - 1))
 	r.Resolution = d.str()
-	for range d.max(2 * fact.MaxLines) {
+	for range d.bounded(2 * fact.MaxLines) {
 		r.Effects = append(r.Effects, d.effect(id.Tenant))
 		if d.err != nil {
 			break
 		}
 	}
-	if form >= factWithPerson {
+	if version >= factWithUser {
 		r.By = d.str()
 	}
-	if form >= factWithStake {
+	if version >= factWithStake {
 		r.Stake = fact.Stake{Amount: d.i(), Currency: d.str()}
 	}
 	return r, d.end()
 }
 
 func (d *dec) effect(tenant string) fact.Effect {
-	f := fact.Effect{Op: d.op(), Benefit: d.str(), Attempt: uint32(d.max(1<<32 - 1))}
+	f := fact.Effect{Op: d.op(), Benefit: d.str(), Attempt: uint32(d.bounded(1<<32 - 1))}
 	o := &f.Outcome
 	o.State = d.state()
 	o.Amount, o.Held, o.Committed, o.Reversed = d.i(), d.i(), d.i(), d.i()
 	o.Expires, o.At = d.time(), d.time()
 	if d.flag() {
-		o.Bucket = d.place(tenant)
+		o.Bucket = d.bucketID(tenant)
 	}
 	o.Seq = d.u()
 	o.Late = d.flag()
 	return f
 }
 
-// DecodeFactRow reads a fact with its key.
+// DecodeFactRow decodes a fact from a row's key and value.
 func (s *Keys) DecodeFactRow(row kv.KeyValue) (fact.Row, error) {
 	order, id, err := s.readFactKey(row.Key)
 	if err != nil {
@@ -153,14 +152,14 @@ func (s *Keys) DecodeFactRow(row kv.KeyValue) (fact.Row, error) {
 	return f, nil
 }
 
-// DecodeInbox reads an inbox row: the order of the fact.
+// DecodeInbox returns the order ID stored in an inbox row.
 func DecodeInbox(v []byte) (order string, err error) {
 	d := newDec(v)
 	order = d.str()
 	return order, d.end()
 }
 
-// EncodeInbox makes the stored form of an inbox row: the order of the fact.
+// EncodeInbox encodes an inbox row, which holds a fact's order ID.
 func EncodeInbox(order string) []byte {
 	var e enc
 	e.u(CodecVersion)

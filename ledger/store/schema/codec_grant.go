@@ -2,7 +2,7 @@ package schema
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// grants writes grants, of a wallet or of a receipt.
+// grants writes the grants of a wallet or receipt.
 func (e *enc) grants(grants []ledger.Grant) {
 	e.u(uint64(len(grants)))
 	for i := range grants {
@@ -16,12 +16,12 @@ func (e *enc) grants(grants []ledger.Grant) {
 	}
 }
 
-// grants reads what the encoder's grants wrote; none at all are an empty list.
+// grants reverses enc.grants. The result is never nil.
 func (d *dec) grants() []ledger.Grant {
-	n := d.max(2 * ledger.MaxGrants) // a late success is paid by expired and by current grants
+	n := d.bounded(2 * ledger.MaxGrants) // a late commit draws on both expired and current grants
 	grants := make([]ledger.Grant, 0, n)
 	for range n {
-		g := ledger.Grant{Seq: d.u(), Key: d.name(), Priority: uint16(d.max(ledger.MaxPriority)), Expires: d.time(), Kinds: d.strs(ledger.MaxKinds), Amount: d.i()}
+		g := ledger.Grant{Seq: d.u(), Key: d.internedStr(), Priority: uint16(d.bounded(ledger.MaxPriority)), Expires: d.time(), Kinds: d.strs(ledger.MaxKinds), Amount: d.i()}
 		if d.err != nil {
 			break
 		}
@@ -30,7 +30,7 @@ func (d *dec) grants() []ledger.Grant {
 	return grants
 }
 
-// paidByGrants reports whether a receipt of the reservation names a grant.
+// paidByGrants reports whether any receipt of r lists grants.
 func paidByGrants(r *ledger.Reservation) bool {
 	for i := range r.Attempts {
 		for j := range r.Attempts[i].Receipts {
@@ -42,8 +42,8 @@ func paidByGrants(r *ledger.Reservation) bool {
 	return false
 }
 
-// paid writes what the grants of a wallet paid and got, for all receipts of a reservation.
-func (e *enc) paid(r *ledger.Reservation) {
+// receiptGrants writes the grants of each receipt of r.
+func (e *enc) receiptGrants(r *ledger.Reservation) {
 	for i := range r.Attempts {
 		for j := range r.Attempts[i].Receipts {
 			e.grants(r.Attempts[i].Receipts[j].Grants)
@@ -51,8 +51,8 @@ func (e *enc) paid(r *ledger.Reservation) {
 	}
 }
 
-// paid reads what the encoder's paid wrote.
-func (d *dec) paid(r *ledger.Reservation) {
+// receiptGrants reverses enc.receiptGrants.
+func (d *dec) receiptGrants(r *ledger.Reservation) {
 	for i := range r.Attempts {
 		for j := range r.Attempts[i].Receipts {
 			if grants := d.grants(); len(grants) > 0 {

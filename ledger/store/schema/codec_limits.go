@@ -11,15 +11,15 @@ func (e *enc) strs(all []string) {
 	}
 }
 
-func (d *dec) strs(most uint64) []string {
+func (d *dec) strs(limit uint64) []string {
 	var out []string
-	for range d.max(most) {
-		out = append(out, d.name())
+	for range d.bounded(limit) {
+		out = append(out, d.internedStr())
 	}
 	return out
 }
 
-// uses writes an attempt's attributes and what it takes of limits.
+// uses writes an attempt's attributes and limit usage.
 func (e *enc) uses(a *ledger.Attempt) {
 	e.u(uint64(len(a.Attributes)))
 	for _, at := range a.Attributes {
@@ -38,17 +38,17 @@ func (e *enc) uses(a *ledger.Attempt) {
 }
 
 func (d *dec) uses(a *ledger.Attempt) {
-	a.Attributes = make([]ledger.Attribute, d.max(ledger.MaxAttributes))
+	a.Attributes = make([]ledger.Attribute, d.bounded(ledger.MaxAttributes))
 	for i := range a.Attributes {
-		a.Attributes[i] = ledger.Attribute{Name: d.name(), Value: d.str()}
+		a.Attributes[i] = ledger.Attribute{Name: d.internedStr(), Value: d.str()}
 	}
-	a.Uses = make([]ledger.Use, d.max(ledger.MaxLimits))
+	a.Uses = make([]ledger.Use, d.bounded(ledger.MaxLimits))
 	for i := range a.Uses {
-		a.Uses[i] = ledger.Use{Limit: d.name(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.max(255)), Money: d.flag()}
+		a.Uses[i] = ledger.Use{Limit: d.internedStr(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.bounded(255)), Money: d.flag()}
 	}
 }
 
-// limitsReached writes what a refusal said of limits.
+// limitsReached writes the limits that a rejection reported.
 func (e *enc) limitsReached(all []ledger.LimitReached) {
 	e.u(uint64(len(all)))
 	for i := range all {
@@ -67,11 +67,11 @@ func (e *enc) limitsReached(all []ledger.LimitReached) {
 }
 
 func (d *dec) limitsReached() []ledger.LimitReached {
-	all := make([]ledger.LimitReached, d.max(ledger.MaxLimits))
+	all := make([]ledger.LimitReached, d.bounded(ledger.MaxLimits))
 	for i := range all {
 		r := &all[i]
 		r.Limit = d.str()
-		for range d.max(ledger.MaxAttributes) {
+		for range d.bounded(ledger.MaxAttributes) {
 			r.Subject = append(r.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}
 		r.Left, r.Max, r.Currency, r.Renews = d.i(), d.i(), d.str(), d.time()
@@ -79,7 +79,7 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 	return all
 }
 
-// EncodeLimit makes the stored form of a limit.
+// EncodeLimit encodes a limit.
 func EncodeLimit(l *ledger.Limit) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -91,7 +91,7 @@ func EncodeLimit(l *ledger.Limit) []byte {
 	e.u(uint64(len(l.Exceptions)))
 	for _, x := range l.Exceptions {
 		e.u(uint64(len(x.Subject)))
-		for _, a := range x.Subject { // their names are those of By
+		for _, a := range x.Subject { // the names are in l.By
 			e.str(a.Value)
 		}
 		e.i(x.Max)
@@ -104,19 +104,19 @@ func EncodeLimit(l *ledger.Limit) []byte {
 	return e
 }
 
-// DecodeLimit reads a limit.
+// DecodeLimit decodes a limit.
 func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
 	d := newDec(v)
 	l := &ledger.Limit{Tenant: tenant, Name: name, Created: d.time(), Version: d.u(), Currency: d.str(), By: d.strs(ledger.MaxAttributes), Max: d.i()}
-	l.Exceptions = make([]ledger.Exception, d.max(ledger.MaxExceptions))
+	l.Exceptions = make([]ledger.Exception, d.bounded(ledger.MaxExceptions))
 	for i := range l.Exceptions {
 		x := &l.Exceptions[i]
-		for j := range d.max(uint64(len(l.By))) {
+		for j := range d.bounded(uint64(len(l.By))) {
 			x.Subject = append(x.Subject, ledger.Attribute{Name: l.By[j], Value: d.str()})
 		}
 		x.Max = d.i()
 	}
-	l.Per = ledger.Period(d.max(uint64(ledger.PerYear)))
+	l.Per = ledger.Period(d.bounded(uint64(ledger.PerYear)))
 	l.Zone, l.Starts, l.Ends, l.Paused = d.str(), d.time(), d.time(), d.flag()
 	if err := d.end(); err != nil {
 		return nil, Corrupt("limit "+name, err)

@@ -21,18 +21,18 @@ func (e *enc) transfer(t *payment.Transfer) {
 }
 
 func (d *dec) transfer() (t payment.Transfer) {
-	t.State = payment.State(d.max(uint64(payment.Closed)))
+	t.State = payment.State(d.bounded(uint64(payment.Closed)))
 	if !t.State.Valid() {
 		d.fail(ErrValue)
 	}
 	t.Started, t.Settled, t.Ref = d.time(), d.time(), d.str()
-	t.Doubt = payment.Doubt{Result: payment.Result(d.max(uint64(payment.SaysClosed))), Amount: d.i(), Currency: d.str(), At: d.time()}
+	t.Doubt = payment.Doubt{Result: payment.Result(d.bounded(uint64(payment.SaysClosed))), Amount: d.i(), Currency: d.str(), At: d.time()}
 	return t
 }
 
-func (d *dec) u32() uint32 { return uint32(d.max(1<<32 - 1)) }
+func (d *dec) u32() uint32 { return uint32(d.bounded(1<<32 - 1)) }
 
-// EncodePayment makes the stored form of a payment.
+// EncodePayment encodes a payment.
 func EncodePayment(p *payment.Payment) []byte {
 	e := enc(make([]byte, 0, 256+64*len(p.Reports)))
 	e.u(CodecVersion)
@@ -100,7 +100,7 @@ func EncodePayment(p *payment.Payment) []byte {
 	return e
 }
 
-// DecodePayment reads a payment.
+// DecodePayment decodes a payment.
 func DecodePayment(tenant, order, id string, v []byte) (payment.Payment, error) {
 	d := newDec(v)
 	p := payment.Payment{Transfer: d.transfer()}
@@ -109,21 +109,21 @@ func DecodePayment(tenant, order, id string, v []byte) (payment.Payment, error) 
 		Supersedes: d.str(), Waits: d.flag(), Correlation: d.str(),
 	}
 	p.Version, p.Lost, p.Code = d.u32(), d.time(), d.str()
-	p.Told = payment.Told(d.max(uint64(payment.ToldSucceeded | payment.ToldFailed)))
+	p.Told = payment.Told(d.bounded(uint64(payment.ToldSucceeded | payment.ToldFailed)))
 	p.Since, p.Due, p.Rung, p.Stuck, p.Dropped = d.time(), d.time(), d.u32(), d.flag(), d.u32()
-	for range d.max(payment.MaxRefunds + payment.MaxBooked) {
+	for range d.bounded(payment.MaxRefunds + payment.MaxBooked) {
 		r := payment.Refund{Transfer: d.transfer(), ID: d.str(), Amount: d.i(), Taken: d.flag(), Undone: d.flag(), Booked: d.flag()}
-		for range d.max(payment.MaxRefundLines) {
+		for range d.bounded(payment.MaxRefundLines) {
 			r.Lines = append(r.Lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.i()})
 		}
 		if p.Refunds = append(p.Refunds, r); d.err != nil {
 			break
 		}
 	}
-	for range d.max(payment.MaxReports) {
+	for range d.bounded(payment.MaxReports) {
 		r := payment.Report{
-			Refund: d.str(), Result: payment.Result(d.max(255)), Source: payment.Source(d.max(255)), Ref: d.str(), Code: d.str(), Text: d.str(), Amount: d.i(),
-			Standing: payment.Standing(d.max(255)), At: d.time(), Last: d.time(), Count: d.u32(),
+			Refund: d.str(), Result: payment.Result(d.bounded(255)), Source: payment.Source(d.bounded(255)), Ref: d.str(), Code: d.str(), Text: d.str(), Amount: d.i(),
+			Standing: payment.Standing(d.bounded(255)), At: d.time(), Last: d.time(), Count: d.u32(),
 		}
 		if !r.Result.Valid() || !r.Source.Valid() || !r.Standing.Valid() {
 			d.fail(ErrValue)
@@ -133,16 +133,16 @@ func DecodePayment(tenant, order, id string, v []byte) (payment.Payment, error) 
 		}
 	}
 	p.Absent = d.flag()
-	for range d.max(payment.MaxBooked) {
+	for range d.bounded(payment.MaxBooked) {
 		p.Booked = append(p.Booked, payment.Booked{ID: d.u(), Amount: d.i()})
 	}
-	for range d.max(255) {
-		p.Accepted = append(p.Accepted, payment.Accepted{Kind: casefile.Kind(d.max(255)), Amount: d.i()})
+	for range d.bounded(255) {
+		p.Accepted = append(p.Accepted, payment.Accepted{Kind: casefile.Kind(d.bounded(255)), Amount: d.i()})
 	}
 	return p, d.end()
 }
 
-// DecodePaymentRow reads a payment with its key.
+// DecodePaymentRow decodes a payment from a row's key and value.
 func (s *Keys) DecodePaymentRow(row kv.KeyValue) (payment.Payment, error) {
 	tenant, order, id, err := s.readPayment(row.Key)
 	if err != nil {
@@ -155,7 +155,7 @@ func (s *Keys) DecodePaymentRow(row kv.KeyValue) (payment.Payment, error) {
 	return p, nil
 }
 
-// EncodeVerdict makes the stored form of what a person says of a payment, until others have agreed.
+// EncodeVerdict encodes an operator's verdict on a payment, for an approval request.
 func EncodeVerdict(r *payment.Report) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -165,14 +165,14 @@ func EncodeVerdict(r *payment.Report) []byte {
 	return e
 }
 
-// DecodeVerdict reads it.
+// DecodeVerdict decodes a value written by EncodeVerdict.
 func DecodeVerdict(v []byte) (payment.Report, error) {
 	d := newDec(v)
-	r := payment.Report{Refund: d.str(), Result: payment.Result(d.max(255)), Text: d.str(), Source: payment.ByPerson}
+	r := payment.Report{Refund: d.str(), Result: payment.Result(d.bounded(255)), Text: d.str(), Source: payment.ByPerson}
 	return r, d.end()
 }
 
-// EncodePast makes the stored form of how a payment ended.
+// EncodePast encodes a payment's outcome for its channel's history.
 func EncodePast(p payment.Past) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -183,14 +183,14 @@ func EncodePast(p payment.Past) []byte {
 	return e
 }
 
-// DecodePast reads how a payment ended.
+// DecodePast decodes a value written by EncodePast.
 func DecodePast(v []byte) (payment.Past, error) {
 	d := newDec(v)
-	p := payment.Past{Code: d.str(), Band: int(d.max(19)), Age: d.dur(), Succeeded: d.flag()}
+	p := payment.Past{Code: d.str(), Band: int(d.bounded(19)), Age: d.dur(), Succeeded: d.flag()}
 	return p, d.end()
 }
 
-// EncodeChannel makes the stored form of a channel, with its secret.
+// EncodeChannel encodes a channel, with its secret.
 func EncodeChannel(c *payment.Channel) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -215,11 +215,11 @@ func EncodeChannel(c *payment.Channel) []byte {
 	return e
 }
 
-// DecodeChannel reads a channel.
+// DecodeChannel decodes a channel.
 func DecodeChannel(tenant, name string, v []byte) (payment.Channel, error) {
 	d := newDec(v)
 	c := payment.Channel{Tenant: tenant, Name: name, Idempotent: d.flag(), Statements: d.flag()}
-	for range d.max(payment.MaxRungs) {
+	for range d.bounded(payment.MaxRungs) {
 		c.Ladder = append(c.Ladder, d.dur())
 	}
 	c.Window, c.NotPaidAfter, c.Within, c.TakeLate, c.Paused = d.dur(), d.dur(), d.dur(), d.flag(), d.flag()
@@ -228,7 +228,7 @@ func DecodeChannel(tenant, name string, v []byte) (payment.Channel, error) {
 	return c, d.end()
 }
 
-// EncodeStatement makes the stored form of a statement.
+// EncodeStatement encodes a statement.
 func EncodeStatement(s *payment.Statement) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -243,12 +243,12 @@ func EncodeStatement(s *payment.Statement) []byte {
 	return e
 }
 
-// DecodeStatement reads a statement with its key.
+// DecodeStatement decodes a statement from a row's key and value.
 func (s *Keys) DecodeStatement(row kv.KeyValue) (payment.Statement, error) {
 	r := s.Read(row.Key, TablePayment)
 	st := payment.Statement{Tenant: r.Str()}
-	r.is(StatementRows)
-	st.Channel, st.From, st.ID = r.Str(), time.UnixMilli(int64(r.Uint())).UTC(), r.Str() //nolint:gosec // as written
+	r.expect(StatementRows)
+	st.Channel, st.From, st.ID = r.Str(), time.UnixMilli(int64(r.Uint())).UTC(), r.Str() //nolint:gosec // written by this package
 	if err := r.End(); err != nil {
 		return st, err
 	}

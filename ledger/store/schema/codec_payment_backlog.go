@@ -6,18 +6,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// PaymentBacklog is the key of the notices that wait for a payment.
+// PaymentBacklog returns the key of a payment's deferred notices.
 func (s *Keys) PaymentBacklog(tenant, id string) Key {
 	return s.payments(tenant, PaymentBacklogs).Str(id)
 }
 
-// PaymentBacklogOf is the range of that one key.
+// PaymentBacklogOf returns the range that contains only the PaymentBacklog key.
 func (s *Keys) PaymentBacklogOf(tenant, id string) kv.Range {
 	k := s.PaymentBacklog(tenant, id)
 	return kv.Range{Begin: k, End: kv.After(k)}
 }
 
-// EncodeBacklog returns the stored form of a backlog.
+// EncodeBacklog encodes a backlog.
 func EncodeBacklog(l *payment.Backlog) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -50,21 +50,21 @@ func EncodeBacklog(l *payment.Backlog) []byte {
 	return e
 }
 
-// DecodeBacklogRow reads a backlog with its key.
+// DecodeBacklogRow decodes a backlog from a row's key and value.
 func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 	k := s.Read(row.Key, TablePayment)
 	l := payment.Backlog{Tenant: k.Str()}
-	k.is(PaymentBacklogs)
+	k.expect(PaymentBacklogs)
 	l.Payment = k.Str()
 	if err := k.End(); err != nil {
-		return l, Corrupt("key of a payment's backlog", err)
+		return l, Corrupt("payment backlog key", err)
 	}
 	d := newDec(row.Value)
 	l.Order, l.Currency, l.Overflow = d.str(), d.str(), d.flag()
-	for range d.max(payment.MaxNotices) {
+	for range d.bounded(payment.MaxNotices) {
 		if d.flag() {
 			r := payment.Report{
-				Refund: d.str(), Result: payment.Result(d.max(255)), Source: payment.Source(d.max(255)), Ref: d.str(), Code: d.str(), Text: d.str(), Amount: d.i(),
+				Refund: d.str(), Result: payment.Result(d.bounded(255)), Source: payment.Source(d.bounded(255)), Ref: d.str(), Code: d.str(), Text: d.str(), Amount: d.i(),
 			}
 			if !r.Result.Valid() || !r.Source.Valid() {
 				d.fail(ErrValue)
@@ -73,7 +73,7 @@ func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 			continue
 		}
 		r := payment.Return{ID: d.str(), Amount: d.i(), Taken: d.flag()}
-		for range d.max(payment.MaxRefundLines) {
+		for range d.bounded(payment.MaxRefundLines) {
 			r.Lines = append(r.Lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.i()})
 		}
 		l.Notices = append(l.Notices, payment.Notice{Return: &r})

@@ -8,33 +8,31 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// RawEntry is an entry read where it lies: its strings alias the block's
-// value. Replay and audit read millions of entries, look at each once and keep
-// nothing of it, so they make no strings.
+// RawEntry is a zero-copy view of an entry: its byte slices alias the block's value. Replay and audit use it to scan
+// millions of entries without allocating.
 type RawEntry struct {
 	Seq                        uint64
 	Kind                       ledger.EntryType
-	Order, Benefit             []byte // order is empty for entries of the budget itself
+	Order, Benefit             []byte // Order is empty for budget-level entries
 	Attempt, EventSeq          uint32
 	Delta, After               ledger.Balances
 	RefersTo                   uint64
 	Cause, Correlation         []byte
-	PeerFunder, PeerKey, Place []byte // place is the peer's stored form, nil without a peer
+	PeerFunder, PeerKey, Place []byte // Place is the peer's encoded bucket ID, or nil without a peer
 	PeerIndex                  uint16
 }
 
-// Reader reads the entries of a block without copying. After a fault it gives zeros
-// and stays bad.
+// Reader decodes a block's entries without copying. After an error, Bad stays set and reads return zero values.
 type Reader struct {
 	B   []byte
 	Bad bool
 
-	long    bool // the block has the first form
-	after   ledger.Balances
-	benefit []byte
+	longForm bool // the block uses encoding version 1
+	after    ledger.Balances
+	benefit  []byte
 }
 
-// End says what is wrong with what was read, nil if it ended where the block does.
+// End returns an error if decoding failed or bytes remain.
 func (c *Reader) End() error {
 	switch {
 	case c.Bad:
@@ -46,7 +44,7 @@ func (c *Reader) End() error {
 }
 
 func (c *Reader) u() uint64 {
-	if len(c.B) > 0 && c.B[0] < 0x80 { // most numbers have one byte
+	if len(c.B) > 0 && c.B[0] < 0x80 { // fast path for one-byte values
 		v := c.B[0]
 		c.B = c.B[1:]
 		return uint64(v)
@@ -64,9 +62,9 @@ func (c *Reader) varint() uint64 {
 	return v
 }
 
-func (c *Reader) i() int64 { return signed(c.u()) }
+func (c *Reader) i() int64 { return unzigzag(c.u()) }
 
-func (c *Reader) max(limit uint64) uint64 {
+func (c *Reader) bounded(limit uint64) uint64 {
 	v := c.u()
 	if v > limit {
 		c.Bad, c.B = true, nil
@@ -89,23 +87,23 @@ func (c *Reader) balances(b *ledger.Balances) {
 	b.Funded, b.Available, b.Reserved, b.Committed, b.Reversed = c.i(), c.i(), c.i(), c.i(), c.i()
 }
 
-// Entry reads the next entry of a block; the form is BlockWriter.add's.
+// Entry decodes the next entry, as written by BlockWriter.Add, into e.
 func (c *Reader) Entry(e *RawEntry) {
-	e.Kind = ledger.EntryType(c.max(255))
+	e.Kind = ledger.EntryType(c.bounded(255))
 	e.Order = c.take(c.u())
 	e.Benefit, e.Attempt, e.EventSeq = nil, 0, 0
 	if len(e.Order) > 0 {
-		if n := c.u(); c.long {
+		if n := c.u(); c.longForm {
 			c.benefit = c.take(n)
 		} else if n > 0 {
 			c.benefit = c.take(n - 1)
 		}
 		e.Benefit = c.benefit
-		e.Attempt = uint32(c.max(1<<32 - 1))
-		e.EventSeq = uint32(c.max(1<<32 - 1))
+		e.Attempt = uint32(c.bounded(1<<32 - 1))
+		e.EventSeq = uint32(c.bounded(1<<32 - 1))
 	}
 	c.balances(&e.Delta)
-	if follows := !c.long && c.max(1) == 1; follows {
+	if derivable := !c.longForm && c.bounded(1) == 1; derivable {
 		var ok bool
 		e.After, ok = c.after.Add(e.Delta)
 		c.Bad = c.Bad || !ok
@@ -117,11 +115,11 @@ func (c *Reader) Entry(e *RawEntry) {
 	e.Cause = c.take(c.u())
 	e.Correlation = c.take(c.u())
 	e.Place = nil
-	if c.max(1) == 1 {
+	if c.bounded(1) == 1 {
 		from := c.B
 		e.PeerFunder = c.take(c.u())
 		e.PeerKey = c.take(c.u())
-		e.PeerIndex = uint16(c.max(ledger.Unallocated))
+		e.PeerIndex = uint16(c.bounded(ledger.Unallocated))
 		if !c.Bad {
 			e.Place = from[:len(from)-len(c.B)]
 		}
@@ -131,12 +129,12 @@ func (c *Reader) Entry(e *RawEntry) {
 	}
 }
 
-// Peer is the other bucket of a move, if the entry has one.
+// Peer returns the other bucket of a move. It is valid only if e.Place is not nil.
 func (e *RawEntry) Peer(tenant string) ledger.BucketID {
 	return ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant, Funder: string(e.PeerFunder), Key: string(e.PeerKey)}, Index: e.PeerIndex}
 }
 
-// entry is the entry with strings of its own, in a block of a tenant.
+// entry copies e into a ledger.Entry of the given tenant.
 func (e *RawEntry) entry(tenant string) ledger.Entry {
 	en := ledger.Entry{
 		Seq: e.Seq, Type: e.Kind, Order: string(e.Order), Benefit: string(e.Benefit), Attempt: e.Attempt, EventSeq: e.EventSeq,
@@ -149,16 +147,16 @@ func (e *RawEntry) entry(tenant string) ledger.Entry {
 	return en
 }
 
-// BlockHeader is the part of a block before its entries, and a reader of those.
+// BlockHeader is a block's header and a reader for its entries.
 type BlockHeader struct {
 	Count, First uint64
 	Prev         [32]byte
-	Time         int64 // Unix milliseconds, 0 for none
+	Time         int64 // Unix milliseconds; 0 if unset
 	Writer       []byte
 	Entries      Reader
 }
 
-// At is the block's time.
+// At returns the block's time.
 func (h *BlockHeader) At() time.Time {
 	if h.Time == 0 {
 		return time.Time{}
@@ -166,26 +164,25 @@ func (h *BlockHeader) At() time.Time {
 	return time.UnixMilli(h.Time).UTC()
 }
 
-// ReadHeader takes a block's value apart.
+// ReadHeader decodes the header of a block's value.
 func ReadHeader(v []byte) (h BlockHeader, err error) {
-	d, form := newDecUpTo(v, blockShort)
-	h.Count, h.First, h.Prev, h.Time, h.Writer = d.max(maxBlockEntries), d.u(), d.hash(), d.i(), d.take(d.u())
+	d, version := newDecUpTo(v, blockShort)
+	h.Count, h.First, h.Prev, h.Time, h.Writer = d.bounded(maxBlockEntries), d.u(), d.hash(), d.i(), d.take(d.u())
 	if h.Count == 0 {
 		d.fail(ErrValue)
 	}
-	h.Entries = Reader{B: d.b, long: form < blockShort}
+	h.Entries = Reader{B: d.b, longForm: version < blockShort}
 	return h, d.err
 }
 
-// AppendPlace appends the form in which an entry stores the bucket of its peer.
+// AppendPlace appends b encoded as an entry's peer bucket.
 func AppendPlace(buf []byte, b ledger.BucketID) []byte {
 	e := enc(buf)
-	e.place(b)
+	e.bucketID(b)
 	return e
 }
 
-// PlaceHash is a hash of a bucket's name that is quick to make from the form
-// stored inside an entry.
+// PlaceHash hashes a bucket ID directly from its AppendPlace encoding.
 func PlaceHash(seed maphash.Seed, tenant string, place []byte) uint64 {
 	return maphash.Bytes(seed, place) ^ maphash.String(seed, tenant)*0x9E3779B97F4A7C15
 }

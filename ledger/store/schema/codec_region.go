@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 )
 
-// EncodeRegion makes the stored form of another region.
+// EncodeRegion encodes a peer region.
 func EncodeRegion(r *region.Region) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -20,7 +20,7 @@ func EncodeRegion(r *region.Region) []byte {
 	return e
 }
 
-// DecodeRegion reads another region with its key.
+// DecodeRegion decodes a peer region's row.
 func (s *Keys) DecodeRegion(row kv.KeyValue) (region.Region, error) {
 	k := s.Read(row.Key, TableRegion)
 	k.Uint()
@@ -33,7 +33,7 @@ func (s *Keys) DecodeRegion(row kv.KeyValue) (region.Region, error) {
 	return out, d.end()
 }
 
-// EncodeTransfer makes the stored form of money on its way.
+// EncodeTransfer encodes a pending transfer to another region.
 func EncodeTransfer(m *region.Pending) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -47,7 +47,7 @@ func EncodeTransfer(m *region.Pending) []byte {
 	return e
 }
 
-// DecodeTransfer reads money on its way with its key.
+// DecodeTransfer decodes a pending transfer's row.
 func (s *Keys) DecodeTransfer(row kv.KeyValue) (region.Pending, error) {
 	var m region.Pending
 	tenant, key, due, err := s.readTransfer(row.Key)
@@ -57,7 +57,7 @@ func (s *Keys) DecodeTransfer(row kv.KeyValue) (region.Pending, error) {
 	d := newDec(row.Value)
 	m.Budget = ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}
 	m.Amount, m.Currency, m.Sent, m.Due = d.i(), d.str(), d.time(), due
-	m.Tries, m.Error = uint32(d.max(1<<32-1)), d.str()
+	m.Tries, m.Error = uint32(d.bounded(1<<32-1)), d.str()
 	var ok bool
 	if m.Transfer, ok = ledger.TransferOf(key); !ok {
 		d.fail(ErrValue)
@@ -65,7 +65,7 @@ func (s *Keys) DecodeTransfer(row kv.KeyValue) (region.Pending, error) {
 	return m, d.end()
 }
 
-// EncodeRegionShare makes the stored form of what a region had of a budget.
+// EncodeRegionShare encodes a region's share of a budget.
 func EncodeRegionShare(v *region.Share) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -84,7 +84,7 @@ func EncodeRegionShare(v *region.Share) []byte {
 	return e
 }
 
-// share writes what money and limits have.
+// share writes the fields common to budget shares and limit shares.
 func (e *enc) share(v *region.Share) {
 	e.balances(&v.Balances)
 	for _, moved := range []map[string]int64{v.Sent, v.Received} {
@@ -100,7 +100,7 @@ func (d *dec) share(v *region.Share) {
 	v.Balances = d.balances()
 	for _, moved := range []*map[string]int64{&v.Sent, &v.Received} {
 		*moved = map[string]int64{}
-		for range d.max(region.MaxMoved) {
+		for range d.bounded(region.MaxMoved) {
 			(*moved)[d.str()] = d.i()
 			if d.err != nil {
 				return
@@ -109,7 +109,7 @@ func (d *dec) share(v *region.Share) {
 	}
 }
 
-// DecodeRegionShare reads what a region had of a budget with its key.
+// DecodeRegionShare decodes the row of a region's share of a budget.
 func (s *Keys) DecodeRegionShare(row kv.KeyValue) (region.Share, error) {
 	k := s.Read(row.Key, TableRegion)
 	k.Uint()
@@ -119,10 +119,10 @@ func (s *Keys) DecodeRegionShare(row kv.KeyValue) (region.Share, error) {
 		return v, err
 	}
 	d := newDec(row.Value)
-	v.Currency, v.State, v.At, v.Rate, v.Drained = d.str(), ledger.BudgetState(d.max(uint64(ledger.BudgetClosed))), d.time(), d.i(), d.strs(region.MaxRegions)
+	v.Currency, v.State, v.At, v.Rate, v.Drained = d.str(), ledger.BudgetState(d.bounded(uint64(ledger.BudgetClosed))), d.time(), d.i(), d.strs(region.MaxRegions)
 	d.share(&v)
 	v.Limits = map[string]region.Share{}
-	for range d.max(ledger.MaxLimits) {
+	for range d.bounded(ledger.MaxLimits) {
 		var l region.Share
 		name := d.str()
 		d.share(&l)
@@ -131,14 +131,14 @@ func (s *Keys) DecodeRegionShare(row kv.KeyValue) (region.Share, error) {
 	return v, d.end()
 }
 
-// LimitMoved is what regions gave each other of everybody's limit.
+// LimitMoved tracks how much of a global limit was exchanged with another region.
 type LimitMoved struct {
-	// Held has left this region's maximum, and is not given yet. Given and Taken are all that the other region was given
-	// since the beginning, and what it gave.
+	// Held is deducted from this region's maximum but not yet transferred. Given and Taken are the cumulative amounts
+	// sent to and received from the other region.
 	Held, Given, Taken int64
 }
 
-// EncodeLimitMoved makes its stored form.
+// EncodeLimitMoved encodes a LimitMoved.
 func EncodeLimitMoved(m *LimitMoved) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -148,14 +148,14 @@ func EncodeLimitMoved(m *LimitMoved) []byte {
 	return e
 }
 
-// LimitMovedIn waits for it; zero where there is none.
+// LimitMovedIn waits for v and decodes it. It returns the zero value if the row is absent.
 func LimitMovedIn(v kv.Value) (m LimitMoved, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return m, err
 	}
 	if m, err = decodeLimitMoved(raw); err != nil {
-		return m, Corrupt("limit's part of a region", err)
+		return m, Corrupt("limit transfer totals", err)
 	}
 	return m, nil
 }
@@ -166,7 +166,7 @@ func decodeLimitMoved(v []byte) (m LimitMoved, err error) {
 	return m, d.end()
 }
 
-// DecodeLimitMoved reads it with its key, which names the region.
+// DecodeLimitMoved decodes a LimitMoved row and returns the other region's name from its key.
 func (s *Keys) DecodeLimitMoved(row kv.KeyValue) (other string, m LimitMoved, err error) {
 	k := s.Read(row.Key, TableLimit)
 	k.Uint()

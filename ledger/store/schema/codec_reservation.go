@@ -8,32 +8,31 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// How a stored outcome names its bucket.
+// Tags for the bucket of an encoded outcome.
 const (
-	placeNone = iota // wrote no entry
-	placeLeg         // the attempt's own bucket
-	placeOther
+	bucketNone  = iota // no entry was written
+	bucketOfLeg        // the attempt's own bucket
+	bucketOther
 )
 
-// What follows the correlation id of a stored attempt.
+// Tags for the fields that follow an encoded attempt's correlation ID.
 const (
-	legNone    = iota // it is a tombstone or void
+	legNone    = iota // nothing: a tombstone or void attempt
 	legPlain          // the leg
-	legLimited        // attributes and uses of limits, then the leg
+	legLimited        // attributes and limit usage, then the leg
 )
 
-// reservationShort is the second form of a reservation. It says once what the first
-// form repeated: times are counted from those of the attempt, and a request that
-// follows from its outcome is left out.
+// reservationShort is the compact reservation encoding. Times are relative to the attempt's, and a request that can
+// be derived from its outcome is omitted.
 const reservationShort = 2
 
-// reservationPaid is the form of a job's row that says last which grants paid.
+// reservationPaid is the version for wallet charges. It appends the grants that paid.
 const reservationPaid = 3
 
-// reservationArchived is the form of a row that has left for the archive: what stays is the number of its file.
+// reservationArchived is the version for an archived reservation's stub, which holds only the archive file number.
 const reservationArchived = 4
 
-// EncodeArchived makes the stored form of a reservation that is in a file of the archive.
+// EncodeArchived encodes the stub of a reservation that is in the given archive file.
 func EncodeArchived(number uint64) []byte {
 	var e enc
 	e.u(reservationArchived)
@@ -41,21 +40,21 @@ func EncodeArchived(number uint64) []byte {
 	return e
 }
 
-// AppendReservation appends the stored form of a reservation with its receipts.
+// AppendReservation appends the encoding of a reservation and its receipts.
 func AppendReservation(to []byte, r *ledger.Reservation) []byte {
 	e := enc(slices.Grow(to, 128+96*len(r.Attempts)))
-	form := uint64(reservationShort)
+	version := uint64(reservationShort)
 	if paidByGrants(r) {
-		form = reservationPaid
+		version = reservationPaid
 	}
-	e.u(form)
+	e.u(version)
 	e.u(uint64(r.EventSeq))
 	e.u(uint64(len(r.Attempts)))
 	for i := range r.Attempts {
 		e.attempt(&r.Attempts[i])
 	}
-	if form == reservationPaid {
-		e.paid(r)
+	if version == reservationPaid {
+		e.receiptGrants(r)
 	}
 	return e
 }
@@ -78,7 +77,7 @@ func (e *enc) attempt(a *ledger.Attempt) {
 			e.uses(a)
 		}
 		l := &a.Leg
-		e.place(l.Bucket)
+		e.bucketID(l.Bucket)
 		e.str(l.Currency)
 		e.i(l.Amount)
 		e.i(l.Held)
@@ -95,9 +94,9 @@ func (e *enc) attempt(a *ledger.Attempt) {
 func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
 	e.u(uint64(r.Op))
 	e.str(r.ID)
-	usual := bytes.Equal(r.Request, r.UsualRequest(a))
-	e.flag(usual)
-	if !usual {
+	derivable := bytes.Equal(r.Request, r.UsualRequest(a))
+	e.flag(derivable)
+	if !derivable {
 		e.raw(r.Request)
 	}
 	e.flag(r.Void)
@@ -119,51 +118,51 @@ func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
 	e.timeFrom(a.Created, o.At)
 	switch {
 	case o.Bucket.Budget.IsZero():
-		e.u(placeNone)
+		e.u(bucketNone)
 	case o.Bucket == a.Leg.Bucket:
-		e.u(placeLeg)
+		e.u(bucketOfLeg)
 	default:
-		e.u(placeOther)
-		e.place(o.Bucket)
+		e.u(bucketOther)
+		e.bucketID(o.Bucket)
 	}
 	e.u(o.Seq)
 	e.flag(o.Late)
 	e.flag(r.Sink != nil)
 	if r.Sink != nil {
-		e.place(*r.Sink)
+		e.bucketID(*r.Sink)
 	}
 }
 
-// DecodeReservation reads a reservation with its receipts.
+// DecodeReservation decodes a reservation with its receipts.
 func DecodeReservation(k ledger.OrderKey, v []byte) (*ledger.Reservation, error) {
 	r := &ledger.Reservation{Key: k}
 	return r, ReadReservationValue(v, nil, r)
 }
 
-// ReadReservationValue reads a row but for its key, which r has already, into the slices that r
-// has. With shared names it is valid only as long as the row is.
-func ReadReservationValue(v []byte, shared Names, r *ledger.Reservation) error {
-	d, form := newDecUpTo(v, reservationArchived)
-	d.shared, d.long = shared, form < reservationShort
-	if r.Archive = 0; form == reservationArchived {
+// ReadReservationValue decodes a row's value into r, reusing r's slices. r.Key must be set. If interned is not nil, r
+// aliases v.
+func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error {
+	d, version := newDecUpTo(v, reservationArchived)
+	d.interned, d.longForm = interned, version < reservationShort
+	if r.Archive = 0; version == reservationArchived {
 		r.Archive, r.EventSeq, r.Attempts = d.u(), 0, r.Attempts[:0]
 		return d.end()
 	}
-	r.EventSeq = uint32(d.max(1<<32 - 1))
-	n := d.max(ledger.MaxAttempts)
+	r.EventSeq = uint32(d.bounded(1<<32 - 1))
+	n := d.bounded(ledger.MaxAttempts)
 	r.Attempts = slices.Grow(r.Attempts[:0], int(n))
 	for i := 0; i < int(n) && d.err == nil; i++ {
 		r.Attempts = r.Attempts[:i+1]
 		d.attempt(r.Key.Tenant, &r.Attempts[i])
 	}
-	if form == reservationPaid {
-		d.paid(r)
+	if version == reservationPaid {
+		d.receiptGrants(r)
 	}
 	return d.end()
 }
 
 func (d *dec) state() ledger.State {
-	s := ledger.State(d.max(255))
+	s := ledger.State(d.bounded(255))
 	if !s.Valid() {
 		d.fail(ErrValue)
 	}
@@ -173,20 +172,20 @@ func (d *dec) state() ledger.State {
 func (d *dec) attempt(tenant string, a *ledger.Attempt) {
 	receipts := a.Receipts[:0]
 	*a = ledger.Attempt{
-		Number: uint32(d.max(1<<32 - 1)), State: d.state(), Created: d.time(),
+		Number: uint32(d.bounded(1<<32 - 1)), State: d.state(), Created: d.time(),
 	}
 	a.Expires = d.timeFrom(a.Created)
 	a.CommitSeq, a.CaseOpened, a.Correlation = d.u(), d.flag(), d.str()
-	if leg := d.max(legLimited); leg != legNone {
+	if leg := d.bounded(legLimited); leg != legNone {
 		if leg == legLimited {
 			d.uses(a)
 		}
 		l := &a.Leg
-		l.Bucket = d.place(tenant)
-		l.Currency = d.name()
+		l.Bucket = d.bucketID(tenant)
+		l.Currency = d.internedStr()
 		l.Amount, l.Held, l.Lapsed, l.Committed, l.Reversed = d.i(), d.i(), d.i(), d.i(), d.i()
 	}
-	n := d.max(ledger.MaxRowReceipts)
+	n := d.bounded(ledger.MaxRowReceipts)
 	a.Receipts = slices.Grow(receipts, int(n))
 	for i := 0; i < int(n) && d.err == nil; i++ {
 		a.Receipts = a.Receipts[:i+1]
@@ -196,11 +195,11 @@ func (d *dec) attempt(tenant string, a *ledger.Attempt) {
 
 func (d *dec) receipt(tenant string, a *ledger.Attempt, r *ledger.Receipt) {
 	*r = ledger.Receipt{Op: d.op(), ID: d.str()}
-	usual := !d.long && d.flag()
-	if !usual {
+	derivable := !d.longForm && d.flag()
+	if !derivable {
 		r.Request = d.raw()
 	}
-	r.Void, r.Rejection = d.flag(), ledger.Code(d.name())
+	r.Void, r.Rejection = d.flag(), ledger.Code(d.internedStr())
 	if r.Rejection != "" {
 		r.Requested, r.Available = d.i(), d.i()
 	}
@@ -211,37 +210,36 @@ func (d *dec) receipt(tenant string, a *ledger.Attempt, r *ledger.Receipt) {
 	o.State = d.state()
 	o.Amount, o.Held, o.Committed, o.Reversed = d.i(), d.i(), d.i(), d.i()
 	o.Expires, o.At = d.timeFrom(a.Expires), d.timeFrom(a.Created)
-	switch d.max(placeOther) {
-	case placeLeg:
+	switch d.bounded(bucketOther) {
+	case bucketOfLeg:
 		o.Bucket = a.Leg.Bucket
-	case placeOther:
-		o.Bucket = d.place(tenant)
+	case bucketOther:
+		o.Bucket = d.bucketID(tenant)
 	}
 	o.Seq = d.u()
 	o.Late = d.flag()
 	if d.flag() {
-		sink := d.place(tenant)
+		sink := d.bucketID(tenant)
 		r.Sink = &sink
 	}
-	if usual {
+	if derivable {
 		r.Request = r.UsualRequest(a)
 	}
 }
 
-// DueItem is one reservation named by an expiry row.
+// DueItem is one attempt listed in an expiry row.
 type DueItem struct {
 	Order, Benefit string
 	Attempt        uint32
 }
 
-// DueGrants stands for the grants of the row's wallet.
+// DueGrants is the item that represents the grants of the row's wallet.
 var DueGrants DueItem
 
-// expiryShort is the second form of an expiry row: an item names its benefit where it
-// is another one than that of the item before.
+// expiryShort is the compact expiry row encoding. An item omits its benefit if the previous item has the same one.
 const expiryShort = 2
 
-// EncodeExpiry makes the stored form of an expiry row: what is due together.
+// EncodeExpiry encodes an expiry row, which lists items that are due at the same time.
 func EncodeExpiry(items []DueItem) []byte {
 	e := enc(make([]byte, 0, 8+24*len(items)))
 	e.u(expiryShort)
@@ -249,28 +247,27 @@ func EncodeExpiry(items []DueItem) []byte {
 	benefit := ""
 	for _, it := range items {
 		e.str(it.Order)
-		e.again(it.Benefit, benefit)
+		e.strOrRepeat(it.Benefit, benefit)
 		e.u(uint64(it.Attempt))
 		benefit = it.Benefit
 	}
 	return e
 }
 
-// DecodeExpiry reads an expiry row: what is due together.
+// DecodeExpiry decodes an expiry row.
 func DecodeExpiry(v []byte) ([]DueItem, error) {
 	items := []DueItem{}
 	err := EachDue(v, nil, func(it DueItem) { items = append(items, it) })
 	return items, err
 }
 
-// EachDue visits what an expiry row names. The error comes after the items
-// before it.
-func EachDue(v []byte, shared Names, visit func(DueItem)) error {
-	d, form := newDecUpTo(v, expiryShort)
-	d.shared, d.long = shared, form < expiryShort
+// EachDue calls visit for each item of an expiry row. Items that precede a decoding error are still visited.
+func EachDue(v []byte, interned Names, visit func(DueItem)) error {
+	d, version := newDecUpTo(v, expiryShort)
+	d.interned, d.longForm = interned, version < expiryShort
 	benefit := ""
-	for n := d.max(MaxDueItems); n > 0; n-- {
-		it := DueItem{Order: d.str(), Benefit: d.again(benefit), Attempt: uint32(d.max(1<<32 - 1))}
+	for n := d.bounded(MaxDueItems); n > 0; n-- {
+		it := DueItem{Order: d.str(), Benefit: d.strOrRepeat(benefit), Attempt: uint32(d.bounded(1<<32 - 1))}
 		benefit = it.Benefit
 		if d.err != nil {
 			break
@@ -280,7 +277,7 @@ func EachDue(v []byte, shared Names, visit func(DueItem)) error {
 	return d.end()
 }
 
-// ReceiptOf finds the receipt of an operation of an attempt, nil for none.
+// ReceiptOf returns an attempt's receipt for an operation, or nil if there is none.
 func ReceiptOf(a *ledger.Attempt, op ledger.Op, id string) *ledger.Receipt {
 	for i := range a.Receipts {
 		if r := &a.Receipts[i]; r.Op == op && r.ID == id {
@@ -290,7 +287,7 @@ func ReceiptOf(a *ledger.Attempt, op ledger.Op, id string) *ledger.Receipt {
 	return nil
 }
 
-// DecodeReservationRow reads a reservation with its key.
+// DecodeReservationRow decodes a reservation from a row's key and value.
 func (s *Keys) DecodeReservationRow(row kv.KeyValue) (*ledger.Reservation, error) {
 	res := new(ledger.Reservation)
 	if err := s.ReadReservation(row, nil, res); err != nil {
@@ -299,23 +296,22 @@ func (s *Keys) DecodeReservationRow(row kv.KeyValue) (*ledger.Reservation, error
 	return res, nil
 }
 
-// ReadReservation reads a reservation into the slices that res has. With
-// shared names it is valid only as long as the row is.
-func (s *Keys) ReadReservation(row kv.KeyValue, shared Names, res *ledger.Reservation) (err error) {
-	if res.Key, err = s.ReservationOf(row.Key, shared); err != nil {
+// ReadReservation decodes a row into res, reusing its slices. If interned is not nil, res aliases the row.
+func (s *Keys) ReadReservation(row kv.KeyValue, interned Names, res *ledger.Reservation) (err error) {
+	if res.Key, err = s.ReservationOf(row.Key, interned); err != nil {
 		return Corrupt("reservation key", err)
 	}
-	if err = ReadReservationValue(row.Value, shared, res); err != nil {
+	if err = ReadReservationValue(row.Value, interned, res); err != nil {
 		return Corrupt("reservation "+res.Key.String(), err)
 	}
 	return nil
 }
 
-// ReservationOf takes a reservation's key apart.
-func (s *Keys) ReservationOf(k []byte, shared Names) (ledger.OrderKey, error) {
+// ReservationOf parses a reservation's key.
+func (s *Keys) ReservationOf(k []byte, interned Names) (ledger.OrderKey, error) {
 	r := s.Read(k, TableReservation)
-	r.shared = shared
+	r.interned = interned
 	r.Uint() // h(order)
-	key := ledger.OrderKey{Tenant: r.name(), Order: r.Str(), Benefit: r.name()}
+	key := ledger.OrderKey{Tenant: r.internedStr(), Order: r.Str(), Benefit: r.internedStr()}
 	return key, r.End()
 }

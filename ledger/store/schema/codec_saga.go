@@ -7,18 +7,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 
-// sagaWithPerson is the form of a saga that says whose it is.
-const sagaWithPerson = CodecVersion + 1
+// sagaWithUser is the encoding version that adds the user who started the saga.
+const sagaWithUser = CodecVersion + 1
 
-// EncodeSaga makes the stored form of a saga. Its definition is the JSON that people wrote, with
-// its defaults.
+// EncodeSaga encodes a saga. The definition is stored as the submitted JSON with defaults filled in.
 func EncodeSaga(s *saga.Saga) []byte {
 	e := enc(make([]byte, 0, len(s.Definition.Text())+64*(len(s.Steps)+len(s.Story)+1)))
-	form := uint64(CodecVersion)
+	version := uint64(CodecVersion)
 	if s.By != "" {
-		form = sagaWithPerson
+		version = sagaWithUser
 	}
-	e.u(form)
+	e.u(version)
 	e.str(s.Definition.Text())
 	e.u(uint64(len(s.Input)))
 	for _, name := range slices.Sorted(maps.Keys(s.Input)) {
@@ -52,15 +51,15 @@ func EncodeSaga(s *saga.Saga) []byte {
 		e.u(uint64(l.Status))
 		e.str(l.Text)
 	}
-	if form == sagaWithPerson {
+	if version == sagaWithUser {
 		e.str(s.By)
 	}
 	return e
 }
 
-// DecodeSaga reads a saga.
+// DecodeSaga decodes a saga.
 func DecodeSaga(k saga.Key, v []byte) (*saga.Saga, error) {
-	d, form := newDecUpTo(v, sagaWithPerson)
+	d, version := newDecUpTo(v, sagaWithUser)
 	text := d.str()
 	if d.err != nil {
 		return nil, d.err
@@ -70,7 +69,7 @@ func DecodeSaga(k saga.Key, v []byte) (*saga.Saga, error) {
 		return nil, err
 	}
 	s := &saga.Saga{Key: k, Definition: definition}
-	for range d.max(saga.MaxInput) {
+	for range d.bounded(saga.MaxInput) {
 		if s.Input == nil {
 			s.Input = map[string]string{}
 		}
@@ -80,27 +79,27 @@ func DecodeSaga(k saga.Key, v []byte) (*saga.Saga, error) {
 		}
 	}
 	s.Signer = saga.Signer{ID: d.str(), Secret: d.str()}
-	s.Phase, s.Reason, s.Stopped, s.Created = saga.Phase(d.max(uint64(saga.Back))), d.str(), d.flag(), d.time()
+	s.Phase, s.Reason, s.Stopped, s.Created = saga.Phase(d.bounded(uint64(saga.Back))), d.str(), d.flag(), d.time()
 	s.Ended, s.Due = d.timeFrom(s.Created), d.timeFrom(s.Created)
 	s.Steps = make([]saga.Progress, len(definition.Steps))
 	for i := range s.Steps {
 		s.Steps[i] = saga.Progress{
-			State: saga.State(d.max(uint64(saga.Stuck))), Sent: d.flag(), Due: d.timeFrom(s.Created), Tries: uint32(d.max(1<<32 - 1)),
+			State: saga.State(d.bounded(uint64(saga.Stuck))), Sent: d.flag(), Due: d.timeFrom(s.Created), Tries: uint32(d.bounded(1<<32 - 1)),
 			Doubt: d.flag(), Error: d.str(), Result: d.raw(),
 		}
 	}
-	for range d.max(saga.MaxStory) {
+	for range d.bounded(saga.MaxStory) {
 		l := saga.Line{At: d.timeFrom(s.Created)}
-		if i := int(d.max(uint64(len(s.Steps)))); i > 0 {
+		if i := int(d.bounded(uint64(len(s.Steps)))); i > 0 {
 			l.Step = definition.Steps[i-1].Name
 		}
-		l.State, l.Status, l.Text = saga.State(d.max(uint64(saga.Stuck))), saga.Status(d.max(uint64(saga.Compensated))), d.str()
+		l.State, l.Status, l.Text = saga.State(d.bounded(uint64(saga.Stuck))), saga.Status(d.bounded(uint64(saga.Compensated))), d.str()
 		s.Story = append(s.Story, l)
 		if d.err != nil {
 			break
 		}
 	}
-	if form == sagaWithPerson {
+	if version == sagaWithUser {
 		s.By = d.str()
 	}
 	if err := d.end(); err != nil {

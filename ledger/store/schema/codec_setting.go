@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 )
 
-// EncodeSettings returns the stored form of the shared settings of one budget or one limit. It is part of format 3.
+// EncodeSettings encodes the shared settings of one budget or one limit. It is part of format 3.
 func EncodeSettings(all region.Settings) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -25,16 +25,17 @@ func EncodeSettings(all region.Settings) []byte {
 	return e
 }
 
-// SettingsIn waits for the shared settings of a limit, or of a budget if limit is empty. A missing row has none.
+// SettingsIn waits for v and decodes the shared settings of a limit, or of a budget if limit is empty. It returns nil
+// if the row is absent.
 func SettingsIn(v kv.Value, limit string) (all region.Settings, err error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
 	}
 	d := newDec(raw)
-	for range d.max(region.MaxSettings) {
+	for range d.bounded(region.MaxSettings) {
 		s := region.Setting{Limit: limit, Name: region.SettingName(d.str())}
-		for range d.max(ledger.MaxAttributes) {
+		for range d.bounded(ledger.MaxAttributes) {
 			s.Subject = append(s.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}
 		s.Value, s.At, s.Region = d.i(), d.time(), d.str()

@@ -11,17 +11,17 @@ import (
 func (e *enc) dur(d time.Duration) { e.i(d.Milliseconds()) }
 func (d *dec) dur() time.Duration  { return time.Duration(d.i()) * time.Millisecond }
 
-// jobWithCharge is the form of a job that a wallet paid for.
+// jobWithCharge is the encoding version for a task that a wallet paid for.
 const jobWithCharge = 2
 
-// EncodeJob makes the stored form of a job.
+// EncodeJob encodes a queue task.
 func EncodeJob(j *work.Job) []byte {
 	e := enc(make([]byte, 0, 192+len(j.Payload)))
-	form := uint64(CodecVersion)
+	version := uint64(CodecVersion)
 	if j.Charge.Job != "" {
-		form = jobWithCharge
+		version = jobWithCharge
 	}
-	e.u(form)
+	e.u(version)
 	e.u(uint64(j.State))
 	e.u(uint64(j.Attempt))
 	e.time(j.Due)
@@ -43,45 +43,45 @@ func EncodeJob(j *work.Job) []byte {
 	e.u(uint64(j.Deaths))
 	e.u(uint64(j.Replays))
 	e.raw(j.Payload)
-	if form == jobWithCharge {
+	if version == jobWithCharge {
 		e.str(j.Charge.Job)
 		e.u(uint64(j.Charge.Attempt))
 	}
 	return e
 }
 
-// DecodeJob reads a job.
+// DecodeJob decodes a queue task.
 func DecodeJob(k work.Key, v []byte) (work.Job, error) {
-	d, form := newDecUpTo(v, jobWithCharge)
+	d, version := newDecUpTo(v, jobWithCharge)
 	j := work.Job{Request: work.Request{Key: k}}
-	j.State = work.State(d.max(255))
+	j.State = work.State(d.bounded(255))
 	if !j.State.Valid() {
 		d.fail(ErrValue)
 	}
-	j.Attempt = uint32(d.max(1<<32 - 1))
+	j.Attempt = uint32(d.bounded(1<<32 - 1))
 	j.Due, j.Created, j.Ended = d.time(), d.time(), d.time()
-	j.Policy.MaxAttempts = uint32(d.max(1<<32 - 1))
+	j.Policy.MaxAttempts = uint32(d.bounded(1<<32 - 1))
 	j.Policy.Base, j.Policy.Max, j.Policy.Keep, j.Delay = d.dur(), d.dur(), d.dur(), d.dur()
 	j.Correlation, j.Token, j.Worker, j.LastToken = d.str(), d.str(), d.str(), d.str()
-	j.LastEnd = work.End(d.max(255))
+	j.LastEnd = work.End(d.bounded(255))
 	if !j.LastEnd.Valid() {
 		d.fail(ErrValue)
 	}
 	j.LastError, j.Reason = d.str(), d.str()
-	j.Leases, j.Deaths, j.Replays = uint32(d.max(1<<32-1)), uint32(d.max(1<<32-1)), uint32(d.max(1<<32-1))
+	j.Leases, j.Deaths, j.Replays = uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1))
 	j.Payload = d.raw()
-	if form == jobWithCharge {
-		if j.Charge = (work.Charge{Job: d.str(), Attempt: uint32(d.max(ledger.MaxAttempts))}); j.Charge.Job == "" {
-			d.fail(ErrValue) // it keeps the first form
+	if version == jobWithCharge {
+		if j.Charge = (work.Charge{Job: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.Job == "" {
+			d.fail(ErrValue) // would have been encoded as version 1
 		}
 	}
 	return j, d.end()
 }
 
-// Plus and minus are the operands that move a counter.
+// Plus returns the operand of an atomic add of n, which may be negative.
 func Plus(n int64) []byte { return binary.LittleEndian.AppendUint64(nil, uint64(n)) }
 
-// DecodeCount reads a counter; one that is not there is zero.
+// DecodeCount decodes a counter. An absent counter is zero.
 func DecodeCount(v []byte) int64 {
 	if len(v) != 8 {
 		return 0
@@ -89,5 +89,5 @@ func DecodeCount(v []byte) int64 {
 	return int64(binary.LittleEndian.Uint64(v))
 }
 
-// One is the operand that counts a signal up.
+// One is the operand of an atomic increment.
 var One = binary.LittleEndian.AppendUint64(nil, 1)

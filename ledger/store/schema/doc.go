@@ -1,8 +1,7 @@
-// Package schema is the storage layout: the keys of all tables, the stored forms of their
-// rows, and the types of rows that the domain has no type for. No other package knows
-// bytes. It imports the packages of the domain and ledger/kv.
+// Package schema defines the storage layout: the keys of all tables, the encodings of their values, and the row types
+// that have no domain type. No other package depends on the byte layout. It imports the domain packages and
+// ledger/kv.
 //
-// keys*.go list the tables and make their keys, codec*.go the values. Every stored value
-// begins with the version of its form, and every form that was ever written stays
-// readable.
+// The files keys*.go describe the tables and build their keys; codec*.go encode and decode values. Every value starts
+// with its encoding version, and every version ever written stays readable.
 package schema

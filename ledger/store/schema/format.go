@@ -5,13 +5,13 @@ import (
 	"fmt"
 )
 
-// Stored formats. Format 1 is that of release 0.1.0, and a subset of format 2.
+// Store formats. Format 1, from release 0.1.0, is a subset of format 2.
 const (
 	// Format2 is the format of release 0.2.0.
 	Format2 = 2
 	// Format3 is the format of release 0.3.0.
 	Format3 = 3
-	// MaxFormat is the highest format that this version reads.
+	// MaxFormat is the highest format that this binary reads.
 	MaxFormat = Format3
 )
 
@@ -24,7 +24,7 @@ func EncodeFormat(format uint64) []byte {
 	return binary.BigEndian.AppendUint64(nil, format)
 }
 
-// DecodeFormat reads the format row. It returns ErrFormat for a format above MaxFormat.
+// DecodeFormat decodes the format row. It returns ErrFormat for a format above MaxFormat.
 func DecodeFormat(v []byte) (uint64, error) {
 	label, err := MetaNumber(MetaFormat, v)
 	if err != nil {
@@ -40,9 +40,9 @@ func checkFormat(format uint64) error {
 	return nil
 }
 
-// EncodeIncarnation returns the incarnation row. From format 3 on, a ninth byte repeats
-// the store's format. Every batch of commands reads this row, so the byte stops a running
-// node that is too old for the store, and gives the format to the others without a read.
+// EncodeIncarnation encodes the incarnation row. From format 3 on, a ninth byte repeats the store's format. Every
+// batch of commands reads this row, so the byte stops running nodes that are too old and lets the others learn the
+// format without an extra read.
 func EncodeIncarnation(incarnation, format uint64) []byte {
 	v := binary.BigEndian.AppendUint64(nil, incarnation)
 	if format >= Format3 {
@@ -51,7 +51,7 @@ func EncodeIncarnation(incarnation, format uint64) []byte {
 	return v
 }
 
-// DecodeIncarnation reads the incarnation row. It returns ErrFormat for a format above MaxFormat.
+// DecodeIncarnation decodes the incarnation row. It returns ErrFormat for a format above MaxFormat.
 func DecodeIncarnation(v []byte) (incarnation, format uint64, err error) {
 	switch len(v) {
 	case 8:
@@ -62,19 +62,19 @@ func DecodeIncarnation(v []byte) (incarnation, format uint64, err error) {
 	return 0, 0, fmt.Errorf("%w: meta row %q has %d bytes", ErrFormat, MetaIncarnation, len(v))
 }
 
-// NodeFormat is what a node advertises beside its heartbeat. It has a row of its own,
-// because release 0.2.0 rejects a heartbeat with extra bytes.
+// NodeFormat advertises the store formats that a node supports. It is separate from the heartbeat because release
+// 0.2.0 rejects a heartbeat with extra bytes.
 type NodeFormat struct {
 	Node string
-	// Run is that of the heartbeat. A row of another run is stale: the node was rolled back.
+	// Run matches Member.Run. A mismatch means that the node was rolled back and the row is stale.
 	Run uint64
 	// Reads is the highest format that the node's binary reads.
 	Reads uint64
-	// Allows is the highest format that its configuration lets the store be raised to.
+	// Allows is the highest format that the node's configuration permits upgrading to.
 	Allows uint64
 }
 
-// EncodeNodeFormat returns the stored form of a node's advertisement.
+// EncodeNodeFormat encodes a node's advertisement.
 func EncodeNodeFormat(f NodeFormat) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -84,7 +84,7 @@ func EncodeNodeFormat(f NodeFormat) []byte {
 	return e
 }
 
-// DecodeNodeFormat reads a node's advertisement.
+// DecodeNodeFormat decodes a node's advertisement.
 func DecodeNodeFormat(node string, v []byte) (NodeFormat, error) {
 	d := newDec(v)
 	f := NodeFormat{Node: node, Run: d.u(), Reads: d.u(), Allows: d.u()}

@@ -24,7 +24,7 @@ type rowType struct {
 	encode   func(any) []byte
 }
 
-// row describes a type by its encoder and decoder. adjust sets what arbitrary values would hardly ever get right.
+// row builds a rowType from an encoder and decoder. adjust fixes fields that random values would rarely make valid.
 func row[T any](encode func(T) []byte, decode func([]byte) (T, error), adjust ...func(T, filler)) rowType {
 	return rowType{
 		generate: func(f filler) []byte {
@@ -42,7 +42,7 @@ func row[T any](encode func(T) []byte, decode func([]byte) (T, error), adjust ..
 
 func ref[T any](v T, err error) (*T, error) { return &v, err }
 
-// What the decoders get from the key of a row.
+// Fixed key fields passed to the decoders.
 var (
 	goldenKeys   = &Keys{}
 	goldenBudget = ledger.BudgetID{Tenant: "t", Key: "b"}
@@ -54,10 +54,10 @@ var (
 
 func at(k Key, v []byte) kv.KeyValue { return kv.KeyValue{Key: k, Value: v} }
 
-// rowTypes has every type of stored value, by the name of its encoder.
+// rowTypes lists every type of stored value, by encoder name.
 var rowTypes = map[string]rowType{
 	"EncodeAllocation":     row(EncodeAllocation, DecodeAllocation),
-	"EncodeApproval":       row(EncodeApproval, func(v []byte) (*approval.Request, error) { return DecodeApproval("t", "a", v) }, besideOrNot),
+	"EncodeApproval":       row(EncodeApproval, func(v []byte) (*approval.Request, error) { return DecodeApproval("t", "a", v) }, withRequestKind),
 	"EncodeApprovalPolicy": row(EncodeApprovalPolicy, func(v []byte) (*approval.Policy, error) { return DecodeApprovalPolicy("t", v) }),
 	"EncodeArchiveFile":    row(EncodeArchiveFile, func(v []byte) (*ArchiveFile, error) { return DecodeArchiveFile(1, v) }),
 	"EncodeArchived":       row(EncodeArchived, archiveOf),
@@ -142,13 +142,13 @@ var rowTypes = map[string]rowType{
 	}, withEntries),
 }
 
-// meta is what the store's own rows hold.
+// meta holds the values of the metadata rows.
 type meta struct{ Incarnation, Format uint64 }
 
 // withFormat alternates between format 2 and the current one, which are stored differently.
 func withFormat(m *meta, f filler) { m.Format = []uint64{MaxFormat, Format2}[f.seed%2] }
 
-// present is a value that was read.
+// present is a kv.Value that has already been read.
 type present []byte
 
 func (v present) Wait() ([]byte, bool, error) { return v, true, nil }
@@ -177,7 +177,8 @@ func sealed(b *ledger.Block) []byte {
 	return w.Seal(b.Prev, b.Time, b.Writer)
 }
 
-// withEntries numbers the entries from 1. In every other block they share a benefit and their balances add up, which is stored shorter.
+// withEntries numbers the entries from 1. In every other block they share a benefit and have consistent balances,
+// which triggers the compact encoding.
 func withEntries(b *ledger.Block, f filler) {
 	var after ledger.Balances
 	for i := range b.Entries {
@@ -191,8 +192,8 @@ func withEntries(b *ledger.Block, f filler) {
 
 func withBuckets(b *ledger.Budget, _ filler) { b.Epoch.Buckets = max(1, b.Epoch.Buckets) }
 
-// besideOrNot makes a third of the requests about a policy, a third about a command, and the rest about another change.
-func besideOrNot(r *approval.Request, f filler) {
+// withRequestKind splits requests evenly among policy changes, commands and other changes.
+func withRequestKind(r *approval.Request, f filler) {
 	if f.seed%3 != 0 {
 		r.Policy = nil
 	}
@@ -203,8 +204,8 @@ func besideOrNot(r *approval.Request, f filler) {
 	}
 }
 
-// withUsualReceipts gives some receipts the request and the bucket of their attempt, and others a refusal by limits: each is
-// stored in a way of its own.
+// withUsualReceipts gives some receipts their attempt's request and bucket, and others a limit rejection. Each has a
+// special encoding.
 func withUsualReceipts(r *ledger.Reservation, f filler) {
 	for i := range r.Attempts {
 		a := &r.Attempts[i]

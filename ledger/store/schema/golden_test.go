@@ -25,7 +25,7 @@ const (
 	howToRecord = "record it with " + snapshotEnv + "=VERSION go test ./ledger/store/schema, for the next version"
 )
 
-// golden reads the lines of all versions, as words, by their first word.
+// golden reads the golden lines of all releases, split into words and grouped by first word.
 func golden(t *testing.T, kind string) map[string][][]string {
 	t.Helper()
 	files, _ := filepath.Glob("testdata/" + kind + "-*.txt")
@@ -43,7 +43,8 @@ func golden(t *testing.T, kind string) map[string][][]string {
 	return lines
 }
 
-// record appends lines to the file of the version that is being recorded. Without one, it fails for each of them.
+// record appends lines to the file of the release being recorded. If no release is being recorded, it reports each
+// line as a failure.
 func record(t *testing.T, kind string, lines []string) {
 	t.Helper()
 	version := os.Getenv(snapshotEnv)
@@ -91,7 +92,7 @@ func without(all, some []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(s string) bool { return slices.Contains(some, s) })
 }
 
-// Every encoder is in rowTypes, and golden bytes cover each of its forms and stored fields.
+// Every encoder is in rowTypes, and golden bytes cover each of its versions and stored fields.
 func TestEveryRowTypeHasGoldenBytes(t *testing.T) {
 	t.Parallel()
 	for _, name := range encoders(t) {
@@ -110,7 +111,7 @@ func TestEveryRowTypeHasGoldenBytes(t *testing.T) {
 		for _, words := range known[name] {
 			c.add(words)
 		}
-		for seed, idle := uint64(0), 0; seed < seeds && idle < 100; seed++ { // until 100 valid values in a row show nothing new
+		for seed, idle := uint64(0), 0; seed < seeds && idle < 100; seed++ { // stop after 100 consecutive valid values add no coverage
 			if words := rowTypes[name].sample(fillerFor(seed)); words != nil && c.add(words) {
 				lines, idle = append(lines, name+" "+strings.Join(words, " ")), 0
 			} else if words != nil {
@@ -126,7 +127,7 @@ func TestEveryRowTypeHasGoldenBytes(t *testing.T) {
 
 // sample returns the bytes and fields of an arbitrary value, or nil if that value cannot be stored.
 func (typ rowType) sample(f filler) (words []string) {
-	defer func() { _ = recover() }() // encoders index one list by another
+	defer func() { _ = recover() }() // encoders may panic on slices of mismatched length
 	stored := typ.generate(f)
 	v, err := typ.decode(stored)
 	if err != nil || !bytes.Equal(typ.encode(v), stored) {
@@ -135,18 +136,18 @@ func (typ rowType) sample(f filler) (words []string) {
 	return append([]string{hex.EncodeToString(stored)}, fieldsOf(reflect.ValueOf(v), "")...)
 }
 
-// coverage tracks what the samples of a row type show: each form, each field with a value, and each two fields with different
-// values, without which swapping them would go unnoticed.
+// coverage tracks whether a row type's samples include each version, a nonzero value for each field, and different
+// values for each pair of fields, so that swapped fields are detected.
 type coverage struct {
 	forms bool
 	seen  map[string]bool
-	// values has the value of each field in each sample so far.
+	// values holds the field values of each sample so far.
 	values []map[string]string
 }
 
 var mapKey = regexp.MustCompile(`\[[a-z]\d\d\]|\[\]`)
 
-// add keeps a sample if it shows something new, and reports whether it does.
+// add keeps a sample if it adds coverage, and reports whether it did.
 func (c *coverage) add(words []string) bool {
 	before := len(c.seen)
 	if c.forms {
@@ -170,7 +171,7 @@ func (c *coverage) add(words []string) bool {
 
 // separates reports whether a sample has different values in two fields that were equal in all samples so far.
 func (c *coverage) separates(values map[string]string) bool {
-	next := map[string]string{} // by a field's earlier values
+	next := map[string]string{} // keyed by a field's earlier values
 	for path := range c.seen {
 		var earlier strings.Builder
 		for _, sample := range c.values {
@@ -184,7 +185,7 @@ func (c *coverage) separates(values map[string]string) bool {
 	return false
 }
 
-// encoders names the functions of this package that make a stored value.
+// encoders returns the names of this package's functions that encode a stored value.
 func encoders(t *testing.T) (names []string) {
 	t.Helper()
 	files, _ := filepath.Glob("*.go")
@@ -200,10 +201,10 @@ func encoders(t *testing.T) (names []string) {
 			}
 		}
 	}
-	return without(names, []string{"Absolute", "AppendPlace", "Relative"}) // parts of keys and values
+	return without(names, []string{"Absolute", "AppendPlace", "Relative"}) // these build only parts of keys and values
 }
 
-// Each line is "METHOD HEX…": the keys that a method of Keys makes of fixed arguments.
+// Each line is "METHOD HEX…": the keys that a method of Keys builds from fixed arguments.
 func TestGoldenKeys(t *testing.T) {
 	t.Parallel()
 	known := golden(t, "keys")
@@ -219,7 +220,7 @@ func TestGoldenKeys(t *testing.T) {
 		}
 		got := strings.Fields(strings.Trim(fmt.Sprintf("%x", method.Call(args)[0].Interface()), "[]"))
 		switch want := known[m.Name]; {
-		case len(got) == 0: // it reads keys
+		case len(got) == 0: // the method parses keys
 		case want == nil:
 			lines = append(lines, m.Name+" "+strings.Join(got, " "))
 		case len(without(want[0], got)) > 0:

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// filler gives arbitrary values to all exported fields. A value depends only on the seed and the field's path, so adding a
-// field changes no other.
+// filler assigns arbitrary values to all exported fields. A value depends only on the seed and the field's path, so
+// adding a field does not affect the others.
 type filler struct {
 	seed uint64
-	// unset is the share of fields that stay zero, which selects the shorter stored forms.
+	// unset is the fraction of fields left zero, which selects older encoding versions.
 	unset float64
 	// items is the length of every list.
 	items int
 }
 
-// fillerFor starts with values that have every field, and goes on to sparse ones.
+// fillerFor returns a filler that sets every field for low seeds and fewer fields for higher ones.
 func fillerFor(seed uint64) filler {
 	f := filler{seed: seed, items: 1}
 	if seed >= 40 {
@@ -126,7 +126,7 @@ func fieldsOf(v reflect.Value, path string) (all []string) {
 		return all
 	case v.Kind() == reflect.String:
 		text = strings.ReplaceAll(v.String(), " ", "_")
-	case v.CanInt(): // not by its String method, whose words may change
+	case v.CanInt(): // avoid the String method, whose output may change
 		text = fmt.Sprint(v.Int())
 	case v.CanUint():
 		text = fmt.Sprint(v.Uint())

@@ -10,9 +10,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The key layout is in this file and in keys_work.go (queues and facts), keys_payment.go, keys_saga.go,
+// The whole key layout is defined here and in keys_work.go (queues and facts), keys_payment.go, keys_saga.go,
 // keys_case.go, keys_approval.go, keys_archive.go, keys_events.go (sinks and relays), keys_lists.go, keys_limits.go, keys_region.go and
-// keys_calls.go, and nowhere else.
+// keys_calls.go.
 // Keys are encoded as FoundationDB tuples (its tuple layer's type codes, so its tools can
 // read them) under the store's prefix:
 //
@@ -25,15 +25,15 @@ import (
 //	O, incarnation, partition, stamp                    outbox pointer
 //	I, tenant, idempotency key                          receipt of a budget command
 //	S, partition                                        signal
-//	A, h(order), tenant, order, benefit, attempt, refund  who paid and got back what, per line and funder
+//	A, h(order), tenant, order, benefit, attempt, refund  allocation or refund split, per line and funder
 //	E                                                   leader: the fence
-//	E, 1                                                heartbeats of the leader
+//	E, 1                                                leader's heartbeat counter
 //	H, 0, node                                          node's heartbeat
-//	H, 1, node                                          node that an operator drains
+//	H, 1, node                                          drain request from an operator
 //	H, 2, node                                          formats that a node reads and allows
-//	p, hash of a secret                                 session of a person who uses the console
-//	V, round, tenant, funder, key, bucket               how far a bucket was verified
-//	U, tenant, funder, key, bucket, first seq           block at which a bucket's time goes back
+//	p, hash of a secret                                 console session
+//	V, round, tenant, funder, key, bucket               verification checkpoint
+//	U, tenant, funder, key, bucket, first seq           block with an earlier time than its predecessor
 const (
 	tableMeta        = "M"
 	TableBudget      = "B"
@@ -52,7 +52,7 @@ const (
 	TableRewind      = "U"
 )
 
-// Tables of queues and facts; keys_work.go has their keys.
+// Queue and fact tables; see keys_work.go.
 const (
 	TableDue   = "W"
 	TableJob   = "Q"
@@ -61,7 +61,7 @@ const (
 	TableFact  = "F"
 )
 
-// Two tables of one name do not compile.
+// This map turns a duplicate table name into a compile error.
 var _ = map[string]struct{}{
 	tableMeta: {}, TableBudget: {}, TableBucket: {}, TableReservation: {}, TableBlock: {},
 	TableExpiry: {}, TableOutbox: {}, TableReceipt: {}, tableSignal: {}, TableCase: {},
@@ -73,22 +73,22 @@ var _ = map[string]struct{}{
 
 // Layout constants. They are part of the stored format.
 const (
-	// ExpirySlots spreads the expiry index.
+	// ExpirySlots is the number of shards of the expiry index.
 	ExpirySlots = 64
 	// Partitions is the number of ordered event streams.
 	Partitions = 16
 )
 
-// ErrKey says that a key cannot be one of its table.
+// ErrKey means that a key does not match its table's layout.
 var ErrKey = errors.New("malformed key")
 
-// Key builds one tuple-encoded key.
+// Key is a tuple-encoded key or key prefix.
 type Key []byte
 
-// Keys makes the keys of one ledger and takes them apart: all are below its prefix.
+// Keys builds and parses the keys of one ledger, all of which start with Prefix.
 type Keys struct{ Prefix []byte }
 
-// Table begins the keys of a table.
+// Table returns the key prefix of a table.
 func (s *Keys) Table(table string) Key {
 	k := make(Key, 0, len(s.Prefix)+96)
 	return append(k, s.Prefix...).Str(table)
@@ -117,67 +117,67 @@ func (k Key) Uint(v uint64) Key {
 	return append(append(k, byte(0x14+8-i)), b[i:]...)
 }
 
-// Budget appends a budget's name.
+// Budget appends a budget ID.
 func (k Key) Budget(b ledger.BudgetID) Key { return k.Str(b.Tenant).Str(b.Funder).Str(b.Key) }
 
-// Bucket appends a bucket's name.
+// Bucket appends a bucket ID.
 func (k Key) Bucket(b ledger.BucketID) Key { return k.Budget(b.Budget).Uint(uint64(b.Index)) }
 
-// All is the range of the keys that continue k with further elements.
+// All returns the range of keys that extend k with further elements.
 func (k Key) All() kv.Range {
 	return kv.Range{Begin: slices.Concat(k, Key{0x00}), End: slices.Concat(k, Key{0xFF})}
 }
 
-// Meta is the key of a row of the store's own.
+// Meta returns the key of a metadata row.
 func (s *Keys) Meta(name string) Key { return s.Table(tableMeta).Str(name) }
 
-// Budget is the key of a budget's definition.
+// Budget returns the key of a budget's definition.
 func (s *Keys) Budget(b ledger.BudgetID) Key { return s.Table(TableBudget).Budget(b) }
 
-// Bucket is the key of a bucket's balances.
+// Bucket returns the key of a bucket's balances.
 func (s *Keys) Bucket(b ledger.BucketID) Key { return s.Table(TableBucket).Bucket(b) }
 
-// BucketsOf is the range of a budget's buckets.
+// BucketsOf returns the range of a budget's buckets.
 func (s *Keys) BucketsOf(b ledger.BudgetID) kv.Range { return s.Table(TableBucket).Budget(b).All() }
 
-// OrderPrefix begins the keys of an order's reservations.
+// OrderPrefix returns the key prefix of an order's reservations.
 func (s *Keys) OrderPrefix(tenant, order string) Key {
 	return s.Table(TableReservation).Uint(uint64(byte(ledger.Hash64(0, tenant, order)))).Str(tenant).Str(order)
 }
 
-// Reservation is the key of a reservation.
+// Reservation returns the key of a reservation.
 func (s *Keys) Reservation(k ledger.OrderKey) Key {
 	return s.OrderPrefix(k.Tenant, k.Order).Str(k.Benefit)
 }
 
-// Block is the key of the ledger block that begins with an entry.
+// Block returns the key of the ledger block that starts at entry first.
 func (s *Keys) Block(b ledger.BucketID, first uint64) Key {
 	return s.Table(TableBlock).Bucket(b).Uint(first)
 }
 
-// BlocksUpTo is the range of a bucket's blocks that begin at or below an entry.
+// BlocksUpTo returns the range of a bucket's blocks that start at or before seq.
 func (s *Keys) BlocksUpTo(b ledger.BucketID, seq uint64) kv.Range {
 	return kv.Range{Begin: s.Table(TableBlock).Bucket(b).All().Begin, End: kv.After(s.Block(b, seq))}
 }
 
-// BlocksAfter is the range of a bucket's blocks that begin above an entry.
+// BlocksAfter returns the range of a bucket's blocks that start after seq.
 func (s *Keys) BlocksAfter(b ledger.BucketID, seq uint64) kv.Range {
 	return kv.Range{Begin: kv.After(s.Block(b, seq)), End: s.Table(TableBlock).Bucket(b).All().End}
 }
 
-// Relative is a key without the prefix: the same wherever the ledger is kept.
+// Relative returns k without the store prefix.
 func (s *Keys) Relative(k []byte) []byte { return k[len(s.Prefix):] }
 
-// Absolute is the key that relative was given.
+// Absolute is the inverse of Relative.
 func (s *Keys) Absolute(k []byte) []byte { return append(slices.Clone(s.Prefix), k...) }
 
-// Receipt is the key of the receipt of a command on a budget.
+// Receipt returns the key of a budget command's receipt.
 func (s *Keys) Receipt(tenant, id string) Key { return s.Table(TableReceipt).Str(tenant).Str(id) }
 
-// Leader is the key of the leader's row.
+// Leader returns the key of the leader's row.
 func (s *Keys) Leader() Key { return s.Table(tableLeader) }
 
-// LeaderBeat is the key of the leader's heartbeats.
+// LeaderBeat returns the key of the leader's heartbeats.
 func (s *Keys) LeaderBeat() Key { return s.Table(tableLeader).Uint(1) }
 
 // Sub-tables of H.
@@ -187,13 +187,13 @@ const (
 	MemberFormat = 2
 )
 
-// MembersOf begins the keys of a sub-table of nodes.
+// MembersOf returns the key prefix of a sub-table of the node table.
 func (s *Keys) MembersOf(sub uint64) Key { return s.Table(tableMember).Uint(sub) }
 
-// Member is the key of a node's row in a sub-table.
+// Member returns the key of a node's row in a sub-table.
 func (s *Keys) Member(sub uint64, node string) Key { return s.MembersOf(sub).Str(node) }
 
-// ReadMember reads a key that Member made.
+// ReadMember parses a key built by Member.
 func (s *Keys) ReadMember(k []byte) (node string, err error) {
 	r := s.Read(k, tableMember)
 	r.Uint()
@@ -201,19 +201,19 @@ func (s *Keys) ReadMember(k []byte) (node string, err error) {
 	return node, r.End()
 }
 
-// Session is the key of a person's session, by the hash of its secret.
+// Session returns the key of a console session, given the hash of its secret.
 func (s *Keys) Session(hash [32]byte) Key { return s.Table(tableSession).Str(string(hash[:])) }
 
-// SessionsFrom is the range of the sessions from one on.
+// SessionsFrom returns the range of sessions starting at hash.
 func (s *Keys) SessionsFrom(hash [32]byte) kv.Range {
 	return kv.Range{Begin: s.Session(hash), End: s.Table(tableSession).All().End}
 }
 
-// Signal is the key of a value that changes with each new event of a partition.
+// Signal returns the key of a value that changes with each new event of a partition.
 func (s *Keys) Signal(partition uint64) Key { return s.Table(tableSignal).Uint(partition) }
 
-// Outbox is an outbox pointer's key with room for the stamp, and the
-// stamp's offset. The user version orders the pointers of one transaction.
+// Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. The user
+// version orders the pointers of one transaction.
 func (s *Keys) Outbox(incarnation, partition uint64, user uint16) (k Key, offset int) {
 	k = append(s.Table(TableOutbox).Uint(incarnation).Uint(partition), 0x33)
 	offset = len(k)
@@ -221,64 +221,58 @@ func (s *Keys) Outbox(incarnation, partition uint64, user uint16) (k Key, offset
 	return binary.BigEndian.AppendUint16(k, user), offset
 }
 
-// Expiry rows are named by the time they are due, a whole second.
+// Expiry returns the key of an expiry row. due is in Unix seconds.
 func (s *Keys) Expiry(due int64, b ledger.BucketID, seq, n uint64) Key {
 	return s.Table(TableExpiry).Uint(SlotOf(b)).Uint(uint64(due)).Bucket(b).Uint(seq).Uint(n)
 }
 
-// ExpiryDue is the range of the rows of a slot that are due by now.
+// ExpiryDue returns the range of the rows of a slot that are due by now.
 func (s *Keys) ExpiryDue(slot uint64, now time.Time) kv.Range {
 	p := s.Table(TableExpiry).Uint(slot)
 	end := append(append(Key(nil), p...), Key(nil).Uint(uint64(max(0, now.Unix())))...)
 	return kv.Range{Begin: p.All().Begin, End: end.All().End}
 }
 
-// DueAt is the whole second by which an expiry shall be found: the expiry
-// rounded up to a grain that grows with the time to live, so that a batch
-// needs few expiry rows and money returns within a second of its expiry, or a
-// hundredth of its time to live where that is longer.
+// DueAt returns the Unix second under which an expiry is indexed. It rounds up to a granularity that grows with the
+// TTL, so a batch needs few expiry rows. The delay is at most one second or 1% of the TTL, whichever is longer.
 func DueAt(now, expires time.Time) int64 {
-	grain := int64(60)
+	granularity := int64(60)
 	switch ttl := expires.Sub(now); {
 	case ttl < 500*time.Second:
-		grain = 1
+		granularity = 1
 	case ttl < 6000*time.Second:
-		grain = 5
+		granularity = 5
 	}
-	return (DueSecond(expires) + grain - 1) / grain * grain
+	return (DueSecond(expires) + granularity - 1) / granularity * granularity
 }
 
-// DueSecond is the first whole second at or after an expiry.
+// DueSecond returns the first whole Unix second at or after t.
 func DueSecond(t time.Time) int64 { return (t.UnixMilli() + 999) / 1000 }
 
-// SlotOf is the slot of the expiry index that a bucket's holds are in.
+// SlotOf returns the expiry index slot of a bucket's holds.
 func SlotOf(b ledger.BucketID) uint64 { return bucketHash(b) % ExpirySlots }
 
-// PartitionOf is the partition of the outbox that a bucket's events are in.
+// PartitionOf returns the outbox partition of a bucket's events.
 func PartitionOf(b ledger.BucketID) uint64 { return bucketHash(b) >> 32 % Partitions }
 
 func bucketHash(b ledger.BucketID) uint64 {
 	return ledger.Hash64(0, b.Budget.Tenant, b.Budget.Funder, b.Budget.Key, string([]byte{byte(b.Index >> 8), byte(b.Index)}))
 }
 
-// Allocations: of one benefit of an order, of one attempt (an empty refund id)
-// and of one of its refunds.
-
-// Allocations begins the keys of a benefit's allocations.
+// Allocations returns the key prefix of a benefit's allocations.
 func (s *Keys) Allocations(k ledger.OrderKey) Key {
 	return s.Table(TableAllocation).Uint(uint64(byte(ledger.Hash64(0, k.Tenant, k.Order)))).Str(k.Tenant).Str(k.Order).Str(k.Benefit)
 }
 
-// Allocation is the key of the allocation of an attempt, or of what one of its refunds
-// took.
+// Allocation returns the key of an attempt's allocation or, if refund is not empty, of that refund's split.
 func (s *Keys) Allocation(k ledger.OrderKey, attempt uint32, refund string) Key {
 	return s.Allocations(k).Uint(uint64(attempt)).Str(refund)
 }
 
-// IsAllocation reports whether a key is one that Allocation made.
+// IsAllocation reports whether b is a key in the allocation table.
 func (s *Keys) IsAllocation(b []byte) bool { return s.Read(b, TableAllocation).Err == nil }
 
-// AllocationOf takes an allocation's key apart.
+// AllocationOf parses a key built by Allocation.
 func (s *Keys) AllocationOf(b []byte) (k ledger.OrderKey, attempt uint32, refund string, err error) {
 	r := s.Read(b, TableAllocation)
 	r.Uint() // h(order)
@@ -287,21 +281,20 @@ func (s *Keys) AllocationOf(b []byte) (k ledger.OrderKey, attempt uint32, refund
 	return k, attempt, refund, r.End()
 }
 
-// Rewind is the key that marks a block whose time is before that of the block before
-// it.
+// Rewind returns the key that marks a block whose timestamp is earlier than its predecessor's.
 func (s *Keys) Rewind(b ledger.BucketID, first uint64) Key {
 	return s.Table(TableRewind).Bucket(b).Uint(first)
 }
 
-// VerifiedKey is the key of how far a bucket was verified.
+// VerifiedKey returns the key of a bucket's verification checkpoint.
 func (s *Keys) VerifiedKey(r Round, b ledger.BucketID) Key {
 	return s.Table(TableVerified).Uint(uint64(r)).Bucket(b)
 }
 
-// DueOf takes the key of an expiry row apart.
-func (s *Keys) DueOf(k []byte, shared Names) (due int64, b ledger.BucketID, err error) {
+// DueOf parses the key of an expiry row.
+func (s *Keys) DueOf(k []byte, interned Names) (due int64, b ledger.BucketID, err error) {
 	r := s.Read(k, TableExpiry)
-	r.shared = shared
+	r.interned = interned
 	r.Uint() // slot
 	due = int64(r.Uint())
 	b = r.Bucket()
@@ -310,18 +303,17 @@ func (s *Keys) DueOf(k []byte, shared Names) (due int64, b ledger.BucketID, err 
 	return due, b, r.End()
 }
 
-// DueKey names one reservation that a row of the expiry index says is due.
+// DueKey identifies an attempt listed in an expiry row.
 type DueKey struct {
 	ledger.OrderKey
 	Attempt uint32
 }
 
-// Grants reports whether it stands for the grants of the row's wallet.
+// Grants reports whether k represents the grants of the row's wallet.
 func (k *DueKey) Grants() bool { return k.Order == "" }
 
-// DueBlock is one row of the expiry index: reservations of one bucket that
-// were to expire by one second. It is a hint: what it names may have been
-// committed, released or extended since.
+// DueBlock is a row of the expiry index: the holds of one bucket that expire by a given second. It is only a hint,
+// since the holds may have been committed, released or extended.
 type DueBlock struct {
 	Due    time.Time
 	Bucket ledger.BucketID
@@ -330,7 +322,7 @@ type DueBlock struct {
 	Key []byte
 }
 
-// DecodeDue reads a row of the expiry index.
+// DecodeDue decodes a row of the expiry index.
 func (s *Keys) DecodeDue(k, v []byte) (DueBlock, error) {
 	b := DueBlock{Key: append([]byte(nil), k...)}
 	due, bucket, err := s.DueOf(k, nil)

@@ -9,13 +9,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// The table of approvals:
+// TableApproval holds approval requests and policies:
 //
 //	v, tenant, 0, request                    request
-//	v, tenant, 1, state, expires, request    requests by the state that is stored
+//	v, tenant, 1, state, expires, request    requests by stored state
 //	v, tenant, 2                             policy
-//	v, tenant, 3, order, request             requests about an order
-//	v, tenant, 4, op, funder, key, person    what somebody has moved into or out of a budget lately
+//	v, tenant, 3, order, request             requests for an order
+//	v, tenant, 4, op, funder, key, person    amounts that a user recently moved into or out of a budget
 const TableApproval = "v"
 
 // Sub-tables of v.
@@ -31,61 +31,62 @@ func (s *Keys) approvals(tenant string, sub uint64) Key {
 	return s.Table(TableApproval).Str(tenant).Uint(sub)
 }
 
-// ApprovalPolicy is the key of a tenant's policy.
+// ApprovalPolicy returns the key of a tenant's policy.
 func (s *Keys) ApprovalPolicy(tenant string) Key { return s.approvals(tenant, approvalPolicy) }
 
-// Approvals begins the keys of a tenant's requests.
+// Approvals returns the key prefix of a tenant's requests.
 func (s *Keys) Approvals(tenant string) Key { return s.approvals(tenant, ApprovalRows) }
 
-// Approval is the key of a request.
+// Approval returns the key of a request.
 func (s *Keys) Approval(tenant, id string) Key { return s.Approvals(tenant).Str(id) }
 
-// ApprovalsIn begins the keys of the requests with a state, by the times at which they expire.
+// ApprovalsIn returns the key prefix of the requests in a state, sorted by expiry time.
 func (s *Keys) ApprovalsIn(tenant string, st approval.State) Key {
 	return s.approvals(tenant, approvalByState).Uint(uint64(st))
 }
 
-// ApprovalsOf begins the keys of the requests about an order.
+// ApprovalsOf returns the key prefix of the requests for an order.
 func (s *Keys) ApprovalsOf(tenant, order string) Key {
 	return s.approvals(tenant, approvalByOrder).Str(order)
 }
 
-// ApprovalPlaces are the keys by which a request is found.
+// ApprovalPlaces returns a request's index keys.
 func (s *Keys) ApprovalPlaces(r *approval.Request) []Key {
-	places := []Key{s.ApprovalsIn(r.Tenant, r.State).Uint(ms(r.Expires)).Str(r.ID)}
+	keys := []Key{s.ApprovalsIn(r.Tenant, r.State).Uint(ms(r.Expires)).Str(r.ID)}
 	if order := r.Command.Key.Order; order != "" {
-		places = append(places, s.ApprovalsOf(r.Tenant, order).Str(r.ID))
+		keys = append(keys, s.ApprovalsOf(r.Tenant, order).Str(r.ID))
 	}
-	return places
+	return keys
 }
 
-// ApprovalDue is the key of an open request in the due-index.
+// ApprovalDue returns the key of an open request in the due index.
 func (s *Keys) ApprovalDue(r *approval.Request) Key {
 	return s.LanePlace(LaneAsked, work.Place{Tenant: r.Tenant}).Uint(ms(r.Expires)).Str(r.ID)
 }
 
-// ReadApprovalDue gives the request that a row of the due-index names.
+// ReadApprovalDue returns the request ID in a key built by ApprovalDue.
 func (s *Keys) ReadApprovalDue(k []byte) (id string, err error) {
 	_, _, r := s.ReadDue(LaneAsked, k)
 	return r.Str(), r.End()
 }
 
-// OpenApprovals is the range of the open requests that expire after a time, or with over up to it.
-func (s *Keys) OpenApprovals(tenant string, now time.Time, over bool) kv.Range {
+// OpenApprovals returns the range of open requests that expire after now or, if expired is set, at or before now.
+func (s *Keys) OpenApprovals(tenant string, now time.Time, expired bool) kv.Range {
 	open := s.ApprovalsIn(tenant, approval.Open)
 	all, at := open.All(), open.Uint(ms(now)+1)
-	if over {
+	if expired {
 		return kv.Range{Begin: all.Begin, End: at}
 	}
 	return kv.Range{Begin: at, End: all.End}
 }
 
-// Recent is the key of what somebody has moved lately by a kind of command on a budget.
+// Recent returns the key of the amounts that a user recently moved with op on a budget.
 func (s *Keys) Recent(op ledger.Op, b ledger.BudgetID, person string) Key {
 	return s.approvals(b.Tenant, ApprovalRecents).Uint(uint64(op)).Str(b.Funder).Str(b.Key).Str(person)
 }
 
-// ReadApproval takes a key of the table apart: id is empty for the policy and what was moved lately, and sub is ApprovalRows for a request itself.
+// ReadApproval parses any key of the approval table. id is empty for policy and Recent rows, and sub is ApprovalRows
+// for a request's own row.
 func (s *Keys) ReadApproval(k []byte) (tenant, id string, sub uint64, err error) {
 	r := s.Read(k, TableApproval)
 	tenant, sub = r.Str(), r.Uint()

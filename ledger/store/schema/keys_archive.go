@@ -5,15 +5,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The table of the archive:
+// TableArchive holds the archive's metadata:
 //
 //	f, 0, number                                      file
-//	f, 1, tenant, funder, key, bucket                 where the ledger of a bucket begins in the store
-//	f, 2, tenant, funder, key, bucket, last entry     the file that has a bucket's entries up to this one
-//	f, 3, tenant, funder, key, order, benefit         an order that no entry in the store names: settled when its last
-//	                                                  entry left, or with a value, refused without one
-//	f, 4, token                                       until when nothing is taken away, since somebody reads all there is
-//	f, 5                                              since when the ledger's time has gone on evenly
+//	f, 1, tenant, funder, key, bucket                 start of a bucket's unarchived ledger
+//	f, 2, tenant, funder, key, bucket, last entry     number of the file that ends with this entry
+//	f, 3, tenant, funder, key, order, benefit         order with no entries in the store: either its entries were
+//	                                                  archived or, if the row has a value, it was rejected without any
+//	f, 4, token                                       deadline of a deletion pause, requested for a full scan
+//	f, 5                                              clock jump detection (Steady)
 //	f, 6, tenant, funder, key                         number of the budget's parked file (format 3)
 const TableArchive = "f"
 
@@ -28,31 +28,31 @@ const (
 	archiveParked = 6
 )
 
-// ArchiveFiles begins the keys of all files of the archive.
+// ArchiveFiles returns the key prefix of all archive file records.
 func (s *Keys) ArchiveFiles() Key { return s.Table(TableArchive).Uint(archiveFiles) }
 
-// ArchiveFile is the key of a file of the archive.
+// ArchiveFile returns the key of an archive file's record.
 func (s *Keys) ArchiveFile(number uint64) Key { return s.ArchiveFiles().Uint(number) }
 
-// BeginsOf is the range of where the ledgers of a budget's buckets begin.
+// BeginsOf returns the range of the [Begin] rows of a budget's buckets.
 func (s *Keys) BeginsOf(b ledger.BudgetID) kv.Range {
 	return s.Table(TableArchive).Uint(archiveBegins).Budget(b).All()
 }
 
-// Begin is the key of where the ledger of a bucket begins.
+// Begin returns the key of a bucket's [Begin] row.
 func (s *Keys) Begin(b ledger.BucketID) Key {
 	return s.Table(TableArchive).Uint(archiveBegins).Bucket(b)
 }
 
-// ReadBegin reads a key that Begin made.
+// ReadBegin parses a key built by Begin.
 func (s *Keys) ReadBegin(k []byte) (ledger.BucketID, error) {
 	r := s.Read(k, TableArchive)
-	r.is(archiveBegins)
+	r.expect(archiveBegins)
 	b := r.Bucket()
 	return b, r.End()
 }
 
-// ArchivedUpTo is the key by which the file is found that has a bucket's entries up to one.
+// ArchivedUpTo returns the index key of the archive file whose entries for b end at last.
 func (s *Keys) ArchivedUpTo(b ledger.BucketID, last uint64) Key {
 	return s.archived(b).Uint(last)
 }
@@ -61,59 +61,60 @@ func (s *Keys) archived(b ledger.BucketID) Key {
 	return s.Table(TableArchive).Uint(archiveRanges).Bucket(b)
 }
 
-// ArchivedFrom is the range of the files that have a bucket's entries from one on, in their order.
+// ArchivedFrom returns the index range of the archive files that hold b's entries from entry onward.
 func (s *Keys) ArchivedFrom(b ledger.BucketID, entry uint64) kv.Range {
 	return kv.Range{Begin: s.ArchivedUpTo(b, entry), End: s.archived(b).All().End}
 }
 
-// ReadArchivedUpTo reads a row of ArchivedFrom: the last of a bucket's entries that a file has, and its number.
+// ReadArchivedUpTo decodes a row of ArchivedFrom into the bucket's last entry in the file and the file's number.
 func (s *Keys) ReadArchivedUpTo(row kv.KeyValue) (last, number uint64, err error) {
 	r := s.Read(row.Key, TableArchive)
-	r.is(archiveRanges)
+	r.expect(archiveRanges)
 	r.Bucket()
 	last = r.Uint()
 	number, err = DecodeSeen(row.Value)
 	if end := r.End(); end != nil || err != nil {
-		return 0, 0, Corrupt("place of archived entries", ErrKey)
+		return 0, 0, Corrupt("archive index row", ErrKey)
 	}
 	return last, number, nil
 }
 
-// LateOrders begins the keys of a budget's orders that stayed when their last entries left.
+// LateOrders returns the key prefix of a budget's orders that remained in the store after their last entries were
+// archived.
 func (s *Keys) LateOrders(b ledger.BudgetID) Key {
 	return s.Table(TableArchive).Uint(archiveLate).Budget(b)
 }
 
-// LateOrder is the key of one of them.
+// LateOrder returns the key of one order under LateOrders.
 func (s *Keys) LateOrder(b ledger.BudgetID, k ledger.OrderKey) Key {
 	return s.LateOrders(b).Str(k.Order).Str(k.Benefit)
 }
 
-// ReadLateOrder reads a key that LateOrder made.
+// ReadLateOrder parses a key built by LateOrder.
 func (s *Keys) ReadLateOrder(k []byte) (ledger.OrderKey, error) {
 	r := s.Read(k, TableArchive)
-	r.is(archiveLate)
+	r.expect(archiveLate)
 	b := r.Budget()
 	key := ledger.OrderKey{Tenant: b.Tenant, Order: r.Str(), Benefit: r.Str()}
 	return key, r.End()
 }
 
-// ArchivePauses begins the keys of those who want nothing to be taken away.
+// ArchivePauses returns the key prefix of all requests to pause the archiver's deletions.
 func (s *Keys) ArchivePauses() Key { return s.Table(TableArchive).Uint(archivePause) }
 
-// ArchivePause is the key of the time until which one of them wants that, by a number drawn at random.
+// ArchivePause returns the key of one pause request, identified by a random token.
 func (s *Keys) ArchivePause(token uint64) Key { return s.ArchivePauses().Uint(token) }
 
-// ArchiveSteady is the key of what the archive has seen of the ledger's time.
+// ArchiveSteady returns the key of the [Steady] row.
 func (s *Keys) ArchiveSteady() Key { return s.Table(TableArchive).Uint(archiveSteady) }
 
-// ParkedFiles begins the keys of the budgets whose unfinished file is parked.
+// ParkedFiles returns the key prefix of the budgets whose unfinished file is parked.
 func (s *Keys) ParkedFiles() Key { return s.Table(TableArchive).Uint(archiveParked) }
 
-// ParkedFile is the key of the number of a budget's parked file.
+// ParkedFile returns the key that holds the number of a budget's parked file.
 func (s *Keys) ParkedFile(b ledger.BudgetID) Key { return s.ParkedFiles().Budget(b) }
 
-// TenantBegins is the range of [Keys.Begin] for all buckets of a tenant. It is empty until one of its budgets is archived.
+// TenantBegins returns the range of [Keys.Begin] for all buckets of a tenant. It is empty until one of its budgets is archived.
 func (s *Keys) TenantBegins(tenant string) kv.Range {
 	return s.Table(TableArchive).Uint(archiveBegins).Str(tenant).All()
 }

@@ -5,16 +5,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The table of calls that changed nothing is a ring of generations. The oldest one is cleared
+// TableCalls logs duplicate and rejected calls in a ring of generations. The oldest generation is cleared
 // when a new one begins:
 //
-//	J                                                                        which generation is written, and its size
-//	J, generation, 0, tenant, order, benefit, attempt, op, id, reason        calls that were repeated or refused
-//	J, generation, 1, tenant, id, order, benefit                             an order, by an id that came with such a call
+//	J                                                                        current generation and its size
+//	J, generation, 0, tenant, order, benefit, attempt, op, id, reason        duplicate or rejected calls
+//	J, generation, 1, tenant, id, order, benefit                             orders by the IDs in their calls
 const TableCalls = "J"
 
-// CallGenerations is how many generations of calls are kept. In keys they are counted from 0 to
-// one less.
+// CallGenerations is the number of generations in the call log. They are numbered from 0.
 const CallGenerations = 8
 
 // Sub-tables of a generation.
@@ -23,23 +22,23 @@ const (
 	callIDs  = 1
 )
 
-// CallRing is the key of the generation that is written.
+// CallRing returns the key of the [CallRing] row.
 func (s *Keys) CallRing() Key { return s.Table(TableCalls) }
 
-// CallGeneration is the range of a generation's rows.
+// CallGeneration returns the range of a generation's rows.
 func (s *Keys) CallGeneration(g uint64) kv.Range { return s.Table(TableCalls).Uint(g).All() }
 
-// CallsOf begins the keys of the calls about an order, in one generation.
+// CallsOf returns the key prefix of the calls for an order, in one generation.
 func (s *Keys) CallsOf(g uint64, tenant, order string) Key {
 	return s.Table(TableCalls).Uint(g).Uint(callRows).Str(tenant).Str(order)
 }
 
-// Call is the key of the calls that are counted together, in one generation.
+// Call returns the key of a [Calls] record in one generation.
 func (s *Keys) Call(g uint64, k *CallKey) Key {
 	return s.CallsOf(g, k.Tenant, k.Order).Str(k.Benefit).Uint(uint64(k.Attempt)).Uint(uint64(k.Op)).Str(k.ID).Str(string(k.Reason))
 }
 
-// ReadCall reads a key that Call made.
+// ReadCall parses a key built by Call.
 func (s *Keys) ReadCall(key []byte) (k CallKey, err error) {
 	r := s.Read(key, TableCalls)
 	r.Uint() // generation
@@ -50,18 +49,18 @@ func (s *Keys) ReadCall(key []byte) (k CallKey, err error) {
 	return k, r.End()
 }
 
-// CallsWithID begins the keys of the orders that an id came with, in one generation.
+// CallsWithID returns the key prefix of the orders associated with an ID, in one generation.
 func (s *Keys) CallsWithID(g uint64, tenant, id string) Key {
 	return s.Table(TableCalls).Uint(g).Uint(callIDs).Str(tenant).Str(id)
 }
 
-// ReadCallWithID reads which reservation such a key names.
+// ReadCallWithID returns the reservation in a key under CallsWithID.
 func (s *Keys) ReadCallWithID(key []byte) (k ledger.OrderKey, err error) {
 	r := s.Read(key, TableCalls)
 	r.Uint() // generation
 	r.Uint() // sub-table
 	k.Tenant = r.Str()
-	r.Str() // the id
+	r.Str() // ID
 	k.Order, k.Benefit = r.Str(), r.Str()
 	return k, r.End()
 }

@@ -6,14 +6,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// KeyReader takes a key apart again.
+// KeyReader parses the elements of a key.
 type KeyReader struct {
-	B      []byte
-	Err    error
-	shared Names // see dec
+	B        []byte
+	Err      error
+	interned Names // see dec
 }
 
-// read starts after the prefix and table name of k.
+// Read returns a reader for the elements of k that follow the store prefix and table name.
 func (s *Keys) Read(k []byte, table string) KeyReader {
 	rest, ok := bytes.CutPrefix(k, s.Prefix)
 	r := KeyReader{B: rest}
@@ -26,9 +26,9 @@ func (s *Keys) Read(k []byte, table string) KeyReader {
 // Str reads a string.
 func (r *KeyReader) Str() string { return string(r.raw()) }
 
-func (r *KeyReader) name() string { return r.shared.of(r.raw()) }
+func (r *KeyReader) internedStr() string { return r.interned.intern(r.raw()) }
 
-// raw is the bytes of a string. They may be those of the key.
+// raw reads a string as bytes, which may alias the key.
 func (r *KeyReader) raw() []byte {
 	if r.Err != nil || len(r.B) == 0 || r.B[0] != 0x02 {
 		r.Err = ErrKey
@@ -42,7 +42,7 @@ func (r *KeyReader) raw() []byte {
 	return r.escaped()
 }
 
-// escaped reads a string that has zero bytes in it, or no end.
+// escaped is the slow path of raw, for strings that contain zero bytes or are unterminated.
 func (r *KeyReader) escaped() []byte {
 	var out []byte
 	for i := 1; i < len(r.B); i++ {
@@ -77,12 +77,12 @@ func (r *KeyReader) Uint() uint64 {
 	return v
 }
 
-// Budget reads a budget's name.
+// Budget reads a budget ID.
 func (r *KeyReader) Budget() ledger.BudgetID {
-	return ledger.BudgetID{Tenant: r.name(), Funder: r.name(), Key: r.name()}
+	return ledger.BudgetID{Tenant: r.internedStr(), Funder: r.internedStr(), Key: r.internedStr()}
 }
 
-// Bucket reads a bucket's name.
+// Bucket reads a bucket ID.
 func (r *KeyReader) Bucket() ledger.BucketID {
 	b := ledger.BucketID{Budget: r.Budget()}
 	i := r.Uint()
@@ -93,7 +93,7 @@ func (r *KeyReader) Bucket() ledger.BucketID {
 	return b
 }
 
-// End reports an error when the key was malformed or has more elements.
+// End returns an error if the key was malformed or has unread elements.
 func (r *KeyReader) End() error {
 	if r.Err == nil && len(r.B) != 0 {
 		return ErrKey

@@ -9,12 +9,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The table of reconciliation:
+// tableReconcile holds the state of reconciliation:
 //
-//	r, 0, partition                       how far the ledger's events were followed
-//	r, 1, at, tenant, order               an order of which payments or messages have changed
-//	r, 2, tenant, order                   what an order file said of an order that has a case for it
-//	r, 3, tenant, funder, key, bucket     the last entry of a bucket whose event was seen
+//	r, 0, partition                       position in the partition's events
+//	r, 1, at, tenant, order               order whose payments or facts changed
+//	r, 2, tenant, order                   order file line that caused a case
+//	r, 3, tenant, funder, key, bucket     last entry whose event was reconciled
 const tableReconcile = "r"
 
 // Sub-tables of r.
@@ -25,50 +25,50 @@ const (
 	reconcileSeen    = 3
 )
 
-// OrderSlots spreads reservations: those of an order are in one slot.
+// OrderSlots is the number of shards of the reservation table. An order's reservations share a slot.
 const OrderSlots = 256
 
-// OrdersIn is the range of a tenant's reservations in a slot.
+// OrdersIn returns the range of a tenant's reservations in a slot.
 func (s *Keys) OrdersIn(tenant string, slot uint64) kv.Range {
 	return s.Table(TableReservation).Uint(slot).Str(tenant).All()
 }
 
-// ReconcileCursor is the key of how far reconciliation has followed a partition's events.
+// ReconcileCursor returns the key of reconciliation's position in a partition's events.
 func (s *Keys) ReconcileCursor(partition uint64) Key {
 	return s.Table(tableReconcile).Uint(reconcileCursors).Uint(partition)
 }
 
-// ChangedOrder is the key that marks an order of which payments or messages changed at a time.
+// ChangedOrder returns the key that records a change to an order's payments or facts.
 func (s *Keys) ChangedOrder(at time.Time, tenant, order string) Key {
 	return s.Table(tableReconcile).Uint(reconcileChanged).Uint(ms(at)).Str(tenant).Str(order)
 }
 
-// ChangedOrders is the range of the orders that were marked before a time.
+// ChangedOrders returns the range of the orders that were marked before a time.
 func (s *Keys) ChangedOrders(before time.Time) kv.Range {
 	k := s.Table(tableReconcile).Uint(reconcileChanged)
 	return kv.Range{Begin: k.All().Begin, End: k.Uint(ms(before))}
 }
 
-// ReadChangedOrder reads a key that ChangedOrder made.
+// ReadChangedOrder parses a key built by ChangedOrder.
 func (s *Keys) ReadChangedOrder(k []byte) (at time.Time, tenant, order string, err error) {
 	r := s.Read(k, tableReconcile)
-	r.is(reconcileChanged)
-	at = time.UnixMilli(int64(r.Uint())).UTC() //nolint:gosec // as written
+	r.expect(reconcileChanged)
+	at = time.UnixMilli(int64(r.Uint())).UTC() //nolint:gosec // written by this package
 	tenant, order = r.Str(), r.Str()
 	return at, tenant, order, r.End()
 }
 
-// OrderFile is the key of what an order file said of an order.
+// OrderFile returns the key of an order's line from an imported order file.
 func (s *Keys) OrderFile(tenant, order string) Key {
 	return s.Table(tableReconcile).Uint(reconcileFiles).Str(tenant).Str(order)
 }
 
-// SeenEvents is the key of the last entry of a bucket whose event was seen.
+// SeenEvents returns the key that records the last entry of a bucket whose event was reconciled.
 func (s *Keys) SeenEvents(b ledger.BucketID) Key {
 	return s.Table(tableReconcile).Uint(reconcileSeen).Bucket(b)
 }
 
-// OpenCaseFile is the key of the case that a row of OpenCases names.
+// OpenCaseFile returns the key of the case that a key under OpenCases points to.
 func (s *Keys) OpenCaseFile(k []byte) (Key, error) {
 	r := s.Read(k, tableCaseList)
 	r.Str()
@@ -77,7 +77,7 @@ func (s *Keys) OpenCaseFile(k []byte) (Key, error) {
 	return s.Table(TableCase).Str(tenant).Uint(opened).Str("").Str(id), r.End()
 }
 
-// EncodeOrderFile makes the stored form of what an order file said of an order.
+// EncodeOrderFile encodes an order's line from an imported order file.
 func EncodeOrderFile(l *difference.Line) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -94,11 +94,11 @@ func EncodeOrderFile(l *difference.Line) []byte {
 	return e
 }
 
-// DecodeOrderFile reads what an order file said of an order.
+// DecodeOrderFile decodes a value written by EncodeOrderFile.
 func DecodeOrderFile(v []byte) (*difference.Line, error) {
 	d := newDec(v)
-	l := &difference.Line{State: difference.State(d.max(255)), Money: d.flag(), Paid: d.i(), Refunded: d.i(), Currency: d.str()}
-	for range d.max(fact.MaxLines) {
+	l := &difference.Line{State: difference.State(d.bounded(255)), Money: d.flag(), Paid: d.i(), Refunded: d.i(), Currency: d.str()}
+	for range d.bounded(fact.MaxLines) {
 		l.Benefits = append(l.Benefits, fact.Line{Benefit: d.str(), Amount: d.i()})
 	}
 	if !l.State.Valid() {
@@ -107,7 +107,7 @@ func DecodeOrderFile(v []byte) (*difference.Line, error) {
 	return l, d.end()
 }
 
-// EncodeSeen makes the stored form of the last entry whose event was seen, or of how far events were followed in time.
+// EncodeSeen encodes a single number, such as the last entry seen or a progress timestamp.
 func EncodeSeen(n uint64) []byte {
 	var e enc
 	e.u(CodecVersion)
@@ -115,7 +115,7 @@ func EncodeSeen(n uint64) []byte {
 	return e
 }
 
-// DecodeSeen reads what EncodeSeen made, and 0 of nothing.
+// DecodeSeen decodes a value written by EncodeSeen. An empty value yields 0.
 func DecodeSeen(v []byte) (uint64, error) {
 	if len(v) == 0 {
 		return 0, nil

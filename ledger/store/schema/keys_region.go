@@ -10,14 +10,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// The tables of budgets that several regions share:
+// TableRegion holds the state of budgets that several regions share:
 //
 //	e, 0, region                              another region
-//	e, 1, tenant, funder, key, region         what a region had of a budget when it was heard of last; of this one, how fast it spends
-//	e, 2, tenant, funder, key, region, way    what has gone to another region in all (0), and come from it (1): counters
+//	e, 1, tenant, funder, key, region         a region's last reported share; for the local region, its spend rate
+//	e, 2, tenant, funder, key, region, way    total sent to (0) or received from (1) a region
 //	e, 3, tenant, funder, key                 the state that a budget has in all regions (format 3)
 //	e, 4, tenant, limit                       the changes to a limit that apply to all regions (format 3)
-//	W, 9, tenant, "", due, idempotency key    money on its way to another region
+//	W, 9, tenant, "", due, idempotency key    pending transfer to another region
 const TableRegion = "e"
 
 // Sub-tables of e.
@@ -30,64 +30,65 @@ const (
 	regionLimitSettings  = 4
 )
 
-// Ways of money between regions.
+// Transfer directions.
 const (
 	WaySent     = 0
 	WayReceived = 1
 )
 
-// ReceiptsFrom is the range of the receipts of a tenant whose idempotency keys begin with a text without zero bytes.
-func (s *Keys) ReceiptsFrom(tenant, begins string) kv.Range {
-	k := s.Receipt(tenant, begins)
-	k = k[:len(k)-1] // the end of the string
+// ReceiptsFrom returns the range of a tenant's receipts whose idempotency keys start with prefix, which must not
+// contain zero bytes.
+func (s *Keys) ReceiptsFrom(tenant, prefix string) kv.Range {
+	k := s.Receipt(tenant, prefix)
+	k = k[:len(k)-1] // drop the string terminator
 	return kv.Range{Begin: k, End: append(slices.Clone(k), 0xFF)}
 }
 
-// Regions begins the keys of the other regions.
+// Regions returns the key prefix of the peer regions.
 func (s *Keys) Regions() Key { return s.Table(TableRegion).Uint(RegionRows) }
 
-// Region is the key of another region.
+// Region returns the key of a peer region.
 func (s *Keys) Region(name string) Key { return s.Regions().Str(name) }
 
-// SharesOf begins the keys of what regions have of a budget.
+// SharesOf returns the key prefix of the regions' shares of a budget.
 func (s *Keys) SharesOf(b ledger.BudgetID) Key {
 	return s.Table(TableRegion).Uint(RegionShare).Budget(b)
 }
 
-// MovedOf begins the keys of what has gone to other regions and come from them.
+// MovedOf returns the key prefix of a budget's transfer totals per region.
 func (s *Keys) MovedOf(b ledger.BudgetID) Key {
 	return s.Table(TableRegion).Uint(RegionMoved).Budget(b)
 }
 
-// BudgetSettings is the key of a budget's shared settings.
+// BudgetSettings returns the key of a budget's shared settings.
 func (s *Keys) BudgetSettings(b ledger.BudgetID) Key {
 	return s.Table(TableRegion).Uint(regionBudgetSettings).Budget(b)
 }
 
-// LimitSettings is the key of a limit's shared settings.
+// LimitSettings returns the key of a limit's shared settings.
 func (s *Keys) LimitSettings(tenant, name string) Key {
 	return s.Table(TableRegion).Uint(regionLimitSettings).Str(tenant).Str(name)
 }
 
-// ReadMoved reads a key below MovedOf.
-func (s *Keys) ReadMoved(k []byte) (b ledger.BudgetID, region string, way uint64, err error) {
+// ReadMoved parses a key under MovedOf.
+func (s *Keys) ReadMoved(k []byte) (b ledger.BudgetID, region string, direction uint64, err error) {
 	r := s.Read(k, TableRegion)
 	r.Uint()
-	b, region, way = r.Budget(), r.Str(), r.Uint()
-	return b, region, way, r.End()
+	b, region, direction = r.Budget(), r.Str(), r.Uint()
+	return b, region, direction, r.End()
 }
 
-// Transfers begins the keys of a tenant's money on its way.
+// Transfers returns the key prefix of a tenant's pending transfers.
 func (s *Keys) Transfers(tenant string) Key {
 	return s.LanePlace(LaneTransfer, work.Place{Tenant: tenant})
 }
 
-// Transfer is the key of money on its way.
+// Transfer returns the key of a pending transfer.
 func (s *Keys) Transfer(m *region.Pending) Key {
 	return s.Transfers(m.Budget.Tenant).Uint(ms(m.Due)).Str(m.Key())
 }
 
-// readTransfer reads a key that Transfer made.
+// readTransfer parses a key built by Transfer.
 func (s *Keys) readTransfer(k []byte) (tenant, key string, due time.Time, err error) {
 	p, due, r := s.ReadDue(LaneTransfer, k)
 	return p.Tenant, r.Str(), due, r.End()
