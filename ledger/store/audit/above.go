@@ -9,32 +9,32 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// aboveCut is what rows that are newer than a bucket's cut name of it. They
-// are not compared row by row; but what they name must have come to be.
+// aboveCut summarizes the rows that reference entries above a bucket's cut. They are not matched individually, but
+// the entries that they reference must exist.
 type aboveCut struct {
 	bucket             ledger.BucketID
 	cut                uint64
-	pointers, receipts named
-	// order and attempt have the receipt that names the highest entry.
+	pointers, receipts seqRefs
+	// order and attempt identify the receipt that references the highest entry.
 	order   ledger.OrderKey
 	attempt uint32
 }
 
-// named counts rows that name numbers above a cut, and keeps the highest.
-type named struct{ count, most uint64 }
+// seqRefs counts references to entries above a cut and tracks the highest.
+type seqRefs struct{ count, highest uint64 }
 
-// add takes in a number; true when it is the highest so far.
-func (n *named) add(seq uint64) bool {
+// add records a reference and reports whether it is the highest so far.
+func (n *seqRefs) add(seq uint64) bool {
 	n.count++
-	if seq <= n.most {
+	if seq <= n.highest {
 		return false
 	}
-	n.most = seq
+	n.highest = seq
 	return true
 }
 
-// aboveOf finds what is kept of a bucket; k is nil when it was made after the
-// cut, which then is 0.
+// aboveOf returns a bucket's aboveCut, creating it if needed. k is nil if the bucket was created after the snapshot;
+// its cut is then 0.
 func (a *audit) aboveOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
 	ab := a.above[id]
 	if ab == nil {
@@ -43,19 +43,19 @@ func (a *audit) aboveOf(id ledger.BucketID, k *bucketAudit) *aboveCut {
 			ab.cut = k.Seq
 		}
 		a.above[id] = ab
-		a.aboves = append(a.aboves, ab)
+		a.aboveList = append(a.aboveList, ab)
 	}
 	return ab
 }
 
-// pointerAbove takes in an outbox pointer to a block beyond the cut.
+// pointerAbove records an outbox pointer to a block above the cut.
 func (a *audit) pointerAbove(id ledger.BucketID, k *bucketAudit, first uint64) {
 	if !a.exact {
 		a.aboveOf(id, k).pointers.add(first)
 	}
 }
 
-// receiptAbove takes in a receipt of an entry beyond the cut.
+// receiptAbove records a receipt for an entry above the cut.
 func (a *audit) receiptAbove(id ledger.BucketID, k *bucketAudit, order ledger.OrderKey, en *ledger.Entry) {
 	if a.exact {
 		return
@@ -65,19 +65,14 @@ func (a *audit) receiptAbove(id ledger.BucketID, k *bucketAudit, order ledger.Or
 	}
 }
 
-// checkAbove reads each bucket again that a row named beyond its cut: its
-// ledger must reach as far. A ledger that lost its end together with the
-// bucket's row is in order by itself; only those rows tell.
+// checkAbove rereads each bucket that is referenced above its cut and checks that its ledger extends that far. Only
+// these references reveal a ledger whose tail was lost together with the bucket row's updates.
 //
-// This gives no false alarm on a store in use: a transaction that adds a
-// receipt or a pointer writes the block it names and the bucket's row with it,
-// blocks never go and the row's number never goes down, and all of this is
-// read after the receipt or pointer was. In a store at rest, where the head is
-// still the cut, nothing at all may be above it. Where the head went on, there
-// may be as many pointers, and as many receipts, as there are numbers from the
-// cut to the highest one named: each names another.
+// Concurrent writes cause no false positives: a receipt or pointer commits together with its block and the bucket
+// row, the head never decreases, and the bucket is read after the reference. If the head still equals the cut, there
+// must be no references above it. Otherwise there is at most one pointer and one receipt per entry above the cut.
 func (a *audit) checkAbove(ctx context.Context) error {
-	for _, ab := range a.aboves {
+	for _, ab := range a.aboveList {
 		a.count(1, checkOutbox, checkTransition)
 		var now bucketNow
 		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -88,27 +83,27 @@ func (a *audit) checkAbove(ctx context.Context) error {
 			return err
 		}
 		if now.unreadable {
-			if a.buckets[ab.bucket] != nil { // else the vector says so
+			if a.buckets[ab.bucket] != nil { // otherwise readSnapshot reported it
 				a.report(checkReadable, "bucket %s of tenant %s could be read, and no longer can", ab.bucket, ab.bucket.Budget.Tenant)
 			}
 			continue
 		}
-		if n := ab.pointers.most; n > 0 {
-			why := ab.pointers.judge(ab.cut, "pointers", &now, &now.pointed)
-			if why == "" && now.pointed.first != n {
-				why = fmt.Sprintf("where no block begins; its head is entry %d", now.head)
+		if n := ab.pointers.highest; n > 0 {
+			violation := ab.pointers.validate(ab.cut, "pointers", &now, &now.pointerBlock)
+			if violation == "" && now.pointerBlock.first != n {
+				violation = fmt.Sprintf("where no block begins; its head is entry %d", now.head)
 			}
-			if why != "" {
-				a.report(checkOutbox, "an outbox pointer names block %d of bucket %s, %s", n, ab.bucket, why)
+			if violation != "" {
+				a.report(checkOutbox, "an outbox pointer names block %d of bucket %s, %s", n, ab.bucket, violation)
 			}
 		}
-		if n := ab.receipts.most; n > 0 {
-			if why := ab.receipts.judge(ab.cut, "receipts", &now, &now.received); why != "" {
+		if n := ab.receipts.highest; n > 0 {
+			if violation := ab.receipts.validate(ab.cut, "receipts", &now, &now.receiptBlock); violation != "" {
 				a.report(checkTransition, "a receipt of reservation %s of tenant %s, attempt %d, names entry %d of bucket %s, %s",
-					ab.order, ab.order.Tenant, ab.attempt, n, ab.bucket, why)
+					ab.order, ab.order.Tenant, ab.attempt, n, ab.bucket, violation)
 			}
 		}
-		for _, bl := range [...]blockNow{now.pointed, now.received} {
+		for _, bl := range [...]blockNow{now.pointerBlock, now.receiptBlock} {
 			if bl.unreadable {
 				a.report(checkReadable, "block %d of bucket %s cannot be read", bl.first, ab.bucket)
 				break
@@ -118,32 +113,30 @@ func (a *audit) checkAbove(ctx context.Context) error {
 	return nil
 }
 
-// judge compares the rows with the bucket as it is now; bl is its last block
-// at or below the highest number. It says what is wrong, after the bucket's
-// name.
-func (n *named) judge(cut uint64, kind string, now *bucketNow, bl *blockNow) string {
+// validate compares the references with the bucket's current state. bl is the last block that starts at or before the
+// highest reference. The result is a clause to append to the bucket's name, or "" if the references are valid.
+func (n *seqRefs) validate(cut uint64, kind string, now *bucketNow, bl *blockNow) string {
 	switch {
 	case !now.exists:
 		return fmt.Sprintf("which has no row (there are %d %s above entry %d)", n.count, kind, cut)
-	case n.most > now.head:
+	case n.highest > now.head:
 		return fmt.Sprintf("whose row says that entry %d is its last (there are %d %s above entry %d)", now.head, n.count, kind, cut)
-	case !bl.unreadable && n.most-bl.first >= bl.count:
+	case !bl.unreadable && n.highest-bl.first >= bl.count:
 		return fmt.Sprintf("which is not in its ledger although its head is entry %d", now.head)
-	case n.count > n.most-cut:
+	case n.count > n.highest-cut:
 		return fmt.Sprintf("and there are %d %s from entry %d to that one; its head is entry %d", n.count, kind, cut+1, now.head)
 	}
 	return ""
 }
 
-// bucketNow is a bucket and two of its blocks at one moment after the cut.
+// bucketNow is a consistent read of a bucket and two of its blocks, taken after the cut.
 type bucketNow struct {
-	exists, unreadable bool
-	head               uint64
-	pointed, received  blockNow
+	exists, unreadable         bool
+	head                       uint64
+	pointerBlock, receiptBlock blockNow
 }
 
-// blockNow is the last block that begins at or below a number; zero if there
-// is none.
+// blockNow is the last block that starts at or before an entry, or zero if there is none.
 type blockNow struct {
 	first, count uint64
 	unreadable   bool
@@ -151,7 +144,7 @@ type blockNow struct {
 
 func (s *Auditor) bucketNow(r kv.Reader, ab *aboveCut) (now bucketNow, err error) {
 	row := r.Get(s.keys.Bucket(ab.bucket))
-	pointed, received := s.LastBlock(r, ab.bucket, ab.pointers.most), s.LastBlock(r, ab.bucket, ab.receipts.most)
+	pointerRows, receiptRows := s.LastBlock(r, ab.bucket, ab.pointers.highest), s.LastBlock(r, ab.bucket, ab.receipts.highest)
 	v, ok, err := row.Wait()
 	if err != nil {
 		return now, err
@@ -160,10 +153,10 @@ func (s *Auditor) bucketNow(r kv.Reader, ab *aboveCut) (now bucketNow, err error
 		b, err := schema.DecodeBucket(ab.bucket, v)
 		now.head, now.unreadable = b.Seq, err != nil
 	}
-	if now.pointed, err = s.blockNow(pointed); err != nil {
+	if now.pointerBlock, err = s.blockNow(pointerRows); err != nil {
 		return now, err
 	}
-	now.received, err = s.blockNow(received)
+	now.receiptBlock, err = s.blockNow(receiptRows)
 	return now, err
 }
 
@@ -177,5 +170,5 @@ func (s *Auditor) blockNow(q kv.Rows) (bl blockNow, err error) {
 	bl.first = k.Uint()
 	h, err := schema.ReadHeader(rows[0].Value)
 	bl.count, bl.unreadable = h.Count, err != nil || k.End() != nil
-	return bl, nil //nolint:nilerr // the block is told as one that cannot be read
+	return bl, nil //nolint:nilerr // reported as an audit problem
 }

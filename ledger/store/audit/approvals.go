@@ -10,13 +10,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readApprovals checks that each request asks for what people were shown, stands in the list of its state alone, and
-// has taken effect if it says so.
+// readApprovals checks that each request matches what its approvers saw, is indexed only under its state, and has
+// taken effect if it is DONE.
 func (a *audit) readApprovals(ctx context.Context) error {
-	return a.judge(ctx, "approvals", a.s.keys.Table(schema.TableApproval).All(), a.seeApprovals)
+	return a.scanPages(ctx, "approvals", a.s.keys.Table(schema.TableApproval).All(), a.visitApprovals)
 }
 
-func (a *audit) seeApprovals(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+func (a *audit) visitApprovals(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 	for _, row := range rows {
 		f.checked(checkApprovals)
 		tenant, id, sub, err := a.s.keys.ReadApproval(row.Key)
@@ -26,7 +26,7 @@ func (a *audit) seeApprovals(r kv.Reader, rows []kv.KeyValue, f *findings) error
 		}
 		if sub == schema.ApprovalRecents {
 			if _, err := schema.DecodeRecent(row.Value); err != nil {
-				f.add(checkReadable, "what somebody of tenant %s has moved lately cannot be read: %v", tenant, err)
+				f.add(checkReadable, "recent movements of a user of tenant %s cannot be read: %v", tenant, err)
 			}
 			continue
 		}
@@ -48,44 +48,44 @@ func (a *audit) seeApprovals(r kv.Reader, rows []kv.KeyValue, f *findings) error
 			continue
 		}
 		if sub == schema.ApprovalRows {
-			if err := a.seeApproval(r, q, f); err != nil {
+			if err := a.visitApproval(r, q, f); err != nil {
 				return err
 			}
-		} else if !slices.ContainsFunc(a.s.keys.ApprovalPlaces(q), func(at schema.Key) bool { return string(at) == string(row.Key) }) {
-			f.add(checkApprovals, "request %s of tenant %s is %s and has another place, too", id, tenant, q.State)
+		} else if !slices.ContainsFunc(a.s.keys.ApprovalPlaces(q), func(key schema.Key) bool { return string(key) == string(row.Key) }) {
+			f.add(checkApprovals, "request %s of tenant %s is %s and has a stale index row", id, tenant, q.State)
 		}
 	}
 	return nil
 }
 
-func (a *audit) seeApproval(r kv.Reader, q *approval.Request, f *findings) error {
+func (a *audit) visitApproval(r kv.Reader, q *approval.Request, f *findings) error {
 	if err := q.Check(); err != nil {
 		f.add(checkApprovals, "request %s of tenant %s: %v", q.ID, q.Tenant, err)
 	}
-	for _, at := range a.s.keys.ApprovalPlaces(q) {
-		if _, ok, err := r.Get(at).Wait(); err != nil {
+	for _, key := range a.s.keys.ApprovalPlaces(q) {
+		if _, ok, err := r.Get(key).Wait(); err != nil {
 			return err
 		} else if !ok {
 			f.add(checkApprovals, "request %s of tenant %s is %s and not in all lists that it belongs to", q.ID, q.Tenant, q.State)
 		}
 	}
 	if st := q.Status(a.s.db.Now()); st == approval.Open || st == approval.Approved {
-		if err := a.seeCases(r, q.Cases(), f); err != nil {
+		if err := a.expectOpenCases(r, q.Cases(), f); err != nil {
 			return err
 		}
 	}
 	if q.State != approval.Done || q.Policy != nil || q.Command.Op.Beside() {
 		return nil
 	}
-	if happened, err := a.happened(r, &q.Command); err != nil || happened {
+	if applied, err := a.hasReceipt(r, &q.Command); err != nil || applied {
 		return err
 	}
 	f.add(checkApprovals, "request %s of tenant %s is DONE, and the ledger has no receipt of its %s", q.ID, q.Tenant, q.Command.Op)
 	return nil
 }
 
-// happened reports whether a command has a receipt, or has one that nobody can read: other checks say so.
-func (a *audit) happened(r kv.Reader, c *ledger.Command) (bool, error) {
+// hasReceipt reports whether a command has a receipt. Unreadable rows count as true, since other checks report them.
+func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 	if c.Op.OnBudget() {
 		_, ok, err := r.Get(a.s.keys.Receipt(c.Budget.Tenant, c.ID)).Wait()
 		return ok, err
@@ -96,10 +96,10 @@ func (a *audit) happened(r kv.Reader, c *ledger.Command) (bool, error) {
 	}
 	res, err := schema.DecodeReservation(c.Key, raw)
 	if err != nil {
-		return true, nil //nolint:nilerr // see above
+		return true, nil //nolint:nilerr // other checks report unreadable rows
 	}
-	at := res.Attempt(c.Attempt)
-	return res.Archive != 0 || at != nil && slices.ContainsFunc(at.Receipts, func(rc ledger.Receipt) bool {
+	key := res.Attempt(c.Attempt)
+	return res.Archive != 0 || key != nil && slices.ContainsFunc(key.Receipts, func(rc ledger.Receipt) bool {
 		return rc.Op == c.Op && rc.ID == c.ID && !rc.Void && rc.Rejection == ""
 	}), nil
 }

@@ -15,26 +15,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// An audit tells the archive to take nothing away while it reads, and says so again in time. One that dies is forgotten
+// An audit pauses the archiver's deletions and renews the pause periodically. If the audit crashes, the pause expires
 // after pauseFor.
 const (
 	pauseFor   = time.Minute
 	pauseEvery = pauseFor / 3
 )
 
-// keep has nothing leave the store until the function that it returns was called. Where that fails, it runs out.
-func (s *Auditor) keep(ctx context.Context) (done func() error, err error) {
+// pauseArchiver suspends the archiver's deletions until done is called. If done fails, the pause expires by itself.
+func (s *Auditor) pauseArchiver(ctx context.Context) (done func() error, err error) {
 	if s.db.ReadOnly {
-		return func() error { return nil }, nil // nobody else writes, either
+		return func() error { return nil }, nil // a read-only store has no writers
 	}
 	k := s.keys.ArchivePause(rand.Uint64())
-	say := func(ctx context.Context) error {
+	renew := func(ctx context.Context) error {
 		return s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 			tx.Set(k, schema.EncodePause(s.db.Now().Add(pauseFor)))
 			return nil
 		})
 	}
-	if err := say(ctx); err != nil {
+	if err := renew(ctx); err != nil {
 		return nil, err
 	}
 	held, end := context.WithCancel(ctx)
@@ -47,7 +47,7 @@ func (s *Auditor) keep(ctx context.Context) (done func() error, err error) {
 			case <-held.Done():
 				return
 			case <-t.C:
-				_ = say(held) // the next one is in time, too
+				_ = renew(held) // the next renewal is still in time
 			}
 		}
 	})
@@ -61,8 +61,8 @@ func (s *Auditor) keep(ctx context.Context) (done func() error, err error) {
 	}, nil
 }
 
-// beginsIn reads where the ledgers of a budget's buckets begin.
-func (s *Auditor) beginsIn(rows kv.Rows) (map[uint16]schema.Begin, error) {
+// decodeBegins waits for a budget's Begin rows and returns them by bucket index.
+func (s *Auditor) decodeBegins(rows kv.Rows) (map[uint16]schema.Begin, error) {
 	all, _, err := rows.Wait()
 	if err != nil || len(all) == 0 {
 		return nil, err
@@ -71,22 +71,22 @@ func (s *Auditor) beginsIn(rows kv.Rows) (map[uint16]schema.Begin, error) {
 	for _, row := range all {
 		id, err := s.keys.ReadBegin(row.Key)
 		if err != nil {
-			return nil, schema.Corrupt("key of a bucket's beginning", err)
+			return nil, schema.Corrupt("ledger start key", err)
 		}
 		if out[id.Index], err = schema.DecodeBegin(row.Value); err != nil {
-			return nil, schema.Corrupt("beginning of bucket "+id.String(), err)
+			return nil, schema.Corrupt("ledger start of bucket "+id.String(), err)
 		}
 	}
 	return out, nil
 }
 
-// begin has a walk begin behind what has left.
+// begin positions the walker after the archived entries.
 func (w *walker) begin(b *schema.Begin) {
 	w.seq, w.hash, w.time, w.sum, w.after = b.Seq, b.Hash, schema.UnixMilli(b.Time), b.Balances, b.Balances
 }
 
-// readArchive compares what the store knows of the archive with the CHECKPOINT entries, whose receipts stay, with where the
-// ledgers begin, and with the files. A file that is not there is told as missing: that is no fault of the ledger.
+// readArchive compares the archive file records with the CHECKPOINT receipts, the buckets' Begin rows and the files
+// themselves. An absent file is listed in Report.Missing and is not a ledger error.
 func (a *audit) readArchive(ctx context.Context) error {
 	last := map[ledger.BucketID]archive.Cut{}
 	var n uint64
@@ -111,7 +111,7 @@ func (a *audit) readArchive(ctx context.Context) error {
 			last[id] = c
 		}
 		a.progress("archive", n)
-		return a.seeFile(ctx, f)
+		return a.visitFile(ctx, f)
 	})
 	if schema.IsCorrupt(err) {
 		a.report(checkReadable, "%v: %v", err, schema.Unwrapped(err))
@@ -120,14 +120,14 @@ func (a *audit) readArchive(ctx context.Context) error {
 	a.count(uint64(len(a.order)), checkArchive)
 	for _, k := range a.order {
 		if c := last[k.ID]; c.To != k.begin.Seq || c.After != k.begin.Point {
-			a.report(checkArchive, "the ledger of bucket %s begins behind entry %d, and its last file of the archive ends with entry %d, or has other balances or another hash there", k.ID, k.begin.Seq, c.To)
+			a.report(checkArchive, "the ledger of bucket %s begins after entry %d, but its last archive file ends with entry %d or has different balances or a different hash", k.ID, k.begin.Seq, c.To)
 		}
 	}
 	return err
 }
 
-// seeFile looks whether a file is where it should be, and is the one that was written.
-func (a *audit) seeFile(ctx context.Context, f *schema.ArchiveFile) error {
+// visitFile checks that an archive file exists and has the recorded header.
+func (a *audit) visitFile(ctx context.Context, f *schema.ArchiveFile) error {
 	files := a.s.Archive()
 	if files == nil {
 		return nil
@@ -150,13 +150,12 @@ func (a *audit) seeFile(ctx context.Context, f *schema.ArchiveFile) error {
 	return nil
 }
 
-// replayArchive walks over the entries that have left, up to the last block that was written by the cutoff, if there is
-// one. The walk can go on
-// with those that are here.
+// replayArchive replays the archived blocks up to cutoff, or all of them if cutoff is zero. The walker can then
+// continue with the blocks in the store.
 func (s *Auditor) replayArchive(ctx context.Context, w *walker, cutoff time.Time) error {
 	old := s.ReadArchive()
 	defer old.Close()
-	bare := &schema.Keys{} // files have keys without the store's prefix
+	bare := &schema.Keys{} // keys in archive files have no store prefix
 	prefix := w.prefix
 	w.s, w.prefix = &Auditor{keys: bare}, bare.Table(schema.TableBlock).Bucket(w.bucket)
 	defer func() { w.s, w.prefix = s, prefix }()
@@ -169,10 +168,12 @@ func (s *Auditor) replayArchive(ctx context.Context, w *walker, cutoff time.Time
 	})
 }
 
-// left reports whether the budget's entries of a time have left for the archive. The two ends of a move are of one time.
-func (b *budgetAudit) left(ms int64) bool { return ms < schema.UnixMilli(b.until) }
+// isArchived reports whether the budget's entries with the given timestamp are archived. Both ends of a move share a
+// timestamp.
+func (b *budgetAudit) isArchived(ms int64) bool { return ms < schema.UnixMilli(b.until) }
 
-// was reports whether the budget can have been in a state: what it was is not known before the first entry that says so.
-func (b *budgetAudit) was(s ledger.BudgetState) bool {
+// mayBeIn reports whether the budget can be in state s at this point of the replay. After archiving, the state is
+// unknown until an entry sets it.
+func (b *budgetAudit) mayBeIn(s ledger.BudgetState) bool {
 	return b.state == s || b.state == 0 && !b.until.IsZero()
 }

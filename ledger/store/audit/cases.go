@@ -14,10 +14,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// caseID names a case of an attempt.
+// caseID identifies an attempt's case.
 type caseID struct{ tenant, subject string }
 
-// maxCases bounds how many attempts are compared with their cases.
+// maxCases limits the number of attempts that are compared with their cases.
 const maxCases = 1 << 18
 
 func (a *audit) expectCase(k ledger.OrderKey, attempt uint32) {
@@ -26,10 +26,10 @@ func (a *audit) expectCase(k ledger.OrderKey, attempt uint32) {
 	}
 }
 
-// readCases puts cases beside what they are about, and the attempts that say they have one beside their cases. Rows
-// were read before, so what a row says must have its case by now.
+// readCases checks cases against their subjects, and checks that each attempt flagged as having a case has one.
+// Reservations were read earlier, so their cases must exist by now.
 func (a *audit) readCases(ctx context.Context) error {
-	if err := a.judge(ctx, "cases", a.s.keys.Table(schema.TableCase).All(), a.seeCaseFiles); err != nil {
+	if err := a.scanPages(ctx, "cases", a.s.keys.Table(schema.TableCase).All(), a.visitCaseFiles); err != nil {
 		return err
 	}
 	a.rep.Cases = a.checks[checkCases].Checked
@@ -41,8 +41,8 @@ func (a *audit) readCases(ctx context.Context) error {
 	return nil
 }
 
-// seeCaseFiles judges whether each case stands in its lists, and whether an open one is about something that is there.
-func (a *audit) seeCaseFiles(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+// visitCaseFiles checks that each case is indexed and that the subject of each open case exists.
+func (a *audit) visitCaseFiles(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 	for _, row := range rows {
 		f.checked(checkReadable)
 		f.checked(checkCases)
@@ -71,27 +71,28 @@ func (a *audit) seeCaseFiles(r kv.Reader, rows []kv.KeyValue, f *findings) error
 		if c.State != casefile.Open {
 			continue
 		}
-		if there, err := a.stillThere(r, &c); err != nil {
+		if exists, err := a.subjectExists(r, &c); err != nil {
 			return err
-		} else if !there {
+		} else if !exists {
 			f.add(checkCases, "case %s of tenant %s is open, and what it is about is gone", c.ID(), c.Tenant)
 		}
 	}
 	return nil
 }
 
-// stillThere reports whether what a case is about is there. What reconciliation has found it alone can tell.
-func (a *audit) stillThere(r kv.Reader, c *casefile.Case) (bool, error) {
+// subjectExists reports whether the subject of a case still exists. It returns true for kinds that only
+// reconciliation can verify.
+func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 	var all []casefile.Case
-	some := func(rng kv.Range) (bool, error) {
+	hasRows := func(rng kv.Range) (bool, error) {
 		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
 		return len(rows) > 0, err
 	}
 	switch {
 	case c.Kind == casefile.DeadLetters:
-		return some(a.s.keys.DeadOf(work.Place{Tenant: c.Tenant, Queue: c.Subject}).All())
+		return hasRows(a.s.keys.DeadOf(work.Place{Tenant: c.Tenant, Queue: c.Subject}).All())
 	case c.Kind == casefile.EventsParked:
-		return some(a.s.keys.ParkedOf(schema.SinkID{Tenant: c.Tenant, Name: c.Subject}).All())
+		return hasRows(a.s.keys.ParkedOf(schema.SinkID{Tenant: c.Tenant, Name: c.Subject}).All())
 	case c.Kind == casefile.LateCommit, c.Kind == casefile.UnpaidWork:
 		rows, _, err := r.Range(a.s.keys.OrderPrefix(c.Tenant, c.Order).All(), kv.RangeOptions{}).Wait()
 		if err != nil {
@@ -100,7 +101,7 @@ func (a *audit) stillThere(r kv.Reader, c *casefile.Case) (bool, error) {
 		for _, row := range rows {
 			res, err := a.s.keys.DecodeReservationRow(row)
 			if err != nil {
-				return true, nil //nolint:nilerr // the reservations' own pages say so
+				return true, nil //nolint:nilerr // reported as an audit problem
 			}
 			for i := range res.Attempts {
 				all = append(all, casefile.OfAttempt(res.Key, &res.Attempts[i])...)
@@ -133,26 +134,26 @@ func (a *audit) stillThere(r kv.Reader, c *casefile.Case) (bool, error) {
 		all = q.Cases()
 	case c.Kind == casefile.MissingHere:
 		var err error
-		if all, err = a.ofStatements(r, c); err != nil {
+		if all, err = a.statementCases(r, c); err != nil {
 			return false, err
 		}
 	case c.Kind == casefile.UnappliedReport:
-		return some(a.s.keys.PaymentBacklogOf(c.Tenant, c.Subject))
+		return hasRows(a.s.keys.PaymentBacklogOf(c.Tenant, c.Subject))
 	case c.Kind < casefile.ChainBreak:
-		paid, err := a.paymentsOf(r, c.Tenant, c.Order)
+		payments, err := a.paymentsOf(r, c.Tenant, c.Order)
 		if err != nil {
 			return false, err
 		}
-		all = payment.Cases(paid)
+		all = payment.Cases(payments)
 	default:
 		return true, nil
 	}
 	return slices.ContainsFunc(all, func(o casefile.Case) bool { return o.ID() == c.ID() }), nil
 }
 
-// ofStatements are the cases of the statements that a case may be about: its subject is CHANNEL/STATEMENT, and both names
-// may have slashes.
-func (a *audit) ofStatements(r kv.Reader, c *casefile.Case) (all []casefile.Case, err error) {
+// statementCases returns the cases of every statement that c may refer to. The subject is CHANNEL/STATEMENT, and both
+// parts may contain slashes.
+func (a *audit) statementCases(r kv.Reader, c *casefile.Case) (all []casefile.Case, err error) {
 	for i := range c.Subject {
 		if c.Subject[i] != '/' {
 			continue
@@ -168,8 +169,8 @@ func (a *audit) ofStatements(r kv.Reader, c *casefile.Case) (all []casefile.Case
 	return all, nil
 }
 
-// seeCases judges whether cases are there, and open unless a person has closed them.
-func (a *audit) seeCases(r kv.Reader, all []casefile.Case, f *findings) error {
+// expectOpenCases checks that the given cases exist and are open or dismissed.
+func (a *audit) expectOpenCases(r kv.Reader, all []casefile.Case, f *findings) error {
 	for _, want := range all {
 		f.checked(checkCases)
 		c, err := a.s.cases.Named(r, want.Tenant, want.ID())

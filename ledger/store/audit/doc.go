@@ -1,38 +1,31 @@
-// Package audit proves what a store has written, and makes again what can be derived
-// from it. It reads through ledger/store/views and the parts below; nothing of a store
-// that runs commands imports it but to hand out its Auditor.
+// Package audit verifies a store's data and rebuilds derived data. It reads through ledger/store/views and lower
+// layers. The command path imports it only to expose the [Auditor].
 //
-//	Audit    every invariant over all tenants (audit.go and a file for each phase)
-//	Replay   a budget's entries added up, now or at a cutoff
-//	Verify   the same for one bucket, step by step, beside the traffic
-//	Rebuild  the expiry index, from the reservations
-//	Recount  the counters of queues, facts and sinks, from their rows
+//   - [Auditor.Audit] checks every invariant across all tenants.
+//   - [Auditor.Replay] sums a budget's entries, now or at a cutoff.
+//   - [Auditor.VerifyNext] verifies one bucket incrementally, under traffic.
+//   - [Auditor.RebuildExpiry] rebuilds the expiry index from the reservations.
+//   - [Auditor.Recount] recomputes counters from their rows.
 //
-// # An audit
+// # How an audit works
 //
-// An audit reads the whole store and checks every invariant of the ledger on
-// it, while commands go on. It holds still nothing and locks nothing; what
-// makes its verdicts exact is what it compares:
+// An audit reads the whole store without locks while commands continue. Its results are exact because of the order in
+// which it reads:
 //
-//	1  vector        budgets and bucket rows, a few budgets per transaction. A
-//	                 bucket's row is a cut through its ledger: balances, number
-//	                 of the last entry, hash of the last block.
-//	2  ledger        the blocks up to each cut. They are immutable.
-//	3  reservations  rows, read after the cuts. Receipts are only ever added, so
-//	                 a row holds every receipt for an entry up to its bucket's
-//	                 cut; newer ones are told apart by their number.
-//	4  receipts, outbox, cases, allocations, expiry index: in the same way, after
-//	   the cuts.
-//	5  jobs, facts and payments: each with the rows that go with it, in one transaction.
-//	6  above: buckets that something newer than their cuts named, once more.
+//  1. Budgets and bucket rows, a few budgets per transaction. Each bucket row defines the bucket's cut: its balances,
+//     last sequence number and last block hash.
+//  2. The blocks up to each cut, which are immutable.
+//  3. Reservations. Receipts are append-only, so a row has the receipt of every entry up to the cut.
+//     Newer receipts are recognized by their sequence numbers.
+//  4. Budget receipts, the outbox, cases, allocations and the expiry index, in the same way.
+//  5. Tasks, facts and payments, each in one transaction with its related rows.
+//  6. Buckets that are referenced above their cuts, a second time.
 //
-// Entries and receipts, blocks and pointers, the two ends of a move are
-// compared as sets, by sums of 128-bit fingerprints over shards of the set: the
-// memory is constant however long the ledger is. Where a shard's sums differ,
-// an exact pass reads the same cut again and names the rows. See matcher.
+// Entries and receipts, blocks and pointers, and the two ends of each move are compared as sets, using sharded sums
+// of 128-bit fingerprints, so memory use is constant. If a shard's sums differ, an exact pass rereads the same cut
+// and identifies the rows. See matcher.
 //
-// What one cut cannot decide (a move between budgets whose cuts were taken in
-// different transactions, a command on a budget during the audit, a hold
-// settled between two reads) is read once more, in an order in which the
-// answer is certain, before it is called a problem.
+// Some mismatches can be races: a move between budgets that were read in different transactions, a budget command
+// during the audit, or a hold settled between two reads. These rows are reread in a race-free order before a problem
+// is reported.
 package audit

@@ -14,13 +14,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Row is a stored row as evidence has it: its key is without the store's prefix.
+// Row is a stored row whose key omits the store prefix.
 type Row = kv.KeyValue
 
-// Evidence gives the ledger of a bucket as it is stored: the bucket's row, and then block by block from that with an entry
-// on, up to the last one that the row knows of. Keys are without the store's prefix, as hashes are of them. see must not
-// keep the rows. Prove needs nothing else.
-func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, see func(rows []Row) error) error {
+// Evidence exports a bucket's raw ledger for Prove: first the bucket's row, then its blocks from the one that
+// contains seq up to the head. Keys omit the store prefix, as in block hashes. visit must not retain the rows.
+func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, visit func(rows []Row) error) error {
 	blocks := s.keys.BlocksUpTo(id, math.MaxUint64)
 	bucket := Row{Key: s.keys.Bucket(id)}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -33,7 +32,7 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 			return schema.Corrupt("bucket", fmt.Errorf("bucket %s has no row", id))
 		}
 		bucket.Value = bytes.Clone(raw)
-		if row, err := schema.DecodeBucket(id, raw); err == nil { // one that cannot be read is evidence, too
+		if row, err := schema.DecodeBucket(id, raw); err == nil { // an unreadable row is exported too
 			blocks = s.keys.BlocksUpTo(id, row.Seq)
 		}
 		rows, _, err := first.Wait()
@@ -50,7 +49,7 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 		for i := range rows {
 			rows[i].Key = s.keys.Relative(rows[i].Key)
 		}
-		return see(rows)
+		return visit(rows)
 	}
 	if err := bare([]Row{bucket}); err != nil {
 		return err
@@ -58,9 +57,9 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 	return s.db.Scan(ctx, blocks, bare)
 }
 
-// Prove replays what Evidence has given, without a store. Where that begins in the middle of a ledger, what was before is
-// taken from the first block's word for it. block, if not nil, sees each block that can be read. An error is that of rows,
-// or says that they are no evidence; what is wrong with the ledger is in the Problem.
+// Prove replays the output of Evidence without a store. If the rows start mid-ledger, the first block's starting
+// state is trusted. If block is not nil, it is called for each readable block. An error comes from rows or means that
+// they are not evidence; ledger inconsistencies are reported in the result's Problem.
 func Prove(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out BucketReplay, err error) {
 	var keys schema.Keys
 	var w *walker
@@ -75,8 +74,8 @@ func Prove(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out BucketRep
 				return out, errors.New("it does not begin with the row of a bucket")
 			}
 			row = at
-			w = (&Auditor{keys: &keys}).newWalker(out.Bucket, out.fault)
-			w.floor = math.MinInt64 // how much a wallet may owe is not in its ledger
+			w = (&Auditor{keys: &keys}).newWalker(out.Bucket, out.addProblem)
+			w.floor = math.MinInt64 // a wallet's debt cap is not in its ledger
 			continue
 		}
 		if !bytes.HasPrefix(at.Key, w.prefix) {
@@ -102,6 +101,6 @@ func Prove(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out BucketRep
 		out.Stored = stored.Balances
 	}
 	out.Seq, out.Entries, out.Replayed, out.Blocks, out.Head = w.seq, w.entries, w.sum, w.blocks, w.hash
-	out.Off = apart(out.Stored, out.Replayed)
+	out.Off = maxDifference(out.Stored, out.Replayed)
 	return out, nil
 }

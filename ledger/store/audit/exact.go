@@ -4,8 +4,7 @@ import (
 	"context"
 )
 
-// compare ends the audit: where a matcher's sides differ, the same cut is read
-// again and the rows on one side only are named.
+// compare is the last phase. If a matcher's sides differ, it runs exact passes and reports the unmatched rows.
 func (a *audit) compare(ctx context.Context) error {
 	a.count(a.rep.Entries, checkMoves)
 	a.rep.Events = a.rep.Entries
@@ -19,38 +18,38 @@ func (a *audit) compare(ctx context.Context) error {
 		{m: &a.moves, check: checkMoves},
 		{m: &a.pointers, check: checkOutbox},
 	}
-	left := false
+	remaining := false
 	for i := range matchers {
 		matchers[i].rest = matchers[i].m.differing()
-		left = left || len(matchers[i].rest) > 0
+		remaining = remaining || len(matchers[i].rest) > 0
 	}
-	for pass := 0; left && pass < maxExactPasses; pass++ {
-		left = false
+	for pass := 0; remaining && pass < maxExactPasses; pass++ {
+		remaining = false
 		for i := range matchers {
 			m := &matchers[i]
 			m.rest = m.m.pick(m.rest)
-			left = left || len(m.rest) > 0
+			remaining = remaining || len(m.rest) > 0
 		}
 		if err := a.exactPass(ctx); err != nil {
 			return err
 		}
 		for i := range matchers {
-			a.name(matchers[i].m, matchers[i].check)
+			a.reportUnmatched(matchers[i].m, matchers[i].check)
 		}
 	}
 	for i := range matchers {
 		for range matchers[i].rest {
-			a.problem(matchers[i].check, "there are more rows without their match than one audit names")
+			a.problem(matchers[i].check, "there are more unmatched rows than one audit can list")
 		}
 	}
 	return nil
 }
 
-// exactPass reads the cut again for the matchers alone.
+// exactPass rereads the cut, feeding only the matchers.
 func (a *audit) exactPass(ctx context.Context) error {
 	a.exact = true
 	defer func() { a.exact = false }()
-	for _, phase := range []func(context.Context) error{a.readLedger, a.readReservations, a.readOutbox, a.settleMoves, a.settleTrimmed} {
+	for _, phase := range []func(context.Context) error{a.readLedger, a.readReservations, a.readOutbox, a.resolveMoves, a.resolveTrimmed} {
 		if err := phase(ctx); err != nil {
 			return err
 		}
@@ -58,11 +57,11 @@ func (a *audit) exactPass(ctx context.Context) error {
 	return nil
 }
 
-// name reports what an exact pass found on one side only.
-func (a *audit) name(m *matcher, c checkID) {
+// reportUnmatched reports the rows that an exact pass found on only one side.
+func (a *audit) reportUnmatched(m *matcher, c checkID) {
 	for _, it := range m.unmatched() {
-		if k := a.buckets[it.peer]; c == checkMoves && k != nil && len(k.torn) > 0 {
-			continue // its other end may be among them
+		if k := a.buckets[it.peer]; c == checkMoves && k != nil && len(k.damaged) > 0 {
+			continue // the other end may be a damaged entry
 		}
 		for range max(it.n, -it.n) {
 			a.problem(c, it.text)

@@ -10,26 +10,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readFacts checks facts: against the inbox, their lists and the ledger, and
-// those against them.
+// readFacts cross-checks facts with the inbox, their indexes and the ledger.
 func (a *audit) readFacts(ctx context.Context) error {
-	if err := a.judge(ctx, "facts", a.s.keys.Table(schema.TableFact).All(), a.seeFacts); err != nil {
+	if err := a.scanPages(ctx, "facts", a.s.keys.Table(schema.TableFact).All(), a.visitFacts); err != nil {
 		return err
 	}
-	if err := a.judge(ctx, "inbox", a.s.keys.Table(schema.TableInbox).All(), a.seeInbox); err != nil {
+	if err := a.scanPages(ctx, "inbox", a.s.keys.Table(schema.TableInbox).All(), a.visitInbox); err != nil {
 		return err
 	}
 	return a.countFacts(ctx)
 }
 
-// storedFact is a fact of a page and the rows that go with it.
+// storedFact is a fact with pending reads of its inbox and index rows.
 type storedFact struct {
 	fact.Row
 	inbox, list, due kv.Value
 }
 
-// seeFacts judges facts and the rows of their lists.
-func (a *audit) seeFacts(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+// visitFacts checks a page of fact rows and state index rows.
+func (a *audit) visitFacts(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 	var facts []storedFact
 	var lists []kv.KeyValue
 	for _, row := range rows {
@@ -57,16 +56,16 @@ func (a *audit) seeFacts(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 		}
 		facts = append(facts, st)
 	}
-	paid := benefits{}
+	cache := reservationCache{}
 	for i := range facts {
-		if err := a.judgeFact(r, &facts[i], paid, f); err != nil {
+		if err := a.checkFact(r, &facts[i], cache, f); err != nil {
 			return err
 		}
 	}
-	return a.seeListed(r, lists, f)
+	return a.visitFactStateIndex(r, lists, f)
 }
 
-func (a *audit) judgeFact(r kv.Reader, st *storedFact, paid benefits, f *findings) error {
+func (a *audit) checkFact(r kv.Reader, st *storedFact, cache reservationCache, f *findings) error {
 	if v, ok, err := st.inbox.Wait(); err != nil {
 		return err
 	} else if order, derr := schema.DecodeInbox(v); !ok || derr != nil || order != st.Order {
@@ -81,25 +80,24 @@ func (a *audit) judgeFact(r kv.Reader, st *storedFact, paid benefits, f *finding
 		if _, ok, err := st.due.Wait(); err != nil {
 			return err
 		} else if !ok {
-			f.add(checkFacts, "fact %s of tenant %s waits and has no place in the due-index: nobody looks at it again", st.ID, st.Tenant)
+			f.add(checkFacts, "fact %s of tenant %s is pending and missing from the due-index: it will not be retried", st.ID, st.Tenant)
 		}
 	}
-	return a.judgeEffects(r, &st.Row, paid, f)
+	return a.checkFactEffects(r, &st.Row, cache, f)
 }
 
-// benefits are the reservations that a page's facts name. Many facts may be about
-// one order, and each reservation is read and decoded once for all of them.
-type benefits map[ledger.OrderKey]*benefit
+// reservationCache holds the reservations referenced by a page of facts, so each is read and decoded only once.
+type reservationCache map[ledger.OrderKey]*cachedReservation
 
-type benefit struct {
+type cachedReservation struct {
 	row        kv.Value
 	read       bool
-	res        *ledger.Reservation // nil where there is none
+	res        *ledger.Reservation // nil if absent
 	unreadable bool
 }
 
-// of gives a reservation that was asked for, once its row is there.
-func (b benefits) of(k ledger.OrderKey) (*benefit, error) {
+// get waits for and decodes a reservation whose read was already started.
+func (b reservationCache) get(k ledger.OrderKey) (*cachedReservation, error) {
 	p := b[k]
 	if p.read {
 		return p, nil
@@ -115,26 +113,25 @@ func (b benefits) of(k ledger.OrderKey) (*benefit, error) {
 	return p, nil
 }
 
-// judgeEffects looks for what a fact says it did among the receipts, which are
-// only ever added.
-func (a *audit) judgeEffects(r kv.Reader, row *fact.Row, paid benefits, f *findings) error {
+// checkFactEffects checks that each effect of a fact has a receipt. Receipts are append-only.
+func (a *audit) checkFactEffects(r kv.Reader, row *fact.Row, cache reservationCache, f *findings) error {
 	key := func(e *fact.Effect) ledger.OrderKey {
 		return ledger.OrderKey{Tenant: row.Tenant, Order: row.Order, Benefit: e.Benefit}
 	}
 	for i := range row.Effects {
-		if k := key(&row.Effects[i]); paid[k] == nil {
-			paid[k] = &benefit{row: r.Get(a.s.keys.Reservation(k))}
+		if k := key(&row.Effects[i]); cache[k] == nil {
+			cache[k] = &cachedReservation{row: r.Get(a.s.keys.Reservation(k))}
 		}
 	}
 	for i := range row.Effects {
 		e := &row.Effects[i]
 		f.checked(checkEffects)
-		p, err := paid.of(key(e))
+		p, err := cache.get(key(e))
 		if err != nil {
 			return err
 		}
 		if p.unreadable || p.res != nil && p.res.Archive != 0 {
-			continue // the reservations' own pages say so, or it has left for the archive
+			continue // reported by readReservations, or archived
 		}
 		var at *ledger.Attempt
 		if p.res != nil {
@@ -148,17 +145,17 @@ func (a *audit) judgeEffects(r kv.Reader, row *fact.Row, paid benefits, f *findi
 	return nil
 }
 
-// seeListed judges rows of the lists by state.
-func (a *audit) seeListed(r kv.Reader, rows []kv.KeyValue, f *findings) error {
-	return a.seeNamed(r, rows, f, "list", func(k []byte) (string, fact.ID, error) {
+// visitFactStateIndex checks rows of the state index.
+func (a *audit) visitFactStateIndex(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+	return a.visitFactIndex(r, rows, f, "list", func(k []byte) (string, fact.ID, error) {
 		order, id, _, err := a.s.keys.ReadFactState(k)
 		return order, id, err
 	}, func(row *fact.Row) schema.Key { return a.s.keys.FactState(row) })
 }
 
-// seeDueFacts judges rows of the due-index.
-func (a *audit) seeDueFacts(r kv.Reader, rows []kv.KeyValue, f *findings) error {
-	return a.seeNamed(r, rows, f, "due-index", func(k []byte) (string, fact.ID, error) {
+// visitDueFacts checks rows of the due index.
+func (a *audit) visitDueFacts(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+	return a.visitFactIndex(r, rows, f, "due-index", func(k []byte) (string, fact.ID, error) {
 		order, id, _, err := a.s.keys.ReadFactDue(k)
 		return order, id, err
 	}, func(row *fact.Row) schema.Key {
@@ -169,17 +166,17 @@ func (a *audit) seeDueFacts(r kv.Reader, rows []kv.KeyValue, f *findings) error 
 	})
 }
 
-// seeNamed judges rows that each name a fact, by the place that the fact has.
-func (a *audit) seeNamed(
-	r kv.Reader, rows []kv.KeyValue, f *findings, what string, read func([]byte) (string, fact.ID, error), place func(*fact.Row) schema.Key,
+// visitFactIndex checks that each index row points to an existing fact and equals that fact's indexKey.
+func (a *audit) visitFactIndex(
+	r kv.Reader, rows []kv.KeyValue, f *findings, what string, read func([]byte) (string, fact.ID, error), indexKey func(*fact.Row) schema.Key,
 ) error {
-	type named struct {
+	type indexRef struct {
 		order string
 		id    fact.ID
 		row   kv.Value
 		at    []byte
 	}
-	var all []named
+	var all []indexRef
 	for _, row := range rows {
 		order, id, err := read(row.Key)
 		f.checked(checkFacts)
@@ -188,7 +185,7 @@ func (a *audit) seeNamed(
 			f.add(checkReadable, "%s key %x cannot be read", what, row.Key)
 			continue
 		}
-		all = append(all, named{order, id, r.Get(a.s.keys.Fact(order, id)), row.Key})
+		all = append(all, indexRef{order, id, r.Get(a.s.keys.Fact(order, id)), row.Key})
 	}
 	for i := range all {
 		n := &all[i]
@@ -202,17 +199,17 @@ func (a *audit) seeNamed(
 		}
 		row, err := schema.DecodeFact(n.order, n.id, raw)
 		if err != nil {
-			continue // the facts' own pages say so
+			continue // reported by visitFacts
 		}
-		if string(place(&row)) != string(n.at) {
-			f.add(checkFacts, "fact %s of tenant %s is %s and has another place in the %s, too", n.id, n.id.Tenant, row.State, what)
+		if string(indexKey(&row)) != string(n.at) {
+			f.add(checkFacts, "fact %s of tenant %s is %s and has a stale row in the %s", n.id, n.id.Tenant, row.State, what)
 		}
 	}
 	return nil
 }
 
-// seeInbox judges whether each inbox row has its fact.
-func (a *audit) seeInbox(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+// visitInbox checks that each inbox row has a fact.
+func (a *audit) visitInbox(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 	for _, row := range rows {
 		id, ok, err := a.s.keys.ReadInbox(row.Key)
 		f.checked(checkReadable)
@@ -221,7 +218,7 @@ func (a *audit) seeInbox(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 			continue
 		}
 		if !ok {
-			continue // another consumer's
+			continue // not a fact
 		}
 		f.checked(checkFacts)
 		order, err := schema.DecodeInbox(row.Value)
@@ -238,8 +235,7 @@ func (a *audit) seeInbox(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 	return nil
 }
 
-// countFacts compares the gauges with the lists, where they can be counted in
-// one transaction.
+// countFacts compares the gauges with the state index, if it fits in one transaction.
 func (a *audit) countFacts(ctx context.Context) error {
 	var f findings
 	err := a.s.db.Read(ctx, func(r kv.Reader) error {
@@ -252,7 +248,7 @@ func (a *audit) countFacts(ctx context.Context) error {
 			}
 			gauges[st] = schema.DecodeCount(v)
 		}
-		left := maxCounted
+		remaining := maxCounted
 		rng := a.s.keys.Table(schema.TableFact).All()
 		rng.Begin = a.s.keys.Table(schema.TableFact).Str("").All().End
 		for {
@@ -265,13 +261,13 @@ func (a *audit) countFacts(ctx context.Context) error {
 			}
 			tenant, _, err := a.s.keys.InFactTable(rows[0].Key)
 			if err != nil {
-				return nil //nolint:nilerr // the facts' pages say so
+				return nil //nolint:nilerr // reported as an audit problem
 			}
-			listed, _, err := r.Range(a.s.keys.FactLists(tenant).All(), kv.RangeOptions{Limit: left + 1}).Wait()
+			listed, _, err := r.Range(a.s.keys.FactLists(tenant).All(), kv.RangeOptions{Limit: remaining + 1}).Wait()
 			if err != nil {
 				return err
 			}
-			if left -= len(listed) + 1; left < 0 {
+			if remaining -= len(listed) + 1; remaining < 0 {
 				return nil // too many to count in one transaction
 			}
 			for _, row := range listed {
@@ -290,7 +286,7 @@ func (a *audit) countFacts(ctx context.Context) error {
 		return nil
 	})
 	if err == nil {
-		a.tell(&f)
+		a.flush(&f)
 	}
 	return err
 }

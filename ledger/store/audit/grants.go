@@ -14,29 +14,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// grantSum is what entries and receipts up to the cut say of one grant.
+// grantSum holds a grant's totals from the entries and receipts up to the cut.
 type grantSum struct {
-	left int64
-	// lost is the sum of its breakage, less what late successes restored.
+	remaining int64
+	// lost is the total breakage, minus the amounts that late commits restored.
 	lost int64
-	// back is the latest expiry with which money came back to it.
-	back time.Time
+	// refundExpiry is the latest expiry among refunds to the grant.
+	refundExpiry time.Time
 }
 
-// overdrawn is a new commitment that left a wallet below its overdraft.
+// overdrawn is a charge, hold or settlement that took a wallet past its overdraft.
 type overdrawn struct {
-	kind        ledger.EntryType
-	took, after int64
+	kind          ledger.EntryType
+	amount, after int64
 }
 
-// maxOverdrawn bounds how many such entries of one wallet are compared with their receipts.
+// maxOverdrawn limits the overdrawn entries per wallet that are compared with their receipts.
 const maxOverdrawn = 1 << 18
 
 func (a *audit) reportOverdrawn(k *bucketAudit, seq uint64, o overdrawn) {
 	a.report(checkLegal, "after entry %d of bucket %s, a %s, available is %d; its overdraft is %d", seq, k.ID, o.kind, o.after, k.budget.Policy.Overdraft)
 }
 
-// grantOf finds what is known of a grant of a wallet.
+// grantOf returns a grant's totals, creating them if needed.
 func (k *bucketAudit) grantOf(seq uint64) *grantSum {
 	if k.grants == nil {
 		k.grants = map[uint64]*grantSum{}
@@ -47,50 +47,50 @@ func (k *bucketAudit) grantOf(seq uint64) *grantSum {
 	return k.grants[seq]
 }
 
-// seeGiven takes in an entry by which a wallet got a grant's money or lost it.
-func (a *audit) seeGiven(k *bucketAudit, e *schema.RawEntry) {
+// visitGrantEntry records an entry that adds money to a grant or removes it.
+func (a *audit) visitGrantEntry(k *bucketAudit, e *schema.RawEntry) {
 	if e.Kind == ledger.EntryBreakage && (e.RefersTo == 0 || e.Delta != (ledger.Balances{Funded: e.Delta.Funded, Available: e.Delta.Funded})) {
-		a.report(checkGrants, "entry %d of bucket %s is a %s of grant %d with a change of %s", e.Seq, k.ID, e.Kind, e.RefersTo, sums(e.Delta))
+		a.report(checkGrants, "entry %d of bucket %s is a %s of grant %d with a change of %s", e.Seq, k.ID, e.Kind, e.RefersTo, formatBalances(e.Delta))
 	}
 	if e.RefersTo != 0 && !a.exact {
 		sum := k.grantOf(e.RefersTo)
-		sum.left += e.Delta.Funded
+		sum.remaining += e.Delta.Funded
 		if e.Kind == ledger.EntryBreakage {
 			sum.lost -= e.Delta.Funded
 		}
 	}
 }
 
-// seePaid takes in what a receipt says that grants paid, or got back.
-func (k *bucketAudit) seePaid(rc *ledger.Receipt) {
+// applyGrantUsage records the amounts that a receipt drew from or refunded to grants.
+func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 	paid := int64(0)
 	for i := range rc.Grants {
 		g := &rc.Grants[i]
 		paid += g.Amount
 		sum := k.grantOf(g.Seq)
-		sum.left -= g.Amount
-		if g.Amount < 0 && g.Expires.After(sum.back) {
-			sum.back = g.Expires
+		sum.remaining -= g.Amount
+		if g.Amount < 0 && g.Expires.After(sum.refundExpiry) {
+			sum.refundExpiry = g.Expires
 		}
 	}
-	if paid > 0 && k.overdrawn[rc.Outcome.Seq].took == paid {
+	if paid > 0 && k.overdrawn[rc.Outcome.Seq].amount == paid {
 		delete(k.overdrawn, rc.Outcome.Seq)
 	}
 }
 
-// checkGrants compares the grants of each wallet with what was given, spent, refunded and lost.
+// checkGrants compares each wallet's grants with the amounts granted, spent, refunded and expired.
 func (a *audit) checkGrants(ctx context.Context) error {
 	for _, k := range a.order {
 		for _, seq := range slices.Sorted(maps.Keys(k.overdrawn)) {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
 		}
-		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.torn) > 0 { // what they paid may have left
+		if k.Grants == nil && k.grants == nil || k.begin.Seq > 0 || len(k.damaged) > 0 { // usage may be archived or damaged
 			continue
 		}
 		a.count(uint64(len(k.grants)), checkGrants)
-		left, lapsed := map[uint64]int64{}, map[uint64]int64{}
+		remaining, lapsed := map[uint64]int64{}, map[uint64]int64{}
 		for i := range k.Grants {
-			left[k.Grants[i].Seq] += k.Grants[i].Amount
+			remaining[k.Grants[i].Seq] += k.Grants[i].Amount
 			k.grantOf(k.Grants[i].Seq)
 		}
 		for _, l := range k.Lapsed {
@@ -102,9 +102,9 @@ func (a *audit) checkGrants(ctx context.Context) error {
 				a.report(checkGrants, "grant %d of wallet %s of tenant %s lists %d as lapsed, its net breakage is %d",
 					seq, k.ID.Budget, k.ID.Budget.Tenant, lapsed[seq], sum.lost)
 			}
-			if left[seq] != sum.left {
+			if remaining[seq] != sum.remaining {
 				a.report(checkGrants, "grant %d of wallet %s of tenant %s has %d left, its entries and receipts make that %d",
-					seq, k.ID.Budget, k.ID.Budget.Tenant, left[seq], sum.left)
+					seq, k.ID.Budget, k.ID.Budget.Tenant, remaining[seq], sum.remaining)
 			}
 		}
 		if err := a.checkTerms(ctx, k); err != nil {
@@ -114,29 +114,29 @@ func (a *audit) checkGrants(ctx context.Context) error {
 	return nil
 }
 
-// checkTerms compares the terms of a wallet's grants with the commands that gave them, and
-// looks for their rows in the expiry index.
+// checkTerms compares the terms of a wallet's grants with the commands that created them, and checks that their
+// expiries are indexed.
 func (a *audit) checkTerms(ctx context.Context, k *bucketAudit) error {
 	for _, g := range k.Grants {
-		var why string
+		var violation string
 		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			why, err = a.judgeTerms(r, k, &g)
+			violation, err = a.validateTerms(r, k, &g)
 			return err
 		})
 		if schema.IsCorrupt(err) {
-			why, err = schema.Unwrapped(err).Error(), nil
+			violation, err = schema.Unwrapped(err).Error(), nil
 		}
 		if err != nil {
 			return err
 		}
-		if why != "" {
-			a.report(checkGrants, "grant %d (%s) of wallet %s of tenant %s %s", g.Seq, g.Key, k.ID.Budget, k.ID.Budget.Tenant, why)
+		if violation != "" {
+			a.report(checkGrants, "grant %d (%s) of wallet %s of tenant %s %s", g.Seq, g.Key, k.ID.Budget, k.ID.Budget.Tenant, violation)
 		}
 	}
 	return nil
 }
 
-func (a *audit) judgeTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string, error) {
+func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string, error) {
 	row, receipt := r.Get(a.s.keys.Bucket(k.ID)), r.Get(a.s.keys.Receipt(k.ID.Budget.Tenant, g.Key))
 	raw, ok, err := receipt.Wait()
 	if err != nil {
@@ -149,7 +149,7 @@ func (a *audit) judgeTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string
 	if err != nil {
 		return "", schema.Corrupt("budget receipt", err)
 	}
-	if rc.Budget != k.ID.Budget || !rc.Gave(g, k.grantOf(g.Seq).back) {
+	if rc.Budget != k.ID.Budget || !rc.Gave(g, k.grantOf(g.Seq).refundExpiry) {
 		return "has other terms than it was given with", nil
 	}
 	if g.Expires.IsZero() {
@@ -160,16 +160,16 @@ func (a *audit) judgeTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string
 	}
 	now, err := schema.DecodeBucket(k.ID, raw)
 	if err != nil || !slices.ContainsFunc(now.Grants, func(o ledger.Grant) bool { return o.Seq == g.Seq && o.Expires.Equal(g.Expires) }) {
-		return "", nil //nolint:nilerr // the vector says what cannot be read; the grant has ended since
+		return "", nil //nolint:nilerr // readSnapshot reports unreadable rows, or the grant has ended
 	}
-	named, err := a.s.dueAt(r, k.ID, schema.DueSecond(g.Expires), schema.DueGrants)
-	if err != nil || named {
+	indexed, err := a.s.hasDueItem(r, k.ID, schema.DueSecond(g.Expires), schema.DueGrants)
+	if err != nil || indexed {
 		return "", err
 	}
-	return fmt.Sprintf("expires at %s and no expiry row says so (remedy: coffer expiry rebuild)", stamp(schema.UnixMilli(g.Expires))), nil
+	return fmt.Sprintf("expires at %s and no expiry row says so (remedy: coffer expiry rebuild)", formatMillis(schema.UnixMilli(g.Expires))), nil
 }
 
-// rebuildGrants writes the rows of the expiry index that wallets need for their grants.
+// rebuildGrants writes the expiry index rows of all wallet grants.
 func (s *Auditor) rebuildGrants(ctx context.Context) error {
 	run := rand.Uint64()>>2 | 1
 	return s.db.Scan(ctx, s.keys.Table(schema.TableBucket).All(), func(rows []kv.KeyValue) error {
@@ -183,7 +183,7 @@ func (s *Auditor) rebuildGrants(ctx context.Context) error {
 			id := k.Bucket()
 			b, err := schema.DecodeBucket(id, row.Value)
 			if err != nil || k.End() != nil {
-				continue // nothing of it expires; an audit names it
+				continue // skip the unreadable row; an audit reports it
 			}
 			for i := range b.Grants {
 				if g := &b.Grants[i]; !g.Expires.IsZero() {

@@ -12,32 +12,31 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// maxOpenHolds is how many holds are kept in memory, 16 bytes each; with more,
-// the expiry index is read once for each so many.
+// maxOpenHolds is the number of holds kept in memory, at 16 bytes each. The expiry index is scanned once per batch of
+// this size.
 const maxOpenHolds = 1 << 22
 
-// dueSlack is how much later than its expiry a hold may be due in the index:
-// the coarsest grain of DueAt, and rounding.
+// dueSlack is the maximum delay, in seconds, between a hold's expiry and its due time in the index: the coarsest
+// granularity of DueAt plus rounding.
 const dueSlack = 61
 
-// openHold is a hold that a reservation row spoke of.
+// openHold is a hold found in a reservation row.
 type openHold struct {
 	hash uint64
-	// due is the first second at which the index may name it; 0 once it did.
+	// due is the earliest valid due second, or 0 once the hold is found in the index.
 	due int64
 }
 
-// openHolds collects holds between two readings of the expiry index.
+// openHolds collects holds between scans of the expiry index.
 type openHolds struct {
 	list []openHold
-	// begin and end bound the rows they came from.
+	// begin and end delimit the reservation rows that the holds came from.
 	begin, end []byte
 }
 
-// keepHolds takes in the holds of a row. Rows are read before the index: a
-// hold that is in a row had its index row by then, and loses it only when it
-// is settled, or extended and named in another.
-func (a *audit) keepHolds(res *ledger.Reservation) {
+// collectHolds collects a reservation's holds. Reservations are read before the index, so each hold's index row
+// already exists. It disappears only if the hold is settled or extended.
+func (a *audit) collectHolds(res *ledger.Reservation) {
 	if a.exact {
 		return
 	}
@@ -49,9 +48,8 @@ func (a *audit) keepHolds(res *ledger.Reservation) {
 	}
 }
 
-// holdsPage ends a page of rows: when enough holds are collected, the index is
-// read.
-func (a *audit) holdsPage(ctx context.Context, rows []kv.KeyValue) error {
+// endHoldsPage is called after each page of reservations. It scans the index once enough holds are collected.
+func (a *audit) endHoldsPage(ctx context.Context, rows []kv.KeyValue) error {
 	if a.exact {
 		return nil
 	}
@@ -67,11 +65,11 @@ func (a *audit) holdsPage(ctx context.Context, rows []kv.KeyValue) error {
 }
 
 func (a *audit) holdHash(b ledger.BucketID, order, benefit string, attempt uint32) uint64 {
-	h := a.hashPlace(b)
+	h := a.bucketHash(b)
 	return maphash.Bytes(a.fp.seeds[0], a.fp.start('X').u(h).str(order).str(benefit).u(uint64(attempt)).buf)
 }
 
-// checkHolds reads the expiry index and looks for the holds collected so far.
+// checkHolds scans the expiry index for the holds collected so far.
 func (a *audit) checkHolds(ctx context.Context) error {
 	o := &a.open
 	if len(o.list) == 0 {
@@ -82,9 +80,9 @@ func (a *audit) checkHolds(ctx context.Context) error {
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableExpiry).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			n++
-			due, bucket, err := a.s.keys.DueOf(row.Key, a.shared)
+			due, bucket, err := a.s.keys.DueOf(row.Key, a.interned)
 			if err == nil {
-				err = schema.EachDue(row.Value, a.shared, func(it schema.DueItem) { o.name(a.holdHash(bucket, it.Order, it.Benefit, it.Attempt), due) })
+				err = schema.EachDue(row.Value, a.interned, func(it schema.DueItem) { o.markIndexed(a.holdHash(bucket, it.Order, it.Benefit, it.Attempt), due) })
 			}
 			if err != nil {
 				a.report(checkReadable, "expiry row %x cannot be read: %v", row.Key, err)
@@ -96,13 +94,13 @@ func (a *audit) checkHolds(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = a.missingHolds(ctx)
+	err = a.recheckHolds(ctx)
 	a.open = openHolds{list: a.open.list[:0]}
 	return err
 }
 
-// name marks a hold as named by an index row that is due in its bounds.
-func (o *openHolds) name(hash uint64, due int64) {
+// markIndexed marks a hold as found if the index row's due time is valid for it.
+func (o *openHolds) markIndexed(hash uint64, due int64) {
 	i, _ := slices.BinarySearchFunc(o.list, hash, func(h openHold, v uint64) int { return cmp.Compare(h.hash, v) })
 	for ; i < len(o.list) && o.list[i].hash == hash; i++ {
 		if h := &o.list[i]; h.due != 0 && due >= h.due && due <= h.due+dueSlack {
@@ -111,9 +109,8 @@ func (o *openHolds) name(hash uint64, due int64) {
 	}
 }
 
-// missingHolds reads the rows again whose holds no index row named, and judges
-// each together with the index rows it should have, in one transaction.
-func (a *audit) missingHolds(ctx context.Context) error {
+// recheckHolds rereads the holds that were not found in the index and checks each with checkHold.
+func (a *audit) recheckHolds(ctx context.Context) error {
 	missing := map[uint64]bool{}
 	for _, h := range a.open.list {
 		if h.due != 0 {
@@ -129,7 +126,7 @@ func (a *audit) missingHolds(ctx context.Context) error {
 			if !missing[a.holdHash(h.attempt.Leg.Bucket, h.key.Order, h.key.Benefit, h.attempt.Number)] {
 				continue
 			}
-			if err := a.judgeHold(ctx, h.key, h.attempt.Number); err != nil {
+			if err := a.checkHold(ctx, h.key, h.attempt.Number); err != nil {
 				return err
 			}
 		}
@@ -137,12 +134,12 @@ func (a *audit) missingHolds(ctx context.Context) error {
 	})
 }
 
-// judgeHold decides in one transaction whether a hold is missing in the index.
-func (a *audit) judgeHold(ctx context.Context, k ledger.OrderKey, number uint32) error {
+// checkHold reads a hold and its index rows in one transaction and reports the hold if it is not indexed.
+func (a *audit) checkHold(ctx context.Context, k ledger.OrderKey, number uint32) error {
 	var at *ledger.Attempt
-	var named bool
+	var indexed bool
 	err := a.s.db.Read(ctx, func(r kv.Reader) error {
-		at, named = nil, false
+		at, indexed = nil, false
 		v, ok, err := r.Get(a.s.keys.Reservation(k)).Wait()
 		if err != nil || !ok {
 			return err
@@ -154,39 +151,38 @@ func (a *audit) judgeHold(ctx context.Context, k ledger.OrderKey, number uint32)
 		if at = res.Attempt(number); at == nil || at.State != ledger.StateReserved {
 			return nil
 		}
-		named, err = a.s.namedInIndex(r, k, at)
+		indexed, err = a.s.isIndexed(r, k, at)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	if at != nil && at.State == ledger.StateReserved && !named {
+	if at != nil && at.State == ledger.StateReserved && !indexed {
 		a.report(checkExpiry, "reservation %s of tenant %s, attempt %d holds %d of bucket %s until %s and no expiry row names it",
 			k, k.Tenant, number, at.Leg.Held, at.Leg.Bucket, views.Until(&ledger.Outcome{Expires: at.Expires}))
 	}
 	return nil
 }
 
-// namedInIndex looks for a hold in the index rows of its bucket that are due
-// within its bounds.
-func (s *Auditor) namedInIndex(r kv.Reader, k ledger.OrderKey, at *ledger.Attempt) (bool, error) {
+// isIndexed reports whether a hold is in the expiry index under any valid due time.
+func (s *Auditor) isIndexed(r kv.Reader, k ledger.OrderKey, at *ledger.Attempt) (bool, error) {
 	due, last := schema.DueSecond(at.Expires), int64(0)
-	for _, grain := range [...]int64{1, 5, 60} { // as dueAt rounds
-		sec := (due + grain - 1) / grain * grain
+	for _, granularity := range [...]int64{1, 5, 60} { // the granularities of schema.DueAt
+		sec := (due + granularity - 1) / granularity * granularity
 		if sec == last {
 			continue
 		}
 		last = sec
-		named, err := s.dueAt(r, at.Leg.Bucket, sec, schema.DueItem{Order: k.Order, Benefit: k.Benefit, Attempt: at.Number})
-		if err != nil || named {
-			return named, err
+		indexed, err := s.hasDueItem(r, at.Leg.Bucket, sec, schema.DueItem{Order: k.Order, Benefit: k.Benefit, Attempt: at.Number})
+		if err != nil || indexed {
+			return indexed, err
 		}
 	}
 	return false, nil
 }
 
-// dueAt reports whether an index row of a bucket that is due in a second names an item.
-func (s *Auditor) dueAt(r kv.Reader, b ledger.BucketID, second int64, it schema.DueItem) (bool, error) {
+// hasDueItem reports whether a bucket's expiry rows for the given second list an item.
+func (s *Auditor) hasDueItem(r kv.Reader, b ledger.BucketID, second int64, it schema.DueItem) (bool, error) {
 	at := s.keys.Table(schema.TableExpiry).Uint(schema.SlotOf(b)).Uint(uint64(second)).Bucket(b)
 	rows, _, err := r.Range(at.All(), kv.RangeOptions{}).Wait()
 	if err != nil {

@@ -10,21 +10,21 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// A ledger that was tampered with is never mended. Once a person has acknowledged just what is wrong with it, the audit
-// lists that as known, and does without the entries that are gone: receipts, pointers and moves that name them are no
-// problems of their own. All else about the bucket is checked as ever.
+// A tampered ledger is never repaired. Once an operator acknowledges the exact damage, the audit lists it as known
+// and ignores the receipts, pointers and moves that reference the affected entries. All other checks on the bucket
+// still apply.
 
-// span is a range of entries.
+// span is an inclusive range of sequence numbers.
 type span struct{ first, last uint64 }
 
-// isTorn reports whether an entry is known to be missing, or not to be the one that was written.
-func (k *bucketAudit) isTorn(seq uint64) bool {
-	return k != nil && slices.ContainsFunc(k.torn, func(s span) bool { return s.first <= seq && seq <= s.last })
+// isDamaged reports whether an entry is known to be missing or altered.
+func (k *bucketAudit) isDamaged(seq uint64) bool {
+	return k != nil && slices.ContainsFunc(k.damaged, func(s span) bool { return s.first <= seq && seq <= s.last })
 }
 
-// reportOf is what is told of the faults in a bucket's ledger: nothing but one line, where they are the very ones that a
-// person has acknowledged.
-func (a *audit) reportOf(ctx context.Context, k *bucketAudit) (func(checkID, string, ...any), error) {
+// reporterFor returns the function that reports problems in a bucket's ledger. If an operator acknowledged exactly
+// these problems, it adds a line to Report.Known and returns a no-op.
+func (a *audit) reporterFor(ctx context.Context, k *bucketAudit) (func(checkID, string, ...any), error) {
 	var closed []casefile.Case
 	err := a.s.db.Read(ctx, func(r kv.Reader) error {
 		closed = nil
@@ -43,14 +43,14 @@ func (a *audit) reportOf(ctx context.Context, k *bucketAudit) (func(checkID, str
 		return a.report, err
 	}
 	var now BucketReplay
-	if err := a.s.replayBucket(ctx, &k.Bucket, k.budget.Policy.Floor(), 0, reach{}, &now); err != nil {
+	if err := a.s.replayBucket(ctx, &k.Bucket, k.budget.Policy.Floor(), 0, replayScope{}, &now); err != nil {
 		return nil, err
 	}
 	c := now.Case("")
 	for i := range closed {
 		if c.ID() == closed[i].ID() && c.Settled(&closed[i]) {
-			k.torn, k.budget.torn = now.torn, k.budget.torn || len(now.torn) > 0
-			a.rep.Known = append(a.rep.Known, fmt.Sprintf("%s: %s; closed at %s: %s", c.ID(), closed[i].Evidence, stamp(closed[i].Closed.UnixMilli()), closed[i].Resolution))
+			k.damaged, k.budget.damaged = now.damaged, k.budget.damaged || len(now.damaged) > 0
+			a.rep.Known = append(a.rep.Known, fmt.Sprintf("%s: %s; closed at %s: %s", c.ID(), closed[i].Evidence, formatMillis(closed[i].Closed.UnixMilli()), closed[i].Resolution))
 			return func(checkID, string, ...any) {}, nil
 		}
 	}

@@ -14,21 +14,21 @@ import (
 func (a *audit) readLedger(ctx context.Context) error {
 	var entries, blocks uint64
 	for _, k := range a.order {
-		report, err := a.reportOf(ctx, k)
+		report, err := a.reporterFor(ctx, k)
 		if err != nil {
 			return err
 		}
 		w := a.s.newWalker(k.ID, report)
 		w.floor = k.budget.Policy.Floor()
 		w.begin(&k.begin)
-		w.entry = func(e *schema.RawEntry) {
-			if !k.isTorn(e.Seq) {
-				a.seeEntry(k, e)
+		w.onEntry = func(e *schema.RawEntry) {
+			if !k.isDamaged(e.Seq) {
+				a.visitEntry(k, e)
 			}
 		}
-		w.sealed = func(h *schema.BlockHeader, first uint64) {
-			k.at = h.Time
-			a.seeBlock(k, first, h.Count)
+		w.onBlock = func(h *schema.BlockHeader, first uint64) {
+			k.blockTime = h.Time
+			a.visitBlock(k, first, h.Count)
 		}
 		if err := w.walk(ctx, k.Seq, func() { a.progress("ledger", entries+w.entries) }); err != nil {
 			return err
@@ -48,12 +48,11 @@ func (a *audit) readLedger(ctx context.Context) error {
 	a.count(uint64(len(a.order)), checkReplay)
 	a.count(entries, checkAfter, checkLegal, checkAddUp, checkDense)
 	a.count(blocks, checkChain, checkTime, checkReadable, checkOutbox)
-	a.judgeBudgets()
+	a.checkBudgets()
 	return nil
 }
 
-// checkRewinds looks for the marks by which a cutoff is found where the time of a
-// bucket went back.
+// checkRewinds checks that each block whose time goes backward has a rewind marker, which cutoff lookups depend on.
 func (a *audit) checkRewinds(ctx context.Context, w *walker) error {
 	for _, first := range w.rewinds {
 		ok, err := a.exists(ctx, a.s.keys.Rewind(w.bucket, first))
@@ -61,16 +60,16 @@ func (a *audit) checkRewinds(ctx context.Context, w *walker) error {
 			return err
 		}
 		if !ok {
-			a.report(checkTime, "block %d of bucket %s is of a time before the last block's, and no mark says so", first, w.bucket)
+			a.report(checkTime, "block %d of bucket %s is older than the previous block and has no rewind marker", first, w.bucket)
 		}
 	}
 	return nil
 }
 
-// judgeBudgets compares each budget's entries with its row.
-func (a *audit) judgeBudgets() {
+// checkBudgets compares each budget's entries with its row.
+func (a *audit) checkBudgets() {
 	for id, b := range a.budgets {
-		if b.torn {
+		if b.damaged {
 			continue
 		}
 		if b.created != 1 && b.until.IsZero() {
@@ -80,14 +79,14 @@ func (a *audit) judgeBudgets() {
 			a.report(checkBudgetState, "the entries of budget %s lead to state %s, its row says %s", id, b.state, b.State)
 		}
 		if !b.until.IsZero() && (b.epoch.Number == 0 || b.epoch.Buckets == b.Epoch.Buckets) {
-			b.epoch = b.Epoch // what the entries that have left led to is not known
+			b.epoch = b.Epoch // the effect of archived entries is unknown
 		}
 		if b.epoch != b.Epoch {
 			a.report(checkDefinition, "the entries of budget %s of tenant %s lead to routing epoch %d with %d buckets and %d retired, its row says %d with %d and %d",
 				id, id.Tenant, b.epoch.Number, b.epoch.Buckets, b.epoch.Retired, b.Epoch.Number, b.Epoch.Buckets, b.Epoch.Retired)
 		}
-		if !b.followed() {
-			a.report(checkDefinition, "budget %s of tenant %s was changed by %d commands, of which its row and their receipts name others", id, id.Tenant, len(b.changes))
+		if !b.changesMatch() {
+			a.report(checkDefinition, "budget %s of tenant %s was changed by %d commands, which differ from those in its row and receipts", id, id.Tenant, len(b.changes))
 		}
 		if b.moved != 0 {
 			a.report(checkMoves, "the moves within budget %s add up to %d", id, b.moved)
@@ -95,8 +94,8 @@ func (a *audit) judgeBudgets() {
 	}
 }
 
-func (a *audit) seeBlock(k *bucketAudit, first, count uint64) {
-	if first <= k.trimmed || k.isTorn(first) {
+func (a *audit) visitBlock(k *bucketAudit, first, count uint64) {
+	if first <= k.trimmed || k.isDamaged(first) {
 		return
 	}
 	fp := a.fp.start('B').u(k.hash).u(first).sum()
@@ -105,24 +104,24 @@ func (a *audit) seeBlock(k *bucketAudit, first, count uint64) {
 	}
 }
 
-// seeEntry takes in one entry at or below the cut.
-func (a *audit) seeEntry(k *bucketAudit, e *schema.RawEntry) {
+// visitEntry processes one entry at or below the cut.
+func (a *audit) visitEntry(k *bucketAudit, e *schema.RawEntry) {
 	switch {
 	case e.Kind == ledger.EntryMoveIn || e.Kind == ledger.EntryMoveOut:
-		a.seeMove(k, e)
+		a.visitMove(k, e)
 	case e.Kind == ledger.EntryBreakage:
-		a.seeGiven(k, e)
+		a.visitGrantEntry(k, e)
 	case e.Kind.OfBudget():
-		a.seeControl(k, e)
+		a.visitControl(k, e)
 	case len(e.Order) == 0:
 		a.report(checkTransition, "entry %d of bucket %s is a %s without an order", e.Seq, k.ID, e.Kind)
 	default:
-		a.seeTransition(k, e)
+		a.visitTransition(k, e)
 	}
 }
 
-// seeTransition takes in the entry of a command on an order.
-func (a *audit) seeTransition(k *bucketAudit, e *schema.RawEntry) {
+// visitTransition processes the entry of an order command.
+func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 	var peer uint64
 	if e.Place != nil {
 		peer = schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place)
@@ -131,26 +130,25 @@ func (a *audit) seeTransition(k *bucketAudit, e *schema.RawEntry) {
 		balances(&e.Delta).u(e.RefersTo).bytes(e.Cause).u(peer).sum()
 	if a.transitions.add(left, fp) {
 		a.transitions.keep(left, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s (%s of %s/%s, attempt %d, change %s) has no receipt that says so",
-			e.Seq, k.ID, e.Kind, e.Order, e.Benefit, e.Attempt, sums(e.Delta))})
+			e.Seq, k.ID, e.Kind, e.Order, e.Benefit, e.Attempt, formatBalances(e.Delta))})
 	}
-	a.seeOverdraft(k, e)
-	a.seeEvent(k, e, e.EventSeq)
+	a.visitOverdraft(k, e)
+	a.visitEvent(k, e, e.EventSeq)
 	if e.Place == nil {
 		return
 	}
-	// The sink's entry is the reservation's next event; that it is there, and
-	// says so, is what matching the two ends of the move proves.
-	a.seeEvent(k, e, e.EventSeq+1)
+	// The reversal sink's entry is the reservation's next event. Matching the two ends of the move verifies it.
+	a.visitEvent(k, e, e.EventSeq+1)
 	if e.Kind != ledger.EntryReverse && e.Kind != ledger.EntryReinstate {
 		a.report(checkMoves, "entry %d of bucket %s is a %s and names another bucket", e.Seq, k.ID, e.Kind)
 		return
 	}
-	a.seeEnd(&a.moves, k, e, peer, uint64(e.Kind), e.EventSeq+1)
+	a.visitMoveEnd(&a.moves, k, e, peer, uint64(e.Kind), e.EventSeq+1)
 }
 
-// seeOverdraft checks that no new commitment went below the overdraft; only
-// what is owed for delivered work may, and a commitment that grants paid in full.
-func (a *audit) seeOverdraft(k *bucketAudit, e *schema.RawEntry) {
+// visitOverdraft checks that no charge, hold or settlement exceeded the overdraft, unless grants paid for it in full.
+// Reclaims for delivered work are exempt.
+func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	switch e.Kind {
 	case ledger.EntryCharge, ledger.EntryHold, ledger.EntrySettle:
 	default:
@@ -159,7 +157,7 @@ func (a *audit) seeOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	if e.Delta.Available >= 0 || e.After.Available >= -k.budget.Policy.Overdraft {
 		return
 	}
-	o := overdrawn{kind: e.Kind, took: -e.Delta.Available, after: e.After.Available}
+	o := overdrawn{kind: e.Kind, amount: -e.Delta.Available, after: e.After.Available}
 	switch {
 	case k.Grants == nil:
 		a.reportOverdrawn(k, e.Seq, o)
@@ -170,7 +168,7 @@ func (a *audit) seeOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	}
 }
 
-func (a *audit) seeEvent(k *bucketAudit, e *schema.RawEntry, n uint32) {
+func (a *audit) visitEvent(k *bucketAudit, e *schema.RawEntry, n uint32) {
 	fp := a.fp.start('E').str(k.ID.Budget.Tenant).bytes(e.Order).bytes(e.Benefit).u(uint64(n)).sum()
 	if a.events.add(left, fp) {
 		a.events.keep(left, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s is event %d of %s/%s, which its reservation does not count",
@@ -178,43 +176,43 @@ func (a *audit) seeEvent(k *bucketAudit, e *schema.RawEntry, n uint32) {
 	}
 }
 
-// seeMove takes in one end of a move between buckets.
-func (a *audit) seeMove(k *bucketAudit, e *schema.RawEntry) {
+// visitMove processes one end of a move between buckets.
+func (a *audit) visitMove(k *bucketAudit, e *schema.RawEntry) {
 	if e.Place == nil {
 		a.report(checkMoves, "entry %d of bucket %s is a %s that names no other bucket", e.Seq, k.ID, e.Kind)
 		return
 	}
 	if (e.Delta.Funded < 0) != (e.Kind == ledger.EntryMoveOut) || e.Delta.Available != e.Delta.Funded {
-		a.report(checkMoves, "entry %d of bucket %s is a %s with a change of %s", e.Seq, k.ID, e.Kind, sums(e.Delta))
+		a.report(checkMoves, "entry %d of bucket %s is a %s with a change of %s", e.Seq, k.ID, e.Kind, formatBalances(e.Delta))
 	}
 	group := uint64(0)
 	switch {
 	case len(e.Order) == 0:
-		a.seeCause(k, e)
+		a.visitMoveCause(k, e)
 	case e.Kind == ledger.EntryMoveIn:
 		group = uint64(ledger.EntryReverse)
 	default:
 		group = uint64(ledger.EntryReinstate)
 	}
-	a.seeEnd(&a.moves, k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), group, e.EventSeq)
+	a.visitMoveEnd(&a.moves, k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), group, e.EventSeq)
 }
 
-// seeCause checks why money moved between two buckets of a budget: an order's
-// command was short, or a MOVE or RESHARD said so.
-func (a *audit) seeCause(k *bucketAudit, e *schema.RawEntry) {
+// visitMoveCause checks that a move within a budget was caused by a MOVE, a RESHARD, or an order command that ran
+// short of funds.
+func (a *audit) visitMoveCause(k *bucketAudit, e *schema.RawEntry) {
 	if a.exact {
 		return
 	}
 	cause := string(e.Cause)
 	if key, ok := strings.CutPrefix(cause, ledger.CauseReshard); ok {
-		if !k.budget.resharded[key] && !k.budget.left(k.at) { // bucket 0, which has the RESHARD, is read first
+		if !k.budget.resharded[key] && !k.budget.isArchived(k.blockTime) { // bucket 0, which has the RESHARD, is read first
 			a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s of a RESHARD with key %s, which is not there", e.Seq, k.ID, e.Kind, key)
 		}
 		return
 	}
 	if key, ok := strings.CutPrefix(cause, ledger.CauseMove); ok {
 		if e.Kind == ledger.EntryMoveOut {
-			k.budget.control.addTimes(a.controlPrint(e.Kind, key), controlWeight(e))
+			k.budget.control.addTimes(a.controlFingerprint(e.Kind, key), controlWeight(e))
 		}
 		return
 	}
@@ -223,11 +221,11 @@ func (a *audit) seeCause(k *bucketAudit, e *schema.RawEntry) {
 	}
 }
 
-// seeEnd takes in one end of a move: what leaves is left, what arrives is
-// right, and both have the fingerprint of from, to, amount and cause.
-func (a *audit) seeEnd(m *matcher, k *bucketAudit, e *schema.RawEntry, peer, group uint64, event uint32) {
-	if a.cut {
-		if other := a.budgets[e.Peer(k.ID.Budget.Tenant).Budget]; other != nil && other.left(k.at) {
+// visitMoveEnd adds one end of a move to m: the debit on the left, the credit on the right. Both ends have the same
+// fingerprint of source, destination, amount and cause.
+func (a *audit) visitMoveEnd(m *matcher, k *bucketAudit, e *schema.RawEntry, peer, group uint64, event uint32) {
+	if a.hasArchive {
+		if other := a.budgets[e.Peer(k.ID.Budget.Tenant).Budget]; other != nil && other.isArchived(k.blockTime) {
 			return
 		}
 	}
@@ -252,8 +250,8 @@ func (a *audit) moveEnd(k *bucketAudit, e *schema.RawEntry, peer, group uint64, 
 	return fp, s
 }
 
-// seeControl takes in an entry of a command on the budget itself.
-func (a *audit) seeControl(k *bucketAudit, e *schema.RawEntry) {
+// visitControl processes the entry of a budget command.
+func (a *audit) visitControl(k *bucketAudit, e *schema.RawEntry) {
 	if a.exact {
 		return
 	}
@@ -262,17 +260,17 @@ func (a *audit) seeControl(k *bucketAudit, e *schema.RawEntry) {
 	}
 	b := k.budget
 	if e.Kind != ledger.EntryCreate {
-		b.control.addTimes(a.controlPrint(e.Kind, string(e.Cause)), controlWeight(e))
+		b.control.addTimes(a.controlFingerprint(e.Kind, string(e.Cause)), controlWeight(e))
 	}
 	if e.Kind == ledger.EntryFund || e.Kind == ledger.EntryDefund {
-		a.seeGiven(k, e)
+		a.visitGrantEntry(k, e)
 		if (e.Delta.Funded > 0) != (e.Kind == ledger.EntryFund) || e.Delta.Available != e.Delta.Funded {
-			a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s with a change of %s", e.Seq, k.ID, e.Kind, sums(e.Delta))
+			a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s with a change of %s", e.Seq, k.ID, e.Kind, formatBalances(e.Delta))
 		}
 		return
 	}
 	if e.Delta != (ledger.Balances{}) {
-		a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s and changes %s", e.Seq, k.ID, e.Kind, sums(e.Delta))
+		a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s and changes %s", e.Seq, k.ID, e.Kind, formatBalances(e.Delta))
 	}
 	switch e.Kind {
 	case ledger.EntryCreate, ledger.EntryThreshold, ledger.EntryNote, ledger.EntryCheckpoint:
@@ -285,16 +283,16 @@ func (a *audit) seeControl(k *bucketAudit, e *schema.RawEntry) {
 		legal = legal && e.Seq == 1
 		b.created++
 		b.state = ledger.BudgetOpen
-		b.epoch = ledger.Epoch{Number: 1, Buckets: uint16(b.first)}
+		b.epoch = ledger.Epoch{Number: 1, Buckets: uint16(b.initialBuckets)}
 	case ledger.EntryReshard:
-		legal = legal && b.state != ledger.BudgetClosed && a.seeReshard(b, e)
+		legal = legal && b.state != ledger.BudgetClosed && a.visitReshard(b, e)
 	case ledger.EntryUpdate, ledger.EntryThreshold:
 		legal = legal && b.state != ledger.BudgetClosed
 	case ledger.EntryFreeze:
-		legal = legal && b.was(ledger.BudgetOpen)
+		legal = legal && b.mayBeIn(ledger.BudgetOpen)
 		b.state = ledger.BudgetFrozen
 	case ledger.EntryUnfreeze:
-		legal = legal && b.was(ledger.BudgetFrozen)
+		legal = legal && b.mayBeIn(ledger.BudgetFrozen)
 		b.state = ledger.BudgetOpen
 	case ledger.EntryClose:
 		legal = legal && b.state != ledger.BudgetClosed
@@ -305,15 +303,15 @@ func (a *audit) seeControl(k *bucketAudit, e *schema.RawEntry) {
 	}
 }
 
-// seeReshard follows the routing epochs. An entry that names its own budget's
-// last bucket is the only legal one.
-func (a *audit) seeReshard(b *budgetAudit, e *schema.RawEntry) bool {
+// visitReshard advances the routing epoch and reports whether the entry is valid. Its peer must be the budget's new
+// last bucket.
+func (a *audit) visitReshard(b *budgetAudit, e *schema.RawEntry) bool {
 	n := e.PeerIndex + 1
 	if e.Place == nil || e.PeerIndex >= ledger.MaxBuckets || string(e.PeerKey) != b.ID.Key || string(e.PeerFunder) != b.ID.Funder || n == b.epoch.Buckets {
 		return false
 	}
-	made := max(b.epoch.Buckets+b.epoch.Retired, n)
-	b.epoch = ledger.Epoch{Number: b.epoch.Number + 1, Buckets: n, Retired: made - n}
+	allocated := max(b.epoch.Buckets+b.epoch.Retired, n)
+	b.epoch = ledger.Epoch{Number: b.epoch.Number + 1, Buckets: n, Retired: allocated - n}
 	if b.resharded == nil {
 		b.resharded = map[string]bool{}
 	}
@@ -321,21 +319,20 @@ func (a *audit) seeReshard(b *budgetAudit, e *schema.RawEntry) bool {
 	return true
 }
 
-// controlOfEntry is the command on a budget that an entry belongs to: its kind,
-// its key and what the entry adds to it.
+// controlOfEntry returns the kind and key of the budget command that an entry belongs to, and the entry's weight.
 func controlOfEntry(e *schema.RawEntry) (kind ledger.EntryType, key string, weight int64, ok bool) {
 	switch {
 	case e.Kind == ledger.EntryMoveOut && len(e.Order) == 0:
 		key, ok = strings.CutPrefix(string(e.Cause), ledger.CauseMove)
-	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && e.Kind != ledger.EntryBreakage: // those have no receipt
+	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && e.Kind != ledger.EntryBreakage: // these two have no receipt
 		key, ok = string(e.Cause), true
 	}
 	return e.Kind, key, controlWeight(e), ok
 }
 
-// controlPrint is the fingerprint of a command on a budget, without its
-// amount: the amount is how often it counts.
-func (a *audit) controlPrint(kind ledger.EntryType, id string) fingerprint {
+// controlFingerprint returns the fingerprint of a budget command. The amount is excluded and used as the
+// fingerprint's multiplier.
+func (a *audit) controlFingerprint(kind ledger.EntryType, id string) fingerprint {
 	return a.fp.start('C').u(uint64(kind)).str(id).sum()
 }
 
@@ -352,10 +349,9 @@ func controlWeight(e *schema.RawEntry) int64 {
 	}
 }
 
-// settleMoves looks for the other ends of moves whose cuts were taken at
-// different moments: in the blocks of their buckets beyond the cut. A move is
-// one transaction, so an end that exists now has its other end now.
-func (a *audit) settleMoves(ctx context.Context) error {
+// resolveMoves searches above the cuts for the other ends of unmatched moves, since two buckets' cuts may have been
+// taken at different times. A move is atomic, so both ends exist by now.
+func (a *audit) resolveMoves(ctx context.Context) error {
 	seen := map[ledger.BucketID]bool{}
 	for _, it := range a.moves.unmatched() {
 		if seen[it.peer] {
@@ -364,11 +360,11 @@ func (a *audit) settleMoves(ctx context.Context) error {
 		seen[it.peer] = true
 		k := a.buckets[it.peer]
 		if k == nil {
-			k = &bucketAudit{Bucket: ledger.Bucket{ID: it.peer}, hash: a.hashPlace(it.peer)}
+			k = &bucketAudit{Bucket: ledger.Bucket{ID: it.peer}, hash: a.bucketHash(it.peer)}
 		}
 		w := a.s.newWalker(k.ID, func(checkID, string, ...any) {})
 		w.seq, w.lost = k.Seq, true
-		w.entry = func(e *schema.RawEntry) { a.settleEnd(k, e) }
+		w.onEntry = func(e *schema.RawEntry) { a.resolveMoveEnd(k, e) }
 		rng := kv.Range{Begin: append(a.s.keys.Block(k.ID, k.Seq), 0), End: a.s.keys.Table(schema.TableBlock).Bucket(k.ID).All().End}
 		err := a.s.db.Scan(ctx, rng, func(rows []kv.KeyValue) error {
 			for _, row := range rows {
@@ -383,7 +379,7 @@ func (a *audit) settleMoves(ctx context.Context) error {
 	return nil
 }
 
-func (a *audit) settleEnd(k *bucketAudit, e *schema.RawEntry) {
+func (a *audit) resolveMoveEnd(k *bucketAudit, e *schema.RawEntry) {
 	if e.Place == nil || e.Kind == ledger.EntryReshard {
 		return
 	}
@@ -397,5 +393,5 @@ func (a *audit) settleEnd(k *bucketAudit, e *schema.RawEntry) {
 		group = uint64(ledger.EntryReinstate)
 	}
 	fp, s := a.moveEnd(k, e, schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place), group, event)
-	a.moves.settle(s, fp)
+	a.moves.cancel(s, fp)
 }

@@ -9,27 +9,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// stillRounds is how often a counter has to differ from the reservations by the same, without
-// having moved, before that is a problem: commands go on while the audit reads.
-const stillRounds = 3
+// stableRounds is the number of consecutive rounds in which a counter must show the same mismatch before it is
+// reported. Concurrent commands cause transient mismatches.
+const stableRounds = 3
 
-// limitSums compares what reservations take of limits with the counters, as a matcher compares
-// rows: a shard keeps the sum of its fingerprints, each as often as it was taken.
+// limitSums compares the limit usage of reservations with the counters. Like a matcher, it keeps a sum of
+// fingerprints per shard, here weighted by usage.
 type limitSums struct {
 	shards [matchShards][2]fingerprint
-	// picked are the shards of an exact pass, and counted what it found of their counters.
-	picked  map[int]bool
-	counted map[string]*counted
+	// picked holds the shards of an exact pass; counters holds that pass's results by counter key.
+	picked   map[int]bool
+	counters map[string]*counterState
 }
 
-// counted is a counter that an exact pass looks at.
-type counted struct {
+// counterState is a counter examined in an exact pass.
+type counterState struct {
 	stored, taken int64
-	still         int // rounds in which both were the same
+	stable        int // consecutive rounds without a change
 }
 
-// takes adds what a reservation takes of limits.
-func (a *audit) takes(res *ledger.Reservation) {
+// addLimitUsage adds a reservation's limit usage.
+func (a *audit) addLimitUsage(res *ledger.Reservation) {
 	if a.exact {
 		return
 	}
@@ -52,13 +52,13 @@ func (l *limitSums) add(a *audit, s side, k []byte, n int64) {
 	if !l.picked[shard] {
 		return
 	}
-	c := l.counted[string(k)]
+	c := l.counters[string(k)]
 	if c == nil {
-		if len(l.counted) >= maxCollected {
+		if len(l.counters) >= maxCollected {
 			return
 		}
-		c = &counted{}
-		l.counted[string(k)] = c
+		c = &counterState{}
+		l.counters[string(k)] = c
 	}
 	if s == left {
 		c.taken += n
@@ -67,14 +67,14 @@ func (l *limitSums) add(a *audit, s side, k []byte, n int64) {
 	}
 }
 
-// readLimits compares the counters of limits with the reservations, which were read before, and
-// the shares of everybody's limits with what they have in all.
+// readLimits compares limit counters with the reservations read earlier, and the shares of each global limit with
+// their total.
 func (a *audit) readLimits(ctx context.Context) error {
 	if err := a.readCounts(ctx); err != nil {
 		return err
 	}
 	if a.archived > 0 {
-		return a.readShares(ctx) // what orders took that have left is in the archive alone
+		return a.readShares(ctx) // the usage of archived orders is not in the store
 	}
 	l := &a.limits
 	l.picked = map[int]bool{}
@@ -83,23 +83,23 @@ func (a *audit) readLimits(ctx context.Context) error {
 			l.picked[i] = true
 		}
 	}
-	before := map[string]*counted{}
-	for round := 0; round < stillRounds && len(l.picked) > 0; round++ {
-		l.counted = map[string]*counted{}
-		if err := a.countAgain(ctx); err != nil {
+	before := map[string]*counterState{}
+	for round := 0; round < stableRounds && len(l.picked) > 0; round++ {
+		l.counters = map[string]*counterState{}
+		if err := a.recountLimits(ctx); err != nil {
 			return err
 		}
-		for k, c := range l.counted {
+		for k, c := range l.counters {
 			if c.stored == c.taken {
-				delete(l.counted, k)
+				delete(l.counters, k)
 			} else if old := before[k]; old != nil && old.stored == c.stored && old.taken == c.taken {
-				c.still = old.still + 1
+				c.stable = old.stable + 1
 			}
 		}
-		before = l.counted
+		before = l.counters
 	}
 	for k, c := range before {
-		if c.still == stillRounds-1 {
+		if c.stable == stableRounds-1 {
 			tenant, u, subject, err := a.s.keys.CountOf([]byte(k))
 			if err != nil {
 				return schema.Corrupt("counter key", err)
@@ -110,7 +110,7 @@ func (a *audit) readLimits(ctx context.Context) error {
 	return a.readShares(ctx)
 }
 
-// readCounts adds all counters.
+// readCounts adds all limit counters to the sums.
 func (a *audit) readCounts(ctx context.Context) error {
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableCount).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
@@ -121,13 +121,13 @@ func (a *audit) readCounts(ctx context.Context) error {
 	})
 }
 
-// countAgain reads reservations and counters for an exact pass.
-func (a *audit) countAgain(ctx context.Context) error {
+// recountLimits rereads reservations and counters for an exact pass.
+func (a *audit) recountLimits(ctx context.Context) error {
 	var res ledger.Reservation
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
-			if a.s.keys.ReadReservation(row, nil, &res) == nil { // those that cannot be read were reported
-				a.takes(&res)
+			if a.s.keys.ReadReservation(row, nil, &res) == nil { // unreadable rows were already reported
+				a.addLimitUsage(&res)
 			}
 		}
 		return nil
@@ -141,7 +141,7 @@ func (a *audit) countAgain(ctx context.Context) error {
 	return err
 }
 
-// readShares finds the periods of everybody's limits, and judges each in one transaction.
+// readShares checks each period of each global limit in its own transaction.
 func (a *audit) readShares(ctx context.Context) error {
 	rest := a.s.keys.Table(schema.TableShare).All()
 	for {
@@ -161,14 +161,14 @@ func (a *audit) readShares(ctx context.Context) error {
 			return schema.Corrupt("share key", err)
 		}
 		all := a.s.keys.Shares(tenant, &u)
-		if err := a.judgeShares(ctx, tenant, &u, all); err != nil {
+		if err := a.checkShareTotal(ctx, tenant, &u, all); err != nil {
 			return err
 		}
 		rest.Begin, first = all.All().End, nil
 	}
 }
 
-func (a *audit) judgeShares(ctx context.Context, tenant string, u *ledger.Use, all schema.Key) error {
+func (a *audit) checkShareTotal(ctx context.Context, tenant string, u *ledger.Use, all schema.Key) error {
 	problem := ""
 	err := a.s.db.Read(ctx, func(r kv.Reader) error {
 		in, err := schema.ShareIn(r.Get(all))

@@ -11,10 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// seeAllocations checks what a reservation's quoted attempts paid and refunded
-// per line and funder. Its rows and the reservation's change together, so they
-// are judged as one transaction reads them.
-func (a *audit) seeAllocations(ctx context.Context, res *ledger.Reservation) error {
+// visitAllocations checks the amounts that a reservation's quoted attempts paid and refunded per line and funder.
+// Allocations change together with their reservation, so both are read in one transaction.
+func (a *audit) visitAllocations(ctx context.Context, res *ledger.Reservation) error {
 	quoted := false
 	for i := range res.Attempts {
 		quoted = quoted || res.Attempts[i].Quoted()
@@ -32,14 +31,14 @@ func (a *audit) seeAllocations(ctx context.Context, res *ledger.Reservation) err
 		}
 		now, err := schema.DecodeReservation(res.Key, v)
 		if err != nil {
-			return nil //nolint:nilerr // the scan of the reservations says so
+			return nil //nolint:nilerr // reported as an audit problem
 		}
 		allocations, err := a.s.AllocationsOf(r, res.Key)
 		if schema.IsCorrupt(err) {
 			problem = schema.Unwrapped(err).Error()
 			return nil
 		}
-		problem = judgeLines(now, allocations)
+		problem = validateLines(now, allocations)
 		return err
 	})
 	if problem != "" {
@@ -48,9 +47,9 @@ func (a *audit) seeAllocations(ctx context.Context, res *ledger.Reservation) err
 	return err
 }
 
-// judgeLines compares a reservation with its allocations. It adds the splits up
-// by itself: each cell must be the sum of the refunds that were not undone.
-func judgeLines(res *ledger.Reservation, allocations []views.Allocation) string {
+// validateLines compares a reservation with its allocations and describes the first mismatch. Each cell must equal
+// the sum of the refunds that were not undone.
+func validateLines(res *ledger.Reservation, allocations []views.Allocation) string {
 	seen := map[uint32]*views.Allocation{}
 	for i := range allocations {
 		v := &allocations[i]
@@ -68,14 +67,14 @@ func judgeLines(res *ledger.Reservation, allocations []views.Allocation) string 
 		if v == nil {
 			return fmt.Sprintf("attempt %d has a quote, but no allocation", at.Number)
 		}
-		if why := judgeAttempt(at, v); why != "" {
-			return fmt.Sprintf("attempt %d: %s", at.Number, why)
+		if violation := validateAttempt(at, v); violation != "" {
+			return fmt.Sprintf("attempt %d: %s", at.Number, violation)
 		}
 	}
 	return ""
 }
 
-func judgeAttempt(at *ledger.Attempt, v *views.Allocation) string {
+func validateAttempt(at *ledger.Attempt, v *views.Allocation) string {
 	if err := v.Allocation.Check(); err != nil {
 		return err.Error()
 	}
@@ -129,17 +128,17 @@ func judgeAttempt(at *ledger.Attempt, v *views.Allocation) string {
 			}
 		}
 	}
-	why := judgeShares(at, v, splits, false)
-	if why != "" && judgeShares(at, v, splits, true) == "" {
+	violation := validateShares(at, v, splits, false)
+	if violation != "" && validateShares(at, v, splits, true) == "" {
 		return ""
 	}
-	return why
+	return violation
 }
 
-// judgeShares compares who paid and got back what with the quote and the
-// receipts, from which it follows: by the rules of today, or of older versions.
-func judgeShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*ledger.Split, older bool) string {
-	want, taken, err := ledger.Retrace(at, &v.Quote, splits, older)
+// validateShares recomputes each funder's payments and refunds from the quote and receipts, and describes the first
+// mismatch. legacy selects the rules of earlier releases.
+func validateShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*ledger.Split, legacy bool) string {
+	want, taken, err := ledger.Retrace(at, &v.Quote, splits, legacy)
 	if err != nil {
 		return err.Error()
 	}
@@ -156,7 +155,7 @@ func judgeShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*led
 	return ""
 }
 
-// readAllocations looks for rows of reservations that do not exist.
+// readAllocations finds allocations whose reservation does not exist.
 func (a *audit) readAllocations(ctx context.Context) error {
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableAllocation).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
@@ -167,7 +166,7 @@ func (a *audit) readAllocations(ctx context.Context) error {
 				continue
 			}
 			if refund != "" {
-				continue // judged with the row of its attempt
+				continue // checked with its attempt's row
 			}
 			if _, err := schema.DecodeAllocation(row.Value); err != nil {
 				a.report(checkReadable, "allocation of %s, attempt %d, cannot be read: %v", k, attempt, err)

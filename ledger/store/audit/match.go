@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// fingerprint is a 128-bit hash, or a sum of such hashes. The seeds are drawn
-// for each audit, so nobody can prepare rows whose fingerprints collide.
+// fingerprint is a 128-bit hash or a sum of such hashes. Each audit uses random seeds, so collisions cannot be
+// crafted.
 type fingerprint [2]uint64
 
 func (f *fingerprint) add(g fingerprint) {
@@ -17,14 +17,14 @@ func (f *fingerprint) add(g fingerprint) {
 	f[1] += g[1]
 }
 
-// addTimes adds g so often (or takes it away): the sum is linear, so that the
-// shares of a sum add up to the fingerprint of the whole.
+// addTimes adds g multiplied by times, which may be negative. Because the sum is linear, the parts of an amount add
+// up to the fingerprint of the whole.
 func (f *fingerprint) addTimes(g fingerprint, times int64) {
 	f[0] += g[0] * uint64(times)
 	f[1] += g[1] * uint64(times)
 }
 
-// fingerprinter builds what is hashed in a reused buffer.
+// fingerprinter builds hash input in a reusable buffer.
 type fingerprinter struct {
 	seeds [2]maphash.Seed
 	buf   []byte
@@ -60,12 +60,12 @@ func (f *fingerprinter) sum() fingerprint {
 	return fingerprint{maphash.Bytes(f.seeds[0], f.buf), maphash.Bytes(f.seeds[1], f.buf)}
 }
 
-// Sizes of a matcher.
+// Matcher limits.
 const (
 	matchShards = 4096
-	// maxCollected is how many items an exact pass keeps at once.
+	// maxCollected is the maximum number of items that an exact pass keeps.
 	maxCollected = 1 << 18
-	// maxExactPasses bounds how often the store is read again for examples.
+	// maxExactPasses limits how often the store is reread to find examples.
 	maxExactPasses = 4
 )
 
@@ -76,13 +76,12 @@ const (
 	right
 )
 
-// matcher compares two sets of rows that come in any order, from two sources.
-// Each row goes into the shard its fingerprint names; a shard keeps only the
-// sum and number of its rows on either side. Equal sets have equal sums; sets
-// that differ have equal sums with a probability of about 2⁻¹²⁸ a shard.
+// matcher compares two unordered sets of rows. Each row goes to a shard chosen by its fingerprint, and a shard keeps
+// only the sum and count of its rows per side. Different sets have equal sums with a probability of about 2⁻¹²⁸
+// per shard.
 //
-// Then, for the shards that differ, the sources are read again and the rows of
-// those shards kept: what is left on one side is named.
+// An exact pass then rereads both sources and keeps the rows of the shards that differ, to identify the unmatched
+// ones.
 type matcher struct {
 	shards [matchShards]struct {
 		sum [2]fingerprint
@@ -94,16 +93,15 @@ type matcher struct {
 
 // matchItem is a row kept in an exact pass.
 type matchItem struct {
-	n    int // how much more often left than right
+	n    int // left occurrences minus right occurrences
 	text string
-	// peer is the bucket where the other side would be (moves), or where the
-	// block is; first is its number and weight how many entries hang on it.
+	// For a move, peer is the bucket of the other end. For a block, peer is its bucket, first is its first sequence
+	// number and weight is its entry count.
 	peer          ledger.BucketID
 	first, weight uint64
 }
 
-// add adds a row. True means that the caller must keep it: this is an exact
-// pass and the row's shard is one of those that differ.
+// add adds a row. It returns true during an exact pass if the row's shard differs; the caller must then call keep.
 func (m *matcher) add(s side, fp fingerprint) bool {
 	shard := int(fp[0] % matchShards)
 	if m.picked != nil {
@@ -115,7 +113,7 @@ func (m *matcher) add(s side, fp fingerprint) bool {
 	return false
 }
 
-// keep keeps a row of an exact pass.
+// keep records a row during an exact pass.
 func (m *matcher) keep(s side, fp fingerprint, it matchItem) {
 	if old := m.items[fp]; old != nil {
 		it.n = old.n
@@ -132,8 +130,8 @@ func (m *matcher) keep(s side, fp fingerprint, it matchItem) {
 	m.items[fp] = &it
 }
 
-// settle counts a row of one side against those kept, and keeps nothing new.
-func (m *matcher) settle(s side, fp fingerprint) {
+// cancel matches a row against a kept row of the other side. It never adds an item.
+func (m *matcher) cancel(s side, fp fingerprint) {
 	it := m.items[fp]
 	if it == nil || (s == left) == (it.n > 0) {
 		return
@@ -152,8 +150,7 @@ func (m *matcher) differing() []int {
 	return out
 }
 
-// pick prepares an exact pass over as many of the shards as memory allows, and
-// returns the rest.
+// pick prepares an exact pass over as many of the shards as fit in memory, and returns the rest.
 func (m *matcher) pick(shards []int) (rest []int) {
 	m.picked, m.items = map[int]bool{}, map[fingerprint]*matchItem{}
 	total := uint64(0)
@@ -167,8 +164,7 @@ func (m *matcher) pick(shards []int) (rest []int) {
 	return nil
 }
 
-// unmatched are the rows that an exact pass found on one side only, in the
-// order of their texts.
+// unmatched returns the rows that an exact pass found on only one side, sorted by description.
 func (m *matcher) unmatched() []*matchItem {
 	out := make([]*matchItem, 0, len(m.items))
 	for _, it := range m.items {

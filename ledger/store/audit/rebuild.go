@@ -11,20 +11,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// RebuildExpiry drops the expiry index and makes it again from the
-// reservation rows and the grants of wallets, which are the truth. Run it again if it was interrupted.
+// RebuildExpiry drops the expiry index and rebuilds it from the reservations and wallet grants. Run it again if it is
+// interrupted.
 //
-// It is safe under traffic: a hold that is made or extended while it runs
-// writes its own row, after the index was dropped; every other hold is there
-// when its page is read. A row that it writes for a hold that is settled a
-// moment later does nothing. Its rows end with a number drawn at random for
-// each run, where those of commands end with 0: no two writers share a key.
+// It is safe under traffic. A hold created or extended after the drop writes its own row, every other hold is found
+// by the scan, and a row for a settled hold is harmless. Its keys end with a random run number while those of
+// commands end with 0, so writers never collide.
 //
-// A reservation row that cannot be read does not keep the others out of the
-// index; the error then comes at the end.
+// Unreadable reservations are skipped, and the first such error is returned at the end.
 //
-// Jobs, leases and facts that a clock far ahead has put off come back with it. A
-// hold keeps the expiry that its caller was told.
+// RebuildExpiry also reschedules tasks, leases and facts that were delayed by a clock running far ahead. Holds keep
+// the expiry that was returned to their callers.
 func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error {
 	err := s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(s.keys.Table(schema.TableExpiry).All())
@@ -60,20 +57,19 @@ func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, writ
 	return errors.Join(unreadable, s.jobs.Recall(ctx))
 }
 
-// writeDue writes expiry rows for holds. The rows are as in batch.addDue, but
-// for the last element of their keys.
+// writeDue writes expiry rows for holds. They match the rows of batch.addDue except for the last key element.
 func (s *Auditor) writeDue(ctx context.Context, held []Hold, run uint64) error {
 	if len(held) == 0 {
 		return nil
 	}
-	type place struct {
+	type groupKey struct {
 		due    int64
 		bucket ledger.BucketID
 	}
 	now := s.db.Now()
-	groups := map[place][]Hold{}
+	groups := map[groupKey][]Hold{}
 	for _, h := range held {
-		p := place{schema.DueAt(now, h.attempt.Expires), h.attempt.Leg.Bucket}
+		p := groupKey{schema.DueAt(now, h.attempt.Expires), h.attempt.Leg.Bucket}
 		groups[p] = append(groups[p], h)
 	}
 	err := s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -96,15 +92,14 @@ func (s *Auditor) writeDue(ctx context.Context, held []Hold, run uint64) error {
 	return nil
 }
 
-// Hold is a RESERVED attempt and where it is.
+// Hold is a RESERVED attempt with its reservation key.
 type Hold struct {
 	key     ledger.OrderKey
 	attempt *ledger.Attempt
-	seq     uint64 // of the entry that made it, which no other hold of the bucket has
+	seq     uint64 // entry that created the hold; unique within the bucket
 }
 
-// heldIn finds the holds in a page of reservation rows, and the first error
-// of a row that cannot be read.
+// heldIn returns the holds in a page of reservation rows, and the first decoding error.
 func (s *Auditor) heldIn(rows []kv.KeyValue) (held []Hold, unreadable error) {
 	for _, row := range rows {
 		res, err := s.keys.DecodeReservationRow(row)
@@ -119,7 +114,7 @@ func (s *Auditor) heldIn(rows []kv.KeyValue) (held []Hold, unreadable error) {
 	return held, unreadable
 }
 
-// holdsOf finds the hold of a reservation; there is at most one.
+// holdsOf returns a reservation's holds. A valid reservation has at most one.
 func holdsOf(res *ledger.Reservation) (held []Hold) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]

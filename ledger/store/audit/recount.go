@@ -11,31 +11,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Recounted is what a Recount found.
+// Recounted is the result of Recount.
 type Recounted struct {
-	// Rows are the jobs, facts and cursors that were counted.
+	// Rows is the number of rows counted.
 	Rows uint64 `json:"rows_counted"`
-	// Counters is how many counters there are, Wrong how many of them were wrong
-	// and are right now.
+	// Counters is the total number of counters, and Wrong is the number corrected.
 	Counters uint64 `json:"counters"`
 	Wrong    uint64 `json:"counters_corrected"`
 }
 
-// recount is what one run knows of the counters, by their keys.
+// recount holds the counter values of one run, by key.
 type recount struct {
 	s          *Auditor
-	have       map[string]int64 // as they are
-	want       map[string]int64 // as the rows say
+	have       map[string]int64 // stored values
+	want       map[string]int64 // values derived from the rows
 	out        Recounted
 	unreadable error
 }
 
-// Recount counts jobs, facts, sagas and payments again and corrects the counters that are
-// moved without being read: of each queue by state, of each tenant's open jobs, of facts, sagas and
-// payments by state, and of changes of sinks. Nobody else may write meanwhile, since the rows
-// do not fit one transaction.
+// Recount recomputes the counters that are maintained by atomic adds: tasks per queue and state, open tasks per
+// tenant, facts, sagas and payments per state, and sink changes. The store must have no other writers, because the
+// rows do not fit in one transaction.
 //
-// A row that cannot be read is not counted; the error then comes at the end.
+// Unreadable rows are skipped, and the first such error is returned at the end.
 func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Recounted, error) {
 	r := recount{s: s, have: map[string]int64{}, want: map[string]int64{}}
 	for _, t := range []struct {
@@ -70,7 +68,7 @@ func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Reco
 	return r.out, r.unreadable
 }
 
-// job counts a job, or notes a counter of jobs.
+// job counts a task or records a task counter.
 func (r *recount) job(row kv.KeyValue) error {
 	_, sub, err := r.s.keys.InJobTable(row.Key)
 	if err != nil {
@@ -96,7 +94,7 @@ func (r *recount) job(row kv.KeyValue) error {
 	return nil
 }
 
-// fact counts a fact by the list it is in, or notes a gauge.
+// fact counts a state index row or records a gauge.
 func (r *recount) fact(row kv.KeyValue) error {
 	tenant, sub, err := r.s.keys.InFactTable(row.Key)
 	switch {
@@ -115,7 +113,7 @@ func (r *recount) fact(row kv.KeyValue) error {
 	return nil
 }
 
-// saga counts a saga, or notes a counter of sagas.
+// saga counts a saga or records a saga counter.
 func (r *recount) saga(row kv.KeyValue) error {
 	if r.s.keys.IsSagaGauge(row.Key) {
 		r.have[string(row.Key)] = schema.DecodeCount(row.Value)
@@ -134,11 +132,11 @@ func (r *recount) saga(row kv.KeyValue) error {
 	return nil
 }
 
-// payment counts a payment, or notes a counter of payments.
+// payment counts a payment or records a payment counter.
 func (r *recount) payment(row kv.KeyValue) error {
 	switch sub, err := r.s.keys.InPaymentTable(row.Key); {
 	case err != nil:
-		return schema.Corrupt("payments' key", err)
+		return schema.Corrupt("payment key", err)
 	case sub == schema.PaymentCounts:
 		r.have[string(row.Key)] = schema.DecodeCount(row.Value)
 		return nil
@@ -153,8 +151,8 @@ func (r *recount) payment(row kv.KeyValue) error {
 	return err
 }
 
-// changes notes how many changes of sinks were counted. Nothing tells how many
-// there were: the counter only must be above what each cursor has seen of it.
+// changes records the sink change counter. Its true value cannot be derived; it only has to exceed every cursor's
+// Moves.
 func (r *recount) changes(row kv.KeyValue) error {
 	r.have[string(row.Key)] = schema.DecodeCount(row.Value)
 	r.want[string(row.Key)] = schema.DecodeCount(row.Value)
@@ -176,11 +174,11 @@ func (r *recount) cursor(row kv.KeyValue) error {
 	return nil
 }
 
-// correct writes the counters that are wrong.
+// correct overwrites the wrong counters.
 func (r *recount) correct(ctx context.Context) error {
 	var wrong []string
 	for k := range r.have {
-		r.want[k] += 0 // there may be no rows for it any more
+		r.want[k] += 0 // include counters that have no rows
 	}
 	for k, n := range r.want {
 		if r.have[k] != n {

@@ -10,12 +10,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// readRegions checks what shared budgets count as sent to other regions and received from them, by which regions agree
-// on what each has.
+// readRegions checks the totals that shared budgets have sent to and received from other regions.
 func (a *audit) readRegions(ctx context.Context) error {
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableRegion).Uint(schema.RegionMoved).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
-			if err := a.seeMoved(ctx, row.Key); err != nil {
+			if err := a.visitTransferTotal(ctx, row.Key); err != nil {
 				return err
 			}
 		}
@@ -23,12 +22,12 @@ func (a *audit) readRegions(ctx context.Context) error {
 	})
 }
 
-// seeMoved compares one counter with the receipts of the transfers that it counts, read at one moment.
-func (a *audit) seeMoved(ctx context.Context, k []byte) error {
-	id, other, way, err := a.s.keys.ReadMoved(k)
+// visitTransferTotal compares one counter with its transfers' receipts in a single transaction.
+func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
+	id, other, direction, err := a.s.keys.ReadMoved(k)
 	if err != nil {
 		a.report(checkReadable, "key %x of another region cannot be read", k)
-		return nil //nolint:nilerr // it is in the report
+		return nil //nolint:nilerr // reported as an audit problem
 	}
 	var counted, sum int64
 	var more bool
@@ -39,7 +38,7 @@ func (a *audit) seeMoved(ctx context.Context, k []byte) error {
 			return err
 		}
 		t, op := ledger.Transfer{From: b.Policy.Region, To: other}, ledger.OpDefund
-		if way == schema.WayReceived {
+		if direction == schema.WayReceived {
 			t.From, t.To, op = other, b.Policy.Region, ledger.OpFund
 		}
 		v, _, err := counter.Wait()
@@ -54,7 +53,7 @@ func (a *audit) seeMoved(ctx context.Context, k []byte) error {
 		for _, row := range rows {
 			rc, err := schema.DecodeBudgetReceipt(id.Tenant, row.Value)
 			if err != nil {
-				return nil //nolint:nilerr // another check says so
+				return nil //nolint:nilerr // reported as an audit problem
 			}
 			if amount, ok := rc.Amount(); ok && rc.Budget == id && rc.Op == op {
 				sum += amount
@@ -64,7 +63,7 @@ func (a *audit) seeMoved(ctx context.Context, k []byte) error {
 	})
 	switch {
 	case errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}):
-		a.report(checkBelongs, "money that went between regions is of budget %s of tenant %s, which does not exist", id, id.Tenant)
+		a.report(checkBelongs, "a region transfer counter belongs to budget %s of tenant %s, which does not exist", id, id.Tenant)
 		return nil
 	case schema.IsCorrupt(err), more:
 		return nil

@@ -12,47 +12,42 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Replay adds up the entries of every bucket of a budget and checks the
-// ledger's own consistency on the way.
+// Replay sums the entries of every bucket of a budget and checks the ledger's internal consistency.
 //
-// With a zero cutoff it means now: one transaction reads all bucket rows of
-// the budget, and that vector of balances and numbers is the cutoff. The
-// blocks up to it are immutable, so they are read over as many transactions as
-// it takes, while traffic goes on, and their sums must equal the vector.
+// A zero cutoff means now: one transaction snapshots all of the budget's bucket rows, and the immutable blocks up to
+// each row's head must add up to its balances. Traffic may continue meanwhile.
 //
-// With a time it adds up what was made up to it, and that is final: asked again, it
-// gives the same. For that the budget's row is told of the cutoff first, from when
-// on no entry gets such a time, whichever node makes it. The sums must equal the
-// balances that were stored then: each entry carries those that it left. A cutoff that
-// has just passed is refused with CUTOFF_TOO_RECENT until its second is over.
+// With a cutoff, Replay sums the entries up to that time and compares them with the balances in the last such entry.
+// The result is final, because the cutoff is first recorded in the budget's row, after which no node writes an entry
+// at or before it. A cutoff is rejected with CUTOFF_TOO_RECENT until its second has ended.
 //
-// An error means that the replay could not be made; what it found wrong is in
-// the Problem of each bucket.
+// An error means that the replay could not run. Inconsistencies are reported in each bucket's Problem.
 func (s *Auditor) Replay(ctx context.Context, id ledger.BudgetID, cutoff time.Time) (*Replay, error) {
-	return s.replay(ctx, id, reach{cutoff: cutoff})
+	return s.replay(ctx, id, replayScope{cutoff: cutoff})
 }
 
-// VerifyChain is Replay with a zero cutoff, but from the first entry on that there ever was: it reads what has left for the
-// archive, too. Files that cannot be read are in the Missing of the buckets, which are verified behind them.
+// VerifyChain is like Replay with a zero cutoff, but also replays archived entries. If an archive file cannot be
+// read, the bucket's Missing is set and only its unarchived entries are verified.
 func (s *Auditor) VerifyChain(ctx context.Context, id ledger.BudgetID) (*Replay, error) {
-	return s.replay(ctx, id, reach{whole: true})
+	return s.replay(ctx, id, replayScope{withArchive: true})
 }
 
-// reach says which entries are replayed: those up to a cutoff, zero for all, and if whole also those that have left.
-type reach struct {
-	cutoff time.Time
-	whole  bool
+// replayScope selects the entries to replay: those up to cutoff (all if it is zero), including archived ones if
+// withArchive is set.
+type replayScope struct {
+	cutoff      time.Time
+	withArchive bool
 }
 
-func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, of reach) (*Replay, error) {
-	cutoff := of.cutoff
+func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, scope replayScope) (*Replay, error) {
+	cutoff := scope.cutoff
 	now := s.db.Now()
 	if !cutoff.IsZero() {
 		if err := s.Finalize(ctx, id, cutoff); err != nil {
 			return nil, err
 		}
 	}
-	view, tails, err := s.vector(ctx, id)
+	view, tails, err := s.snapshot(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -62,33 +57,33 @@ func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, of reach) (*Re
 	}
 	for i := range view.Buckets {
 		b, out := &view.Buckets[i], &rep.Buckets[i]
-		if err := s.replayBucket(ctx, b, view.Policy.Floor(), tails[i], of, out); err != nil {
+		if err := s.replayBucket(ctx, b, view.Policy.Floor(), tails[i], scope, out); err != nil {
 			return nil, err
 		}
 		total, ok := rep.Total.Add(out.Replayed)
 		if !ok && out.Problem == "" {
-			out.fault(checkReplay, "the total of the budget overflows with bucket %s", b.ID)
+			out.addProblem(checkReplay, "the total of the budget overflows with bucket %s", b.ID)
 		}
 		rep.Total = total
 	}
 	return rep, nil
 }
 
-// replayBucket replays a bucket. Where entries leave for the archive meanwhile it begins again, behind them.
-func (s *Auditor) replayBucket(ctx context.Context, b *ledger.Bucket, floor int64, tail uint64, of reach, out *BucketReplay) error {
+// replayBucket replays a bucket. It restarts if entries are archived during the replay.
+func (s *Auditor) replayBucket(ctx context.Context, b *ledger.Bucket, floor int64, tail uint64, scope replayScope, out *BucketReplay) error {
 	begin, err := s.beginOf(ctx, b.ID)
 	for err == nil {
-		if err = s.replayFrom(ctx, &begin, b, floor, tail, of, out); err != nil {
+		if err = s.replayFrom(ctx, &begin, b, floor, tail, scope, out); err != nil {
 			return err
 		}
-		was := begin.Seq
-		if begin, err = s.beginOf(ctx, b.ID); begin.Seq == was {
+		prev := begin.Seq
+		if begin, err = s.beginOf(ctx, b.ID); begin.Seq == prev {
 			return err
 		}
 	}
 	if schema.IsCorrupt(err) {
 		*out = BucketReplay{Bucket: b.ID}
-		out.fault(checkReadable, "%v: %v", err, schema.Unwrapped(err))
+		out.addProblem(checkReadable, "%v: %v", err, schema.Unwrapped(err))
 		return nil
 	}
 	return err
@@ -102,10 +97,10 @@ func (s *Auditor) beginOf(ctx context.Context, id ledger.BucketID) (begin schema
 	return begin, err
 }
 
-func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger.Bucket, floor int64, tail uint64, of reach, out *BucketReplay) error {
+func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger.Bucket, floor int64, tail uint64, scope replayScope, out *BucketReplay) error {
 	*out = BucketReplay{Bucket: b.ID}
-	cutoff := of.cutoff
-	w := s.newWalker(b.ID, out.fault)
+	cutoff := scope.cutoff
+	w := s.newWalker(b.ID, out.addProblem)
 	w.floor = floor
 	head := b.Seq
 	if !cutoff.IsZero() && cutoff.Before(begin.Until) {
@@ -113,11 +108,11 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 			return err
 		}
 		head = 0
-	} else if of.whole && begin.Seq > 0 {
+	} else if scope.withArchive && begin.Seq > 0 {
 		err := s.replayArchive(ctx, w, time.Time{})
 		if r := (*ledger.Rejection)(nil); errors.As(err, &r) && r.Code == ledger.Gone {
 			out.Missing = r.Message
-			w.begin(begin) // what is there is verified all the same
+			w.begin(begin) // still verify the unarchived entries
 		} else if err != nil {
 			return err
 		}
@@ -128,7 +123,7 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 			return err
 		})
 		if schema.IsCorrupt(err) {
-			out.fault(checkReadable, "%v", schema.Unwrapped(err))
+			out.addProblem(checkReadable, "%v", schema.Unwrapped(err))
 			return nil
 		}
 		if err != nil {
@@ -142,25 +137,23 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 	if cutoff.IsZero() {
 		out.Stored = b.Balances
 		w.finish(b)
-		w.tail(b, tail)
+		w.checkTail(b, tail)
 	}
 	out.Seq, out.Entries, out.Replayed, out.Blocks, out.Head = w.seq, w.entries, w.sum, w.blocks, w.hash
-	out.Off, out.torn = apart(out.Stored, out.Replayed), w.torn
+	out.Off, out.damaged = maxDifference(out.Stored, out.Replayed), w.damaged
 	return nil
 }
 
-// tail judges a block that was found beyond the head of a bucket's row at the
-// moment the row was read: the row is older than its ledger.
-func (w *walker) tail(row *ledger.Bucket, tail uint64) {
+// checkTail reports a block beyond the head in a bucket's row, which means that the row is stale. tail is 0 if there
+// is no such block.
+func (w *walker) checkTail(row *ledger.Bucket, tail uint64) {
 	if tail != 0 {
 		w.report(checkDense, "bucket %s has block %d, but its row says that entry %d is its last", w.bucket, tail, row.Seq)
 	}
 }
 
-// vector reads a budget, all its bucket rows, and for each bucket the first
-// block beyond its row's head (0 where there is none, as there should be), at
-// one moment.
-func (s *Auditor) vector(ctx context.Context, id ledger.BudgetID) (view *views.Budget, tails []uint64, err error) {
+// snapshot reads a budget, its bucket rows and their tails in one transaction.
+func (s *Auditor) snapshot(ctx context.Context, id ledger.BudgetID) (view *views.Budget, tails []uint64, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		def := r.Get(s.keys.Budget(id))
 		rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
@@ -177,7 +170,7 @@ func (s *Auditor) vector(ctx context.Context, id ledger.BudgetID) (view *views.B
 	return view, tails, err
 }
 
-// tails finds the first block beyond each bucket's head.
+// tails returns the first block beyond each bucket's head, or 0 if there is none, as expected.
 func (s *Auditor) tails(r kv.Reader, buckets []ledger.Bucket) ([]uint64, error) {
 	pending := make([]kv.Rows, len(buckets))
 	for i := range buckets {
@@ -199,16 +192,17 @@ func (s *Auditor) tails(r kv.Reader, buckets []ledger.Bucket) ([]uint64, error) 
 	return tails, nil
 }
 
-// sums writes balances for people: short, always in the same order.
-func sums(b ledger.Balances) string {
+// formatBalances formats balances for a problem description.
+func formatBalances(b ledger.Balances) string {
 	return fmt.Sprintf("funded %d, available %d, reserved %d, committed %d, reversed %d", b.Funded, b.Available, b.Reserved, b.Committed, b.Reversed)
 }
 
-func stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
+func formatMillis(ms int64) string {
+	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
+}
 
-// negative names a balance that may not be, or is empty. Available may go down
-// to floor.
-func negative(b *ledger.Balances, floor int64) string {
+// describeIllegal describes the first illegal balance, or returns "". Available may be as low as floor.
+func describeIllegal(b *ledger.Balances, floor int64) string {
 	for _, x := range [...]struct {
 		name string
 		v    int64
@@ -228,10 +222,9 @@ func negative(b *ledger.Balances, floor int64) string {
 	return ""
 }
 
-// addsUp says by how much balances miss available + reserved + committed −
-// reversed = funded, or is empty. The sum wraps where int64 ends; balances
-// that reach it are refused long before.
-func addsUp(b *ledger.Balances) string {
+// describeImbalance describes a violation of available + reserved + committed − reversed = funded, or returns "".
+// Overflow is ignored, since balances that large are rejected.
+func describeImbalance(b *ledger.Balances) string {
 	if sum := b.Available + b.Reserved + b.Committed - b.Reversed; sum != b.Funded {
 		return fmt.Sprintf("available %d + reserved %d + committed %d - reversed %d is %d, not funded %d",
 			b.Available, b.Reserved, b.Committed, b.Reversed, sum, b.Funded)
@@ -239,34 +232,34 @@ func addsUp(b *ledger.Balances) string {
 	return ""
 }
 
-// BucketReplay is the replay of one bucket.
+// BucketReplay is the result of replaying one bucket.
 type BucketReplay struct {
 	Bucket ledger.BucketID
-	// Seq is the last entry that counted, Entries how many did.
+	// Seq is the last entry replayed, and Entries is the number replayed.
 	Seq, Entries uint64
 	Replayed     ledger.Balances
-	// Stored are the balances that were stored at the cutoff.
+	// Stored holds the stored balances at the cutoff.
 	Stored ledger.Balances
-	// Blocks and Head describe the chain that was walked.
+	// Blocks is the number of blocks replayed, and Head is the hash of the last one.
 	Blocks uint64
 	Head   [32]byte
-	// Missing is the file of the archive that could not be read, and with it the entries that have left; see VerifyChain.
+	// Missing describes an archive file that could not be read; see VerifyChain.
 	Missing string
-	// What is wrong; nothing is when balances, sequence and chain all hold.
+	// Verdict is empty if the balances, sequence numbers and hash chain are all valid.
 	Verdict
 }
 
-// Replay is the replay of a budget.
+// Replay is the result of replaying a budget.
 type Replay struct {
 	Budget ledger.Budget
 	Cutoff time.Time
-	// Snapshot: no cutoff was named, and more entries may follow of the same time.
+	// Snapshot is set if no cutoff was given, so more entries with the same timestamp may follow.
 	Snapshot bool
 	Buckets  []BucketReplay
 	Total    ledger.Balances
 }
 
-// OK reports whether nothing is wrong.
+// OK reports whether no bucket has a problem.
 func (r *Replay) OK() bool {
 	for i := range r.Buckets {
 		if r.Buckets[i].Problem != "" {

@@ -9,29 +9,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// step is a receipt that names an entry, and the entry it must be.
+// step pairs a receipt with the entry that it must have written.
 type step struct {
 	receipt *ledger.Receipt
 	entry   ledger.Entry
 }
 
-// trace is an attempt on its way from the first receipt to the last. It knows
-// the rules of the state machine by itself and shares no code with the
-// decisions: an audit that asked Decide would believe it.
+// trace is an attempt's state while its receipts are replayed. It reimplements the state machine independently of
+// Decide, so the audit can detect bugs in Decide.
 type trace struct {
 	state                             ledger.State
 	held, lapsed, committed, reversed int64
-	released                          int64 // and not reclaimed yet
+	released                          int64 // not yet reclaimed
 	commitSeq                         uint64
 	expires                           time.Time
-	delivered                         bool // a job's work was done
+	delivered                         bool // the charged work was done
 }
 
-// retrace follows an attempt's receipts. It returns what entries they must
-// have written, and the first thing that breaks the rules, if any. The changes
-// of the entries come from the outcomes, so that one broken rule does not make
-// every later entry look wrong. The steps go behind those in steps, which is
-// empty.
+// retrace replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and describes
+// the first rule violation. Entry deltas come from the recorded outcomes, so one violation does not make all later
+// entries look wrong.
 func retrace(a *ledger.Attempt, steps []step) (_ []step, problem string) {
 	var t trace
 	note := func(format string, args ...any) {
@@ -46,8 +43,8 @@ func retrace(a *ledger.Attempt, steps []step) (_ []step, problem string) {
 			note("its receipt of %s%s %v", rc.Op, views.WithID(rc), err)
 		}
 		if o.Seq == 0 {
-			if why := t.quiet(rc); why != "" {
-				note("its receipt of %s%s %s", rc.Op, views.WithID(rc), why)
+			if violation := t.applyWithoutEntry(rc); violation != "" {
+				note("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
 			}
 			continue
 		}
@@ -57,21 +54,20 @@ func retrace(a *ledger.Attempt, steps []step) (_ []step, problem string) {
 		if n := len(steps); n > 0 && o.Seq <= steps[n-1].entry.Seq {
 			note("its receipt of %s%s names entry %d, the one before it entry %d", rc.Op, views.WithID(rc), o.Seq, steps[n-1].entry.Seq)
 		}
-		st, why := t.follow(a, rc)
-		if why != "" {
-			note("its receipt of %s%s %s", rc.Op, views.WithID(rc), why)
+		st, violation := t.apply(a, rc)
+		if violation != "" {
+			note("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
 		}
 		steps = append(steps, st)
 	}
-	if why := t.arrives(a); why != "" {
-		note("%s", why)
+	if violation := t.compareFinal(a); violation != "" {
+		note("%s", violation)
 	}
 	return steps, problem
 }
 
-// quiet checks a receipt that names no entry: a refusal, a tombstone or an
-// absence that was settled.
-func (t *trace) quiet(rc *ledger.Receipt) string {
+// applyWithoutEntry applies a receipt that has no entry, such as a rejection or a tombstone.
+func (t *trace) applyWithoutEntry(rc *ledger.Receipt) string {
 	switch {
 	case rc.Void && rc.Op.Opens() && t.state == ledger.StateNone:
 		t.state = ledger.StateVoid
@@ -88,13 +84,13 @@ func (t *trace) quiet(rc *ledger.Receipt) string {
 	return ""
 }
 
-// follow takes the trace over one receipt.
-func (t *trace) follow(a *ledger.Attempt, rc *ledger.Receipt) (step, string) {
+// apply advances the trace by one receipt and returns its expected entry and any violation.
+func (t *trace) apply(a *ledger.Attempt, rc *ledger.Receipt) (step, string) {
 	before := *t
-	kind, why := t.move(a, rc)
+	kind, violation := t.transition(a, rc)
 	o := &rc.Outcome
-	if why == "" && (t.state != o.State || t.held != o.Held || t.committed != o.Committed || t.reversed != o.Reversed) {
-		why = fmt.Sprintf("should leave %s with held %d, committed %d, reversed %d, but says %s with %d, %d, %d",
+	if violation == "" && (t.state != o.State || t.held != o.Held || t.committed != o.Committed || t.reversed != o.Reversed) {
+		violation = fmt.Sprintf("should leave %s with held %d, committed %d, reversed %d, but says %s with %d, %d, %d",
 			t.state, t.held, t.committed, t.reversed, o.State, o.Held, o.Committed, o.Reversed)
 	}
 	t.state, t.held, t.committed, t.reversed, t.expires = o.State, o.Held, o.Committed, o.Reversed, o.Expires
@@ -124,11 +120,11 @@ func (t *trace) follow(a *ledger.Attempt, rc *ledger.Receipt) (step, string) {
 			st.entry.RefersTo = r.Outcome.Seq
 		}
 	}
-	return st, why
+	return st, violation
 }
 
-// move applies the rule of one operation.
-func (t *trace) move(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.EntryType, why string) {
+// transition applies the rule of one operation.
+func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.EntryType, violation string) {
 	amount := rc.Outcome.Amount
 	kind = entryOf(rc)
 	if rc.Void || rc.Rejection != "" {
@@ -137,64 +133,64 @@ func (t *trace) move(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.EntryTy
 	switch kind {
 	case ledger.EntryReserve, ledger.EntryHold:
 		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount <= 0 {
-			why = fmt.Sprintf("reserves %d of %d from %s", amount, a.Leg.Amount, t.state)
+			violation = fmt.Sprintf("reserves %d of %d from %s", amount, a.Leg.Amount, t.state)
 		}
 		t.state, t.held = ledger.StateReserved, amount
 	case ledger.EntryCharge:
 		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount <= 0 {
-			why = fmt.Sprintf("charges %d of %d from %s", amount, a.Leg.Amount, t.state)
+			violation = fmt.Sprintf("charges %d of %d from %s", amount, a.Leg.Amount, t.state)
 		}
 		t.state, t.committed = ledger.StateCommitted, amount
 	case ledger.EntryCommit:
-		why = t.commit(rc)
+		violation = t.commit(rc)
 	case ledger.EntrySettle:
-		why = t.commit(rc)
+		violation = t.commit(rc)
 		t.delivered = true
 	case ledger.EntryRefund:
 		if t.state != ledger.StateCommitted || t.delivered || amount != t.committed || t.reversed != 0 {
-			why = fmt.Sprintf("refunds %d of %d from %s, delivered: %v", amount, t.committed, t.state, t.delivered)
+			violation = fmt.Sprintf("refunds %d of %d from %s, delivered: %v", amount, t.committed, t.state, t.delivered)
 		}
 		t.refund(amount)
 	case ledger.EntryExtend:
 		if t.state != ledger.StateReserved || rc.Outcome.Expires.Before(t.expires) {
-			why = fmt.Sprintf("extends from %s to %s", t.state, views.Until(&rc.Outcome))
+			violation = fmt.Sprintf("extends from %s to %s", t.state, views.Until(&rc.Outcome))
 		}
 	case ledger.EntryRelease, ledger.EntryExpire:
 		if t.state != ledger.StateReserved || amount != t.held {
-			why = fmt.Sprintf("gives back %d of %d from %s", amount, t.held, t.state)
+			violation = fmt.Sprintf("gives back %d of %d from %s", amount, t.held, t.state)
 		}
 		t.lapse(kind)
 	case ledger.EntryReclaim:
-		why = t.reclaim(rc)
+		violation = t.reclaim(rc)
 	case ledger.EntryReverse:
 		if (t.state != ledger.StateCommitted && t.state != ledger.StatePartlyReversed) || amount < 0 || (amount == 0 && !rc.ByLines()) || amount > t.committed-t.reversed {
-			why = fmt.Sprintf("refunds %d of %d from %s", amount, t.committed-t.reversed, t.state)
+			violation = fmt.Sprintf("refunds %d of %d from %s", amount, t.committed-t.reversed, t.state)
 		}
 		t.refund(amount)
 	case ledger.EntryReinstate:
 		r := schema.ReceiptOf(a, ledger.OpReverse, rc.ID)
 		if r == nil || r.Void || r.Outcome.Amount != amount || t.reversed < amount || !sameSink(r.Sink, rc.Sink) {
-			why = fmt.Sprintf("undoes a refund of %d that is not there", amount)
+			violation = fmt.Sprintf("undoes a refund of %d that is not there", amount)
 		}
 		t.refund(-amount)
 	default:
-		why = "is of no operation that writes an entry"
+		violation = "has an operation that writes no entry"
 	}
-	return kind, why
+	return kind, violation
 }
 
-func (t *trace) commit(rc *ledger.Receipt) (why string) {
+func (t *trace) commit(rc *ledger.Receipt) (violation string) {
 	o := &rc.Outcome
 	rest := t.held - min(o.Amount, t.held)
 	if t.state != ledger.StateReserved || o.Amount <= 0 || (o.Held != 0 && o.Held != rest) {
-		why = fmt.Sprintf("commits %d of %d from %s and still holds %d", o.Amount, t.held, t.state, o.Held)
+		violation = fmt.Sprintf("commits %d of %d from %s and still holds %d", o.Amount, t.held, t.state, o.Held)
 	}
 	t.committed += o.Amount
 	t.held = o.Held
 	if t.held == 0 {
 		t.state = ledger.StateCommitted
 	}
-	return why
+	return violation
 }
 
 func (t *trace) lapse(kind ledger.EntryType) {
@@ -209,8 +205,7 @@ func (t *trace) lapse(kind ledger.EntryType) {
 	}
 }
 
-// mayCommitAgain says whether the attempt is where what lapsed can still be
-// committed.
+// mayCommitAgain reports whether the attempt's state allows a late commit of its expired amount.
 func (t *trace) mayCommitAgain() bool {
 	switch t.state {
 	case ledger.StateExpired, ledger.StateCommitted, ledger.StatePartlyReversed, ledger.StateReversed:
@@ -220,34 +215,34 @@ func (t *trace) mayCommitAgain() bool {
 	}
 }
 
-func (t *trace) reclaim(rc *ledger.Receipt) (why string) {
+func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 	amount := rc.Outcome.Amount
 	t.delivered = t.delivered || rc.Op == ledger.OpReclaimCharge || rc.Op == ledger.OpSettle
 	if rc.Op == ledger.OpReclaimCharge && t.state == ledger.StateReversed {
 		if amount != t.reversed || amount <= 0 {
-			why = fmt.Sprintf("reclaims %d of a refund of %d", amount, t.reversed)
+			violation = fmt.Sprintf("reclaims %d of a refund of %d", amount, t.reversed)
 		}
 		t.refund(-amount)
-		return why
+		return violation
 	}
 	if rc.Outcome.Late {
 		if !t.mayCommitAgain() || amount <= 0 || amount > t.lapsed {
-			why = fmt.Sprintf("commits %d late, of %d that lapsed, from %s", amount, t.lapsed, t.state)
+			violation = fmt.Sprintf("commits %d late, of %d that lapsed, from %s", amount, t.lapsed, t.state)
 		}
 		t.lapsed -= amount
 		if !rc.Partial() {
 			t.lapsed = 0
 		}
 	} else {
-		returned := t.lapsed + t.released // an attempt has one of them
+		returned := t.lapsed + t.released // at most one is nonzero
 		if amount <= 0 || amount > returned || (rc.ReclaimsAll() && amount != returned) {
-			why = fmt.Sprintf("reclaims %d of %d from %s", amount, returned, t.state)
+			violation = fmt.Sprintf("reclaims %d of %d from %s", amount, returned, t.state)
 		}
 		t.lapsed, t.released = max(0, t.lapsed-amount), max(0, t.released-amount)
 	}
 	t.committed += amount
-	t.refund(0) // the state now says how much of it is refunded
-	return why
+	t.refund(0) // recompute the state
+	return violation
 }
 
 func (t *trace) refund(amount int64) {
@@ -262,8 +257,8 @@ func (t *trace) refund(amount int64) {
 	}
 }
 
-// arrives compares the end of the trace with the attempt.
-func (t *trace) arrives(a *ledger.Attempt) string {
+// compareFinal describes any difference between the trace's final state and the attempt.
+func (t *trace) compareFinal(a *ledger.Attempt) string {
 	l := &a.Leg
 	switch {
 	case t.state != a.State:
@@ -274,12 +269,12 @@ func (t *trace) arrives(a *ledger.Attempt) string {
 	case t.commitSeq != a.CommitSeq:
 		return fmt.Sprintf("its last commit is entry %d, it says %d", t.commitSeq, a.CommitSeq)
 	case !t.expires.Equal(a.Expires):
-		return fmt.Sprintf("its receipts lead to an expiry at %s, it says %s", stamp(schema.UnixMilli(t.expires)), stamp(schema.UnixMilli(a.Expires)))
+		return fmt.Sprintf("its receipts lead to an expiry at %s, it says %s", formatMillis(schema.UnixMilli(t.expires)), formatMillis(schema.UnixMilli(a.Expires)))
 	}
 	return ""
 }
 
-// entryOf is the type of entry that an accepted command writes.
+// entryOf returns the type of entry that an accepted command writes.
 func entryOf(rc *ledger.Receipt) ledger.EntryType {
 	switch rc.Op {
 	case ledger.OpReserve:

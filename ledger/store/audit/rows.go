@@ -10,15 +10,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// readReservations checks every reservation row by itself and puts its
-// receipts, as they were at the cut, beside the entries.
+// readReservations validates every reservation and matches its receipts up to the cut with the entries.
 func (a *audit) readReservations(ctx context.Context) error {
 	var n uint64
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			n++
 			a.count(1, checkReadable, checkBelongs, checkState, checkHolder, checkUnique, checkLimits, checkEventSeq)
-			if err := a.s.keys.ReadReservation(row, a.shared, &a.row); err != nil {
+			if err := a.s.keys.ReadReservation(row, a.interned, &a.row); err != nil {
 				a.report(checkReadable, "reservation row %q cannot be read: %v", row.Key, schema.Unwrapped(err))
 				continue
 			}
@@ -26,17 +25,17 @@ func (a *audit) readReservations(ctx context.Context) error {
 				a.archived++
 				continue
 			}
-			a.keepHolds(&a.row)
-			a.takes(&a.row)
-			if err := a.seeReservation(ctx, &a.row); err != nil {
+			a.collectHolds(&a.row)
+			a.addLimitUsage(&a.row)
+			if err := a.visitReservation(ctx, &a.row); err != nil {
 				return err
 			}
-			if err := a.seeAllocations(ctx, &a.row); err != nil {
+			if err := a.visitAllocations(ctx, &a.row); err != nil {
 				return err
 			}
 		}
 		a.progress("reservations", n)
-		return a.holdsPage(ctx, rows)
+		return a.endHoldsPage(ctx, rows)
 	})
 	if err != nil || a.exact {
 		return err
@@ -46,8 +45,7 @@ func (a *audit) readReservations(ctx context.Context) error {
 	return nil
 }
 
-// compareLegs puts the sums over reservations beside the balances of each
-// bucket's row.
+// compareLegs compares the sums over reservations with each bucket's balances.
 func (a *audit) compareLegs() {
 	for _, k := range a.order {
 		a.count(1, checkLegSums)
@@ -58,13 +56,13 @@ func (a *audit) compareLegs() {
 	}
 }
 
-// rowCut is what of a reservation was there at the cut.
+// rowCut describes a reservation's entries relative to the cut.
 type rowCut struct {
-	events, newer uint32
-	page          int        // of the budgets' vectors; spread: of several
-	spread, torn  bool       // torn: some of its entries are known to be
-	gone          uint32     // its entries that have left for the archive
-	old           []oldEntry // the others at or below the cut
+	events, newer   uint32
+	page            int        // snapshot page of its budgets; -1 if created later, -2 if unset
+	spread, damaged bool       // its budgets span several pages; it has damaged entries
+	archived        uint32     // number of archived entries
+	old             []oldEntry // unarchived entries at or below the cut
 }
 
 type oldEntry struct {
@@ -73,7 +71,7 @@ type oldEntry struct {
 	peer   *ledger.BucketID
 }
 
-func (a *audit) seeReservation(ctx context.Context, res *ledger.Reservation) error {
+func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) error {
 	cut := rowCut{page: -2, old: a.old[:0]}
 	defer func() { a.old = cut.old }()
 	for i := range res.Attempts {
@@ -94,19 +92,19 @@ func (a *audit) seeReservation(ctx context.Context, res *ledger.Reservation) err
 			a.report(checkBelongs, "reservation %s of tenant %s, attempt %d is in bucket %s, which does not exist", res.Key, res.Key.Tenant, at.Number, at.Leg.Bucket)
 		}
 		newer := cut.newer
-		a.seeSteps(res, k, steps, &cut)
+		a.visitSteps(res, k, steps, &cut)
 		if ok && cut.newer > newer {
-			a.seeNewer(res.Key, at.Leg.Bucket, k, steps)
+			a.visitStepsAbove(res.Key, at.Leg.Bucket, k, steps)
 		}
 		a.checkAttempt(res, at, k)
 	}
 	a.checkRow(res, &cut)
-	return a.seeEvents(ctx, res, &cut)
+	return a.visitEvents(ctx, res, &cut)
 }
 
-// seeSteps puts an attempt's receipts at or below the cut beside the entries,
-// and what the last of them left into its bucket's sums.
-func (a *audit) seeSteps(res *ledger.Reservation, k *bucketAudit, steps []step, cut *rowCut) {
+// visitSteps matches an attempt's receipts up to the cut with the entries, and adds the last outcome to the bucket's
+// sums.
+func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step, cut *rowCut) {
 	head, page := uint64(0), -1
 	if k != nil {
 		head, page = k.Seq, k.budget.page
@@ -129,18 +127,18 @@ func (a *audit) seeSteps(res *ledger.Reservation, k *bucketAudit, steps []step, 
 		}
 		last = &st.receipt.Outcome
 		if !a.exact {
-			k.seePaid(st.receipt)
+			k.applyGrantUsage(st.receipt)
 		}
 		if st.entry.Seq <= k.begin.Seq {
-			cut.gone += n
+			cut.archived += n
 			continue
 		}
-		if k.isTorn(st.entry.Seq) {
-			cut.torn = true
+		if k.isDamaged(st.entry.Seq) {
+			cut.damaged = true
 			continue
 		}
 		cut.old = append(cut.old, oldEntry{k, st.entry.Seq, st.entry.Peer})
-		a.seeStep(res, k, st)
+		a.visitStep(res, k, st)
 	}
 	if last != nil && !a.exact {
 		k.legs.Reserved += last.Held
@@ -149,8 +147,8 @@ func (a *audit) seeSteps(res *ledger.Reservation, k *bucketAudit, steps []step, 
 	}
 }
 
-// seeNewer takes in an attempt's receipts beyond the cut.
-func (a *audit) seeNewer(order ledger.OrderKey, id ledger.BucketID, k *bucketAudit, steps []step) {
+// visitStepsAbove records an attempt's receipts above the cut.
+func (a *audit) visitStepsAbove(order ledger.OrderKey, id ledger.BucketID, k *bucketAudit, steps []step) {
 	for i := range steps {
 		if en := &steps[i].entry; k == nil || en.Seq > k.Seq {
 			a.receiptAbove(id, k, order, en)
@@ -158,10 +156,10 @@ func (a *audit) seeNewer(order ledger.OrderKey, id ledger.BucketID, k *bucketAud
 	}
 }
 
-func (a *audit) seeStep(res *ledger.Reservation, k *bucketAudit, st *step) {
+func (a *audit) visitStep(res *ledger.Reservation, k *bucketAudit, st *step) {
 	var peer uint64
 	if st.entry.Peer != nil {
-		peer = a.hashPlace(*st.entry.Peer)
+		peer = a.bucketHash(*st.entry.Peer)
 	}
 	en := &st.entry
 	fp := a.fp.start('T').u(k.hash).u(en.Seq).u(uint64(en.Type)).str(res.Key.Order).str(res.Key.Benefit).u(uint64(en.Attempt)).
@@ -169,7 +167,7 @@ func (a *audit) seeStep(res *ledger.Reservation, k *bucketAudit, st *step) {
 	a.count(1, checkTransition)
 	if a.transitions.add(right, fp) {
 		a.transitions.keep(right, fp, matchItem{text: fmt.Sprintf("the receipt of %s%s of reservation %s of tenant %s, attempt %d, names entry %d of bucket %s (change %s), which is not what is there",
-			st.receipt.Op, views.WithID(st.receipt), res.Key, res.Key.Tenant, en.Attempt, en.Seq, k.ID, sums(en.Delta))})
+			st.receipt.Op, views.WithID(st.receipt), res.Key, res.Key.Tenant, en.Attempt, en.Seq, k.ID, formatBalances(en.Delta))})
 	}
 }
 
@@ -179,7 +177,7 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 		return
 	}
 	l := &at.Leg
-	if limit := k.budget.mostOver.Limit(l.Amount); l.Committed-l.Amount > limit {
+	if limit := k.budget.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount > limit {
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d committed %d of %d; over_commit allows %d more",
 			res.Key, res.Key.Tenant, at.Number, l.Committed, l.Amount, limit)
 	}
@@ -192,7 +190,7 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 	}
 }
 
-// checkRow checks what holds over all attempts of a row.
+// checkRow checks the invariants that span all attempts of a reservation.
 func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 	if a.exact {
 		return
@@ -224,15 +222,13 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 	}
 }
 
-// seeEvents puts the numbers of a reservation's entries at or below the cut
-// beside those that the entries carry. They are the first ones, as long as one
-// transaction took the cut of all its budgets. Where several did, entries in
-// between may be cut off on one side and not on the other: then the entries
-// themselves say which numbers are theirs. So they do where some have left for the archive.
-func (a *audit) seeEvents(ctx context.Context, res *ledger.Reservation, cut *rowCut) error {
-	if cut.gone == 0 && !cut.torn && (!cut.spread || cut.newer == 0) {
+// visitEvents matches a reservation's event numbers up to the cut with those in the entries. They are 1 to n if one
+// transaction took the cuts of all its budgets. Otherwise, or if entries are archived or damaged, there may be gaps,
+// so the numbers are read from the entries.
+func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *rowCut) error {
+	if cut.archived == 0 && !cut.damaged && (!cut.spread || cut.newer == 0) {
 		for n := uint32(1); n <= cut.events-cut.newer; n++ {
-			a.seeNumber(res, n)
+			a.visitEventNumber(res, n)
 		}
 		return nil
 	}
@@ -243,24 +239,24 @@ func (a *audit) seeEvents(ctx context.Context, res *ledger.Reservation, cut *row
 		}
 		err := a.s.db.Read(ctx, func(r kv.Reader) error { return a.s.EntriesAt(r, want) })
 		if schema.IsCorrupt(err) {
-			continue // the entry is missing or unreadable: other checks say so
+			continue // other checks report the missing or unreadable entry
 		}
 		if err != nil {
 			return err
 		}
 		for _, en := range want {
-			a.seeNumber(res, en.EventSeq)
+			a.visitEventNumber(res, en.EventSeq)
 			if en.Peer != nil {
-				a.seeNumber(res, en.EventSeq+1)
+				a.visitEventNumber(res, en.EventSeq+1)
 			}
 		}
 	}
 	return nil
 }
 
-func (a *audit) seeNumber(res *ledger.Reservation, n uint32) {
+func (a *audit) visitEventNumber(res *ledger.Reservation, n uint32) {
 	fp := a.fp.start('E').str(res.Key.Tenant).str(res.Key.Order).str(res.Key.Benefit).u(uint64(n)).sum()
 	if a.events.add(right, fp) {
-		a.events.keep(right, fp, matchItem{text: fmt.Sprintf("reservation %s of tenant %s counts an event %d that no entry is", res.Key, res.Key.Tenant, n)})
+		a.events.keep(right, fp, matchItem{text: fmt.Sprintf("reservation %s of tenant %s counts an event %d that has no entry", res.Key, res.Key.Tenant, n)})
 	}
 }

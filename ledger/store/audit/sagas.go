@@ -9,16 +9,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readSagas checks that each saga can go on: it is found by its status and, while there is
-// something to do, by the time that is due. What gave up has its case.
+// readSagas checks that each saga is indexed by status and, while it has work left, by due time, and that each stuck
+// saga has a case.
 func (a *audit) readSagas(ctx context.Context) error {
-	if err := a.judge(ctx, "sagas", a.s.keys.Table(schema.TableSaga).All(), a.seeSagas); err != nil {
+	if err := a.scanPages(ctx, "sagas", a.s.keys.Table(schema.TableSaga).All(), a.visitSagas); err != nil {
 		return err
 	}
 	return a.countSagas(ctx)
 }
 
-func (a *audit) seeSagas(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+func (a *audit) visitSagas(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 	for _, row := range rows {
 		if a.s.keys.IsSagaGauge(row.Key) {
 			continue // see countSagas
@@ -40,22 +40,22 @@ func (a *audit) seeSagas(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 			f.add(checkSagas, "saga %s of tenant %s cannot be read, or is not there: %v", k.ID, k.Tenant, err)
 			continue
 		}
-		at := a.s.keys.SagaStatus(k, s.Status(), s.Created)
+		key := a.s.keys.SagaStatus(k, s.Status(), s.Created)
 		if sub == schema.SagaByStatus {
-			if string(at) != string(row.Key) {
-				f.add(checkSagas, "saga %s of tenant %s is %s and stands in another list, too", k.ID, k.Tenant, s.Status())
+			if string(key) != string(row.Key) {
+				f.add(checkSagas, "saga %s of tenant %s is %s and has a stale index row", k.ID, k.Tenant, s.Status())
 			}
 			continue
 		}
-		if err := errors.Join(a.seeSagaPlaces(r, s, at, f), a.seeCases(r, s.Cases(), f)); err != nil {
+		if err := errors.Join(a.visitSagaIndexes(r, s, key, f), a.expectOpenCases(r, s.Cases(), f)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (a *audit) seeSagaPlaces(r kv.Reader, s *saga.Saga, at schema.Key, f *findings) error {
-	if _, ok, err := r.Get(at).Wait(); err != nil {
+func (a *audit) visitSagaIndexes(r kv.Reader, s *saga.Saga, key schema.Key, f *findings) error {
+	if _, ok, err := r.Get(key).Wait(); err != nil {
 		return err
 	} else if !ok {
 		f.add(checkSagas, "saga %s of tenant %s is %s and not in that list", s.ID, s.Tenant, s.Status())
@@ -66,15 +66,15 @@ func (a *audit) seeSagaPlaces(r kv.Reader, s *saga.Saga, at schema.Key, f *findi
 	if _, ok, err := r.Get(a.s.keys.SagaDue(s.Key, s.Due)).Wait(); err != nil {
 		return err
 	} else if !ok {
-		f.add(checkSagas, "saga %s of tenant %s has something to do and no place in the due-index: nobody goes on with it", s.ID, s.Tenant)
+		f.add(checkSagas, "saga %s of tenant %s has work left and is missing from the due-index: it will not advance", s.ID, s.Tenant)
 	}
 	return nil
 }
 
-// maxCountedSagas bounds the rows that are read in one transaction: they are large.
+// maxCountedSagas limits the rows read in one transaction, since sagas are large.
 const maxCountedSagas = 1000
 
-// countSagas compares the counters with the sagas, where they can be counted in one transaction.
+// countSagas compares the counters with the sagas, if they fit in one transaction.
 func (a *audit) countSagas(ctx context.Context) error {
 	var f findings
 	err := a.s.db.Read(ctx, func(r kv.Reader) error {
@@ -83,11 +83,11 @@ func (a *audit) countSagas(ctx context.Context) error {
 		if err != nil || more {
 			return err
 		}
-		there := map[saga.Status]int64{}
+		actual := map[saga.Status]int64{}
 		for _, row := range rows {
 			if k, sub, err := a.s.keys.ReadSaga(row.Key); err == nil && sub == schema.SagaRows {
 				if s, err := schema.DecodeSaga(k, row.Value); err == nil {
-					there[s.Status()]++
+					actual[s.Status()]++
 				}
 			}
 		}
@@ -97,14 +97,14 @@ func (a *audit) countSagas(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if n := schema.DecodeCount(v); n != there[st] {
-				f.add(checkCounters, "%d sagas are counted as %s, there are %d", n, st, there[st])
+			if n := schema.DecodeCount(v); n != actual[st] {
+				f.add(checkCounters, "%d sagas are counted as %s, there are %d", n, st, actual[st])
 			}
 		}
 		return nil
 	})
 	if err == nil {
-		a.tell(&f)
+		a.flush(&f)
 	}
 	return err
 }

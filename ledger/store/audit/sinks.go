@@ -9,9 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readTrimmed reads up to which block each bucket's pointers were trimmed. What
-// is trimmed while the audit runs shows as blocks without a pointer, and is told
-// apart by settleTrimmed.
+// readTrimmed reads each bucket's trim marker. Pointers trimmed during the audit appear to be missing until
+// resolveTrimmed runs.
 func (a *audit) readTrimmed(ctx context.Context) error {
 	marks, err := a.s.outbox.TrimmedBlocks(ctx)
 	if schema.IsCorrupt(err) {
@@ -39,10 +38,9 @@ func (a *audit) readTrimmed(ctx context.Context) error {
 	return nil
 }
 
-// settleTrimmed drops the blocks whose pointers were trimmed since the audit
-// began. Marks only grow, so one that is read now covers every trim that the
-// reading of the outbox may have met.
-func (a *audit) settleTrimmed(ctx context.Context) error {
+// resolveTrimmed drops the unmatched blocks whose pointers were trimmed during the audit. Markers only advance, so a
+// fresh read covers every trim that the outbox scan could have observed.
+func (a *audit) resolveTrimmed(ctx context.Context) error {
 	lost := false
 	for _, it := range a.pointers.items {
 		lost = lost || it.n > 0
@@ -62,8 +60,8 @@ func (a *audit) settleTrimmed(ctx context.Context) error {
 	return nil
 }
 
-// readSinks checks that nothing was trimmed that a sink has not got. The marks
-// are read before the cursors, which never go behind them.
+// readSinks checks that no undelivered event was trimmed. It reads the trim markers before the cursors, which never
+// move behind them.
 func (a *audit) readSinks(ctx context.Context) error {
 	var marks [schema.Partitions]event.Position
 	a.count(schema.Partitions, checkSinks)
@@ -95,7 +93,7 @@ func (a *audit) readSinks(ctx context.Context) error {
 				a.report(checkReadable, "the cursor of sink %s in partition %d cannot be read: %v", id, partition, err)
 				continue
 			}
-			// One of incarnation 0 is at the beginning, whatever is kept.
+			// A cursor in incarnation 0 starts at the oldest retained event.
 			if c.At.Incarnation > 0 && outbox.SameOrder(c.At).Before(marks[partition]) {
 				a.report(checkSinks, "sink %s is at %s of partition %d, but what was before %s is trimmed", id, c.At, partition, marks[partition])
 			}

@@ -11,16 +11,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readReceipts puts the receipts of commands on budgets beside their entries.
-// Such a receipt does not name its entries, so one that is newer than the cut
-// cannot be told apart: where the sums differ, matchBudget decides.
+// readReceipts matches the receipts of budget commands with their entries. These receipts have no sequence numbers,
+// so those newer than the cut also cause a mismatch; matchBudget resolves it.
 func (a *audit) readReceipts(ctx context.Context) error {
 	var n uint64
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			n++
 			a.count(1, checkReadable, checkBelongs, checkBudgetReceipts)
-			if err := a.seeReceipt(ctx, row); err != nil {
+			if err := a.visitReceipt(ctx, row); err != nil {
 				return err
 			}
 		}
@@ -31,7 +30,7 @@ func (a *audit) readReceipts(ctx context.Context) error {
 		return err
 	}
 	for id, b := range a.budgets {
-		if b.control != b.commands && !b.torn {
+		if b.control != b.commands && !b.damaged {
 			if err := a.matchBudget(ctx, id); err != nil {
 				return err
 			}
@@ -40,7 +39,7 @@ func (a *audit) readReceipts(ctx context.Context) error {
 	return nil
 }
 
-func (a *audit) seeReceipt(ctx context.Context, row kv.KeyValue) error {
+func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
 	tenant, id, ok := a.s.receiptOfKey(row.Key)
 	if !ok {
 		a.report(checkReadable, "receipt key %x cannot be read", row.Key)
@@ -64,8 +63,8 @@ func (a *audit) seeReceipt(ctx context.Context, row kv.KeyValue) error {
 		a.report(checkReadable, "receipt %s of tenant %s: %v", id, tenant, err)
 		return nil
 	}
-	if !rc.At.Before(b.until) { // else its entries have left, or matchBudget finds them
-		b.commands.addTimes(a.controlPrint(kind, id), weight)
+	if !rc.At.Before(b.until) { // older entries are archived, or left to matchBudget
+		b.commands.addTimes(a.controlFingerprint(kind, id), weight)
 	}
 	return nil
 }
@@ -76,8 +75,8 @@ func (s *Auditor) receiptOfKey(k []byte) (tenant, id string, ok bool) {
 	return tenant, id, r.End() == nil
 }
 
-// controlOf is the type of the entries that a command on a budget wrote, and
-// what their changes must add up to (or that there is one of them).
+// controlOf returns the type and total weight of the entries that a budget command wrote. The weight is the amount,
+// the bucket count for a RESHARD, and otherwise 1.
 func controlOf(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight int64, err error) {
 	weight = 1
 	switch rc.Op {
@@ -116,16 +115,15 @@ func controlOf(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight int64, e
 	return kind, weight, nil
 }
 
-// control is what entries say of one command on a budget, or its receipt.
+// control summarizes a budget command, from either its entries or its receipt.
 type control struct {
 	kind   ledger.EntryType
 	weight int64
 }
 
-// matchBudget compares a budget's receipts with its entries one by one, in an
-// order in which the answer is certain: first the receipts, then the entries
-// up to a cut that is taken afterwards, so that every receipt's entries are
-// there; then, for entries whose receipt was not seen, the receipt itself.
+// matchBudget compares a budget's receipts and entries individually, in a race-free order. It reads the receipts,
+// then the entries up to a fresh cut, which includes the entries of all those receipts, and finally the receipts of
+// any remaining entries.
 func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 	receipts := map[string]control{}
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).Str(id.Tenant).All(), func(rows []kv.KeyValue) error {
@@ -152,7 +150,7 @@ func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 		if _, seen := receipts[name]; seen {
 			continue
 		}
-		got, err := a.receiptNow(ctx, id, name)
+		got, err := a.readReceipt(ctx, id, name)
 		if err != nil {
 			return err
 		}
@@ -176,8 +174,8 @@ func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (name string, c 
 	return name, c, rc.At, err == nil
 }
 
-// receiptNow reads the receipt of a command on a budget.
-func (a *audit) receiptNow(ctx context.Context, id ledger.BudgetID, name string) (c control, err error) {
+// readReceipt reads the receipt of a budget command.
+func (a *audit) readReceipt(ctx context.Context, id ledger.BudgetID, name string) (c control, err error) {
 	k := a.s.keys.Receipt(id.Tenant, name)
 	err = a.s.db.Read(ctx, func(r kv.Reader) error {
 		v, ok, err := r.Get(k).Wait()
@@ -189,13 +187,12 @@ func (a *audit) receiptNow(ctx context.Context, id ledger.BudgetID, name string)
 	return c, err
 }
 
-// controlEntries sums a budget's control entries by their keys, up to a cut
-// that is taken now.
+// controlEntries sums the entries of a budget's commands by key, up to a fresh cut.
 func (a *audit) controlEntries(ctx context.Context, id ledger.BudgetID) (map[string]control, error) {
 	out := map[string]control{}
-	view, _, err := a.s.vector(ctx, id)
+	view, _, err := a.s.snapshot(ctx, id)
 	if schema.IsCorrupt(err) {
-		return out, nil // reported by the vector
+		return out, nil // reported by readSnapshot
 	}
 	if err != nil {
 		return nil, err
@@ -203,7 +200,7 @@ func (a *audit) controlEntries(ctx context.Context, id ledger.BudgetID) (map[str
 	for i := range view.Buckets {
 		k := &view.Buckets[i]
 		w := a.s.newWalker(k.ID, func(checkID, string, ...any) {})
-		w.entry = func(e *schema.RawEntry) {
+		w.onEntry = func(e *schema.RawEntry) {
 			if kind, key, weight, ok := controlOfEntry(e); ok {
 				c := out[key]
 				if c.kind != 0 && c.kind != kind {
@@ -219,15 +216,14 @@ func (a *audit) controlEntries(ctx context.Context, id ledger.BudgetID) (map[str
 	return out, nil
 }
 
-// readOutbox puts the pointers to blocks at or below the cut beside the
-// blocks.
+// readOutbox matches outbox pointers with the blocks at or below the cut.
 func (a *audit) readOutbox(ctx context.Context) error {
 	var n uint64
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableOutbox).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			n++
 			a.count(1, checkReadable, checkBelongs, checkOutboxOrder)
-			if err := a.seePointer(ctx, row); err != nil {
+			if err := a.visitPointer(ctx, row); err != nil {
 				return err
 			}
 		}
@@ -236,7 +232,7 @@ func (a *audit) readOutbox(ctx context.Context) error {
 	})
 }
 
-func (a *audit) seePointer(ctx context.Context, row kv.KeyValue) error {
+func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
 	partition, ok := a.s.partitionOfKey(row.Key)
 	if !ok {
 		a.report(checkReadable, "outbox key %x cannot be read", row.Key)
@@ -266,7 +262,7 @@ func (a *audit) seePointer(ctx context.Context, row kv.KeyValue) error {
 		}
 		return nil
 	}
-	if k.isTorn(first) {
+	if k.isDamaged(first) {
 		return nil
 	}
 	fp := a.fp.start('B').u(k.hash).u(first).sum()
@@ -279,19 +275,17 @@ func (a *audit) seePointer(ctx context.Context, row kv.KeyValue) error {
 	if want := schema.PartitionOf(id); partition != want {
 		a.report(checkOutboxOrder, "a pointer to block %d of bucket %s stands in partition %d, not %d", first, id, partition, want)
 	}
-	if first <= k.pointed {
-		a.report(checkOutboxOrder, "the pointer to block %d of bucket %s comes after the pointer to block %d", first, id, k.pointed)
+	if first <= k.lastPointer {
+		a.report(checkOutboxOrder, "the pointer to block %d of bucket %s comes after the pointer to block %d", first, id, k.lastPointer)
 	}
-	k.pointed = max(k.pointed, first)
+	k.lastPointer = max(k.lastPointer, first)
 	return nil
 }
 
-// partitionOfKey takes an outbox pointer's key apart.
+// partitionOfKey returns the partition in an outbox pointer's key.
 func (s *Auditor) partitionOfKey(k []byte) (partition uint64, ok bool) {
 	r := s.keys.Read(k, schema.TableOutbox)
 	r.Uint() // incarnation
 	partition = r.Uint()
 	return partition, r.Err == nil && len(r.B) == 1+kv.StampBytes && r.B[0] == 0x33
 }
-
-// caseID names the attempt that a case is about.

@@ -10,51 +10,47 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// VerifyBlocks is how many blocks of a bucket one transaction of VerifyNext
-// replays: some seconds' worth of a busy bucket, at most 2 MB.
+// VerifyBlocks is the number of blocks that one VerifyNext call replays: a few seconds of a busy bucket, at most 2
+// MB.
 const VerifyBlocks = 32
 
-// Verification is what one step found.
+// Verification is the result of one verification step.
 type Verification struct {
 	Bucket ledger.BucketID
-	// From and To are the entries before and after the step; Head is the
-	// bucket's last.
+	// From and To are the last verified entries before and after the step. Head is the bucket's last entry.
 	From, To, Head uint64
-	// Since is when the first of the entries was written that the step replayed, zero for none.
+	// Since is the time of the first entry that the step replayed, or zero if there was none.
 	Since time.Time
-	// More: there are blocks left up to the head.
+	// More is set if blocks remain before the head.
 	More bool
-	// Problem is what does not agree, empty where all does. Nothing is recorded
-	// then, so that the next step finds it again.
+	// Problem describes an inconsistency, if any. The checkpoint then does not advance, so the next step finds the
+	// problem again.
 	Problem string
-	// Unreadable: the problem is a row that cannot be read.
+	// Unreadable is set if the problem is an unreadable row.
 	Unreadable bool
 }
 
-// VerifyNext replays a bucket from where it was last verified, some blocks at
-// most, and where it comes to the head compares with the bucket's row. All of
-// it is read at one moment, so nothing that others write meanwhile looks like a
-// fault. floor is the lowest legal available of the bucket. RoundAll begins a
-// round no sooner than every after the last.
+// VerifyNext replays up to VerifyBlocks blocks from a bucket's checkpoint and, on reaching the head, compares the
+// result with the bucket's row. It reads in one transaction, so concurrent writes cause no false positives. floor is
+// the bucket's lowest legal available balance. every is the minimum interval between the starts of RoundAll rounds.
 //
-// How far it came is recorded, behind the fence where ctx has a term. Two that
-// verify one bucket at once do some of it twice and nothing wrong.
+// The checkpoint write is fenced if ctx carries a term. Concurrent calls for one bucket are safe but duplicate work.
 func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, every time.Duration) (Verification, error) {
 	var out Verification
-	var was, now schema.Verified
+	var prev, now schema.Verified
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		out = Verification{Bucket: id}
 		pending := r.Get(s.keys.Bucket(id))
 		var err error
-		if was, err = s.verifiedUpTo(r, round, id); err != nil {
+		if prev, err = s.verifiedUpTo(r, round, id); err != nil {
 			return err
 		}
-		if now = beginStep(was, round, s.db.Now(), every); now.Through {
+		if now = beginStep(prev, round, s.db.Now(), every); now.Through {
 			return nil
 		}
 		return s.verifyStep(r, pending, floor, &now, &out)
 	})
-	if err != nil || out.Problem != "" || now == was {
+	if err != nil || out.Problem != "" || now == prev {
 		return out, err
 	}
 	now.Through = round == schema.RoundAll && !out.More
@@ -64,8 +60,8 @@ func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int6
 	})
 }
 
-// VerifyUpTo replays a bucket from the first entry that the store has, whatever was verified of it before, up to one, and
-// sees that the next block follows that. It records nothing.
+// VerifyUpTo replays a bucket from its first unarchived entry through entry, and checks that the next block links to
+// it. It neither reads nor writes checkpoints.
 func (s *Auditor) VerifyUpTo(ctx context.Context, id ledger.BucketID, entry uint64, floor int64) (out Verification, err error) {
 	for at := (schema.Verified{}); ; {
 		from := at
@@ -79,9 +75,8 @@ func (s *Auditor) VerifyUpTo(ctx context.Context, id ledger.BucketID, entry uint
 	}
 }
 
-// beginStep is where a step starts, through for none: a new round once its time has
-// come. The first comes as long after a bucket was first seen, since RoundNew
-// begins with all of it, too.
+// beginStep returns the checkpoint that a step starts from, with Through set if there is nothing to do. The first
+// RoundAll starts one interval after a bucket is first seen, since RoundNew initially covers the whole ledger.
 func beginStep(v schema.Verified, round schema.Round, now time.Time, every time.Duration) schema.Verified {
 	switch {
 	case round == schema.RoundNew:
@@ -93,8 +88,8 @@ func beginStep(v schema.Verified, round schema.Round, now time.Time, every time.
 	return v
 }
 
-// verifiedUpTo reads the record of a bucket. One that cannot be read is none:
-// the bucket is verified from its first entry.
+// verifiedUpTo reads a bucket's checkpoint. An unreadable checkpoint is ignored, so verification restarts from the
+// first entry.
 func (s *Auditor) verifiedUpTo(r kv.Reader, round schema.Round, id ledger.BucketID) (schema.Verified, error) {
 	raw, ok, err := r.Get(s.keys.VerifiedKey(round, id)).Wait()
 	if err != nil || !ok {
@@ -102,12 +97,12 @@ func (s *Auditor) verifiedUpTo(r kv.Reader, round schema.Round, id ledger.Bucket
 	}
 	v, err := schema.DecodeVerified(raw)
 	if err != nil {
-		return schema.Verified{}, nil //nolint:nilerr // begin again
+		return schema.Verified{}, nil //nolint:nilerr // restart verification
 	}
 	return v, nil
 }
 
-// verifyStep replays the blocks after v, or after those that have left for the archive, and takes v along.
+// verifyStep replays the unarchived blocks after checkpoint v and advances v.
 func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.Verified, out *Verification) error {
 	id := out.Bucket
 	problem := func(_ checkID, format string, args ...any) {
@@ -157,14 +152,15 @@ func (s *Auditor) verifyStep(r kv.Reader, row kv.Value, floor int64, v *schema.V
 	case !more:
 		w.finish(&bucket)
 		if w.blocks == 0 && w.seq > 0 && schema.UnixMilli(bucket.Time) != w.time {
-			problem(checkTime, "the last block of bucket %s is of %s, its row says %s", id, stamp(w.time), stamp(schema.UnixMilli(bucket.Time)))
+			problem(checkTime, "the last block of bucket %s is of %s, its row says %s", id, formatMillis(w.time), formatMillis(schema.UnixMilli(bucket.Time)))
 		}
 	}
 	v.Seq, v.Hash, v.Time, v.Sum = w.seq, w.hash, w.time, w.sum
 	return nil
 }
 
-// PassOver has VerifyNext go on behind all that a bucket has now, whatever it is: a person has looked at it.
+// PassOver moves a bucket's checkpoints to its head without verifying it. Use it after an operator has reviewed the
+// bucket.
 func (s *Auditor) PassOver(ctx context.Context, id ledger.BucketID) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		raw, ok, err := tx.Get(s.keys.Bucket(id)).Wait()
@@ -173,7 +169,7 @@ func (s *Auditor) PassOver(ctx context.Context, id ledger.BucketID) error {
 		}
 		b, err := schema.DecodeBucket(id, raw)
 		if err != nil {
-			return nil //nolint:nilerr // VerifyNext says so again
+			return nil //nolint:nilerr // VerifyNext reports it again
 		}
 		done := schema.Verified{Seq: b.Seq, Hash: b.Hash, Time: schema.UnixMilli(b.Time), Sum: b.Balances}
 		tx.Set(s.keys.VerifiedKey(schema.RoundNew, id), schema.EncodeVerified(&done))
@@ -183,8 +179,8 @@ func (s *Auditor) PassOver(ctx context.Context, id ledger.BucketID) error {
 	})
 }
 
-// VerifyBucket replays a bucket from the first entry that the store has, whatever was recorded of
-// it, and forgets the record where it finds nothing wrong: so the record was.
+// VerifyBucket replays a bucket from its first unarchived entry, ignoring its checkpoints. If the ledger is valid, it
+// deletes the checkpoints, which must have caused any earlier failure.
 func (s *Auditor) VerifyBucket(ctx context.Context, id ledger.BucketID, floor int64) (BucketReplay, error) {
 	var out BucketReplay
 	var bucket ledger.Bucket
@@ -214,10 +210,10 @@ func (s *Auditor) VerifyBucket(ctx context.Context, id ledger.BucketID, floor in
 	}
 	if unreadable != "" {
 		out.Bucket = id
-		out.fault(checkReadable, "%s", unreadable)
+		out.addProblem(checkReadable, "%s", unreadable)
 		return out, nil
 	}
-	if err := s.replayBucket(ctx, &bucket, floor, tail, reach{}, &out); err != nil || out.Problem != "" {
+	if err := s.replayBucket(ctx, &bucket, floor, tail, replayScope{}, &out); err != nil || out.Problem != "" {
 		return out, err
 	}
 	return out, s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {

@@ -13,44 +13,45 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// walker replays the blocks of one bucket in order and checks everything that
-// the ledger says about itself: dense numbers, the hash chain, times that
-// never go back, each entry's balances. After a fault it goes on from what the
-// row says, so that one fault is reported once and not by every row after it.
+// walker replays a bucket's blocks in order and checks sequence numbers, the hash chain, timestamps and each entry's
+// balances. After a problem it resynchronizes with the stored values, so each problem is reported once.
+//
+// Problem messages are stored in cases and compared with acknowledged ones, so they must not change.
 type walker struct {
 	s      *Auditor
 	bucket ledger.BucketID
-	prefix schema.Key // of the bucket's block keys
-	// report is told of each fault, by the check that found it.
+	prefix schema.Key // prefix of the bucket's block keys
+	// report is called for each problem.
 	report func(check checkID, format string, args ...any)
-	// entry, if not nil, sees each entry. It must not keep it.
-	entry func(e *schema.RawEntry)
-	// sealed, if not nil, sees each block that could be read.
-	sealed func(h *schema.BlockHeader, first uint64)
-	// floor is the lowest legal available of the bucket.
+	// onEntry, if not nil, is called for each entry and must not retain it.
+	onEntry func(e *schema.RawEntry)
+	// onBlock, if not nil, is called for each readable block.
+	onBlock func(h *schema.BlockHeader, first uint64)
+	// floor is the bucket's lowest legal available balance.
 	floor int64
 
 	seq             uint64
 	hash            [32]byte
 	time            int64
-	rewinds         []uint64 // first entries of blocks at which the time went back
+	rewinds         []uint64 // first entries of the blocks whose time went backward
 	sum, after      ledger.Balances
 	blocks, entries uint64
-	lost            bool // the last block was unreadable: adopt what the next one says
-	// missed: entries before the next one are missing. short: some are, so that the sum says nothing of the row.
-	missed, short bool
-	last          uint64 // where the last block began
-	// torn are the entries that are missing, or are not those that were written.
-	torn   []span
-	digest hash.Hash
-	raw    schema.RawEntry
+	lost            bool // the last block was unreadable; adopt the next block's state
+	// afterGap is set if entries directly before the next one are missing. hasGaps is set if any are, which makes sum
+	// incomparable with the row.
+	afterGap, hasGaps bool
+	last              uint64 // first entry of the last block
+	// damaged lists the missing or altered entries.
+	damaged []span
+	digest  hash.Hash
+	raw     schema.RawEntry
 }
 
 func (s *Auditor) newWalker(b ledger.BucketID, report func(checkID, string, ...any)) *walker {
 	return &walker{s: s, bucket: b, prefix: s.keys.Table(schema.TableBlock).Bucket(b), report: report, digest: sha256.New()}
 }
 
-// walk replays the blocks that begin at or below head.
+// walk replays the blocks that start at or before head.
 func (w *walker) walk(ctx context.Context, head uint64, page func()) error {
 	if head == 0 {
 		return nil
@@ -77,70 +78,70 @@ func (w *walker) block(k, v []byte) {
 	h, err := schema.ReadHeader(v)
 	if err != nil {
 		w.report(checkReadable, "block %d of bucket %s cannot be read: %v", first, w.bucket, err)
-		w.chain(k, v)
+		w.hashBlock(k, v)
 		w.lost, w.last = true, first
 		return
 	}
-	w.header(first, &h)
-	w.chain(k, v)
+	w.checkHeader(first, &h)
+	w.hashBlock(k, v)
 	w.blocks++
 	w.last = first
-	if w.sealed != nil {
-		w.sealed(&h, first)
+	if w.onBlock != nil {
+		w.onBlock(&h, first)
 	}
 	if w.lost {
 		w.seq = first - 1
 	}
-	w.run(&h)
+	w.replayEntries(&h)
 }
 
-// header checks a block against the one before it.
-func (w *walker) header(first uint64, h *schema.BlockHeader) {
+// checkHeader checks a block against its predecessor.
+func (w *walker) checkHeader(first uint64, h *schema.BlockHeader) {
 	if h.First != first {
 		w.report(checkDense, "block %d of bucket %s says that it begins with entry %d", first, w.bucket, h.First)
 	}
 	switch {
 	case w.lost:
-		w.torn = append(w.torn, span{w.last, first - 1})
+		w.damaged = append(w.damaged, span{w.last, first - 1})
 	case first > w.seq+1:
-		w.miss(first - 1)
+		w.reportGap(first - 1)
 	case first <= w.seq:
 		w.report(checkDense, "block %d of bucket %s follows entry %d, which should be followed by entry %d", first, w.bucket, w.seq, w.seq+1)
 		w.seq = first - 1
 	}
-	if h.Prev != w.hash && !w.missed { // it names a block that is there
+	if h.Prev != w.hash && !w.afterGap { // after a gap, the predecessor's hash is unknown
 		w.report(checkChain, "block %d of bucket %s names %x as the hash of the block before it, which is %x", first, w.bucket, h.Prev[:8], w.hash[:8])
-		w.torn = append(w.torn, span{w.last, first - 1})
+		w.damaged = append(w.damaged, span{w.last, first - 1})
 	}
 	switch back := w.time - h.Time; {
 	case back <= 0:
 	case back > db.MaxClockLead.Milliseconds():
 		w.rewinds = append(w.rewinds, first)
 	default:
-		w.report(checkTime, "block %d of bucket %s is of %s, before the last block's %s", first, w.bucket, stamp(h.Time), stamp(w.time))
+		w.report(checkTime, "block %d of bucket %s is of %s, before the last block's %s", first, w.bucket, formatMillis(h.Time), formatMillis(w.time))
 		return
 	}
 	w.time = h.Time
 }
 
-// miss takes in that the entries up to one are missing. What they did is not known, and the words are the same whether
-// others follow them or not: so it stays the same fault when the ledger goes on.
-func (w *walker) miss(last uint64) {
+// reportGap reports that the entries up to last are missing. The message is the same whether or not more entries
+// follow, so the problem keeps its identity as the ledger grows.
+func (w *walker) reportGap(last uint64) {
 	w.report(checkDense, "entries %d to %d of bucket %s are missing", w.seq+1, last, w.bucket)
-	w.torn = append(w.torn, span{w.seq + 1, last})
-	w.seq, w.missed, w.short = last, true, true
+	w.damaged = append(w.damaged, span{w.seq + 1, last})
+	w.seq, w.afterGap, w.hasGaps = last, true, true
 }
 
-// chain takes the block's hash.
-func (w *walker) chain(k, v []byte) {
+// hashBlock sets w.hash to the block's hash.
+func (w *walker) hashBlock(k, v []byte) {
 	w.digest.Reset()
 	_, _ = w.digest.Write(w.s.keys.Relative(k))
 	_, _ = w.digest.Write(v)
 	w.digest.Sum(w.hash[:0])
 }
 
-// run replays a block's entries.
-func (w *walker) run(h *schema.BlockHeader) {
+// replayEntries replays a block's entries.
+func (w *walker) replayEntries(h *schema.BlockHeader) {
 	c, e := &h.Entries, &w.raw
 	for range h.Count {
 		c.Entry(e)
@@ -153,14 +154,14 @@ func (w *walker) run(h *schema.BlockHeader) {
 		w.entries++
 		e.Seq = w.seq
 		if w.lost {
-			w.lost = false // what the lost entries did is not known
+			w.lost = false // the effect of the lost entries is unknown
 			w.after = e.After
 			w.sum = e.After
 		} else {
-			w.step(e)
+			w.applyEntry(e)
 		}
-		if w.entry != nil {
-			w.entry(e)
+		if w.onEntry != nil {
+			w.onEntry(e)
 		}
 	}
 	if len(c.B) != 0 {
@@ -168,14 +169,14 @@ func (w *walker) run(h *schema.BlockHeader) {
 	}
 }
 
-// step adds an entry's delta and compares.
-func (w *walker) step(e *schema.RawEntry) {
+// applyEntry applies an entry's delta and checks the resulting balances.
+func (w *walker) applyEntry(e *schema.RawEntry) {
 	next, ok := w.after.Add(e.Delta)
-	if w.missed {
-		w.missed = false
+	if w.afterGap {
+		w.afterGap = false
 	} else if !ok || next != e.After {
 		w.report(checkAfter, "entry %d of bucket %s leaves %s, but %s and its change of %s make %s",
-			e.Seq, w.bucket, sums(e.After), sums(w.after), sums(e.Delta), sums(next))
+			e.Seq, w.bucket, formatBalances(e.After), formatBalances(w.after), formatBalances(e.Delta), formatBalances(next))
 	}
 	if next, ok = w.sum.Add(e.Delta); ok {
 		w.sum = next
@@ -183,34 +184,34 @@ func (w *walker) step(e *schema.RawEntry) {
 		w.report(checkReplay, "the sum of bucket %s overflows with entry %d", w.bucket, e.Seq)
 	}
 	if w.after = e.After; w.after.Check(w.floor) != nil {
-		w.illegal(e)
+		w.reportIllegal(e)
 	}
 }
 
-// illegal says which of the rules for balances an entry breaks.
-func (w *walker) illegal(e *schema.RawEntry) {
-	if why := negative(&e.After, w.floor); why != "" {
-		w.report(checkLegal, "after entry %d of bucket %s %s", e.Seq, w.bucket, why)
+// reportIllegal reports the balance rules that an entry violates.
+func (w *walker) reportIllegal(e *schema.RawEntry) {
+	if violation := describeIllegal(&e.After, w.floor); violation != "" {
+		w.report(checkLegal, "after entry %d of bucket %s %s", e.Seq, w.bucket, violation)
 	}
-	if why := addsUp(&e.After); why != "" {
-		w.report(checkAddUp, "after entry %d of bucket %s %s", e.Seq, w.bucket, why)
+	if violation := describeImbalance(&e.After); violation != "" {
+		w.report(checkAddUp, "after entry %d of bucket %s %s", e.Seq, w.bucket, violation)
 	}
 }
 
-// Verdict is what a walk found wrong.
+// Verdict summarizes the problems that a replay found.
 type Verdict struct {
-	// Problem is the first fault, empty where there is none, and Faults how many there are.
+	// Problem describes the first problem, if any. Faults is the number of problems.
 	Problem string
 	Faults  int
-	// Kind is what is wrong: the entries are not those that were written, or they are, and do not add up to the
-	// balances. Off is by how much the balances are wrong, as far as it is known.
-	Kind casefile.Kind
-	Off  int64
-	torn []span
+	// Kind is ChainBreak if entries are missing or altered, and BalanceDrift if they are intact but do not add up.
+	// Off is the size of the balance error, if known.
+	Kind    casefile.Kind
+	Off     int64
+	damaged []span
 }
 
-// fault takes a fault that a check has found.
-func (v *Verdict) fault(check checkID, format string, args ...any) {
+// addProblem records a problem found by a check.
+func (v *Verdict) addProblem(check checkID, format string, args ...any) {
 	if v.Faults++; v.Problem == "" {
 		v.Problem, v.Kind = fmt.Sprintf(format, args...), casefile.BalanceDrift
 	}
@@ -221,7 +222,7 @@ func (v *Verdict) fault(check checkID, format string, args ...any) {
 	}
 }
 
-// Case is what a person has to look at in a bucket of a budget that does not agree with itself.
+// Case returns the review case for an inconsistent bucket.
 func (r *BucketReplay) Case(currency string) casefile.Case {
 	c := casefile.Case{
 		Tenant: r.Bucket.Budget.Tenant, Kind: r.Kind, Subject: r.Bucket.String(), Budget: r.Bucket.Budget, Amount: r.Off, Currency: currency, Evidence: r.Problem,
@@ -232,22 +233,22 @@ func (r *BucketReplay) Case(currency string) casefile.Case {
 	return c
 }
 
-// apart is the largest distance between two balances.
-func apart(a, b ledger.Balances) int64 {
-	far := int64(0)
+// maxDifference returns the largest absolute difference between corresponding balances.
+func maxDifference(a, b ledger.Balances) int64 {
+	largest := int64(0)
 	for _, d := range [...]int64{a.Funded - b.Funded, a.Available - b.Available, a.Reserved - b.Reserved, a.Committed - b.Committed, a.Reversed - b.Reversed} {
-		far = max(far, d, -d)
+		largest = max(largest, d, -d)
 	}
-	return far
+	return largest
 }
 
-// finish compares the walk with the bucket's row.
+// finish compares the replayed state with the bucket's row.
 func (w *walker) finish(row *ledger.Bucket) {
 	if w.lost {
-		return // reported; nothing after it can be compared
+		return // already reported; nothing can be compared
 	}
 	if w.seq < row.Seq {
-		w.miss(row.Seq)
+		w.reportGap(row.Seq)
 		return
 	}
 	if w.seq != row.Seq {
@@ -255,16 +256,16 @@ func (w *walker) finish(row *ledger.Bucket) {
 	}
 	if w.hash != row.Hash {
 		w.report(checkChain, "the last block of bucket %s has hash %x, its row says %x", w.bucket, w.hash[:8], row.Hash[:8])
-		w.torn = append(w.torn, span{w.last, w.seq})
+		w.damaged = append(w.damaged, span{w.last, w.seq})
 	}
 	sum := w.sum
-	if w.short {
+	if w.hasGaps {
 		sum = w.after
 	}
 	if sum != row.Balances {
-		w.report(checkReplay, "the entries of bucket %s add up to %s, its row says %s", w.bucket, sums(sum), sums(row.Balances))
+		w.report(checkReplay, "the entries of bucket %s add up to %s, its row says %s", w.bucket, formatBalances(sum), formatBalances(row.Balances))
 	}
 	if at := schema.UnixMilli(row.Time); w.blocks > 0 && at != w.time {
-		w.report(checkTime, "the last block of bucket %s is of %s, its row says %s", w.bucket, stamp(w.time), stamp(at))
+		w.report(checkTime, "the last block of bucket %s is of %s, its row says %s", w.bucket, formatMillis(w.time), formatMillis(at))
 	}
 }

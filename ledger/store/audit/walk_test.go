@@ -15,8 +15,7 @@ var (
 	spring = ledger.BucketID{Budget: ledger.BudgetID{Tenant: "t1", Key: "spring"}}
 )
 
-// reserves are the first entries of a bucket: one that funds it and then
-// reservations of 1 each.
+// reserves returns a bucket's first entries: a funding entry followed by reservations of 1 each.
 func reserves(n int) []ledger.Entry {
 	funded := ledger.Balances{Funded: int64(n), Available: int64(n)}
 	es := []ledger.Entry{{Seq: 1, Type: ledger.EntryFund, Delta: funded, After: funded, Cause: "f"}}
@@ -47,7 +46,7 @@ func TestWalkerAddsUp(t *testing.T) {
 	w := walkerOver(func(_ checkID, f string, a ...any) { t.Errorf(f, a...) })
 	w.block(block(es))
 	if w.entries != 100 || w.seq != 100 || w.sum != es[99].After {
-		t.Errorf("%d entries up to %d add up to %s, want 100 and %s", w.entries, w.seq, sums(w.sum), sums(es[99].After))
+		t.Errorf("%d entries up to %d add up to %s, want 100 and %s", w.entries, w.seq, formatBalances(w.sum), formatBalances(es[99].After))
 	}
 	es[50].After.Available++
 	var found []checkID
@@ -58,8 +57,7 @@ func TestWalkerAddsUp(t *testing.T) {
 	}
 }
 
-// The walker has a decoder of its own, which keeps nothing. It reads what the other
-// one reads, and panics at nothing.
+// The walker's zero-copy decoder agrees with the regular decoder and never panics.
 func FuzzWalkerReadsWhatTheDecoderReads(f *testing.F) {
 	k, v := block(reserves(20))
 	f.Add(v)
@@ -85,7 +83,7 @@ func FuzzReadKeys(f *testing.F) {
 	})
 }
 
-// BenchmarkWalk is a replay without the engine: hash, decode and check.
+// BenchmarkWalk measures a replay without the storage engine: hashing, decoding and checking.
 func BenchmarkWalk(b *testing.B) {
 	k, v := block(reserves(256))
 	entries := uint64(0)

@@ -12,19 +12,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Jobs and facts have no cut: each page of rows is read together with the rows
-// that it should go with, in one transaction, and judged by that alone. So what
-// is called a problem is one, whatever goes on meanwhile.
+// Tasks and facts have no cut. Each page is read and checked in one transaction with its related rows, so concurrent
+// writes cause no false positives.
 
 const (
-	// judgedRows is the most rows of one page.
-	judgedRows = 64
-	// maxCounted bounds what is counted in one transaction. The counters of a
-	// queue, or of facts, with more rows are not checked.
+	// maxPageRows is the maximum number of rows per page.
+	maxPageRows = 64
+	// maxCounted limits the rows counted in one transaction. Counters that cover more rows are not checked.
 	maxCounted = 10_000
 )
 
-// finding is a problem that a transaction found.
+// finding is a problem found within a transaction.
 type finding struct {
 	check checkID
 	text  string
@@ -42,8 +40,8 @@ func (f *findings) add(c checkID, format string, args ...any) {
 	f.list = append(f.list, finding{c, fmt.Sprintf(format, args...)})
 }
 
-// tell reports what a transaction found, once it has ended.
-func (a *audit) tell(f *findings) {
+// flush reports the findings of a completed transaction.
+func (a *audit) flush(f *findings) {
 	for c, n := range f.n {
 		a.count(n, c)
 	}
@@ -52,12 +50,11 @@ func (a *audit) tell(f *findings) {
 	}
 }
 
-// judge reads a range page by page. A page, and all that look reads for it, is
-// one transaction.
-func (a *audit) judge(ctx context.Context, phase string, rng kv.Range, look func(r kv.Reader, rows []kv.KeyValue, f *findings) error) error {
+// scanPages reads a range page by page and calls visit within each page's transaction.
+func (a *audit) scanPages(ctx context.Context, phase string, rng kv.Range, visit func(r kv.Reader, rows []kv.KeyValue, f *findings) error) error {
 	var f findings
 	var done uint64
-	limit := judgedRows / 4
+	limit := maxPageRows / 4
 	for {
 		var last []byte
 		var more bool
@@ -73,12 +70,12 @@ func (a *audit) judge(ctx context.Context, phase string, rng kv.Range, look func
 				size += len(rows[i].Key) + len(rows[i].Value)
 			}
 			last, more, n = append(last, rows[len(rows)-1].Key...), m, len(rows)
-			return look(r, rows, &f)
+			return visit(r, rows, &f)
 		})
 		if err != nil {
 			return err
 		}
-		a.tell(&f)
+		a.flush(&f)
 		if len(last) == 0 {
 			return nil
 		}
@@ -88,33 +85,31 @@ func (a *audit) judge(ctx context.Context, phase string, rng kv.Range, look func
 			return nil
 		}
 		rng.Begin = append(last, 0)
-		limit = min(max(limit*db.ScanBytes/max(size, 1), 1), 2*limit, judgedRows)
+		limit = min(max(limit*db.ScanBytes/max(size, 1), 1), 2*limit, maxPageRows)
 	}
 }
 
-// readJobs checks the queues: jobs against their places, places against their
-// jobs, and counters against both.
+// readJobs cross-checks tasks, their index rows and their counters.
 func (a *audit) readJobs(ctx context.Context) error {
-	if err := a.judge(ctx, "jobs", a.s.keys.Table(schema.TableJob).All(), a.seeJobs); err != nil {
+	if err := a.scanPages(ctx, "jobs", a.s.keys.Table(schema.TableJob).All(), a.visitJobs); err != nil {
 		return err
 	}
 	for _, table := range []string{schema.TableDue, schema.TableDead} {
-		if err := a.judge(ctx, "queues", a.s.keys.Table(table).All(), a.seePlaces); err != nil {
+		if err := a.scanPages(ctx, "queues", a.s.keys.Table(table).All(), a.visitQueueIndexes); err != nil {
 			return err
 		}
 	}
 	return a.countQueues(ctx)
 }
 
-// seeJobs judges jobs by themselves, and whether each stands where its state
-// says.
-func (a *audit) seeJobs(r kv.Reader, rows []kv.KeyValue, f *findings) error {
-	type place struct {
+// visitJobs validates each task and checks that it has the index row that its state requires.
+func (a *audit) visitJobs(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+	type indexedJob struct {
 		job work.Job
 		key schema.Key
 		row kv.Value
 	}
-	var places []place
+	var indexed []indexedJob
 	counters := map[string]kv.Value{}
 	for _, row := range rows {
 		_, sub, err := a.s.keys.InJobTable(row.Key)
@@ -136,29 +131,29 @@ func (a *audit) seeJobs(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 		if err := j.Check(); err != nil {
 			f.add(checkJobs, "job %s of tenant %s: %v", k, k.Tenant, err)
 		}
-		if told, ok := fact.OfWork(&j); ok {
-			if _, ok, err := r.Get(a.s.keys.Inbox(told.ID)).Wait(); err != nil {
+		if generated, ok := fact.OfWork(&j); ok {
+			if _, ok, err := r.Get(a.s.keys.Inbox(generated.ID)).Wait(); err != nil {
 				return err
 			} else if !ok {
-				f.add(checkJobs, "job %s of tenant %s is %s, and nobody told job %s, which paid for it", k, k.Tenant, j.State, j.Charge.Job)
+				f.add(checkJobs, "job %s of tenant %s is %s, but no fact reports that to charge %s", k, k.Tenant, j.State, j.Charge.Job)
 			}
 		}
 		at := a.s.keys.Dead(j.Ended, k)
 		if l, ok := jobs.LaneFor(j.State); ok {
 			at = a.s.keys.Due(l, j.Due, k)
 		}
-		places = append(places, place{j, at, r.Get(at)})
+		indexed = append(indexed, indexedJob{j, at, r.Get(at)})
 		if n := string(a.s.keys.JobCount(k.Place(), j.State)); counters[n] == nil {
 			counters[n] = r.Get([]byte(n))
 		}
 	}
-	for i := range places {
-		p := &places[i]
+	for i := range indexed {
+		p := &indexed[i]
 		k := p.job.Key
 		if _, ok, err := p.row.Wait(); err != nil {
 			return err
 		} else if !ok {
-			f.add(checkJobs, "job %s of tenant %s is %s and has no place in the index: nobody finds it", k, k.Tenant, p.job.State)
+			f.add(checkJobs, "job %s of tenant %s is %s and missing from the index", k, k.Tenant, p.job.State)
 		}
 		n := string(a.s.keys.JobCount(k.Place(), p.job.State))
 		if counters[n] == nil {
@@ -171,20 +166,19 @@ func (a *audit) seeJobs(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 		if schema.DecodeCount(v) <= 0 {
 			f.add(checkCounters, "queue %s of tenant %s counts %d jobs that are %s and has at least one", k.Queue, k.Tenant, schema.DecodeCount(v), p.job.State)
 		}
-		delete(counters, n) // once a page
+		delete(counters, n) // check each counter once per page
 	}
 	return nil
 }
 
-// seePlaces judges whether each row of the due-index and of the dead letters
-// has the job, the fact or the payment that stands there.
-func (a *audit) seePlaces(r kv.Reader, rows []kv.KeyValue, f *findings) error {
+// visitQueueIndexes checks that each due index and dead-letter row matches its task, fact or payment.
+func (a *audit) visitQueueIndexes(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 	var facts, payments []kv.KeyValue
 	var keys []work.Key
 	var jobs []kv.Value
 	var at []kv.KeyValue
 	for _, row := range rows {
-		k, lane, ok := a.s.jobPlaced(row.Key)
+		k, lane, ok := a.s.parseJobIndexKey(row.Key)
 		switch lane {
 		case schema.LaneFact:
 			facts = append(facts, row)
@@ -205,24 +199,24 @@ func (a *audit) seePlaces(r kv.Reader, rows []kv.KeyValue, f *findings) error {
 		j, err := a.s.jobs.JobIn(k, jobs[i])
 		switch {
 		case schema.IsCorrupt(err):
-			continue // the jobs' own page says so
+			continue // reported by visitJobs
 		case err != nil:
 			return err
 		case j == nil:
-			f.add(checkJobs, "a place in the index names job %s of tenant %s, which does not exist", k, k.Tenant)
-		case !a.s.standsAt(j, at[i].Key):
-			f.add(checkJobs, "job %s of tenant %s is %s and has another place in the index, too", k, k.Tenant, j.State)
+			f.add(checkJobs, "an index row names job %s of tenant %s, which does not exist", k, k.Tenant)
+		case !a.s.isIndexKeyOf(j, at[i].Key):
+			f.add(checkJobs, "job %s of tenant %s is %s and has a stale index row", k, k.Tenant, j.State)
 		}
 	}
-	if err := a.seeDuePayments(r, payments, f); err != nil {
+	if err := a.visitDuePayments(r, payments, f); err != nil {
 		return err
 	}
-	return a.seeDueFacts(r, facts, f)
+	return a.visitDueFacts(r, facts, f)
 }
 
-// jobPlaced is the job that a row of the due-index or of the dead letters
-// names; none for a signal, a fact, a payment and a saga, which their lane tells.
-func (s *Auditor) jobPlaced(k []byte) (job work.Key, lane uint64, ok bool) {
+// parseJobIndexKey returns the task and lane of a due index or dead-letter key. The task is zero in lanes that hold
+// no tasks.
+func (s *Auditor) parseJobIndexKey(k []byte) (job work.Key, lane uint64, ok bool) {
 	if job, err := s.keys.ReadDead(k); err == nil {
 		return job, schema.LaneReady, true
 	}
@@ -237,8 +231,8 @@ func (s *Auditor) jobPlaced(k []byte) (job work.Key, lane uint64, ok bool) {
 	}
 }
 
-// standsAt reports whether a key of the index is the job's own.
-func (s *Auditor) standsAt(j *work.Job, k []byte) bool {
+// isIndexKeyOf reports whether k is the index key of j.
+func (s *Auditor) isIndexKeyOf(j *work.Job, k []byte) bool {
 	at := s.keys.Dead(j.Ended, j.Key)
 	if l, ok := jobs.LaneFor(j.State); ok {
 		at = s.keys.Due(l, j.Due, j.Key)
@@ -246,8 +240,7 @@ func (s *Auditor) standsAt(j *work.Job, k []byte) bool {
 	return string(at) == string(k)
 }
 
-// countQueues compares the counters of each queue with its index, and those of
-// each tenant with its queues'.
+// countQueues compares each queue's counters with its index, and each tenant's counter with those of its queues.
 func (a *audit) countQueues(ctx context.Context) error {
 	var f findings
 	next := a.s.keys.Table(schema.TableJob).All()
@@ -264,7 +257,7 @@ func (a *audit) countQueues(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		a.tell(&f)
+		a.flush(&f)
 		if tenant == "" {
 			return nil
 		}
@@ -282,13 +275,12 @@ func (a *audit) firstTenant(r kv.Reader, rng kv.Range) (string, error) {
 	}
 	tenant, _, err := a.s.keys.InJobTable(rows[0].Key)
 	if err != nil {
-		return "", nil //nolint:nilerr // the jobs' pages say so
+		return "", nil //nolint:nilerr // reported as an audit problem
 	}
 	return tenant, nil
 }
 
-// countTenant compares what a tenant's queues count as open with the counter
-// that bounds it.
+// countTenant compares a tenant's open task counter with the sum over its queues.
 func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 	counts := r.Range(a.s.keys.JobCountsOf(tenant).All(), kv.RangeOptions{Limit: maxCounted})
 	open := r.Get(a.s.keys.OpenJobs(tenant))
@@ -313,7 +305,7 @@ func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 	return nil
 }
 
-// countTenantQueues goes from queue to queue by their counters.
+// countTenantQueues checks each of a tenant's queues that has counters.
 func (a *audit) countTenantQueues(ctx context.Context, tenant string) error {
 	var f findings
 	rng := a.s.keys.JobCountsOf(tenant).All()
@@ -329,7 +321,7 @@ func (a *audit) countTenantQueues(ctx context.Context, tenant string) error {
 			}
 			if p, _, err = a.s.keys.ReadJobCount(rows[0].Key); err != nil {
 				f.add(checkReadable, "counter key %x cannot be read", rows[0].Key)
-				return nil //nolint:nilerr // a finding, not a fault
+				return nil //nolint:nilerr // reported as an audit problem
 			}
 			found = true
 			return a.countQueue(r, p, &f)
@@ -337,7 +329,7 @@ func (a *audit) countTenantQueues(ctx context.Context, tenant string) error {
 		if err != nil {
 			return err
 		}
-		a.tell(&f)
+		a.flush(&f)
 		if !found {
 			return nil
 		}
@@ -345,14 +337,13 @@ func (a *audit) countTenantQueues(ctx context.Context, tenant string) error {
 	}
 }
 
-// countQueue counts a queue's places. Those of a done job and of a discarded
-// one are alike.
+// countQueue compares a queue's counters with its index rows. Done and discarded tasks share a lane.
 func (a *audit) countQueue(r kv.Reader, p work.Place, f *findings) error {
 	st, _, err := a.s.jobs.QueueStats(r, p)
 	if err != nil {
 		return err
 	}
-	left := maxCounted
+	remaining := maxCounted
 	for _, c := range []struct {
 		what  string
 		count int64
@@ -363,11 +354,11 @@ func (a *audit) countQueue(r kv.Reader, p work.Place, f *findings) error {
 		{"DEAD", st.Dead, a.s.keys.DeadOf(p).All()},
 		{"DONE or DISCARDED", st.Done + st.Discarded, a.s.keys.LanePlace(schema.LaneKept, p).All()},
 	} {
-		rows, _, err := r.Range(c.rng, kv.RangeOptions{Limit: left + 1}).Wait()
+		rows, _, err := r.Range(c.rng, kv.RangeOptions{Limit: remaining + 1}).Wait()
 		if err != nil {
 			return err
 		}
-		if left -= len(rows); left < 0 {
+		if remaining -= len(rows); remaining < 0 {
 			return nil // too many to count in one transaction
 		}
 		f.checked(checkCounters)

@@ -9,29 +9,28 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// budgetsPerTx is how many budgets' vectors one transaction takes: with 257
-// buckets each, some hundred kilobytes.
+// budgetsPerTx is the number of budgets snapshotted per transaction. At 257 buckets each, that is a few hundred
+// kilobytes.
 const budgetsPerTx = 8
 
-// vectorPage is what one transaction of readVector saw.
-type vectorPage struct {
-	budgets []ledger.Budget
-	buckets [][]ledger.Bucket
-	tails   [][]uint64
-	begins  []map[uint16]schema.Begin
-	faults  []string
-	more    bool
-	last    []byte
+// snapshotPage is the result of one readSnapshot transaction.
+type snapshotPage struct {
+	budgets  []ledger.Budget
+	buckets  [][]ledger.Bucket
+	tails    [][]uint64
+	begins   []map[uint16]schema.Begin
+	problems []string
+	more     bool
+	last     []byte
 }
 
-// readVector takes the cut: every budget with its bucket rows, each budget at
-// one moment.
-func (a *audit) readVector(ctx context.Context) error {
+// readSnapshot takes the cuts. It reads each budget and its bucket rows in a single transaction.
+func (a *audit) readSnapshot(ctx context.Context) error {
 	rng := a.s.keys.Table(schema.TableBudget).All()
 	for page := 0; ; page++ {
-		var p vectorPage
+		var p snapshotPage
 		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			p, err = a.s.vectorPage(r, rng)
+			p, err = a.s.readSnapshotPage(r, rng)
 			return err
 		})
 		if err != nil {
@@ -43,7 +42,7 @@ func (a *audit) readVector(ctx context.Context) error {
 				return err
 			}
 		}
-		for _, f := range p.faults {
+		for _, f := range p.problems {
 			a.report(checkReadable, "%s", f)
 		}
 		a.progress("vector", a.rep.Budgets)
@@ -54,7 +53,7 @@ func (a *audit) readVector(ctx context.Context) error {
 	}
 }
 
-func (s *Auditor) vectorPage(r kv.Reader, rng kv.Range) (p vectorPage, err error) {
+func (s *Auditor) readSnapshotPage(r kv.Reader, rng kv.Range) (p snapshotPage, err error) {
 	rows, more, err := r.Range(rng, kv.RangeOptions{Limit: budgetsPerTx}).Wait()
 	if err != nil || len(rows) == 0 {
 		return p, err
@@ -65,12 +64,12 @@ func (s *Auditor) vectorPage(r kv.Reader, rng kv.Range) (p vectorPage, err error
 		k := s.keys.Read(row.Key, schema.TableBudget)
 		id := k.Budget()
 		if k.End() != nil {
-			p.fault("budget key %x cannot be read", row.Key)
+			p.addProblem("budget key %x cannot be read", row.Key)
 			continue
 		}
 		b, err := schema.DecodeBudget(id, row.Value)
 		if err != nil {
-			p.fault("budget %s of tenant %s cannot be read: %v", id, id.Tenant, err)
+			p.addProblem("budget %s of tenant %s cannot be read: %v", id, id.Tenant, err)
 			continue
 		}
 		p.budgets = append(p.budgets, *b)
@@ -87,9 +86,9 @@ func (s *Auditor) vectorPage(r kv.Reader, rng kv.Range) (p vectorPage, err error
 		if err != nil {
 			return p, err
 		}
-		begin, err := s.beginsIn(begins[i])
+		begin, err := s.decodeBegins(begins[i])
 		if schema.IsCorrupt(err) {
-			p.fault("%v: %v", err, schema.Unwrapped(err))
+			p.addProblem("%v: %v", err, schema.Unwrapped(err))
 		} else if err != nil {
 			return p, err
 		}
@@ -98,22 +97,22 @@ func (s *Auditor) vectorPage(r kv.Reader, rng kv.Range) (p vectorPage, err error
 	return p, nil
 }
 
-func (p *vectorPage) fault(format string, args ...any) {
-	p.faults = append(p.faults, fmt.Sprintf(format, args...))
+func (p *snapshotPage) addProblem(format string, args ...any) {
+	p.problems = append(p.problems, fmt.Sprintf(format, args...))
 }
 
-func (s *Auditor) bucketRows(rows []kv.KeyValue, p *vectorPage) []ledger.Bucket {
+func (s *Auditor) bucketRows(rows []kv.KeyValue, p *snapshotPage) []ledger.Bucket {
 	var out []ledger.Bucket
 	for _, row := range rows {
 		k := s.keys.Read(row.Key, schema.TableBucket)
 		id := k.Bucket()
 		if k.End() != nil {
-			p.fault("bucket key %x cannot be read", row.Key)
+			p.addProblem("bucket key %x cannot be read", row.Key)
 			continue
 		}
 		b, err := schema.DecodeBucket(id, row.Value)
 		if err != nil {
-			p.fault("bucket %s of tenant %s cannot be read: %v", id, id.Budget.Tenant, err)
+			p.addProblem("bucket %s of tenant %s cannot be read: %v", id, id.Budget.Tenant, err)
 			continue
 		}
 		out = append(out, b)
@@ -121,41 +120,41 @@ func (s *Auditor) bucketRows(rows []kv.KeyValue, p *vectorPage) []ledger.Bucket 
 	return out
 }
 
-// addBudget keeps a budget's cut and checks what can be seen of it alone.
+// addBudget stores a budget's snapshot and runs the checks that need no other rows.
 func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uint64, begins map[uint16]schema.Begin, page int) {
-	ba := &budgetAudit{Budget: *b, page: page, first: b.FirstBuckets()}
-	ba.Definition = nil // not needed, and a page of memory each
+	ba := &budgetAudit{Budget: *b, page: page, initialBuckets: b.FirstBuckets()}
+	ba.Definition = nil // unused here, and large
 	a.budgets[b.ID] = ba
 	a.rep.Budgets++
 	a.count(1, checkReadable, checkBudgetState)
-	made := 0
+	allocated := 0
 	var total ledger.Balances
 	for i := range buckets {
 		k := &bucketAudit{Bucket: buckets[i], budget: ba, begin: begins[buckets[i].ID.Index]}
 		k.legs, ba.until = k.begin.Gone, ledger.Later(ba.until, k.begin.Until)
-		a.cut = a.cut || !ba.until.IsZero()
-		k.hash = a.hashPlace(k.ID)
+		a.hasArchive = a.hasArchive || !ba.until.IsZero()
+		k.hash = a.bucketHash(k.ID)
 		a.buckets[k.ID] = k
 		a.order = append(a.order, k)
 		a.rep.Buckets++
 		if int(k.ID.Index) < b.Made() {
-			made++
+			allocated++
 		} else if k.ID.Index != ledger.Unallocated {
 			a.report(checkBelongs, "bucket %s is none of the budget's %d buckets", k.ID, b.Made())
 		}
 		a.checkBalances(k)
 		w := walker{bucket: k.ID, report: a.report}
-		w.tail(&k.Bucket, tails[i])
+		w.checkTail(&k.Bucket, tails[i])
 		var ok bool
 		if total, ok = total.Add(k.Balances); !ok {
 			a.report(checkAddUp, "the sum over the buckets of budget %s overflows", b.ID)
 		}
 	}
-	if made != b.Made() {
-		a.report(checkBelongs, "budget %s has %d of its %d bucket rows", b.ID, made, b.Made())
+	if allocated != b.Made() {
+		a.report(checkBelongs, "budget %s has %d of its %d bucket rows", b.ID, allocated, b.Made())
 	}
-	if why := addsUp(&total); why != "" {
-		a.report(checkAddUp, "over all buckets of budget %s %s", b.ID, why)
+	if violation := describeImbalance(&total); violation != "" {
+		a.report(checkAddUp, "over all buckets of budget %s %s", b.ID, violation)
 	}
 	a.count(1, checkAddUp)
 	sum, ok := a.rep.Totals[b.Currency].Add(total)
@@ -166,24 +165,22 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 
 func (a *audit) checkBalances(k *bucketAudit) {
 	a.count(1, checkReadable, checkBelongs, checkLegal, checkAddUp)
-	if why := negative(&k.Balances, k.budget.Policy.Floor()); why != "" {
-		a.report(checkLegal, "in the row of bucket %s %s", k.ID, why)
+	if violation := describeIllegal(&k.Balances, k.budget.Policy.Floor()); violation != "" {
+		a.report(checkLegal, "in the row of bucket %s %s", k.ID, violation)
 	}
-	if why := addsUp(&k.Balances); why != "" {
-		a.report(checkAddUp, "in the row of bucket %s %s", k.ID, why)
+	if violation := describeImbalance(&k.Balances); violation != "" {
+		a.report(checkAddUp, "in the row of bucket %s %s", k.ID, violation)
 	}
 }
 
-// hashPlace hashes a bucket's name in the way that PlaceHash does from the
-// stored form.
-func (a *audit) hashPlace(b ledger.BucketID) uint64 {
+// bucketHash hashes a bucket ID consistently with schema.PlaceHash.
+func (a *audit) bucketHash(b ledger.BucketID) uint64 {
 	a.fp.buf = schema.AppendPlace(a.fp.buf[:0], b)
 	return schema.PlaceHash(a.fp.seeds[0], b.Budget.Tenant, a.fp.buf)
 }
 
-// bucketOf finds a bucket at its cut. A bucket that is not there may have been
-// made since; then nothing up to a cut names it. ok is false when there is no
-// such bucket now either.
+// bucketOf returns a bucket's snapshot, or nil if the bucket is not in the snapshot. ok reports whether the bucket
+// exists, since it may have been created later.
 func (a *audit) bucketOf(ctx context.Context, id ledger.BucketID) (b *bucketAudit, ok bool, err error) {
 	if b := a.buckets[id]; b != nil {
 		return b, true, nil
@@ -192,8 +189,7 @@ func (a *audit) bucketOf(ctx context.Context, id ledger.BucketID) (b *bucketAudi
 	return nil, ok, err
 }
 
-// readOrphans looks for bucket rows and blocks that belong to nothing: rows of
-// no budget, and blocks between those of the buckets that are known.
+// readOrphans finds bucket rows without a budget and blocks without a bucket.
 func (a *audit) readOrphans(ctx context.Context) error {
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableBucket).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
@@ -204,7 +200,7 @@ func (a *audit) readOrphans(ctx context.Context) error {
 				continue
 			}
 			if a.budgets[id.Budget] != nil {
-				continue // its vector was taken
+				continue // the budget is in the snapshot
 			}
 			ok, err := a.exists(ctx, a.s.keys.Budget(id.Budget))
 			if err != nil {
@@ -223,16 +219,16 @@ func (a *audit) readOrphans(ctx context.Context) error {
 	from := table.Begin
 	for _, k := range a.order {
 		own := a.s.keys.Table(schema.TableBlock).Bucket(k.ID).All()
-		if err := a.gap(ctx, kv.Range{Begin: from, End: own.Begin}); err != nil {
+		if err := a.checkGap(ctx, kv.Range{Begin: from, End: own.Begin}); err != nil {
 			return err
 		}
 		from = own.End
 	}
-	return a.gap(ctx, kv.Range{Begin: from, End: table.End})
+	return a.checkGap(ctx, kv.Range{Begin: from, End: table.End})
 }
 
-// gap reads one block of each bucket in a range where none should be.
-func (a *audit) gap(ctx context.Context, rng kv.Range) error {
+// checkGap scans a range between known buckets, reading one block per bucket, and reports orphans.
+func (a *audit) checkGap(ctx context.Context, rng kv.Range) error {
 	for {
 		var first []byte
 		err := a.s.db.Read(ctx, func(r kv.Reader) error {
