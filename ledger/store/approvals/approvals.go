@@ -16,17 +16,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Approvals keeps the requests and policies of all tenants. It is safe for concurrent use.
+// Approvals stores the approval requests and policies of all tenants. It is safe for concurrent use.
 type Approvals struct {
 	db    *db.DB
 	keys  *schema.Keys
 	cases *cases.Cases
 }
 
-// New makes the part of a store that keeps approvals.
+// New returns an Approvals backed by d.
 func New(d *db.DB, c *cases.Cases) *Approvals { return &Approvals{db: d, keys: &d.Keys, cases: c} }
 
-// PolicyIn waits for a tenant's policy; where there is none it has no rules.
+// PolicyIn waits for v and decodes it as a tenant's policy. An absent row yields an empty policy.
 func PolicyIn(v kv.Value, tenant string) (*approval.Policy, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
@@ -39,7 +39,7 @@ func PolicyIn(v kv.Value, tenant string) (*approval.Policy, error) {
 	return p, nil
 }
 
-// RequestIn waits for a request, nil where there is none.
+// RequestIn waits for v and decodes it as a request. It returns nil if the row is absent.
 func RequestIn(v kv.Value, tenant, id string) (*approval.Request, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
@@ -52,21 +52,22 @@ func RequestIn(v kv.Value, tenant, id string) (*approval.Request, error) {
 	return r, nil
 }
 
-// notes are what a budget's ledger is told of the last thing that happened to a request.
-var notes = map[approval.Act]string{
+// noteTypes maps a request's latest action to the note appended to its budget's ledger.
+var noteTypes = map[approval.Act]string{
 	approval.Asked: "approval.asked", approval.Changed: "approval.asked", approval.Agreed: "approval.given", approval.Refused: "approval.rejected", approval.Performed: "approval.done",
 }
 
-// Put writes a request in place of old, nil for none, with its case, and has the ledger of its budget told.
+// Put writes r, updates its indexes and case, and queues a note for its budget's ledger. old is the stored request,
+// or nil if r is new.
 func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error {
 	if old != nil {
-		for _, at := range s.keys.ApprovalPlaces(old) {
-			tx.Clear(at)
+		for _, key := range s.keys.ApprovalPlaces(old) {
+			tx.Clear(key)
 		}
 		tx.Clear(s.keys.ApprovalDue(old))
 	}
-	for _, at := range s.keys.ApprovalPlaces(r) {
-		tx.Set(at, nil)
+	for _, key := range s.keys.ApprovalPlaces(r) {
+		tx.Set(key, nil)
 	}
 	if r.State == approval.Open {
 		tx.Set(s.keys.ApprovalDue(r), nil)
@@ -74,16 +75,16 @@ func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error
 	tx.Set(s.keys.Approval(r.Tenant, r.ID), schema.EncodeApproval(r))
 	if !r.Budget.IsZero() {
 		last := r.Story[len(r.Story)-1]
-		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: notes[last.Act], About: r.ID, At: last.At}), nil)
+		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[last.Act], About: r.ID, At: last.At}), nil)
 	}
 	before := old.Cases()
 	if r.State == approval.Open {
-		before = nil // the case of an expired request, which is asked for again, may have been closed
+		before = nil // reopen the case if it was closed when the request expired
 	}
 	return s.cases.Change(tx, now, before, r.Cases(), "the request is "+r.State.String())
 }
 
-// Policy reads a tenant's policy; where none was set it has no rules.
+// Policy returns a tenant's policy, which is empty if none was set.
 func (s *Approvals) Policy(ctx context.Context, tenant string) (p *approval.Policy, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		p, err = PolicyIn(r.Get(s.keys.ApprovalPolicy(tenant)), tenant)
@@ -92,14 +93,14 @@ func (s *Approvals) Policy(ctx context.Context, tenant string) (p *approval.Poli
 	return p, err
 }
 
-// SetPolicy replaces a tenant's policy, or asks for the approval of that where one is in force: the error is
-// APPROVAL_REQUIRED then. It gives the policy that is in force.
-func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.Caller) (inForce *approval.Policy, err error) {
+// SetPolicy replaces a tenant's policy and returns the active policy. If a policy is already active, the change needs
+// approval: SetPolicy then stores a request and fails with APPROVAL_REQUIRED.
+func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.Caller) (active *approval.Policy, err error) {
 	now := s.db.Now()
-	var refusal *ledger.Rejection
+	var rejection *ledger.Rejection
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		cur := tx.Get(s.keys.Approval(p.Tenant, approval.PolicyID))
-		inForce, err = PolicyIn(tx.Get(s.keys.ApprovalPolicy(p.Tenant)), p.Tenant)
+		active, err = PolicyIn(tx.Get(s.keys.ApprovalPolicy(p.Tenant)), p.Tenant)
 		if err != nil {
 			return err
 		}
@@ -107,30 +108,30 @@ func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.
 		if err != nil {
 			return err
 		}
-		inForce, refusal, err = s.setPolicy(tx, now, inForce, request, p, by)
-		return err // the request is written, whatever the answer is
+		active, rejection, err = s.setPolicy(tx, now, active, request, p, by)
+		return err // commit the request even if the change is rejected
 	})
-	if err == nil && refusal != nil {
-		err = refusal
+	if err == nil && rejection != nil {
+		err = rejection
 	}
-	return inForce, err
+	return active, err
 }
 
-func (s *Approvals) setPolicy(tx kv.Tx, now time.Time, cur *approval.Policy, request *approval.Request, p approval.Policy, by ledger.Caller) (inForce *approval.Policy, refusal *ledger.Rejection, err error) {
-	next, changed, refusal := approval.SetPolicy(now, cur, request, p, by)
+func (s *Approvals) setPolicy(tx kv.Tx, now time.Time, cur *approval.Policy, request *approval.Request, p approval.Policy, by ledger.Caller) (active *approval.Policy, rejection *ledger.Rejection, err error) {
+	next, changed, rejection := approval.SetPolicy(now, cur, request, p, by)
 	if changed != nil {
 		if err := s.Put(tx, now, request, changed); err != nil {
 			return nil, nil, err
 		}
 	}
 	if next == nil {
-		return cur, refusal, nil
+		return cur, rejection, nil
 	}
 	tx.Set(s.keys.ApprovalPolicy(p.Tenant), schema.EncodeApprovalPolicy(next))
 	return next, nil, nil
 }
 
-// Get reads a request.
+// Get returns the request with the given ID.
 func (s *Approvals) Get(ctx context.Context, tenant, id string) (request *approval.Request, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		request, err = s.find(r, tenant, id)
@@ -142,13 +143,13 @@ func (s *Approvals) Get(ctx context.Context, tenant, id string) (request *approv
 func (s *Approvals) find(r kv.Reader, tenant, id string) (*approval.Request, error) {
 	request, err := RequestIn(r.Get(s.keys.Approval(tenant, id)), tenant, id)
 	if err == nil && request == nil {
-		return nil, &ledger.Rejection{Code: ledger.ApprovalNotFound, Field: "approval_id", Value: fmt.Sprintf("%.40q", id), Message: "names no request"}
+		return nil, &ledger.Rejection{Code: ledger.ApprovalNotFound, Field: "approval_id", Value: fmt.Sprintf("%.40q", id), Message: "is not a known request"}
 	}
 	return request, err
 }
 
-// Vote takes what a person says of a request, and gives the request as it is then. A policy that enough people
-// have approved counts at once; a command is the caller's to run.
+// Vote records a vote and returns the updated request. An approved policy takes effect immediately; an approved
+// command must be run by the caller.
 func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vote) (request *approval.Request, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -156,9 +157,9 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 		if err != nil {
 			return err
 		}
-		next, refusal := cur.Vote(now, v)
-		if refusal != nil {
-			return refusal
+		next, rejection := cur.Vote(now, v)
+		if rejection != nil {
+			return rejection
 		}
 		if request = cur; next == nil {
 			return nil
@@ -173,11 +174,11 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 		if err != nil {
 			return err
 		}
-		if _, refusal, err = s.setPolicy(tx, now, p, next, *next.Policy, next.Command.By); err != nil {
+		if _, rejection, err = s.setPolicy(tx, now, p, next, *next.Policy, next.Command.By); err != nil {
 			return err
 		}
-		if refusal != nil {
-			return refusal
+		if rejection != nil {
+			return rejection
 		}
 		request, err = s.find(tx, tenant, id)
 		return err
@@ -185,7 +186,7 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 	return request, err
 }
 
-// Lapse closes the cases of up to n requests of a tenant that have expired. It is a handler of jobs.LaneAsked.
+// Lapse closes the cases of up to n expired requests of a tenant. It is the handler for jobs.LaneAsked.
 func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (lapsed int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -213,14 +214,14 @@ func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (lapsed int
 	return lapsed, err
 }
 
-// List gives one page of a tenant's requests with a status, by the times at which they expire; with status zero
-// all, by id. Those that are approved are among the open ones.
+// List returns a page of a tenant's requests with status st, by expiry time. If st is zero, it lists all requests by
+// ID. Approved requests are listed with the open ones.
 func (s *Approvals) List(ctx context.Context, tenant string, st approval.State, page db.Page) (all []*approval.Request, next string, err error) {
-	rng, part := s.keys.Approvals(tenant).All(), kv.Range{}
+	rng, expiryRange := s.keys.Approvals(tenant).All(), kv.Range{}
 	switch st {
 	case 0:
 	case approval.Open, approval.Approved, approval.Expired:
-		rng, part = s.keys.ApprovalsIn(tenant, approval.Open).All(), s.keys.OpenApprovals(tenant, s.db.Now(), st == approval.Expired)
+		rng, expiryRange = s.keys.ApprovalsIn(tenant, approval.Open).All(), s.keys.OpenApprovals(tenant, s.db.Now(), st == approval.Expired)
 	default:
 		rng = s.keys.ApprovalsIn(tenant, st).All()
 	}
@@ -229,8 +230,8 @@ func (s *Approvals) List(ctx context.Context, tenant string, st approval.State, 
 	if err != nil {
 		return nil, "", err
 	}
-	if part.End != nil { // the page before may have ended with a request that has expired since
-		from.Begin, from.End = slices.MaxFunc([][]byte{from.Begin, part.Begin}, bytes.Compare), part.End
+	if expiryRange.End != nil { // the previous page may have ended at a request that has since expired
+		from.Begin, from.End = slices.MaxFunc([][]byte{from.Begin, expiryRange.Begin}, bytes.Compare), expiryRange.End
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		all, next = nil, ""

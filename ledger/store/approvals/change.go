@@ -8,42 +8,42 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Change makes a change that is no command of the ledger, and that other people may have to agree to: the error is
-// APPROVAL_REQUIRED then, and only the request is written. decide says what is asked for and how it is written, in the
-// transaction that would write it; with no request there is nothing to do.
-func (s *Approvals) Change(ctx context.Context, decide func(tx kv.Tx, a kv.Attempt) (want *approval.Request, write func() error, err error)) error {
-	var refusal *ledger.Rejection
+// Change applies a change that is not a ledger command but may require approval. decide runs in the transaction and
+// returns the approval request and a function that writes the change; a nil request means that there is nothing to
+// do. If approval is required, Change stores only the request and fails with APPROVAL_REQUIRED.
+func (s *Approvals) Change(ctx context.Context, decide func(tx kv.Tx, a kv.Attempt) (proposed *approval.Request, write func() error, err error)) error {
+	var rejection *ledger.Rejection
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		refusal = nil
-		want, write, err := decide(tx, a)
-		if err != nil || want == nil {
+		rejection = nil
+		proposed, write, err := decide(tx, a)
+		if err != nil || proposed == nil {
 			return err
 		}
-		if refusal, err = s.ask(tx, want); err != nil || refusal != nil {
+		if rejection, err = s.checkApproval(tx, proposed); err != nil || rejection != nil {
 			return err
 		}
 		return write()
 	})
-	if err == nil && refusal != nil {
-		err = refusal
+	if err == nil && rejection != nil {
+		err = rejection
 	}
 	return err
 }
 
-// ask says why something has to wait for people, and keeps its request.
-func (s *Approvals) ask(tx kv.Tx, want *approval.Request) (*ledger.Rejection, error) {
-	now, policy, request := s.db.Now(), tx.Get(s.keys.ApprovalPolicy(want.Tenant)), tx.Get(s.keys.Approval(want.Tenant, want.ID))
-	p, err := PolicyIn(policy, want.Tenant)
+// checkApproval stores any update to the request and returns a rejection if the change cannot proceed yet.
+func (s *Approvals) checkApproval(tx kv.Tx, proposed *approval.Request) (*ledger.Rejection, error) {
+	now, policy, request := s.db.Now(), tx.Get(s.keys.ApprovalPolicy(proposed.Tenant)), tx.Get(s.keys.Approval(proposed.Tenant, proposed.ID))
+	p, err := PolicyIn(policy, proposed.Tenant)
 	if err != nil {
 		return nil, err
 	}
-	cur, err := RequestIn(request, want.Tenant, want.ID)
+	cur, err := RequestIn(request, proposed.Tenant, proposed.ID)
 	if err != nil {
 		return nil, err
 	}
-	next, refusal := approval.Admit(now, p, cur, *want)
+	next, rejection := approval.Admit(now, p, cur, *proposed)
 	if next != nil {
 		err = s.Put(tx, now, cur, next)
 	}
-	return refusal, err
+	return rejection, err
 }
