@@ -12,26 +12,26 @@ import (
 )
 
 const (
-	// MaxAdded is how many rows one Add writes at most.
+	// MaxAdded is the maximum number of rows per Add call.
 	MaxAdded = 256
-	// generationBytes is the size at which a generation is full. All of them together take
-	// schema.CallGenerations times as much, which is 512 MiB.
+	// generationBytes is the size at which a generation is full. All schema.CallGenerations generations total 512
+	// MiB.
 	generationBytes = 64 << 20
-	// maxRead bounds the rows that are read of each generation.
+	// maxRead limits the rows read per generation.
 	maxRead = 256
 )
 
-// Calls is the record of a store. It is safe for concurrent use.
+// Calls is a store's log of duplicate and rejected commands. It is safe for concurrent use.
 type Calls struct {
-	db   *db.DB
-	keys *schema.Keys
-	full uint64 // bytes of a generation
+	db       *db.DB
+	keys     *schema.Keys
+	maxBytes uint64 // generation size limit
 }
 
-// New makes the record of a store.
-func New(d *db.DB) *Calls { return &Calls{db: d, keys: &d.Keys, full: generationBytes} }
+// New returns a call log backed by d.
+func New(d *db.DB) *Calls { return &Calls{db: d, keys: &d.Keys, maxBytes: generationBytes} }
 
-// Add counts up to MaxAdded calls, whose keys differ, together with those that are there.
+// Add merges up to MaxAdded records into the log. Their keys must be distinct.
 func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 	return c.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		ring, err := c.ring(tx)
@@ -43,62 +43,62 @@ func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 			stored[i] = tx.Get(c.keys.Call(ring.Generation, &calls[i].CallKey))
 		}
 		for i, v := range stored {
-			was, _, err := v.Wait()
+			prev, _, err := v.Wait()
 			if err != nil {
 				return err
 			}
-			c.put(tx, &ring, was, &calls[i], a.MayHaveCommitted)
+			c.put(tx, &ring, prev, &calls[i], a.MayHaveCommitted)
 		}
 		tx.Set(c.keys.CallRing(), schema.EncodeCallRing(ring))
 		return nil
 	})
 }
 
-// ring gives the generation to write, which is a new one where the last is full. All who write
-// read its row, so each generation begins once.
+// ring returns the generation to write to, starting a new one if the current one is full. Every writer reads the ring
+// row, so each generation is started only once.
 func (c *Calls) ring(tx kv.Tx) (ring schema.CallRing, err error) {
 	v, ok, err := tx.Get(c.keys.CallRing()).Wait()
 	if err != nil || !ok {
 		return ring, err
 	}
-	ring, unreadable := schema.DecodeCallRing(v)
-	if unreadable != nil || ring.Bytes >= c.full {
+	ring, decodeErr := schema.DecodeCallRing(v)
+	if decodeErr != nil || ring.Bytes >= c.maxBytes {
 		ring = schema.CallRing{Generation: (ring.Generation + 1) % schema.CallGenerations}
 		tx.ClearRange(c.keys.CallGeneration(ring.Generation))
 	}
 	return ring, nil
 }
 
-// put writes the row of calls, and those that find its order by an id. was is the row as it is.
-func (c *Calls) put(tx kv.Tx, ring *schema.CallRing, was []byte, more *schema.Calls, again bool) {
-	sum, err := schema.DecodeCalls(more.CallKey, was)
-	if err != nil { // there is none, or it cannot be read
-		sum = schema.Calls{CallKey: more.CallKey}
+// put merges delta into the stored row prev and writes the ID index rows that point to its order.
+func (c *Calls) put(tx kv.Tx, ring *schema.CallRing, prev []byte, delta *schema.Calls, isRetry bool) {
+	merged, err := schema.DecodeCalls(delta.CallKey, prev)
+	if err != nil { // absent or corrupt
+		merged = schema.Calls{CallKey: delta.CallKey}
 	}
-	if again && sum.Last.Equal(more.Last) {
-		return // an earlier attempt of this transaction wrote it after all
+	if isRetry && merged.Last.Equal(delta.Last) {
+		return // an earlier attempt of this transaction committed
 	}
-	ids := slices.DeleteFunc(slices.Clone(more.Correlations), func(id string) bool { return slices.Contains(sum.Correlations, id) })
-	k := c.keys.Call(ring.Generation, &more.CallKey)
-	if len(was) == 0 {
+	ids := slices.DeleteFunc(slices.Clone(delta.Correlations), func(id string) bool { return slices.Contains(merged.Correlations, id) })
+	k := c.keys.Call(ring.Generation, &delta.CallKey)
+	if len(prev) == 0 {
 		ring.Bytes += uint64(len(k))
-		if more.ID != "" {
-			ids = append(ids, more.ID)
+		if delta.ID != "" {
+			ids = append(ids, delta.ID)
 		}
 	}
 	for _, id := range ids {
-		found := c.keys.CallsWithID(ring.Generation, more.Tenant, id).Str(more.Order).Str(more.Benefit)
-		tx.Set(found, nil)
-		ring.Bytes += uint64(len(found))
+		indexKey := c.keys.CallsWithID(ring.Generation, delta.Tenant, id).Str(delta.Order).Str(delta.Benefit)
+		tx.Set(indexKey, nil)
+		ring.Bytes += uint64(len(indexKey))
 	}
-	sum.Join(more)
-	row := schema.EncodeCalls(&sum)
+	merged.Join(delta)
+	row := schema.EncodeCalls(&merged)
 	tx.Set(k, row)
-	ring.Bytes += uint64(len(row)) - uint64(len(was))
+	ring.Bytes += uint64(len(row)) - uint64(len(prev))
 }
 
-// Of reads the calls about an order, or about one benefit of it, in no order of time. Where
-// there are very many, some are left out.
+// Of returns the calls for an order, or for one of its benefits, in no particular order. Very large results are
+// truncated.
 func (c *Calls) Of(ctx context.Context, tenant, order, benefit string) (calls []schema.Calls, err error) {
 	rows, err := c.read(ctx, func(generation uint64) schema.Key {
 		k := c.keys.CallsOf(generation, tenant, order)
@@ -107,25 +107,25 @@ func (c *Calls) Of(ctx context.Context, tenant, order, benefit string) (calls []
 		}
 		return k
 	})
-	at := map[schema.CallKey]int{}
+	indexByKey := map[schema.CallKey]int{}
 	for _, row := range rows {
-		k, unreadable := c.keys.ReadCall(row.Key)
-		one, damaged := schema.DecodeCalls(k, row.Value)
-		if unreadable != nil || damaged != nil {
+		k, keyErr := c.keys.ReadCall(row.Key)
+		record, valueErr := schema.DecodeCalls(k, row.Value)
+		if keyErr != nil || valueErr != nil {
 			continue
 		}
-		if i, seen := at[k]; seen { // in another generation
-			calls[i].Join(&one)
+		if i, seen := indexByKey[k]; seen { // in another generation
+			calls[i].Join(&record)
 			continue
 		}
-		at[k] = len(calls)
-		calls = append(calls, one)
+		indexByKey[k] = len(calls)
+		calls = append(calls, record)
 	}
 	return calls, err
 }
 
-// Orders gives the reservations that calls with an id were about, whether they exist or not,
-// and some of them twice. The id is one that came with a call, or that of the order itself.
+// Orders returns the reservation keys of the calls that match id, which may be a command ID, correlation ID or order
+// ID. The result may contain duplicates and reservations that do not exist.
 func (c *Calls) Orders(ctx context.Context, tenant, id string) (keys []ledger.OrderKey, err error) {
 	rows, err := c.read(ctx, func(generation uint64) schema.Key { return c.keys.CallsWithID(generation, tenant, id) })
 	if err != nil {
@@ -136,20 +136,20 @@ func (c *Calls) Orders(ctx context.Context, tenant, id string) (keys []ledger.Or
 			keys = append(keys, k)
 		}
 	}
-	own, err := c.Of(ctx, tenant, id, "")
-	for i := range own {
-		keys = append(keys, own[i].OrderKey)
+	orderCalls, err := c.Of(ctx, tenant, id, "")
+	for i := range orderCalls {
+		keys = append(keys, orderCalls[i].OrderKey)
 	}
 	return keys, err
 }
 
-// read reads the rows whose keys continue one, in each generation, all at once.
-func (c *Calls) read(ctx context.Context, from func(generation uint64) schema.Key) (all []kv.KeyValue, err error) {
+// read returns the rows under a prefix, reading all generations concurrently.
+func (c *Calls) read(ctx context.Context, prefix func(generation uint64) schema.Key) (all []kv.KeyValue, err error) {
 	err = c.db.Read(ctx, func(r kv.Reader) error {
 		all = nil
 		var generations [schema.CallGenerations]kv.Rows
 		for g := range generations {
-			generations[g] = r.Range(from(uint64(g)).All(), kv.RangeOptions{Limit: maxRead})
+			generations[g] = r.Range(prefix(uint64(g)).All(), kv.RangeOptions{Limit: maxRead})
 		}
 		for _, rows := range generations {
 			page, _, err := rows.Wait()

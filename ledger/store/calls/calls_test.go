@@ -16,8 +16,8 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// again are commits of an order that were repeated in the seconds from first to last.
-func again(order string, count uint64, first, last int, ids ...string) schema.Calls {
+// duplicates returns a record of commits that were repeated between the seconds first and last.
+func duplicates(order string, count uint64, first, last int, ids ...string) schema.Calls {
 	at := func(s int) time.Time { return storetest.Start.Add(time.Duration(s) * time.Second) }
 	return schema.Calls{
 		CallKey: schema.CallKey{OrderKey: storetest.Order(order), Attempt: 1, Op: ledger.OpCommit, ID: "p-" + order},
@@ -46,13 +46,13 @@ func of(s *storetest.Store, order string) []schema.Calls {
 	return got
 }
 
-// What has one key is counted together, in whatever order it is written.
+// Records with the same key are merged regardless of write order.
 func TestCallsAreCounted(t *testing.T) {
 	s := storetest.New(t)
-	add(s, again("o", 2, 5, 6, "b"), refused(again("o", 1, 3, 3), ledger.IllegalState, "is RELEASED"), again("other", 7, 1, 1))
-	add(s, again("o", 3, 8, 9, "d", "c"))
-	add(s, again("o", 1, 1, 1, "a", "b"))
-	add(s, again("o", 1, 10, 10, "e"), refused(again("o", 2, 4, 7), ledger.IllegalState, "is EXPIRED"))
+	add(s, duplicates("o", 2, 5, 6, "b"), refused(duplicates("o", 1, 3, 3), ledger.IllegalState, "is RELEASED"), duplicates("other", 7, 1, 1))
+	add(s, duplicates("o", 3, 8, 9, "d", "c"))
+	add(s, duplicates("o", 1, 1, 1, "a", "b"))
+	add(s, duplicates("o", 1, 10, 10, "e"), refused(duplicates("o", 2, 4, 7), ledger.IllegalState, "is EXPIRED"))
 	got := of(s, "o")
 	if len(got) != 2 {
 		t.Fatalf("the order has %+v", got)
@@ -74,29 +74,29 @@ func TestCallsAreCounted(t *testing.T) {
 	}
 }
 
-// What is damaged in the record keeps nobody from the order's story, or from writing.
+// Corrupt rows block neither reads nor writes.
 func TestDamageIsLeftOut(t *testing.T) {
 	s := storetest.New(t)
-	add(s, again("o", 1, 1, 1), refused(again("o", 1, 2, 2), ledger.IllegalState, ""))
-	damaged := again("o", 1, 1, 1).CallKey
+	add(s, duplicates("o", 1, 1, 1), refused(duplicates("o", 1, 2, 2), ledger.IllegalState, ""))
+	damaged := duplicates("o", 1, 1, 1).CallKey
 	s.Set(s.Keys.Call(0, &damaged), []byte{9})
 	s.Set(s.Keys.CallRing(), []byte{9})
 	if ex, err := s.Explain(t.Context(), "t1", "o", ""); err != nil || len(ex.Timeline) != 1 || ex.Timeline[0].Calls.Reason != ledger.IllegalState {
 		t.Errorf("the story is %+v, %v", ex, err)
 	}
-	add(s, again("o", 3, 3, 3))
+	add(s, duplicates("o", 3, 3, 3))
 	if got := of(s, "o"); len(got) != 2 || got[1].Count != 3 {
 		t.Errorf("afterwards the order has %+v", got)
 	}
 }
 
-// The record never takes more than its generations, and forgets the oldest calls first.
+// The log stays within its generations and drops the oldest calls first.
 func TestRecordIsBounded(t *testing.T) {
 	s := storetest.New(t)
 	const full, orders = 2000, 400
 	s.Calls.SetFull(full)
 	for i := range orders {
-		add(s, again(fmt.Sprint(i), 1, i, i, fmt.Sprint("c-", i)), again("always", 1, i, i))
+		add(s, duplicates(fmt.Sprint(i), 1, i, i, fmt.Sprint("c-", i)), duplicates("always", 1, i, i))
 	}
 	size, kept := 0, 0
 	for _, row := range s.Rows(s.Keys.Table(schema.TableCalls).All()) {
@@ -118,14 +118,13 @@ func TestRecordIsBounded(t *testing.T) {
 	}
 }
 
-// Where the store does not say whether it took a write, and the write is made again, nothing is
-// counted twice.
+// Retrying a write after an unknown commit result counts nothing twice.
 func TestUnknownWritesCountOnce(t *testing.T) {
 	s := storetest.New(t)
-	add(s, again("o", 1, 1, 1))
+	add(s, duplicates("o", 1, 1, 1))
 	for i, fault := range []embedded.FaultKind{embedded.FaultUnknownLanded, embedded.FaultUnknownLost, embedded.FaultConflict} {
 		s.NextCommits(fault)
-		add(s, again("o", 1, 2+i, 2+i))
+		add(s, duplicates("o", 1, 2+i, 2+i))
 	}
 	if got := of(s, "o"); len(got) != 1 || got[0].Count != 4 {
 		t.Errorf("4 calls are counted as %+v", got)

@@ -1,18 +1,13 @@
-// Package calls keeps which commands on an order were repeated or refused: when, how often, why,
-// and with which correlation ids. Such commands leave nothing in the ledger, and are what people
-// ask about when a customer says that he was charged twice. It imports ledger, ledger/kv,
-// ledger/store/db and schema.
+// Package calls logs duplicate and rejected commands per order: when, how often, why, and with which correlation IDs.
+// Such commands leave no ledger entry, but support staff need them when a customer reports a double charge. It
+// imports ledger, ledger/kv, ledger/store/db and schema.
 //
-//	shard/record ──▶ Add, about every second ──▶ rows: one for each command and answer
-//	                                                 │ Of: an order's story (package views)
-//	                                                 ▼ Orders: found by any id (package lists)
+// Package shard/record calls Add about once a second, with one row per command and response. Package views builds
+// order timelines with Of, and package lists searches by ID with Orders.
 //
-// The record is written beside the commands and not with them, so a repeated command writes
-// nothing in its transaction. A node that crashes loses what it had not written yet, and where
-// the store does not say whether it took a write, some calls may be counted twice.
+// The log is written asynchronously, so a duplicate command's own transaction stays read-only. A node that crashes
+// loses its unwritten records, and an unknown commit result may count some calls twice.
 //
-// The rows are a ring of generations of a fixed size in bytes. When one is full the oldest is
-// cleared, by its range, and written anew. So the record takes no more room than that whatever
-// callers do, and how far it reaches back depends on how much they repeat. It proves nothing: a
-// row that cannot be read is left out, and the order's story is told without it.
+// The rows form a ring of fixed-size generations. When one is full, the oldest is cleared and reused, so the log's
+// size is bounded and its retention depends on traffic. The log is best effort: unreadable rows are skipped.
 package calls

@@ -1,4 +1,4 @@
 package calls
 
-// SetFull makes generations small.
-func (c *Calls) SetFull(bytes uint64) { c.full = bytes }
+// SetFull sets the generation size limit.
+func (c *Calls) SetFull(bytes uint64) { c.maxBytes = bytes }
