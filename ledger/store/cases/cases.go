@@ -11,19 +11,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Cases are those of a store. They are safe for concurrent use.
+// Cases stores the cases that need manual review. It is safe for concurrent use.
 type Cases struct {
 	db   *db.DB
 	keys *schema.Keys
 }
 
-// New makes the part of a store that keeps cases.
+// New returns a Cases backed by d.
 func New(d *db.DB) *Cases { return &Cases{db: d, keys: &d.Keys} }
 
-// Change opens the cases that are called for now and were not before, and closes those that have gone, for the
-// reason why. It is the only way that a case changes, but for what a person does with it. Where nothing has
-// changed it reads nothing.
-func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, why string) error {
+// Change opens or updates the cases in after that are not in before, and closes those that are only in before, with
+// reason as their resolution. Only Change and Dismiss modify cases. If the lists are equal, Change reads nothing.
+func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, reason string) error {
 	for i := range after {
 		if slices.Contains(before, after[i]) {
 			continue
@@ -35,7 +34,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, w
 		if next, changed, opened := after[i].Find(now, cur); changed {
 			s.put(tx, cur, &next)
 			if opened {
-				s.tell(tx, &next, casefile.NoteOpened, now)
+				s.queueNote(tx, &next, casefile.NoteOpened, now)
 			}
 		}
 	}
@@ -51,25 +50,25 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, w
 		if cur == nil || cur.State == casefile.Closed && !cur.Dismissed {
 			continue
 		}
-		next := cur.Close(now, why)
+		next := cur.Close(now, reason)
 		s.put(tx, cur, &next)
 		if cur.State == casefile.Open {
-			s.tell(tx, &next, casefile.NoteClosed, now)
+			s.queueNote(tx, &next, casefile.NoteClosed, now)
 		}
 	}
 	return nil
 }
 
-// Relist writes a case, which an earlier version wrote under a key, into the lists that it stands in.
+// Relist rebuilds the index rows of the case that an earlier version stored under k.
 func (s *Cases) Relist(tx kv.Tx, k []byte) error {
-	c, err := s.at(tx, k)
+	c, err := s.readAt(tx, k)
 	if err == nil && c != nil {
 		s.put(tx, c, c)
 	}
 	return err
 }
 
-// put writes a case with the lists that it stands in. cur is the one that was read in this transaction, nil for none.
+// put writes a case and its index rows. cur is the case as read in this transaction, or nil if it is new.
 func (s *Cases) put(tx kv.Tx, cur, next *casefile.Case) {
 	if cur != nil {
 		for _, k := range s.keys.CasePlaces(cur) {
@@ -83,15 +82,15 @@ func (s *Cases) put(tx kv.Tx, cur, next *casefile.Case) {
 	tx.Set(s.keys.CaseFile(next), schema.EncodeCaseFile(next))
 }
 
-// tell has the ledger of a case's budget told of it, once the transaction has committed. Of a request for approval it is
-// told anyway, and more.
-func (s *Cases) tell(tx kv.Tx, c *casefile.Case, what string, now time.Time) {
+// queueNote queues a note about c for its budget's ledger. It skips approval cases, for which package approvals
+// writes more detailed notes.
+func (s *Cases) queueNote(tx kv.Tx, c *casefile.Case, noteType string, now time.Time) {
 	if !c.Budget.IsZero() && c.Kind != casefile.ApprovalAsked {
-		tx.Set(s.keys.Note(&ledger.Noted{Budget: c.Budget, What: what, About: c.ID(), At: now}), nil)
+		tx.Set(s.keys.Note(&ledger.Noted{Budget: c.Budget, What: noteType, About: c.ID(), At: now}), nil)
 	}
 }
 
-// Named reads a case, nil where there is none.
+// Named returns the case with the given ID, or nil if there is none.
 func (s *Cases) Named(r kv.Reader, tenant, id string) (*casefile.Case, error) {
 	raw, ok, err := r.Get(s.keys.CaseName(tenant, id)).Wait()
 	if err != nil || !ok {
@@ -99,13 +98,13 @@ func (s *Cases) Named(r kv.Reader, tenant, id string) (*casefile.Case, error) {
 	}
 	opened, err := schema.DecodeOpened(raw)
 	if err != nil {
-		return nil, schema.Corrupt("case's name", err)
+		return nil, schema.Corrupt("case ID index", err)
 	}
-	return s.at(r, s.keys.CaseFileAt(tenant, id, opened))
+	return s.readAt(r, s.keys.CaseFileAt(tenant, id, opened))
 }
 
-// at reads the case with a key, nil where there is none.
-func (s *Cases) at(r kv.Reader, k schema.Key) (*casefile.Case, error) {
+// readAt returns the case stored under k, or nil if there is none.
+func (s *Cases) readAt(r kv.Reader, k schema.Key) (*casefile.Case, error) {
 	raw, ok, err := r.Get(k).Wait()
 	if err != nil || !ok {
 		return nil, err

@@ -16,23 +16,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// of is a difference of an order.
-func of(kind casefile.Kind, order string, amount int64) casefile.Case {
+// newCase returns a discrepancy case for an order.
+func newCase(kind casefile.Kind, order string, amount int64) casefile.Case {
 	return casefile.Case{Tenant: "t1", Kind: kind, Subject: order, Order: order, Budget: storetest.Budget("spring"), Amount: amount, Currency: "BRL", Evidence: "so it is"}
 }
 
-// change has the store's list changed at a time of its own.
-func change(s *storetest.Store, before, after []casefile.Case, why string) {
+// change calls Cases.Change with a distinct timestamp.
+func change(s *storetest.Store, before, after []casefile.Case, reason string) {
 	s.Helper()
 	s.Clock.Advance(time.Second)
 	s.Tamper(func(tx kv.Tx) {
-		if err := s.Cases.Change(tx, s.Now(), before, after, why); err != nil {
+		if err := s.Cases.Change(tx, s.Now(), before, after, reason); err != nil {
 			s.Fatal(storetest.Causes(err))
 		}
 	})
 }
 
-// ids lists the cases that a query finds, in pages of a size.
+// ids returns the IDs of the cases that match q, using the given page size.
 func ids(s *storetest.Store, q cases.Query, size int) (out []string) {
 	s.Helper()
 	q.Tenant = "t1"
@@ -53,9 +53,9 @@ func ids(s *storetest.Store, q cases.Query, size int) (out []string) {
 func TestListBeginsWithWhatIsWorst(t *testing.T) {
 	s := storetest.New(t)
 	for i, k := range []casefile.Kind{casefile.OrphanHold, casefile.HeldTwice, casefile.EventGap, casefile.HeldTwice, casefile.PaidAfterAll} {
-		change(s, nil, []casefile.Case{of(k, fmt.Sprint("o", i), 1)}, "")
+		change(s, nil, []casefile.Case{newCase(k, fmt.Sprint("o", i), 1)}, "")
 	}
-	change(s, []casefile.Case{of(casefile.HeldTwice, "o1", 1)}, nil, "it was released")
+	change(s, []casefile.Case{newCase(casefile.HeldTwice, "o1", 1)}, nil, "it was released")
 	for _, tc := range []struct {
 		q    cases.Query
 		want []string
@@ -83,7 +83,7 @@ func TestListBeginsWithWhatIsWorst(t *testing.T) {
 
 func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 	s := storetest.New(t)
-	held := func(amount int64) []casefile.Case { return []casefile.Case{of(casefile.HeldTwice, "o", amount)} }
+	held := func(amount int64) []casefile.Case { return []casefile.Case{newCase(casefile.HeldTwice, "o", amount)} }
 	state := func() casefile.Case {
 		t.Helper()
 		c, err := s.Cases.Case(context.Background(), "t1", "HELD_TWICE/o")
@@ -136,7 +136,7 @@ func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 		t.Error("another amount is no new difference")
 	}
 
-	// The ledger of the budget is told of each opening and closing, once.
+	// The budget's ledger gets exactly one note per opening and closing.
 	notes, err := s.Jobs.Notes(context.Background(), "t1", 100)
 	var told []string
 	for _, n := range notes {
@@ -149,10 +149,10 @@ func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 
 func TestEndingsAndWaiting(t *testing.T) {
 	s := storetest.New(t)
-	for i, why := range []string{"released", "paid", "released", ""} {
-		c := []casefile.Case{of(casefile.HeldTwice, fmt.Sprint("o", i), 1)}
-		if change(s, nil, c, ""); why != "" {
-			change(s, c, nil, why)
+	for i, reason := range []string{"released", "paid", "released", ""} {
+		c := []casefile.Case{newCase(casefile.HeldTwice, fmt.Sprint("o", i), 1)}
+		if change(s, nil, c, ""); reason != "" {
+			change(s, c, nil, reason)
 		}
 	}
 	endings, err := s.Cases.Endings(context.Background(), "t1", casefile.HeldTwice)

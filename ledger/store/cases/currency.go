@@ -5,11 +5,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// maxCurrencyRows bounds the reservations that are read to find an order's currency.
+// maxCurrencyRows limits the reservations read to determine an order's currency.
 const maxCurrencyRows = 32
 
-// addCurrencies completes the FACT_EXCEPTION cases of facts that name an amount but no currency: they get that of
-// their order, if it has exactly one. The order may be reserved after the case was opened, so this is done on reading.
+// addCurrencies gives each FACT_EXCEPTION case that has an amount but no currency the currency of its order, if the
+// order has exactly one. It runs at read time because the order may be reserved after the case was opened.
 func (s *Cases) addCurrencies(r kv.Reader, all []casefile.Case) error {
 	pending := map[int]kv.Rows{}
 	for i := range all {
@@ -29,7 +29,7 @@ func (s *Cases) addCurrencies(r kv.Reader, all []casefile.Case) error {
 	return nil
 }
 
-// onlyCurrency returns the currency that all reservations have, or "".
+// onlyCurrency returns the currency shared by all reservations, or "" if there is none.
 func (s *Cases) onlyCurrency(rows []kv.KeyValue) (currency string) {
 	for _, row := range rows {
 		res, err := s.keys.DecodeReservationRow(row)

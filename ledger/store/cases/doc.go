@@ -1,10 +1,7 @@
-// Package cases keeps what waits for a person: one list, whatever it is about. It imports ledger,
-// ledger/casefile, ledger/kv, ledger/store/db and ledger/store/schema.
+// Package cases stores all items that need manual review in a single list. It imports ledger, ledger/casefile,
+// ledger/kv, ledger/store/db and ledger/store/schema.
 //
-//	what is there before and after a change ──▶ Change ──▶ cases opened, closed, or found again
-//	(casefile.OfAttempt, payment.Cases, …)                  │
-//	                                                        └──▶ a note for the ledger of the budget
-//
-// A case is written in the transaction that makes it, so the list is never behind. Commands of orders pay for
-// that only where they call for a case.
+// Writers derive cases from their state before and after a change (casefile.OfAttempt, payment.Cases and others) and
+// pass both to [Cases.Change], which opens and closes cases and queues notes for the budget's ledger. This happens in
+// the writer's transaction, so the list never lags. Commands that involve no case incur no extra cost.
 package cases

@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// maxScan bounds the cases one page of a filtered list looks at; a page that finds too little ends early and
-	// has a token.
+	// maxScan limits the cases scanned for one page of a filtered list. At the limit, a short page is returned with a
+	// token.
 	maxScan = 2000
-	// similar is how many cases of a kind are looked at to see how such ones end.
-	similar = 100
-	// MaxCounted is the most cases of a kind that are counted.
+	// endingsSampleSize is the number of closed cases that Endings examines.
+	endingsSampleSize = 100
+	// MaxCounted caps the count of open cases per kind.
 	MaxCounted = 10_000
 )
 
-// Query says which cases are wanted. What is zero bounds nothing.
+// Query filters cases. Zero fields match everything.
 type Query struct {
 	Tenant   string
 	State    casefile.State
@@ -33,23 +33,23 @@ type Query struct {
 	Severity casefile.Severity
 	Order    string
 	Budget   ledger.BudgetID
-	// Before is a time before which they were opened.
+	// Before selects cases opened before this time.
 	Before time.Time
 }
 
-func (q *Query) wants(c *casefile.Case) bool {
+func (q *Query) matches(c *casefile.Case) bool {
 	return (q.State == 0 || c.State == q.State) && (q.Kind == 0 || c.Kind == q.Kind) && (q.Severity == 0 || c.Kind.Severity() == q.Severity) &&
 		(q.Budget.IsZero() || c.Budget == q.Budget) && (q.Before.IsZero() || c.Opened.Before(q.Before))
 }
 
-// ranges are where the cases that are wanted stand, in the order of the list.
+// ranges returns the index ranges to scan for q, in list order.
 func (s *Cases) ranges(q *Query) (all []kv.Range) {
 	if q.Order != "" {
 		return []kv.Range{s.keys.CasesOfOrder(q.Tenant, q.Order)}
 	}
 	for _, st := range []casefile.State{casefile.Open, casefile.Closed} {
 		for _, k := range casefile.Kinds {
-			if q.wants(&casefile.Case{State: st, Kind: k, Budget: q.Budget}) {
+			if q.matches(&casefile.Case{State: st, Kind: k, Budget: q.Budget}) {
 				all = append(all, s.keys.CasesBefore(q.Tenant, st, k, q.Before))
 			}
 		}
@@ -57,28 +57,28 @@ func (s *Cases) ranges(q *Query) (all []kv.Range) {
 	return all
 }
 
-// List lists cases: those that are open first, the most severe kinds first, and the oldest of a kind first. Those
-// of an order are in the order of time.
+// List returns a page of cases: open before closed, then by descending severity of their kind, then oldest first. If
+// q.Order is set, the cases are in chronological order.
 func (s *Cases) List(ctx context.Context, q Query, p db.Page) (found []casefile.Case, next string, err error) {
-	asked := q
-	asked.Before = time.Time{} // "a day ago" is another time with each page
-	list := fmt.Sprintf("cases/%q", []any{asked})
+	tokenQuery := q
+	tokenQuery.Before = time.Time{} // exclude from the page token: a relative time differs on each request
+	list := fmt.Sprintf("cases/%q", []any{tokenQuery})
 	last, size, err := s.db.PageBefore(p, list, s.keys.CaseLists(q.Tenant))
 	if err != nil {
 		return nil, "", err
 	}
 	ranges := s.ranges(&q)
 	if last != nil {
-		at := slices.IndexFunc(ranges, func(r kv.Range) bool { return bytes.Compare(r.Begin, last) <= 0 && bytes.Compare(last, r.End) < 0 })
-		if at < 0 {
+		idx := slices.IndexFunc(ranges, func(r kv.Range) bool { return bytes.Compare(r.Begin, last) <= 0 && bytes.Compare(last, r.End) < 0 })
+		if idx < 0 {
 			return nil, "", db.BadToken(p.Token)
 		}
-		ranges = ranges[at:]
+		ranges = ranges[idx:]
 		ranges[0].Begin = kv.After(last)
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		found, next = nil, ""
-		looked := 0
+		scanned := 0
 		for _, rng := range ranges {
 			for more := true; more; {
 				var rows []kv.KeyValue
@@ -86,17 +86,17 @@ func (s *Cases) List(ctx context.Context, q Query, p db.Page) (found []casefile.
 					return err
 				}
 				for _, row := range rows {
-					if len(found) == size || looked == maxScan {
+					if len(found) == size || scanned == maxScan {
 						next = s.db.PageToken(list, last)
 						return s.addCurrencies(r, found)
 					}
-					looked++
+					scanned++
 					last = slices.Clone(row.Key)
-					c, err := s.placed(r, row.Key)
+					c, err := s.readIndexed(r, row.Key)
 					if err != nil {
 						return err
 					}
-					if q.wants(c) {
+					if q.matches(c) {
 						found = append(found, *c)
 					}
 				}
@@ -110,26 +110,26 @@ func (s *Cases) List(ctx context.Context, q Query, p db.Page) (found []casefile.
 	return found, next, err
 }
 
-// placed reads the case that a row of a list names.
-func (s *Cases) placed(r kv.Reader, row []byte) (*casefile.Case, error) {
+// readIndexed returns the case that an index row points to.
+func (s *Cases) readIndexed(r kv.Reader, row []byte) (*casefile.Case, error) {
 	k, err := s.keys.ReadCasePlace(row)
 	if err != nil {
-		return nil, schema.Corrupt("list of cases", err)
+		return nil, schema.Corrupt("case index", err)
 	}
-	c, err := s.at(r, k)
+	c, err := s.readAt(r, k)
 	if err == nil && c == nil {
-		err = schema.Corrupt("list of cases", fmt.Errorf("it names case %q, which has no row", k))
+		err = schema.Corrupt("case index", fmt.Errorf("points to missing case %q", k))
 	}
 	return c, err
 }
 
-// Case reads a case.
+// Case returns the case with the given ID.
 func (s *Cases) Case(ctx context.Context, tenant, id string) (c *casefile.Case, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		if c, err = s.Named(r, tenant, id); err != nil {
 			return err
 		} else if c == nil {
-			return missing(id)
+			return caseNotFound(id)
 		}
 		one := []casefile.Case{*c}
 		c = &one[0]
@@ -138,34 +138,34 @@ func (s *Cases) Case(ctx context.Context, tenant, id string) (c *casefile.Case, 
 	return c, err
 }
 
-func missing(id string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.CaseNotFound, Field: "case_id", Value: fmt.Sprintf("%.80q", id), Message: "is no case"}
+func caseNotFound(id string) *ledger.Rejection {
+	return &ledger.Rejection{Code: ledger.CaseNotFound, Field: "case_id", Value: fmt.Sprintf("%.80q", id), Message: "is not a known case"}
 }
 
-// Ending is how cases of a kind ended, and how many of the latest did so.
+// Ending is a resolution and the number of recent cases that were closed with it.
 type Ending struct {
 	Resolution string
 	Count      int
 }
 
-// Endings tell how the latest cases of a kind ended, the most frequent way first.
+// Endings returns the resolutions of recent closed cases of a kind, most frequent first.
 func (s *Cases) Endings(ctx context.Context, tenant string, k casefile.Kind) (endings []Ending, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		endings = nil
-		rows, _, err := r.Range(s.keys.CasesOfKind(tenant, casefile.Closed, k), kv.RangeOptions{Limit: similar, Reverse: true}).Wait()
+		rows, _, err := r.Range(s.keys.CasesOfKind(tenant, casefile.Closed, k), kv.RangeOptions{Limit: endingsSampleSize, Reverse: true}).Wait()
 		if err != nil {
 			return err
 		}
 		for _, row := range rows {
-			c, err := s.placed(r, row.Key)
+			c, err := s.readIndexed(r, row.Key)
 			if err != nil {
 				return err
 			}
-			at := slices.IndexFunc(endings, func(e Ending) bool { return e.Resolution == c.Resolution })
-			if at < 0 {
-				endings, at = append(endings, Ending{Resolution: c.Resolution}), len(endings)
+			idx := slices.IndexFunc(endings, func(e Ending) bool { return e.Resolution == c.Resolution })
+			if idx < 0 {
+				endings, idx = append(endings, Ending{Resolution: c.Resolution}), len(endings)
 			}
-			endings[at].Count++
+			endings[idx].Count++
 		}
 		return nil
 	})
@@ -173,7 +173,7 @@ func (s *Cases) Endings(ctx context.Context, tenant string, k casefile.Kind) (en
 	return endings, err
 }
 
-// Waiting is how many cases of a kind are open, over all tenants, and since when the oldest is.
+// Waiting summarizes the open cases of one kind across all tenants.
 type Waiting struct {
 	Kind casefile.Kind
 	// Count is exact up to MaxCounted.
@@ -181,7 +181,7 @@ type Waiting struct {
 	Oldest time.Time
 }
 
-// Waiting counts open cases by kind. Kinds without one are there, too.
+// Waiting counts open cases by kind, including kinds with none.
 func (s *Cases) Waiting(ctx context.Context) (all []Waiting, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		all = nil
@@ -197,7 +197,7 @@ func (s *Cases) Waiting(ctx context.Context) (all []Waiting, err error) {
 			w := Waiting{Kind: k, Count: len(rows)}
 			if len(rows) > 0 {
 				if w.Oldest, err = s.keys.ReadOpenCase(rows[0].Key); err != nil {
-					return schema.Corrupt("list of cases", err)
+					return schema.Corrupt("case index", err)
 				}
 			}
 			all = append(all, w)
