@@ -86,7 +86,7 @@ func TestNothingIsSentBehindACommandThatWasGivenUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	first, behind := results[0].GetError().GetDetail(), results[client.MaxBatch].GetError().GetDetail()
-	if first.GetReason() != string(ledger.Overloaded) || behind.GetReason() != string(ledger.Unavailable) || !strings.Contains(behind.GetMessage(), "same benefit was given up") {
+	if first.GetReason() != string(ledger.Overloaded) || behind.GetReason() != string(ledger.Unavailable) || !strings.Contains(behind.GetMessage(), "same benefit did not complete") {
 		t.Errorf("the pair ended as %v and %v", first, behind)
 	}
 	if results[client.MaxBatch+1].GetOutcome() == nil {

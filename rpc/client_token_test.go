@@ -26,7 +26,7 @@ func TestTokenFromAFile(t *testing.T) {
 	for _, p := range []client.Protocol{client.ProtocolConnect, client.ProtocolGRPC, client.ProtocolGRPCWeb} {
 		_, err := w.client(t, client.WithToken("# mine\n"+token), client.WithProtocol(p)).Reserve(t.Context(), reserveRequest())
 		var e *client.Error
-		if !errors.As(err, &e) || e.Code != connect.CodeUnauthenticated || e.Attempts != 1 || e.Unknown || !strings.Contains(err.Error(), "the token has a line break") || strings.Contains(err.Error(), token) {
+		if !errors.As(err, &e) || e.Code != connect.CodeUnauthenticated || e.Attempts != 1 || e.Unknown || !strings.Contains(err.Error(), "the token contains a line break") || strings.Contains(err.Error(), token) {
 			t.Errorf("%v", err)
 		}
 	}

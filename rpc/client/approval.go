@@ -6,7 +6,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// GetApprovalPolicy tells which commands need the approval of other people.
+// GetApprovalPolicy returns the rules that determine which commands require approval.
 func (c *Client) GetApprovalPolicy(ctx context.Context) (*cofferv1.ApprovalPolicy, error) {
 	res, err := call(ctx, c, kindRead, c.approvals.GetApprovalPolicy, &cofferv1.GetApprovalPolicyRequest{})
 	if err != nil {
@@ -15,7 +15,7 @@ func (c *Client) GetApprovalPolicy(ctx context.Context) (*cofferv1.ApprovalPolic
 	return res.GetPolicy(), nil
 }
 
-// SetApprovalPolicy replaces all rules. Where there are some, that needs approval itself.
+// SetApprovalPolicy replaces all approval rules. If rules already exist, the change itself requires approval.
 func (c *Client) SetApprovalPolicy(ctx context.Context, p *cofferv1.ApprovalPolicy) (*cofferv1.ApprovalPolicy, error) {
 	res, err := call(ctx, c, kindCommand, c.approvals.SetApprovalPolicy, &cofferv1.SetApprovalPolicyRequest{Policy: p})
 	if err != nil {
@@ -24,12 +24,12 @@ func (c *Client) SetApprovalPolicy(ctx context.Context, p *cofferv1.ApprovalPoli
 	return res.GetPolicy(), nil
 }
 
-// ListApprovals reads one page of requests.
+// ListApprovals returns one page of approval requests.
 func (c *Client) ListApprovals(ctx context.Context, req *cofferv1.ListApprovalsRequest) (*cofferv1.ListApprovalsResponse, error) {
 	return call(ctx, c, kindRead, c.approvals.ListApprovals, req)
 }
 
-// GetApproval reads a request with its story.
+// GetApproval returns an approval request and its history.
 func (c *Client) GetApproval(ctx context.Context, id string) (*cofferv1.Approval, error) {
 	res, err := call(ctx, c, kindRead, c.approvals.GetApproval, &cofferv1.GetApprovalRequest{ApprovalId: id})
 	if err != nil {
@@ -38,12 +38,12 @@ func (c *Client) GetApproval(ctx context.Context, id string) (*cofferv1.Approval
 	return res.GetApproval(), nil
 }
 
-// Approve agrees to a request as its version has it. With the last approval that it needs it takes effect.
+// Approve approves the given version of a request. The request takes effect with its last required approval.
 func (c *Client) Approve(ctx context.Context, id string, version uint64, reason string) (*cofferv1.ApproveResponse, error) {
 	return call(ctx, c, kindCommand, c.approvals.Approve, &cofferv1.ApproveRequest{ApprovalId: id, Version: version, Reason: reason})
 }
 
-// Reject ends a request, and says why.
+// Reject rejects an approval request and records the reason.
 func (c *Client) Reject(ctx context.Context, id string, version uint64, reason string) (*cofferv1.Approval, error) {
 	res, err := call(ctx, c, kindCommand, c.approvals.Reject, &cofferv1.RejectRequest{ApprovalId: id, Version: version, Reason: reason})
 	if err != nil {

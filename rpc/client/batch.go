@@ -16,72 +16,65 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Bounds of batches.
+// Batching limits.
 const (
-	// maxBatches is how many batches of a client are in flight before further commands
-	// wait.
+	// maxBatches is the number of batches a client may have in flight.
 	maxBatches = 3
-	// maxWaiting is how many commands may wait for a batch.
+	// maxWaiting is the maximum number of queued commands.
 	maxWaiting = 1 << 14
-	// maxShared is how many commands a call may have to share a batch with others.
-	// A larger one is worth a request of its own.
+	// maxShared is the maximum number of commands in a call that shares a batch. Larger calls get their own request.
 	maxShared = 16
-	// slowAfter is how long a batch in flight keeps other commands waiting. A batch that
-	// has no answer by then is stuck, or slow for reasons of its own.
+	// slowAfter is the time after which an in-flight batch counts as stuck and stops delaying queued commands.
 	slowAfter = 100 * time.Millisecond
 )
 
-// Constants that depend on each other: these lines do not compile where
+// Compile-time assertions.
 const (
-	_ = uint(MaxBatch - maxShared)   // a call that shares fits no batch, and waits for ever
-	_ = uint(maxWaiting - maxShared) // a call that shares fits no queue
+	_ = uint(MaxBatch - maxShared)   // a shared call must fit in a batch
+	_ = uint(maxWaiting - maxShared) // a shared call must fit in the queue
 )
 
-// errNotSent says that a call's commands never left the client.
+// errNotSent indicates that a call's commands never left the client.
 var errNotSent = errors.New("the command was not sent")
 
-// batcher sends the small calls that many callers make at once as batches. A
-// request costs most of its time in HTTP and framing, many times what a command
-// itself costs, so many callers are served faster together.
+// batcher combines small concurrent calls into batches, because HTTP and framing cost many times more than a command.
 //
-// A lone call is sent at once. While batches are in flight, the next one leaves
-// when as many commands wait as are in flight, or when a batch returns: were it sent
-// earlier, callers that are answered together would fall into ever smaller batches.
-// A batch that takes longer than slowAfter holds up nobody from then on. It ends
-// when it is answered, or when all of its callers have left.
+// A lone call is sent immediately. While batches are in flight, the next batch is sent when a batch returns or when
+// as many commands are queued as are in flight. Sending earlier would split callers into ever smaller batches. A
+// batch older than slowAfter does not count as in flight. It ends when its response arrives or all its callers have
+// stopped waiting.
 //
-// Each caller keeps its own deadline, cancellation and answer. Two calls that work
-// on one benefit never share a batch, and their order is kept. The commands of a
-// call go together, in their order.
+// Each caller keeps its own deadline, cancellation and results. Two calls for the same benefit never share a batch
+// and are sent in order. The commands of one call stay together and in order.
 type batcher struct {
-	limit   int           // the most batches in flight, without those that take longer than slowAfter
-	timeout time.Duration // of a call, in the queue and in flight; 0: none
+	limit   int           // maximum batches in flight, excluding those older than slowAfter
+	timeout time.Duration // per call, including queue time; 0 for none
 	execute func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error)
 
 	mu       sync.Mutex
 	queue    []*sharedCall
 	waiting  int // commands in the queue
-	batches  int // in flight for less than slowAfter, or about to leave
+	batches  int // in flight for less than slowAfter, or about to be sent
 	inFlight int // commands in these batches
-	// expired is closed when the time is up of the calls that begin before lastStart.
+	// expired is closed at the deadline shared by the calls that start before lastStart.
 	expired   chan struct{}
 	lastStart time.Time
 }
 
-// sharedCall is a call whose commands go in a batch with those of others.
+// sharedCall is a call that shares a batch with other calls.
 type sharedCall struct {
 	*packed
 	done    chan struct{} // closed once results and err are set
 	results []*cofferv1.CommandResult
 	err     error
 
-	// The batcher's mutex guards these.
-	batch *batch // nil until the call is sent
-	left  bool   // the caller waits no longer
+	// Guarded by batcher.mu.
+	batch     *batch // nil until the call is sent
+	abandoned bool   // the caller has stopped waiting
 }
 
-// answered reports whether the call has its results or its error.
-func (c *sharedCall) answered() bool {
+// finished reports whether the call's results or error are set.
+func (c *sharedCall) finished() bool {
 	select {
 	case <-c.done:
 		return true
@@ -90,29 +83,28 @@ func (c *sharedCall) answered() bool {
 	}
 }
 
-// batch is the calls that go in one request.
+// batch holds the calls that are sent in one request.
 type batch struct {
 	calls    []*sharedCall
 	commands int
-	cancel   context.CancelFunc // ends the request
+	cancel   context.CancelFunc // cancels the request
 }
 
-// endUnlessAwaited ends the batch's request when nobody waits for an answer any more. The
-// caller holds the batcher's mutex.
-func (t *batch) endUnlessAwaited() {
-	if !slices.ContainsFunc(t.calls, func(c *sharedCall) bool { return !c.left && !c.answered() }) {
+// cancelIfAbandoned cancels the batch's request if no caller is waiting for it. The caller must hold batcher.mu.
+func (t *batch) cancelIfAbandoned() {
+	if !slices.ContainsFunc(t.calls, func(c *sharedCall) bool { return !c.abandoned && !c.finished() }) {
 		t.cancel()
 	}
 }
 
-// send sends the commands of one call once, in a batch, and gives one result each. Its
-// error is that of the batch, of ctx, or of the timeout.
+// send sends a call's commands in a batch, without retries, and returns one result per command. It fails if the batch
+// fails, ctx is done or the timeout expires.
 func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResult, error) {
 	c := &sharedCall{packed: p, done: make(chan struct{})}
 	b.mu.Lock()
 	if b.waiting+c.commands > maxWaiting {
 		b.mu.Unlock()
-		return nil, connect.NewError(connect.CodeUnavailable, "too many commands wait in this client").WithCause(errNotSent)
+		return nil, connect.NewError(connect.CodeUnavailable, "too many commands are queued in this client").WithCause(errNotSent)
 	}
 	b.queue = append(b.queue, c)
 	b.waiting += c.commands
@@ -128,17 +120,17 @@ func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResul
 	case <-expired:
 		err = context.DeadlineExceeded
 	}
-	if !b.leave(c) {
+	if !b.abandon(c) {
 		return nil, fmt.Errorf("%w: %w", errNotSent, err)
 	}
-	if !c.answered() { // the answer may have come with the end
+	if !c.finished() { // the response may have arrived at the same time
 		return nil, err
 	}
 	return c.results, c.err
 }
 
-// deadline gives a channel that is closed when the time of a call that begins now is up.
-// Calls that begin within a hundredth of that time share one timer. The caller holds mu.
+// deadline returns a channel that is closed when a call starting now times out. Calls that start within 1% of the
+// timeout share a timer. The caller must hold mu.
 func (b *batcher) deadline() <-chan struct{} {
 	if now := time.Now(); b.timeout > 0 && now.After(b.lastStart) {
 		expired := make(chan struct{})
@@ -148,30 +140,29 @@ func (b *batcher) deadline() <-chan struct{} {
 	return b.expired
 }
 
-// one is send for a single command. A refusal is an error, as if the command had been
-// sent by itself.
-func (b *batcher) one(ctx context.Context, p *packed) (*cofferv1.CommandResult, error) {
+// sendOne is like send for a single command. It returns a rejection as an error, as an unbatched request would.
+func (b *batcher) sendOne(ctx context.Context, p *packed) (*cofferv1.CommandResult, error) {
 	results, err := b.send(ctx, p)
 	if err != nil {
 		return nil, err
 	}
 	if e := results[0].GetError(); e != nil {
-		return nil, refusalError(e)
+		return nil, rejectionError(e)
 	}
 	if results[0].GetOutcome() == nil {
-		return nil, connect.NewError(connect.CodeInternal, "the answer has neither an outcome nor an error")
+		return nil, connect.NewError(connect.CodeInternal, "the response has neither an outcome nor an error")
 	}
 	return results[0], nil
 }
 
-// leave notes that a caller waits no longer, and reports whether its call was sent. A
-// call that was not sent leaves the queue. A batch ends when nobody waits for it.
-func (b *batcher) leave(c *sharedCall) (sent bool) {
+// abandon records that the caller has stopped waiting for c and reports whether c was sent. An unsent call is removed
+// from the queue.
+func (b *batcher) abandon(c *sharedCall) (sent bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if c.batch != nil {
-		c.left = true
-		c.batch.endUnlessAwaited()
+		c.abandoned = true
+		c.batch.cancelIfAbandoned()
 		return true
 	}
 	if i := slices.Index(b.queue, c); i >= 0 {
@@ -181,10 +172,10 @@ func (b *batcher) leave(c *sharedCall) (sent bool) {
 	return false
 }
 
-// due reports whether a batch should leave now. The caller holds mu.
+// due reports whether a batch should be sent now. The caller must hold mu.
 func (b *batcher) due() bool { return b.waiting > 0 && b.waiting >= b.inFlight }
 
-// start sends a batch if one is due. The caller holds mu.
+// start sends a batch if one is due. The caller must hold mu.
 func (b *batcher) start() {
 	b.check()
 	if b.batches < b.limit && b.due() {
@@ -193,8 +184,7 @@ func (b *batcher) start() {
 	}
 }
 
-// check checks that the batches in flight are bounded, and that the counts agree with
-// each other. The caller holds mu.
+// check asserts that the batcher's counters are within bounds and consistent. The caller must hold mu.
 func (b *batcher) check() {
 	invariant.Locked(&b.mu, "batcher.check")
 	invariant.Check(b.batches >= 0 && b.batches <= b.limit, "%d batches are in flight (allowed: 0 to %d)", b.batches, b.limit)
@@ -202,8 +192,8 @@ func (b *batcher) check() {
 	invariant.Check(b.waiting >= len(b.queue) && (len(b.queue) > 0 || b.waiting == 0), "%d commands wait in %d calls", b.waiting, len(b.queue))
 }
 
-// run sends one batch. First it lets other goroutines run: callers that the last batch
-// has just answered most likely have more to send.
+// run sends one batch. It yields first, because the callers of the previous batch probably have more commands to
+// send.
 func (b *batcher) run() {
 	runtime.Gosched()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -212,16 +202,15 @@ func (b *batcher) run() {
 	if sent == nil {
 		return
 	}
-	slow := time.AfterFunc(slowAfter, func() { b.returned(sent) })
+	slow := time.AfterFunc(slowAfter, func() { b.release(sent) })
 	b.deliver(ctx, sent.calls)
 	if slow.Stop() {
-		b.returned(sent)
+		b.release(sent)
 	}
 }
 
-// returned notes that commands no longer wait for a batch: it has its answer, or takes
-// longer than slowAfter.
-func (b *batcher) returned(sent *batch) {
+// release stops counting a batch as in flight, because it has completed or exceeded slowAfter.
+func (b *batcher) release(sent *batch) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.batches--
@@ -229,9 +218,8 @@ func (b *batcher) returned(sent *batch) {
 	b.start()
 }
 
-// take makes a batch of the calls that wait, up to MaxBatch commands, no two calls on
-// one benefit. It gives nil where other batches have taken so many calls meanwhile that
-// none is due any more.
+// take builds a batch of up to MaxBatch queued commands, with at most one call per benefit. It returns nil if no
+// batch is due because other batches took the calls first.
 func (b *batcher) take(cancel context.CancelFunc) *batch {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -245,12 +233,12 @@ func (b *batcher) take(cancel context.CancelFunc) *batch {
 	full := false
 	for _, c := range b.queue {
 		full = full || next.commands+c.commands > MaxBatch
-		// The benefits of a call that stays are seen, too: a later one must not overtake it.
-		if full || anySeen(seen, c.benefits) {
+		// Record the benefits of skipped calls too, so that later calls cannot overtake them.
+		if full || markSeen(seen, c.benefits) {
 			rest = append(rest, c)
 			continue
 		}
-		invariant.Check(c.batch == nil, "a call goes in two batches")
+		invariant.Check(c.batch == nil, "a call is in two batches")
 		c.batch = next
 		next.commands += c.commands
 		next.calls = append(next.calls, c)
@@ -262,23 +250,22 @@ func (b *batcher) take(cancel context.CancelFunc) *batch {
 	return next
 }
 
-// anySeen reports whether one of the benefits was seen before, and notes them all.
-func anySeen(seen map[ledger.OrderKey]bool, benefits []ledger.OrderKey) (again bool) {
+// markSeen adds benefits to seen and reports whether any of them was already present.
+func markSeen(seen map[ledger.OrderKey]bool, benefits []ledger.OrderKey) (duplicate bool) {
 	for _, b := range benefits {
-		again = again || seen[b]
+		duplicate = duplicate || seen[b]
 	}
 	for _, b := range benefits {
 		seen[b] = true
 	}
-	return again
+	return duplicate
 }
 
-// deliver sends calls in one request and hands out the answers. A request that is
-// refused as a whole (a command in it is far too large, say) is sent again in halves,
-// so that no call suffers for another's fault.
+// deliver sends calls in one request and distributes the results. If the whole request is rejected (for example,
+// because one command is too large), deliver retries each half, so that one bad call cannot fail the others.
 func (b *batcher) deliver(ctx context.Context, calls []*sharedCall) {
-	res, err := b.execute(ctx, together(calls))
-	if err != nil && len(calls) > 1 && certainlyRefused(err) {
+	res, err := b.execute(ctx, mergeCalls(calls))
+	if err != nil && len(calls) > 1 && shouldSplit(err) {
 		b.deliver(ctx, calls[:len(calls)/2])
 		b.deliver(ctx, calls[len(calls)/2:])
 		return
@@ -289,11 +276,11 @@ func (b *batcher) deliver(ctx context.Context, calls []*sharedCall) {
 	}
 	results := res.GetResults()
 	if err == nil && len(results) != commands {
-		err = connect.NewError(connect.CodeInternal, "the batch has another number of results than of commands")
+		err = connect.NewError(connect.CodeInternal, "the number of results does not match the number of commands")
 	}
 	first := 0
 	for _, c := range calls {
-		invariant.Check(!c.answered(), "a call is answered twice")
+		invariant.Check(!c.finished(), "a call was completed twice")
 		if c.err = err; err == nil {
 			c.results = results[first : first+c.commands : first+c.commands]
 			for _, r := range c.results {
@@ -312,12 +299,12 @@ func (b *batcher) deliver(ctx context.Context, calls []*sharedCall) {
 	for _, c := range calls {
 		close(c.done)
 	}
-	calls[0].batch.endUnlessAwaited() // the callers of another half may have left
+	calls[0].batch.cancelIfAbandoned() // the callers of the other half may have stopped waiting
 }
 
-// certainlyRefused reports whether no command of a batch was done, and one of them may
-// be why: the same batch would be refused again, a part of it perhaps not.
-func certainlyRefused(err error) bool {
-	v := judge(err, true)
-	return !v.again && !v.unknown && !v.caller
+// shouldSplit reports whether err means that no command of the batch was applied and that a single command may be the
+// cause.
+func shouldSplit(err error) bool {
+	v := classify(err, true)
+	return !v.retry && !v.unknown && !v.caller
 }

@@ -17,11 +17,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// atOnce is how many batches are in flight at once in tests of what waits: as many as
-// lone commands start.
-const atOnce = 2
+// testBatchLimit is the in-flight batch limit in the queueing tests. Lone commands start this many batches.
+const testBatchLimit = 2
 
-// stage is an execute function that the test lets go, batch by batch.
+// stage is an execute function that blocks each batch until the test releases it.
 type stage struct {
 	begun chan []*cofferv1.Command
 	end   chan error
@@ -34,10 +33,10 @@ func (s *stage) execute(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.
 	if err := <-s.end; err != nil {
 		return nil, err
 	}
-	return answers(msgs), nil
+	return echoResponse(msgs), nil
 }
 
-// unpacked lets a test see the commands of a batch as a server does.
+// unpacked adapts execute to receive a batch's commands decoded, as a server would.
 func unpacked(execute func(context.Context, []*cofferv1.Command) (*cofferv1.ExecuteResponse, error)) func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 	return func(ctx context.Context, sent *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 		wire, err := proto.Marshal(sent)
@@ -52,8 +51,8 @@ func unpacked(execute func(context.Context, []*cofferv1.Command) (*cofferv1.Exec
 	}
 }
 
-// answers gives each command its own order id back.
-func answers(msgs []*cofferv1.Command) *cofferv1.ExecuteResponse {
+// echoResponse returns a response that echoes each command's order ID.
+func echoResponse(msgs []*cofferv1.Command) *cofferv1.ExecuteResponse {
 	res := &cofferv1.ExecuteResponse{}
 	for _, m := range msgs {
 		res.Results = append(res.Results, &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Outcome{
@@ -70,11 +69,11 @@ func orderCommandNamed(order string) *cofferv1.Command {
 }
 
 func one(ctx context.Context, g *batcher, msg *cofferv1.Command) (*cofferv1.CommandResult, error) {
-	return g.one(ctx, pack(msg))
+	return g.sendOne(ctx, pack(msg))
 }
 
-// waiting blocks until n commands wait in the batcher.
-func waiting(g *batcher, n int) {
+// waitQueued blocks until n commands are queued in the batcher.
+func waitQueued(g *batcher, n int) {
 	for {
 		g.mu.Lock()
 		got := g.waiting
@@ -86,8 +85,8 @@ func waiting(g *batcher, n int) {
 	}
 }
 
-// landed blocks until no batch is in flight.
-func landed(g *batcher) {
+// waitIdle blocks until no batch is in flight.
+func waitIdle(g *batcher) {
 	for {
 		g.mu.Lock()
 		left := g.batches
@@ -99,7 +98,7 @@ func landed(g *batcher) {
 	}
 }
 
-// callers send commands and collect their answers.
+// callers sends commands concurrently and collects their results.
 type callers struct {
 	wg   sync.WaitGroup
 	mu   sync.Mutex
@@ -123,9 +122,9 @@ func (c *callers) send(ctx context.Context, g *batcher, name, order string) {
 
 func TestLoneCommandGoesAtOnceAndACrowdTogether(t *testing.T) {
 	s := newStage()
-	g := &batcher{limit: atOnce, execute: unpacked(s.execute)}
+	g := &batcher{limit: testBatchLimit, execute: unpacked(s.execute)}
 	c := newCallers()
-	for i := range atOnce {
+	for i := range testBatchLimit {
 		c.send(t.Context(), g, fmt.Sprint(i), fmt.Sprint("first", i))
 		if batch := <-s.begun; len(batch) != 1 {
 			t.Fatalf("a lone command went with %d", len(batch))
@@ -135,17 +134,17 @@ func TestLoneCommandGoesAtOnceAndACrowdTogether(t *testing.T) {
 	for i := range n {
 		c.send(t.Context(), g, fmt.Sprint("c", i), fmt.Sprint("o", i))
 	}
-	waiting(g, n)
+	waitQueued(g, n)
 	s.end <- nil
 	if batch := <-s.begun; len(batch) != n {
 		t.Errorf("%d of %d went with the next batch", len(batch), n)
 	}
-	for range atOnce {
+	for range testBatchLimit {
 		s.end <- nil
 	}
 	c.wg.Wait()
-	if len(c.got) != n+atOnce {
-		t.Errorf("%d answers, want %d: %v", len(c.got), n+atOnce, c.errs)
+	if len(c.got) != n+testBatchLimit {
+		t.Errorf("%d answers, want %d: %v", len(c.got), n+testBatchLimit, c.errs)
 	}
 	for order, times := range c.got {
 		if times != 1 {
@@ -154,12 +153,11 @@ func TestLoneCommandGoesAtOnceAndACrowdTogether(t *testing.T) {
 	}
 }
 
-// While a batch is in flight, a few do not leave one by one: they wait until as
-// many are there, or until that batch is answered.
+// While a batch is in flight, new commands are queued until as many are queued or the batch completes.
 func TestFewDoNotFlyBesideACrowd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // no time passes
+	synctest.Test(t, func(t *testing.T) { // with a fake clock
 		s := newStage()
-		g := &batcher{limit: atOnce, execute: unpacked(s.execute), batches: atOnce}
+		g := &batcher{limit: testBatchLimit, execute: unpacked(s.execute), batches: testBatchLimit}
 		c := newCallers()
 		send := func(from, to int) {
 			for i := from; i < to; i++ {
@@ -167,7 +165,7 @@ func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 			}
 		}
 		send(0, 8)
-		waiting(g, 8)
+		waitQueued(g, 8)
 		g.mu.Lock()
 		g.batches = 1
 		g.mu.Unlock()
@@ -176,7 +174,7 @@ func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 			t.Fatalf("batch of %d, want 8", len(batch))
 		}
 		send(8, 15)
-		waiting(g, 7)
+		waitQueued(g, 7)
 		if g.mu.Lock(); g.batches != 1 {
 			t.Errorf("%d batches with 7 waiting beside 8, want 1", g.batches)
 		}
@@ -186,8 +184,8 @@ func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 			t.Errorf("batch of %d, want 8", len(batch))
 		}
 		send(16, 17)
-		waiting(g, 1)
-		s.end <- nil // one of two returns and finds fewer than travel
+		waitQueued(g, 1)
+		s.end <- nil // one of two batches completes; fewer commands are queued than in flight
 		s.end <- nil
 		if batch := <-s.begun; len(batch) != 1 {
 			t.Errorf("batch of %d, want the one that waited", len(batch))
@@ -197,7 +195,7 @@ func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 		if len(c.got) != 17 {
 			t.Errorf("%d answers, want 17: %v", len(c.got), c.errs)
 		}
-		landed(g)
+		waitIdle(g)
 		if g.inFlight != 0 {
 			t.Errorf("%d commands in flight once all batches have ended", g.inFlight)
 		}
@@ -206,9 +204,9 @@ func TestFewDoNotFlyBesideACrowd(t *testing.T) {
 
 func TestOneKeyNeverSharesABatch(t *testing.T) {
 	s := newStage()
-	g := &batcher{limit: atOnce, execute: unpacked(s.execute)}
+	g := &batcher{limit: testBatchLimit, execute: unpacked(s.execute)}
 	c := newCallers()
-	for i := range atOnce {
+	for i := range testBatchLimit {
 		c.send(t.Context(), g, fmt.Sprint(i), fmt.Sprint("first", i))
 		<-s.begun
 	}
@@ -216,12 +214,12 @@ func TestOneKeyNeverSharesABatch(t *testing.T) {
 		c.send(t.Context(), g, fmt.Sprint("same", i), "same")
 		c.send(t.Context(), g, fmt.Sprint("other", i), fmt.Sprint("other", i))
 	}
-	waiting(g, 6)
+	waitQueued(g, 6)
 	s.end <- nil
-	if batch := <-s.begun; len(batch) != 4 { // one of the three, and the others
+	if batch := <-s.begun; len(batch) != 4 { // one of the three, plus the other commands
 		t.Errorf("batch of %d, want 4", len(batch))
 	}
-	// The other two follow one by one, whichever batch returns first.
+	// The other two are sent one at a time, whichever batch completes first.
 	go func() {
 		for range 4 {
 			s.end <- nil
@@ -240,35 +238,35 @@ func TestOneKeyNeverSharesABatch(t *testing.T) {
 
 func TestCancelledCommandLeavesItsBatchAlone(t *testing.T) {
 	s := newStage()
-	g := &batcher{limit: atOnce, execute: unpacked(s.execute)}
+	g := &batcher{limit: testBatchLimit, execute: unpacked(s.execute)}
 	c := newCallers()
 	flying, stopFlying := context.WithCancel(t.Context())
-	for i := range atOnce {
+	for i := range testBatchLimit {
 		c.send(flying, g, fmt.Sprint("flying", i), fmt.Sprint("first", i))
 		<-s.begun
 	}
 	queued, leave := context.WithCancel(t.Context())
 	c.send(queued, g, "queued", "q")
 	c.send(t.Context(), g, "stays", "s")
-	waiting(g, 2)
+	waitQueued(g, 2)
 	leave()
-	waiting(g, 1)
+	waitQueued(g, 1)
 	stopFlying()
-	for c.count() < 1+atOnce { // the one that left the queue and those in flight have their errors
+	for c.count() < 1+testBatchLimit { // wait for the errors of the dequeued call and the calls in flight
 		runtime.Gosched()
 	}
 	s.end <- nil
 	if batch := <-s.begun; len(batch) != 1 || batch[0].GetReserve().GetOrderId() != "s" {
 		t.Errorf("batch %v, want the one that stayed", batch)
 	}
-	for range atOnce {
+	for range testBatchLimit {
 		s.end <- nil
 	}
 	c.wg.Wait()
-	if err := c.errs["queued"]; !errors.Is(err, context.Canceled) || judge(err, false).unknown {
+	if err := c.errs["queued"]; !errors.Is(err, context.Canceled) || classify(err, false).unknown {
 		t.Errorf("a command that was never sent ends with %v", err)
 	}
-	if err := c.errs["flying0"]; !errors.Is(err, context.Canceled) || !judge(err, false).unknown {
+	if err := c.errs["flying0"]; !errors.Is(err, context.Canceled) || !classify(err, false).unknown {
 		t.Errorf("a command in flight ends with %v, which is not unknown", err)
 	}
 	if c.errs["stays"] != nil {
@@ -282,23 +280,23 @@ func (c *callers) count() int {
 	return len(c.errs)
 }
 
-// A batch that is refused as a whole is taken apart: only the culprit fails.
+// A batch that is rejected as a whole is split, so that only the bad command fails.
 func TestOneCulpritFailsAlone(t *testing.T) {
 	refuse := connect.NewError(connect.CodeInvalidArgument, "message too large")
-	g := &batcher{limit: atOnce, batches: atOnce, execute: unpacked(func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
+	g := &batcher{limit: testBatchLimit, batches: testBatchLimit, execute: unpacked(func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 		for _, m := range msgs {
 			if m.GetReserve().GetOrderId() == "o5" {
 				return nil, refuse
 			}
 		}
-		return answers(msgs), nil
+		return echoResponse(msgs), nil
 	})}
 	c := newCallers()
 	for i := range 16 {
 		c.send(t.Context(), g, fmt.Sprint("o", i), fmt.Sprint("o", i))
 	}
-	waiting(g, 16)
-	g.run() // one batch of all of them
+	waitQueued(g, 16)
+	g.run() // one batch with all commands
 	c.wg.Wait()
 	for name, err := range c.errs {
 		if (name == "o5") != errors.Is(err, refuse) {
@@ -311,27 +309,26 @@ func TestOneCulpritFailsAlone(t *testing.T) {
 }
 
 func TestQueueIsBounded(t *testing.T) {
-	g := &batcher{limit: atOnce, batches: atOnce, waiting: maxWaiting}
+	g := &batcher{limit: testBatchLimit, batches: testBatchLimit, waiting: maxWaiting}
 	_, err := one(t.Context(), g, orderCommandNamed("o"))
-	if v := judge(err, true); v.err.Code != connect.CodeUnavailable || v.unknown || !v.again {
+	if v := classify(err, true); v.err.Code != connect.CodeUnavailable || v.unknown || !v.retry {
 		t.Errorf("got %v: %+v", err, v)
 	}
 }
 
-// Small calls of several commands share batches, too: each stays whole and in
-// order, one that uses a key of another waits with all that it has, and a
-// refusal names the place in its own call.
+// Small multi-command calls share batches. Each call stays whole and in order, a call that shares a key with another
+// waits as a whole, and rejections use the index within the call.
 func TestSmallCallsTravelTogether(t *testing.T) {
 	var mu sync.Mutex
 	var batches [][]string
-	g := &batcher{limit: atOnce, batches: atOnce, execute: unpacked(func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
-		res := answers(msgs)
+	g := &batcher{limit: testBatchLimit, batches: testBatchLimit, execute: unpacked(func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
+		res := echoResponse(msgs)
 		var orders []string
 		for i, m := range msgs {
 			orders = append(orders, m.GetReserve().GetOrderId())
 			if m.GetReserve().GetOrderId() == "bad" {
 				field := fmt.Sprintf("commands[%d].ttl", i)
-				res.Results[i] = ownRefusal(connect.CodeInvalidArgument, &ledger.Rejection{
+				res.Results[i] = localRejection(connect.CodeInvalidArgument, &ledger.Rejection{
 					Code: ledger.DuplicateInBatch, Field: field, Message: "has the same key as commands[" + fmt.Sprint(i-1) + "]",
 				})
 			}
@@ -360,7 +357,7 @@ func TestSmallCallsTravelTogether(t *testing.T) {
 			got[name] = res
 		})
 		total += len(orders)
-		waiting(g, total)
+		waitQueued(g, total)
 	}
 	call("first", "a", "b")
 	call("second", "b", "c")
@@ -384,15 +381,15 @@ func TestSmallCallsTravelTogether(t *testing.T) {
 	}
 }
 
-// What is large, or cannot share a message, goes by itself.
+// A call that is large or cannot be packed gets its own request.
 func TestLargeCallsGoAlone(t *testing.T) {
 	c := &Client{opt: clientOptions{maxAttempts: 1}, batcher: &batcher{
-		limit: atOnce, execute: unpacked(func(context.Context, []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
+		limit: testBatchLimit, execute: unpacked(func(context.Context, []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 			return nil, errors.New("shared")
 		}),
 	}}
 	c.reservations = fakeReservations{execute: func(_ context.Context, r *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
-		return answers(r.GetCommands()), nil
+		return echoResponse(r.GetCommands()), nil
 	}}
 	var many []*cofferv1.Command
 	for i := range maxShared + 1 {

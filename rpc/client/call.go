@@ -8,42 +8,40 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// kind says what repeating a call means.
+// kind distinguishes reads from commands for retries.
 type kind uint8
 
 const (
-	kindRead    kind = iota // changes nothing: its outcome is never unknown
+	kindRead    kind = iota // has no side effects, so its outcome is never unknown
 	kindCommand             // takes effect once per key
 )
 
-// call sends req until it has an answer, attempts or time run out, or the
-// error is one that sending it again cannot change.
+// call sends req and retries until it succeeds, fails permanently, or runs out of attempts or time.
 func call[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req,
 ) (*Res, error) {
-	res, _, err := callTold(ctx, c, k, within(c.opt.attemptTimeout, send), req, new(int))
+	res, _, err := callWithAttempts(ctx, c, k, withTimeout(c.opt.attemptTimeout, send), req, new(int))
 	return res, err
 }
 
-// callTold is call for callers that read more than one result from an answer. It adds
-// to attempts those that it made. With an answer, unknown says that an earlier attempt
-// may have taken effect all the same: a result that says "not done" speaks of the last
-// attempt only. send has to bound the time of an attempt by itself.
-func callTold[Req, Res any](
+// callWithAttempts is like call but adds its attempts to *attempts. On success, unknown reports whether an earlier
+// attempt may have taken effect; a "not applied" result in the response covers only the last attempt. send must
+// enforce the attempt timeout.
+func callWithAttempts[Req, Res any](
 	ctx context.Context, c *Client, k kind, send func(context.Context, Req) (*Res, error), req Req, attempts *int,
 ) (res *Res, unknown bool, err error) {
 	if err := ctx.Err(); err != nil {
-		return nil, false, judge(err, false).err // nothing was sent
+		return nil, false, classify(err, false).err // nothing was sent
 	}
-	var before error
+	var prevErr error
 	for {
 		*attempts++
 		res, err := send(ctx, req)
 		if err == nil {
 			return res, unknown, nil
 		}
-		v := judge(err, ctx.Err() == nil)
-		if v.err.Detail == nil { // no server of ours has seen it
+		v := classify(err, ctx.Err() == nil)
+		if v.err.Detail == nil { // no Coffer server responded
 			if e := unsendable(req); e != nil {
 				*attempts--
 				return nil, false, e
@@ -51,23 +49,23 @@ func callTold[Req, Res any](
 		}
 		v.err.Attempts = *attempts
 		if ctx.Err() != nil {
-			v.err.Before = before
+			v.err.Before = prevErr
 		}
-		before = err
+		prevErr = err
 		if k == kindCommand && v.unknown {
 			unknown = true
 		}
-		// A lost attempt stays open until the server has judged its key; "not
-		// done", "too busy" and "may not" speak of the last attempt only.
-		v.err.Unknown = unknown && (v.again || v.unknown || v.err.Detail == nil || v.err.Reason().Unjudged())
-		if !v.again || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, v.err)) {
+		// The outcome of a lost attempt stays unknown until the server has evaluated its key. "Not applied",
+		// "overloaded" and "permission denied" cover only the last attempt.
+		v.err.Unknown = unknown && (v.retry || v.unknown || v.err.Detail == nil || v.err.Reason().Unjudged())
+		if !v.retry || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, v.err)) {
 			return nil, v.err.Unknown, v.err
 		}
 	}
 }
 
-// within gives each use of send a deadline of its own; a timeout of 0 gives none.
-func within[Req, Res any](timeout time.Duration, send func(context.Context, Req) (*Res, error)) func(context.Context, Req) (*Res, error) {
+// withTimeout wraps send with a per-call timeout. Zero means no timeout.
+func withTimeout[Req, Res any](timeout time.Duration, send func(context.Context, Req) (*Res, error)) func(context.Context, Req) (*Res, error) {
 	if timeout <= 0 {
 		return send
 	}
@@ -78,18 +76,17 @@ func within[Req, Res any](timeout time.Duration, send func(context.Context, Req)
 	}
 }
 
-// delay is how long to wait before the next attempt, and never less than the server
-// asks.
+// delay returns the backoff before the next attempt. It is at least the delay that the server requested.
 func (c *Client) delay(attempt int, e *Error) time.Duration {
 	d := pause.Backoff(c.opt.firstDelay, maxDelay, attempt-1)
-	if asked := time.Duration(e.Detail.GetRetryAfterMs()) * time.Millisecond; asked > d {
-		d = asked + rand.N(asked/4+1) // so that those who were sent away do not return together
+	if requested := time.Duration(e.Detail.GetRetryAfterMs()) * time.Millisecond; requested > d {
+		d = requested + rand.N(requested/4+1) // jitter, so that rejected clients do not retry together
 	}
 	return d
 }
 
-// wait pauses before the next attempt. It is false at once where the context would end
-// meanwhile.
+// wait sleeps for d and reports whether ctx is still live. It returns false immediately if ctx's deadline would pass
+// first.
 func wait(ctx context.Context, d time.Duration) bool {
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= d {
 		return false

@@ -17,33 +17,33 @@ import (
 // Protocol is the wire protocol of a Client.
 type Protocol uint8
 
-// Protocols. Connect is the default; it is the fastest with Go on both sides.
+// Supported protocols. Connect is the default and the fastest between Go programs.
 const (
 	ProtocolConnect Protocol = iota
 	ProtocolGRPC
 	ProtocolGRPCWeb
 )
 
-// How often and how long a client tries, where no option says otherwise.
+// Default retry settings.
 const (
 	DefaultMaxAttempts    = 8
 	DefaultAttemptTimeout = 5 * time.Second
 	firstDelay            = 20 * time.Millisecond
 	maxDelay              = 2 * time.Second
-	// idleConnsPerHost lets many callers keep their connections.
+	// idleConnsPerHost is high so that concurrent callers can reuse connections.
 	idleConnsPerHost = 256
 )
 
-// TenantHeader names the tenant of a call.
+// TenantHeader is the HTTP header that carries a call's tenant.
 const TenantHeader = "Coffer-Tenant"
 
-// Client calls a Coffer server and repeats calls safely: a command that got
-// no answer is sent again with the same key, which takes effect once however
-// often it arrives. It is safe for concurrent use.
+// Client is a client for a Coffer server. It is safe for concurrent use.
 //
-// Errors are *[Error]. When a command was given up without knowing whether it
-// took effect, the error matches [ErrOutcomeUnknown]; [Client.Resolve] settles
-// such a command.
+// A command that gets no response is retried with the same key. Commands are idempotent, so retries take effect at
+// most once.
+//
+// Errors have type *[Error]. If the client gives up without knowing whether a command took effect, the error matches
+// [ErrOutcomeUnknown]; use [Client.Resolve] to determine the outcome.
 type Client struct {
 	budgets      cofferv1connect.BudgetServiceClient
 	reservations cofferv1connect.ReservationServiceClient
@@ -60,7 +60,7 @@ type Client struct {
 	sagas        cofferv1connect.SagaServiceClient
 	approvals    cofferv1connect.ApprovalServiceClient
 
-	batcher *batcher // nil: each command is a request of its own
+	batcher *batcher // nil if batching is disabled
 	opt     clientOptions
 	base    string
 }
@@ -79,45 +79,42 @@ type clientOptions struct {
 	unary          bool
 }
 
-// Option changes a Client.
+// Option configures a Client.
 type Option func(*clientOptions)
 
-// WithTenant sends the tenant with every call. A token for one tenant needs none.
+// WithTenant sends the tenant with every call. It is not required with a single-tenant token.
 func WithTenant(tenant string) Option { return func(o *clientOptions) { o.tenant = tenant } }
 
 // WithProtocol selects the wire protocol.
 func WithProtocol(p Protocol) Option { return func(o *clientOptions) { o.protocol = p } }
 
-// WithTLS sets the TLS configuration for a baseURL that begins with https://, such
-// as RootCAs for the certificates of an authority of your own. It has no effect
-// together with WithHTTPClient.
+// WithTLS sets the TLS configuration for an https:// base URL, for example to trust a private certificate authority.
+// It is ignored if [WithHTTPClient] is also given.
 func WithTLS(c *tls.Config) Option { return func(o *clientOptions) { o.tls = c } }
 
-// WithHTTPClient uses c for all calls: the place for proxies, say. It must
-// speak HTTP/2 for gRPC. Its Timeout must be zero; attempts have their own.
+// WithHTTPClient uses c for all calls, for example to configure a proxy. For gRPC, c must support HTTP/2. c.Timeout
+// must be zero; use [WithAttemptTimeout] instead.
 func WithHTTPClient(c *http.Client) Option { return func(o *clientOptions) { o.http = c } }
 
-// WithMaxAttempts bounds how often a call is sent, the first time included.
-// 1 never repeats.
+// WithMaxAttempts sets the maximum number of attempts per call, including the first. A value of 1 disables retries.
 func WithMaxAttempts(n int) Option { return func(o *clientOptions) { o.maxAttempts = max(n, 1) } }
 
-// WithAttemptTimeout bounds one attempt; one that shares a batch may take a hundredth
-// longer. The context of a call bounds all of them together.
+// WithAttemptTimeout sets the timeout of each attempt. A batched attempt may take up to 1% longer. The call's context
+// bounds the total time of all attempts.
 func WithAttemptTimeout(d time.Duration) Option {
 	return func(o *clientOptions) { o.attemptTimeout = d }
 }
 
-// WithoutBatching sends each call as a request of its own. By default, what
-// many callers send at once goes in batches: single commands, and calls of Execute
-// with up to 16. A command that comes alone is sent at once. A batch belongs
-// to no caller, so what a caller keeps in its context for the HTTP client (a
-// span, say) does not reach it: use this option where that matters. A call with
-// headers of its own (connect.NewClientContext) shares no batch either way.
+// WithoutBatching sends each call in its own request.
+//
+// By default, the client batches concurrent commands and Execute calls of up to 16 commands; a lone command is sent
+// immediately. A batch does not use any caller's context, so context values such as trace spans do not reach the HTTP
+// client. Use this option if they must. Calls that set their own headers (connect.NewClientContext) are never
+// batched.
 func WithoutBatching() Option { return func(o *clientOptions) { o.unary = true } }
 
-// New makes a client of the server at baseURL, such as
-// "http://localhost:7420". It opens no connection before the first call. Where
-// baseURL is no such URL, no call is sent, and each ends with an error that says so.
+// New returns a client for the server at baseURL, such as "http://localhost:7420". It does not connect until the
+// first call. If baseURL is invalid, every call fails without being sent.
 func New(baseURL string, opts ...Option) *Client {
 	o := clientOptions{maxAttempts: DefaultMaxAttempts, attemptTimeout: DefaultAttemptTimeout, firstDelay: firstDelay, maxMessage: 64 << 20}
 	for _, opt := range opts {
@@ -141,7 +138,7 @@ func newClient(baseURL string, o clientOptions) *Client {
 		topts = append(topts, connecthttp.WithGRPCWeb())
 	case ProtocolConnect:
 	}
-	headers := []connect.ClientInterceptor{reachable(baseURL), sendTenant(o.tenant)}
+	headers := []connect.ClientInterceptor{validateBaseURL(baseURL), sendTenant(o.tenant)}
 	if o.token != "" {
 		headers = append(headers, sendToken(&o, baseURL))
 	}
@@ -164,13 +161,13 @@ func newClient(baseURL string, o clientOptions) *Client {
 		opt:          o, base: baseURL,
 	}
 	if !o.unary {
-		client.batcher = &batcher{limit: maxBatches, timeout: o.attemptTimeout, execute: within(o.attemptTimeout, client.reservations.Execute)}
+		client.batcher = &batcher{limit: maxBatches, timeout: o.attemptTimeout, execute: withTimeout(o.attemptTimeout, client.reservations.Execute)}
 	}
 	return client
 }
 
-// newHTTPClient speaks HTTP/1.1 for Connect, where it is faster on the
-// machines this was measured on, and HTTP/2 for gRPC, which needs it.
+// newHTTPClient returns an HTTP client for p. Without TLS it uses HTTP/1.1 for Connect, which measured faster, and
+// HTTP/2 for gRPC, which requires it.
 func newHTTPClient(p Protocol, c *tls.Config) *http.Client {
 	t := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, Protocols: new(http.Protocols),
@@ -187,9 +184,9 @@ func newHTTPClient(p Protocol, c *tls.Config) *http.Client {
 	return &http.Client{Transport: t}
 }
 
-// reachable refuses all calls where baseURL cannot be that of a server. The transport
-// would notice only at each attempt, and could not tell that nothing was sent.
-func reachable(baseURL string) connect.ClientInterceptor {
+// validateBaseURL returns an interceptor that fails all calls if baseURL is invalid. The transport would fail on
+// every attempt without reporting that nothing was sent.
+func validateBaseURL(baseURL string) connect.ClientInterceptor {
 	u, err := url.Parse(baseURL)
 	ok := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 	return func(next connect.ClientFunc) connect.ClientFunc {
@@ -203,13 +200,13 @@ func reachable(baseURL string) connect.ClientInterceptor {
 	}
 }
 
-// sendTenant puts the tenant into each call's headers.
+// sendTenant returns an interceptor that sets the tenant header.
 func sendTenant(tenant string) connect.ClientInterceptor {
 	return func(next connect.ClientFunc) connect.ClientFunc {
 		return func(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
 			if tenant != "" {
-				if !fitsHeader(tenant) {
-					return nil, notSent(connect.CodeInvalidArgument, fmt.Errorf("tenant %.40q has a control character: no call can carry it", tenant))
+				if !validHeaderValue(tenant) {
+					return nil, notSent(connect.CodeInvalidArgument, fmt.Errorf("tenant %.40q contains a control character and cannot be sent in a header", tenant))
 				}
 				if info, ok := connect.CallInfoForClientContext(ctx); ok {
 					info.RequestHeader().Set(TenantHeader, tenant)
@@ -220,41 +217,41 @@ func sendTenant(tenant string) connect.ClientInterceptor {
 	}
 }
 
-// ForTenant is the same client for another tenant. Both share connections.
+// ForTenant returns a client for another tenant. It has the same options as c and shares c's connections.
 func (c *Client) ForTenant(tenant string) *Client {
 	o := c.opt
 	o.tenant = tenant
 	return newClient(c.base, o)
 }
 
-// Close drops idle connections. Calls under way go on.
+// Close closes idle connections. Calls in flight are not affected.
 func (c *Client) Close() { c.opt.http.CloseIdleConnections() }
 
-// The generated clients send each call once and give the transport's errors.
+// The generated clients below do not retry, and return transport errors unwrapped.
 
-// Budgets is the generated client of BudgetService.
+// Budgets returns the generated BudgetService client.
 func (c *Client) Budgets() cofferv1connect.BudgetServiceClient { return c.budgets }
 
-// Reservations is the generated client of ReservationService.
+// Reservations returns the generated ReservationService client.
 func (c *Client) Reservations() cofferv1connect.ReservationServiceClient { return c.reservations }
 
-// Ledger is the generated client of LedgerService.
+// Ledger returns the generated LedgerService client.
 func (c *Client) Ledger() cofferv1connect.LedgerServiceClient { return c.ledger }
 
-// Operator is the generated client of OperatorService.
+// Operator returns the generated OperatorService client.
 func (c *Client) Operator() cofferv1connect.OperatorServiceClient { return c.operator }
 
-// Queue is the generated client of QueueService.
+// Queue returns the generated QueueService client.
 func (c *Client) Queue() cofferv1connect.QueueServiceClient { return c.queue }
 
-// Facts is the generated client of FactService.
+// Facts returns the generated FactService client.
 func (c *Client) Facts() cofferv1connect.FactServiceClient { return c.facts }
 
-// Payments is the generated client of PaymentService.
+// Payments returns the generated PaymentService client.
 func (c *Client) Payments() cofferv1connect.PaymentServiceClient { return c.payments }
 
-// Events is the generated client of EventService.
+// Events returns the generated EventService client.
 func (c *Client) Events() cofferv1connect.EventServiceClient { return c.events }
 
-// Sinks is the generated client of SinkService.
+// Sinks returns the generated SinkService client.
 func (c *Client) Sinks() cofferv1connect.SinkServiceClient { return c.sinks }

@@ -15,7 +15,7 @@ import (
 )
 
 func TestNoConnectionIsNoUnknownOutcome(t *testing.T) {
-	c := New("http://127.0.0.1:1", WithMaxAttempts(2)) // a port that nothing serves
+	c := New("http://127.0.0.1:1", WithMaxAttempts(2)) // a closed port
 	c.opt.firstDelay = time.Millisecond
 	defer c.Close()
 	_, err := c.Reserve(t.Context(), orderCommandNamed("o").GetReserve())
@@ -59,8 +59,7 @@ func TestDelayGrowsAndIsCapped(t *testing.T) {
 	}
 }
 
-// When the time runs out in the middle of the last attempt, the error still
-// says what the attempt before it met.
+// If the deadline expires during the last attempt, the error includes the previous attempt's error.
 func TestErrorKeepsWhatWentBeforeTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &Client{opt: clientOptions{maxAttempts: 9, firstDelay: time.Second}}

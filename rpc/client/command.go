@@ -15,47 +15,46 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// packed are the commands of a call as they go in a message with those of others. Their
-// caller has encoded them, once, and may change its own messages from then on.
+// packed holds the encoded commands of a call, ready to be concatenated with those of other calls. The caller may
+// modify its messages after packing them.
 type packed struct {
-	wire     []byte            // an ExecuteRequest of these commands alone
-	commands int               // how many they are
-	benefits []ledger.OrderKey // that they work on
+	wire     []byte            // an encoded ExecuteRequest with only these commands
+	commands int               // number of commands
+	benefits []ledger.OrderKey // the benefit of each command
 }
 
-// pack encodes commands that can share a message with others. It gives nil where one
-// is empty, or cannot be encoded since it has a string that is not UTF-8, say: that would
-// keep the whole message from being sent.
+// pack encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
+// invalid UTF-8), because that command would fail the whole batch.
 func pack(msgs ...*cofferv1.Command) *packed {
 	p := &packed{}
 	for _, m := range msgs {
-		if req := requestIn(m); req == nil || !p.add(req) {
+		if req := requestOf(m); req == nil || !p.add(req) {
 			return nil
 		}
 	}
 	return p
 }
 
-// add appends the request of a command, and reports whether it could be encoded. It writes the
-// two messages around the request by itself, which takes half the time of encoding all three.
+// add appends a command's request and reports whether it could be encoded. It writes the two enclosing messages by
+// hand, which halves the encoding time.
 func (p *packed) add(req proto.Message) bool {
-	kind, size := kindOf[req.ProtoReflect().Descriptor()], proto.Size(req)
+	kind, size := commandFieldByType[req.ProtoReflect().Descriptor()], proto.Size(req)
 	command := protowire.SizeTag(kind) + protowire.SizeBytes(size)
 	wire := slices.Grow(p.wire, protowire.SizeTag(commandsField)+protowire.SizeBytes(command))
-	wire = appendHead(appendHead(wire, commandsField, command), kind, size)
+	wire = appendHeader(appendHeader(wire, commandsField, command), kind, size)
 	wire, err := proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(wire, req)
-	p.wire, p.commands, p.benefits = wire, p.commands+1, append(p.benefits, benefitIn(req))
+	p.wire, p.commands, p.benefits = wire, p.commands+1, append(p.benefits, benefitOfRequest(req))
 	return err == nil
 }
 
-// appendHead begins a field that is a message of so many bytes.
-func appendHead(wire []byte, field protowire.Number, size int) []byte {
+// appendHeader appends the tag and length of a message field.
+func appendHeader(wire []byte, field protowire.Number, size int) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(wire, field, protowire.BytesType), uint64(size)) //nolint:gosec // a size
 }
 
-// together makes one request of what several callers have packed. Messages that are
-// written one behind the other are read as one that has the items of all.
-func together(calls []*sharedCall) *cofferv1.ExecuteRequest {
+// mergeCalls combines packed calls into one request. Concatenated protobuf messages decode as one message with the
+// repeated fields of all.
+func mergeCalls(calls []*sharedCall) *cofferv1.ExecuteRequest {
 	size := 0
 	for _, c := range calls {
 		size += len(c.wire)
@@ -65,18 +64,18 @@ func together(calls []*sharedCall) *cofferv1.ExecuteRequest {
 		wire = append(wire, c.wire...)
 	}
 	req := &cofferv1.ExecuteRequest{}
-	req.ProtoReflect().SetUnknown(wire) // which is written as it is
+	req.ProtoReflect().SetUnknown(wire) // unknown fields are written verbatim
 	return req
 }
 
 // commandKind is the oneof of all commands.
 var commandKind = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs().ByName("command")
 
-// commandsField is the field of an ExecuteRequest that has its commands.
+// commandsField is the field number of ExecuteRequest.commands.
 var commandsField = (*cofferv1.ExecuteRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("commands").Number()
 
-// kindOf is the field of a command that carries each type of request.
-var kindOf = func() map[protoreflect.MessageDescriptor]protowire.Number {
+// commandFieldByType maps each request type to its field number in Command.
+var commandFieldByType = func() map[protoreflect.MessageDescriptor]protowire.Number {
 	kinds := map[protoreflect.MessageDescriptor]protowire.Number{}
 	for i := range commandKind.Fields().Len() {
 		field := commandKind.Fields().Get(i)
@@ -85,8 +84,8 @@ var kindOf = func() map[protoreflect.MessageDescriptor]protowire.Number {
 	return kinds
 }()
 
-// requestIn is the request that a command carries, nil for none.
-func requestIn(m *cofferv1.Command) proto.Message {
+// requestOf returns the request in m, or nil if m is empty.
+func requestOf(m *cofferv1.Command) proto.Message {
 	kind := m.ProtoReflect().WhichOneof(commandKind)
 	if kind == nil {
 		return nil
@@ -94,12 +93,12 @@ func requestIn(m *cofferv1.Command) proto.Message {
 	return m.ProtoReflect().Get(kind).Message().Interface()
 }
 
-// benefitOf names what a command works on, a benefit of an order or a job,
-// without its tenant. It is zero for a message without a command.
-func benefitOf(m *cofferv1.Command) ledger.OrderKey { return benefitIn(requestIn(m)) }
+// benefitOf returns the key, without tenant, of the benefit or charge that m affects. It returns the zero key if m is
+// empty.
+func benefitOf(m *cofferv1.Command) ledger.OrderKey { return benefitOfRequest(requestOf(m)) }
 
-// benefitIn is benefitOf for the request of a command.
-func benefitIn(req proto.Message) ledger.OrderKey {
+// benefitOfRequest is like benefitOf but takes the command's request.
+func benefitOfRequest(req proto.Message) ledger.OrderKey {
 	switch c := req.(type) {
 	case interface {
 		GetOrderId() string
@@ -112,17 +111,16 @@ func benefitIn(req proto.Message) ledger.OrderKey {
 	return ledger.OrderKey{}
 }
 
-// refusalError turns the refusal of a command in a batch into the error that the
-// command would have got by itself.
-func refusalError(refused *cofferv1.CommandError) error {
-	d := refused.GetDetail()
-	d.Field = alone(d.GetField())
+// rejectionError converts the rejection of a batched command into the error that an unbatched request would return.
+func rejectionError(rejected *cofferv1.CommandError) error {
+	d := rejected.GetDetail()
+	d.Field = trimBatchIndex(d.GetField())
 	r := &ledger.Rejection{
 		Code: ledger.Code(d.GetReason()), Field: d.GetField(), Value: d.GetValue(), Limit: d.GetLimit(), Message: d.GetMessage(),
 		Instead: d.GetNext(),
 	}
 	code := connect.CodeUnknown
-	_ = code.UnmarshalText([]byte(refused.GetCode())) // a code that this client does not know stays CodeUnknown
+	_ = code.UnmarshalText([]byte(rejected.GetCode())) // unrecognized codes remain CodeUnknown
 	e := connect.NewError(code, r.Error())
 	detail, err := connectproto.NewErrorDetail(d)
 	if err != nil {
@@ -131,35 +129,34 @@ func refusalError(refused *cofferv1.CommandError) error {
 	return e.WithDetail(detail)
 }
 
-// alone cuts the place in the batch off a field: "commands[3].ttl" is "ttl".
-func alone(field string) string {
-	if !strings.HasPrefix(field, placePrefix) {
+// trimBatchIndex removes the batch index from a field path: "commands[3].ttl" becomes "ttl".
+func trimBatchIndex(field string) string {
+	if !strings.HasPrefix(field, indexPrefix) {
 		return field
 	}
 	_, rest, _ := strings.Cut(field, "]")
 	return strings.TrimPrefix(rest, ".")
 }
 
-// shares says whether the commands of a call may go in a batch with others'. A
-// caller that opened its call's headers may have put a tenant or credentials there.
-func (c *Client) shares(ctx context.Context) bool {
-	if _, own := connect.CallInfoForClientContext(ctx); own {
+// canBatch reports whether a call may share a batch. A call with its own headers may not, because they could carry a
+// tenant or credentials.
+func (c *Client) canBatch(ctx context.Context) bool {
+	if _, hasHeaders := connect.CallInfoForClientContext(ctx); hasHeaders {
 		return false
 	}
 	return c.batcher != nil
 }
 
-// command runs one command on an order: in a batch with others, or by a request of
-// its own where batching is off or the command cannot share a message.
+// command runs one command on an order. It uses a shared batch if possible, and calls unary otherwise.
 func command[Req proto.Message, Res interface{ GetOutcome() *cofferv1.Outcome }](
-	ctx context.Context, c *Client, alone func(context.Context, Req) (Res, error), req Req,
+	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req,
 ) (*cofferv1.Outcome, error) {
-	if p := new(packed); c.shares(ctx) && p.add(req) {
-		res, _, err := callTold(ctx, c, kindCommand, c.batcher.one, p, new(int))
+	if p := new(packed); c.canBatch(ctx) && p.add(req) {
+		res, _, err := callWithAttempts(ctx, c, kindCommand, c.batcher.sendOne, p, new(int))
 		return outcome(res, err)
 	}
 	send := func(ctx context.Context, req Req) (*Res, error) {
-		res, err := alone(ctx, req)
+		res, err := unary(ctx, req)
 		return &res, err
 	}
 	res, err := call(ctx, c, kindCommand, send, req)

@@ -12,8 +12,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// What is packed by hand is the message that the library would write, for every kind of command
-// and for lengths of one, two and three bytes.
+// Hand-packed commands match the library's encoding, for every command kind and for length prefixes of one to three
+// bytes.
 func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
 	if all, kinds := new(cofferv1.Command).ProtoReflect().Descriptor().Fields().Len(), commandKind.Fields().Len(); all != kinds {
 		t.Errorf("a command has %d fields beside its request, which pack leaves out", all-kinds)

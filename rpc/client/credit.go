@@ -7,10 +7,10 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// Credits is the generated client of CreditService.
+// Credits returns the generated CreditService client.
 func (c *Client) Credits() cofferv1connect.CreditServiceClient { return c.credits }
 
-// CreateWallet makes an empty wallet.
+// CreateWallet creates an empty wallet.
 func (c *Client) CreateWallet(ctx context.Context, req *cofferv1.CreateWalletRequest) (*cofferv1.CreateWalletResponse, error) {
 	return call(ctx, c, kindCommand, c.credits.CreateWallet, req)
 }
@@ -20,7 +20,7 @@ func (c *Client) Grant(ctx context.Context, req *cofferv1.GrantRequest) (*coffer
 	return call(ctx, c, kindCommand, c.credits.Grant, req)
 }
 
-// GetWallet reads a wallet.
+// GetWallet returns a wallet.
 func (c *Client) GetWallet(ctx context.Context, wallet string) (*cofferv1.Wallet, error) {
 	res, err := call(ctx, c, kindRead, c.credits.GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet})
 	if err != nil {
@@ -29,47 +29,48 @@ func (c *Client) GetWallet(ctx context.Context, wallet string) (*cofferv1.Wallet
 	return res.GetWallet(), nil
 }
 
-// ListWallets lists wallets by name.
+// ListWallets returns one page of wallets, ordered by name.
 func (c *Client) ListWallets(ctx context.Context, req *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
 	return call(ctx, c, kindRead, c.credits.ListWallets, req)
 }
 
-// Statement reads a page of a wallet's account.
+// Statement returns one page of a wallet's account statement.
 func (c *Client) Statement(ctx context.Context, req *cofferv1.StatementRequest) (*cofferv1.StatementResponse, error) {
 	return call(ctx, c, kindRead, c.credits.Statement, req)
 }
 
-// Charge takes a job's cost from a wallet.
+// Charge debits a wallet. The request's job ID identifies the charge.
 func (c *Client) Charge(ctx context.Context, req *cofferv1.ChargeRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.Charge, req)
 }
 
-// Refund is for every failure of a job: it gives back what was charged.
+// Refund returns a charge's credits to the wallet. Call it whenever the charged work fails.
 func (c *Client) Refund(ctx context.Context, req *cofferv1.RefundRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.Refund, req)
 }
 
-// ReclaimCharge is for every success of a job: it takes a refund back.
+// ReclaimCharge undoes the refund of a charge. Call it whenever the charged work succeeds.
 func (c *Client) ReclaimCharge(ctx context.Context, req *cofferv1.CreditServiceReclaimRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.Reclaim, req)
 }
 
-// Hold keeps an estimate of a job's cost.
+// Hold reserves the estimated cost of a charge.
 func (c *Client) Hold(ctx context.Context, req *cofferv1.HoldRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.Hold, req)
 }
 
-// Settle charges a job's actual cost.
+// Settle charges the actual cost of a hold.
 func (c *Client) Settle(ctx context.Context, req *cofferv1.SettleRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.Settle, req)
 }
 
-// ReleaseHold gives a job's hold back; before its charge it leaves a tombstone.
+// ReleaseHold releases a hold on a wallet. If it arrives before the charge, it leaves a tombstone that blocks the
+// charge.
 func (c *Client) ReleaseHold(ctx context.Context, req *cofferv1.ReleaseHoldRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.credits.ReleaseHold, req)
 }
 
-// GetJob reads all attempts at a job, and what happened.
+// GetJob returns all attempts and the history of a wallet charge. For queue tasks, see [Client.GetQueueJob].
 func (c *Client) GetJob(ctx context.Context, job string) (*cofferv1.GetJobResponse, error) {
 	return call(ctx, c, kindRead, c.credits.GetJob, &cofferv1.GetJobRequest{JobId: job})
 }

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// A service that imports this package links it all: of this module the messages and
-// the pure domain, and little of others.
+// Applications link all of this package's dependencies, so they are limited to the messages, the domain packages and
+// a few third-party modules.
 func TestTheClientStaysLight(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "-f", "{{with .Module}}{{$.ImportPath}} {{.Path}}{{end}}", ".").Output()
 	if err != nil {

@@ -1,18 +1,20 @@
-// Package client is what a Go service imports to use Coffer: a client of all its
-// services, and a worker for its queues. It is light: of this module it imports the
-// generated messages, the pure domain (ledger, for the reasons of refusals, and
-// ledger/work, for the limits of queues) and three small packages, and nothing of the server.
+// Package client is the Go client for Coffer. It is public API, intended for applications. [Client] calls all of
+// Coffer's services, and [Worker] processes the tasks of a queue.
 //
-//	Reserve, Commit, … ──▶ command ──▶ batcher ──▶ call ──▶ generated client ──▶ server
-//	Execute ─────────────────┘ many callers'        ▲  │
-//	reads ──────────────────── commands in one ─────┤  └ judge: again, refused or unknown
-//	                           request              └────┘
+// # Retries
 //
-// Decisions of weight:
+// A command that gets no response is retried with the same key and takes effect at most once. If the client gives up
+// without a response, the error matches [ErrOutcomeUnknown]; the client never reports such a command as failed. Send
+// the command again or call [Client.Resolve].
 //
-//   - A command that got no answer is sent again with the same key, and takes effect
-//     once. Where the client gives up without an answer, the error says that the outcome
-//     is unknown, and never that the command failed.
-//   - Names and limits that client and server share (TenantHeader, MaxBatch) are here,
-//     since the server may import the client, and never the other way round.
+// # Batching
+//
+// Concurrent commands are combined into batches automatically. Each caller keeps its own deadline and result. See
+// [WithoutBatching].
+//
+// # Dependencies
+//
+// The package does not import the server. From this module it imports only the generated messages, ledger (rejection
+// codes), ledger/work (queue limits) and three small utility packages. Constants shared with the server, such as
+// [TenantHeader] and [MaxBatch], are defined here for that reason.
 package client

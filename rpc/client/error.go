@@ -16,31 +16,29 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// ErrOutcomeUnknown is matched by the error of a command that may or may not
-// have taken effect. Send the same command again, or settle it with
-// [Client.Resolve].
+// ErrOutcomeUnknown indicates that a command may or may not have taken effect. Test for it with [errors.Is], then
+// send the same command again or call [Client.Resolve].
 var ErrOutcomeUnknown = errors.New("the outcome is unknown: send the same command again, or resolve it")
 
-// Error is what a call failed with.
+// Error is the error returned by a failed call.
 type Error struct {
-	// Code is the wire code.
+	// Code is the Connect status code.
 	Code connect.Code
-	// Detail says why the server refused; nil when no server of ours
-	// answered, such as when there is no connection.
+	// Detail describes why the server rejected the call. It is nil if no Coffer server responded, for example after a
+	// connection failure.
 	Detail *cofferv1.ErrorDetail
-	// Attempts is how often the call was sent.
+	// Attempts is the number of times the call was sent.
 	Attempts int
-	// Unknown: the command may have taken effect.
+	// Unknown reports whether the command may have taken effect.
 	Unknown bool
 	// Cause is the error of the last attempt.
 	Cause error
-	// Before is the error of the attempt before the last one. It is set where the
-	// call's own time ran out during the last attempt, whose error says little
-	// about why the call failed.
+	// Before is the error of the second-to-last attempt. It is set if the call's context ended during the last
+	// attempt, because Cause then says little about why the call failed.
 	Before error
 }
 
-// Error gives the server's words where it answered.
+// Error returns a description that includes the server's message, if any.
 func (e *Error) Error() string {
 	var b strings.Builder
 	if e.Cause != nil {
@@ -62,7 +60,7 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
-// message is an attempt's error without the wire code in front of it.
+// message returns err's message without the status code prefix.
 func message(err error) string {
 	var wire *connect.Error
 	if errors.As(err, &wire) && wire.Message() != "" {
@@ -71,7 +69,7 @@ func message(err error) string {
 	return err.Error()
 }
 
-// Unwrap returns the errors of the last attempts: Cause and Before.
+// Unwrap returns Cause and, if set, Before.
 func (e *Error) Unwrap() []error {
 	if e.Before == nil {
 		return []error{e.Cause}
@@ -79,7 +77,8 @@ func (e *Error) Unwrap() []error {
 	return []error{e.Cause, e.Before}
 }
 
-// Is matches ErrOutcomeUnknown, and a *ledger.Rejection of the same code.
+// Is reports whether e matches target: [ErrOutcomeUnknown] if e.Unknown is set, or a *ledger.Rejection with the same
+// code.
 func (e *Error) Is(target error) bool {
 	if target == ErrOutcomeUnknown {
 		return e.Unknown
@@ -88,20 +87,19 @@ func (e *Error) Is(target error) bool {
 	return ok && e.Detail != nil && r.Code == e.Reason()
 }
 
-// Reason is the machine-readable reason, empty when no server of ours
-// answered.
+// Reason returns the machine-readable error code, or "" if no Coffer server responded.
 func (e *Error) Reason() ledger.Code { return ledger.Code(e.Detail.GetReason()) }
 
-// ApprovalID returns the request that waits for approval (APPROVAL_REQUIRED) or was rejected, or "".
+// ApprovalID returns the ID of the approval request that is pending (APPROVAL_REQUIRED) or was rejected, or "".
 func (e *Error) ApprovalID() string { return e.Detail.GetApprovalId() }
 
-// Address returns the base URL of the region where the order belongs (WRONG_REGION), or "".
+// Address returns the base URL of the order's region (WRONG_REGION), or "".
 func (e *Error) Address() string { return e.Detail.GetAddress() }
 
-// Limits returns the limits that refused the command (LIMIT_REACHED).
+// Limits returns the limits that the command would exceed (LIMIT_REACHED).
 func (e *Error) Limits() []*cofferv1.LimitUsage { return e.Detail.GetLimits() }
 
-// ReasonOf is the reason in an error of a Client, empty when there is none.
+// ReasonOf returns the error code of the *[Error] in err's chain, or "" if there is none.
 func ReasonOf(err error) ledger.Code {
 	var e *Error
 	if errors.As(err, &e) {
@@ -110,20 +108,20 @@ func ReasonOf(err error) ledger.Code {
 	return ""
 }
 
-// verdict is what the error of one attempt means for the call.
+// verdict classifies the error of one attempt.
 type verdict struct {
 	err *Error
-	// again: sending the same call once more is safe and may help.
-	again bool
-	// unknown: this attempt may have taken effect.
+	// retry is set if a retry is safe and may succeed.
+	retry bool
+	// unknown is set if the attempt may have taken effect.
 	unknown bool
-	// caller: the error is about the caller or the server, and not about what was sent.
+	// caller is set if the error concerns the caller or the server rather than the request's content.
 	caller bool
 }
 
-// judge says what the error of one attempt means. alive says that the call's own
-// context has not ended, so that a deadline that passed was the attempt's.
-func judge(err error, alive bool) verdict {
+// classify classifies the error of one attempt. ctxLive means that the call's context is not done, so any expired
+// deadline was the attempt's.
+func classify(err error, ctxLive bool) verdict {
 	e := &Error{Code: connect.CodeOf(err), Cause: err}
 	var wire *connect.Error
 	if errors.As(err, &wire) {
@@ -140,31 +138,30 @@ func judge(err error, alive bool) verdict {
 		e.Code = connect.CodeCanceled
 	}
 	if e.Detail != nil {
-		return judgeReason(e)
+		return classifyReason(e)
 	}
 	var cert *tls.CertificateVerificationError
 	if errors.As(err, &cert) || errors.Is(err, http.ErrSchemeMismatch) || errors.Is(err, errRedirected) {
-		return verdict{err: e, caller: true} // nothing was sent, or taken, and it will be the same again
+		return verdict{err: e, caller: true} // nothing was applied, and a retry would fail the same way
 	}
 	switch e.Code {
 	case connect.CodeInvalidArgument, connect.CodeUnimplemented, connect.CodeNotFound, connect.CodePermissionDenied,
 		connect.CodeUnauthenticated, connect.CodeFailedPrecondition, connect.CodeAlreadyExists, connect.CodeOutOfRange,
 		connect.CodeResourceExhausted:
-		return verdict{err: e, caller: e.Code == connect.CodeUnauthenticated} // refused on the way: by a proxy, or before it was sent
+		return verdict{err: e, caller: e.Code == connect.CodeUnauthenticated} // rejected by a proxy or before sending
 	default:
-		return verdict{err: e, again: alive, unknown: !neverSent(err)}
+		return verdict{err: e, retry: ctxLive, unknown: !neverSent(err)}
 	}
 }
 
-func judgeReason(e *Error) verdict {
+func classifyReason(e *Error) verdict {
 	switch e.Reason().Info().Class {
 	case ledger.ClassRetry:
-		return verdict{err: e, again: true}
+		return verdict{err: e, retry: true}
 	case ledger.ClassUnknown:
-		return verdict{err: e, again: true, unknown: true}
+		return verdict{err: e, retry: true, unknown: true}
 	case ledger.ClassDefect:
-		// Corruption is found before anything is written; any other defect
-		// may have struck after the commit.
+		// Corruption is detected before any write; other internal errors may occur after the commit.
 		return verdict{err: e, unknown: e.Reason() != ledger.Corrupt}
 	case ledger.ClassStranger, ledger.ClassDenied:
 		return verdict{err: e, caller: true}
@@ -173,8 +170,7 @@ func judgeReason(e *Error) verdict {
 	}
 }
 
-// neverSent reports whether no connection came about, or the command did not
-// leave this client.
+// neverSent reports whether err shows that the request never left the client.
 func neverSent(err error) bool {
 	var op *net.OpError
 	var dns *net.DNSError

@@ -6,11 +6,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Subscribe calls each with every event, on the caller's goroutine, until ctx ends,
-// each returns an error, or the stream breaks. heard, if not nil, is called with each
-// heartbeat. To go on later, subscribe again from the cursors of the last heartbeat, or
-// from the id of the last event of each partition.
-func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, each func(*cofferv1.Event) error, heard func(*cofferv1.Heartbeat)) error {
+// Subscribe calls each for every event, on the calling goroutine, until ctx is done, each returns an error, or the
+// stream breaks. If onHeartbeat is not nil, it is called for every heartbeat. To resume, subscribe again with the
+// cursors of the last heartbeat or the ID of the last event of each partition.
+func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, each func(*cofferv1.Event) error, onHeartbeat func(*cofferv1.Heartbeat)) error {
 	stream, err := c.events.Subscribe(ctx, req)
 	if err != nil {
 		return streamError(err)
@@ -21,8 +20,8 @@ func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, 
 		if err != nil {
 			return streamError(err)
 		}
-		if h := m.GetHeartbeat(); h != nil && heard != nil {
-			heard(h)
+		if h := m.GetHeartbeat(); h != nil && onHeartbeat != nil {
+			onHeartbeat(h)
 		}
 		if e := m.GetEvent(); e != nil {
 			if err := each(e); err != nil {
@@ -32,7 +31,7 @@ func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, 
 	}
 }
 
-// CreateSink adds a sink.
+// CreateSink creates an event sink.
 func (c *Client) CreateSink(ctx context.Context, req *cofferv1.CreateSinkRequest) (*cofferv1.CreateSinkResponse, error) {
 	return call(ctx, c, kindCommand, c.sinks.CreateSink, req)
 }
@@ -46,12 +45,12 @@ func (c *Client) UpdateSink(ctx context.Context, req *cofferv1.UpdateSinkRequest
 	return res.GetSink(), nil
 }
 
-// GetSink reads a sink, and how far its deliveries are.
+// GetSink returns a sink and its delivery progress.
 func (c *Client) GetSink(ctx context.Context, name string) (*cofferv1.GetSinkResponse, error) {
 	return call(ctx, c, kindRead, c.sinks.GetSink, &cofferv1.GetSinkRequest{Name: name})
 }
 
-// ListSinks reads the tenant's sinks.
+// ListSinks returns the tenant's sinks.
 func (c *Client) ListSinks(ctx context.Context) ([]*cofferv1.Sink, error) {
 	res, err := call(ctx, c, kindRead, c.sinks.ListSinks, &cofferv1.ListSinksRequest{})
 	if err != nil {
@@ -69,7 +68,7 @@ func (c *Client) PauseSink(ctx context.Context, name, reason string) (*cofferv1.
 	return res.GetSink(), nil
 }
 
-// ResumeSink goes on with deliveries to a sink.
+// ResumeSink resumes deliveries to a paused sink.
 func (c *Client) ResumeSink(ctx context.Context, name string) (*cofferv1.Sink, error) {
 	res, err := call(ctx, c, kindCommand, c.sinks.ResumeSink, &cofferv1.ResumeSinkRequest{Name: name})
 	if err != nil {
@@ -78,13 +77,13 @@ func (c *Client) ResumeSink(ctx context.Context, name string) (*cofferv1.Sink, e
 	return res.GetSink(), nil
 }
 
-// RewindSink moves a sink's cursors.
+// RewindSink moves a sink's cursors to start.
 func (c *Client) RewindSink(ctx context.Context, name string, start *cofferv1.EventStart) error {
 	_, err := call(ctx, c, kindCommand, c.sinks.RewindSink, &cofferv1.RewindSinkRequest{Name: name, Start: start})
 	return err
 }
 
-// PingSink checks that a sink's receiver can be reached from the server.
+// PingSink checks that the server can reach a sink's receiver.
 func (c *Client) PingSink(ctx context.Context, name string) (*cofferv1.PingSinkResponse, error) {
 	return call(ctx, c, kindRead, c.sinks.PingSink, &cofferv1.PingSinkRequest{Name: name})
 }
@@ -95,24 +94,25 @@ func (c *Client) DeleteSink(ctx context.Context, name string) error {
 	return err
 }
 
-// ListParked reads one page of a sink's parked keys.
+// ListParked returns one page of a sink's parked keys, which are event keys whose delivery was suspended after
+// repeated failures.
 func (c *Client) ListParked(ctx context.Context, req *cofferv1.ListParkedRequest) (*cofferv1.ListParkedResponse, error) {
 	return call(ctx, c, kindRead, c.sinks.ListParked, req)
 }
 
-// GetParked reads a parked key with the first of its events.
+// GetParked returns a parked key and its earliest events.
 func (c *Client) GetParked(ctx context.Context, sink, key string) (*cofferv1.GetParkedResponse, error) {
 	return call(ctx, c, kindRead, c.sinks.GetParked, &cofferv1.GetParkedRequest{Sink: sink, Key: key})
 }
 
-// RetryParked has a parked key's events delivered again.
+// RetryParked retries delivery of a parked key's events.
 func (c *Client) RetryParked(ctx context.Context, sink, key string) error {
 	_, err := call(ctx, c, kindCommand, c.sinks.RetryParked, &cofferv1.RetryParkedRequest{Sink: sink, Key: key})
 	return err
 }
 
-// SkipParked skips events of a parked key and returns their ids. A request that names
-// no event is sent once: sent again, it could skip the next event, too.
+// SkipParked skips events of a parked key and returns their IDs. A request without an event ID is not retried,
+// because a retry could also skip the next event.
 func (c *Client) SkipParked(ctx context.Context, req *cofferv1.SkipParkedRequest) ([]string, error) {
 	if req.GetEventId() != "" {
 		res, err := call(ctx, c, kindCommand, c.sinks.SkipParked, req)
@@ -121,14 +121,14 @@ func (c *Client) SkipParked(ctx context.Context, req *cofferv1.SkipParkedRequest
 		}
 		return res.GetEventIds(), nil
 	}
-	res, err := within(c.opt.attemptTimeout, c.sinks.SkipParked)(ctx, req)
+	res, err := withTimeout(c.opt.attemptTimeout, c.sinks.SkipParked)(ctx, req)
 	if err != nil {
 		return nil, streamError(err)
 	}
 	return res.GetEventIds(), nil
 }
 
-// ListSkipped reads one page of the events of a sink that were skipped.
+// ListSkipped returns one page of a sink's skipped events.
 func (c *Client) ListSkipped(ctx context.Context, req *cofferv1.ListSkippedRequest) (*cofferv1.ListSkippedResponse, error) {
 	return call(ctx, c, kindRead, c.sinks.ListSkipped, req)
 }

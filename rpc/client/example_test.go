@@ -13,8 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// An order with a coupon, from the hold to a refund. Each command may be sent
-// again with the same values; it takes effect once.
+// This example takes an order with a coupon from hold to refund. Each command is idempotent and safe to retry.
 func ExampleClient() {
 	c := client.New("http://127.0.0.1:7420", client.WithTenant("shop"))
 	defer c.Close()
@@ -32,15 +31,14 @@ func ExampleClient() {
 		fmt.Println("the budget is spent: sell without the coupon")
 		return
 	case errors.Is(err, client.ErrOutcomeUnknown):
-		// It may have been reserved. Settle it: after this it either was, or
-		// never will be.
+		// The reserve may have been applied. Resolve confirms it or guarantees that it never will be.
 		res, err := c.Resolve(ctx, &cofferv1.ResolveRequest{
 			OrderId: "o-1001", BenefitKey: "coupon:SPRING", Operation: cofferv1.Operation_OPERATION_RESERVE,
 		})
 		fmt.Println(res.GetResolution(), err)
 		return
 	default:
-		fmt.Println(err) // says which field, its limit, and what to do next
+		fmt.Println(err) // names the field, its limit and the next step
 		return
 	}
 

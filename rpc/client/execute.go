@@ -13,56 +13,53 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// MaxBatch is the most commands that one request of Execute may carry.
+// MaxBatch is the maximum number of commands in one Execute request.
 const MaxBatch = 1000
 
-// Execute runs any number of commands, in batches of up to MaxBatch, and gives
-// one result each, in order. A few commands travel with those of other callers
-// (see WithoutBatching). Commands that were certainly not done, or got no
-// answer, are sent again with the same keys.
+// Execute runs any number of commands, in batches of up to MaxBatch, and returns one result per command, in order.
+// Small calls share a batch with other callers (see [WithoutBatching]). Commands that fail temporarily or get no
+// response are retried with the same keys.
 //
-// There is a result for every command even when the error is not nil: those
-// that were given up carry an error with reason OUTCOME_UNKNOWN or UNAVAILABLE,
-// and the error says why. Commands refused by the server, or that no message can
-// carry, are results, not errors.
+// Execute returns a result for every command even if the error is not nil. Commands that it gave up on have the
+// reason OUTCOME_UNKNOWN or UNAVAILABLE, and the error explains why. Commands that the server rejects or that cannot
+// be encoded are reported only in their results.
 //
-// Commands on one benefit of one order take effect in their order: what comes after
-// one that was given up is given up, too.
+// Commands for the same benefit of an order take effect in order. If Execute gives up on one, it also gives up on
+// those that follow.
 func (c *Client) Execute(ctx context.Context, commands []*cofferv1.Command) ([]*cofferv1.CommandResult, error) {
 	results := make([]*cofferv1.CommandResult, len(commands))
-	givenUp := map[ledger.OrderKey]bool{}
+	abandoned := map[ledger.OrderKey]bool{}
 	for at := 0; at < len(commands); at += MaxBatch {
 		index := make([]int, 0, min(MaxBatch, len(commands)-at))
 		for i := at; i < min(at+MaxBatch, len(commands)); i++ {
-			if len(givenUp) > 0 && givenUp[benefitOf(commands[i])] {
-				results[i] = keptBack("a command before it on the same benefit was given up")
+			if len(abandoned) > 0 && abandoned[benefitOf(commands[i])] {
+				results[i] = unsentResult("an earlier command for the same benefit did not complete")
 				continue
 			}
 			index = append(index, i)
 		}
-		left, err := c.executeBatch(ctx, commands, results, index)
+		pending, err := c.executeBatch(ctx, commands, results, index)
 		if err != nil {
-			giveUp(results, err)
+			markUnsent(results, err)
 			return results, err
 		}
-		for _, i := range left {
-			givenUp[benefitOf(commands[i])] = true
+		for _, i := range pending {
+			abandoned[benefitOf(commands[i])] = true
 		}
 	}
 	return results, nil
 }
 
-// executeBatch sends the commands at index until each has a result that another
-// attempt cannot change, or attempts or time run out. left are the places of the
-// commands that have no such result then.
-func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int) (left []int, err error) {
+// executeBatch sends the commands at the given indexes and retries until each has a final result, or attempts or time
+// run out. It returns the indexes of the commands without a final result.
+func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command, results []*cofferv1.CommandResult, index []int) (pending []int, err error) {
 	attempts := 0
 	for len(index) > 0 {
 		req := &cofferv1.ExecuteRequest{Commands: make([]*cofferv1.Command, len(index))}
 		for i, at := range index {
 			req.Commands[i] = commands[at]
 		}
-		res, unknown, err := callTold(ctx, c, kindCommand, c.execute(ctx, req.Commands), req, &attempts)
+		res, unknown, err := callWithAttempts(ctx, c, kindCommand, c.execute(ctx, req.Commands), req, &attempts)
 		if err == nil && len(res.GetResults()) != len(index) {
 			err = &Error{
 				Code: connect.CodeInternal, Attempts: attempts, Unknown: true,
@@ -70,14 +67,14 @@ func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command,
 			}
 		}
 		if err != nil {
-			if others := refuseUnsendable(commands, results, index); len(others) < len(index) {
+			if others := rejectUnsendable(commands, results, index); len(others) < len(index) {
 				index = others
 				continue
 			}
 			for _, at := range index {
-				open(results, at, err)
+				markFailed(results, at, err)
 			}
-			return nil, doubt(err, results, index)
+			return nil, propagateUnknown(err, results, index)
 		}
 		for i, r := range res.GetResults() {
 			renumber(r.GetError().GetDetail(), func(i int) int {
@@ -87,27 +84,25 @@ func (c *Client) executeBatch(ctx context.Context, commands []*cofferv1.Command,
 				return index[i]
 			})
 			if unknown {
-				open(results, index[i], ErrOutcomeUnknown)
+				markFailed(results, index[i], ErrOutcomeUnknown)
 			}
-			results[index[i]] = settle(results[index[i]], r)
+			results[index[i]] = mergeResult(results[index[i]], r)
 		}
-		again, worst := unfinished(req.GetCommands(), res.GetResults(), index)
-		if len(again) == 0 || attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(attempts, worst)) {
-			return again, nil
+		retry, slowest := retryIndexes(req.GetCommands(), res.GetResults(), index)
+		if len(retry) == 0 || attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(attempts, slowest)) {
+			return retry, nil
 		}
-		index = again
+		index = retry
 	}
 	return nil, nil
 }
 
-// unfinished picks the commands to send again, by their places in the caller's list,
-// which index has. These are the commands that may pass another time, and those that
-// were refused behind such a command on the same benefit: a commit, say, that found no
-// reservation because its reserve was not done. worst has the longest delay that the
-// server asked for.
-func unfinished(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index []int) (again []int, worst *Error) {
-	worst = &Error{}
-	open := map[ledger.OrderKey]bool{}
+// retryIndexes returns the indexes, in the caller's list, of the commands to retry: those that failed temporarily,
+// and those rejected after such a command for the same benefit (for example, a commit whose reserve was not applied).
+// slowest carries the longest delay that the server requested.
+func retryIndexes(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index []int) (retry []int, slowest *Error) {
+	slowest = &Error{}
+	retrying := map[ledger.OrderKey]bool{}
 	for i, r := range got {
 		d := r.GetError().GetDetail()
 		if d == nil {
@@ -115,24 +110,24 @@ func unfinished(msgs []*cofferv1.Command, got []*cofferv1.CommandResult, index [
 		}
 		benefit := benefitOf(msgs[i])
 		if !ledger.Code(d.GetReason()).SendAgain() {
-			if open[benefit] && ledger.Code(d.GetReason()) != ledger.DuplicateInBatch {
-				again = append(again, index[i])
+			if retrying[benefit] && ledger.Code(d.GetReason()) != ledger.DuplicateInBatch {
+				retry = append(retry, index[i])
 			}
 			continue
 		}
-		open[benefit] = true
-		again = append(again, index[i])
-		if d.GetRetryAfterMs() >= worst.Detail.GetRetryAfterMs() {
-			worst.Detail = d
+		retrying[benefit] = true
+		retry = append(retry, index[i])
+		if d.GetRetryAfterMs() >= slowest.Detail.GetRetryAfterMs() {
+			slowest.Detail = d
 		}
 	}
-	return again, worst
+	return retry, slowest
 }
 
-// execute chooses how commands are sent: a few in a batch with those of other callers,
-// many by a request of their own, and so all of them where batching is off.
+// execute returns the function that sends msgs: the batcher for a small call, or a dedicated request if the call is
+// large or batching is disabled.
 func (c *Client) execute(ctx context.Context, msgs []*cofferv1.Command) func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
-	if len(msgs) <= maxShared && c.shares(ctx) {
+	if len(msgs) <= maxShared && c.canBatch(ctx) {
 		if p := pack(msgs...); p != nil {
 			return func(ctx context.Context, _ *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 				results, err := c.batcher.send(ctx, p)
@@ -143,36 +138,36 @@ func (c *Client) execute(ctx context.Context, msgs []*cofferv1.Command) func(con
 			}
 		}
 	}
-	return within(c.opt.attemptTimeout, c.reservations.Execute)
+	return withTimeout(c.opt.attemptTimeout, c.reservations.Execute)
 }
 
-// settle gives what is known of a command after one more answer. An outcome that was
-// unknown stays so where the server did not judge the command this time.
-func settle(before, now *cofferv1.CommandResult) *cofferv1.CommandResult {
-	was, is := before.GetError().GetDetail(), now.GetError().GetDetail()
-	if ledger.Code(was.GetReason()) == ledger.OutcomeUnknown && is != nil && ledger.Code(is.GetReason()).Unjudged() {
-		return before
+// mergeResult combines a command's previous result with the latest one. An unknown outcome stays unknown if the
+// server did not evaluate the command this time.
+func mergeResult(prev, latest *cofferv1.CommandResult) *cofferv1.CommandResult {
+	prevDetail, latestDetail := prev.GetError().GetDetail(), latest.GetError().GetDetail()
+	if ledger.Code(prevDetail.GetReason()) == ledger.OutcomeUnknown && latestDetail != nil && ledger.Code(latestDetail.GetReason()).Unjudged() {
+		return prev
 	}
-	return now
+	return latest
 }
 
-// open marks a command whose batch got no answer.
-func open(results []*cofferv1.CommandResult, at int, err error) {
+// markFailed sets the result of a command whose whole batch failed with err.
+func markFailed(results []*cofferv1.CommandResult, at int, err error) {
 	var e *Error
 	switch {
 	case errors.Is(err, ErrOutcomeUnknown):
-		results[at] = settle(results[at], ownRefusal(connect.CodeDeadlineExceeded, &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the server's answer was lost"}))
+		results[at] = mergeResult(results[at], localRejection(connect.CodeDeadlineExceeded, &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the server's response was lost"}))
 	case errors.As(err, &e) && e.Detail != nil:
 		fail := &cofferv1.CommandError{Code: e.Code.String(), Detail: e.Detail}
-		results[at] = settle(results[at], &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: fail}})
+		results[at] = mergeResult(results[at], &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: fail}})
 	default:
-		results[at] = settle(results[at], ownRefusal(connect.CodeUnavailable, &ledger.Rejection{Code: ledger.Unavailable, Message: "the server was not reached"}))
+		results[at] = mergeResult(results[at], localRejection(connect.CodeUnavailable, &ledger.Rejection{Code: ledger.Unavailable, Message: "the server was not reached"}))
 	}
 }
 
-// doubt makes the error of a call match ErrOutcomeUnknown where the outcome of one of
-// its commands is unknown. An earlier request than the failed one may have left it so.
-func doubt(err error, results []*cofferv1.CommandResult, index []int) error {
+// propagateUnknown makes err match ErrOutcomeUnknown if any command's outcome is unknown, which an earlier request
+// may have caused.
+func propagateUnknown(err error, results []*cofferv1.CommandResult, index []int) error {
 	var e *Error
 	if !errors.As(err, &e) || e.Unknown {
 		return err
@@ -185,62 +180,60 @@ func doubt(err error, results []*cofferv1.CommandResult, index []int) error {
 	return err
 }
 
-// giveUp marks the commands that were never sent.
-func giveUp(results []*cofferv1.CommandResult, err error) {
+// markUnsent sets the results of the commands that were never sent.
+func markUnsent(results []*cofferv1.CommandResult, err error) {
 	for i, r := range results {
 		if r == nil {
-			results[i] = keptBack("an earlier batch failed: " + err.Error())
+			results[i] = unsentResult("an earlier batch failed: " + err.Error())
 		}
 	}
 }
 
-// keptBack is the result of a command that was not sent.
-func keptBack(why string) *cofferv1.CommandResult {
-	return ownRefusal(connect.CodeUnavailable, &ledger.Rejection{Code: ledger.Unavailable, Message: "not sent: " + why})
+// unsentResult returns the result for a command that was not sent.
+func unsentResult(reason string) *cofferv1.CommandResult {
+	return localRejection(connect.CodeUnavailable, &ledger.Rejection{Code: ledger.Unavailable, Message: "not sent: " + reason})
 }
 
-// ownRefusal is the result of a command that this client judges by itself, in the
-// form of the server's results.
-func ownRefusal(code connect.Code, r *ledger.Rejection) *cofferv1.CommandResult {
-	fail := &cofferv1.CommandError{Code: code.String(), Detail: ownDetail(r)}
+// localRejection returns a client-side rejection in the form of a server result.
+func localRejection(code connect.Code, r *ledger.Rejection) *cofferv1.CommandResult {
+	fail := &cofferv1.CommandError{Code: code.String(), Detail: localDetail(r)}
 	return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: fail}}
 }
 
-// ownDetail is a refusal of this client as a message. Its words may repeat those of
-// another server, which need not be UTF-8.
-func ownDetail(r *ledger.Rejection) *cofferv1.ErrorDetail {
+// localDetail converts a client-side rejection to an ErrorDetail. The message may quote a non-Coffer server, so
+// invalid UTF-8 is replaced.
+func localDetail(r *ledger.Rejection) *cofferv1.ErrorDetail {
 	return &cofferv1.ErrorDetail{
 		Reason: string(r.Code), Message: strings.ToValidUTF8(r.Message, "\uFFFD"), Next: r.Next(), Field: r.Field, Value: r.Value, Limit: r.Limit,
 	}
 }
 
-// renumber replaces a command's place in its batch, which the server names, by its place
-// in the caller's list. Places stand at the head of a field and in messages about
-// duplicates; elsewhere the same text is a name that somebody chose.
-func renumber(d *cofferv1.ErrorDetail, place func(int) int) {
+// renumber translates the batch indexes in d to indexes in the caller's list. Indexes occur only at the start of the
+// field path and in duplicate-command messages; similar text elsewhere is user data.
+func renumber(d *cofferv1.ErrorDetail, translate func(int) int) {
 	if d == nil {
 		return
 	}
-	if strings.HasPrefix(d.GetField(), placePrefix) {
-		d.Field = renumberText(d.GetField(), place)
+	if strings.HasPrefix(d.GetField(), indexPrefix) {
+		d.Field = renumberText(d.GetField(), translate)
 	}
 	if ledger.Code(d.GetReason()) == ledger.DuplicateInBatch {
-		d.Message = renumberText(d.GetMessage(), place)
+		d.Message = renumberText(d.GetMessage(), translate)
 	}
 }
 
-// placePrefix begins the name of a command's place in a batch.
-const placePrefix = "commands["
+// indexPrefix precedes a command's batch index in a field path.
+const indexPrefix = "commands["
 
-func renumberText(s string, place func(int) int) string {
-	at := strings.Index(s, placePrefix)
+func renumberText(s string, translate func(int) int) string {
+	at := strings.Index(s, indexPrefix)
 	if at < 0 {
 		return s
 	}
-	number, rest, ok := strings.Cut(s[at+len(placePrefix):], "]")
+	number, rest, ok := strings.Cut(s[at+len(indexPrefix):], "]")
 	i, err := strconv.Atoi(number)
 	if !ok || err != nil {
 		return s
 	}
-	return fmt.Sprintf("%s%s%d]%s", s[:at], placePrefix, place(i), rest)
+	return fmt.Sprintf("%s%s%d]%s", s[:at], indexPrefix, translate(i), rest)
 }

@@ -2,9 +2,9 @@ package client
 
 import "google.golang.org/protobuf/encoding/protojson"
 
-// JSON is how messages look in JSON, as the server writes them and coffer prints them:
-// fields have the names that they have in the schema, in refusals and in events, and zeros
-// and empty lists are there. Numbers of 64 bits, such as amounts, are texts.
+// JSON returns the JSON encoding options that the server and the coffer CLI use. Fields keep their schema names, as
+// in errors and events, and zero values and empty lists are included. 64-bit integers, such as amounts, are encoded
+// as strings.
 func JSON() protojson.MarshalOptions {
 	return protojson.MarshalOptions{UseProtoNames: true, EmitDefaultValues: true}
 }

@@ -11,15 +11,15 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// A batch that was refused as a whole is sent in halves. Callers that leave, one of
-// each half, do not end the request that another caller still waits for.
+// A rejected batch is retried in halves. When one caller of each half stops waiting, the request continues for the
+// remaining caller.
 func TestCallersThatLeaveEndNobodysRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		next := make(chan error)
-		g := &batcher{limit: atOnce, batches: atOnce, execute: unpacked(func(ctx context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
+		g := &batcher{limit: testBatchLimit, batches: testBatchLimit, execute: unpacked(func(ctx context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 			select {
 			case err := <-next:
-				return answers(msgs), err
+				return echoResponse(msgs), err
 			case <-ctx.Done():
 				return nil, ctx.Err()
 			}

@@ -6,7 +6,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// outcome unwraps the answer of a command on an order.
+// outcome extracts the outcome from a command's response.
 func outcome[Res interface{ GetOutcome() *cofferv1.Outcome }](res Res, err error) (*cofferv1.Outcome, error) {
 	if err != nil {
 		return nil, err
@@ -14,22 +14,23 @@ func outcome[Res interface{ GetOutcome() *cofferv1.Outcome }](res Res, err error
 	return res.GetOutcome(), nil
 }
 
-// Reserve holds money of a budget for one benefit of one order.
+// Reserve holds an amount from a budget for one benefit of an order.
 func (c *Client) Reserve(ctx context.Context, req *cofferv1.ReserveRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Reserve, req)
 }
 
-// Commit spends what is held, whole or in parts.
+// Commit spends a hold, in full or in parts.
 func (c *Client) Commit(ctx context.Context, req *cofferv1.CommitRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Commit, req)
 }
 
-// Extend gives a hold more time.
+// Extend postpones the expiry of a hold.
 func (c *Client) Extend(ctx context.Context, req *cofferv1.ExtendRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Extend, req)
 }
 
-// Release gives a hold back; before its Reserve it leaves a tombstone.
+// Release returns a hold to its budget. If it arrives before the Reserve, it leaves a tombstone that blocks the
+// Reserve.
 func (c *Client) Release(ctx context.Context, req *cofferv1.ReleaseRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Release, req)
 }
@@ -39,33 +40,33 @@ func (c *Client) Reclaim(ctx context.Context, req *cofferv1.ReclaimRequest) (*co
 	return command(ctx, c, c.reservations.Reclaim, req)
 }
 
-// Reverse refunds part or all of what was committed.
+// Reverse refunds all or part of a committed amount.
 func (c *Client) Reverse(ctx context.Context, req *cofferv1.ReverseRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Reverse, req)
 }
 
-// RefundOrder is Reverse; Refund is that of a job.
+// RefundOrder is an alias for [Client.Reverse]. To refund a wallet charge, use [Client.Refund].
 func (c *Client) RefundOrder(ctx context.Context, req *cofferv1.ReverseRequest) (*cofferv1.Outcome, error) {
 	return c.Reverse(ctx, req)
 }
 
-// Reinstate undoes a refund that was itself cancelled.
+// Reinstate undoes a refund that was cancelled.
 func (c *Client) Reinstate(ctx context.Context, req *cofferv1.ReinstateRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Reinstate, req)
 }
 
-// Resolve settles a command whose answer was lost: it gives the command's
-// outcome, or makes sure that it never happens.
+// Resolve determines the outcome of a command whose response was lost. If the command was applied, Resolve returns
+// its outcome. Otherwise it guarantees that the command never takes effect.
 func (c *Client) Resolve(ctx context.Context, req *cofferv1.ResolveRequest) (*cofferv1.ResolveResponse, error) {
 	return call(ctx, c, kindCommand, c.reservations.Resolve, req)
 }
 
-// Preview says what a command would do, and writes nothing.
+// Preview returns the result that a command would have, without applying it.
 func (c *Client) Preview(ctx context.Context, req *cofferv1.PreviewRequest) (*cofferv1.PreviewResponse, error) {
 	return call(ctx, c, kindRead, c.reservations.Preview, req)
 }
 
-// GetReservation reads all attempts to spend a benefit of an order.
+// GetReservation returns all reservation attempts for a benefit of an order.
 func (c *Client) GetReservation(ctx context.Context, order, benefit string) ([]*cofferv1.Reservation, error) {
 	res, err := call(ctx, c, kindRead, c.reservations.GetReservation, &cofferv1.GetReservationRequest{OrderId: order, BenefitKey: benefit})
 	if err != nil {
@@ -74,17 +75,17 @@ func (c *Client) GetReservation(ctx context.Context, order, benefit string) ([]*
 	return res.GetAttempts(), nil
 }
 
-// CreateBudget makes a budget with no money in it.
+// CreateBudget creates an unfunded budget.
 func (c *Client) CreateBudget(ctx context.Context, req *cofferv1.CreateBudgetRequest) (*cofferv1.CreateBudgetResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.CreateBudget, req)
 }
 
-// GetBudget reads a budget and its buckets.
+// GetBudget returns a budget and its buckets.
 func (c *Client) GetBudget(ctx context.Context, budget string) (*cofferv1.GetBudgetResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetBudget, &cofferv1.GetBudgetRequest{Budget: budget})
 }
 
-// ListBudgets reads one page of the tenant's budgets.
+// ListBudgets returns one page of the tenant's budgets.
 func (c *Client) ListBudgets(ctx context.Context, req *cofferv1.ListBudgetsRequest) (*cofferv1.ListBudgetsResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.ListBudgets, req)
 }
@@ -94,84 +95,83 @@ func (c *Client) FundBudget(ctx context.Context, req *cofferv1.FundBudgetRequest
 	return call(ctx, c, kindCommand, c.budgets.FundBudget, req)
 }
 
-// DefundBudget takes unreserved money out of a budget.
+// DefundBudget removes unreserved money from a budget.
 func (c *Client) DefundBudget(ctx context.Context, req *cofferv1.DefundBudgetRequest) (*cofferv1.DefundBudgetResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.DefundBudget, req)
 }
 
-// FreezeBudget refuses new reservations until UnfreezeBudget.
+// FreezeBudget makes a budget reject new reservations until it is unfrozen.
 func (c *Client) FreezeBudget(ctx context.Context, req *cofferv1.FreezeBudgetRequest) (*cofferv1.FreezeBudgetResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.FreezeBudget, req)
 }
 
-// UnfreezeBudget takes new reservations again.
+// UnfreezeBudget makes a frozen budget accept new reservations again.
 func (c *Client) UnfreezeBudget(ctx context.Context, req *cofferv1.UnfreezeBudgetRequest) (*cofferv1.UnfreezeBudgetResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.UnfreezeBudget, req)
 }
 
-// CloseBudget refuses new reservations for ever.
+// CloseBudget makes a budget reject new reservations permanently.
 func (c *Client) CloseBudget(ctx context.Context, req *cofferv1.CloseBudgetRequest) (*cofferv1.CloseBudgetResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.CloseBudget, req)
 }
 
-// UpdateBudget changes what is given of a budget's policy, name, time and alerts.
+// UpdateBudget updates a budget's policy, name, validity period or alerts. Fields that are not set stay unchanged.
 func (c *Client) UpdateBudget(ctx context.Context, req *cofferv1.UpdateBudgetRequest) (*cofferv1.UpdateBudgetResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.UpdateBudget, req)
 }
 
-// ListBudgetChanges reads one page of what was changed of a budget.
+// ListBudgetChanges returns one page of a budget's change history.
 func (c *Client) ListBudgetChanges(ctx context.Context, req *cofferv1.ListBudgetChangesRequest) (*cofferv1.ListBudgetChangesResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.ListBudgetChanges, req)
 }
 
-// ReshardBudget divides a budget over another number of buckets.
+// ReshardBudget changes the number of buckets of a budget.
 func (c *Client) ReshardBudget(ctx context.Context, req *cofferv1.ReshardBudgetRequest) (*cofferv1.ReshardBudgetResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.ReshardBudget, req)
 }
 
-// GetBuckets reads how a budget's money and load are divided over its buckets.
+// GetBuckets returns the balance and load of each bucket of a budget.
 func (c *Client) GetBuckets(ctx context.Context, budget string) (*cofferv1.GetBucketsResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetBuckets, &cofferv1.GetBucketsRequest{Budget: budget})
 }
 
-// GetSpending reads what a budget or wallet had at moments of the past.
+// GetSpending returns the historical balances of a budget or wallet.
 func (c *Client) GetSpending(ctx context.Context, req *cofferv1.GetSpendingRequest) (*cofferv1.GetSpendingResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetSpending, req)
 }
 
-// GetShares reads what each region has of a budget that several share.
+// GetShares returns each region's share of a multi-region budget.
 func (c *Client) GetShares(ctx context.Context, budget string) (*cofferv1.GetSharesResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetShares, &cofferv1.GetSharesRequest{Budget: budget})
 }
 
-// SyncShares is GetShares after the server has fetched and applied the changes of another region. The nodes of that
-// region call it.
+// SyncShares is like GetShares, but the server first fetches and applies the changes of the given region. It is
+// called by that region's nodes.
 func (c *Client) SyncShares(ctx context.Context, budget, region string) (*cofferv1.GetSharesResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetShares, &cofferv1.GetSharesRequest{Budget: budget, SyncRegion: region})
 }
 
-// SendShare moves money of a shared budget to another region.
+// SendShare transfers money of a shared budget to another region.
 func (c *Client) SendShare(ctx context.Context, req *cofferv1.SendShareRequest) (*cofferv1.SendShareResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.SendShare, req)
 }
 
-// ReceiveShare hands over money that another region has sent.
+// ReceiveShare delivers a transfer that another region has sent.
 func (c *Client) ReceiveShare(ctx context.Context, req *cofferv1.ReceiveShareRequest) (*cofferv1.ReceiveShareResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.ReceiveShare, req)
 }
 
-// RecoverShare takes over what a lost region had left of a budget.
+// RecoverShare takes over a lost region's remaining share of a budget.
 func (c *Client) RecoverShare(ctx context.Context, budget, from string) (*cofferv1.RecoverShareResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.RecoverShare, &cofferv1.RecoverShareRequest{Budget: budget, FromRegion: from})
 }
 
-// ListEntries reads one page of a budget's ledger.
+// ListEntries returns one page of a budget's ledger entries.
 func (c *Client) ListEntries(ctx context.Context, req *cofferv1.ListEntriesRequest) (*cofferv1.ListEntriesResponse, error) {
 	return call(ctx, c, kindRead, c.ledger.ListEntries, req)
 }
 
-// Replay adds up a budget's entries to a cutoff. A long ledger needs a client
-// with a long attempt timeout.
+// Replay sums a budget's entries up to a cutoff. For a long ledger, raise the timeout with [WithAttemptTimeout].
 func (c *Client) Replay(ctx context.Context, req *cofferv1.ReplayRequest) (*cofferv1.ReplayResponse, error) {
 	return call(ctx, c, kindRead, c.ledger.Replay, req)
 }
@@ -181,52 +181,53 @@ func (c *Client) VerifyChain(ctx context.Context, budget string) (*cofferv1.Veri
 	return call(ctx, c, kindRead, c.ledger.VerifyChain, &cofferv1.VerifyChainRequest{Budget: budget})
 }
 
-// ExplainOrder reads an order's timeline; an empty benefit means all.
+// ExplainOrder returns an order's timeline. An empty benefit selects all benefits.
 func (c *Client) ExplainOrder(ctx context.Context, order, benefit string) (*cofferv1.ExplainOrderResponse, error) {
 	return call(ctx, c, kindRead, c.ledger.ExplainOrder, &cofferv1.ExplainOrderRequest{OrderId: order, BenefitKey: benefit})
 }
 
-// ListReservations reads one page of what a budget or wallet holds, has spent and has got back.
+// ListReservations returns one page of the reservations of a budget or wallet.
 func (c *Client) ListReservations(ctx context.Context, req *cofferv1.ListReservationsRequest) (*cofferv1.ListReservationsResponse, error) {
 	return call(ctx, c, kindRead, c.reservations.ListReservations, req)
 }
 
-// FindReservations finds orders and jobs by any id that belongs to them.
+// FindReservations finds orders and wallet charges by any associated ID.
 func (c *Client) FindReservations(ctx context.Context, req *cofferv1.FindReservationsRequest) (*cofferv1.FindReservationsResponse, error) {
 	return call(ctx, c, kindRead, c.reservations.FindReservations, req)
 }
 
-// Reconcile compares some orders with what is said of them; call it again with the token while it gives one.
+// Reconcile compares orders in the ledger with external records of them. Repeat the call with the returned page token
+// until the token is empty.
 func (c *Client) Reconcile(ctx context.Context, req *cofferv1.ReconcileRequest) (*cofferv1.ReconcileResponse, error) {
 	return call(ctx, c, kindRead, c.ledger.Reconcile, req)
 }
 
-// GetStatus reads a node's state.
+// GetStatus returns the status of the node that serves the call.
 func (c *Client) GetStatus(ctx context.Context) (*cofferv1.GetStatusResponse, error) {
 	return call(ctx, c, kindRead, c.operator.GetStatus, &cofferv1.GetStatusRequest{})
 }
 
-// GetCluster reads the state of all nodes, as one of them sees it.
+// GetCluster returns the status of all nodes, as seen by the node that serves the call.
 func (c *Client) GetCluster(ctx context.Context) (*cofferv1.GetClusterResponse, error) {
 	return call(ctx, c, kindRead, c.operator.GetCluster, &cofferv1.GetClusterRequest{})
 }
 
-// PlanArchive tells what would leave the store for the archive now.
+// PlanArchive reports which data an archive run would move out of the store now.
 func (c *Client) PlanArchive(ctx context.Context) (*cofferv1.PlanArchiveResponse, error) {
 	return call(ctx, c, kindRead, c.operator.PlanArchive, &cofferv1.PlanArchiveRequest{})
 }
 
-// GoLive says that the store is the live one, and no copy of it.
+// GoLive marks the store as the live store rather than a restored copy in standby.
 func (c *Client) GoLive(ctx context.Context) (*cofferv1.GoLiveResponse, error) {
 	return call(ctx, c, kindCommand, c.operator.GoLive, &cofferv1.GoLiveRequest{})
 }
 
-// DrainNode makes a node give its buckets to the others, or takes that back.
+// DrainNode makes a node hand its buckets over to other nodes. If undo is true, it cancels the drain.
 func (c *Client) DrainNode(ctx context.Context, node string, undo bool) (*cofferv1.DrainNodeResponse, error) {
 	return call(ctx, c, kindRead, c.operator.DrainNode, &cofferv1.DrainNodeRequest{NodeId: node, Undo: undo})
 }
 
-// SetRegion makes another region known, or changes its address.
+// SetRegion registers another region or changes its address.
 func (c *Client) SetRegion(ctx context.Context, region, address string) (*cofferv1.SetRegionResponse, error) {
 	return call(ctx, c, kindCommand, c.operator.SetRegion, &cofferv1.SetRegionRequest{Region: region, Address: address})
 }
@@ -236,7 +237,7 @@ func (c *Client) ListRegions(ctx context.Context) (*cofferv1.ListRegionsResponse
 	return call(ctx, c, kindRead, c.operator.ListRegions, &cofferv1.ListRegionsRequest{})
 }
 
-// DrainRegion keeps money of shared budgets from going to another region, or takes that back.
+// DrainRegion stops transfers of shared budgets to another region. If undo is true, it allows them again.
 func (c *Client) DrainRegion(ctx context.Context, region string, undo bool) (*cofferv1.DrainRegionResponse, error) {
 	return call(ctx, c, kindCommand, c.operator.DrainRegion, &cofferv1.DrainRegionRequest{Region: region, Undo: undo})
 }

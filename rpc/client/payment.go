@@ -6,65 +6,66 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// StartPayment tells of a payment before it is sent to its channel.
+// StartPayment records a payment. Call it before sending the payment to its channel.
 func (c *Client) StartPayment(ctx context.Context, req *cofferv1.StartPaymentRequest) (*cofferv1.StartPaymentResponse, error) {
 	return call(ctx, c, kindCommand, c.payments.StartPayment, req)
 }
 
-// ReportPayment tells what was heard of a payment, or that its answer was lost.
+// ReportPayment records the channel's response for a payment, or that the response was lost.
 func (c *Client) ReportPayment(ctx context.Context, req *cofferv1.ReportPaymentRequest) (*cofferv1.ReportPaymentResponse, error) {
 	return call(ctx, c, kindCommand, c.payments.ReportPayment, req)
 }
 
-// RefundPayment tells of a refund before it is sent to its channel, or of a chargeback.
+// RefundPayment records a refund or a chargeback. Call it before sending a refund to its channel.
 func (c *Client) RefundPayment(ctx context.Context, req *cofferv1.RefundPaymentRequest) (*cofferv1.RefundPaymentResponse, error) {
 	return call(ctx, c, kindCommand, c.payments.RefundPayment, req)
 }
 
-// SettlePayment gives the word of a person who has looked into it.
+// SettlePayment records an operator's decision on a payment after manual review.
 func (c *Client) SettlePayment(ctx context.Context, req *cofferv1.SettlePaymentRequest) (*cofferv1.SettlePaymentResponse, error) {
 	return call(ctx, c, kindCommand, c.payments.SettlePayment, req)
 }
 
-// GetPayment reads a payment, and what its customer is told.
+// GetPayment returns a payment and its customer-facing status.
 func (c *Client) GetPayment(ctx context.Context, payment string) (*cofferv1.GetPaymentResponse, error) {
 	return call(ctx, c, kindRead, c.payments.GetPayment, &cofferv1.GetPaymentRequest{PaymentId: payment})
 }
 
-// ListPayments reads one page of payments.
+// ListPayments returns one page of payments.
 func (c *Client) ListPayments(ctx context.Context, req *cofferv1.ListPaymentsRequest) (*cofferv1.ListPaymentsResponse, error) {
 	return call(ctx, c, kindRead, c.payments.ListPayments, req)
 }
 
-// SetChannel says what a channel can, and how it is asked.
+// SetChannel configures a payment channel's capabilities and how Coffer queries it.
 func (c *Client) SetChannel(ctx context.Context, config *cofferv1.Channel) (*cofferv1.Channel, error) {
 	res, err := call(ctx, c, kindCommand, c.payments.SetChannel, &cofferv1.SetChannelRequest{Config: config})
 	return res.GetConfig(), err
 }
 
-// GetChannel reads a channel, and how well its past could have been foretold.
+// GetChannel returns a payment channel and how accurately its past outcomes could have been predicted.
 func (c *Client) GetChannel(ctx context.Context, channel string) (*cofferv1.GetChannelResponse, error) {
 	return call(ctx, c, kindRead, c.payments.GetChannel, &cofferv1.GetChannelRequest{Channel: channel})
 }
 
-// ListChannels reads one page of channels.
+// ListChannels returns one page of payment channels.
 func (c *Client) ListChannels(ctx context.Context, req *cofferv1.ListChannelsRequest) (*cofferv1.ListChannelsResponse, error) {
 	return call(ctx, c, kindRead, c.payments.ListChannels, req)
 }
 
-// DeleteChannel forgets what was said of a channel.
+// DeleteChannel deletes a payment channel's configuration.
 func (c *Client) DeleteChannel(ctx context.Context, channel string) error {
 	_, err := call(ctx, c, kindCommand, c.payments.DeleteChannel, &cofferv1.DeleteChannelRequest{Channel: channel})
 	return err
 }
 
-// BookStatement sends bookings of a channel's statement, up to 200, and gives one result each.
+// BookStatement submits up to 200 bookings from a channel's statement and returns one result per booking.
 func (c *Client) BookStatement(ctx context.Context, req *cofferv1.BookStatementRequest) ([]*cofferv1.BookingResult, error) {
 	res, err := call(ctx, c, kindCommand, c.payments.BookStatement, req)
 	return res.GetResults(), err
 }
 
-// CloseStatement says that all of a statement was sent, and gives how many payments are in none that covers them.
+// CloseStatement marks a statement as fully submitted. It returns the number of payments that are missing from the
+// statements that should contain them.
 func (c *Client) CloseStatement(ctx context.Context, st *cofferv1.Statement) (missing int, err error) {
 	for req := (&cofferv1.CloseStatementRequest{Statement: st}); ; {
 		res, err := call(ctx, c, kindCommand, c.payments.CloseStatement, req)
@@ -78,12 +79,12 @@ func (c *Client) CloseStatement(ctx context.Context, st *cofferv1.Statement) (mi
 	}
 }
 
-// ListStatements reads one page of a channel's statements.
+// ListStatements returns one page of a channel's statements.
 func (c *Client) ListStatements(ctx context.Context, req *cofferv1.ListStatementsRequest) (*cofferv1.ListStatementsResponse, error) {
 	return call(ctx, c, kindRead, c.payments.ListStatements, req)
 }
 
-// ResolveStatement says what became of a statement's bookings that name no payment.
+// ResolveStatement records the resolution of a statement's bookings that match no payment.
 func (c *Client) ResolveStatement(ctx context.Context, req *cofferv1.ResolveStatementRequest) (*cofferv1.ResolveStatementResponse, error) {
 	return call(ctx, c, kindCommand, c.payments.ResolveStatement, req)
 }

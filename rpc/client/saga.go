@@ -6,13 +6,13 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// StartSaga begins a saga, whose steps go on by themselves. The same start again gives the saga as
-// it is by then.
+// StartSaga starts a saga, whose steps then run in the background. Repeating the request returns the saga's current
+// state.
 func (c *Client) StartSaga(ctx context.Context, req *cofferv1.StartSagaRequest) (*cofferv1.StartSagaResponse, error) {
 	return call(ctx, c, kindCommand, c.sagas.StartSaga, req)
 }
 
-// GetSaga reads a saga with its story.
+// GetSaga returns a saga and its history.
 func (c *Client) GetSaga(ctx context.Context, saga string) (*cofferv1.Saga, error) {
 	res, err := call(ctx, c, kindRead, c.sagas.GetSaga, &cofferv1.GetSagaRequest{SagaId: saga})
 	if err != nil {
@@ -21,12 +21,12 @@ func (c *Client) GetSaga(ctx context.Context, saga string) (*cofferv1.Saga, erro
 	return res.GetSaga(), nil
 }
 
-// ListSagas reads one page of sagas.
+// ListSagas returns one page of sagas.
 func (c *Client) ListSagas(ctx context.Context, req *cofferv1.ListSagasRequest) (*cofferv1.ListSagasResponse, error) {
 	return call(ctx, c, kindRead, c.sagas.ListSagas, req)
 }
 
-// CompensateSaga has a saga undone that is not done yet.
+// CompensateSaga rolls back a saga that has not completed.
 func (c *Client) CompensateSaga(ctx context.Context, saga, reason string) (*cofferv1.Saga, error) {
 	res, err := call(ctx, c, kindCommand, c.sagas.CompensateSaga, &cofferv1.CompensateSagaRequest{SagaId: saga, Reason: reason})
 	if err != nil {
@@ -35,7 +35,7 @@ func (c *Client) CompensateSaga(ctx context.Context, saga, reason string) (*coff
 	return res.GetSaga(), nil
 }
 
-// RetrySaga has tried now what gave up, or waits for its next try.
+// RetrySaga immediately retries a saga's steps that are stuck or waiting for their next attempt.
 func (c *Client) RetrySaga(ctx context.Context, saga string) (*cofferv1.Saga, error) {
 	res, err := call(ctx, c, kindCommand, c.sagas.RetrySaga, &cofferv1.RetrySagaRequest{SagaId: saga})
 	if err != nil {
@@ -44,7 +44,7 @@ func (c *Client) RetrySaga(ctx context.Context, saga string) (*cofferv1.Saga, er
 	return res.GetSaga(), nil
 }
 
-// StopSaga has nothing sent any more until the saga is resumed.
+// StopSaga pauses a saga. No messages are sent until it is resumed.
 func (c *Client) StopSaga(ctx context.Context, saga, reason string) (*cofferv1.Saga, error) {
 	res, err := call(ctx, c, kindCommand, c.sagas.StopSaga, &cofferv1.StopSagaRequest{SagaId: saga, Reason: reason})
 	if err != nil {
@@ -53,7 +53,7 @@ func (c *Client) StopSaga(ctx context.Context, saga, reason string) (*cofferv1.S
 	return res.GetSaga(), nil
 }
 
-// ResumeSaga goes on with a saga that was stopped.
+// ResumeSaga resumes a stopped saga.
 func (c *Client) ResumeSaga(ctx context.Context, saga string) (*cofferv1.Saga, error) {
 	res, err := call(ctx, c, kindCommand, c.sagas.ResumeSaga, &cofferv1.ResumeSagaRequest{SagaId: saga})
 	if err != nil {
@@ -62,7 +62,7 @@ func (c *Client) ResumeSaga(ctx context.Context, saga string) (*cofferv1.Saga, e
 	return res.GetSaga(), nil
 }
 
-// SettleSagaStep ends a stuck step of a saga: a person has done by hand what its participant would not.
+// SettleSagaStep marks a stuck saga step as finished after an operator has performed it manually.
 func (c *Client) SettleSagaStep(ctx context.Context, saga, step, reason string) (*cofferv1.Saga, error) {
 	res, err := call(ctx, c, kindCommand, c.sagas.SettleSagaStep, &cofferv1.SettleSagaStepRequest{SagaId: saga, Step: step, Reason: reason})
 	if err != nil {

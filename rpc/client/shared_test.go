@@ -22,8 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// Whatever string of a command is not UTF-8, the command keeps to itself: it
-// would make a message of a thousand others' unreadable.
+// A command with invalid UTF-8 in any field is never batched, because it would make the whole batch undecodable.
 func TestNoUnreadableStringIsShared(t *testing.T) {
 	tried := 0
 	var spoil func(root *cofferv1.Command, m protoreflect.Message, path string)
@@ -38,7 +37,7 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 					if pack(root) != nil {
 						t.Errorf("%s is shared although %q: %q is not UTF-8", here, k, v)
 					}
-					if r := badText(root); r == nil || r.Value != `"\xff"` {
+					if r := findInvalidUTF8(root); r == nil || r.Value != `"\xff"` {
 						t.Errorf("%s: %v", here, r)
 					}
 					m.Clear(f)
@@ -86,14 +85,13 @@ func TestNoUnreadableStringIsShared(t *testing.T) {
 	}
 }
 
-// An answer with another number of results than of commands tells nothing
-// about any of them.
+// A response with the wrong number of results leaves all outcomes unknown.
 func TestAnswerOfWrongLengthLeavesAllUnknown(t *testing.T) {
 	short := func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
-		return &cofferv1.ExecuteResponse{Results: answers(msgs).GetResults()[1:]}, nil
+		return &cofferv1.ExecuteResponse{Results: echoResponse(msgs).GetResults()[1:]}, nil
 	}
 	for name, n := range map[string]int{"shared": 3, "alone": maxShared + 1} {
-		c := &Client{batcher: &batcher{limit: atOnce, execute: unpacked(short)}, opt: clientOptions{maxAttempts: 1}}
+		c := &Client{batcher: &batcher{limit: testBatchLimit, execute: unpacked(short)}, opt: clientOptions{maxAttempts: 1}}
 		c.reservations = fakeReservations{execute: func(ctx context.Context, r *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 			return short(ctx, r.GetCommands())
 		}}
@@ -113,9 +111,9 @@ func TestAnswerOfWrongLengthLeavesAllUnknown(t *testing.T) {
 	}
 }
 
-// An answer that says nothing is none.
+// An empty result is not an outcome.
 func TestEmptyAnswerIsNoOutcome(t *testing.T) {
-	g := &batcher{limit: atOnce, execute: unpacked(func(context.Context, []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
+	g := &batcher{limit: testBatchLimit, execute: unpacked(func(context.Context, []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 		return &cofferv1.ExecuteResponse{Results: []*cofferv1.CommandResult{{}}}, nil
 	})}
 	c := &Client{batcher: g, opt: clientOptions{maxAttempts: 2, firstDelay: time.Microsecond}}
@@ -126,7 +124,7 @@ func TestEmptyAnswerIsNoOutcome(t *testing.T) {
 	}
 }
 
-// fakeReservations answers Execute by a function.
+// fakeReservations implements Execute with a function.
 type fakeReservations struct {
 	cofferv1connect.ReservationServiceClient
 	execute func(context.Context, *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error)
@@ -136,12 +134,12 @@ func (f fakeReservations) Execute(ctx context.Context, r *cofferv1.ExecuteReques
 	return f.execute(ctx, r)
 }
 
-// A name that looks like a place in a batch stays as it is.
+// User data that looks like a batch index is not renumbered.
 func TestNamesThatLookLikePlacesStay(t *testing.T) {
-	g := &batcher{limit: atOnce, batches: atOnce, execute: unpacked(func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
-		res := answers(msgs)
+	g := &batcher{limit: testBatchLimit, batches: testBatchLimit, execute: unpacked(func(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
+		res := echoResponse(msgs)
 		for i := range msgs {
-			res.Results[i] = ownRefusal(connect.CodeNotFound, &ledger.Rejection{
+			res.Results[i] = localRejection(connect.CodeNotFound, &ledger.Rejection{
 				Code: ledger.BudgetNotFound, Field: commandAt(i) + ".budget", Value: "commands[0]", Message: "commands[0] does not exist",
 			})
 		}
@@ -157,17 +155,17 @@ func TestNamesThatLookLikePlacesStay(t *testing.T) {
 				t.Errorf("%v, %v", d, err)
 			}
 		})
-		waiting(g, i+1)
+		waitQueued(g, i+1)
 	}
 	g.batches = 1
 	g.run()
 	wg.Wait()
 }
 
-// Calls share timers, and each has all of its time and at most a hundredth more.
+// Calls share timers, yet each gets its full timeout and at most 1% more.
 func TestEachCallHasItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &batcher{limit: atOnce, batches: atOnce, timeout: time.Second}
+		g := &batcher{limit: testBatchLimit, batches: testBatchLimit, timeout: time.Second}
 		var callers sync.WaitGroup
 		for range 500 {
 			callers.Go(func() {
@@ -183,11 +181,10 @@ func TestEachCallHasItsTime(t *testing.T) {
 	})
 }
 
-// The time of an attempt runs while its commands wait for a batch, too. A call
-// that never left is certainly not done, and says so in one line.
+// The attempt timeout includes queue time. A call that was never sent has a known outcome and a one-line error.
 func TestAttemptTimeRunsInTheQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &batcher{limit: atOnce, batches: atOnce, timeout: time.Second} // both are away, for ever
+		g := &batcher{limit: testBatchLimit, batches: testBatchLimit, timeout: time.Second} // both batches stay in flight forever
 		c := &Client{batcher: g, opt: clientOptions{maxAttempts: 3, firstDelay: time.Millisecond}}
 		start := time.Now()
 		results, err := c.Execute(t.Context(), []*cofferv1.Command{orderCommandNamed("a"), orderCommandNamed("b")})
@@ -209,26 +206,25 @@ func TestAttemptTimeRunsInTheQueue(t *testing.T) {
 	})
 }
 
-// commandAt names a command of a batch as the server does.
+// commandAt returns the server's field path for command i of a batch.
 func commandAt(i int) string { return fmt.Sprintf("commands[%d]", i) }
 
-// refused is the error of a call that a server of ours refuses.
+// refused returns the error of a call that a Coffer server rejects.
 func refused(code connect.Code, reason ledger.Code) error {
-	return refusalError(ownRefusal(code, &ledger.Rejection{Code: reason}).GetError())
+	return rejectionError(localRejection(code, &ledger.Rejection{Code: reason}).GetError())
 }
 
-// moody is a server in memory that loses answers, refuses whole batches and
-// single commands, and remembers what it did.
-type moody struct {
+// flakyServer is an in-memory server that loses responses, rejects batches and commands, and records what it applied.
+type flakyServer struct {
 	mu    sync.Mutex
 	rnd   *rand.Rand
-	first map[string]string // by order: who took effect
-	done  map[string]bool   // by the name of the call that sent it
+	first map[string]string // the applied command, by order
+	done  map[string]bool   // keyed by the name of the sending call
 	t     *testing.T
 }
 
-// execute fails in one of its moods, before or after it ran the commands.
-func (m *moody) execute(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
+// execute fails at random, before or after running the commands.
+func (m *flakyServer) execute(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	mood := m.rnd.IntN(10)
@@ -243,14 +239,14 @@ func (m *moody) execute(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.
 	for i, msg := range msgs {
 		order, sender := msg.GetReserve().GetOrderId(), msg.GetReserve().GetCorrelationId()
 		if first, again := seen[order]; again {
-			res.Results = append(res.Results, ownRefusal(connect.CodeInvalidArgument, &ledger.Rejection{
+			res.Results = append(res.Results, localRejection(connect.CodeInvalidArgument, &ledger.Rejection{
 				Code: ledger.DuplicateInBatch, Field: commandAt(i), Message: "has the same key as " + commandAt(first),
 			}))
 			continue
 		}
 		seen[order] = i
 		if m.rnd.IntN(8) == 0 {
-			res.Results = append(res.Results, ownRefusal(connect.CodeUnavailable, &ledger.Rejection{Code: ledger.Overloaded, Field: commandAt(i), Message: "busy"}))
+			res.Results = append(res.Results, localRejection(connect.CodeUnavailable, &ledger.Rejection{Code: ledger.Overloaded, Field: commandAt(i), Message: "busy"}))
 			continue
 		}
 		if !strings.HasPrefix(sender, "call") {
@@ -273,12 +269,11 @@ func (m *moody) execute(_ context.Context, msgs []*cofferv1.Command) (*cofferv1.
 	return res, nil
 }
 
-// Many callers share few keys with a server that fails in all ways, and leave
-// at random. Each gets the answer of its own commands, and none is told that
-// a command was not done that was.
+// Many callers share a few keys on a flaky server and cancel at random. Each gets the results of its own commands,
+// and no applied command is reported as not applied.
 func TestNobodyIsToldLies(t *testing.T) {
 	const callers, calls, orders = 16, 40, 40
-	m := &moody{rnd: rand.New(rand.NewPCG(7, 7)), first: map[string]string{}, done: map[string]bool{}, t: t}
+	m := &flakyServer{rnd: rand.New(rand.NewPCG(7, 7)), first: map[string]string{}, done: map[string]bool{}, t: t}
 	c := &Client{batcher: &batcher{limit: maxBatches, execute: unpacked(m.execute)}, opt: clientOptions{maxAttempts: 3, firstDelay: time.Microsecond}}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
@@ -304,7 +299,7 @@ func TestNobodyIsToldLies(t *testing.T) {
 				}
 				results, err := c.Execute(ctx, msgs)
 				leave()
-				for i := range msgs { // they are the caller's again
+				for i := range msgs { // the caller may modify its messages now
 					msgs[i].GetReserve().CorrelationId = "changed"
 				}
 				mu.Lock()
@@ -337,7 +332,7 @@ func TestNobodyIsToldLies(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	landed(c.batcher)
+	waitIdle(c.batcher)
 	for _, name := range undone {
 		if m.done[name] {
 			t.Errorf("%s was told that it was not done, and it was", name)
@@ -348,8 +343,8 @@ func TestNobodyIsToldLies(t *testing.T) {
 	}
 }
 
-// hanging answers what is sent but for orders that begin with "stuck", whose batches
-// hang until they are released, or until all of their callers have left.
+// hanging returns an execute function that blocks batches with an order starting with "stuck" until they are released
+// or cancelled.
 func hanging(release <-chan struct{}) func(context.Context, []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 	return func(ctx context.Context, msgs []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 		if strings.HasPrefix(msgs[0].GetReserve().GetOrderId(), "stuck") {
@@ -359,22 +354,20 @@ func hanging(release <-chan struct{}) func(context.Context, []*cofferv1.Command)
 				return nil, ctx.Err()
 			}
 		}
-		return answers(msgs), nil
+		return echoResponse(msgs), nil
 	}
 }
 
-// A large batch that does not come back, as of a bucket that is stuck, holds up one
-// command that comes later no longer than it takes to see that, also where nobody
-// comes after it.
+// A large stuck batch delays a later command only until slowAfter, even if no further command arrives.
 func TestOneCommandPassesABatchThatIsStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		b := &batcher{limit: atOnce, batches: atOnce, execute: unpacked(hanging(release))}
+		b := &batcher{limit: testBatchLimit, batches: testBatchLimit, execute: unpacked(hanging(release))}
 		c := newCallers()
 		for i := range 20 {
 			c.send(t.Context(), b, fmt.Sprint("stuck", i), fmt.Sprint("stuck", i))
 		}
-		waiting(b, 20)
+		waitQueued(b, 20)
 		b.batches = 1
 		go b.run()
 		synctest.Wait()
@@ -391,15 +384,14 @@ func TestOneCommandPassesABatchThatIsStuck(t *testing.T) {
 		}
 		close(release)
 		c.wg.Wait()
-		landed(b)
+		waitIdle(b)
 		if len(c.got) != 21 || b.inFlight != 0 {
 			t.Errorf("%d answers, %d commands in flight", len(c.got), b.inFlight)
 		}
 	})
 }
 
-// Batches that hang for ever, in a client whose attempts have no time limit, keep no
-// other command from its answer, and end when their callers leave.
+// Without an attempt timeout, hung batches do not block other commands and end when their callers stop waiting.
 func TestHungBatchesBlockNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &batcher{limit: maxBatches, execute: unpacked(hanging(nil))}
@@ -417,8 +409,8 @@ func TestHungBatchesBlockNobody(t *testing.T) {
 			t.Errorf("behind %d hung batches: %v after %s", 3*maxBatches, c.got, took)
 		}
 		leave()
-		c.wg.Wait() // and the test ends only when all goroutines have
-		landed(b)
+		c.wg.Wait() // the test ends only after all goroutines exit
+		waitIdle(b)
 		if c.count() != 3*maxBatches+1 || b.inFlight != 0 {
 			t.Errorf("%d calls ended, %d commands are in flight", c.count(), b.inFlight)
 		}

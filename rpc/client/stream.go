@@ -8,11 +8,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Calls that stream are sent once. What a call started ends when its stream breaks, and
-// its caller decides whether to start it again. Only ctx bounds its time.
+// Streaming calls are not retried and are bounded only by ctx. If the stream breaks, the server stops the operation,
+// and the caller decides whether to restart it.
 
-// ErrNoReport is matched by the error of a stream that ended without its last
-// message.
+// ErrNoReport indicates that a stream ended before its final message.
 var ErrNoReport = errors.New("the stream ended before its result")
 
 // receiver is a stream of responses.
@@ -21,7 +20,7 @@ type receiver[M any] interface {
 	Close() error
 }
 
-// drain hands every message to each, until the stream ends.
+// drain calls each for every message until the stream ends.
 func drain[M any](stream receiver[M], each func(M)) error {
 	for {
 		m, err := stream.Receive()
@@ -36,13 +35,13 @@ func drain[M any](stream receiver[M], each func(M)) error {
 }
 
 func streamError(err error) error {
-	e := judge(err, true).err
+	e := classify(err, true).err
 	e.Attempts = 1
 	return e
 }
 
-// Audit checks every invariant on the live store and gives the report.
-// progress may be nil; it is called on the caller's goroutine.
+// Audit checks every invariant on the live store and returns the report. If progress is not nil, it is called on the
+// calling goroutine.
 func (c *Client) Audit(ctx context.Context, progress func(*cofferv1.AuditProgress)) (*cofferv1.AuditReport, error) {
 	stream, err := c.operator.Audit(ctx, &cofferv1.AuditRequest{})
 	if err != nil {
@@ -67,7 +66,8 @@ func (c *Client) Audit(ctx context.Context, progress func(*cofferv1.AuditProgres
 	return report, nil
 }
 
-// TakeSnapshot copies the server's store while it serves, and gives the copy. progress may be nil.
+// TakeSnapshot copies the server's store while the server keeps serving, and returns a description of the snapshot.
+// progress may be nil.
 func (c *Client) TakeSnapshot(ctx context.Context, progress func(done, total uint64)) (*cofferv1.Snapshot, error) {
 	stream, err := c.operator.TakeSnapshot(ctx, &cofferv1.TakeSnapshotRequest{})
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *Client) TakeSnapshot(ctx context.Context, progress func(done, total uin
 	return snapshot, err
 }
 
-// ExportCase gives a case in the first part, and what proves it in the others. An error of each ends the call.
+// ExportCase calls each with the case and then with each part of its evidence. It stops if each returns an error.
 func (c *Client) ExportCase(ctx context.Context, id string, each func(*cofferv1.ExportCaseResponse) error) error {
 	stream, err := c.cases.ExportCase(ctx, &cofferv1.ExportCaseRequest{CaseId: id})
 	if err != nil {
@@ -107,8 +107,8 @@ func (c *Client) ExportCase(ctx context.Context, id string, each func(*cofferv1.
 	}
 }
 
-// RebuildExpiry makes the expiry index again and gives the reservations
-// scanned and the rows written. progress may be nil.
+// RebuildExpiry rebuilds the expiry index and returns the number of reservations scanned and rows written. progress
+// may be nil.
 func (c *Client) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) (scanned, written uint64, err error) {
 	stream, err := c.operator.RebuildExpiry(ctx, &cofferv1.RebuildExpiryRequest{})
 	if err != nil {

@@ -12,23 +12,21 @@ import (
 	"connectrpc.com/connect/v2"
 )
 
-// ErrPlainToken is matched by the error of a call that was not sent, since its
-// token would have left the machine in plain text.
+// ErrPlainToken indicates that a call was not sent because its token would have left the machine unencrypted.
 var ErrPlainToken = errors.New("the token is not sent in plain text to another machine: use https://, or allow it where something else encrypts")
 
-// WithToken sends the token with every call, without the spaces and line breaks around
-// it that files have. The client then follows no redirects, and over http:// it sends the
-// token to this machine alone, unless [WithPlainToken] is given, too.
+// WithToken sends a bearer token with every call. Surrounding whitespace, as in a token file, is trimmed. With a
+// token, the client does not follow redirects, and it uses http:// only for loopback addresses unless
+// [WithPlainToken] is also given.
 func WithToken(token string) Option {
 	return func(o *clientOptions) { o.token = strings.TrimSpace(token) }
 }
 
-// WithPlainToken lets the token be sent over http:// to other machines: for
-// networks where something else encrypts.
+// WithPlainToken allows sending the token to other machines over http://. Use it only if the network is encrypted by
+// other means.
 func WithPlainToken() Option { return func(o *clientOptions) { o.plainToken = true } }
 
-// PlainToken reports whether a token would leave this machine in plain text on
-// its way to the server at baseURL.
+// PlainToken reports whether a token sent to baseURL would leave this machine unencrypted.
 func PlainToken(baseURL string) bool {
 	u, err := url.Parse(baseURL)
 	if err != nil {
@@ -39,34 +37,34 @@ func PlainToken(baseURL string) bool {
 	return u.Scheme != "https" && !strings.EqualFold(host, "localhost") && (ip == nil || !ip.IsLoopback())
 }
 
-// errRedirected is why a call fails whose server redirects it.
-var errRedirected = errors.New("a token is not taken there: name that one as the server")
+// errRedirected indicates that the server responded with a redirect.
+var errRedirected = errors.New("a client with a token does not follow redirects: use that address as the server")
 
-// withoutRedirects is the client, but that a redirect is an error: one from
-// https:// to http:// would take the token along.
+// withoutRedirects returns a copy of c that treats redirects as errors. A redirect from https:// to http:// would
+// expose the token.
 func withoutRedirects(c *http.Client) *http.Client {
-	own := *c
-	own.CheckRedirect = func(to *http.Request, _ []*http.Request) error {
+	clone := *c
+	clone.CheckRedirect = func(to *http.Request, _ []*http.Request) error {
 		return fmt.Errorf("the server redirects to %s://%s, and %w", to.URL.Scheme, to.URL.Host, errRedirected)
 	}
-	return &own
+	return &clone
 }
 
-// sendToken puts the token into each call's headers, or refuses to send it to
-// the server at baseURL.
+// sendToken returns an interceptor that sets the Authorization header, or fails the call if the token must not be
+// sent to baseURL.
 func sendToken(o *clientOptions, baseURL string) connect.ClientInterceptor {
 	value := "Bearer " + o.token
-	var refused error
+	var tokenErr error
 	switch {
 	case !o.plainToken && PlainToken(baseURL):
-		refused = ErrPlainToken
-	case !fitsHeader(o.token):
-		refused = errors.New("the token has a line break or another control character: no call can carry it")
+		tokenErr = ErrPlainToken
+	case !validHeaderValue(o.token):
+		tokenErr = errors.New("the token contains a line break or another control character and cannot be sent in a header")
 	}
 	return func(next connect.ClientFunc) connect.ClientFunc {
 		return func(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
-			if refused != nil {
-				return nil, notSent(connect.CodeUnauthenticated, refused)
+			if tokenErr != nil {
+				return nil, notSent(connect.CodeUnauthenticated, tokenErr)
 			}
 			if info, ok := connect.CallInfoForClientContext(ctx); ok {
 				info.RequestHeader().Set("Authorization", value)
@@ -76,12 +74,12 @@ func sendToken(o *clientOptions, baseURL string) connect.ClientInterceptor {
 	}
 }
 
-// notSent is the error of a call that its client refuses.
-func notSent(code connect.Code, why error) error {
-	return connect.NewError(code, why.Error()).WithCause(fmt.Errorf("%w: %w", errNotSent, why))
+// notSent returns the error for a call that the client refuses to send.
+func notSent(code connect.Code, cause error) error {
+	return connect.NewError(code, cause.Error()).WithCause(fmt.Errorf("%w: %w", errNotSent, cause))
 }
 
-// fitsHeader reports whether a header can have the value.
-func fitsHeader(value string) bool {
+// validHeaderValue reports whether value is allowed in an HTTP header.
+func validHeaderValue(value string) bool {
 	return !strings.ContainsFunc(value, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f })
 }

@@ -16,8 +16,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// A client never sends its token to another machine in plain text by itself, nor
-// where a redirect leads.
+// By default, a client never sends its token unencrypted to another machine or to a redirect target.
 func TestTokenStaysHere(t *testing.T) {
 	for url, plain := range map[string]bool{
 		"http://127.0.0.1:7420": false, "http://localhost:1": false, "http://[::1]:1": false, "https://ledger.example.com": false,
@@ -52,8 +51,8 @@ func TestTokenStaysHere(t *testing.T) {
 	}
 }
 
-// A redirect is an answer of somebody who did not take the command: it says where
-// to, and is no reason to send it again or to ask what became of it.
+// A redirect means that the command was not applied. The error names the target, and the call is neither retried nor
+// unknown.
 func TestTokenIsNotRedirected(t *testing.T) {
 	var asked atomic.Int32
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -66,7 +65,7 @@ func TestTokenIsNotRedirected(t *testing.T) {
 		defer c.Close()
 		_, err := c.Reserve(t.Context(), orderCommandNamed("o").GetReserve())
 		if err == nil || errors.Is(err, ErrOutcomeUnknown) || asked.Load() != int32(i+1) ||
-			!strings.Contains(err.Error(), "the server redirects to https://"+srv.Listener.Addr().String()+", and a token is not taken there: name that one") {
+			!strings.Contains(err.Error(), "the server redirects to https://"+srv.Listener.Addr().String()+", and a client with a token does not follow redirects: use that address") {
 			t.Errorf("%v, asked %d times", err, asked.Load())
 		}
 	}
@@ -76,8 +75,7 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// What is said of the caller or the server holds for each command: a batch that
-// hears it is not sent again in pieces, as one is in which a command is faulty.
+// An error about the caller or the server applies to every command, so the batch is not split and retried.
 func TestRefusedCallerIsRefusedOnce(t *testing.T) {
 	for _, c := range []struct {
 		err      error
@@ -114,15 +112,14 @@ func TestRefusedCallerIsRefusedOnce(t *testing.T) {
 	}
 }
 
-// An outcome that is open stays so in a batch, too, where the next one was refused
-// as a whole.
+// An unknown outcome stays unknown if the retry's whole batch is rejected.
 func TestRefusedCallerSettlesNothing(t *testing.T) {
 	result := func(c ledger.Code) *cofferv1.CommandResult {
-		return ownRefusal(connect.CodeUnknown, &ledger.Rejection{Code: c})
+		return localRejection(connect.CodeUnknown, &ledger.Rejection{Code: c})
 	}
 	before := result(ledger.OutcomeUnknown)
 	for now, stays := range map[ledger.Code]bool{ledger.Unauthenticated: true, ledger.PermissionDenied: true, ledger.Overloaded: true, ledger.IllegalState: false} {
-		if got := settle(before, result(now)); (got == before) != stays {
+		if got := mergeResult(before, result(now)); (got == before) != stays {
 			t.Errorf("after %s: %v", now, got)
 		}
 	}

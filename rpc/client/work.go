@@ -6,8 +6,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Enqueue puts up to 100 jobs into a queue and gives one result each. The same
-// job again is answered with its state now.
+// Enqueue adds up to 100 tasks to a queue and returns one result per task. Enqueuing a task again returns its current
+// state.
 func (c *Client) Enqueue(ctx context.Context, queue string, jobs ...*cofferv1.NewJob) ([]*cofferv1.EnqueueResult, error) {
 	res, err := call(ctx, c, kindCommand, c.queue.Enqueue, &cofferv1.EnqueueRequest{Queue: queue, Jobs: jobs})
 	if err != nil {
@@ -16,8 +16,8 @@ func (c *Client) Enqueue(ctx context.Context, queue string, jobs ...*cofferv1.Ne
 	return res.GetResults(), nil
 }
 
-// Lease takes jobs that are due. A call whose answer was lost is sent again and
-// leases others: what the lost one leased comes back when its leases run out.
+// Lease leases tasks that are due. If a response is lost, the retry leases other tasks; those in the lost response
+// become available again when their leases expire.
 func (c *Client) Lease(ctx context.Context, req *cofferv1.LeaseRequest) ([]*cofferv1.QueueJob, error) {
 	res, err := call(ctx, c, kindCommand, c.queue.Lease, req)
 	if err != nil {
@@ -26,28 +26,27 @@ func (c *Client) Lease(ctx context.Context, req *cofferv1.LeaseRequest) ([]*coff
 	return res.GetJobs(), nil
 }
 
-// ExtendLease gives the holder of a job more time.
+// ExtendLease extends the lease on a task.
 func (c *Client) ExtendLease(ctx context.Context, req *cofferv1.ExtendLeaseRequest) (*cofferv1.ExtendLeaseResponse, error) {
 	return call(ctx, c, kindCommand, c.queue.ExtendLease, req)
 }
 
-// Complete ends a job for good.
+// Complete marks a task as completed.
 func (c *Client) Complete(ctx context.Context, req *cofferv1.CompleteRequest) (*cofferv1.CompleteResponse, error) {
 	return call(ctx, c, kindCommand, c.queue.Complete, req)
 }
 
-// Fail ends an attempt at a job that did not succeed. The job comes again after its
-// backoff, or becomes a dead letter.
+// Fail records a failed attempt at a task. The task is retried after its backoff or becomes a dead letter.
 func (c *Client) Fail(ctx context.Context, req *cofferv1.FailRequest) (*cofferv1.FailResponse, error) {
 	return call(ctx, c, kindCommand, c.queue.Fail, req)
 }
 
-// ReturnLease gives a job back untried.
+// ReturnLease returns a task to its queue without counting an attempt.
 func (c *Client) ReturnLease(ctx context.Context, req *cofferv1.ReturnLeaseRequest) (*cofferv1.ReturnLeaseResponse, error) {
 	return call(ctx, c, kindCommand, c.queue.ReturnLease, req)
 }
 
-// GetQueueJob reads one job.
+// GetQueueJob returns one task of a queue.
 func (c *Client) GetQueueJob(ctx context.Context, queue, job string) (*cofferv1.QueueJob, error) {
 	res, err := call(ctx, c, kindRead, c.queue.GetQueueJob, &cofferv1.GetQueueJobRequest{Queue: queue, JobId: job})
 	if err != nil {
@@ -56,33 +55,33 @@ func (c *Client) GetQueueJob(ctx context.Context, queue, job string) (*cofferv1.
 	return res.GetJob(), nil
 }
 
-// ListJobs reads one page of a queue's jobs.
+// ListJobs returns one page of a queue's tasks.
 func (c *Client) ListJobs(ctx context.Context, req *cofferv1.ListJobsRequest) (*cofferv1.ListJobsResponse, error) {
 	return call(ctx, c, kindRead, c.queue.ListJobs, req)
 }
 
-// ListQueues reads one page of the tenant's queues.
+// ListQueues returns one page of the tenant's queues.
 func (c *Client) ListQueues(ctx context.Context, req *cofferv1.ListQueuesRequest) (*cofferv1.ListQueuesResponse, error) {
 	return call(ctx, c, kindRead, c.queue.ListQueues, req)
 }
 
-// ListDeadLetters reads one page of a queue's dead letters.
+// ListDeadLetters returns one page of a queue's dead letters.
 func (c *Client) ListDeadLetters(ctx context.Context, req *cofferv1.ListDeadLettersRequest) (*cofferv1.ListDeadLettersResponse, error) {
 	return call(ctx, c, kindRead, c.queue.ListDeadLetters, req)
 }
 
-// ReplayDeadLetter makes a dead letter a job again.
+// ReplayDeadLetter requeues a dead letter.
 func (c *Client) ReplayDeadLetter(ctx context.Context, queue, job string) (*cofferv1.ReplayDeadLetterResponse, error) {
 	return call(ctx, c, kindCommand, c.queue.ReplayDeadLetter, &cofferv1.ReplayDeadLetterRequest{Queue: queue, JobId: job})
 }
 
-// DiscardDeadLetter gives a dead letter up.
+// DiscardDeadLetter discards a dead letter.
 func (c *Client) DiscardDeadLetter(ctx context.Context, queue, job, reason string) (*cofferv1.DiscardDeadLetterResponse, error) {
 	return call(ctx, c, kindCommand, c.queue.DiscardDeadLetter, &cofferv1.DiscardDeadLetterRequest{Queue: queue, JobId: job, Reason: reason})
 }
 
-// SubmitFacts tells what happened, up to 100 facts, and gives one result each.
-// The same fact again is answered with its state now.
+// SubmitFacts submits up to 100 facts (events from external systems) and returns one result per fact. Submitting a
+// fact again returns its current state.
 func (c *Client) SubmitFacts(ctx context.Context, facts ...*cofferv1.NewFact) ([]*cofferv1.SubmitFactsResult, error) {
 	res, err := call(ctx, c, kindCommand, c.facts.SubmitFacts, &cofferv1.SubmitFactsRequest{Facts: facts})
 	if err != nil {
@@ -91,7 +90,7 @@ func (c *Client) SubmitFacts(ctx context.Context, facts ...*cofferv1.NewFact) ([
 	return res.GetResults(), nil
 }
 
-// GetFact reads one fact.
+// GetFact returns one fact.
 func (c *Client) GetFact(ctx context.Context, source, event string) (*cofferv1.Fact, error) {
 	res, err := call(ctx, c, kindRead, c.facts.GetFact, &cofferv1.GetFactRequest{Source: source, EventId: event})
 	if err != nil {
@@ -100,12 +99,12 @@ func (c *Client) GetFact(ctx context.Context, source, event string) (*cofferv1.F
 	return res.GetFact(), nil
 }
 
-// ListFacts reads one page of the tenant's facts.
+// ListFacts returns one page of the tenant's facts.
 func (c *Client) ListFacts(ctx context.Context, req *cofferv1.ListFactsRequest) (*cofferv1.ListFactsResponse, error) {
 	return call(ctx, c, kindRead, c.facts.ListFacts, req)
 }
 
-// RetryFact has the server judge a fact now, also one that is an exception.
+// RetryFact makes the server evaluate a fact now, even if the fact is an exception.
 func (c *Client) RetryFact(ctx context.Context, source, event string) (*cofferv1.Fact, error) {
 	res, err := call(ctx, c, kindCommand, c.facts.RetryFact, &cofferv1.RetryFactRequest{Source: source, EventId: event})
 	if err != nil {
@@ -114,7 +113,7 @@ func (c *Client) RetryFact(ctx context.Context, source, event string) (*cofferv1
 	return res.GetFact(), nil
 }
 
-// ResolveFact closes an exception that a person has settled.
+// ResolveFact closes a fact's exception after an operator has handled it.
 func (c *Client) ResolveFact(ctx context.Context, source, event, reason string) (*cofferv1.ResolveFactResponse, error) {
 	return call(ctx, c, kindCommand, c.facts.ResolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: reason})
 }

@@ -18,57 +18,52 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Handler does one job. Nil completes it; an error, or a panic, fails it, and it
-// comes again after its backoff. A job may come more than once: what the handler
-// does must be idempotent, as Coffer's commands are.
+// Handler processes one task. Returning nil completes the task. An error or a panic fails it, and it is retried after
+// its backoff. A task may be delivered more than once, so handlers must be idempotent, as Coffer's commands are.
 //
-// The context ends when the job's lease is lost (the cause is then
-// [ErrLeaseLost]), when its time is up, and when the worker stops and its grace
-// has passed ([ErrStopping]).
+// The context is cancelled when the lease is lost, when JobTime elapses, or when the worker is stopping and Grace has
+// elapsed. Its cause is then [ErrLeaseLost], [ErrJobTime] or [ErrStopping].
 type Handler func(ctx context.Context, job *cofferv1.QueueJob) error
 
-// Causes for which a handler's context ends.
+// Cancellation causes of a handler's context.
 var (
-	ErrLeaseLost = errors.New("the lease is lost: another worker may have the job")
+	ErrLeaseLost = errors.New("the lease is lost: another worker may have the task")
 	ErrStopping  = errors.New("the worker is stopping")
-	ErrJobTime   = errors.New("the job has used up its time")
+	ErrJobTime   = errors.New("the task exceeded its time limit")
 )
 
-// Permanent marks an error of a handler after which trying again is pointless:
-// the job becomes a dead letter at once.
+// Permanent marks a handler's error as not retryable. The task becomes a dead letter immediately.
 func Permanent(err error) error { return &permanentError{err} }
 
 type permanentError struct{ error }
 
-// Unwrap returns the error as it was.
+// Unwrap returns the underlying error.
 func (e *permanentError) Unwrap() error { return e.error }
 
-// WorkerConfig shapes a Worker.
+// WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	// Queue to work on, and the worker's name, for people.
+	// Queue is the queue to process. Name identifies the worker to operators.
 	Queue, Name string
-	// Concurrency is the most jobs done at once, 1 to 100.
+	// Concurrency is the maximum number of tasks processed at a time, 1 to 100.
 	Concurrency int
-	// Lease is how long a job stays the worker's without a heartbeat. It is
-	// extended each third of it while the handler runs.
+	// Lease is the lease duration. While the handler runs, the worker extends the lease every Lease/3.
 	Lease time.Duration
-	// JobTime bounds one handler call: a handler that hangs must not hold a job
-	// for ever.
+	// JobTime is the timeout of one handler call. It keeps a hung handler from holding a task forever.
 	JobTime time.Duration
-	// Grace is how long handlers may go on once the worker is to stop. Jobs
-	// that do not end in it are returned untried.
+	// Grace is how long handlers may keep running after Run's context is done. Unfinished tasks are then returned to
+	// the queue without counting an attempt.
 	Grace time.Duration
-	// Observe, if not nil, is told of each job that ended, with the handler's
-	// error or that of telling the server. It is called by many goroutines.
+	// Observe, if not nil, is called after each task with the error from the handler or from reporting the result. It
+	// is called concurrently.
 	Observe func(job *cofferv1.QueueJob, err error)
 }
 
-// DefaultWorkerConfig works on one job at a time.
+// DefaultWorkerConfig returns a configuration that processes one task at a time.
 func DefaultWorkerConfig(queue, name string) WorkerConfig {
 	return WorkerConfig{Queue: queue, Name: name, Concurrency: 1, Lease: work.DefaultLease, JobTime: 15 * time.Minute, Grace: 10 * time.Second}
 }
 
-// Validate names every field that is out of range.
+// Validate returns an error that lists every invalid field.
 func (c WorkerConfig) Validate() error {
 	var errs []error
 	if r := ledger.CheckID("queue", c.Queue); r != nil {
@@ -88,16 +83,14 @@ func (c WorkerConfig) Validate() error {
 }
 
 const (
-	// reportTime bounds telling the server how a job ended.
-	reportTime = 30 * time.Second
-	// firstReconnect and maxReconnect bound the backoff before a broken stream is
-	// opened again.
+	// reportTimeout bounds reporting a task's result to the server.
+	reportTimeout = 30 * time.Second
+	// firstReconnect and maxReconnect bound the backoff before reopening a broken stream.
 	firstReconnect = 100 * time.Millisecond
 	maxReconnect   = 5 * time.Second
 )
 
-// Worker does the jobs of one queue. Make it with NewWorker, run it once with
-// Run.
+// Worker processes the tasks of one queue. Create it with [NewWorker] and call [Worker.Run] once.
 type Worker struct {
 	client *Client
 	cfg    WorkerConfig
@@ -105,15 +98,15 @@ type Worker struct {
 
 	slots   chan struct{}
 	mu      sync.Mutex
-	running map[lease]bool // jobs that the server sent and that have not ended
+	running map[lease]bool // tasks received and not yet finished
 	wg      sync.WaitGroup
 }
 
-// lease names a job under one lease. A worker may have the same job twice: it lost the
-// first lease, and got the second before the first one's handler noticed.
+// lease identifies one lease on a task. A worker can hold the same task twice if it receives a new lease before the
+// first handler notices that its lease is lost.
 type lease struct{ job, token string }
 
-// NewWorker checks and wires; it starts nothing.
+// NewWorker validates cfg and returns a Worker. It does not start the worker.
 func NewWorker(c *Client, cfg WorkerConfig, h Handler) (*Worker, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("worker config: %w", err)
@@ -124,9 +117,8 @@ func NewWorker(c *Client, cfg WorkerConfig, h Handler) (*Worker, error) {
 	return &Worker{client: c, cfg: cfg, handle: h, running: map[lease]bool{}, slots: make(chan struct{}, cfg.Concurrency)}, nil
 }
 
-// Run does jobs until ctx ends, and returns nil once the last one has ended or
-// was returned. A stream that breaks is opened again, for as long as it takes;
-// a request that the server refuses for good ends Run with the reason.
+// Run processes tasks until ctx is done, and returns nil once every task has finished or been returned to the queue.
+// It reopens a broken stream indefinitely, but returns the error if the server rejects the request permanently.
 func (w *Worker) Run(ctx context.Context) error {
 	jobs, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
@@ -142,17 +134,17 @@ func (w *Worker) Run(ctx context.Context) error {
 	defer grace()
 	var err error
 	for failures := 0; ctx.Err() == nil; failures++ {
-		var lived bool
-		lived, err = w.stream(ctx, jobs)
+		var received bool
+		received, err = w.stream(ctx, jobs)
 		if ctx.Err() != nil {
 			err = nil
 			break
 		}
-		if err != nil && !judge(err, true).again {
-			err = judge(err, true).err
+		if err != nil && !classify(err, true).retry {
+			err = classify(err, true).err
 			break
 		}
-		if lived {
+		if received {
 			failures = 0
 		}
 		pause.For(ctx, pause.Backoff(firstReconnect, maxReconnect, failures))
@@ -162,9 +154,9 @@ func (w *Worker) Run(ctx context.Context) error {
 	return err
 }
 
-// stream opens one stream and starts the jobs that it brings. lived says that the server
-// sent something, if only that the stream is alive.
-func (w *Worker) stream(ctx, jobs context.Context) (lived bool, err error) {
+// stream opens one stream and starts the tasks that arrive on it. received reports whether any message arrived,
+// including a keepalive.
+func (w *Worker) stream(ctx, jobs context.Context) (received bool, err error) {
 	req := &cofferv1.WorkRequest{
 		Queue: w.cfg.Queue, Worker: w.cfg.Name, MaxJobs: uint32(w.cfg.Concurrency), Lease: durationpb.New(w.cfg.Lease), Held: w.held(),
 	}
@@ -176,16 +168,16 @@ func (w *Worker) stream(ctx, jobs context.Context) (lived bool, err error) {
 	for {
 		m, err := stream.Receive()
 		if err != nil {
-			return lived, err
+			return received, err
 		}
-		lived = true
+		received = true
 		if m.GetJob() != nil {
 			w.start(jobs, m.GetJob())
 		}
 	}
 }
 
-// held tells the server which leases the worker has already.
+// held returns the worker's current leases, to be reported to the server.
 func (w *Worker) held() []*cofferv1.HeldLease {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -198,15 +190,14 @@ func (w *Worker) held() []*cofferv1.HeldLease {
 	return out
 }
 
-// start runs a job in a goroutine of its own. The server sends no more than the
-// worker has room for, but may know before the worker that a job has ended: then
-// the next one waits for its place. Jobs beyond that are given back. A lease that
-// arrives twice is one job with one handler.
+// start runs a task in a new goroutine. The server respects the worker's concurrency but may learn first that a task
+// has finished, so up to Concurrency extra tasks wait for a slot. Any further tasks are returned to the queue. A
+// duplicate lease is ignored.
 func (w *Worker) start(ctx context.Context, job *cofferv1.QueueJob) {
 	l := lease{job.GetJobId(), job.GetLeaseToken()}
 	w.mu.Lock()
-	known, room := w.running[l], len(w.running) < 2*w.cfg.Concurrency
-	if room {
+	known, hasRoom := w.running[l], len(w.running) < 2*w.cfg.Concurrency
+	if hasRoom {
 		w.running[l] = true
 	}
 	w.mu.Unlock()
@@ -214,15 +205,15 @@ func (w *Worker) start(ctx context.Context, job *cofferv1.QueueJob) {
 		return
 	}
 	w.wg.Go(func() {
-		if !room {
-			w.giveBack(ctx, job)
+		if !hasRoom {
+			w.returnLease(ctx, job)
 			return
 		}
 		w.slots <- struct{}{}
-		err := w.do(ctx, job)
+		err := w.process(ctx, job)
 		<-w.slots
 		w.mu.Lock()
-		invariant.Check(w.running[l], "job %s ends that the worker does not have", l.job)
+		invariant.Check(w.running[l], "finished task %s is not registered as running", l.job)
 		delete(w.running, l)
 		w.mu.Unlock()
 		if w.cfg.Observe != nil {
@@ -231,26 +222,26 @@ func (w *Worker) start(ctx context.Context, job *cofferv1.QueueJob) {
 	})
 }
 
-// do runs the handler, extends the job's lease meanwhile, and tells the server how the
-// job ended. Its error is that of the handler or of telling the server.
-func (w *Worker) do(ctx context.Context, job *cofferv1.QueueJob) error {
+// process runs the handler while renewing the lease, and reports the result to the server. It returns the error from
+// the handler or from reporting.
+func (w *Worker) process(ctx context.Context, job *cofferv1.QueueJob) error {
 	jctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timer := time.AfterFunc(w.cfg.JobTime, func() { cancel(ErrJobTime) })
 	defer timer.Stop()
-	var keeper sync.WaitGroup
-	stopKeeper := make(chan struct{})
-	keeper.Go(func() { w.keep(jctx, job, stopKeeper, cancel) })
-	err := w.safely(jctx, job)
-	close(stopKeeper)
-	keeper.Wait()
+	var renewer sync.WaitGroup
+	stopRenewer := make(chan struct{})
+	renewer.Go(func() { w.renewLease(jctx, job, stopRenewer, cancel) })
+	err := w.callHandler(jctx, job)
+	close(stopRenewer)
+	renewer.Wait()
 	switch cause := context.Cause(jctx); {
 	case errors.Is(cause, ErrLeaseLost):
-		return ErrLeaseLost // somebody else's job by now: nothing to tell
+		return ErrLeaseLost // another worker owns the task, so do not report
 	case err == nil:
 		return w.report(ctx, job, nil)
 	case errors.Is(cause, ErrStopping):
-		w.giveBack(ctx, job)
+		w.returnLease(ctx, job)
 		return ErrStopping
 	case errors.Is(cause, ErrJobTime):
 		err = errors.Join(ErrJobTime, err)
@@ -261,8 +252,8 @@ func (w *Worker) do(ctx context.Context, job *cofferv1.QueueJob) error {
 	return err
 }
 
-// safely calls the handler; a panic is an error.
-func (w *Worker) safely(ctx context.Context, job *cofferv1.QueueJob) (err error) {
+// callHandler calls the handler and converts a panic into an error.
+func (w *Worker) callHandler(ctx context.Context, job *cofferv1.QueueJob) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
@@ -271,9 +262,8 @@ func (w *Worker) safely(ctx context.Context, job *cofferv1.QueueJob) (err error)
 	return w.handle(ctx, job)
 }
 
-// keep extends the lease while the handler runs. When it is lost, or could not
-// be extended until it ran out, the handler is told to stop.
-func (w *Worker) keep(ctx context.Context, job *cofferv1.QueueJob, stop <-chan struct{}, cancel context.CancelCauseFunc) {
+// renewLease extends the lease until stop is closed. It cancels the handler if the lease is lost or expires.
+func (w *Worker) renewLease(ctx context.Context, job *cofferv1.QueueJob, stop <-chan struct{}, cancel context.CancelCauseFunc) {
 	until := time.Now().Add(w.cfg.Lease)
 	tick := time.NewTicker(w.cfg.Lease / 3)
 	defer tick.Stop()
@@ -301,26 +291,25 @@ func (w *Worker) keep(ctx context.Context, job *cofferv1.QueueJob, stop <-chan s
 	}
 }
 
-// report completes or fails a job. A worker that is stopping still reports the results
-// that it has.
-func (w *Worker) report(ctx context.Context, job *cofferv1.QueueJob, failed error) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTime)
+// report completes or fails a task, even if the worker is stopping.
+func (w *Worker) report(ctx context.Context, job *cofferv1.QueueJob, handlerErr error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
-	if failed == nil {
+	if handlerErr == nil {
 		_, err := w.client.Complete(ctx, &cofferv1.CompleteRequest{Queue: job.GetQueue(), JobId: job.GetJobId(), LeaseToken: job.GetLeaseToken()})
 		return err
 	}
 	var p *permanentError
 	_, err := w.client.Fail(ctx, &cofferv1.FailRequest{
 		Queue: job.GetQueue(), JobId: job.GetJobId(), LeaseToken: job.GetLeaseToken(),
-		Error: ledger.Cut(failed.Error(), work.MaxError), Permanent: errors.As(failed, &p),
+		Error: ledger.Cut(handlerErr.Error(), work.MaxError), Permanent: errors.As(handlerErr, &p),
 	})
 	return err
 }
 
-// giveBack returns a lease. If that fails, the lease runs out.
-func (w *Worker) giveBack(ctx context.Context, job *cofferv1.QueueJob) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTime)
+// returnLease returns a task to its queue. Errors are ignored because the lease expires anyway.
+func (w *Worker) returnLease(ctx context.Context, job *cofferv1.QueueJob) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
 	_, _ = w.client.ReturnLease(ctx, &cofferv1.ReturnLeaseRequest{Queue: job.GetQueue(), JobId: job.GetJobId(), LeaseToken: job.GetLeaseToken()})
 }

@@ -23,8 +23,7 @@ func (s *noServer) RoundTrip(*http.Request) (*http.Response, error) {
 	return nil, &net.OpError{Op: "dial", Net: "tcp", Err: errors.New("connection refused")}
 }
 
-// A worker whose server is away comes back after a pause, also where its context ends
-// during that pause.
+// A worker backs off while the server is unreachable, including when its context ends during the backoff.
 func TestWorkerPausesUntilTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &noServer{}
@@ -40,14 +39,14 @@ func TestWorkerPausesUntilTheEnd(t *testing.T) {
 		if err := w.Run(ctx); err != nil || time.Since(start) != time.Minute {
 			t.Errorf("the worker ended after %s with %v, want 1m and no error", time.Since(start), err)
 		}
-		// From 100 ms the pauses double up to 5 s, each at least half as long.
+		// The backoff doubles from 100 ms to 5 s; jitter shortens it by at most half.
 		if n := s.dials.Load(); n < 15 || n > 35 {
 			t.Errorf("the worker tried %d times in a minute, want 15 to 35", n)
 		}
 	})
 }
 
-// A server that sends a lease twice has the job done once.
+// A lease that arrives twice runs the handler once.
 func TestLeaseThatArrivesTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := New("http://localhost:1", WithHTTPClient(&http.Client{Transport: &noServer{}}), WithMaxAttempts(1))

@@ -8,7 +8,7 @@ import (
 	"github.com/dbos-inc/dbos-transact-golang/dbos"
 )
 
-// Shop has the same workflow for DBOS:
+// Shop implements the checkout workflow for DBOS:
 //
 //	shop := &examples.Shop{Discount: …, Payment: …}
 //	dbos.RegisterWorkflow(ctx, shop.Checkout)
@@ -18,7 +18,7 @@ type Shop struct {
 	Payment  Payment
 }
 
-// Checkout holds the discount, takes the payment and spends the discount, or undoes all of it.
+// Checkout holds the discount, takes the payment and spends the discount. On failure it undoes all steps.
 func (s *Shop) Checkout(ctx dbos.Context, o Order) (string, error) {
 	step := func(name string, retries int, do func(context.Context, Order) error) error {
 		_, err := dbos.RunAsStep(ctx, func(ctx context.Context) (string, error) { return "done", do(ctx, o) },
@@ -26,7 +26,7 @@ func (s *Shop) Checkout(ctx dbos.Context, o Order) (string, error) {
 			dbos.WithStepRetryPredicate(func(err error) bool { return !Refused(err) }))
 		return err
 	}
-	// A step without an answer may have taken effect, so it is undone as well.
+	// A step that got no response may have taken effect, so it is undone too.
 	err := step("hold discount", 10, s.Discount.Hold)
 	if err != nil {
 		return "", errors.Join(err, step("give back discount", 1000, s.Discount.GiveBack))

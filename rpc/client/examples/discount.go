@@ -12,26 +12,26 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// Order is what a workflow takes through the shop.
+// Order is the input of the checkout workflow.
 type Order struct {
-	// ID is the key of all that is done for the order. It must not come from the run of a workflow:
-	// a second run of the same order would then get a second discount.
+	// ID is the idempotency key of all the order's operations. Do not derive it from the workflow run: a second run
+	// for the same order would get a second discount.
 	ID string
 	// DiscountMinor is in cents.
 	DiscountMinor int64
 }
 
-// Discount does to the ledger what an order needs. Each of its methods may be called again and
-// again: the same order gets the same answer, and one effect.
+// Discount performs an order's ledger operations. All methods are idempotent: repeating one for the same order
+// returns the same result and has no further effect.
 type Discount struct {
 	Coffer           *client.Client
 	Budget, Currency string
 }
 
-// benefit is the shop's name for what the customer gets.
+// benefit is the shop's benefit key for the discount.
 const benefit = "discount"
 
-// Hold keeps the discount for the order. Choose a ttl that is longer than the workflow takes.
+// Hold reserves the discount for the order. Choose a TTL longer than the workflow takes.
 func (d *Discount) Hold(ctx context.Context, o Order) error {
 	_, err := d.Coffer.Reserve(ctx, &cofferv1.ReserveRequest{
 		OrderId: o.ID, BenefitKey: benefit, Budget: d.Budget, AmountMinor: o.DiscountMinor, Currency: d.Currency, Ttl: durationpb.New(24 * time.Hour),
@@ -39,14 +39,14 @@ func (d *Discount) Hold(ctx context.Context, o Order) error {
 	return err
 }
 
-// Spend makes the discount final.
+// Spend commits the discount.
 func (d *Discount) Spend(ctx context.Context, o Order) error {
 	_, err := d.Coffer.Commit(ctx, &cofferv1.CommitRequest{OrderId: o.ID, BenefitKey: benefit, PaymentId: o.ID})
 	return err
 }
 
-// GiveBack undoes Hold and Spend, whatever became of them. Call it also where they gave no answer: a
-// release keeps a Hold or a Spend that is still under way from taking effect later.
+// GiveBack undoes Hold and Spend, whatever their outcome. Call it even if they got no response: the release prevents
+// a Hold or Spend that is still in flight from taking effect later.
 func (d *Discount) GiveBack(ctx context.Context, o Order) error {
 	_, err := d.Coffer.Release(ctx, &cofferv1.ReleaseRequest{OrderId: o.ID, BenefitKey: benefit})
 	var refused *client.Error
@@ -55,23 +55,23 @@ func (d *Discount) GiveBack(ctx context.Context, o Order) error {
 	}
 	spent := refused.Detail.GetSpent()
 	if spent == nil {
-		return nil // the hold has ended by itself
+		return nil // the hold has already ended
 	}
 	_, err = d.Coffer.RefundOrder(ctx, &cofferv1.ReverseRequest{OrderId: o.ID, BenefitKey: benefit, RefundId: o.ID, AmountMinor: spent.GetAmountMinor()})
 	return err
 }
 
-// ErrRefused is what a Payment says no with.
+// ErrRefused is the error that a Payment returns when it is declined.
 var ErrRefused = errors.New("refused")
 
-// Refused reports whether the ledger or the payment has said no, and would say so again. All other
-// errors leave open what happened: the workflow's engine has to call again, with the same order.
+// Refused reports whether err is a permanent rejection by the ledger or the payment. After any other error, the
+// workflow engine must retry with the same order.
 func Refused(err error) bool {
 	reason := client.ReasonOf(err)
 	return errors.Is(err, ErrRefused) || reason != "" && !reason.SendAgain() && !errors.Is(err, client.ErrOutcomeUnknown)
 }
 
-// Payment stands for the rest of your shop. It has to keep the same promises as Discount.
+// Payment represents the rest of your shop. It must give the same guarantees as Discount.
 type Payment interface {
 	Take(ctx context.Context, o Order) error
 	GiveBack(ctx context.Context, o Order) error

@@ -1,8 +1,6 @@
-// Package examples takes orders through a ledger and a payment, in workflows of Temporal and of
-// DBOS. It is a module of its own, so that nobody who uses Coffer gets either of them with it.
+// Package examples shows checkout workflows for Temporal and DBOS that use Coffer and a payment provider. It is a
+// separate module so that Coffer does not depend on either engine.
 //
-//	Discount   what a workflow does to the ledger: as it is a step of DBOS
-//	Activities the same as activities of Temporal
-//
-// README.md says what to copy, and why it is written so.
+// [Discount] holds the ledger operations, which DBOS uses directly as steps. [Activities] wraps them as Temporal
+// activities. README.md explains what to copy and why.
 package examples

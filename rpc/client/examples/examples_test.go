@@ -30,13 +30,13 @@ const (
 	discount = 1250
 )
 
-// till takes payments, but those of every third order. It keeps the promises of Payment.
-type till struct {
+// fakePayment implements Payment. It declines every third order.
+type fakePayment struct {
 	mu   sync.Mutex
 	paid map[string]bool
 }
 
-func (p *till) Take(_ context.Context, o Order) error {
+func (p *fakePayment) Take(_ context.Context, o Order) error {
 	if n := len(o.ID); o.ID[n-1]%3 == 0 {
 		return fmt.Errorf("the card of order %s is %w", o.ID, ErrRefused)
 	}
@@ -44,9 +44,9 @@ func (p *till) Take(_ context.Context, o Order) error {
 	return nil
 }
 
-func (p *till) GiveBack(_ context.Context, o Order) error { p.set(o, false); return nil }
+func (p *fakePayment) GiveBack(_ context.Context, o Order) error { p.set(o, false); return nil }
 
-func (p *till) set(o Order, paid bool) {
+func (p *fakePayment) set(o Order, paid bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.paid == nil {
@@ -55,10 +55,9 @@ func (p *till) set(o Order, paid bool) {
 	p.paid[o.ID] = paid
 }
 
-// coffer runs a ledger in this process, which loses requests and answers, and gives a shop's
-// discount on it, and a client for the test. That of the shop sends each call once, so that it is
-// the workflow that sends it again.
-func coffer(t *testing.T) (d *Discount, patient *client.Client) {
+// coffer starts an in-process ledger that loses requests and responses, and returns a Discount and a client for
+// assertions. The Discount's client does not retry, so retries come from the workflow.
+func coffer(t *testing.T) (d *Discount, retrying *client.Client) {
 	t.Helper()
 	cfg := node.DefaultConfig()
 	cfg.Listen, cfg.NodeID = "127.0.0.1:0", "test"
@@ -82,21 +81,21 @@ func coffer(t *testing.T) (d *Discount, patient *client.Client) {
 	case err := <-ended:
 		t.Fatal(err)
 	}
-	patient = client.New(url)
-	t.Cleanup(patient.Close)
-	if _, err := patient.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL"}); err != nil {
+	retrying = client.New(url)
+	t.Cleanup(retrying.Close)
+	if _, err := retrying.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := patient.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: "SPRING", Currency: "BRL", AmountMinor: orders * discount, IdempotencyKey: "f"}); err != nil {
+	if _, err := retrying.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: "SPRING", Currency: "BRL", AmountMinor: orders * discount, IdempotencyKey: "f"}); err != nil {
 		t.Fatal(err)
 	}
 	c := client.New(url, client.WithMaxAttempts(1), client.WithoutBatching())
 	t.Cleanup(c.Close)
-	return &Discount{Coffer: c, Budget: "SPRING", Currency: "BRL"}, patient
+	return &Discount{Coffer: c, Budget: "SPRING", Currency: "BRL"}, retrying
 }
 
-// agree compares the ledger with the till.
-func agree(t *testing.T, c *client.Client, p *till, failed int) {
+// checkConsistent compares the ledger with the payments.
+func checkConsistent(t *testing.T, c *client.Client, p *fakePayment, failed int) {
 	t.Helper()
 	paid := int64(0)
 	for _, is := range p.paid {
@@ -125,8 +124,8 @@ func each(do func(Order) error) (failed int) {
 
 func TestTemporal(t *testing.T) {
 	d, c := coffer(t)
-	p := &till{}
-	agree(t, c, p, each(func(o Order) error {
+	p := &fakePayment{}
+	checkConsistent(t, c, p, each(func(o Order) error {
 		var suite testsuite.WorkflowTestSuite
 		env := suite.NewTestWorkflowEnvironment()
 		env.SetTestTimeout(time.Minute)
@@ -138,7 +137,7 @@ func TestTemporal(t *testing.T) {
 
 func TestDBOS(t *testing.T) {
 	d, c := coffer(t)
-	p := &till{}
+	p := &fakePayment{}
 	ctx, err := dbos.NewContext(context.Background(), dbos.Config{AppName: "shop", DatabaseURL: "sqlite:" + filepath.Join(t.TempDir(), "dbos.db"), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
@@ -149,7 +148,7 @@ func TestDBOS(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer dbos.Shutdown(ctx, time.Minute)
-	agree(t, c, p, each(func(o Order) error {
+	checkConsistent(t, c, p, each(func(o Order) error {
 		h, err := dbos.RunWorkflow(ctx, shop.Checkout, o, dbos.WithWorkflowID(o.ID))
 		if err != nil {
 			return err
@@ -159,7 +158,7 @@ func TestDBOS(t *testing.T) {
 	}))
 }
 
-// What the ledger refuses is not tried again; what it does not answer is.
+// Rejections are not retried; lost responses are.
 func TestRefused(t *testing.T) {
 	d, _ := coffer(t)
 	err := d.Hold(t.Context(), Order{ID: strings.Repeat("x", 200), DiscountMinor: 1})

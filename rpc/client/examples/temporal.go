@@ -9,7 +9,7 @@ import (
 	"go.temporal.io/sdk/workflow"
 )
 
-// Activities are those of Discount and Payment for a worker of Temporal:
+// Activities exposes Discount and Payment as Temporal activities:
 //
 //	w.RegisterWorkflow(examples.Checkout)
 //	w.RegisterActivity(&examples.Activities{Discount: …, Payment: …})
@@ -18,43 +18,43 @@ type Activities struct {
 	Payment  Payment
 }
 
-// HoldDiscount keeps the discount for the order.
+// HoldDiscount reserves the discount for the order.
 func (a *Activities) HoldDiscount(ctx context.Context, o Order) error {
-	return final(a.Discount.Hold(ctx, o))
+	return markNonRetryable(a.Discount.Hold(ctx, o))
 }
 
-// SpendDiscount makes it final.
+// SpendDiscount commits the discount.
 func (a *Activities) SpendDiscount(ctx context.Context, o Order) error {
-	return final(a.Discount.Spend(ctx, o))
+	return markNonRetryable(a.Discount.Spend(ctx, o))
 }
 
-// GiveBackDiscount undoes both.
+// GiveBackDiscount undoes HoldDiscount and SpendDiscount.
 func (a *Activities) GiveBackDiscount(ctx context.Context, o Order) error {
-	return final(a.Discount.GiveBack(ctx, o))
+	return markNonRetryable(a.Discount.GiveBack(ctx, o))
 }
 
 // TakePayment charges the customer.
 func (a *Activities) TakePayment(ctx context.Context, o Order) error {
-	return final(a.Payment.Take(ctx, o))
+	return markNonRetryable(a.Payment.Take(ctx, o))
 }
 
-// GiveBackPayment undoes that.
+// GiveBackPayment undoes TakePayment.
 func (a *Activities) GiveBackPayment(ctx context.Context, o Order) error {
-	return final(a.Payment.GiveBack(ctx, o))
+	return markNonRetryable(a.Payment.GiveBack(ctx, o))
 }
 
-// final keeps Temporal from trying again what was refused.
-func final(err error) error {
+// markNonRetryable keeps Temporal from retrying a permanent rejection.
+func markNonRetryable(err error) error {
 	if !Refused(err) {
 		return err
 	}
 	return temporal.NewNonRetryableApplicationError(err.Error(), "refused", err)
 }
 
-// Checkout is a workflow of Temporal: hold the discount, take the payment, spend the discount, or
-// undo all of it.
+// Checkout is a Temporal workflow that holds the discount, takes the payment and spends the discount. On failure it
+// undoes all steps.
 func Checkout(ctx workflow.Context, o Order) (err error) {
-	var a *Activities // only its methods' names count here
+	var a *Activities // used only for its method names
 	run := func(ctx workflow.Context, activity any, attempts int32) error {
 		ctx = workflow.WithActivityOptions(ctx, workflow.ActivityOptions{
 			StartToCloseTimeout: 30 * time.Second,
@@ -62,15 +62,15 @@ func Checkout(ctx workflow.Context, o Order) (err error) {
 		})
 		return workflow.ExecuteActivity(ctx, activity, o).Get(ctx, nil)
 	}
-	// The way back is known before anything is sent: a try without an answer may have taken effect.
+	// Register each compensation before its step, because an attempt without a response may have taken effect.
 	var undo []any
 	defer func() {
 		if err == nil {
 			return
 		}
-		ctx, _ := workflow.NewDisconnectedContext(ctx) // also where the workflow was cancelled
+		ctx, _ := workflow.NewDisconnectedContext(ctx) // compensate even if the workflow was cancelled
 		for i := len(undo) - 1; i >= 0; i-- {
-			err = errors.Join(err, run(ctx, undo[i], 0)) // 0: until it works
+			err = errors.Join(err, run(ctx, undo[i], 0)) // 0 means unlimited attempts
 		}
 	}()
 	undo = append(undo, a.GiveBackDiscount)
