@@ -13,26 +13,26 @@ import (
 )
 
 type approvalCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	List    approvalList      `cmd:"" help:"List what waits for the approval of other people."`
-	Get     approvalGet       `cmd:"" help:"Show what a request asks for, and what was said of it."`
-	Approve approvalApprove   `cmd:"" help:"Agree to a request. With the last approval that it needs it takes effect."`
-	Reject  approvalReject    `cmd:"" help:"End a request, and say why."`
-	Policy  approvalPolicyCmd `cmd:"" help:"Say what needs approval."`
+	List    approvalList      `cmd:"" help:"List approval requests."`
+	Get     approvalGet       `cmd:"" help:"Show an approval request and its history."`
+	Approve approvalApprove   `cmd:"" help:"Approve a request. It takes effect with the last required approval."`
+	Reject  approvalReject    `cmd:"" help:"Reject a request with a reason."`
+	Policy  approvalPolicyCmd `cmd:"" help:"Configure which operations require approval."`
 }
 
 type approvalList struct {
-	State string `help:"Requests in this state: ${enum}." enum:"open,done,rejected,expired,all" default:"open" placeholder:"STATE"`
-	paged `embed:""`
+	State     string `help:"Only requests in this state: ${enum}." enum:"open,done,rejected,expired,all" default:"open" placeholder:"STATE"`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (approvalList) Help() string {
 	return "Examples:\n  coffer approval list\n  coffer approval list --state done"
 }
 
-// Run lists.
+// Run executes "coffer approval list".
 func (a *approvalList) Run(c *cli) error {
 	state := cofferv1.ApprovalState(cofferv1.ApprovalState_value["APPROVAL_STATE_"+enumName(a.State)])
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListApprovalsResponse, error) {
@@ -48,21 +48,21 @@ func (a *approvalList) Run(c *cli) error {
 		c.Printf("no such requests\n")
 		return nil
 	}
-	t := c.Table([]string{"request", "asks to", "amount", "asked by", "approved by", "state", "expires"}, "amount")
+	t := c.Table([]string{"request", "operation", "amount", "requested by", "approved by", "state", "expires"}, "amount")
 	for _, r := range res.GetApprovals() {
-		t.Row(r.GetApprovalId(), asksTo(r), approvalAmount(r, r.GetAmountMinor()), askedBy(r), approvedBy(r), terminal.Enum(r.GetState(), "APPROVAL_STATE_"), terminal.Clock(r.GetExpireTime()))
+		t.Row(r.GetApprovalId(), describeApproval(r), approvalAmount(r, r.GetAmountMinor()), requestedBy(r), approvedBy(r), terminal.Enum(r.GetState(), "APPROVAL_STATE_"), terminal.Clock(r.GetExpireTime()))
 	}
 	t.Print()
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
-// asksTo says in words what a request is for.
-func asksTo(r *cofferv1.Approval) string {
+// describeApproval returns a short description of the requested operation.
+func describeApproval(r *cofferv1.Approval) string {
 	op := strings.ToLower(strings.ReplaceAll(terminal.Enum(r.GetOperation(), "APPROVAL_OPERATION_"), "_", " "))
 	switch {
 	case r.GetPolicy() != nil:
-		return "change what needs approval"
+		return "change the approval policy"
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
 		return op + " " + cmp.Or(r.GetBudget(), r.GetId())
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
@@ -78,29 +78,29 @@ func approvalAmount(r *cofferv1.Approval, v int64) string {
 	return terminal.Money(v, r.GetCurrency())
 }
 
-func askedBy(r *cofferv1.Approval) string {
-	return cmp.Or(strings.Join(r.GetProposers(), ", "), "somebody unknown")
+func requestedBy(r *cofferv1.Approval) string {
+	return cmp.Or(strings.Join(r.GetProposers(), ", "), "unknown user")
 }
 
-// approvedBy says who has approved, of how many.
+// approvedBy formats the approval count and the approvers, as in "1 of 2 ana".
 func approvedBy(r *cofferv1.Approval) string {
 	return strings.TrimSpace(fmt.Sprintf("%d of %d %s", len(r.GetApprovers()), r.GetPeople(), strings.Join(r.GetApprovers(), ", ")))
 }
 
-// approvalName names a request.
+// approvalName is the argument that identifies an approval request.
 type approvalName struct {
-	Request string `arg:"" help:"Id of the request, as the refused command told it."`
+	Request string `arg:"" help:"Request ID, from the error of the command that requires approval."`
 }
 
 type approvalGet struct {
 	approvalName `embed:""`
-	watched      `embed:""`
+	watchFlag    `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (approvalGet) Help() string { return "Example:\n  coffer approval get 5f1c20b7a9e4d386" }
 
-// Run shows a request.
+// Run executes "coffer approval get".
 func (a *approvalGet) Run(c *cli) error {
 	r, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.Approval, error) { return s.GetApproval(ctx, a.Request) })
 	if err != nil {
@@ -109,10 +109,10 @@ func (a *approvalGet) Run(c *cli) error {
 	return c.showApproval(r, r)
 }
 
-// showApproval prints a request with its story, and how to go on.
-func (c *cli) showApproval(answer proto.Message, r *cofferv1.Approval) error {
+// showApproval prints a request, its history and, if it is still pending, the command that approves it.
+func (c *cli) showApproval(resp proto.Message, r *cofferv1.Approval) error {
 	if c.JSON {
-		return c.PrintMessage(answer)
+		return c.PrintMessage(resp)
 	}
 	t := c.Table([]string{"request", r.GetApprovalId()})
 	row := func(name, value string) {
@@ -120,10 +120,10 @@ func (c *cli) showApproval(answer proto.Message, r *cofferv1.Approval) error {
 			t.Row(name, value)
 		}
 	}
-	row("asks to", asksTo(r))
+	row("operation", describeApproval(r))
 	row("amount", approvalAmount(r, r.GetAmountMinor()))
 	if r.GetTotalMinor() != r.GetAmountMinor() {
-		row("with those before", approvalAmount(r, r.GetTotalMinor()))
+		row("cumulative amount", approvalAmount(r, r.GetTotalMinor()))
 	}
 	row("budget", r.GetBudget())
 	row("id", r.GetId())
@@ -133,12 +133,12 @@ func (c *cli) showApproval(answer proto.Message, r *cofferv1.Approval) error {
 		}
 	}
 	if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
-		row("rules", "none: nothing needs approval any more, but for what proposers ask for")
+		row("rules", "none: only requests from proposers will require approval")
 	}
 	for _, rule := range r.GetPolicy().GetRules() {
 		row("rule", ruleText(rule))
 	}
-	row("asked by", askedBy(r))
+	row("requested by", requestedBy(r))
 	row("approved by", approvedBy(r))
 	row("state", terminal.Enum(r.GetState(), "APPROVAL_STATE_"))
 	row("expires", terminal.Clock(r.GetExpireTime()))
@@ -153,38 +153,38 @@ func (c *cli) showApproval(answer proto.Message, r *cofferv1.Approval) error {
 			text += ": " + amount
 		}
 		if e.GetReason() != "" {
-			text += " (" + oneLine(e.GetReason()) + ")"
+			text += " (" + truncateLine(e.GetReason()) + ")"
 		}
 		c.Printf("%s  %s\n", terminal.Clock(e.GetTime()), text)
 	}
 	if s := r.GetState(); s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED {
-		c.Sayf("\nIf you agree: coffer approval approve %s --seen %d\n", r.GetApprovalId(), r.GetVersion())
+		c.Sayf("\nTo approve: coffer approval approve %s --seen %d\n", r.GetApprovalId(), r.GetVersion())
 	}
 	return nil
 }
 
-// approvalSeen says what somebody has looked at.
+// approvalSeen holds the version of the request that the user reviewed.
 type approvalSeen struct {
-	Seen uint64 `help:"Version of the request that you have looked at, as it was shown." required:"" placeholder:"VERSION" range:"1 or more"`
+	Seen uint64 `help:"Version of the request that you reviewed (see: coffer approval get)." required:"" placeholder:"VERSION" range:"1 or more"`
 }
 
 type approvalApprove struct {
 	approvalName `embed:""`
 	approvalSeen `embed:""`
-	Reason       string `help:"Why; it is kept with the request." placeholder:"TEXT"`
-	tried        `embed:""`
+	Reason       string `help:"Reason, stored with the request." placeholder:"TEXT"`
+	dryRunFlag   `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (approvalApprove) Help() string {
-	return `Who has asked for something, or changed it, cannot approve it, whichever token he shows.
+	return `Users cannot approve a request that they created or changed, even with a different token.
 
 Examples:
   coffer approval approve 5f1c20b7a9e4d386 --seen 1 --dry-run
   coffer approval approve 5f1c20b7a9e4d386 --seen 1 --reason 'the goods are back'`
 }
 
-// Run approves.
+// Run executes "coffer approval approve".
 func (a *approvalApprove) Run(c *cli) error {
 	if a.DryRun {
 		return c.withServer(func(ctx context.Context, s *server) error {
@@ -201,34 +201,34 @@ func (a *approvalApprove) Run(c *cli) error {
 		r := res.GetApproval()
 		switch by := strings.Join(r.GetApprovers(), ", "); {
 		case res.GetReplayed():
-			c.Printf("done before, by the approval of %s\n\n", cmp.Or(by, "nobody: it needed none"))
+			c.Printf("already done; approved by %s\n\n", cmp.Or(by, "nobody (no approval was required)"))
 		case r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_DONE:
 			c.Printf("approved and done\n\n")
 		default:
-			c.Printf("approved; it waits for %s more\n\n", terminal.Count(int64(r.GetPeople())-int64(len(r.GetApprovers())), "approval"))
+			c.Printf("approved; still requires %s\n\n", terminal.Count(int64(r.GetPeople())-int64(len(r.GetApprovers())), "approval"))
 		}
 	}
 	err = c.showApproval(res, res.GetApproval())
-	c.confirmations(res.GetRegions())
+	c.printConfirmations(res.GetRegions())
 	return err
 }
 
 type approvalReject struct {
 	approvalName `embed:""`
 	approvalSeen `embed:""`
-	Reason       string `help:"Why; whoever asked is told." required:"" placeholder:"TEXT"`
+	Reason       string `help:"Reason, shown to the requester." required:"" placeholder:"TEXT"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (approvalReject) Help() string {
-	return `The same command stays refused until the request has expired. Another amount is another
-request. Who has asked for something can take it back in this way.
+	return `The same command is rejected until the request expires. A different amount creates a new
+request. Requesters can use this command to withdraw their own requests.
 
 Example:
   coffer approval reject 5f1c20b7a9e4d386 --seen 1 --reason 'there is no receipt'`
 }
 
-// Run rejects.
+// Run executes "coffer approval reject".
 func (a *approvalReject) Run(c *cli) error {
 	r, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.Approval, error) {
 		return s.Reject(ctx, a.Request, a.Seen, a.Reason)

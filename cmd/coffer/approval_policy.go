@@ -16,18 +16,18 @@ import (
 
 type approvalPolicyCmd struct {
 	Get    policyGet    `cmd:"" help:"List the rules."`
-	Set    policySet    `cmd:"" help:"Make rules, or change them."`
+	Set    policySet    `cmd:"" help:"Create or replace rules."`
 	Remove policyRemove `cmd:"" help:"Remove rules."`
 }
 
 type policyGet struct {
-	watched `embed:""`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (policyGet) Help() string { return "Example:\n  coffer approval policy get" }
 
-// Run lists the rules.
+// Run executes "coffer approval policy get".
 func (policyGet) Run(c *cli) error {
 	p, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ApprovalPolicy, error) {
 		return s.GetApprovalPolicy(ctx)
@@ -43,7 +43,7 @@ func (c *cli) showPolicy(p *cofferv1.ApprovalPolicy) error {
 		return c.PrintMessage(p)
 	}
 	if len(p.GetRules()) == 0 {
-		c.Printf("nothing needs approval, but for what proposers ask for\n")
+		c.Printf("no rules: only requests from proposers require approval\n")
 		return nil
 	}
 	for _, r := range p.GetRules() {
@@ -52,9 +52,9 @@ func (c *cli) showPolicy(p *cofferv1.ApprovalPolicy) error {
 	return nil
 }
 
-// ruleText is a rule in words.
+// ruleText formats an approval rule as one line.
 func ruleText(r *cofferv1.ApprovalRule) string {
-	text := operationWord(r.GetOperation())
+	text := operationName(r.GetOperation())
 	if r.GetAboveMinor() > 0 {
 		text += " above " + terminal.Money(r.GetAboveMinor(), r.GetCurrency())
 	} else if r.GetCurrency() != "" {
@@ -64,40 +64,41 @@ func ruleText(r *cofferv1.ApprovalRule) string {
 		cmp.Or(strings.Join(r.GetRoles(), " or "), "approver or operator"), r.GetValid().AsDuration())
 }
 
-func operationWord(op cofferv1.ApprovalOperation) string {
+func operationName(op cofferv1.ApprovalOperation) string {
 	return strings.ToLower(strings.ReplaceAll(terminal.Enum(op, "APPROVAL_OPERATION_"), "_", "-"))
 }
 
-// ruled are kinds of commands.
-type ruled struct {
-	Operation []string `arg:"" help:"refund, undo-refund, reclaim, job-refund, fund, defund, update, reshard, unfreeze, close, acknowledge (a broken ledger), limit, channel (of payments) or settle-payment; several may be given." enum:"refund,undo-refund,reclaim,job-refund,fund,defund,update,reshard,unfreeze,close,acknowledge,limit,channel,settle-payment"`
+// operationArgs holds the operations that a rule applies to.
+type operationArgs struct {
+	Operation []string `arg:"" help:"One or more of: refund, undo-refund, reclaim, job-refund, fund, defund, update, reshard, unfreeze, close, acknowledge (a corrupt ledger), limit, channel (payment channel settings), settle-payment." enum:"refund,undo-refund,reclaim,job-refund,fund,defund,update,reshard,unfreeze,close,acknowledge,limit,channel,settle-payment"`
 }
 
 type policySet struct {
-	ruled    `embed:""`
-	Above    string        `help:"Largest amount that needs no approval, in major units. All refunds of a benefit count together." type:"decimal" placeholder:"100.00" range:"0 or more"`
-	Currency string        `help:"Currency that the rules are for (default: any)." placeholder:"BRL"`
-	People   uint32        `help:"How many have to approve." default:"1" range:"1 to 8"`
-	Valid    time.Duration `help:"How long a request is good, with its approvals." default:"72h" range:"1m to 2160h"`
-	Role     []string      `help:"Roles of those who may approve, approver or operator (default: both)." placeholder:"ROLE"`
+	operationArgs `embed:""`
+	Above         string        `help:"Largest amount that requires no approval, in major units. Refunds of one benefit are added together." type:"decimal" placeholder:"100.00" range:"0 or more"`
+	Currency      string        `help:"Currency that the rules apply to (default: any)." placeholder:"BRL"`
+	People        uint32        `help:"Number of approvals required." default:"1" range:"1 to 8"`
+	Valid         time.Duration `help:"How long a request and its approvals remain valid." default:"72h" range:"1m to 2160h"`
+	Role          []string      `help:"Role that may approve: approver or operator (default: both)." placeholder:"ROLE"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (policySet) Help() string {
-	return `A rule takes the place of the one for the same kind of command and currency. Once there
-are rules, changing them needs approval as well, by as many people as the strictest asks for.
+	return `A rule replaces the existing rule for the same operation and currency. Once any rule exists,
+changing the policy also requires approval, from as many people as the strictest rule
+requires.
 
 Examples:
   coffer approval policy set refund --above 100.00 --currency BRL
   coffer approval policy set fund defund close --people 2`
 }
 
-// Run changes rules.
+// Run executes "coffer approval policy set".
 func (p *policySet) Run(c *cli) error {
 	above := int64(0)
 	if p.Above != "" {
 		if p.Currency == "" {
-			return usagef("--above %s is money of no currency (give --currency)", p.Above)
+			return usagef("--above %s requires --currency", p.Above)
 		}
 		var err error
 		if above, err = terminal.ParseMajor("--above", p.Above, p.Currency); err != nil {
@@ -120,14 +121,14 @@ func (p *policySet) Run(c *cli) error {
 	})
 }
 
-func (r *ruled) operations() (ops []cofferv1.ApprovalOperation) {
+func (r *operationArgs) operations() (ops []cofferv1.ApprovalOperation) {
 	for _, name := range r.Operation {
 		ops = append(ops, cofferv1.ApprovalOperation(cofferv1.ApprovalOperation_value["APPROVAL_OPERATION_"+enumName(name)]))
 	}
 	return ops
 }
 
-// changePolicy reads the rules, changes them and shows what is in force.
+// changePolicy fetches the rules, applies change, saves them and prints the resulting policy.
 func (c *cli) changePolicy(change func([]*cofferv1.ApprovalRule) []*cofferv1.ApprovalRule) error {
 	p, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ApprovalPolicy, error) {
 		p, err := s.GetApprovalPolicy(ctx)
@@ -143,13 +144,13 @@ func (c *cli) changePolicy(change func([]*cofferv1.ApprovalRule) []*cofferv1.App
 }
 
 type policyRemove struct {
-	ruled `embed:""`
+	operationArgs `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (policyRemove) Help() string { return "Example:\n  coffer approval policy remove fund" }
 
-// Run removes rules.
+// Run executes "coffer approval policy remove".
 func (p *policyRemove) Run(c *cli) error {
 	return c.changePolicy(func(rules []*cofferv1.ApprovalRule) []*cofferv1.ApprovalRule {
 		return slices.DeleteFunc(rules, func(r *cofferv1.ApprovalRule) bool { return slices.Contains(p.operations(), r.GetOperation()) })

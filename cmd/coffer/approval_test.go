@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// An assistant proposes a refund, and a person approves it, from the command line.
+// A proposer requests a refund and an approver approves it, both through the CLI.
 func TestApprovals(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	assistant := newToken(t, file, "assistant", "shop", "proposer")
@@ -17,10 +17,10 @@ func TestApprovals(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + file})
 	s.may(t, ana, "budget", "create", "SPRING", "--currency", "BRL")
 	s.may(t, ana, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k")
-	contains(t, s.may(t, ana, "approval", "policy", "get"), "nothing needs approval")
+	contains(t, s.may(t, ana, "approval", "policy", "get"), "no rules: only requests from proposers require approval")
 	contains(t, s.may(t, ana, "approval", "policy", "set", "refund", "--above", "100.00", "--currency", "BRL"), "refund above 100.00 BRL: 1 approval (approver or operator), within 72h0m0s")
 	s.mayNot(t, ana, "APPROVAL_REQUIRED: request policy waits", "approval", "policy", "remove", "refund")
-	contains(t, s.may(t, ben, "approval", "get", "policy"), "nothing needs approval any more")
+	contains(t, s.may(t, ben, "approval", "get", "policy"), "none: only requests from proposers will require approval")
 	contains(t, s.may(t, ben, "approval", "reject", "policy", "--seen", "1", "--reason", "we agreed on it"), "REJECTED", "rejected by ben (we agreed on it)")
 
 	s.may(t, ana, "order", "reserve", "o-1", "coupon", "--budget", "SPRING", "--amount", "250.00")
@@ -34,8 +34,8 @@ func TestApprovals(t *testing.T) {
 	contains(t, s.may(t, ben, "approval", "get", id), "r-1", "asked by assistant: 12.50 BRL", "coffer approval approve "+id+" --seen 1")
 	s.mayNot(t, assistant, "PERMISSION_DENIED", "approval", "approve", id, "--seen", "1")
 	contains(t, s.may(t, ben, "approval", "approve", id, "--seen", "1", "--reason", "it is back"), "approved and done", "approved by ben: 12.50 BRL (it is back)")
-	contains(t, s.may(t, phone, "approval", "approve", id, "--seen", "1"), "done before, by the approval of ben")
-	contains(t, s.may(t, assistant, refund...), "done before")
+	contains(t, s.may(t, phone, "approval", "approve", id, "--seen", "1"), "already done; approved by ben")
+	contains(t, s.may(t, assistant, refund...), "already done")
 
 	refund[7] = "200.00"
 	refund[5] = "r-2"
@@ -43,12 +43,12 @@ func TestApprovals(t *testing.T) {
 	_, id, _ = strings.Cut(errs, "coffer approval get ")
 	id, _, _ = strings.Cut(id, ")")
 	s.mayNot(t, phone, "PERMISSION_DENIED: person ana asked for it, or changed it, with this token or another one (allowed: another person than ana)", "approval", "approve", id, "--seen", "1")
-	contains(t, s.may(t, ben, "approval", "get", id), "with those before", "212.50 BRL")
+	contains(t, s.may(t, ben, "approval", "get", id), "cumulative amount", "212.50 BRL")
 	contains(t, s.may(t, ben, "approval", "list", "--state", "done", "--json"), `"state":"APPROVAL_STATE_DONE"`)
 }
 
-// S34: a refund waits for approval whether it is typed or comes in a channel's statement. "coffer import" only reserves
-// and commits.
+// S34: a refund requires approval whether it is entered by hand or imported from a statement. "coffer import" only
+// reserves and commits.
 func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
 	tokens, statement := filepath.Join(t.TempDir(), "tokens.yaml"), filepath.Join(t.TempDir(), "march.csv")
 	ana := newToken(t, tokens, "ana", "shop", "operator")

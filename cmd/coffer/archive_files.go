@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// archiveFiles opens the place of an archive's files.
+// archiveFiles opens the archive at a directory or S3 URL.
 func (c *cli) archiveFiles(where string) (*files.Files, error) {
 	return files.New(where, func(name string) string {
 		v, _ := c.getenv(name)
@@ -20,12 +20,12 @@ func (c *cli) archiveFiles(where string) (*files.Files, error) {
 	})
 }
 
-// inFiles is where the files of an archive are.
-type inFiles struct {
-	Files string `help:"Where the files are: a folder, or s3://BUCKET/PREFIX (env COFFER_ARCHIVE_FILES)." required:"" placeholder:"PLACE" empty:"name the place that archive.files has"`
+// archiveFlag holds the location of an archive.
+type archiveFlag struct {
+	Files string `help:"Archive location: a directory or s3://BUCKET/PREFIX (env COFFER_ARCHIVE_FILES)." required:"" placeholder:"PLACE" empty:"name the location that archive.files is set to"`
 }
 
-func (f *inFiles) open(c *cli) (*files.Files, error) {
+func (f *archiveFlag) open(c *cli) (*files.Files, error) {
 	all, err := c.archiveFiles(f.Files)
 	if err != nil {
 		return nil, usageError{err}
@@ -33,8 +33,8 @@ func (f *inFiles) open(c *cli) (*files.Files, error) {
 	return all, nil
 }
 
-// fileLine is a file for programs.
-type fileLine struct {
+// archiveFileJSON is the JSON output for one archive file.
+type archiveFileJSON struct {
 	Name    string    `json:"name"`
 	Tenant  string    `json:"tenant"`
 	Budget  string    `json:"budget"`
@@ -47,36 +47,36 @@ type fileLine struct {
 }
 
 type archiveList struct {
-	inFiles `embed:""`
+	archiveFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (archiveList) Help() string {
-	return `Reads what each file says of itself, without a server. All entries of a file were made
-before its time.
+	return `Reads the metadata of each file, without a server. All entries in a file were created before
+the time shown.
 
 Examples:
   coffer archive list --files /var/lib/coffer/archive
   coffer archive list --files s3://ledger/archive --json`
 }
 
-// Run lists.
+// Run executes "coffer archive list".
 func (a *archiveList) Run(c *cli) error {
-	in, err := a.open(c)
+	arch, err := a.open(c)
 	if err != nil {
 		return err
 	}
-	out := []fileLine{}
-	for f, err := range in.List(c.ctx) {
+	out := []archiveFileJSON{}
+	for f, err := range arch.List(c.ctx) {
 		if err != nil {
 			return err
 		}
-		out = append(out, fileLine{Name: f.Name, Tenant: f.Budget.Tenant, Budget: f.Budget.String(), Entries: f.Entries, Until: f.Until, Bytes: f.Size})
+		out = append(out, archiveFileJSON{Name: f.Name, Tenant: f.Budget.Tenant, Budget: f.Budget.String(), Entries: f.Entries, Until: f.Until, Bytes: f.Size})
 	}
 	if c.JSON {
 		return c.PrintJSON(map[string]any{"files": out})
 	}
-	t := c.Table([]string{"file", "tenant", "budget", "entries", "made before", "size"}, "entries", "size")
+	t := c.Table([]string{"file", "tenant", "budget", "entries", "created before", "size"}, "entries", "size")
 	for _, f := range out {
 		t.Row(f.Name, f.Tenant, f.Budget, f.Entries, terminal.Clock(timestamppb.New(f.Until)), terminal.Bytes(f.Bytes))
 	}
@@ -85,27 +85,28 @@ func (a *archiveList) Run(c *cli) error {
 }
 
 type archiveVerify struct {
-	File    string `arg:"" optional:"" help:"Only this file, as the list names it."`
-	Digest  string `help:"The file's SHA-256, as the budget's CHECKPOINT entry has it." placeholder:"HEX"`
-	inFiles `embed:""`
+	File        string `arg:"" optional:"" help:"Verify only this file, named as in coffer archive list."`
+	Digest      string `help:"Expected SHA-256 of the file, from the budget's CHECKPOINT entry." placeholder:"HEX"`
+	archiveFlag `embed:""`
 }
 
-// Check refuses a digest that belongs to no file.
+// Check rejects --digest without a file name.
 func (a *archiveVerify) Check(map[string]bool) error {
 	if a.Digest != "" && a.File == "" {
-		return idleFlag("digest", "with the name of a file")
+		return unusedFlagError("digest", "with a file name")
 	}
 	return nil
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (archiveVerify) Help() string {
-	return `Proves files without a server: that the blocks follow each other by their hashes and their
-entries add up, and that the columns say what the blocks do. Of all files it also proves
-that each goes on where the one before it ends, and that each is the one that a later file
-names. The last file of a budget is named by the ledger alone: "coffer ledger entries BUDGET"
-shows its digest behind the last colon of the last CHECKPOINT's cause. With the digest, one
-changed byte is found.
+	return `Verifies, without a server, that the blocks form a hash chain, that their entries add up,
+and that the columns match the blocks. Without a file name it also verifies that each file
+starts where the previous one ends and matches the digest recorded in a later file.
+
+Only the ledger records the digest of a budget's last file: in "coffer ledger entries
+BUDGET" it follows the last colon in the cause of the last CHECKPOINT. Pass it as --digest
+to detect any changed byte.
 
 Examples:
   coffer archive verify --files /var/lib/coffer/archive
@@ -113,13 +114,13 @@ Examples:
     --digest 2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae`
 }
 
-// Run verifies.
+// Run executes "coffer archive verify".
 func (a *archiveVerify) Run(c *cli) error {
-	in, err := a.open(c)
+	arch, err := a.open(c)
 	if err != nil {
 		return err
 	}
-	a.File = strings.TrimSuffix(a.File, ".parquet") // as a shell completes it
+	a.File = strings.TrimSuffix(a.File, ".parquet") // shell completion adds the suffix
 	var all []files.Seen
 	progress := c.Progress()
 	if a.File != "" {
@@ -132,22 +133,22 @@ func (a *archiveVerify) Run(c *cli) error {
 			digest = [32]byte(raw)
 		}
 		one := files.Seen{Name: a.File}
-		one.Checked, one.Fault = in.Check(c.ctx, a.File, digest)
+		one.Checked, one.Fault = arch.Check(c.ctx, a.File, digest)
 		all = append(all, one)
-	} else if all, err = in.CheckAll(c.ctx, func(name string) { progress(name, 0) }); err != nil {
+	} else if all, err = arch.CheckAll(c.ctx, func(name string) { progress(name, 0) }); err != nil {
 		return err
 	}
 	progress("", 0)
-	return c.verified(all)
+	return c.printVerified(all)
 }
 
-// verified prints what files prove.
-func (c *cli) verified(all []files.Seen) error {
-	out, ok := make([]fileLine, len(all)), true
+// printVerified prints the result for each file and returns errFailed if any file is invalid.
+func (c *cli) printVerified(all []files.Seen) error {
+	out, ok := make([]archiveFileJSON, len(all)), true
 	t := c.Table([]string{"file", "entries", "orders", "size", "SHA-256", "verdict"}, "entries", "orders", "size")
 	for i := range all {
 		f := &all[i]
-		out[i] = fileLine{Name: f.Name, Entries: f.Entries, Orders: f.Orders, Bytes: f.Size, Digest: hex.EncodeToString(f.Digest[:])}
+		out[i] = archiveFileJSON{Name: f.Name, Entries: f.Entries, Orders: f.Orders, Bytes: f.Size, Digest: hex.EncodeToString(f.Digest[:])}
 		if f.Header != nil {
 			out[i].Tenant, out[i].Budget, out[i].Until = f.Budget.Tenant, f.Budget.String(), f.Until
 		}
@@ -176,28 +177,28 @@ func (c *cli) verified(all []files.Seen) error {
 }
 
 type archiveRead struct {
-	Order   string `arg:"" help:"Order id."`
-	Tenant  string `help:"Tenant (default: ${default}, env COFFER_TENANT)." default:"default" placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
-	inFiles `embed:""`
+	Order       string `arg:"" help:"Order ID."`
+	Tenant      string `help:"Tenant (default: ${default}, env COFFER_TENANT)." default:"default" placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
+	archiveFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (archiveRead) Help() string {
-	return `Shows an order that has left the store as "coffer order explain" does, without a server. A
-server whose archive.files is set finds it there, too.
+	return `Shows an archived order in the format of "coffer order explain", without a server. A server
+with archive.files set also finds archived orders.
 
 Examples:
   coffer archive read o-1001 --files /var/lib/coffer/archive
   coffer archive read o-1001 --files s3://ledger/archive --tenant acme`
 }
 
-// Run shows an order.
+// Run executes "coffer archive read".
 func (a *archiveRead) Run(c *cli) error {
-	in, err := a.open(c)
+	arch, err := a.open(c)
 	if err != nil {
 		return err
 	}
-	ex, err := in.Explain(c.ctx, a.Tenant, a.Order)
+	ex, err := arch.Explain(c.ctx, a.Tenant, a.Order)
 	if err != nil {
 		return err
 	}
@@ -205,6 +206,6 @@ func (a *archiveRead) Run(c *cli) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	c.explanation(res)
+	c.printExplanation(res)
 	return nil
 }

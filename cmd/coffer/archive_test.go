@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/files"
 )
 
-// Files of the archive are listed, proved and read without a server. One that was changed is named.
+// Archive files can be listed, verified and read without a server, and a modified file is reported.
 func TestArchiveCommands(t *testing.T) {
 	dir := t.TempDir()
 	in, err := files.New(dir, nil)
@@ -60,7 +60,7 @@ func TestArchiveCommands(t *testing.T) {
 	contains(t, out, name+": the file was changed: its SHA-256 is ")
 }
 
-// A node takes the place that its configuration names.
+// A node uses the archive location from its configuration.
 func TestServeWithArchive(t *testing.T) {
 	s := serveEnv(t, filepath.Join(t.TempDir(), "store"), []string{"COFFER_ARCHIVE_FILES=" + t.TempDir()})
 	if out := s.cli(t, "archive", "plan"); strings.Contains(out, "is not set") {

@@ -13,26 +13,25 @@ import (
 )
 
 type auditCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Store   string `help:"Audit this store, which no server may have open, instead of a server." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
-	Verbose bool   `help:"Print what each check proves, not only that of checks with problems."`
+	Store   string `help:"Audit this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
+	Verbose bool   `help:"Print the invariant of every check, not only of failed ones."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (auditCmd) Help() string {
-	return `Checks every invariant over all tenants and prints what each check looked at.
-The last line is "audit: ok" or "audit: FAILED"; then the exit code is 1. A store
-is opened read-only. --verbose says what each check proves. It takes as long as
-the ledger is large: --timeout does not bound it.
+	return `Checks every invariant across all tenants and prints how many items each check examined. The
+last line is "audit: ok", or "audit: FAILED" with exit code 1. --store opens the store
+read-only. --verbose prints the invariant of each check. The run time grows with the ledger,
+so --timeout does not apply.
 
 Examples:
   coffer audit
   coffer audit --store embedded:/var/lib/coffer/store`
 }
 
-// Run audits. An audit takes as long as the ledger is large, so --timeout does
-// not bound it.
+// Run audits the ledger. The run time grows with the ledger, so --timeout does not apply.
 func (a *auditCmd) Run(c *cli) error {
 	report, err := a.audit(c)
 	if err != nil {
@@ -84,8 +83,7 @@ func (c *cli) auditStore(where string) (report *cofferv1.AuditReport, err error)
 	return offlineReport(r), nil
 }
 
-// offlineReport gives a report the form it has over the wire, so that both
-// are printed alike.
+// offlineReport converts a local report to its API form, so that one function prints both.
 func offlineReport(r *audit.Report) *cofferv1.AuditReport {
 	out := &cofferv1.AuditReport{
 		Ok: r.OK(), Budgets: r.Budgets, Buckets: r.Buckets, Blocks: r.Blocks, Entries: r.Entries,
@@ -103,7 +101,7 @@ func offlineReport(r *audit.Report) *cofferv1.AuditReport {
 	return out
 }
 
-// auditJSON is the report for programs, its verdict in one word first.
+// auditJSON returns the JSON output: a one-word verdict and the full report.
 func auditJSON(r *cofferv1.AuditReport) map[string]any {
 	raw, err := client.JSON().Marshal(r)
 	if err != nil {
@@ -112,14 +110,13 @@ func auditJSON(r *cofferv1.AuditReport) map[string]any {
 	return map[string]any{"audit": terminal.Verdict(r.Ok), "report": json.RawMessage(raw)}
 }
 
-// auditTable prints a report. What a check proves is said where it has
-// problems, and everywhere if verbose.
+// auditTable prints a report. It includes the invariant of each failed check, or of every check if verbose is set.
 func (c *cli) auditTable(r *cofferv1.AuditReport, verbose bool) {
 	t := c.Table([]string{"check", "checked", "problems", "what must hold"}, "checked", "problems")
 	for _, k := range r.Checks {
 		statement := ""
 		if verbose || k.Problems > 0 {
-			statement = c.Named(k.Statement) // some name a remedy
+			statement = c.Named(k.Statement) // some statements suggest a command
 		}
 		t.Row(k.Name, k.Checked, k.Problems, statement)
 	}
@@ -146,7 +143,7 @@ func (c *cli) auditTable(r *cofferv1.AuditReport, verbose bool) {
 	c.verdict("audit", r.Ok)
 }
 
-// verdict is the last line of what checks something.
-func (c *cli) verdict(of string, ok bool) {
-	c.Printf("%s: %s\n", of, c.Toned(terminal.Verdict(ok)))
+// verdict prints the final line of a check, such as "audit: ok".
+func (c *cli) verdict(subject string, ok bool) {
+	c.Printf("%s: %s\n", subject, c.Toned(terminal.Verdict(ok)))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// fdbScript runs .ci/fdb, and gives what it prints.
+// fdbScript runs .ci/fdb and returns its output.
 func fdbScript(t *testing.T, args ...string) string {
 	t.Helper()
 	cmd := exec.Command("../../.ci/fdb", args...)
@@ -23,15 +23,15 @@ func fdbScript(t *testing.T, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// clusterFolder is a folder for a cluster that ends with the test.
+// clusterFolder returns a directory for a cluster that is stopped when the test ends.
 func clusterFolder(t *testing.T) string {
 	dir := t.TempDir()
 	t.Cleanup(func() { fdbScript(t, "stop", dir) })
 	return dir
 }
 
-// The steps of deploy/OPERATING-FDB.md: FoundationDB's own tools copy a cluster under load, and fill another one from the copy.
-// Its ledger adds up, and who had read events goes on there.
+// This test follows deploy/OPERATING-FDB.md: FoundationDB's tools back up a cluster under load and restore it into
+// another. The restored ledger must pass the audit, and subscribers must be able to resume.
 func TestBackupOfACluster(t *testing.T) {
 	if why := fdbScript(t, "why", "backup"); why != "" {
 		t.Skip(strings.ReplaceAll(why, "\n", "; "))
@@ -56,5 +56,5 @@ func TestBackupOfACluster(t *testing.T) {
 	contains(t, must(t, "store", "incarnation", "--store", restored, "--next"), "raised from 1 to ")
 	checkAudit(t, must(t, "audit", "--store", restored))
 	contains(t, must(t, "store", "check", "--store", restored), "store: ok\n")
-	f.goesOn(t, restored, before)
+	f.resumeOn(t, restored, before)
 }

@@ -17,40 +17,40 @@ import (
 )
 
 type benchCmd struct {
-	Run     benchRun     `cmd:"" default:"withargs" help:"Run one workload at one target."`
+	Run     benchRun     `cmd:"" default:"withargs" help:"Run one workload against one target."`
 	Compare benchCompare `cmd:"" help:"Run several targets in turn and print ratios."`
-	Model   benchModel   `cmd:"" help:"Say what to expect of a budget in several regions."`
+	Model   benchModel   `cmd:"" help:"Estimate the performance of a multi-region budget."`
 	List    benchList    `cmd:"" help:"List workloads and targets."`
 }
 
-// benchLoad are the flags of the load.
+// benchLoad holds the flags that describe the load.
 type benchLoad struct {
 	Workload   string        `help:"Workload (see: coffer bench list)." default:"hot" placeholder:"NAME"`
-	Rate       string        `help:"Tasks that become due in a second; max: callers who send as soon as they have their answer; 50%: a share of what max reaches." default:"max"`
-	Arrivals   string        `help:"Arrivals at a rate: poisson or constant." default:"poisson"`
-	Callers    int           `help:"Callers at --rate max; otherwise the most tasks in work at once (default 64, with a rate 4096)." placeholder:"N"`
-	Warmup     time.Duration `help:"Time driven before anything counts." default:"2s"`
-	Duration   time.Duration `help:"Time that counts." default:"10s"`
-	Tasks      int           `help:"End after so many tasks, all of which count; --duration bounds them still." placeholder:"N"`
-	Seed       uint64        `help:"Seed of the orders: the same seed makes the same orders." default:"1"`
-	Batch      int           `help:"Commands in one call of the workload batch." default:"100"`
-	Buckets    int           `help:"Buckets of each budget (default: the workload's own)." placeholder:"N"`
-	Budgets    int           `help:"Budgets of the workload zipf." default:"1000"`
-	Exponent   float64       `help:"Exponent of the workload zipf, above 1." default:"1.1"`
-	Preload    int           `help:"Reservations stored before (grown), or holds that lapse (expiry-storm)." default:"100000"`
-	Orders     int           `help:"Orders of the workload exhaust." default:"5000"`
-	Duplicates float64       `help:"Share of calls of lifecycle that come twice at once." default:"0.05"`
-	Lost       float64       `help:"Share of calls of lifecycle whose answer is lost." default:"0.02"`
-	Apart      bool          `help:"Send reserve and commit of a pair as two calls."`
-	File       string        `help:"CSV file of the workload file: order_id, benefit_key, amount_minor and, if there are several, budget." placeholder:"FILE"`
+	Rate       string        `help:"Tasks per second; max for a closed loop in which each caller waits for its response; or a percentage of the max rate, such as 50%." default:"max"`
+	Arrivals   string        `help:"Arrival process for a fixed rate: poisson or constant." default:"poisson"`
+	Callers    int           `help:"Number of callers with --rate max; otherwise the limit on tasks in flight (default 64, or 4096 with a rate)." placeholder:"N"`
+	Warmup     time.Duration `help:"Warm-up time before measuring starts." default:"2s"`
+	Duration   time.Duration `help:"Measurement time." default:"10s"`
+	Tasks      int           `help:"Stop after this many tasks and measure all of them; --duration still applies." placeholder:"N"`
+	Seed       uint64        `help:"Random seed. The same seed generates the same orders." default:"1"`
+	Batch      int           `help:"Commands per call in the batch workload." default:"100"`
+	Buckets    int           `help:"Buckets per budget (default: set by the workload)." placeholder:"N"`
+	Budgets    int           `help:"Number of budgets in the zipf workload." default:"1000"`
+	Exponent   float64       `help:"Exponent of the zipf workload; must be above 1." default:"1.1"`
+	Preload    int           `help:"Reservations to preload (grown), or holds to expire (expiry-storm)." default:"100000"`
+	Orders     int           `help:"Number of orders in the exhaust workload." default:"5000"`
+	Duplicates float64       `help:"Fraction of calls sent twice concurrently in the lifecycle workload." default:"0.05"`
+	Lost       float64       `help:"Fraction of responses dropped in the lifecycle workload." default:"0.02"`
+	Apart      bool          `help:"Send each reserve and its commit as separate calls."`
+	File       string        `help:"CSV input of the file workload, with columns order_id, benefit_key, amount_minor and optionally budget." placeholder:"FILE"`
 	Protocol   string        `help:"Protocol of the client: connect, grpc or grpcweb." default:"connect"`
-	Unary      bool          `help:"Send each single command as a call of its own; the client does not gather concurrent ones."`
-	Store      string        `help:"Engine of targets in this process: embedded, or fdb:FILE, where a run removes what it wrote, but for the target node." default:"embedded" placeholder:"STORE"`
+	Unary      bool          `help:"Send each command in its own call instead of batching concurrent commands."`
+	Store      string        `help:"Storage engine of in-process targets: embedded or fdb:FILE. On FoundationDB, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
 	Dir        string        `help:"Put temporary stores here (default: the system's temporary directory)." placeholder:"DIR"`
-	PgDsn      string        `help:"Use this PostgreSQL, in a schema of its own that is dropped first, instead of a private one." placeholder:"DSN"`
-	Pipeline   bool          `help:"Let PostgreSQL take the commands of one call in one transaction."`
+	PgDsn      string        `help:"Use this PostgreSQL server instead of starting one. The benchmark drops and recreates its own schema." placeholder:"DSN"`
+	Pipeline   bool          `help:"Run the commands of one call in a single PostgreSQL transaction."`
 	Server     string        `help:"Base URL of the target server (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"name a URL, or leave the flag out to use COFFER_SERVER or the default"`
-	trust      `embed:""`
+	caFlag     `embed:""`
 }
 
 func (l *benchLoad) config(target string) (bench.Config, error) {
@@ -74,16 +74,16 @@ func (l *benchLoad) config(target string) (bench.Config, error) {
 
 type benchRun struct {
 	Target    string `help:"Target (see: coffer bench list)." default:"node" placeholder:"NAME"`
-	Report    string `help:"Write a report with plots here; it opens offline." placeholder:"FILE.html"`
+	Report    string `help:"Write a self-contained HTML report with charts to this file." placeholder:"FILE.html"`
 	Profile   string `name:"cpu-profile" help:"Write a CPU profile of the run here, for go tool pprof." placeholder:"FILE"`
 	benchLoad `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (benchRun) Help() string {
-	return `Drives a load, then audits what it stored. Latency counts from when a task was
-due, not from when it was sent. A run whose audit or checks fail prints no
-figures; exit code 1.
+	return `Generates load, then audits the stored data. Latency is measured from when a task was
+scheduled, not from when it was sent. If the audit or a check fails, the command prints no
+results and exits with code 1.
 
 Examples:
   coffer bench --workload hot
@@ -93,7 +93,7 @@ Examples:
   coffer bench --target server --workload lifecycle --json`
 }
 
-// Run runs a workload.
+// Run executes "coffer bench run".
 func (b *benchRun) Run(c *cli) error {
 	cfg, err := b.config(b.Target)
 	if err != nil {
@@ -130,7 +130,7 @@ func (b *benchRun) Run(c *cli) error {
 	return nil
 }
 
-// profile starts a CPU profile, if a file is named, and returns what ends it.
+// profile starts a CPU profile if path is not empty, and returns a function that stops it.
 func profile(path string) (stop func() error, err error) {
 	if path == "" {
 		return func() error { return nil }, nil
@@ -157,11 +157,11 @@ func writeBenchReport(path string, res *bench.Result) (err error) {
 	return bench.WriteReport(f, res)
 }
 
-// benchFailed prints why a run has no figures.
+// benchFailed reports why a run produced no results.
 func (c *cli) benchFailed(err error) error {
 	var void *bench.VoidError
 	if errors.Is(err, context.Canceled) && c.ctx.Err() != nil {
-		return fmt.Errorf("bench: %w; a run that was cut short has no figures", context.Cause(c.ctx))
+		return fmt.Errorf("bench: %w; an interrupted run has no results", context.Cause(c.ctx))
 	}
 	if !errors.As(err, &void) {
 		return fmt.Errorf("bench: %w", err)
@@ -172,7 +172,7 @@ func (c *cli) benchFailed(err error) error {
 		}
 		return errFailed
 	}
-	c.Printf("%s on %s: VOID, there are no figures\n", void.Workload, void.Target)
+	c.Printf("%s on %s: VOID, no results\n", void.Workload, void.Target)
 	for _, f := range void.Faults {
 		c.Printf("  %s\n", f)
 	}
@@ -211,7 +211,7 @@ func (c *cli) benchTables(r *bench.Result) {
 
 func (c *cli) auditLine(a *bench.Audit) {
 	if a.None {
-		c.Printf("audit: ok (there is no ledger behind this target)\n")
+		c.Printf("audit: ok (this target has no ledger)\n")
 		return
 	}
 	c.Printf("audit: %s (%d entries, %d reservations, %.1f s, %.0f entries/s)\n", c.Toned(terminal.Verdict(a.OK)), a.Entries, a.Reservations, a.Seconds, float64(a.Entries)/max(a.Seconds, 1e-9))
@@ -219,13 +219,13 @@ func (c *cli) auditLine(a *bench.Audit) {
 
 type benchList struct{}
 
-// Help is the long help.
+// Help returns the extended help text.
 func (benchList) Help() string {
 	return `Example:
   coffer bench list`
 }
 
-// Run lists what there is.
+// Run executes "coffer bench list".
 func (benchList) Run(c *cli) error {
 	type item struct {
 		Name string `json:"name"`
@@ -257,14 +257,14 @@ func (benchList) Run(c *cli) error {
 	return nil
 }
 
-// benchDone clears the line of progress.
+// benchDone clears the progress line.
 func (c *cli) benchDone() {
 	if !c.JSON && terminal.Is(c.Err) {
 		c.Notef("\r\x1b[K")
 	}
 }
 
-// benchProgress shows what a bench does on a terminal, nothing elsewhere.
+// benchProgress returns a callback that prints progress, or nil if stderr is not a terminal or --json is set.
 func (c *cli) benchProgress() func(bench.Progress) {
 	if c.JSON || !terminal.Is(c.Err) {
 		return nil

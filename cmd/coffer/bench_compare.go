@@ -10,22 +10,21 @@ import (
 )
 
 type benchCompare struct {
-	Sides     []string `arg:"" optional:"" help:"Targets, each with settings if need be: executor, or node,callers=128." placeholder:"SIDE"`
-	Vs        []string `help:"Divide by this target, too." placeholder:"NAME"`
-	Rounds    int      `help:"How often each side runs." default:"5"`
+	Sides     []string `arg:"" optional:"" help:"Targets to compare, each with optional settings, such as executor or node,callers=128." placeholder:"SIDE"`
+	Vs        []string `help:"Additional baseline target." placeholder:"NAME"`
+	Rounds    int      `help:"Number of runs per side." default:"5"`
 	benchLoad `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (benchCompare) Help() string {
-	return `Opens every side, runs them in turn (A B A B …), audits each, and prints the
-commands/s of the first side (node, if none is named) divided by those of the
-others, with the lowest and the highest round. PostgreSQL runs at the same number
-of callers, and at 4, 8, 16, 32 and 64 to find its best. The raw engine gets the
-batches that the first side had.
+	return `Runs the sides alternately (A B A B …), audits each, and prints the throughput of the first
+side (default: node) divided by that of each other side, with the lowest and highest round.
+PostgreSQL runs with the same number of callers, and also with 4, 8, 16, 32 and 64 to find
+its best result. The raw engine uses the batch sizes of the first side.
 
-Settings of a side: apart, batch, buckets, budgets, callers, exponent, file,
-orders, pipeline, preload, protocol, rate, target, unary, url, workload.
+Settings of a side: apart, batch, buckets, budgets, callers, exponent, file, orders,
+pipeline, preload, protocol, rate, target, unary, url, workload.
 
 Examples:
   coffer bench compare --workload hot --vs postgres
@@ -34,7 +33,7 @@ Examples:
   coffer bench compare executor,workload=grown,preload=1000000 executor,workload=spread`
 }
 
-// all are the sides, with those that the first is divided by, too.
+// all returns the sides to run, including the --vs baselines.
 func (b *benchCompare) all() []string {
 	sides := b.Sides
 	if len(sides) == 0 {
@@ -43,7 +42,7 @@ func (b *benchCompare) all() []string {
 	return slices.Concat(sides, b.Vs)
 }
 
-// Run compares.
+// Run executes "coffer bench compare".
 func (b *benchCompare) Run(c *cli) error {
 	cfg, err := b.config("node")
 	if err != nil {
@@ -95,7 +94,7 @@ func (c *cli) compareTables(res *bench.Comparison) {
 		r.Row(q.Of, q.To, two(q.Median), two(q.Low), two(q.High), two(q.P99))
 	}
 	r.Print()
-	c.Printf("\nA higher ratio and a lower p99 ratio speak for the first side.\n")
+	c.Printf("\nA higher ratio and a lower p99 ratio favor the first side.\n")
 	var engines []string
 	for i := range res.Sides {
 		if engine := res.Sides[i].Results[0].Conditions.Engine; !slices.Contains(engines, engine) {

@@ -18,15 +18,15 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// benchDeps are the engines and nodes of a bench. Its --store is embedded, for
-// an engine in a directory of each target's own, or names a cluster.
+// benchDeps returns the engine and node constructors for a benchmark. --store is either "embedded", which gives each
+// target its own directory, or a FoundationDB cluster.
 func (c *cli) benchDeps(l *benchLoad) (bench.Deps, error) {
 	where := l.Store
-	demands, err := l.trust.config(c, l.Server)
+	tlsConfig, err := l.caFlag.config(c, l.Server)
 	if err != nil {
 		return bench.Deps{}, err
 	}
-	at := func(dir string) storage.Location { return storage.Location{Kind: "embedded", Path: dir} }
+	locationFor := func(dir string) storage.Location { return storage.Location{Kind: "embedded", Path: dir} }
 	shared := ""
 	if where != "embedded" {
 		loc, err := parseStore(where)
@@ -34,16 +34,16 @@ func (c *cli) benchDeps(l *benchLoad) (bench.Deps, error) {
 			return bench.Deps{}, err
 		}
 		if loc.Kind != "fdb" {
-			return bench.Deps{}, usagef("--store is %.80q (allowed: embedded, or fdb:FILE; --dir says where embedded stores are put)", where)
+			return bench.Deps{}, usagef("--store is %.80q (allowed: embedded, or fdb:FILE; --dir sets the directory of embedded stores)", where)
 		}
-		at, shared = func(string) storage.Location { return loc }, "FoundationDB"
+		locationFor, shared = func(string) storage.Location { return loc }, "FoundationDB"
 	}
 	log := zerolog.New(c.Err).Level(zerolog.WarnLevel).With().Timestamp().Logger()
 	return bench.Deps{
 		Shared:     shared,
-		OpenEngine: func(ctx context.Context, dir string) (kv.Store, error) { return at(dir).Open(ctx, false) },
+		OpenEngine: func(ctx context.Context, dir string) (kv.Store, error) { return locationFor(dir).Open(ctx, false) },
 		StartNode: func(ctx context.Context, dir string) (string, func() error, error) {
-			return benchNode(ctx, at(dir), log)
+			return benchNode(ctx, locationFor(dir), log)
 		},
 		ServeAPI: func(ctx context.Context, h http.Handler) (string, func() error, error) {
 			return node.Bare(ctx, benchNodeConfig("embedded:none"), h, log)
@@ -55,13 +55,13 @@ func (c *cli) benchDeps(l *benchLoad) (bench.Deps, error) {
 			}
 			return x.Run(ctx)
 		},
-		Token: c.token, TLS: demands,
+		Token: c.token, TLS: tlsConfig,
 		Version: buildVersion(), Progress: c.benchProgress(),
 	}, nil
 }
 
-// benchNodeConfig is a node with the defaults on a free loopback port, and under
-// an id of its own: sides of a comparison may share a store.
+// benchNodeConfig returns the default configuration with a free loopback port. The node ID is unique because the
+// sides of a comparison may share a store.
 func benchNodeConfig(where string) node.Config {
 	cfg := node.DefaultConfig()
 	cfg.Listen, cfg.Store, cfg.NodeID = "127.0.0.1:0", where, "bench-"+rand.Text()
@@ -69,7 +69,7 @@ func benchNodeConfig(where string) node.Config {
 	return cfg
 }
 
-// benchNode runs a node.
+// benchNode starts a node and waits until it is ready.
 func benchNode(ctx context.Context, loc storage.Location, log zerolog.Logger) (url string, stop func() error, err error) {
 	ready := make(chan string, 1)
 	n, err := node.New(benchNodeConfig(loc.String()), node.Deps{
@@ -80,8 +80,7 @@ func benchNode(ctx context.Context, loc storage.Location, log zerolog.Logger) (u
 	if err != nil {
 		return "", nil, err
 	}
-	// The node outlives the load when the run is told to end, so that its
-	// answers are not cut off; stop ends it.
+	// The node ignores cancellation of ctx so that in-flight responses complete. Only stop shuts it down.
 	nctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan error, 1)
 	go func() { done <- n.Run(nctx) }()
@@ -96,6 +95,6 @@ func benchNode(ctx context.Context, loc storage.Location, log zerolog.Logger) (u
 		cancel()
 		return "", nil, fmt.Errorf("start node: %w", err)
 	case <-time.After(time.Minute):
-		return "", nil, fmt.Errorf("start node: it does not serve: %w", stop())
+		return "", nil, fmt.Errorf("start node: not ready after one minute: %w", stop())
 	}
 }

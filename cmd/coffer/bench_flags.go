@@ -6,9 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/bench"
 )
 
-// idleHere are the flags that mean something on some targets or with some
-// workloads alone.
-var idleHere = []struct {
+// conditionalFlags lists the flags that apply only to certain targets or workloads.
+var conditionalFlags = []struct {
 	flag  string
 	where string
 	used  func(cfg *bench.Config) bool
@@ -39,9 +38,8 @@ func ofWorkload(names ...string) func(*bench.Config) bool {
 	return func(cfg *bench.Config) bool { return slices.Contains(names, cfg.Workload) }
 }
 
-// idle names a flag that no side of a run would use. What is wrong with a side
-// itself is for Validate to say.
-func (l *benchLoad) idle(given map[string]bool, sides ...string) error {
+// checkUnused returns an error for a flag that no side would use. Invalid sides are left for Validate to report.
+func (l *benchLoad) checkUnused(given map[string]bool, sides ...string) error {
 	base, err := l.config("")
 	if err != nil {
 		return err
@@ -50,22 +48,24 @@ func (l *benchLoad) idle(given map[string]bool, sides ...string) error {
 	for _, side := range sides {
 		cfg, err := base.With(side)
 		if err != nil || cfg.Validate() != nil {
-			return nil //nolint:nilerr // Validate says it
+			return nil //nolint:nilerr // reported by Validate
 		}
 		cfgs = append(cfgs, cfg)
 	}
-	for _, f := range idleHere {
+	for _, f := range conditionalFlags {
 		if given[f.flag] && !slices.ContainsFunc(cfgs, func(cfg bench.Config) bool { return f.used(&cfg) }) {
-			return idleFlag(f.flag, f.where)
+			return unusedFlagError(f.flag, f.where)
 		}
 	}
 	return nil
 }
 
-// Check names a flag that the run would not use.
-func (b *benchRun) Check(given map[string]bool) error { return b.benchLoad.idle(given, b.Target) }
+// Check rejects flags that the run would ignore.
+func (b *benchRun) Check(given map[string]bool) error {
+	return b.benchLoad.checkUnused(given, b.Target)
+}
 
-// Check names a flag that none of the runs would use.
+// Check rejects flags that every side would ignore.
 func (b *benchCompare) Check(given map[string]bool) error {
-	return b.benchLoad.idle(given, b.all()...)
+	return b.benchLoad.checkUnused(given, b.all()...)
 }

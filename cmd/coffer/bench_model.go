@@ -16,19 +16,20 @@ type benchModel struct {
 	Between   time.Duration `help:"Round trip between two regions." default:"80ms"`
 	Satellite time.Duration `help:"Round trip from a datacenter to its satellite." default:"5ms"`
 	Local     time.Duration `help:"Round trip within a datacenter." default:"500us"`
-	Store     time.Duration `help:"What a batch takes beside its round trips, a synced write above all." default:"2ms"`
-	Command   time.Duration `help:"What each command adds to its batch." default:"50us"`
-	Conflicts float64       `help:"Transactions that are refused and run again, for each batch, as other benches print it." default:"0"`
-	Rate      float64       `help:"Reserves in a second, from all regions evenly; 0: one caller, who waits for each answer." default:"500"`
-	Buckets   int           `help:"Buckets of the budget; a node runs four at once." default:"1"`
-	Report    string        `help:"Take --store from a run in one datacenter: the file has what it printed with --json." placeholder:"FILE.json"`
+	Store     time.Duration `help:"Time per batch excluding round trips, mainly the fsync." default:"2ms"`
+	Command   time.Duration `help:"Time that each command adds to its batch." default:"50us"`
+	Conflicts float64       `help:"Transaction retries per batch, as printed by coffer bench." default:"0"`
+	Rate      float64       `help:"Reserves per second, spread evenly across regions; 0 models a single closed-loop caller." default:"500"`
+	Buckets   int           `help:"Number of buckets; a node processes four concurrently." default:"1"`
+	Report    string        `help:"Derive --store from the --json output of a single-datacenter run." placeholder:"FILE.json"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (benchModel) Help() string {
-	return `Says what to expect of a budget that several regions use: with one FoundationDB
-cluster over two regions, and with a cluster and a share of the budget in each
-region. It reckons from round trips, which ping tells, and measures nothing.
+	return `Estimates the performance of a multi-region budget in two deployments: one FoundationDB
+cluster that spans two regions, and one cluster per region, each with a share of the budget.
+The estimate is computed from round-trip times, which you can get with ping. Nothing is
+measured.
 
 Examples:
   coffer bench model --between 80ms --satellite 5ms
@@ -37,10 +38,10 @@ Examples:
   coffer bench model --report run.json`
 }
 
-// Check refuses a time for the store that the report would replace.
+// Check rejects --store together with --report, which overrides it.
 func (b *benchModel) Check(given map[string]bool) error {
 	if b.Report != "" && given["store"] {
-		return idleFlag("store", "without --report")
+		return unusedFlagError("store", "without --report")
 	}
 	return nil
 }
@@ -71,7 +72,7 @@ func (b *benchModel) figures() (bench.Figures, error) {
 	return f, nil
 }
 
-// Run reckons.
+// Run executes "coffer bench model".
 func (b *benchModel) Run(c *cli) error {
 	f, err := b.figures()
 	if err != nil {
@@ -91,7 +92,7 @@ func (b *benchModel) Run(c *cli) error {
 }
 
 func (c *cli) modelTable(all []bench.Forecast) {
-	numbers := []string{"regions", "home ms", "away ms", "are away", "bucket/s", "budget/s", "money after", "keep orders"}
+	numbers := []string{"regions", "home ms", "away ms", "remote callers", "bucket/s", "budget/s", "refill time", "buffer orders"}
 	t := c.Table(slices.Insert(slices.Clone(numbers), 1, "way"), numbers...)
 	for i := range all {
 		w := &all[i]
@@ -110,27 +111,27 @@ func (c *cli) modelTable(all []bench.Forecast) {
 	t.Print()
 }
 
-// modelNotes say what the figures are of, and what they do not say.
+// modelNotes prints the assumptions and limits of the estimate.
 func (c *cli) modelNotes(f *bench.Figures, all []bench.Forecast) {
-	load := "with one caller, who waits for each answer"
+	load := "with a single closed-loop caller"
 	if f.Rate > 0 {
-		load = fmt.Sprintf("at %g a second, from all regions evenly", f.Rate)
+		load = fmt.Sprintf("at %g per second, spread evenly across regions", f.Rate)
 	}
-	c.Printf("\nTimes are medians of a reserve, %s. Slower ones are not predicted.\n", load)
-	c.Printf("One cluster runs all commands in one region. Callers from other regions are away, and call there.\n")
+	c.Printf("\nTimes are median reserve latencies, %s. Tail latency is not modeled.\n", load)
+	c.Printf("A single cluster runs all commands in its home region. Callers in other regions (away) call it remotely.\n")
 	if far := all[0].FarNode; far > 0 {
-		c.Printf("Through a node of their own region they would wait %s ms.\n", twoDigits(far*1000))
+		c.Printf("Through a node in their own region they would wait %s ms.\n", twoDigits(far*1000))
 	}
-	c.Printf("Commands/s are no prediction: round trips allow no more, and busy processors fewer.\n")
+	c.Printf("Commands/s is an upper bound set by round trips; busy CPUs reduce it.\n")
 	if all[1].Arrival > 0 {
-		c.Printf("With shares, a region that has too little gets money within the time that is named, and needs\nmoney for so many orders until then.\n")
+		c.Printf("With shares, a region that runs low is refilled within the refill time, and needs funds for\nthe buffer orders until then.\n")
 	}
 	if slices.ContainsFunc(all, func(w bench.Forecast) bool { return w.Overloaded }) {
-		c.Printf("Where too many commands come, try more --buckets.\n")
+		c.Printf("If a row shows too many commands, try more --buckets.\n")
 	}
 }
 
-// twoDigits is a figure as exact as the model is.
+// twoDigits formats v with two significant digits, the precision of the model.
 func twoDigits(v float64) string {
 	if v <= 0 {
 		return "0"
@@ -139,5 +140,5 @@ func twoDigits(v float64) string {
 	return strconv.FormatFloat(math.Round(v/unit)*unit, 'f', max(0, -int(math.Round(math.Log10(unit)))), 64)
 }
 
-// maxReportBytes limits the file of a report.
+// maxReportBytes is the maximum size of a --report file.
 const maxReportBytes = 64 << 20

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// quick are the flags of a run that ends by itself.
+// quick holds the flags for a short benchmark run.
 var quick = []string{"--tasks", "200", "--warmup", "0s", "--duration", "1m", "--callers", "16"}
 
 func TestBench(t *testing.T) {
@@ -95,7 +95,7 @@ func TestBenchFaults(t *testing.T) {
 	fails(t, exitFailed, "does not answer", "bench", "--target", "server", "--server", "http://127.0.0.1:1")
 }
 
-// A void run prints why and no figures.
+// An invalid run prints the reason and no results.
 func TestBenchVoid(t *testing.T) {
 	var out strings.Builder
 	c := &cli{Screen: terminal.Screen{Out: &out, Err: &out}, globals: &globals{}}

@@ -9,8 +9,9 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// parseLines reads BENEFIT or BENEFIT=AMOUNT; the last equals sign counts. An amount with a decimal point is in major
-// units. One without is in minor units, unlike that of --amount, so a note says what it means. currency may be empty.
+// parseLines parses BENEFIT or BENEFIT=AMOUNT values, splitting at the last equals sign. An amount with a decimal
+// point is in major units. Unlike --amount, an integer is in minor units, so parseLines prints a note. currency may
+// be empty.
 func (c *cli) parseLines(in []string, currency string) ([]*cofferv1.FactLine, error) {
 	var lines []*cofferv1.FactLine
 	for _, s := range in {

@@ -12,24 +12,24 @@ import (
 )
 
 type budgetReshard struct {
-	Budget  string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	Buckets uint32 `arg:"" help:"How many buckets it shall have, 1 to 256." range:"1 to 256"`
-	keyed   `embed:""`
-	tried   `embed:""`
+	Budget     string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Buckets    uint32 `arg:"" help:"New number of buckets, 1 to 256." range:"1 to 256"`
+	keyFlag    `embed:""`
+	dryRunFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (budgetReshard) Help() string {
-	return `The budget stays in use: reservations keep the bucket they were made in, and what
-is available is spread evenly over the new buckets at the same moment. More
-buckets take more load in parallel; fewer let each spend more before it has to
-ask the others. Where the budget has that many already, nothing is done.
+	return `The budget stays available. Existing reservations keep their bucket, and the available
+balance is atomically spread evenly across the new buckets. More buckets handle more
+concurrent load; with fewer, each can spend more before it has to borrow from the others. If
+the budget already has that many buckets, nothing changes.
 
 Example:
   coffer budget reshard SPRING 16 --key sale-2026-05`
 }
 
-// Run reshards the budget.
+// Run executes "coffer budget reshard".
 func (b *budgetReshard) Run(c *cli) error {
 	req := &cofferv1.ReshardBudgetRequest{Budget: b.Budget, Buckets: b.Buckets, IdempotencyKey: b.get()}
 	if b.DryRun {
@@ -38,8 +38,8 @@ func (b *budgetReshard) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ReshardBudgetResponse, error) {
 		return s.ReshardBudget(ctx, req)
 	})
-	if b.have(err) {
-		return b.nothing(c)
+	if b.isNoOp(err) {
+		return b.printUnchanged(c)
 	}
 	if err != nil {
 		return b.hint(err)
@@ -47,18 +47,18 @@ func (b *budgetReshard) Run(c *cli) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	c.budgetDone("divided over "+terminal.Count(int64(res.Budget.GetBuckets()), "bucket"), res.Budget, res.Replayed)
+	c.printBudgetResult("resharded into "+terminal.Count(int64(res.Budget.GetBuckets()), "bucket"), res.Budget, res.Replayed)
 	return nil
 }
 
-// have reports whether a refusal says that the budget has that many buckets.
-func (b *budgetReshard) have(err error) bool {
+// isNoOp reports whether err means that the budget already has the requested number of buckets.
+func (b *budgetReshard) isNoOp(err error) bool {
 	var e *client.Error
 	return errors.As(err, &e) && e.Reason() == ledger.BudgetIllegalState && e.Detail.GetField() == "buckets"
 }
 
-// nothing shows the budget as it is. The key was not used.
-func (b *budgetReshard) nothing(c *cli) error {
+// printUnchanged prints the current budget. The idempotency key was not consumed.
+func (b *budgetReshard) printUnchanged(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetBudgetResponse, error) {
 		return s.GetBudget(ctx, b.Budget)
 	})
@@ -68,24 +68,24 @@ func (b *budgetReshard) nothing(c *cli) error {
 	if c.JSON {
 		return c.PrintMessage(&cofferv1.ReshardBudgetResponse{Budget: res.GetBudget()})
 	}
-	c.budgetDone("has "+terminal.Count(int64(b.Buckets), "bucket")+" already; nothing was to be done", res.GetBudget(), false)
+	c.printBudgetResult("has "+terminal.Count(int64(b.Buckets), "bucket")+" already; nothing changed", res.GetBudget(), false)
 	return nil
 }
 
 type budgetBuckets struct {
-	Budget  string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	watched `embed:""`
+	Budget    string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (budgetBuckets) Help() string {
-	return `Rate, waiting, batches and conflicts are those of the node that answers.
+	return `The rate, waiting, batches and conflicts columns cover only the node that responds.
 
 Example:
   coffer budget buckets SPRING`
 }
 
-// Run shows the buckets.
+// Run executes "coffer budget buckets".
 func (b *budgetBuckets) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetBucketsResponse, error) {
 		return s.GetBuckets(ctx, b.Budget)
@@ -112,7 +112,7 @@ func (b *budgetBuckets) Run(c *cli) error {
 	return nil
 }
 
-// bucketState says what a bucket is for.
+// bucketState returns the label for the STATE column.
 func bucketState(b *cofferv1.BucketBalances) string {
 	switch {
 	case b.GetUnallocated():

@@ -12,29 +12,29 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// paged are the flags of lists.
-type paged struct {
+// pageFlags holds the pagination flags of list commands.
+type pageFlags struct {
 	Rows uint32 `help:"Rows to show, at most 1000." default:"100" range:"1 to 1000" aliases:"limit"`
-	Page string `help:"Token of the page to show, from the end of the page before." placeholder:"TOKEN" may-be-empty:""`
+	Page string `help:"Page token, printed at the end of the previous page." placeholder:"TOKEN" may-be-empty:""`
 
-	watched `embed:""`
+	watchFlag `embed:""`
 }
 
-// more tells how to see the next page.
-func (c *cli) more(token string) {
+// printNextPage prints the flag that fetches the next page, if there is one.
+func (c *cli) printNextPage(token string) {
 	if token != "" {
 		c.Printf("\nmore with --page %s\n", token)
 	}
 }
 
 type budgetList struct {
-	paged `embed:""`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (budgetList) Help() string { return "Example:\n  coffer budget list --json" }
 
-// Run lists budgets.
+// Run executes "coffer budget list".
 func (b *budgetList) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{PageSize: b.Rows, PageToken: b.Page})
@@ -45,24 +45,24 @@ func (b *budgetList) Run(c *cli) error {
 			return c.PrintMessage(res)
 		}
 		if len(res.Budgets) == 0 {
-			c.Sayf("%s has no budgets; make one with: coffer budget create NAME --currency BRL\n", c.tenantName())
+			c.Sayf("%s has no budgets; create one with: coffer budget create NAME --currency BRL\n", c.tenantName())
 			return nil
 		}
 		c.budgetTable(res.Budgets)
-		c.more(res.NextPageToken)
+		c.printNextPage(res.NextPageToken)
 		return nil
 	})
 }
 
 type budgetGet struct {
-	Budget  string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	watched `embed:""`
+	Budget    string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (budgetGet) Help() string { return "Example:\n  coffer budget get SPRING" }
 
-// Run shows one budget.
+// Run executes "coffer budget get".
 func (b *budgetGet) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.GetBudget(ctx, b.Budget)
@@ -74,7 +74,7 @@ func (b *budgetGet) Run(c *cli) error {
 		}
 		c.budgetTable([]*cofferv1.Budget{res.Budget})
 		cur := res.Budget.GetCurrency()
-		c.Printf("\n%s\n%s\n\n", policyText(res.Budget.GetPolicy(), cur), termsText(res.Budget))
+		c.Printf("\n%s\n%s\n\n", policyText(res.Budget.GetPolicy(), cur), settingsText(res.Budget))
 		t := c.Table([]string{"bucket", "funded", "available", "reserved", "committed", "reversed", "entries"},
 			"bucket", "funded", "available", "reserved", "committed", "reversed", "entries")
 		for _, k := range res.Buckets {
@@ -89,16 +89,16 @@ func (b *budgetGet) Run(c *cli) error {
 
 type budgetSpending struct {
 	Budget string        `arg:"" help:"Name of the budget or wallet: KEY or FUNDER/KEY."`
-	Last   time.Duration `help:"How far back." default:"1h" range:"1s to 9600h"`
-	Points uint32        `help:"How many moments." default:"13" range:"2 to 100"`
+	Last   time.Duration `help:"Period to show, ending now." default:"1h" range:"1s to 9600h"`
+	Points uint32        `help:"Number of samples." default:"13" range:"2 to 100"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (budgetSpending) Help() string {
-	return "The moments are evenly apart, the last of them now.\n\nExample:\n  coffer budget spending SPRING --last 24h --points 25"
+	return "The samples are evenly spaced, and the last one is the current balance.\n\nExample:\n  coffer budget spending SPRING --last 24h --points 25"
 }
 
-// Run shows the history.
+// Run executes "coffer budget spending".
 func (b *budgetSpending) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetSpendingResponse, error) {
 		return s.GetSpending(ctx, &cofferv1.GetSpendingRequest{Budget: b.Budget, Period: durationpb.New(b.Last), Points: b.Points})
@@ -120,7 +120,7 @@ func (b *budgetSpending) Run(c *cli) error {
 	return nil
 }
 
-// policyText is a budget's whole policy, three lines.
+// policyText formats a budget's policy on three or four lines.
 func policyText(p *cofferv1.BudgetPolicy, currency string) string {
 	var over []string
 	if v := p.GetOverCommit().GetPercent(); v != 0 {
@@ -131,7 +131,7 @@ func policyText(p *cofferv1.BudgetPolicy, currency string) string {
 	}
 	more := ""
 	if len(over) == 2 {
-		more = ", the larger of both"
+		more = ", whichever is larger"
 	}
 	if len(over) == 0 {
 		over = []string{"none"}
@@ -142,20 +142,20 @@ func policyText(p *cofferv1.BudgetPolicy, currency string) string {
 	}
 	keep := ""
 	if d := p.GetRetention(); d != nil {
-		keep = "\nentries and settled orders leave for the archive after " + terminal.Span(d.AsDuration())
+		keep = "\nentries and settled orders are archived after " + terminal.Span(d.AsDuration())
 	}
 	share := ""
 	if p.GetRegion() != "" {
 		share = ", the share of region " + p.GetRegion()
 	}
-	return fmt.Sprintf("late commit %s, exhaustion %s, on unavailable %s\nover-commit %s, longest life of a hold %s\nrefunds once it is closed go to %s, risk class %s",
+	return fmt.Sprintf("late commit %s, exhaustion %s, on unavailable %s\nover-commit %s, maximum hold lifetime %s\nrefunds once it is closed go to %s, risk class %s",
 		terminal.Enum(p.GetLateCommit(), "LATE_COMMIT_"), terminal.Enum(p.GetExhaustion(), "EXHAUSTION_"),
 		terminal.Enum(p.GetOnUnavailable(), "ON_UNAVAILABLE_"), strings.Join(over, " or ")+more, terminal.Span(p.GetMaxLifetime().AsDuration()), sink,
 		terminal.Enum(p.GetRisk(), "RISK_CLASS_")) + share + keep
 }
 
-// termsText is a budget's name, time, alerts and version, one line.
-func termsText(b *cofferv1.Budget) string {
+// settingsText formats a budget's name, schedule, alerts and version on one line.
+func settingsText(b *cofferv1.Budget) string {
 	var text []string
 	if b.GetDisplayName() != "" {
 		text = append(text, b.GetDisplayName())
@@ -170,7 +170,7 @@ func termsText(b *cofferv1.Budget) string {
 		text = append(text, fmt.Sprintf("alert when %d %% is spent", n))
 	}
 	if d := b.GetAlerts().GetDryWithin().AsDuration(); d != 0 {
-		text = append(text, "alert when it runs dry in "+terminal.Span(d))
+		text = append(text, "alert when it will be exhausted within "+terminal.Span(d))
 	}
 	return strings.Join(append(text, fmt.Sprintf("version %d", b.GetVersion())), ", ")
 }

@@ -12,21 +12,21 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// timeAndName are the flags of a budget's name, time and alerts.
-type timeAndName struct {
-	Name       string         `help:"What people call the budget." placeholder:"NAME"`
-	Starts     time.Time      `help:"When it begins to take reservations; 1970-01-01T00:00:00Z: at once." placeholder:"TIME"`
-	Ends       time.Time      `help:"When it takes no more reservations, though what is reserved can still be committed; 1970-01-01T00:00:00Z: never." placeholder:"TIME"`
-	AlertSpent *uint32        `help:"Percentage of its funds that is spent or held when an event tells so; 0: never." placeholder:"80" range:"0 to 100"`
-	AlertDry   *time.Duration `help:"Time until it runs dry, as fast as it is spent, when an event tells so; 0s: never." placeholder:"2h" range:"0s to 9600h"`
+// budgetSettings holds the flags for a budget's display name, schedule and alerts.
+type budgetSettings struct {
+	Name       string         `help:"Display name of the budget." placeholder:"NAME"`
+	Starts     time.Time      `help:"When the budget starts accepting reservations; 1970-01-01T00:00:00Z means immediately." placeholder:"TIME"`
+	Ends       time.Time      `help:"When the budget stops accepting reservations; existing ones can still be committed. 1970-01-01T00:00:00Z means never." placeholder:"TIME"`
+	AlertSpent *uint32        `help:"Emit an alert event when this percentage of the funds is spent or held; 0 disables the alert." placeholder:"80" range:"0 to 100"`
+	AlertDry   *time.Duration `help:"Emit an alert event when the budget will be exhausted within this time at the current rate; 0s disables the alert." placeholder:"2h" range:"0s to 9600h"`
 }
 
-// alerts are those of a budget with what the flags say, nil where they say nothing.
-func (t *timeAndName) alerts(have *cofferv1.BudgetAlerts) *cofferv1.BudgetAlerts {
+// alerts returns current with the alert flags applied, or nil if neither flag is set.
+func (t *budgetSettings) alerts(current *cofferv1.BudgetAlerts) *cofferv1.BudgetAlerts {
 	if t.AlertSpent == nil && t.AlertDry == nil {
 		return nil
 	}
-	a := &cofferv1.BudgetAlerts{SpentPercent: have.GetSpentPercent(), DryWithin: have.GetDryWithin()}
+	a := &cofferv1.BudgetAlerts{SpentPercent: current.GetSpentPercent(), DryWithin: current.GetDryWithin()}
 	if t.AlertSpent != nil {
 		a.SpentPercent = *t.AlertSpent
 	}
@@ -37,40 +37,40 @@ func (t *timeAndName) alerts(have *cofferv1.BudgetAlerts) *cofferv1.BudgetAlerts
 }
 
 type budgetUpdate struct {
-	Budget        string         `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	LateCommit    string         `help:"What a commit after the expiry does: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
-	Exhaustion    string         `help:"When a reserve finds too little: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
-	OnUnavailable string         `help:"What a reserve answers when the store cannot take it: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
-	Risk          string         `help:"What freezes the budget at once: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
-	OverPercent   *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
-	OverAmount    string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
-	ReversalSink  string         `help:"Budget that takes refunds once this one is closed; this budget itself for none." placeholder:"BUDGET"`
-	MaxLifetime   time.Duration  `help:"Longest life of a reservation, extensions included." placeholder:"168h" range:"1s to 9600h"`
-	Retention     *time.Duration `help:"How long entries and settled orders stay before they leave for the archive; 0s: as long as the server's archive.retention says." placeholder:"9600h" range:"0s to 876000h"`
-	Region        string         `help:"This region, where others are to have a share of the budget; it stays for good." placeholder:"REGION"`
-	Limit         []string       `help:"Limit that counts what the budget pays from now on; several may be given, and no others stay." placeholder:"NAME" xor:"limits"`
-	NoLimits      bool           `help:"No limit counts what the budget pays from now on." xor:"limits"`
-	timeAndName   `embed:""`
-	Version       uint64 `help:"Change the budget only while it is of this version, which coffer budget get shows." placeholder:"N" range:"1 or more"`
-	keyed         `embed:""`
-	tried         `embed:""`
+	Budget         string         `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	LateCommit     string         `help:"How to handle a commit after expiry: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
+	Exhaustion     string         `help:"When to reject a reserve for insufficient funds: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
+	OnUnavailable  string         `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
+	Risk           string         `help:"Which findings freeze the budget immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
+	OverPercent    *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
+	OverAmount     string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
+	ReversalSink   string         `help:"Budget that receives refunds after this one is closed; name this budget to clear the setting." placeholder:"BUDGET"`
+	MaxLifetime    time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`
+	Retention      *time.Duration `help:"How long to keep entries and settled orders before archiving them; 0s uses the server's archive.retention." placeholder:"9600h" range:"0s to 876000h"`
+	Region         string         `help:"Name of this region, to share the budget with other regions. Cannot be changed later." placeholder:"REGION"`
+	Limit          []string       `help:"Limit that applies to the budget's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
+	NoLimits       bool           `help:"Remove all limits from the budget." xor:"limits"`
+	budgetSettings `embed:""`
+	Version        uint64 `help:"Update only if the budget is still at this version (see: coffer budget get)." placeholder:"N" range:"1 or more"`
+	keyFlag        `embed:""`
+	dryRunFlag     `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (budgetUpdate) Help() string {
-	return `Only what is given changes. It counts at once, on every node: also for what is
-reserved already, which stays reserved. The history keeps what it was before.
+	return `Only the specified settings change. They take effect immediately on every node and also
+apply to existing reservations, which stay reserved. The history keeps the previous values.
 
 Examples:
   coffer budget update SPRING --late-commit reclaim --ends 2026-12-31T23:59:59Z
   coffer budget update SPRING --alert-spent 80 --alert-dry 2h`
 }
 
-// Run updates the budget.
+// Run executes "coffer budget update".
 func (b *budgetUpdate) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.UpdateBudgetRequest{
-			Budget: b.Budget, IdempotencyKey: b.get(), Version: b.Version, StartTime: moment(b.Starts), EndTime: moment(b.Ends),
+			Budget: b.Budget, IdempotencyKey: b.get(), Version: b.Version, StartTime: optionalTime(b.Starts), EndTime: optionalTime(b.Ends),
 			Policy: &cofferv1.BudgetPolicy{
 				LateCommit:    cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+enumName(b.LateCommit)]),
 				Exhaustion:    cofferv1.Exhaustion(cofferv1.Exhaustion_value["EXHAUSTION_"+enumName(b.Exhaustion)]),
@@ -92,14 +92,14 @@ func (b *budgetUpdate) Run(c *cli) error {
 		if b.Retention != nil {
 			req.Policy.Retention = durationpb.New(*b.Retention)
 		}
-		if err := b.pairs(ctx, s, req); err != nil {
+		if err := b.mergeCurrent(ctx, s, req); err != nil {
 			return err
 		}
 		if b.DryRun {
 			return c.preview(ctx, s, req)
 		}
 		res, err := s.UpdateBudget(ctx, req)
-		err = budgetChanged(c, s, b.keyed, "updated", res, err)
+		err = printBudgetChange(c, s, b.keyFlag, "updated", res, err)
 		if region := res.GetBudget().GetPolicy().GetRegion(); err == nil && region != "" && b.Region == "" && !c.JSON {
 			c.Sayf("\nThis changed region %s only; repeat it in the budget's other regions.\n", region)
 		}
@@ -107,14 +107,15 @@ func (b *budgetUpdate) Run(c *cli) error {
 	})
 }
 
-// pairs fills in what changes as a whole: what the flags do not say of it is as it was.
-func (b *budgetUpdate) pairs(ctx context.Context, s *server, req *cofferv1.UpdateBudgetRequest) error {
+// mergeCurrent fills in the alerts and the over-commit policy. The API replaces each as a whole, so fields without a
+// flag are copied from the current budget.
+func (b *budgetUpdate) mergeCurrent(ctx context.Context, s *server, req *cofferv1.UpdateBudgetRequest) error {
 	if b.OverPercent == nil && b.OverAmount == "" && b.AlertSpent == nil && b.AlertDry == nil {
 		return nil
 	}
 	got, err := s.GetBudget(ctx, b.Budget)
 	if err != nil {
-		return s.unsent("budget "+b.Budget, err)
+		return s.explainUnsent("budget "+b.Budget, err)
 	}
 	req.Alerts = b.alerts(got.GetBudget().GetAlerts())
 	over := got.GetBudget().GetPolicy().GetOverCommit()
@@ -131,19 +132,19 @@ func (b *budgetUpdate) pairs(ctx context.Context, s *server, req *cofferv1.Updat
 }
 
 type budgetHistory struct {
-	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	paged  `embed:""`
+	Budget    string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (budgetHistory) Help() string {
-	return `The newest change first. What moved money is in the ledger (coffer ledger entries).
+	return `Lists the newest change first. For money movements, see "coffer ledger entries".
 
 Example:
   coffer budget history SPRING`
 }
 
-// Run shows the history.
+// Run executes "coffer budget history".
 func (b *budgetHistory) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.ListBudgetChanges(ctx, &cofferv1.ListBudgetChangesRequest{Budget: b.Budget, PageSize: b.Rows, PageToken: b.Page})
@@ -165,19 +166,19 @@ func (b *budgetHistory) Run(c *cli) error {
 				fields = []*cofferv1.FieldChange{{}}
 			}
 			for _, f := range fields {
-				name, from := fieldInWords(f.GetField(), f.GetFrom(), cur)
-				_, to := fieldInWords(f.GetField(), f.GetTo(), cur)
+				name, from := formatField(f.GetField(), f.GetFrom(), cur)
+				_, to := formatField(f.GetField(), f.GetTo(), cur)
 				t.Row(terminal.Clock(ch.GetTime()), ch.GetVersion(), terminal.Enum(ch.GetType(), "ENTRY_TYPE_"), name, from, to, ch.GetIdempotencyKey())
 			}
 		}
 		t.Print()
-		c.more(res.GetNextPageToken())
+		c.printNextPage(res.GetNextPageToken())
 		return nil
 	})
 }
 
-// fieldInWords shows a field of a budget and its value to people.
-func fieldInWords(field, value, currency string) (name, shown string) {
+// formatField returns the display name and value of a changed budget field.
+func formatField(field, value, currency string) (name, shown string) {
 	name = strings.TrimPrefix(field, "policy.")
 	n, err := strconv.ParseInt(value, 10, 64)
 	if short, ok := strings.CutSuffix(name, "_ms"); ok && err == nil {

@@ -13,7 +13,7 @@ func TestBudgetUpdate(t *testing.T) {
 	contains(t, s.cli(t, "budget", "update", "SPRING", "--late-commit", "reclaim", "--over-amount", "5", "--alert-dry", "2h", "--key", "u1"), "budget SPRING updated", "100.00")
 	s.cli(t, "budget", "update", "SPRING", "--over-percent", "10", "--version", "1", "--ends", "2026-01-01T00:00:00Z", "--key", "u2")
 	contains(t, s.cli(t, "budget", "get", "SPRING"), "late commit RECLAIM", "over-commit 10 % or 5.00 BRL",
-		"Spring sale, ends 2026-01-01T00:00:00.000Z, alert when 80 % is spent, alert when it runs dry in 2h, version 2")
+		"Spring sale, ends 2026-01-01T00:00:00.000Z, alert when 80 % is spent, alert when it will be exhausted within 2h, version 2")
 	fails(t, exitFailed, "BUDGET_ENDED: budget SPRING has ended (allowed: before 2026-01-01T00:00:00.000Z)",
 		"order", "reserve", "o", "b", "--budget", "SPRING", "--amount", "1", "--server", s.url)
 	fails(t, exitFailed, "BUDGET_CHANGED: version 1 is not the current one of budget SPRING (allowed: 2)", "budget", "update", "SPRING", "--version", "1", "--ends", "1970-01-01T00:00:00Z", "--server", s.url)
@@ -27,7 +27,7 @@ func TestBudgetUpdate(t *testing.T) {
 	}
 }
 
-// Whatever can be tried does nothing: the ledger and its history are as they were.
+// No dry run changes the ledger or its history.
 func TestDryRunDoesNothing(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
@@ -48,7 +48,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 	}
 	before, tried := state(), map[string]bool{}
 	for args, words := range map[string]string{
-		"order reserve new b --budget SPRING --amount 20": "54.00", // then available
+		"order reserve new b --budget SPRING --amount 20": "54.00", // available afterwards
 		"order commit held b":                             "COMMITTED",
 		"order extend held b --ttl 1h":                    "RESERVED",
 		"order release held b":                            "RELEASED",
@@ -69,12 +69,12 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"budget update SPRING --late-commit case":         "late commit CASE",
 	} {
 		tried[strings.Join(strings.Fields(args)[:2], " ")] = true
-		contains(t, s.cli(t, append(strings.Fields(args), "--dry-run")...), "a dry run: nothing was done", words)
+		contains(t, s.cli(t, append(strings.Fields(args), "--dry-run")...), "dry run: nothing was done", words)
 	}
 	fails(t, exitFailed, "BUDGET_ILLEGAL_STATE", "budget", "unfreeze", "SPRING", "--dry-run", "--server", s.url)
 	fails(t, exitFailed, "INSUFFICIENT_BUDGET", "order", "reserve", "big", "b", "--budget", "SPRING", "--amount", "1000", "--dry-run", "--json", "--server", s.url)
 	tried["budget unfreeze"] = true
-	for _, elsewhere := range []string{"statement import", "approval approve", "case repair"} { // TestStatementImport and the guides try them
+	for _, elsewhere := range []string{"statement import", "approval approve", "case repair"} { // covered by TestStatementImport and the guide tests
 		tried[elsewhere] = true
 	}
 	if after := state(); after != before {

@@ -17,23 +17,23 @@ func TestProgramName(t *testing.T) {
 
 func TestPlain(t *testing.T) {
 	for env, want := range map[string]bool{"NO_COLOR=1": true, "NO_COLOR=": false, "TERM=dumb": true, "TERM=xterm": false} {
-		if got := (&cli{env: []string{env}}).plain(); got != want {
+		if got := (&cli{env: []string{env}}).noColor(); got != want {
 			t.Errorf("%s: plain is %t, want %t", env, got, want)
 		}
 	}
 }
 
-// Command lines that messages propose are as the user calls the program.
+// Suggested command lines use the program name as the user typed it.
 func TestProposalsNameTheProgram(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, tc := range []struct{ args, want []string }{
 		{[]string{"budget", "list", "--server", s.url}, []string{"make one with: ./coffer budget create NAME"}},
 		{[]string{"order", "cancel", "o", "b"}, []string{"coffer: cancel is no command of ./coffer order; did you mean ./coffer order release?\ntry: ./coffer order release o b\n"}},
-		{[]string{"fact", "list", "--server", s.url}, []string{"what still waits: ./coffer fact list --state pending"}},
+		{[]string{"fact", "list", "--server", s.url}, []string{"pending facts: ./coffer fact list --state pending"}},
 		{[]string{"events", "sinks", "rewind", "--help"}, []string{"Usage: ./coffer events sinks rewind <sink>", "\n    ./coffer events sinks rewind shop --since 2h\n"}},
-		{[]string{"--help"}, []string{`Begin with "./coffer demo"`, "cancel  ", "order release"}},
-		{[]string{"cluster", "drain", "n9", "--server", s.url}, []string{"./coffer cluster status lists the nodes"}}, // the server says so
+		{[]string{"--help"}, []string{`Start with "./coffer demo"`, "cancel  ", "order release"}},
+		{[]string{"cluster", "drain", "n9", "--server", s.url}, []string{"./coffer cluster status lists the nodes"}}, // this hint comes from the server
 	} {
 		var out bytes.Buffer
 		run(t.Context(), append([]string{"./coffer"}, tc.args...), &out, &out, nil)

@@ -14,28 +14,28 @@ import (
 )
 
 type caseCmd struct {
-	List   caseList   `cmd:"" help:"List cases, the worst first."`
-	Get    caseGet    `cmd:"" help:"Show a case with its order's story, how others like it ended, and what mends it."`
-	Repair caseRepair `cmd:"" help:"Send the command that mends a case, or show what it would do."`
-	Close  caseClose  `cmd:"" help:"Close a case about which nothing is to be done."`
-	Export caseExport `cmd:"" help:"Write a case into a folder, with the ledgers that prove it."`
-	Verify caseVerify `cmd:"" help:"Prove such a folder, without a server."`
+	List   caseList   `cmd:"" help:"List cases, most severe first."`
+	Get    caseGet    `cmd:"" help:"Show a case, its order's timeline, how similar cases ended, and the suggested repair."`
+	Repair caseRepair `cmd:"" help:"Run or preview the command that repairs a case."`
+	Close  caseClose  `cmd:"" help:"Close a case that requires no action."`
+	Export caseExport `cmd:"" help:"Export a case and its supporting ledgers to a directory."`
+	Verify caseVerify `cmd:"" help:"Verify an exported case without a server."`
 }
 
 type caseList struct {
-	remote   `embed:""`
-	State    string        `help:"Only cases in this state: ${enum} (default: open)." enum:"open,closed,all" default:"open" placeholder:"STATE"`
-	Kind     string        `help:"Only cases of this kind, such as HELD_TWICE." placeholder:"KIND"`
-	Severity string        `help:"Only cases as severe as this: ${enum} (default: any)." enum:"notice,warning,critical,any" default:"any" placeholder:"SEVERITY"`
-	Order    string        `help:"Only the cases of this order." placeholder:"ORDER"`
-	Budget   string        `help:"Only the cases of this budget." placeholder:"BUDGET"`
-	Older    time.Duration `help:"Only cases that were opened this long ago, or longer." placeholder:"24h" range:"0s or more"`
-	paged    `embed:""`
+	serverFlags `embed:""`
+	State       string        `help:"Only cases in this state: ${enum} (default: open)." enum:"open,closed,all" default:"open" placeholder:"STATE"`
+	Kind        string        `help:"Only cases of this kind, such as HELD_TWICE." placeholder:"KIND"`
+	Severity    string        `help:"Only cases of this severity: ${enum} (default: any)." enum:"notice,warning,critical,any" default:"any" placeholder:"SEVERITY"`
+	Order       string        `help:"Only the cases of this order." placeholder:"ORDER"`
+	Budget      string        `help:"Only the cases of this budget." placeholder:"BUDGET"`
+	Older       time.Duration `help:"Only cases opened at least this long ago." placeholder:"24h" range:"0s or more"`
+	pageFlags   `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (caseList) Help() string {
-	return `A case is open until what it is about has gone, or somebody has settled it.
+	return `A case stays open until its cause disappears or an operator resolves it.
 
 Examples:
   coffer case list
@@ -43,12 +43,12 @@ Examples:
   coffer case list --order o-1001 --state all`
 }
 
-// AfterApply hands the flags of both kinds to the command.
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
 func (l *caseList) AfterApply(c *cli) error {
-	return errors.Join(l.remote.AfterApply(c), l.watched.AfterApply(c))
+	return errors.Join(l.serverFlags.AfterApply(c), l.watchFlag.AfterApply(c))
 }
 
-// Run lists cases.
+// Run executes "coffer case list".
 func (l *caseList) Run(c *cli) error {
 	var before *timestamppb.Timestamp
 	if l.Older > 0 {
@@ -78,17 +78,17 @@ func (l *caseList) Run(c *cli) error {
 		if k.GetCloseTime() != nil {
 			why = k.GetResolution()
 		}
-		t.Row(k.GetCaseId(), terminal.Enum(k.GetSeverity(), "CASE_SEVERITY_"), atStake(k), k.GetCurrency(), terminal.Clock(k.GetOpenTime()), terminal.Clock(k.GetCloseTime()), oneLine(why))
+		t.Row(k.GetCaseId(), terminal.Enum(k.GetSeverity(), "CASE_SEVERITY_"), atStake(k), k.GetCurrency(), terminal.Clock(k.GetOpenTime()), terminal.Clock(k.GetCloseTime()), truncateLine(why))
 	}
 	t.Print()
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
-// inOneLine is a text as a whole.
-func inOneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
+// collapseSpace replaces each run of white space in s with one space.
+func collapseSpace(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// atStake is the money that a case is about, empty for none.
+// atStake formats the amount of a case, or returns "" if it has none.
 func atStake(k *cofferv1.Case) string {
 	if k.GetAmountMinor() == 0 {
 		return ""
@@ -99,26 +99,26 @@ func atStake(k *cofferv1.Case) string {
 	return terminal.Major(k.GetAmountMinor(), k.GetCurrency())
 }
 
-// caseID names a case on a server.
+// caseID holds the server flags and the ID of a case.
 type caseID struct {
-	remote `embed:""`
-	Case   string `arg:"" help:"Id of the case: KIND/SUBJECT, as the list has it."`
+	serverFlags `embed:""`
+	Case        string `arg:"" help:"Case ID, KIND/SUBJECT, as shown by coffer case list."`
 }
 
 type caseGet struct {
-	caseID  `embed:""`
-	watched `embed:""`
+	caseID    `embed:""`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (caseGet) Help() string { return "Example:\n  coffer case get HELD_TWICE/o-1001/coupon:SPRING" }
 
-// AfterApply hands the flags of both kinds to the command.
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
 func (s *caseGet) AfterApply(c *cli) error {
-	return errors.Join(s.remote.AfterApply(c), s.watched.AfterApply(c))
+	return errors.Join(s.serverFlags.AfterApply(c), s.watchFlag.AfterApply(c))
 }
 
-// Run shows a case.
+// Run executes "coffer case get".
 func (s *caseGet) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, srv *server) (*cofferv1.GetCaseResponse, error) {
 		return srv.GetCase(ctx, s.Case)
@@ -131,10 +131,10 @@ func (s *caseGet) Run(c *cli) error {
 	}
 	c.showCase(res.GetCase())
 	if res.GetRepairText() != "" {
-		c.Sayf("to mend it: %s (coffer case repair %s --dry-run)\n", res.GetRepairText(), s.Case)
+		c.Sayf("to repair it: %s (coffer case repair %s --dry-run)\n", res.GetRepairText(), s.Case)
 	}
 	if k := res.GetCase(); k.GetCloseTime() == nil && k.GetSettleCommand() == "" {
-		c.Sayf("if nothing is to be done: coffer case close %s --seen %s --reason …\n", s.Case, k.GetDigest())
+		c.Sayf("if no action is required: coffer case close %s --seen %s --reason …\n", s.Case, k.GetDigest())
 	}
 	if len(res.GetReservations()) > 0 {
 		c.Printf("\n")
@@ -146,50 +146,50 @@ func (s *caseGet) Run(c *cli) error {
 	}
 	if len(res.GetTimeline()) > 0 {
 		c.Printf("\n")
-		c.timeline(res.GetTimeline())
+		c.printTimeline(res.GetTimeline())
 	}
 	if len(res.GetSimilar()) > 0 {
 		c.Printf("\nhow the latest cases of this kind ended:\n")
 		for _, e := range res.GetSimilar() {
-			c.Printf("  %3d  %s\n", e.GetCount(), oneLine(e.GetResolution()))
+			c.Printf("  %3d  %s\n", e.GetCount(), truncateLine(e.GetResolution()))
 		}
 	}
 	return nil
 }
 
-// showCase prints what is known of a case, and what to do about it.
+// showCase prints a case's evidence, amount and status.
 func (c *cli) showCase(k *cofferv1.Case) {
-	c.Printf("%s: %s\n", k.GetCaseId(), inOneLine(k.GetEvidence()))
+	c.Printf("%s: %s\n", k.GetCaseId(), collapseSpace(k.GetEvidence()))
 	if k.GetAmountMinor() != 0 {
 		c.Printf("at stake: %s\n", terminal.Money(k.GetAmountMinor(), k.GetCurrency()))
 	}
 	switch settle := k.GetSettleCommand(); {
 	case k.GetCloseTime() != nil:
-		c.Printf("closed at %s: %s\n", terminal.Clock(k.GetCloseTime()), inOneLine(k.GetResolution()))
+		c.Printf("closed at %s: %s\n", terminal.Clock(k.GetCloseTime()), collapseSpace(k.GetResolution()))
 	case settle != "":
-		c.Printf("open since %s; it closes itself once %q has settled that\n", terminal.Clock(k.GetOpenTime()), settle)
+		c.Printf("open since %s; closes automatically once %q has resolved the cause\n", terminal.Clock(k.GetOpenTime()), settle)
 	default:
 		c.Printf("open since %s\n", terminal.Clock(k.GetOpenTime()))
 	}
 }
 
 type caseRepair struct {
-	caseID `embed:""`
-	tried  `embed:""`
+	caseID     `embed:""`
+	dryRunFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (caseRepair) Help() string {
-	return `What mends a case is a command like any other: it adds an entry, which names the case, and
-changes none. Other people may have to approve it. The case closes once what it is about has
-gone, and opens again if that returns.
+	return `A repair is an ordinary command: it appends an entry that references the case and never
+modifies existing entries. It may require approval. The case closes when its cause
+disappears, and reopens if the cause returns.
 
 Examples:
   coffer case repair HELD_TWICE/o-1001/coupon:SPRING --dry-run
   coffer case repair HELD_TWICE/o-1001/coupon:SPRING`
 }
 
-// Run mends a case.
+// Run executes "coffer case repair".
 func (r *caseRepair) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.GetCase(ctx, r.Case)
@@ -197,7 +197,7 @@ func (r *caseRepair) Run(c *cli) error {
 		case err != nil:
 			return s.explain(err)
 		case res.GetRepair() == nil:
-			return fmt.Errorf("no command mends case %s: %s", r.Case, whatElse(res.GetCase()))
+			return fmt.Errorf("case %s has no automatic repair: %s", r.Case, manualAdvice(res.GetCase()))
 		case r.DryRun:
 			return c.preview(ctx, s, res.GetRepair())
 		}
@@ -206,7 +206,7 @@ func (r *caseRepair) Run(c *cli) error {
 			return s.explain(err)
 		}
 		if d := results[0].GetError().GetDetail(); d != nil {
-			return refusedItem{d}
+			return itemError{d}
 		}
 		if !c.JSON {
 			c.Printf("%s\n\n", res.GetRepairText())
@@ -215,33 +215,33 @@ func (r *caseRepair) Run(c *cli) error {
 	})
 }
 
-// whatElse says what a person can do about a case that no command mends.
-func whatElse(k *cofferv1.Case) string {
+// manualAdvice returns the next step for a case that has no automatic repair.
+func manualAdvice(k *cofferv1.Case) string {
 	switch settle := k.GetSettleCommand(); {
 	case k.GetCloseTime() != nil:
 		return "it is closed"
 	case settle != "":
-		return settle + " settles what it is about"
+		return settle + " resolves its cause"
 	}
-	return "look into it, and close it with the reason (coffer case close)"
+	return "investigate it, then close it with a reason (coffer case close)"
 }
 
 type caseClose struct {
 	caseID `embed:""`
-	Seen   string `help:"Digest of the case as you have looked at it (coffer case get). A ledger that was tampered with needs it." placeholder:"DIGEST"`
-	Reason string `help:"Why nothing is to be done about it; it is kept with the case." required:"" placeholder:"TEXT"`
+	Seen   string `help:"Digest of the case that you reviewed (see: coffer case get). Required for a tampered ledger." placeholder:"DIGEST"`
+	Reason string `help:"Why no action is required; stored with the case." required:"" placeholder:"TEXT"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (caseClose) Help() string {
-	return `The same difference does not open the case again; another amount does. With --seen the case stays
-open where it says something else by now.
+	return `The same discrepancy does not reopen the case, but a different amount does. With --seen, the
+case stays open if it has changed since you reviewed it.
 
 Example:
   coffer case close HELD_TWICE/o-1001/coupon:SPRING --reason 'two vouchers, both meant'`
 }
 
-// Run closes a case.
+// Run executes "coffer case close".
 func (s *caseClose) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, srv *server) (*cofferv1.CloseCaseResponse, error) {
 		return srv.CloseCase(ctx, s.Case, s.Seen, s.Reason)

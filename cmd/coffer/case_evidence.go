@@ -14,27 +14,27 @@ import (
 
 type caseExport struct {
 	caseID `embed:""`
-	Folder string `help:"Folder to make; default: one with the name of the case." placeholder:"FOLDER"`
+	Folder string `help:"Directory to create (default: named after the case)." placeholder:"FOLDER"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (caseExport) Help() string {
-	return `The folder has the case as "coffer case get" shows it, and the ledgers that it rests on, block by
-block as they are stored, up to the last one. "coffer case verify" proves it anywhere. Keep the
-fingerprint elsewhere: it tells this folder from any other.
+	return `The directory contains the case, as shown by "coffer case get", and every stored block of
+the ledgers involved. "coffer case verify" checks it on any machine. Store the fingerprint
+separately: it identifies this exact export.
 
 Example:
   coffer case export HELD_TWICE/o-1001/coupon:SPRING --folder evidence`
 }
 
-// notInNames are the characters that a folder's name does without.
-var notInNames = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+// unsafeNameChars matches the characters that are replaced in the default directory name.
+var unsafeNameChars = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 
-// Run exports a case. That takes as long as the ledgers are large, so --timeout does not bound it.
+// Run exports a case. The run time grows with the ledgers, so --timeout does not apply.
 func (e *caseExport) Run(c *cli) error {
 	folder := e.Folder
 	if folder == "" {
-		folder = "case-" + strings.Trim(notInNames.ReplaceAllString(e.Case, "-"), "-.")
+		folder = "case-" + strings.Trim(unsafeNameChars.ReplaceAllString(e.Case, "-"), "-.")
 	}
 	return c.withServer(func(_ context.Context, s *server) error {
 		var w *evidence.Writer
@@ -48,7 +48,7 @@ func (e *caseExport) Run(c *cli) error {
 		})
 		if err != nil {
 			if w != nil {
-				_ = os.RemoveAll(folder) // half of it proves nothing
+				_ = os.RemoveAll(folder) // a partial export cannot be verified
 			}
 			return s.explain(err)
 		}
@@ -66,20 +66,20 @@ func (e *caseExport) Run(c *cli) error {
 }
 
 type caseVerify struct {
-	Folder string `arg:"" help:"Folder that coffer case export has made."`
+	Folder string `arg:"" help:"Directory created by coffer case export."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (caseVerify) Help() string {
-	return `Proves that no file was changed, that the blocks of each ledger follow each other up to the last
-one, that their entries add up to the balances, and that what the case tells of them is what they
-say.
+	return `Verifies that no file was modified, that the blocks of each ledger form an unbroken chain,
+that their entries add up to the balances, and that the entries cited by the case match the
+ledgers.
 
 Example:
   coffer case verify evidence`
 }
 
-// Run verifies a folder.
+// Run executes "coffer case verify".
 func (v *caseVerify) Run(c *cli) error {
 	r, err := evidence.Verify(v.Folder)
 	if err != nil {
@@ -100,6 +100,6 @@ func (v *caseVerify) Run(c *cli) error {
 		t.Row(l.File, l.Bucket.String(), fmt.Sprintf("%d to %d", l.Seq-l.Entries+1, l.Seq), l.Blocks, fmt.Sprintf("%x", l.Head[:8]), verdict)
 	}
 	t.Print()
-	c.Printf("\nno file was changed; %d of the story's entries stand in these ledgers\nfingerprint: %s\n", r.Entries, r.Fingerprint)
+	c.Printf("\nno file was changed; %d of the timeline's entries are in these ledgers\nfingerprint: %s\n", r.Entries, r.Fingerprint)
 	return nil
 }

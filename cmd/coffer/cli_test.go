@@ -46,7 +46,7 @@ func TestUsage(t *testing.T) {
 		{"audit --store embedded:", `store "embedded:" names no place`},
 		{"audit --server localhost:7420", `--server is "localhost:7420" (allowed: a URL such as http://127.0.0.1:7420)`},
 		{"budget list --timeout 0s", "--timeout is 0s (allowed: more than 0s)"},
-		{"dev --listen 0.0.0.0:7420 --temp", `--listen is "0.0.0.0:7420" (allowed: a loopback address, since dev is for this machine alone; coffer serve listens elsewhere`},
+		{"dev --listen 0.0.0.0:7420 --temp", `--listen is "0.0.0.0:7420" (allowed: a loopback address, because dev is local only; use coffer serve for other addresses`},
 		{"dev --listen nowhere --temp", `listen is "nowhere" (allowed: host:port`},
 		{"budget fund X --amount -5", "--amount is -5 (allowed: more than 0)"},
 		{"budget fund X --amount -.5", "--amount is -.5 (allowed: more than 0)"},
@@ -60,10 +60,10 @@ func TestUsage(t *testing.T) {
 	}
 }
 
-// stamp is a time as sentences have it.
+// stamp matches a timestamp in a message.
 var stamp = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3} UTC`)
 
-// help is what --help is.
+// "help" is equivalent to --help.
 func TestHelp(t *testing.T) {
 	for _, command := range []string{"", "budget", "order reserve"} {
 		words := strings.Fields(command)
@@ -89,8 +89,8 @@ func TestNoServer(t *testing.T) {
 	fails(t, exitFailed, "coffer: no server answers at", strings.Fields("budget fund B --amount 1 --timeout 1m --server http://127.0.0.1:1")...)
 }
 
-// A server that dies with a command in its hands: that nobody answers any more
-// says nothing of the command, and the error must not hide that.
+// If the server dies with a command in flight, the error must report an unknown outcome, not just a failed
+// connection.
 func TestServerThatDiesWithACommand(t *testing.T) {
 	for _, asJSON := range []bool{false, true} {
 		server := httptest.NewUnstartedServer(nil)
@@ -127,10 +127,10 @@ func TestNoTLS(t *testing.T) {
 	fails(t, exitFailed, "name it with http://", "budget", "list", "--server", strings.Replace(s.url, "http:", "https:", 1))
 }
 
-// A command that reads before it is sent says so when there was no answer: then
-// it was not sent. One that was sent may have been done.
+// If a preliminary lookup times out, the error says that the command was not sent. If the command itself times out,
+// its outcome is unknown.
 func TestServerThatDoesNotAnswer(t *testing.T) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0") // as of a process that is stopped: the system takes connections
+	ln, err := net.Listen("tcp", "127.0.0.1:0") // like a stopped process: the kernel still accepts connections
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestServerThatDoesNotAnswer(t *testing.T) {
 		if code != exitFailed || strings.Contains(errs, "unknown") {
 			t.Errorf("%s: exit code %d, %s", tc.args, code, errs)
 		}
-		contains(t, errs, "coffer: the command was not sent, since "+tc.read+" could not be read: http://", "no answer in 100ms; --timeout gives it longer: ", "context deadline exceeded")
+		contains(t, errs, "coffer: the command was not sent, since "+tc.read+" could not be read: http://", "no response in 100ms; try a longer --timeout: ", "context deadline exceeded")
 	}
 	for _, args := range []string{
 		"order reserve o b --budget B --amount 1 --currency BRL", "budget fund B --amount 1 --currency BRL", "wallet grant W --amount 1 --currency BRL",
@@ -162,22 +162,22 @@ func TestServerThatDoesNotAnswer(t *testing.T) {
 		if code != exitFailed || strings.Contains(errs, "not sent") {
 			t.Errorf("%s: exit code %d, %s", args, code, errs)
 		}
-		contains(t, errs, "no answer in 100ms; --timeout gives it longer: ", "context deadline exceeded", "the outcome is unknown")
+		contains(t, errs, "no response in 100ms; try a longer --timeout: ", "context deadline exceeded", "the outcome is unknown")
 	}
 }
 
-// The life of a benefit, through the command line.
+// TestOrderLife runs a benefit's whole lifecycle through the CLI.
 func TestOrderLife(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	contains(t, s.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--buckets", "4", "--late-commit", "reclaim"), "budget SPRING created")
-	contains(t, s.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--buckets", "4", "--late-commit", "reclaim"), "done before")
+	contains(t, s.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--buckets", "4", "--late-commit", "reclaim"), "already done")
 	fails(t, exitFailed, `currency "XQZ" is not a known currency (allowed: an ISO 4217 code in use, such as BRL, or a custom unit`, "budget", "create", "X", "--currency", "XQZ", "--server", s.url)
 	contains(t, s.cli(t, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k1"), "funded with 1,000.00 BRL")
-	contains(t, s.cli(t, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k1"), "done before", "1,000.00")
+	contains(t, s.cli(t, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k1"), "already done", "1,000.00")
 	contains(t, s.cli(t, "budget", "defund", "SPRING", "--minor", "10000"), "defunded by 100.00 BRL", "900.00")
 	contains(t, s.cli(t, "order", "reserve", "o-1", "coupon:SPRING", "--budget", "SPRING", "--amount", "12.50"), "RESERVED", "12.50")
-	contains(t, s.cli(t, "order", "reserve", "o-1", "coupon:SPRING", "--budget", "SPRING", "--amount", "12.50"), "done before")
+	contains(t, s.cli(t, "order", "reserve", "o-1", "coupon:SPRING", "--budget", "SPRING", "--amount", "12.50"), "already done")
 	contains(t, s.cli(t, "order", "extend", "o-1", "coupon:SPRING", "--ttl", "1h"), "RESERVED")
 	contains(t, s.cli(t, "order", "commit", "o-1", "coupon:SPRING", "--amount", "4.00", "--partial", "--payment", "p1"), "4.00", "8.50")
 	contains(t, s.cli(t, "order", "commit", "o-1", "coupon:SPRING", "--payment", "p2"), "COMMITTED", "12.50")
@@ -201,7 +201,7 @@ func TestOrderLife(t *testing.T) {
 	contains(t, s.cli(t, "budget", "get", "SPRING"), "late commit RECLAIM, exhaustion EXACT", "bucket", "900.00")
 	contains(t, s.cli(t, "budget", "close", "SPRING"), "CLOSED", "stays in the budget; take it out with: coffer budget defund SPRING --minor 88650")
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "order", "get", "o-9", "b", "--server", s.url)
-	// Another tenant's budget is an unknown one.
+	// Another tenant's budget is indistinguishable from an unknown one.
 	_, _, own := coffer(t, "budget", "get", "NOPE", "--server", s.url)
 	_, _, other := coffer(t, "budget", "get", "SPRING", "--server", s.url, "--tenant", "other")
 	if strings.ReplaceAll(own, "NOPE", "SPRING") != other {
@@ -210,7 +210,7 @@ func TestOrderLife(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// People read in money what a limit has left, as they gave it.
+// A monetary limit's remainder is shown in major units.
 func TestReachedLimitInMoney(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -224,7 +224,7 @@ func TestReachedLimitInMoney(t *testing.T) {
 	}
 	fails(t, exitFailed, "limit monthly of customer c-1 has 399.50 of 1,000.00 USD left until ",
 		"order", "reserve", "o2", "b", "--budget", "PROMO", "--amount", "400", "--attribute", "customer=c-1", "--server", s.url)
-	const stays = "What is taken stays taken"
+	const stays = "Existing usage is kept"
 	contains(t, s.cli(t, "limit", "update", "monthly", "--amount", "500"), stays, "500.00 USD")
 	contains(t, s.cli(t, "limit", "get", "monthly", "--attribute", "customer=c-1"), "600.50 USD", "-100.50 USD")
 	contains(t, s.cli(t, "order", "find", "customer=c-1"), "nothing was found\n", "coffer order list --attribute customer=c-1\n")
@@ -233,8 +233,7 @@ func TestReachedLimitInMoney(t *testing.T) {
 	}
 }
 
-// An extension to an earlier time than the hold's leaves the hold as it is, and
-// says so.
+// Extending a hold to an earlier time leaves it unchanged and prints a notice.
 func TestExtendNeverShortens(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -246,22 +245,22 @@ func TestExtendNeverShortens(t *testing.T) {
 	if out := s.cli(t, "order", "extend", "o", "b", "--ttl", "30m", "--operation", "e-2"); strings.Contains(out, "longer") {
 		t.Errorf("a longer hold: %s", out)
 	}
-	contains(t, must(t, "order", "extend", "--help"), "counts from now", "stays as it is")
+	contains(t, must(t, "order", "extend", "--help"), "counts from now", "it is unchanged")
 	out := stamp.ReplaceAllString(s.cli(t, "order", "explain", "o"), "TIME")
 	contains(t, out, "extended (operation e-1) by nothing: held until TIME as before", "extended (operation e-2), now held until TIME")
 }
 
-// A budget is divided anew while an order of it is open.
+// A budget can be resharded while it has an open order.
 func TestReshard(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "SPRING", "--amount", "1600.00")
 	s.cli(t, "order", "reserve", "o-1", "b", "--budget", "SPRING", "--amount", "16.00")
-	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "up"), "budget SPRING divided over 16 buckets", "1,584.00")
-	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "up"), "done before")
+	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "up"), "budget SPRING resharded into 16 buckets", "1,584.00")
+	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "up"), "already done")
 	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "budget", "reshard", "SPRING", "8", "--key", "up", "--server", s.url)
-	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "again"), "budget SPRING has 16 buckets already; nothing was to be done", "1,584.00")
+	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "again"), "budget SPRING has 16 buckets already; nothing changed", "1,584.00")
 	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--json"), `"buckets":16`, `"routing_epoch":2`)
 	fails(t, exitUsage, "<buckets> is 257 (allowed: 1 to 256)", "budget", "reshard", "SPRING", "257", "--server", s.url)
 	fails(t, exitUsage, "<buckets> is 0 (allowed: 1 to 256)", "budget", "reshard", "SPRING", "0", "--server", s.url)
@@ -291,8 +290,8 @@ func TestReshard(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// Several commits without ids of their own have one key: the answer says that
-// nothing was done, and how to do more.
+// Commits without IDs share one idempotency key. The output reports the duplicate and explains how to send another
+// commit.
 func TestSeveralWithoutIDs(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -301,7 +300,7 @@ func TestSeveralWithoutIDs(t *testing.T) {
 	s.cli(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "20.00")
 	part := []string{"order", "commit", "o", "b", "--amount", "4.00", "--partial"}
 	first := s.cli(t, part...)
-	const again = "this is the same commit again, and did nothing now; for another one, give each its own --payment\ndone before"
+	const again = "this is the same commit again, and had no effect; for another one, give each its own --payment\nalready done"
 	if strings.Contains(first, "again") {
 		t.Errorf("the first commit says:\n%s", first)
 	}
@@ -311,7 +310,7 @@ func TestSeveralWithoutIDs(t *testing.T) {
 		"send the same values, or use another key, name or attempt; for another commit, give each its own --payment",
 		"order", "commit", "o", "b", "--amount", "5.00", "--partial", "--server", s.url)
 	s.cli(t, append(part, "--payment", "p2")...)
-	if out := s.cli(t, append(part, "--payment", "p2")...); strings.Contains(out, "give each its own") || !strings.HasPrefix(out, "done before") {
+	if out := s.cli(t, append(part, "--payment", "p2")...); strings.Contains(out, "give each its own") || !strings.HasPrefix(out, "already done") {
 		t.Errorf("a commit with an id again says:\n%s", out)
 	}
 	contains(t, s.cli(t, "order", "get", "o", "b"), "12.00", "8.00")
@@ -329,7 +328,7 @@ func TestSeveralWithoutIDs(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// checkAudit sees that an audit looked at something and ends as it must.
+// checkAudit checks that an audit examined some data and passed.
 func checkAudit(t *testing.T, out string) {
 	t.Helper()
 	if !strings.HasSuffix(out, "\naudit: ok\n") || strings.Count(out, "\n") < 8 {

@@ -9,31 +9,30 @@ import (
 )
 
 type clusterCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Status clusterStatus `cmd:"" help:"Who leads, which nodes there are, and how many buckets each has."`
-	Drain  clusterDrain  `cmd:"" help:"Make a node give its buckets to the others."`
-	Live   clusterLive   `cmd:"" help:"Say that a restored store is the live one, so that it sends events, questions and steps of sagas."`
+	Status clusterStatus `cmd:"" help:"Show the leader, the nodes and their bucket counts."`
+	Drain  clusterDrain  `cmd:"" help:"Move a node's buckets to the other nodes."`
+	Live   clusterLive   `cmd:"" help:"Promote a restored store from standby, enabling events, payment queries and saga steps."`
 }
 
 type clusterStatus struct {
-	watched `embed:""`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (clusterStatus) Help() string {
-	return `Shows the nodes over the store as the node that is asked sees them. A node
-appears when it has cluster.advertise. BUCKETS are those that it worked on in the
-last minute or so, SEEN is the time since its heartbeat changed, and FORMAT is the
-highest store format that it reads. The line "format" gives the store's format, and
-what keeps it from being raised.
+	return `Shows the cluster as seen by the node that responds. Only nodes with cluster.advertise set
+are listed. BUCKETS counts the buckets that a node processed in about the last minute, SEEN
+is the time since its last heartbeat, and FORMAT is the highest store format it can read.
+The "format" line shows the store's format and anything that blocks an upgrade.
 
 Examples:
   coffer cluster status
   coffer cluster status --server http://127.0.0.1:7422 --json`
 }
 
-// Run shows.
+// Run executes "coffer cluster status".
 func (clusterStatus) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetClusterResponse, error) { return s.GetCluster(ctx) })
 	if err != nil {
@@ -47,8 +46,8 @@ func (clusterStatus) Run(c *cli) error {
 		leader = fmt.Sprintf("%s, in term %d", res.GetLeader(), res.GetTerm())
 	}
 	if res.GetQuiet() {
-		c.Printf("quiet    the store is a copy: it sends no events to sinks, asks no payment channel and sends no steps of sagas.\n" +
-			"         If it is the live one now: coffer cluster live\n")
+		c.Printf("quiet    the store is a copy in standby: it sends no events, payment queries or saga steps.\n" +
+			"         To promote it: coffer cluster live\n")
 	}
 	c.Printf("leader   %s\noverdue  %s\nformat   %s\nasked    %s\n\n", leader, seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
 	if len(res.GetNodes()) == 0 {
@@ -70,7 +69,7 @@ func storeFormat(res *cofferv1.GetClusterResponse) string {
 	return formatNumber(res.GetFormat())
 }
 
-// formatNumber prints a store format. A server of release 0.2.0 reports none.
+// formatNumber formats a store format number. Servers of release 0.2.0 report 0.
 func formatNumber(format uint32) string {
 	if format == 0 {
 		return "unknown"
@@ -95,29 +94,29 @@ func leads(n *cofferv1.ClusterNode) string {
 	return fmt.Sprintf("term %d", n.GetLeadsTerm())
 }
 
-// seconds is a time as people read it.
+// seconds formats s as a duration, rounded to 100 ms.
 func seconds(s float64) string {
 	return time.Duration(s * float64(time.Second)).Round(100 * time.Millisecond).String()
 }
 
 type clusterDrain struct {
-	Node string `arg:"" help:"Id of the node, as cluster status shows it."`
-	Undo bool   `help:"Let a node have buckets again that was drained before."`
+	Node string `arg:"" help:"Node ID, as shown by coffer cluster status."`
+	Undo bool   `help:"Let a drained node own buckets again."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (clusterDrain) Help() string {
-	return `The others stop sending commands to the node within a second or so, and it sends
-what it gets to them. It serves on until it is stopped: a load balancer may still
-use it. A node that starts again is drained no more. SIGTERM drains by itself;
-this is for seeing first that the others manage without.
+	return `Within about a second, the other nodes stop routing commands to the node, and it forwards
+any commands it receives. It keeps serving until it is stopped, so a load balancer may still
+use it. A restart clears the drained state. SIGTERM drains automatically; use this command
+to check first that the other nodes can handle the load.
 
 Examples:
   coffer cluster drain n2
   coffer cluster drain n2 --undo`
 }
 
-// Run asks.
+// Run executes "coffer cluster drain".
 func (d *clusterDrain) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.DrainNodeResponse, error) {
 		return s.DrainNode(ctx, d.Node, d.Undo)
@@ -138,18 +137,18 @@ func (d *clusterDrain) Run(c *cli) error {
 
 type clusterLive struct{}
 
-// Help is the long help.
+// Help returns the extended help text.
 func (clusterLive) Help() string {
-	return `A store that was restored from a backup, or copied for a test, is quiet: the store that
-it was copied from may live, and then each webhook, each question to a payment
-channel and each step of a saga would be sent twice. Say here that this one has taken
-its place. All that waits is sent then.
+	return `A store that was restored from a backup or copied for a test starts in standby ("quiet").
+The original may still be running, and every webhook, payment query and saga step would then
+be sent twice. Run this command once the copy has replaced the original. All pending
+messages are then sent.
 
 Example:
   coffer cluster live`
 }
 
-// Run asks.
+// Run executes "coffer cluster live".
 func (clusterLive) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GoLiveResponse, error) { return s.GoLive(ctx) })
 	if err != nil {
@@ -159,9 +158,9 @@ func (clusterLive) Run(c *cli) error {
 		return c.PrintMessage(res)
 	}
 	if !res.GetWasQuiet() {
-		c.Printf("the store was live before\n")
+		c.Printf("the store is already live\n")
 		return nil
 	}
-	c.Printf("the store is the live one; what waits is sent now\n")
+	c.Printf("the store is now live; pending messages are being sent\n")
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// onCluster is a store of the test's own on the cluster that tests run on.
+// onCluster returns a private store on the test cluster.
 func onCluster(t *testing.T) string {
 	t.Helper()
 	file := testengine.Cluster()
@@ -55,9 +55,8 @@ func TestCommandsOnCluster(t *testing.T) {
 	contains(t, s.cli(t, "budget", "get", "B"), "89.00", "10.00")
 }
 
-// Two processes that know nothing of each other work on one hot bucket of one
-// cluster at once, on orders of their own and on the same ones. Each command
-// takes effect once.
+// Two uncoordinated processes send separate and shared orders to one hot bucket concurrently. Each command must take
+// effect once.
 func TestTwoProcessesOneCluster(t *testing.T) {
 	place := onCluster(t)
 	const orders, callers = 1500, 24
@@ -90,7 +89,7 @@ func TestTwoProcessesOneCluster(t *testing.T) {
 			wg.Go(func() {
 				for i := next.Add(1); i <= orders; i = next.Add(1) {
 					id := fmt.Sprintf("own-%d-%d", n, i)
-					if i%3 == 0 { // both send it
+					if i%3 == 0 { // sent by both processes
 						id = fmt.Sprintf("same-%d", i)
 					}
 					o, err := c.Reserve(context.Background(), &cofferv1.ReserveRequest{OrderId: id, BenefitKey: "b", Budget: "hot", AmountMinor: 10, Currency: "BRL", Ttl: durationpb.New(time.Hour)})
@@ -117,8 +116,8 @@ func TestTwoProcessesOneCluster(t *testing.T) {
 	}
 	var conflicts, commits float64
 	for _, url := range urls {
-		conflicts += figure(t, url, "coffer_kv_conflicts_total")
-		commits += figure(t, url, "coffer_kv_commits_total")
+		conflicts += metricValue(t, url, "coffer_kv_conflicts_total")
+		commits += metricValue(t, url, "coffer_kv_commits_total")
 	}
 	t.Logf("%d commands in %s (%.0f a second), %.0f transactions, %.0f conflicts (%.1f %%)", 2*orders, took.Round(time.Millisecond),
 		2*orders/took.Seconds(), commits, conflicts, 100*conflicts/(commits+conflicts))

@@ -30,7 +30,7 @@ func TestClusterCommands(t *testing.T) {
 		return st.NodeID == "n1" && st.Leader == "n1" && st.Term == "1" && len(st.Nodes) == 1 && st.Nodes[0].Draining
 	})
 	contains(t, s.cli(t, "cluster", "status"), "draining")
-	// Alone it serves on.
+	// A drained node keeps serving if it is the only one.
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
 	contains(t, s.cli(t, "cluster", "drain", "n1", "--undo"), "gets its buckets back")
 	until(t, "the drain to end", func() bool {

@@ -8,13 +8,13 @@ import (
 
 type completionCmd struct {
 	Shell string   `arg:"" help:"bash, zsh or fish." enum:"bash,zsh,fish"`
-	Words []string `arg:"" optional:"" help:"After --, a command line without coffer: prints what its last word may become. The shell asks so."`
+	Words []string `arg:"" optional:"" help:"After --, a partial command line without the program name. Prints completions of its last word; used by the script."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (completionCmd) Help() string {
-	return `The shell then completes commands, flags, and the values of flags that take some
-words alone. To have it in every shell, put the first line for yours into its file:
+	return `The script completes commands, flags and enumerated flag values. To enable it permanently,
+add the line for your shell to its startup file:
 
   bash  ~/.bashrc                    source <(coffer completion bash)
   zsh   ~/.zshrc, after compinit     source <(coffer completion zsh)
@@ -25,7 +25,7 @@ Examples:
   coffer completion bash -- order res`
 }
 
-// Run prints the script, or what may come next.
+// Run prints the completion script, or the completions of a partial command line.
 func (s *completionCmd) Run(c *cli, k *kong.Context) error {
 	shell := commandline.Shells[s.Shell]
 	if len(s.Words) == 0 {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// installed puts a program named coffer into a folder: this test binary.
+// installed returns a directory in which this test binary is available as "coffer".
 func installed(t *testing.T) (dir string) {
 	t.Helper()
 	self, err := os.Executable()
@@ -23,7 +23,7 @@ func installed(t *testing.T) (dir string) {
 	return dir
 }
 
-// Bash completes what its script asks for. It splits words at colons and equals signs.
+// The completion script works in Bash, which splits words at colons and equals signs.
 func TestBashCompletion(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {
@@ -56,7 +56,7 @@ func TestBashCompletion(t *testing.T) {
 
 func TestCompletionLines(t *testing.T) {
 	for shell, want := range map[string]string{
-		"bash": "release\n", "zsh": "release:Give a hold back.\n", "fish": "release\tGive a hold back.\n",
+		"bash": "release\n", "zsh": "release:Release a hold.\n", "fish": "release\tRelease a hold.\n",
 	} {
 		if got := must(t, "completion", shell, "--", "order", "rel"); got != want {
 			t.Errorf("%s: got %q, want %q", shell, got, want)

@@ -10,19 +10,19 @@ import (
 func TestWalletsAndJobs(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "5.00", "--over-percent", "10")
-	contains(t, s.cli(t, "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "5.00", "--over-percent", "10"), "done before")
+	contains(t, s.cli(t, "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "5.00", "--over-percent", "10"), "already done")
 	fails(t, exitFailed, "values of policy.debt_cap_minor", "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "6.00", "--over-percent", "10", "--server", s.url)
 	contains(t, s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k"), "10.00")
-	contains(t, s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k"), "done before")
+	contains(t, s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k"), "already done")
 	fails(t, exitFailed, "(allowed: 11.00 BRL)", "job", "charge", "big", "--wallet", "w", "--amount", "11.01", "--server", s.url)
 	s.cli(t, "job", "charge", "j", "--wallet", "w", "--amount", "11.00")
-	contains(t, s.cli(t, "wallet", "get", "w"), "-1.00", "overdraft 1.00 BRL, debt cap 5.00 BRL, late settle RECLAIM, longest life of a hold 7 days")
+	contains(t, s.cli(t, "wallet", "get", "w"), "-1.00", "overdraft 1.00 BRL, debt cap 5.00 BRL, late settle RECLAIM, maximum hold lifetime 7 days")
 	fails(t, exitFailed, "CHARGE took 11.00 BRL at ", "job", "release", "j", "--server", s.url)
 	s.cli(t, "job", "refund", "j")
 	s.cli(t, "job", "hold", "h", "--wallet", "w", "--amount", "10.00", "--ttl", "1h")
 	fails(t, exitFailed, "DEBT_CAP", "job", "reclaim", "j", "--server", s.url)
 	contains(t, s.cli(t, "job", "release", "h"), "0.00")
-	contains(t, s.cli(t, "job", "release", "never"), "cancelled before it was charged: a charge or a hold of this attempt that comes late is refused")
+	contains(t, s.cli(t, "job", "release", "never"), "cancelled before it was charged: a later charge or hold for this attempt will be rejected")
 	fails(t, exitFailed, "CANCELLED_BEFORE_RESERVE", "job", "charge", "never", "--wallet", "w", "--amount", "1.00", "--server", s.url)
 	s.cli(t, "job", "reclaim", "j")
 	contains(t, s.cli(t, "job", "get", "j"), "DELIVERED", "11.00")
@@ -42,12 +42,12 @@ func TestWalletsAndJobs(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// Whoever asks why a job was never charged is told, also where there is no job.
+// "job explain" shows why a charge was rejected, even though no job was recorded.
 func TestRefusedJob(t *testing.T) {
 	dir := t.TempDir()
 	s := serve(t, dir)
 	fails(t, exitFailed, "BUDGET_NOT_FOUND", "job", "charge", "j", "--wallet", "w", "--minor", "1", "--currency", "BRL", "--server", s.url)
-	s.end(t) // which writes down what was refused
+	s.end(t) // shutdown flushes the recorded rejections
 	s = serve(t, dir)
 	contains(t, s.cli(t, "job", "explain", "j"), "job j has no charge and no hold", "charge refused: BUDGET_NOT_FOUND")
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "job", "get", "j", "--server", s.url)
@@ -60,7 +60,7 @@ func TestGrantsOfAWallet(t *testing.T) {
 	contains(t, s.cli(t, "wallet", "grants", "acme"), "wallet acme has no grants; its 0 CREDIT are its own")
 	gift := []string{"wallet", "grant", "acme", "--amount", "100", "--key", "invoice-1", "--expires-in", "720h", "--priority", "10", "--for", "gpu"}
 	contains(t, s.cli(t, gift...), "wallet acme granted 100 CREDIT")
-	contains(t, s.cli(t, gift...), "done before")
+	contains(t, s.cli(t, gift...), "already done")
 	fails(t, exitFailed, "other values of priority", "wallet", "grant", "acme", "--amount", "100", "--key", "invoice-1", "--expires-in", "720h", "--for", "gpu", "--server", s.url)
 	fails(t, exitUsage, "--priority is 1001 (allowed: 0 to 1000)", "wallet", "grant", "acme", "--amount", "1", "--key", "k", "--priority", "1001", "--server", s.url)
 	fails(t, exitFailed, "correct --for", "wallet", "grant", "acme", "--amount", "1", "--key", "k", "--for", "a", "--for", "a", "--server", s.url)
@@ -87,13 +87,13 @@ func TestRefundByLine(t *testing.T) {
 	}
 	reserve := []string{"order", "reserve", "o", "b", "--budget", "B", "--amount", "12.50", "--quote", file}
 	write("{")
-	fails(t, exitUsage, "is no quote", append(reserve, "--server", s.url)...)
+	fails(t, exitUsage, "is not a valid quote", append(reserve, "--server", s.url)...)
 	write(`{"lines": [{"lineId": "A", "quantity": 3, "amountMinor": 1000}]}`)
 	fails(t, exitFailed, "quote.lines", append(reserve, "--server", s.url)...)
 	write(`{"quoteId": "q-7", "lines": [{"lineId": "A", "quantity": 3, "amountMinor": 1000}, {"lineId": "B", "quantity": 1, "amountMinor": 250}],
 	  "funders": [{"funderId": "brand", "weight": 60}, {"funderId": "shop", "weight": 40}]}`)
 	s.cli(t, reserve...)
-	contains(t, s.cli(t, reserve...), "done before")
+	contains(t, s.cli(t, reserve...), "already done")
 	fails(t, exitFailed, "quote.id, quote.rounding, quote.funders, quote.lines", "order", "reserve", "o", "b", "--budget", "B", "--amount", "12.50", "--server", s.url)
 	s.cli(t, "order", "commit", "o", "b")
 	contains(t, s.cli(t, "order", "reverse", "o", "b", "--refund", "r1", "--line", "A", "--quantity", "2"), "6.67")

@@ -12,25 +12,24 @@ import (
 
 type demoCmd struct {
 	Orders  int    `help:"Orders to send, 200 to 1000000." default:"6000" range:"200 to 1000000"`
-	Seed    uint64 `help:"Seed of the traffic: the same seed makes the same orders." default:"1"`
-	Callers int    `help:"Orders in work at once, 1 to 1024." default:"64" range:"1 to 1024"`
-	Store   string `help:"Run on this store, which keeps the demo's orders, instead of a temporary one." placeholder:"STORE" empty:"name a directory, or leave the flag out to use a temporary store"`
-	Console bool   `help:"Leave the nodes running to look at in the web console, until Ctrl-C."`
-	Verbose bool   `help:"Print what each check of the audit proves."`
+	Seed    uint64 `help:"Random seed. The same seed generates the same orders." default:"1"`
+	Callers int    `help:"Concurrent orders, 1 to 1024." default:"64" range:"1 to 1024"`
+	Store   string `help:"Use this store instead of a temporary one. The demo's orders remain in it." placeholder:"STORE" empty:"name a directory, or leave the flag out to use a temporary store"`
+	Console bool   `help:"Keep the nodes running until Ctrl-C, to explore the web console."`
+	Verbose bool   `help:"Print the invariant of each audit check."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (demoCmd) Help() string {
-	return `Starts three nodes in this process, on one temporary store on this machine's
-disk, and sends them the traffic of a promotion: two hot budgets, one that runs
-dry, duplicates, lost answers, cancellations, expiries, late commits and refunds.
-In the middle of it the node that leads is paused until another one leads, and
-later a node is killed. It adds up for itself what must come out, compares, audits
-the store, and ends with "audit: ok". Exit code 1 when anything differs.
+	return `Starts three nodes in this process, on one temporary on-disk store, and simulates a
+promotion: two hot budgets, one budget that is exhausted, duplicates, lost responses,
+cancellations, expiries, late commits and refunds. Midway, the leader is paused until
+another node takes over, and later a node is killed. The demo computes the expected totals
+independently, compares them, audits the store and prints "audit: ok". The exit code is 1 if
+anything differs.
 
-With --console the nodes go on running, with a wallet, a queue, a sink, sagas, payments
-whose channel loses answers, and more orders. The last line is the address to open in a
-browser.
+With --console the nodes keep running with more orders, a wallet, a queue, a sink, sagas and
+a payment channel that loses responses. The last line is the URL of the console.
 
 Examples:
   coffer demo
@@ -38,9 +37,9 @@ Examples:
   coffer demo --orders 20000 --seed 7 --json`
 }
 
-// Run runs the demo.
+// Run executes "coffer demo".
 func (d *demoCmd) Run(c *cli) error {
-	loc, remove, err := d.place()
+	loc, remove, err := d.location()
 	if err != nil {
 		return err
 	}
@@ -54,10 +53,10 @@ func (d *demoCmd) Run(c *cli) error {
 			c.Notef("\nconsole: %s (Ctrl-C ends it)\n", url)
 		}
 	}
-	r, failed := demo.Run(c.ctx, opt)
+	r, runErr := demo.Run(c.ctx, opt)
 	switch {
-	case failed != nil:
-		return failed
+	case runErr != nil:
+		return runErr
 	case !d.Console:
 		err = d.print(c, r)
 	}
@@ -67,7 +66,7 @@ func (d *demoCmd) Run(c *cli) error {
 	return err
 }
 
-// print tells what came of the run.
+// print prints the report as tables or JSON.
 func (d *demoCmd) print(c *cli, r *demo.Report) error {
 	if c.JSON {
 		return c.PrintJSON(r)
@@ -76,8 +75,8 @@ func (d *demoCmd) print(c *cli, r *demo.Report) error {
 	return nil
 }
 
-// place is where the store is, and what removes it if it is temporary.
-func (d *demoCmd) place() (loc storage.Location, remove func(), err error) {
+// location returns the store's location and a function that removes the store if it is temporary.
+func (d *demoCmd) location() (loc storage.Location, remove func(), err error) {
 	if d.Store != "" {
 		loc, err = parseStore(d.Store)
 		return loc, func() {}, err
@@ -97,7 +96,7 @@ func (d *demoCmd) tables(c *cli, r *demo.Report) {
 	t.Print()
 	c.Printf("\n")
 	c.budgetTable(r.Server)
-	c.Printf("\n%d orders, %d commands and %d ledger entries over %d HTTP calls in %s: %.0f orders/s, %.0f commands/s, every answer after its fsync\n\n",
+	c.Printf("\n%d orders, %d commands and %d ledger entries over %d HTTP calls in %s: %.0f orders/s, %.0f commands/s, every response after its fsync\n\n",
 		r.Orders, r.Commands, r.Entries, r.Calls, terminal.Rounded(time.Duration(r.Seconds*float64(time.Second))), r.PerSec, r.CmdsSec)
 	c.Printf("%d nodes: %s led and was paused; %s led %.1fs later, in term %d; %s was killed\n\n",
 		r.Cluster.Nodes, r.Cluster.Paused, r.Cluster.Next, r.Cluster.Without, r.Cluster.Term, r.Cluster.Killed)

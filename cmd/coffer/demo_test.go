@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// The demo ends well, and says the same for the same seed.
+// The demo succeeds and is deterministic for a given seed.
 func TestDemo(t *testing.T) {
 	text := must(t, "demo", "--orders", "300", "--seed", "3", "--json")
 	contains(t, text, `"audit":"ok"`)
@@ -27,8 +27,7 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// On a store that is kept, the demo runs again and again beside its own
-// earlier orders.
+// The demo can run repeatedly on a persistent store.
 func TestDemoOnStore(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 {

@@ -18,7 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/node"
 )
 
-// manifest is what the test looks at of an object of Kubernetes.
+// manifest holds the fields of a Kubernetes object that the test checks.
 type manifest struct {
 	Kind     string
 	Metadata struct{ Name string }
@@ -62,7 +62,7 @@ type probe struct {
 	HTTPGet struct{ Scheme, Port, Path string } `yaml:"httpGet"`
 }
 
-// rendered are the objects that kubectl makes of a folder, by kind.
+// rendered returns the objects that kubectl renders from a directory, by kind.
 func rendered(t *testing.T, folder string) map[string][]manifest {
 	t.Helper()
 	kubectl, err := exec.LookPath("kubectl")
@@ -85,7 +85,7 @@ func rendered(t *testing.T, folder string) map[string][]manifest {
 	}
 }
 
-// What Kubernetes starts, asks and keeps is what the node's configuration says.
+// The Kubernetes commands, probes and volumes match the node's configuration.
 func TestDeployKubernetes(t *testing.T) {
 	for folder, nodes := range map[string]int{"base": 1, "fdb": 3} {
 		t.Run(folder, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestDeployKubernetes(t *testing.T) {
 			}
 			set, config := all["StatefulSet"][0].Spec, all["ConfigMap"][0]
 			cfg := node.DefaultConfig()
-			cfg.NodeID = "coffer-0" // the name of the first pod is its host's
+			cfg.NodeID = "coffer-0" // host name of the first pod
 			if err := cfg.LoadYAML([]byte(config.Data["coffer.yaml"])); err != nil {
 				t.Fatal(err)
 			}
@@ -120,7 +120,7 @@ func TestDeployKubernetes(t *testing.T) {
 	}
 }
 
-// checkPorts compares ports, probes and what Prometheus asks with the node's addresses.
+// checkPorts compares ports, probes and Prometheus scrape targets with the node's addresses.
 func checkPorts(t *testing.T, set *nodeSet, cfg *node.Config) {
 	t.Helper()
 	c := set.Template.Spec.Containers[0]
@@ -141,7 +141,7 @@ func checkPorts(t *testing.T, set *nodeSet, cfg *node.Config) {
 	}
 }
 
-// checkMounts looks for the volumes of what the configuration names.
+// checkMounts checks that the paths in the configuration are on mounted volumes.
 func checkMounts(t *testing.T, set *nodeSet, cfg *node.Config, config string) {
 	t.Helper()
 	volumes := map[string]bool{set.Claims[0].Metadata.Name: true}

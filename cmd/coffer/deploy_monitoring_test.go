@@ -20,10 +20,10 @@ type alertRule struct {
 	Annotations map[string]string
 }
 
-// query is an expression for Prometheus, with the texts that show its labels.
+// query is a Prometheus expression and the templates that display its labels.
 type query struct{ where, expr, shown string }
 
-// alertRules are those of deploy/monitoring.
+// alertRules returns the rules in deploy/monitoring.
 func alertRules(t *testing.T) (all []alertRule) {
 	t.Helper()
 	var file struct{ Groups []struct{ Rules []alertRule } }
@@ -36,7 +36,7 @@ func alertRules(t *testing.T) (all []alertRule) {
 	return all
 }
 
-// dashboardQueries are those of the dashboard, as Grafana sends them.
+// dashboardQueries returns the dashboard's queries as Grafana would send them.
 func dashboardQueries(t *testing.T) (all []query) {
 	t.Helper()
 	var dashboard struct {
@@ -60,7 +60,7 @@ func dashboardQueries(t *testing.T) (all []query) {
 	return all
 }
 
-// exposed gives each metric of a node with its labels, as Prometheus stores it.
+// exposed returns a node's metrics and their labels, as Prometheus stores them.
 func exposed(t *testing.T, url string) map[string]map[string]bool {
 	t.Helper()
 	res, err := http.Get(url + "/metrics")
@@ -99,7 +99,7 @@ var (
 	shownLabel = regexp.MustCompile(`\{\{\s*(?:\$labels\.)?([a-z]\w*)\s*\}\}`)
 )
 
-// Every metric and label that alerts and dashboard ask for is one that a node gives.
+// A node exports every metric and label that the alerts and the dashboard use.
 func TestDeployQueries(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true"})
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
@@ -112,7 +112,7 @@ func TestDeployQueries(t *testing.T) {
 	})
 	for _, page := range []string{"README.md", "OPERATING-FDB.md"} {
 		for _, m := range regexp.MustCompile("`(coffer_[a-z_]+)`").FindAllStringSubmatch(readDeploy(t, page), -1) {
-			if metrics[m[1]] == nil && m[1] != "coffer_kv_throttled_total" && m[1] != "coffer_kv_transactions" { // FoundationDB's alone
+			if metrics[m[1]] == nil && m[1] != "coffer_kv_throttled_total" && m[1] != "coffer_kv_transactions" { // these exist only on FoundationDB
 				t.Errorf("%s names the metric %s, which a node does not have", page, m[1])
 			}
 		}
@@ -154,7 +154,7 @@ func TestDeployQueries(t *testing.T) {
 	}
 }
 
-// Operators find each alert in the guide, and none there that does not exist.
+// The guide documents exactly the alerts that exist.
 func TestDeployAlertsAreExplained(t *testing.T) {
 	explained := map[string]bool{}
 	for _, m := range regexp.MustCompile(`(?m)^\*\*(Coffer\w+)\.\*\* `).FindAllStringSubmatch(readDeploy(t, "README.md"), -1) {
@@ -171,7 +171,7 @@ func TestDeployAlertsAreExplained(t *testing.T) {
 	}
 }
 
-// Prometheus itself takes the rules, and the dashboard's queries as such.
+// promtool accepts the rules and the dashboard's queries.
 func TestDeployRulesWithPromtool(t *testing.T) {
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {

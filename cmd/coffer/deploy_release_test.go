@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// A release has a program for each platform and its checksum. The compiler is one that
-// writes down what it was asked for.
+// A release contains a binary and a checksum for each platform. The test uses a fake compiler that records its
+// arguments.
 func TestDeployRelease(t *testing.T) {
 	bin, out := t.TempDir(), t.TempDir()
 	const compiler = `#!/bin/sh

@@ -29,17 +29,16 @@ func readDeploy(t *testing.T, name string) string {
 	return string(raw)
 }
 
-// commandLine is the parser of all that is parsed and not run: with the race
-// detector, it takes a tenth of a second to make one.
+// commandLine is shared by the tests that only parse, because building a parser takes 100 ms under the race detector.
 var commandLine = sync.OnceValue(func() *commandline.Reader {
 	var a app
 	c := &cli{globals: &a.globals, Screen: terminal.Screen{Out: io.Discard, Err: io.Discard}}
-	reader := c.reader(&a, "coffer")
+	reader := c.newReader(&a, "coffer")
 	reader.Parser.Exit = func(int) {}
 	return reader
 })
 
-// parses says whether coffer takes a command line. It runs nothing.
+// parses returns the parse error of a command line, if any, without running it.
 func parses(line string) error {
 	args := words(line)
 	if len(args) == 0 || filepath.Base(args[0]) != "coffer" {
@@ -54,7 +53,7 @@ var (
 	codeCommand = regexp.MustCompile("`(coffer [a-z][^`]*)`")
 )
 
-// Configuration files load as they are, and every setting in them exists.
+// The configuration files load unmodified and contain only known settings.
 func TestDeployConfigs(t *testing.T) {
 	for file, store := range map[string]string{
 		"compose/coffer.yaml": "fdb:/var/lib/coffer/fdb.cluster",
@@ -62,7 +61,7 @@ func TestDeployConfigs(t *testing.T) {
 		"container.yaml":      "embedded:/var/lib/coffer/store",
 	} {
 		cfg := node.DefaultConfig()
-		cfg.NodeID = "coffer1" // the host's name, or set by the environment
+		cfg.NodeID = "coffer1" // normally the host name, or set by the environment
 		if err := cfg.LoadFile(filepath.Join(deployDir, file)); err != nil {
 			t.Errorf("%s: %v", file, err)
 			continue
@@ -71,7 +70,7 @@ func TestDeployConfigs(t *testing.T) {
 			if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "insecure: true") {
 				t.Errorf("%s lets everybody in who reaches the container: %v", file, err)
 			}
-			cfg.Insecure = true // by COFFER_INSECURE
+			cfg.Insecure = true // normally set by COFFER_INSECURE
 		}
 		if err := cfg.Validate(); err != nil {
 			t.Errorf("%s: %v", file, err)
@@ -82,7 +81,7 @@ func TestDeployConfigs(t *testing.T) {
 	}
 }
 
-// composeFile is what the test looks at of a compose file.
+// composeFile holds the fields of a Compose file that the test checks.
 type composeFile struct {
 	Services map[string]struct {
 		Image       string
@@ -180,7 +179,7 @@ func TestDeployUnits(t *testing.T) {
 	}
 }
 
-// Each image runs command lines of coffer, with a configuration that it has.
+// Each image runs valid command lines, with a configuration file that it contains.
 func TestDeployImages(t *testing.T) {
 	program := regexp.MustCompile(`(?m)^(ENTRYPOINT|CMD|HEALTHCHECK)[^\[\n]* (\[.*\])$`)
 	argument := regexp.MustCompile(`\$\{([A-Z0-9_]+)\}`)
@@ -211,7 +210,7 @@ func TestDeployImages(t *testing.T) {
 	}
 }
 
-// All pages and files put an embedded store in one place.
+// All docs and deployment files use the same path for the embedded store.
 func TestDeployPlace(t *testing.T) {
 	place := regexp.MustCompile(`(?:store[":,]* "?|embedded:)(/var/lib/[^\s"]*)`)
 	for _, name := range []string{"README.md", "container.yaml", "kubernetes/base/coffer.yaml"} {
@@ -227,8 +226,8 @@ func TestDeployPlace(t *testing.T) {
 	}
 }
 
-// The regions are what FoundationDB's fileconfigure takes: at most two, one
-// datacenter with data in each, and at first one of them that may be active.
+// The region configuration is valid for FoundationDB's fileconfigure: at most two regions, one data-holding
+// datacenter in each, and initially only one that may be active.
 func TestDeployRegions(t *testing.T) {
 	for file, active := range map[string]int{"fdb/regions.json": 2, "fdb/regions-first.json": 1} {
 		var doc struct {

@@ -7,14 +7,14 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// The command line of 0.1.0 also has --limit, which is an alias in the tags of --rows.
+// This file keeps commands of release 0.1.0 working. Its --limit flag survives as an alias in the tags of --rows.
 
-// ledgerCases is the list of cases of 0.1.0. Help and completion leave it out.
+// ledgerCases is the case list of release 0.1.0. It is hidden from help and completion.
 type ledgerCases struct {
-	paged `embed:""`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (ledgerCases) Help() string {
 	return `Lists only late commits and unpaid work, with the current state of each attempt.
 
@@ -45,6 +45,6 @@ func (l *ledgerCases) Run(c *cli) error {
 			terminal.Enum(k.GetState(), "RESERVATION_STATE_"))
 	}
 	t.Print()
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }

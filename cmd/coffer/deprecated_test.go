@@ -24,7 +24,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// The commands and curl calls of the README of 0.1.0 work, and print what it says, but for the replacements below.
+// The commands and curl calls in the 0.1.0 README work and print the documented output, apart from the replacements
+// below.
 func TestReleasedReadme(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip(err)
@@ -34,17 +35,17 @@ func TestReleasedReadme(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true"})
 	readme := readFile(t, "testdata/released/readme-0.1.0.txt")
 	for _, r := range [][2]string{
-		// The test's addresses, and an end for the command that has none. Events of different partitions have no order.
+		// Use the test's addresses and bound the endless command. Events of different partitions are unordered.
 		{"http://" + node.DefaultListen, s.url},
 		{"https://example.com/coffer", receiver.URL},
 		{` +# until Ctrl-C\n.*\n.*`, " --limit 2"},
-		// Layout, timing, and words that were added for people.
+		// Layout, timing and wording of human-readable output.
 		{`(funded with 50,000.00 BRL\n)\n`, "$1"},
 		{`5\.51ms`, "…"},
-		{`done before;`, "done before, at ;"},
+		{`done before; this is the first answer`, "already done at ; this is the original response"},
 		{`SPRING#8/3`, "$0 …"},
 		{`closing balance`, "$0 (snapshot)"},
-		// JSON has the field names of the schema, and more fields.
+		// JSON uses the schema's field names and has more fields.
 		{`\{"outcome":.*\n.*`, `{"outcome":{"order_id":"o-2001","benefit_key":"coupon:SPRING","attempt":1,"budget":"SPRING",` +
 			`"state":"RESERVATION_STATE_RESERVED","amount_minor":"1250","held_minor":"1250",…}}`},
 		{`…","details"`, `…,"details"`},
@@ -56,7 +57,7 @@ func TestReleasedReadme(t *testing.T) {
 		}
 		readme = pattern.ReplaceAllString(readme, r[1])
 	}
-	for _, m := range guideCommand.FindAllStringSubmatch(readme, -1) { // also those that follow does not run
+	for _, m := range guideCommand.FindAllStringSubmatch(readme, -1) { // includes the commands that follow skips
 		if line, _, _ := strings.Cut(m[1], " # "); !strings.HasPrefix(line, "curl") {
 			if err := parses(line); err != nil {
 				t.Errorf("%s: %v", line, err)
@@ -107,7 +108,7 @@ func TestReleasedGoExample(t *testing.T) {
 	}
 }
 
-// exampleOfFirstRelease is ExampleClient of 0.1.0, with the address, the output and the timeout of the test.
+// exampleOfFirstRelease is ExampleClient from 0.1.0, adapted to the test's address, output and timeout.
 func exampleOfFirstRelease(url string, out io.Writer) {
 	client := rpc.NewClient(url, rpc.WithTenant("shop"))
 	defer client.Close()
@@ -148,7 +149,7 @@ func exampleOfFirstRelease(url string, out io.Writer) {
 	fmt.Fprintln(out, refund.GetState(), err)
 }
 
-// postJSON makes a call as curl does.
+// postJSON makes a plain JSON call, as curl would.
 func postJSON(t *testing.T, s *served, call, body string) (status int, answer string) {
 	t.Helper()
 	res, err := http.Post(s.url+"/coffer.v1."+call, "application/json", strings.NewReader(body))
@@ -160,7 +161,7 @@ func postJSON(t *testing.T, s *served, call, body string) (status int, answer st
 	if err != nil {
 		t.Fatal(err)
 	}
-	return res.StatusCode, strings.NewReplacer(`": `, `":`, `, "`, `,"`).Replace(string(raw)) // protojson varies its spaces
+	return res.StatusCode, strings.NewReplacer(`": `, `":`, `, "`, `,"`).Replace(string(raw)) // protojson randomizes white space
 }
 
 func TestSinkJSONOfFirstRelease(t *testing.T) {

@@ -20,29 +20,29 @@ import (
 )
 
 type eventsCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
 	Tail   eventsTail   `cmd:"" help:"Print events as they are committed."`
-	Sinks  eventsSinks  `cmd:"" help:"Where events are delivered: webhooks, NATS JetStream, Kafka."`
-	Parked eventsParked `cmd:"" help:"Events that a receiver did not take, and what waits behind them."`
+	Sinks  eventsSinks  `cmd:"" help:"Manage event destinations: webhooks, NATS JetStream, Kafka."`
+	Parked eventsParked `cmd:"" help:"Manage events that a receiver rejected, and the events queued behind them."`
 
-	Restore eventsRestore `cmd:"" help:"Make the events again that a case misses."`
+	Restore eventsRestore `cmd:"" help:"Regenerate the missing events of an EVENT_GAP case."`
 }
 
 type eventsRestore struct {
-	Case string `arg:"" help:"Id of the case, of kind EVENT_GAP."`
+	Case string `arg:"" help:"ID of a case of kind EVENT_GAP."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (eventsRestore) Help() string {
-	return `They get their place in the order of events, and the sinks that are past it get them now. Who reads
-events by himself finds them when he reads from before that place.
+	return `The events are restored at their original position, and sinks that are already past it
+receive them now. Direct subscribers must reread from an earlier position.
 
 Example:
   coffer events restore EVENT_GAP/SPRING#0/17`
 }
 
-// Run makes events again.
+// Run executes "coffer events restore".
 func (e *eventsRestore) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.RestoreEventsResponse, error) {
 		return s.RestoreEvents(ctx, e.Case)
@@ -50,30 +50,30 @@ func (e *eventsRestore) Run(c *cli) error {
 	if err != nil || c.JSON {
 		return orPrint(c, res, err)
 	}
-	c.Printf("%s made again\n", terminal.Count(int64(res.GetEvents()), "event"))
+	c.Printf("%s restored\n", terminal.Count(int64(res.GetEvents()), "event"))
 	c.showCase(res.GetCase())
 	return nil
 }
 
-// filtered are the flags that say which events are wanted.
-type filtered struct {
-	Budget   []string `help:"Only events of this budget; may be repeated." placeholder:"BUDGET"`
-	Type     []string `help:"Only events of this type, or of types that begin so, such as 'coffer.reservation.*'; may be repeated." placeholder:"TYPE"`
-	Internal bool     `help:"Events of the control plane, such as moves between buckets, too."`
+// eventFilterFlags holds the flags that select events.
+type eventFilterFlags struct {
+	Budget   []string `help:"Only events of this budget; repeatable." placeholder:"BUDGET"`
+	Type     []string `help:"Only events of this type or type prefix, such as 'coffer.reservation.*'; repeatable." placeholder:"TYPE"`
+	Internal bool     `help:"Include control-plane events, such as moves between buckets."`
 }
 
-func (f *filtered) filter() *cofferv1.EventFilter {
+func (f *eventFilterFlags) filter() *cofferv1.EventFilter {
 	return &cofferv1.EventFilter{Budgets: f.Budget, Types: f.Type, Internal: f.Internal}
 }
 
-// started are the flags that say where reading begins.
-type started struct {
-	Beginning bool          `help:"Begin with the oldest event that is kept." xor:"start"`
-	Since     time.Duration `help:"Begin with what was written so long ago." xor:"start" placeholder:"1h" range:"more than 0s"`
-	After     []string      `help:"Begin after this event, or cursor; one for each partition." placeholder:"ID"`
+// eventStartFlags holds the flags that select the start position.
+type eventStartFlags struct {
+	Beginning bool          `help:"Start at the oldest retained event." xor:"start"`
+	Since     time.Duration `help:"Start at the events written this long ago." xor:"start" placeholder:"1h" range:"more than 0s"`
+	After     []string      `help:"Start after this event ID or cursor; one per partition." placeholder:"ID"`
 }
 
-func (s *started) start() (*cofferv1.EventStart, error) {
+func (s *eventStartFlags) start() (*cofferv1.EventStart, error) {
 	out := &cofferv1.EventStart{Cursors: s.After}
 	switch {
 	case s.Beginning:
@@ -85,16 +85,16 @@ func (s *started) start() (*cofferv1.EventStart, error) {
 }
 
 type eventsTail struct {
-	filtered `embed:""`
-	started  `embed:""`
-	Rows     uint64 `help:"End after so many events; 0 is never." default:"0" range:"0 or more" aliases:"limit"`
+	eventFilterFlags `embed:""`
+	eventStartFlags  `embed:""`
+	Rows             uint64 `help:"Stop after this many events; 0 means no limit." default:"0" range:"0 or more" aliases:"limit"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (eventsTail) Help() string {
-	return `Begins with what comes from now on, unless a flag says otherwise. It goes on after
-a node has restarted, with the event after the last it printed. With --json each
-event is one line, and its id is what --after takes. --timeout does not bound it.
+	return `Starts with new events unless a flag selects another position. If a node restarts, the
+command resumes after the last printed event. With --json, each event is one line, and its
+id can be passed to --after. --timeout does not apply.
 
 Examples:
   coffer events tail
@@ -102,11 +102,10 @@ Examples:
   coffer events tail --since 1h --json`
 }
 
-// errEnough ends a stream that has brought enough.
-var errEnough = errors.New("enough")
+// errRowLimit stops the stream once --rows events have been printed.
+var errRowLimit = errors.New("enough")
 
-// Run prints events until it is interrupted. It takes as long as it takes, so
-// --timeout does not bound it.
+// Run prints events until it is interrupted. --timeout does not apply.
 func (e *eventsTail) Run(c *cli) error {
 	start, err := e.start()
 	if err != nil {
@@ -117,82 +116,81 @@ func (e *eventsTail) Run(c *cli) error {
 		return err
 	}
 	defer s.Close()
-	t := tail{cmd: e, c: c, s: s, req: &cofferv1.SubscribeRequest{Filter: e.filter(), Start: start}, at: map[uint64]string{}}
+	t := tail{cmd: e, c: c, s: s, req: &cofferv1.SubscribeRequest{Filter: e.filter(), Start: start}, cursors: map[uint64]string{}}
 	for {
 		err := t.stream()
 		switch {
-		case errors.Is(err, errEnough), c.ctx.Err() != nil:
+		case errors.Is(err, errRowLimit), c.ctx.Err() != nil:
 			return nil
-		case !t.again(err):
+		case !t.shouldReconnect(err):
 			return s.explain(err)
 		}
-		c.Notef("the stream broke (%v); going on\n", err)
+		c.Notef("stream interrupted (%v); reconnecting\n", err)
 		if !pause.For(c.ctx, time.Second) {
 			return nil
 		}
 	}
 }
 
-// tail is one run of events tail.
+// tail holds the state of "events tail" across reconnects.
 type tail struct {
-	cmd    *eventsTail
-	c      *cli
-	s      *server
-	req    *cofferv1.SubscribeRequest
-	at     map[uint64]string // cursor of each partition
-	n      uint64
-	failed bool // the last stream brought nothing
+	cmd        *eventsTail
+	c          *cli
+	s          *server
+	req        *cofferv1.SubscribeRequest
+	cursors    map[uint64]string // by partition
+	n          uint64
+	noProgress bool // the last stream delivered nothing
 }
 
-// stream prints what one stream brings, and keeps where it is.
+// stream subscribes once, prints the events and records their cursors.
 func (t *tail) stream() error {
-	if len(t.at) > 0 {
+	if len(t.cursors) > 0 {
 		t.req.Start = &cofferv1.EventStart{}
-		for _, at := range t.at {
-			t.req.Start.Cursors = append(t.req.Start.Cursors, at)
+		for _, cursor := range t.cursors {
+			t.req.Start.Cursors = append(t.req.Start.Cursors, cursor)
 		}
 		slices.Sort(t.req.Start.Cursors)
 	}
-	t.failed = true
+	t.noProgress = true
 	return t.s.Subscribe(t.c.ctx, t.req, func(e *cofferv1.Event) error {
-		if err := t.c.event(e); err != nil {
+		if err := t.c.printEvent(e); err != nil {
 			return err
 		}
-		t.keep(e.GetId())
+		t.saveCursor(e.GetId())
 		if t.n++; t.n == t.cmd.Rows {
-			return errEnough
+			return errRowLimit
 		}
 		return nil
 	}, func(h *cofferv1.Heartbeat) {
-		for _, at := range h.GetCursors() {
-			t.keep(at)
+		for _, cursor := range h.GetCursors() {
+			t.saveCursor(cursor)
 		}
 	})
 }
 
-func (t *tail) keep(at string) {
-	t.failed = false
-	if p, err := event.ParsePosition(at); err == nil {
-		t.at[p.Partition] = at
+func (t *tail) saveCursor(cursor string) {
+	t.noProgress = false
+	if p, err := event.ParsePosition(cursor); err == nil {
+		t.cursors[p.Partition] = cursor
 	}
 }
 
-// again says whether the stream shall be begun again: the server goes or has
-// gone, and there was one.
-func (t *tail) again(err error) bool {
+// shouldReconnect reports whether err is a lost connection and there is a cursor to resume from.
+func (t *tail) shouldReconnect(err error) bool {
 	var e *client.Error
-	gone := errors.Is(err, io.ErrUnexpectedEOF) || // in the midst of a message
+	disconnected := errors.Is(err, io.ErrUnexpectedEOF) || // connection closed mid-message
 		errors.As(err, &e) && (e.Code == connect.CodeUnavailable || e.Code == connect.CodeUnknown || e.Code == connect.CodeCanceled)
-	return gone && len(t.at) > 0
+	return disconnected && len(t.cursors) > 0
 }
 
-// event prints one event.
-func (c *cli) event(e *cofferv1.Event) error {
+// printEvent prints e on one line.
+func (c *cli) printEvent(e *cofferv1.Event) error {
 	if c.JSON {
 		return c.PrintMessage(e)
 	}
 	en := e.GetEntry()
-	words := []string{terminal.Clock(en.GetTime()), strings.TrimSuffix(strings.TrimPrefix(e.GetType(), "coffer."), ".v1"), about(e)}
+	words := []string{terminal.Clock(en.GetTime()), strings.TrimSuffix(strings.TrimPrefix(e.GetType(), "coffer."), ".v1"), eventSubject(e)}
 	d := en.GetDelta()
 	for _, part := range []struct {
 		name string
@@ -217,8 +215,8 @@ func (c *cli) event(e *cofferv1.Event) error {
 	return nil
 }
 
-// about says whose event it is, and which one of it.
-func about(e *cofferv1.Event) string {
+// eventSubject returns the event's order, benefit and sequence number, or its bucket if it has no order.
+func eventSubject(e *cofferv1.Event) string {
 	en := e.GetEntry()
 	if en.GetOrderId() == "" {
 		return fmt.Sprintf("%s#%d", en.GetBudget(), en.GetBucket())
@@ -226,7 +224,7 @@ func about(e *cofferv1.Event) string {
 	return fmt.Sprintf("%s %s (%d)", en.GetOrderId(), en.GetBenefitKey(), e.GetSequence())
 }
 
-// onSink makes one call that gives a sink, and prints it.
+// onSink makes a call that returns a sink and prints the sink.
 func onSink(c *cli, call func(context.Context, *server) (*cofferv1.Sink, error)) error {
 	k, err := onServer(c, call)
 	if err != nil {

@@ -15,26 +15,26 @@ import (
 type eventsParked struct {
 	List    parkedList    `cmd:"" help:"List the parked keys of a sink."`
 	Get     parkedGet     `cmd:"" help:"Show a parked key with its events."`
-	Retry   parkedRetry   `cmd:"" help:"Deliver events of one key, or of all, again."`
-	Skip    parkedSkip    `cmd:"" help:"Give up the first event of a parked key."`
+	Retry   parkedRetry   `cmd:"" help:"Redeliver the events of one parked key, or of all."`
+	Skip    parkedSkip    `cmd:"" help:"Skip the first event of a parked key."`
 	Skipped parkedSkipped `cmd:"" help:"List the events that were skipped."`
 }
 
-// parkedName names a parked key.
+// parkedName holds the arguments that identify a parked key.
 type parkedName struct {
 	sinkName `embed:""`
-	Key      string `arg:"" help:"Key, as the list shows it."`
+	Key      string `arg:"" help:"Key, as shown by coffer events parked list."`
 }
 
 type parkedList struct {
-	sinkName `embed:""`
-	paged    `embed:""`
+	sinkName  `embed:""`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (parkedList) Help() string { return "Example:\n  coffer events parked list shop" }
 
-// Run lists.
+// Run executes "coffer events parked list".
 func (p *parkedList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListParkedResponse, error) {
 		return s.ListParked(ctx, &cofferv1.ListParkedRequest{Sink: p.Sink, PageSize: int32(p.Rows), PageToken: p.Page})
@@ -49,7 +49,7 @@ func (p *parkedList) Run(c *cli) error {
 		return nil
 	}
 	c.parkedTable(res.GetKeys())
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
@@ -60,22 +60,22 @@ func (c *cli) parkedTable(keys []*cofferv1.ParkedKey) {
 		if k.GetRetrying() {
 			retrying = "yes"
 		}
-		t.Row(k.GetKey(), k.GetEvents(), k.GetTries(), terminal.Clock(k.GetSinceTime()), oneLine(k.GetReason()), retrying)
+		t.Row(k.GetKey(), k.GetEvents(), k.GetTries(), terminal.Clock(k.GetSinceTime()), truncateLine(k.GetReason()), retrying)
 	}
 	t.Print()
 }
 
 type parkedGet struct {
-	watched    `embed:""`
+	watchFlag  `embed:""`
 	parkedName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (parkedGet) Help() string {
 	return "Example:\n  coffer events parked get shop default/reservations/o-1001/coupon:SPRING"
 }
 
-// Run shows.
+// Run executes "coffer events parked get".
 func (p *parkedGet) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetParkedResponse, error) {
 		return s.GetParked(ctx, p.Sink, p.Key)
@@ -89,7 +89,7 @@ func (p *parkedGet) Run(c *cli) error {
 	c.parkedTable(res.GetKeys())
 	c.Printf("\n")
 	for _, e := range res.GetEvents() {
-		if err := c.event(e); err != nil {
+		if err := c.printEvent(e); err != nil {
 			return err
 		}
 	}
@@ -98,21 +98,21 @@ func (p *parkedGet) Run(c *cli) error {
 
 type parkedRetry struct {
 	sinkName `embed:""`
-	Key      string `arg:"" optional:"" help:"Key, as the list shows it."`
-	All      bool   `help:"All keys that are parked now."`
+	Key      string `arg:"" optional:"" help:"Key, as shown by coffer events parked list."`
+	All      bool   `help:"Retry all currently parked keys."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (parkedRetry) Help() string {
-	return `A key's events are delivered in order. Where the receiver takes them, the key is
-parked no more; where it does not, it stays so.
+	return `A key's events are delivered in order. The key is unparked if the receiver accepts them, and
+stays parked otherwise.
 
 Examples:
   coffer events parked retry shop default/reservations/o-1001/coupon:SPRING
   coffer events parked retry shop --all`
 }
 
-// Check asks for one key, or all.
+// Check requires either a key or --all.
 func (p *parkedRetry) Check(map[string]bool) error {
 	if p.All == (p.Key != "") {
 		return errors.New("give one of <key> and --all")
@@ -120,45 +120,44 @@ func (p *parkedRetry) Check(map[string]bool) error {
 	return nil
 }
 
-// Run asks for a retry.
+// Run executes "coffer events parked retry".
 func (p *parkedRetry) Run(c *cli) error {
 	if p.All {
 		return p.all(c)
 	}
-	return c.done(fmt.Sprintf("the events of %s are delivered again", p.Key), func(ctx context.Context, s *server) error {
+	return c.callAndConfirm(fmt.Sprintf("the events of %s will be redelivered", p.Key), func(ctx context.Context, s *server) error {
 		return s.RetryParked(ctx, p.Sink, p.Key)
 	})
 }
 
-// all asks for every key of the list. A key that is parked no more was retried
-// by another, or is gone.
+// all retries every parked key. It skips keys that were unparked or removed concurrently.
 func (p *parkedRetry) all(c *cli) error {
 	s, err := c.dial()
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	asked, show := uint64(0), c.Progress()
+	retried, show := uint64(0), c.Progress()
 	defer show("", 0)
 	for page := ""; ; {
-		ctx, cancel := c.call()
+		ctx, cancel := c.callContext()
 		res, err := s.ListParked(ctx, &cofferv1.ListParkedRequest{Sink: p.Sink, PageToken: page})
 		cancel()
 		if err != nil {
-			return p.stopped(asked, s.explain(err))
+			return p.withProgress(retried, s.explain(err))
 		}
 		for _, k := range res.GetKeys() {
-			ctx, cancel := c.call()
+			ctx, cancel := c.callContext()
 			err := s.RetryParked(ctx, p.Sink, k.GetKey())
 			cancel()
 			if client.ReasonOf(err) == ledger.ParkedNotFound {
 				continue
 			}
 			if err != nil {
-				return p.stopped(asked, s.explain(err))
+				return p.withProgress(retried, s.explain(err))
 			}
-			asked++
-			show("keys", asked)
+			retried++
+			show("keys", retried)
 		}
 		if page = res.GetNextPageToken(); page == "" {
 			break
@@ -166,38 +165,38 @@ func (p *parkedRetry) all(c *cli) error {
 	}
 	show("", 0)
 	if c.JSON {
-		return c.PrintJSON(map[string]any{"keys": asked})
+		return c.PrintJSON(map[string]any{"keys": retried})
 	}
-	c.Printf("the events of %s are delivered again\n", terminal.Count(int64(asked), "key"))
+	c.Printf("the events of %s will be redelivered\n", terminal.Count(int64(retried), "key"))
 	return nil
 }
 
-// stopped says how far a retry of all has come.
-func (*parkedRetry) stopped(asked uint64, err error) error {
-	if asked == 0 {
+// withProgress adds the number of keys retried so far to err.
+func (*parkedRetry) withProgress(retried uint64, err error) error {
+	if retried == 0 {
 		return err
 	}
-	return fmt.Errorf("after %s: %w; repeat the command, which is safe", terminal.Count(int64(asked), "key"), err)
+	return fmt.Errorf("after %s: %w; it is safe to repeat the command", terminal.Count(int64(retried), "key"), err)
 }
 
 type parkedSkip struct {
 	parkedName `embed:""`
-	Reason     string `help:"Why; it is kept." required:"" placeholder:"TEXT"`
-	All        bool   `help:"Give up all of them, up to 256." xor:"which"`
-	Event      string `help:"Id of the event that is meant; another one is not skipped." xor:"which" placeholder:"ID" empty:"name the event, or leave the flag out to skip the first one"`
+	Reason     string `help:"Reason, stored with the skipped event." required:"" placeholder:"TEXT"`
+	All        bool   `help:"Skip all of the key's events, up to 256." xor:"which"`
+	Event      string `help:"Skip only if the first event has this ID." xor:"which" placeholder:"ID" empty:"name the event, or leave the flag out to skip the first one"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (parkedSkip) Help() string {
-	return `The consumer never gets what is skipped, and sees the gap in the sequence. What
-waits behind is delivered.
+	return `The consumer never receives a skipped event and sees a gap in the sequence. The events
+queued behind it are then delivered.
 
 Example:
   coffer events parked skip shop default/reservations/o-1001/coupon:SPRING \
       --event 1-03-000000000000000700000002-4 --reason 'a test order'`
 }
 
-// Run skips.
+// Run executes "coffer events parked skip".
 func (p *parkedSkip) Run(c *cli) error {
 	ids, err := onServer(c, func(ctx context.Context, s *server) ([]string, error) {
 		return s.SkipParked(ctx, &cofferv1.SkipParkedRequest{Sink: p.Sink, Key: p.Key, Reason: p.Reason, All: p.All, EventId: p.Event})
@@ -213,14 +212,14 @@ func (p *parkedSkip) Run(c *cli) error {
 }
 
 type parkedSkipped struct {
-	sinkName `embed:""`
-	paged    `embed:""`
+	sinkName  `embed:""`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (parkedSkipped) Help() string { return "Example:\n  coffer events parked skipped shop" }
 
-// Run lists.
+// Run executes "coffer events parked skipped".
 func (p *parkedSkipped) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListSkippedResponse, error) {
 		return s.ListSkipped(ctx, &cofferv1.ListSkippedRequest{Sink: p.Sink, PageSize: int32(p.Rows), PageToken: p.Page})
@@ -236,9 +235,9 @@ func (p *parkedSkipped) Run(c *cli) error {
 	}
 	t := c.Table([]string{"event", "key", "time", "reason"})
 	for _, e := range res.GetEvents() {
-		t.Row(e.GetEventId(), e.GetKey(), terminal.Clock(e.GetTime()), oneLine(e.GetReason()))
+		t.Row(e.GetEventId(), e.GetKey(), terminal.Clock(e.GetTime()), truncateLine(e.GetReason()))
 	}
 	t.Print()
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }

@@ -23,26 +23,26 @@ type eventsSinks struct {
 	Create sinkCreate `cmd:"" help:"Add a sink."`
 	Update sinkUpdate `cmd:"" help:"Replace a sink's configuration."`
 	List   sinkList   `cmd:"" help:"List the sinks."`
-	Get    sinkGet    `cmd:"" help:"Show a sink, and how far it is."`
-	Pause  sinkPause  `cmd:"" help:"Stop deliveries; what is not delivered is kept."`
-	Resume sinkResume `cmd:"" help:"Go on with deliveries."`
-	Rewind sinkRewind `cmd:"" help:"Deliver again from an earlier place, or skip to a later one."`
+	Get    sinkGet    `cmd:"" help:"Show a sink and its delivery progress."`
+	Pause  sinkPause  `cmd:"" help:"Pause delivery. Undelivered events are retained."`
+	Resume sinkResume `cmd:"" help:"Resume delivery."`
+	Rewind sinkRewind `cmd:"" help:"Redeliver from an earlier position, or skip ahead."`
 	Ping   sinkPing   `cmd:"" help:"Check that the receiver can be reached."`
-	Delete sinkDelete `cmd:"" help:"Remove a sink with its cursors and what it has parked."`
+	Delete sinkDelete `cmd:"" help:"Delete a sink with its cursors and parked events."`
 }
 
-// sinkName names a sink.
+// sinkName is the argument that identifies a sink.
 type sinkName struct {
 	Sink string `arg:"" help:"Name of the sink."`
 }
 
-// sinkSettings are the two ways to give a configuration.
+// sinkSettings holds the two alternative flags that configure a sink.
 type sinkSettings struct {
 	Webhook string `help:"Deliver to this URL by webhook, signed with a new secret that is printed once." xor:"settings" placeholder:"URL"`
-	Config  string `help:"File with the configuration as JSON; - is the standard input." xor:"settings" placeholder:"FILE"`
+	Config  string `help:"JSON configuration file, or - for standard input." xor:"settings" placeholder:"FILE"`
 }
 
-// Check asks for one of them.
+// Check requires --webhook or --config.
 func (*sinkSettings) Check(given map[string]bool) error {
 	if !given["webhook"] && !given["config"] {
 		return errors.New("no configuration; give --webhook URL or --config FILE")
@@ -50,7 +50,7 @@ func (*sinkSettings) Check(given map[string]bool) error {
 	return nil
 }
 
-// config reads the configuration. secret is a new one, to be shown.
+// config returns the sink's configuration. With --webhook it also returns the generated secret, for display.
 func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err error) {
 	switch {
 	case s.Webhook != "":
@@ -71,26 +71,28 @@ func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err
 }
 
 type sinkCreate struct {
-	sinkName     `embed:""`
-	sinkSettings `embed:""`
-	filtered     `embed:""`
-	started      `embed:""`
+	sinkName         `embed:""`
+	sinkSettings     `embed:""`
+	eventFilterFlags `embed:""`
+	eventStartFlags  `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkCreate) Help() string {
-	return `A configuration has the settings of one kind of receiver, as in
+	return `A configuration describes one kind of receiver, for example:
+
   {"webhook":{"url":"https://example.com/hook","keys":[{"id":"2026-11","secret":"whsec_…"}]}}
   {"nats":{"servers":["nats://127.0.0.1:4222"],"subject":"coffer.{tenant}.{type}"}}
   {"kafka":{"brokers":["127.0.0.1:9092"],"topic":"coffer","plaintext":true}}
-It begins with what comes from now on, unless a flag says otherwise.
+
+Delivery starts with new events unless a flag selects another position.
 
 Examples:
   coffer events sinks create shop --webhook https://example.com/hook
   coffer events sinks create bus --config kafka.json --beginning --type 'coffer.reservation.*'`
 }
 
-// Run creates.
+// Run executes "coffer events sinks create".
 func (k *sinkCreate) Run(c *cli) error {
 	config, secret, err := k.config()
 	if err != nil {
@@ -104,12 +106,12 @@ func (k *sinkCreate) Run(c *cli) error {
 		return s.CreateSink(ctx, &cofferv1.CreateSinkRequest{Name: k.Sink, Config: config, Filter: k.filter(), Start: start})
 	})
 	if err != nil {
-		return k.exists(k.Sink, err)
+		return k.explainConflict(k.Sink, err)
 	}
 	if res.GetReplayed() {
-		secret = "" // the sink has the one that it was made with
+		secret = "" // the sink keeps its original secret
 		if !c.JSON {
-			c.Printf("created before; this is the sink now\n\n")
+			c.Printf("already created; showing the current sink\n\n")
 		}
 	}
 	return c.showSink(&k.sinkSettings, res, res.GetSink(), secret)
@@ -118,22 +120,21 @@ func (k *sinkCreate) Run(c *cli) error {
 type sinkUpdate struct {
 	sinkName     `embed:""`
 	sinkSettings `embed:""`
-	Version      uint64 `help:"Version that the change is based on; 0 is any." default:"0" range:"0 or more"`
+	Version      uint64 `help:"Update only if the sink is still at this version; 0 skips the check." default:"0" range:"0 or more"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkUpdate) Help() string {
-	return `A secret that is given as "***" stays what it is, so that what "sinks get --json"
-shows can be changed and sent back. A password or token must be given again when the
-servers or the URL change. With --webhook the secret is a new one, and the old one
-is no longer used.
+	return `A secret given as "***" is left unchanged, so you can edit and resubmit the output of "sinks
+get --json". Passwords and tokens must be given again when the servers or the URL change.
+--webhook generates a new secret, which replaces the old one.
 
 Examples:
   coffer events sinks update shop --config shop.json
   coffer events sinks update shop --webhook https://example.com/hook`
 }
 
-// Run updates.
+// Run executes "coffer events sinks update".
 func (k *sinkUpdate) Run(c *cli) error {
 	config, secret, err := k.config()
 	if err != nil {
@@ -149,13 +150,13 @@ func (k *sinkUpdate) Run(c *cli) error {
 }
 
 type sinkList struct {
-	watched `embed:""`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkList) Help() string { return "Example:\n  coffer events sinks list" }
 
-// Run lists.
+// Run executes "coffer events sinks list".
 func (k *sinkList) Run(c *cli) error {
 	all, err := onServer(c, func(ctx context.Context, s *server) ([]*cofferv1.Sink, error) { return s.ListSinks(ctx) })
 	if err != nil {
@@ -179,13 +180,13 @@ func (c *cli) sinkTable(sinks []*cofferv1.Sink) {
 		if k.GetFilter().GetInternal() {
 			internal = "yes"
 		}
-		t.Row(k.GetName(), receiverOf(k.GetConfig()), terminal.Enum(k.GetState(), "SINK_STATE_"), oneLine(k.GetReason()),
+		t.Row(k.GetName(), receiverOf(k.GetConfig()), terminal.Enum(k.GetState(), "SINK_STATE_"), truncateLine(k.GetReason()),
 			strings.Join(k.GetFilter().GetBudgets(), " "), strings.Join(k.GetFilter().GetTypes(), " "), internal, k.GetVersion(), terminal.Clock(k.GetCreateTime()))
 	}
 	t.Print()
 }
 
-// receiverOf names the kind of receiver that a configuration is for, such as webhook.
+// receiverOf returns the kind of receiver that c configures, such as "webhook".
 func receiverOf(c *cofferv1.SinkConfig) string {
 	m := c.ProtoReflect()
 	if f := m.WhichOneof(m.Descriptor().Oneofs().ByName("receiver")); f != nil {
@@ -195,20 +196,20 @@ func receiverOf(c *cofferv1.SinkConfig) string {
 }
 
 type sinkGet struct {
-	watched  `embed:""`
-	sinkName `embed:""`
+	watchFlag `embed:""`
+	sinkName  `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkGet) Help() string {
-	return `"behind" counts blocks of entries up to 1000 a partition; they may be of other
-tenants. A trouble is what keeps the sink from going on.
+	return `BEHIND counts undelivered ledger blocks, up to 1000 per partition, and may include blocks of
+other tenants. Errors that block delivery are listed below the table.
 
 Example:
   coffer events sinks get shop`
 }
 
-// Run shows a sink.
+// Run executes "coffer events sinks get".
 func (k *sinkGet) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetSinkResponse, error) { return s.GetSink(ctx, k.Sink) })
 	if err != nil {
@@ -224,51 +225,51 @@ func (k *sinkGet) Run(c *cli) error {
 		t.Row(cur.GetPartition(), cur.GetDelivered(), cur.GetParked(), cur.GetBehindBlocks(), terminal.Clock(cur.GetOldestTime()), cur.GetCursor())
 	}
 	t.Print()
-	for _, line := range troubles(res.GetCursors()) {
+	for _, line := range deliveryErrors(res.GetCursors()) {
 		c.Printf("%s\n", line)
 	}
 	return nil
 }
 
-// troubles says what keeps a sink from going on: each trouble once, in full,
-// with its partitions and when the first of them met it.
-func troubles(cursors []*cofferv1.SinkCursor) []string {
+// deliveryErrors formats each distinct error that blocks a sink, with the affected partitions and the time it first
+// occurred.
+func deliveryErrors(cursors []*cofferv1.SinkCursor) []string {
 	var order []string
-	where, since := map[string][]string{}, map[string]time.Time{}
+	partitions, since := map[string][]string{}, map[string]time.Time{}
 	for _, cur := range cursors {
-		what := cur.GetTrouble()
-		if what == "" {
+		msg := cur.GetTrouble()
+		if msg == "" {
 			continue
 		}
 		at := cur.GetTroubleTime().AsTime()
-		if where[what] == nil {
-			order = append(order, what)
-			since[what] = at
+		if partitions[msg] == nil {
+			order = append(order, msg)
+			since[msg] = at
 		}
-		where[what] = append(where[what], strconv.FormatUint(uint64(cur.GetPartition()), 10))
-		if at.Before(since[what]) {
-			since[what] = at
+		partitions[msg] = append(partitions[msg], strconv.FormatUint(uint64(cur.GetPartition()), 10))
+		if at.Before(since[msg]) {
+			since[msg] = at
 		}
 	}
 	lines := make([]string, 0, len(order))
-	for _, what := range order {
-		lines = append(lines, fmt.Sprintf("\ntrouble in partitions %s since %s:\n  %s", strings.Join(where[what], ", "),
-			terminal.Clock(timestamppb.New(since[what])), strings.ReplaceAll(what, "\n", "\n  ")))
+	for _, msg := range order {
+		lines = append(lines, fmt.Sprintf("\nerror in partitions %s since %s:\n  %s", strings.Join(partitions[msg], ", "),
+			terminal.Clock(timestamppb.New(since[msg])), strings.ReplaceAll(msg, "\n", "\n  ")))
 	}
 	return lines
 }
 
 type sinkPause struct {
 	sinkName `embed:""`
-	Reason   string `help:"Why, for people." required:"" placeholder:"TEXT"`
+	Reason   string `help:"Reason, shown to other operators." required:"" placeholder:"TEXT"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkPause) Help() string {
-	return "What is not delivered is kept until the sink is resumed or deleted.\n\nExample:\n  coffer events sinks pause shop --reason 'maintenance until 10:00'"
+	return "Undelivered events are retained until the sink is resumed or deleted.\n\nExample:\n  coffer events sinks pause shop --reason 'maintenance until 10:00'"
 }
 
-// Run pauses.
+// Run executes "coffer events sinks pause".
 func (k *sinkPause) Run(c *cli) error {
 	return onSink(c, func(ctx context.Context, s *server) (*cofferv1.Sink, error) {
 		return s.PauseSink(ctx, k.Sink, k.Reason)
@@ -279,31 +280,31 @@ type sinkResume struct {
 	sinkName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkResume) Help() string { return "Example:\n  coffer events sinks resume shop" }
 
-// Run resumes.
+// Run executes "coffer events sinks resume".
 func (k *sinkResume) Run(c *cli) error {
 	return onSink(c, func(ctx context.Context, s *server) (*cofferv1.Sink, error) { return s.ResumeSink(ctx, k.Sink) })
 }
 
 type sinkRewind struct {
-	sinkName `embed:""`
-	started  `embed:""`
-	Now      bool `help:"Skip to what comes from now on."`
+	sinkName        `embed:""`
+	eventStartFlags `embed:""`
+	Now             bool `help:"Skip ahead to new events."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkRewind) Help() string {
-	return `Events that are delivered again have the ids they had. With --after alone, other
-partitions stay where they are. What is parked stays parked.
+	return `Redelivered events keep their IDs. With only --after, other partitions keep their position.
+Parked events stay parked.
 
 Examples:
   coffer events sinks rewind shop --since 2h
   coffer events sinks rewind shop --after 1-03-000000000000000700000000-2`
 }
 
-// Check asks for one place.
+// Check requires either a start position or --now.
 func (k *sinkRewind) Check(given map[string]bool) error {
 	if (given["beginning"] || given["since"] || given["after"]) == k.Now {
 		return errors.New("give one of --beginning, --since, --after and --now")
@@ -311,17 +312,17 @@ func (k *sinkRewind) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run rewinds.
+// Run executes "coffer events sinks rewind".
 func (k *sinkRewind) Run(c *cli) error {
 	start, err := k.start()
 	if err != nil {
 		return err
 	}
-	return c.done(fmt.Sprintf("sink %s was moved", k.Sink), func(ctx context.Context, s *server) error { return s.RewindSink(ctx, k.Sink, start) })
+	return c.callAndConfirm(fmt.Sprintf("sink %s was moved", k.Sink), func(ctx context.Context, s *server) error { return s.RewindSink(ctx, k.Sink, start) })
 }
 
-// done makes one call that answers nothing, and says what was done.
-func (c *cli) done(words string, call func(context.Context, *server) error) error {
+// callAndConfirm makes a call that has no result and prints a confirmation.
+func (c *cli) callAndConfirm(msg string, call func(context.Context, *server) error) error {
 	_, err := onServer(c, func(ctx context.Context, s *server) (struct{}, error) { return struct{}{}, call(ctx, s) })
 	switch {
 	case err != nil:
@@ -329,7 +330,7 @@ func (c *cli) done(words string, call func(context.Context, *server) error) erro
 	case c.JSON:
 		return c.PrintJSON(map[string]any{"ok": true})
 	}
-	c.Printf("%s\n", words)
+	c.Printf("%s\n", msg)
 	return nil
 }
 
@@ -337,12 +338,12 @@ type sinkPing struct {
 	sinkName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkPing) Help() string {
-	return "The server, not this program, tries to reach the receiver.\n\nExample:\n  coffer events sinks ping shop"
+	return "The connection is made from the server, not from this machine.\n\nExample:\n  coffer events sinks ping shop"
 }
 
-// Run pings.
+// Run executes "coffer events sinks ping".
 func (k *sinkPing) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.PingSinkResponse, error) {
 		return s.PingSink(ctx, k.Sink)
@@ -357,10 +358,10 @@ func (k *sinkPing) Run(c *cli) error {
 	}
 	switch {
 	case !res.GetOk():
-		c.Fault(fmt.Errorf("the receiver of sink %s cannot be reached: %s; it is the server that tries: see that the receiver runs and can be reached from there, then ping again", k.Sink, res.GetProblem()))
+		c.Fault(fmt.Errorf("the receiver of sink %s cannot be reached: %s; check that the receiver is running and reachable from the server, then ping again", k.Sink, res.GetProblem()))
 		return errFailed
 	case !c.JSON:
-		c.Printf("the receiver of sink %s answers\n", k.Sink)
+		c.Printf("the receiver of sink %s is reachable\n", k.Sink)
 	}
 	return nil
 }
@@ -369,10 +370,10 @@ type sinkDelete struct {
 	sinkName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sinkDelete) Help() string { return "Example:\n  coffer events sinks delete shop" }
 
-// Run deletes.
+// Run executes "coffer events sinks delete".
 func (k *sinkDelete) Run(c *cli) error {
-	return c.done(fmt.Sprintf("sink %s is deleted", k.Sink), func(ctx context.Context, s *server) error { return s.DeleteSink(ctx, k.Sink) })
+	return c.callAndConfirm(fmt.Sprintf("sink %s is deleted", k.Sink), func(ctx context.Context, s *server) error { return s.DeleteSink(ctx, k.Sink) })
 }

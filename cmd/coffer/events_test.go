@@ -27,7 +27,7 @@ type cliEvent struct {
 	Entry                   struct{ OrderID string }
 }
 
-// The life of a sink and of a parked event, by commands.
+// TestEventCommands runs the lifecycle of a sink and a parked event through the CLI.
 func TestEventCommands(t *testing.T) {
 	var refuse atomic.Bool
 	refuse.Store(true)
@@ -98,8 +98,8 @@ func TestEventCommands(t *testing.T) {
 	fails(t, exitFailed, "SINK_NOT_FOUND", "events", "sinks", "get", "shop", "--server", s.url)
 }
 
-// The secret of a webhook is shown once, with the id of its key. A sink that
-// exists is updated, since no one can send its secret again.
+// A webhook secret is shown once, with its key ID. An existing sink must be updated, because its secret cannot be
+// resent.
 func TestWebhookSecret(t *testing.T) {
 	s := serve(t, t.TempDir())
 	shown := regexp.MustCompile(`key id 1, secret (whsec_[A-Za-z0-9+/=]+): the receiver needs both`)
@@ -116,7 +116,7 @@ func TestWebhookSecret(t *testing.T) {
 	first := secret(true, "events", "sinks", "create", "shop", "--webhook", hook)
 	again := []string{"events", "sinks", "create", "shop", "--webhook", hook, "--server", s.url}
 	fails(t, exitFailed, `IDEMPOTENCY_CONFLICT: sink shop exists; "coffer events sinks update shop --webhook `+hook+`" gives it this URL and a new secret`, again...)
-	fails(t, exitFailed, `sink shop exists, with other values of types, which an update leaves; "coffer events sinks update`, append(again, "--type", "coffer.job.*")...)
+	fails(t, exitFailed, `sink shop exists, with other values of types, which an update does not change; "coffer events sinks update`, append(again, "--type", "coffer.job.*")...)
 	_, out, _ := coffer(t, append(again, "--json")...)
 	if e := decode[cliError](t, out).Error; e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || !slices.Equal(e.Detail.DifferingFields, []string{"config"}) {
 		t.Errorf("%s", out)
@@ -124,7 +124,7 @@ func TestWebhookSecret(t *testing.T) {
 	if second := secret(true, "events", "sinks", "update", "shop", "--webhook", hook); second == first {
 		t.Errorf("the update gave the secret %s again", first)
 	}
-	// With --json the secret is in the answer: programs read that alone.
+	// With --json the secret is part of the output, because scripts read only stdout.
 	for _, verb := range []string{"create", "update"} {
 		_, out, errs := coffer(t, "events", "sinks", verb, "json", "--webhook", hook, "--json", "--server", s.url)
 		made := decode[struct {
@@ -149,7 +149,7 @@ func TestWebhookSecret(t *testing.T) {
 	}
 }
 
-// What a receiver refused until it was mended is delivered by one command.
+// After a receiver recovers, one command redelivers all parked events.
 func TestRetryAllThatIsParked(t *testing.T) {
 	var refuse atomic.Bool
 	refuse.Store(true)
@@ -164,7 +164,7 @@ func TestRetryAllThatIsParked(t *testing.T) {
 	defer hook.Close()
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_RELAY_TRIES=1"})
 	s.cli(t, "events", "sinks", "create", "shop", "--webhook", hook.URL, "--type", "coffer.reservation.*")
-	contains(t, s.cli(t, "events", "parked", "retry", "shop", "--all"), "the events of 0 keys are delivered again")
+	contains(t, s.cli(t, "events", "parked", "retry", "shop", "--all"), "the events of 0 keys will be redelivered")
 	fails(t, exitUsage, "give one of <key> and --all", "events", "parked", "retry", "shop", "--server", s.url)
 	fails(t, exitUsage, "give one of <key> and --all", "events", "parked", "retry", "shop", "a/key", "--all", "--server", s.url)
 	fails(t, exitFailed, "SINK_NOT_FOUND", "events", "parked", "retry", "nobody", "--all", "--server", s.url)
@@ -184,12 +184,11 @@ func TestRetryAllThatIsParked(t *testing.T) {
 	waitFor(t, func() bool { return parked() == 0 })
 }
 
-// A tail goes on over a restart of the node, and ends without an error when it
-// is interrupted.
+// "events tail" resumes after a node restart and exits cleanly when interrupted.
 func TestEventsTailGoesOn(t *testing.T) {
 	dir := t.TempDir()
 	s := serve(t, dir)
-	var target atomic.Pointer[url.URL] // of the node, which gets another port
+	var target atomic.Pointer[url.URL] // the node's URL, which changes on restart
 	point := func(s *served) {
 		u, err := url.Parse(s.url)
 		if err != nil {
@@ -229,7 +228,7 @@ func TestEventsTailGoesOn(t *testing.T) {
 	}
 }
 
-// waitFor looks until something is so.
+// waitFor polls until ok returns true.
 func waitFor(t *testing.T, ok func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); !ok(); {
@@ -240,30 +239,30 @@ func waitFor(t *testing.T, ok func() bool) {
 	}
 }
 
-// What is wrong with a sink is shown in full, once.
+// Each delivery error of a sink is shown once, in full.
 func TestSinkTroubles(t *testing.T) {
 	at := func(s int64) *timestamppb.Timestamp { return timestamppb.New(time.Unix(s, 0)) }
 	down := "webhook: " + strings.Repeat("long ", 20) + "connection refused"
-	got := troubles([]*cofferv1.SinkCursor{
+	got := deliveryErrors([]*cofferv1.SinkCursor{
 		{Partition: 0, Trouble: down, TroubleTime: at(20)},
 		{Partition: 1},
 		{Partition: 2, Trouble: "status 500", TroubleTime: at(30)},
 		{Partition: 15, Trouble: down, TroubleTime: at(10)},
 	})
 	want := []string{
-		"\ntrouble in partitions 0, 15 since 1970-01-01T00:00:10.000Z:\n  " + down,
-		"\ntrouble in partitions 2 since 1970-01-01T00:00:30.000Z:\n  status 500",
+		"\nerror in partitions 0, 15 since 1970-01-01T00:00:10.000Z:\n  " + down,
+		"\nerror in partitions 2 since 1970-01-01T00:00:30.000Z:\n  status 500",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-// A stream that is cut in the midst of a message has broken like any other.
+// A stream that ends mid-message is treated like any other disconnect.
 func TestTailOfACutStream(t *testing.T) {
 	cut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/connect+proto")
-		_, _ = w.Write([]byte{0, 0, 0}) // of the five bytes before a message
+		_, _ = w.Write([]byte{0, 0, 0}) // part of the five-byte message prefix
 		_ = http.NewResponseController(w).Flush()
 		panic(http.ErrAbortHandler)
 	}))
@@ -271,11 +270,11 @@ func TestTailOfACutStream(t *testing.T) {
 	c := client.New(cut.URL)
 	defer c.Close()
 	err := c.Subscribe(t.Context(), &cofferv1.SubscribeRequest{}, nil, nil)
-	seen := &tail{at: map[uint64]string{1: "x"}}
-	if !seen.again(err) {
+	seen := &tail{cursors: map[uint64]string{1: "x"}}
+	if !seen.shouldReconnect(err) {
 		t.Errorf("the tail ends with %v", err)
 	}
-	if new(tail).again(err) {
+	if new(tail).shouldReconnect(err) {
 		t.Error("a tail that saw nothing goes on")
 	}
 }

@@ -16,11 +16,11 @@ var (
 	quoted      = regexp.MustCompile(`'[^']*'|[^\s']+`)
 	continued   = regexp.MustCompile(`\\\n\s+`)
 	redirection = regexp.MustCompile(`\s>\S+`)
-	// demoLine is a line of the demo's table.
+	// demoLine matches a row of the demo's table.
 	demoLine = regexp.MustCompile(`(?m)^ {5}(\S.*?) +\d+$`)
 )
 
-// words splits a command line as a shell does, as far as the pages need it.
+// words splits a command line like a shell, supporting only the syntax that the docs use.
 func words(line string) []string {
 	var out []string
 	for _, w := range quoted.FindAllString(redirection.ReplaceAllString(line, ""), -1) {
@@ -29,21 +29,20 @@ func words(line string) []string {
 	return out
 }
 
-// help is the help of a command.
+// help returns the help text of a command.
 func help(path []string) string {
 	var out strings.Builder
 	parser := commandLine().Parser
 	parser.Stdout = &out
-	_, _ = parser.Parse(append(slices.Clone(path), "--help")) // goes on after the help, and lacks arguments
+	_, _ = parser.Parse(append(slices.Clone(path), "--help")) // parsing continues after --help and fails on missing arguments
 	parser.Stdout = io.Discard
 	return out.String()
 }
 
-// Every command that does something says in its help how it is used. Each example
-// there is a command line of that command.
+// Every leaf command has examples in its help, and each example is a valid invocation of that command.
 func TestHelpExamples(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("quote.json", []byte("{}"), 0o600); err != nil { // an example names it
+	if err := os.WriteFile("quote.json", []byte("{}"), 0o600); err != nil { // used by an example
 		t.Fatal(err)
 	}
 	leaves := commandLine().Parser.Model.Leaves(true)
@@ -53,7 +52,7 @@ func TestHelpExamples(t *testing.T) {
 	examples := 0
 	for _, n := range leaves {
 		path := strings.Fields(strings.Split(n.Path(), "<")[0])
-		path = slices.DeleteFunc(path, func(word string) bool { return word[0] == '(' }) // another name
+		path = slices.DeleteFunc(path, func(word string) bool { return word[0] == '(' }) // drop aliases
 		out := continued.ReplaceAllString(help(path), " ")
 		contains(t, out, "Example", "coffer "+strings.Join(path, " "))
 		for _, m := range docCommand.FindAllStringSubmatch(out, -1) {
@@ -61,7 +60,7 @@ func TestHelpExamples(t *testing.T) {
 			args := words(m[1])[1:]
 			of := path
 			if path[0] == "bench" && strings.HasPrefix(args[1], "--") {
-				of = path[:1] // run is what bench does
+				of = path[:1] // run is the default subcommand of bench
 			}
 			if err := parses(m[1]); err != nil || len(args) < len(of) || !slices.Equal(args[:len(of)], of) {
 				t.Errorf("help of %s has the example %q: %v", path, m[1], err)
@@ -73,7 +72,7 @@ func TestHelpExamples(t *testing.T) {
 	}
 }
 
-// The page of the schema names each of its files.
+// The schema's README lists every proto file.
 func TestProtoPageNamesItsFiles(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("..", "..", "proto", "README.md"))
 	if err != nil {
@@ -88,7 +87,7 @@ func TestProtoPageNamesItsFiles(t *testing.T) {
 	}
 }
 
-// The README's sample of the demo has lines that the demo prints.
+// The demo output in the README matches what the demo prints.
 func TestReadmeDemo(t *testing.T) {
 	printed := map[string]bool{}
 	for _, l := range new(demo.Report).Lines() {
@@ -105,9 +104,9 @@ func TestReadmeDemo(t *testing.T) {
 	}
 }
 
-// Faults of a start or a call that are usual for newcomers say what to do next.
+// Errors that newcomers commonly hit suggest a next step.
 func TestFirstFaultsSayWhatNext(t *testing.T) {
 	fails(t, exitUsage, "no such file or directory; coffer serve --print-config prints one", "serve", "--config", filepath.Join(t.TempDir(), "coffer.yaml"))
 	s := serve(t, t.TempDir())
-	fails(t, exitFailed, "404 Not Found; see that --server is the base URL of a Coffer server, such as http://127.0.0.1:7420", "budget", "list", "--server", s.url+"/coffer")
+	fails(t, exitFailed, "404 Not Found; check that --server is the base URL of an up-to-date Coffer server, such as http://127.0.0.1:7420", "budget", "list", "--server", s.url+"/coffer")
 }

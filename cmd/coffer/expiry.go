@@ -6,31 +6,30 @@ import (
 )
 
 type expiryCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Rebuild expiryRebuild `cmd:"" help:"Drop the expiry index and make it again from the reservations."`
+	Rebuild expiryRebuild `cmd:"" help:"Rebuild the expiry index from the reservations."`
 }
 
 type expiryRebuild struct {
-	Store string `help:"Rebuild in this store, which no server may have open, instead of on a server." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
+	Store string `help:"Rebuild in this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (expiryRebuild) Help() string {
-	return `The index only says where to look; the reservations are the truth. So it can be
-dropped and made again at any time, also while the server runs. --timeout does
-not bound it.
+	return `The index is derived from the reservations, so it can be rebuilt at any time, even while the
+server runs. --timeout does not apply.
 
-Jobs, leases and facts that wait longer than they can, since the clock of a server
-was far ahead, come back as well. A hold keeps the expiry that its caller was told;
-coffer order release returns it sooner.
+The command also reschedules tasks, leases and facts whose due time is too late because a
+server's clock was far ahead. A hold keeps the expiry that was returned to its caller; use
+"coffer order release" to free it sooner.
 
 Examples:
   coffer expiry rebuild
   coffer expiry rebuild --store embedded:/var/lib/coffer/store`
 }
 
-// Run rebuilds.
+// Run executes "coffer expiry rebuild".
 func (e *expiryRebuild) Run(c *cli) error {
 	var scanned, written uint64
 	var err error

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// loseIndex removes the expiry index from a store, as a fault would.
+// loseIndex deletes a store's expiry index to simulate corruption.
 func loseIndex(t *testing.T, dir string) {
 	t.Helper()
 	st, err := embedded.Open(embedded.Options{Dir: dir})
@@ -28,13 +28,12 @@ func loseIndex(t *testing.T, dir string) {
 	}
 }
 
-// The index of due holds is lost: the audit says so and how to mend it, one
-// command makes it again from the reservations, and everything expires.
+// The audit detects a lost expiry index and suggests the repair. After the rebuild, all holds expire.
 func TestLostExpiryIndex(t *testing.T) {
 	for _, live := range []bool{true, false} {
 		dir := t.TempDir()
 		s := serveEnv(t, dir, []string{"COFFER_EXPIRY_INTERVAL=1h", "COFFER_EXPIRY_STALL_AFTER=2h"})
-		until(t, "the only pass before the holds", func() bool { return figure(t, s.url, "coffer_expiry_passes_total") == 1 })
+		until(t, "the only pass before the holds", func() bool { return metricValue(t, s.url, "coffer_expiry_passes_total") == 1 })
 		s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "3")
 		s.cli(t, "budget", "fund", "B", "--amount", "100.00")
 		orders := []string{"o1", "o2", "o3", "o4", "o5"}

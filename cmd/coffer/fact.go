@@ -10,41 +10,41 @@ import (
 )
 
 type factCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Submit  factSubmit  `cmd:"" help:"Tell what happened to an order or a job."`
-	Get     factGet     `cmd:"" help:"Show a fact and what it did."`
-	List    factList    `cmd:"" help:"List facts: what waits, and exceptions."`
-	Retry   factRetry   `cmd:"" help:"Look at a fact now, also at an exception."`
-	Resolve factResolve `cmd:"" help:"Close an exception that a person has settled."`
+	Submit  factSubmit  `cmd:"" help:"Report an external event about an order or a job."`
+	Get     factGet     `cmd:"" help:"Show a fact and its effects."`
+	List    factList    `cmd:"" help:"List facts by state, such as pending or exception."`
+	Retry   factRetry   `cmd:"" help:"Process a pending or failed fact now."`
+	Resolve factResolve `cmd:"" help:"Close an exception that was resolved manually."`
 }
 
-// factName names a fact.
+// factName holds the arguments that identify a fact.
 type factName struct {
-	Source string `arg:"" help:"Name of the system that said it, such as shop."`
-	Event  string `arg:"" help:"Id of its event there."`
+	Source string `arg:"" help:"Name of the source system, such as shop."`
+	Event  string `arg:"" help:"Event ID in the source system."`
 }
 
 type factSubmit struct {
-	factName  `embed:""`
-	Kind      string   `arg:"" help:"payment-succeeded, payment-failed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-failed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
-	Order     string   `arg:"" help:"Order or job id."`
-	Reference string   `help:"Payment or refund id; a refund has one." placeholder:"ID"`
-	Attempt   uint32   `help:"Attempt of the benefits, or of the job." default:"1" range:"1 to 16"`
-	Line      []string `help:"A benefit the fact is about, as BENEFIT or BENEFIT=AMOUNT: 3.00 with --currency, or 300 in minor units; may be given again. Without one: all benefits of the order." sep:"none" placeholder:"BENEFIT=AMOUNT"`
-	Currency  string   `help:"Checked against the reservations'." placeholder:"BRL"`
-	traced    `embed:""`
+	factName        `embed:""`
+	Kind            string   `arg:"" help:"payment-succeeded, payment-failed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-failed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
+	Order           string   `arg:"" help:"Order or job ID."`
+	Reference       string   `help:"Payment or refund ID; required for refunds." placeholder:"ID"`
+	Attempt         uint32   `help:"Attempt number of the benefits or the job." default:"1" range:"1 to 16"`
+	Line            []string `help:"Affected benefit, as BENEFIT or BENEFIT=AMOUNT (3.00 with --currency, or 300 in minor units); repeatable. Defaults to all of the order's benefits." sep:"none" placeholder:"BENEFIT=AMOUNT"`
+	Currency        string   `help:"Currency; must match the reservations'." placeholder:"BRL"`
+	correlationFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (factSubmit) Help() string {
-	return `Source and event id are the key: the same fact again is answered with its state
-now, other content under the same key is refused. A fact that cannot be applied
-yet waits for what it needs.
+	return `The source and event ID form the idempotency key: a duplicate returns the fact's current
+state, and different content under the same key is rejected. A fact that cannot be applied
+yet stays pending.
 
-A payment commits all that the order holds. Where a line says what was paid of its
-benefit, that much is committed and the rest stays held for other payments, until
-order-completed, order-cancelled or the end of the hold.
+A payment commits everything that the order holds. If a line specifies an amount, only that
+amount is committed. The rest stays held for further payments until order-completed,
+order-cancelled or the hold's expiry.
 
 Examples:
   coffer fact submit shop evt-1 payment-succeeded o-1001 --reference p-1
@@ -54,7 +54,7 @@ Examples:
   coffer fact submit renderer evt-4 job-failed j-1`
 }
 
-// Run submits.
+// Run executes "coffer fact submit".
 func (f *factSubmit) Run(c *cli) error {
 	lines, err := c.parseLines(f.Line, f.Currency)
 	if err != nil {
@@ -70,20 +70,20 @@ func (f *factSubmit) Run(c *cli) error {
 		return err
 	}
 	if d := res[0].GetError(); d != nil {
-		return c.inFlags(refusedItem{d}, d)
+		return c.withFlagHint(itemError{d}, d)
 	}
-	return c.fact(res[0], res[0].GetFact(), res[0].GetReplayed())
+	return c.printFact(res[0], res[0].GetFact(), res[0].GetReplayed())
 }
 
 func factState(s cofferv1.FactState) string { return terminal.Enum(s, "FACT_STATE_") }
 
-// fact prints one fact; answer is the message that it came in.
-func (c *cli) fact(answer proto.Message, f *cofferv1.Fact, replayed bool) error {
+// printFact prints a fact and its effects. resp is the response to print with --json.
+func (c *cli) printFact(resp proto.Message, f *cofferv1.Fact, replayed bool) error {
 	if c.JSON {
-		return c.PrintMessage(answer)
+		return c.PrintMessage(resp)
 	}
 	if replayed {
-		c.Printf("came before; this is the fact now\n\n")
+		c.Printf("already submitted; showing the current fact\n\n")
 	}
 	c.factTable([]*cofferv1.Fact{f})
 	if f.GetResolution() != "" {
@@ -105,7 +105,7 @@ func (c *cli) effectTable(effects []*cofferv1.FactEffect, currency func(budget s
 		o := e.GetOutcome()
 		entry, done := "", "by this fact"
 		if o.GetReplayed() {
-			done = "before it came"
+			done = "before this fact"
 		}
 		if o.GetEntrySeq() > 0 {
 			entry = entryName(o.GetBucket(), o.GetEntrySeq())
@@ -117,7 +117,7 @@ func (c *cli) effectTable(effects []*cofferv1.FactEffect, currency func(budget s
 }
 
 func (c *cli) factTable(facts []*cofferv1.Fact) {
-	t := c.Table([]string{"source", "event", "kind", "order", "reference", "state", "code", "reason", "received", "next look", "deadline"})
+	t := c.Table([]string{"source", "event", "kind", "order", "reference", "state", "code", "reason", "received", "next check", "deadline"})
 	for _, f := range facts {
 		n := f.GetFact()
 		deadline := ""
@@ -126,7 +126,7 @@ func (c *cli) factTable(facts []*cofferv1.Fact) {
 		}
 		reason := f.GetReason()
 		if len(facts) > 1 {
-			reason = oneLine(reason)
+			reason = truncateLine(reason)
 		}
 		t.Row(n.GetSource(), n.GetEventId(), terminal.Enum(n.GetKind(), "FACT_KIND_"), n.GetOrderId(), n.GetReferenceId(), factState(f.GetState()), f.GetCode(), reason,
 			terminal.Clock(f.GetReceiveTime()), terminal.Clock(f.GetDueTime()), deadline)
@@ -135,14 +135,14 @@ func (c *cli) factTable(facts []*cofferv1.Fact) {
 }
 
 type factGet struct {
-	watched  `embed:""`
-	factName `embed:""`
+	watchFlag `embed:""`
+	factName  `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (factGet) Help() string { return "Example:\n  coffer fact get shop evt-1" }
 
-// Run shows a fact.
+// Run executes "coffer fact get".
 func (f *factGet) Run(c *cli) error {
 	got, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.Fact, error) {
 		return s.GetFact(ctx, f.Source, f.Event)
@@ -150,20 +150,20 @@ func (f *factGet) Run(c *cli) error {
 	if err != nil {
 		return err
 	}
-	return c.fact(got, got, false)
+	return c.printFact(got, got, false)
 }
 
 type factList struct {
-	State string `help:"Facts in this state: pending, applied, exception, resolved, or all (default: exception)." enum:"pending,applied,exception,resolved,all" default:"exception" placeholder:"STATE"`
-	paged `embed:""`
+	State     string `help:"Facts in this state: pending, applied, exception, resolved, or all (default: exception)." enum:"pending,applied,exception,resolved,all" default:"exception" placeholder:"STATE"`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (factList) Help() string {
 	return "Examples:\n  coffer fact list\n  coffer fact list --state pending"
 }
 
-// Run lists.
+// Run executes "coffer fact list".
 func (f *factList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListFactsResponse, error) {
 		return s.ListFacts(ctx, &cofferv1.ListFactsRequest{
@@ -179,12 +179,12 @@ func (f *factList) Run(c *cli) error {
 	if len(res.GetFacts()) == 0 {
 		c.Printf("no facts in state %s\n", f.State)
 		if f.State == "exception" {
-			c.Sayf("what still waits: coffer fact list --state pending\n")
+			c.Sayf("pending facts: coffer fact list --state pending\n")
 		}
 	} else {
 		c.factTable(res.GetFacts())
 	}
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
@@ -192,10 +192,10 @@ type factRetry struct {
 	factName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (factRetry) Help() string { return "Example:\n  coffer fact retry shop evt-2" }
 
-// Run retries.
+// Run executes "coffer fact retry".
 func (f *factRetry) Run(c *cli) error {
 	got, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.Fact, error) {
 		return s.RetryFact(ctx, f.Source, f.Event)
@@ -203,23 +203,24 @@ func (f *factRetry) Run(c *cli) error {
 	if err != nil {
 		return err
 	}
-	return c.fact(got, got, false)
+	return c.printFact(got, got, false)
 }
 
 type factResolve struct {
 	factName `embed:""`
-	Reason   string `help:"How it was settled; it is kept with the fact." required:"" placeholder:"TEXT"`
+	Reason   string `help:"How the exception was resolved; stored with the fact." required:"" placeholder:"TEXT"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (factResolve) Help() string {
-	return `Moves no money: settle what is to be settled first, by commands or elsewhere.
+	return `This command moves no money. Make any corrections first, with other commands or outside
+Coffer.
 
 Example:
   coffer fact resolve shop evt-2 --reason 'refunded by bank transfer, ticket 88'`
 }
 
-// Run resolves.
+// Run executes "coffer fact resolve".
 func (f *factResolve) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ResolveFactResponse, error) {
 		return f.resolve(ctx, s)
@@ -227,7 +228,7 @@ func (f *factResolve) Run(c *cli) error {
 	if err != nil {
 		return err
 	}
-	return c.fact(res, res.GetFact(), res.GetReplayed())
+	return c.printFact(res, res.GetFact(), res.GetReplayed())
 }
 
 func (f *factResolve) resolve(ctx context.Context, s *server) (*cofferv1.ResolveFactResponse, error) {

@@ -2,8 +2,8 @@ package main
 
 import "testing"
 
-// An order paid in parts, as its operators see it: what stays held, what goes back
-// when the order is completed, and how a payment that comes after that is counted.
+// For an order paid in parts, the CLI shows what stays held, what is released on completion, and how a late payment
+// is counted.
 func TestPaymentsInPartsByCommand(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

@@ -9,9 +9,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// fieldFlags names the flags that the fields of requests come from: of several
-// the one that the command has. A field that is not here has no flag, or one of
-// its own name. Who types the field, or limit, is told the flag.
+// fieldFlags maps request fields to candidate flags; the first one that the command has applies. Other fields have a
+// flag of the same name, or none. The parser also uses the map to suggest a flag when a user types a field name.
 var fieldFlags = map[string][]string{
 	"page_size": {"rows"}, "limit": {"rows"}, "page_token": {"page"}, "cutoff_time": {"cutoff"}, "from_time": {"from"},
 	"idempotency_key": {"key"}, "correlation_id": {"correlation"}, "payment_id": {"payment", "id"}, "refund_id": {"refund", "id"},
@@ -21,30 +20,29 @@ var fieldFlags = map[string][]string{
 	"kinds": {"for"}, "charge_job_id": {"charge"},
 }
 
-// place is where in a request a field is: the messages around it, and its number
-// in a list.
-var place = regexp.MustCompile(`^(?:.*\.)?(\w+?)(?:\[\d+\])?$`)
+// fieldPath extracts the field name from a path such as "a.b[2]".
+var fieldPath = regexp.MustCompile(`^(?:.*\.)?(\w+?)(?:\[\d+\])?$`)
 
-// inFlags is a server's refusal that names the flag to correct, where the server
-// could only name the field. Programs get it as it was.
-func (c *cli) inFlags(err error, d *cofferv1.ErrorDetail) error {
-	const named = "correct the named field"
-	m := place.FindStringSubmatch(d.GetField())
-	if c.JSON || m == nil || !strings.HasSuffix(err.Error(), named) {
+// withFlagHint rewrites a server error to name the flag to correct instead of the request field. With --json it
+// returns err unchanged.
+func (c *cli) withFlagHint(err error, d *cofferv1.ErrorDetail) error {
+	const genericHint = "correct the named field"
+	m := fieldPath.FindStringSubmatch(d.GetField())
+	if c.JSON || m == nil || !strings.HasSuffix(err.Error(), genericHint) {
 		return err
 	}
 	if _, name, ok := strings.Cut(d.GetField(), "attributes."); ok && c.flags["attribute"] {
-		return reworded{err, strings.TrimSuffix(err.Error(), named) + "set --attribute " + name + "=VALUE"}
+		return rewordedError{err, strings.TrimSuffix(err.Error(), genericHint) + "set --attribute " + name + "=VALUE"}
 	}
 	for _, flag := range append(fieldFlags[m[1]], strings.ReplaceAll(m[1], "_", "-")) {
 		if c.flags[flag] {
-			return reworded{err, strings.TrimSuffix(err.Error(), named) + "correct --" + flag}
+			return rewordedError{err, strings.TrimSuffix(err.Error(), genericHint) + "correct --" + flag}
 		}
 	}
 	return err
 }
 
-// flagsOf are the flags that a command has, whether they were given or not.
+// flagsOf returns the names of all flags that the selected command accepts.
 func flagsOf(k *kong.Context) map[string]bool {
 	flags := map[string]bool{}
 	for _, f := range k.Flags() {

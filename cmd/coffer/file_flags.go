@@ -13,17 +13,17 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
 )
 
-// dialect are the flags of commands that read a table, for what a file does not say about itself.
-type dialect struct {
-	Currency     string `help:"Currency of all amounts, where the file has no column for it." placeholder:"BRL"`
+// formatFlags holds the flags that describe the format of a tabular input file.
+type formatFlags struct {
+	Currency     string `help:"Currency of all amounts, if the file has no currency column." placeholder:"BRL"`
 	Encoding     string `help:"Character set of a file that is neither UTF-8 nor UTF-16, such as windows-1252, gbk or shift_jis." placeholder:"NAME"`
-	DecimalComma bool   `help:"Amounts have a decimal comma: 1.355,90 (default: as the file's amounts show)." xor:"decimal"`
+	DecimalComma bool   `help:"Amounts use a decimal comma: 1.355,90 (default: detected from the file)." xor:"decimal"`
 	DecimalPoint bool   `help:"Amounts have a decimal point: 1,355.90." xor:"decimal"`
-	KeepIDs      bool   `help:"Accept ids that look damaged by a spreadsheet, such as 1.23457E+17." name:"keep-ids"`
+	KeepIDs      bool   `help:"Accept IDs that look damaged by a spreadsheet, such as 1.23457E+17." name:"keep-ids"`
 }
 
-// override lays the flags over the settings of a layout.
-func (f *dialect) override(d *ingest.Dialect, currency *string, decimalComma *bool) {
+// override applies the flags on top of a layout's settings.
+func (f *formatFlags) override(d *ingest.Dialect, currency *string, decimalComma *bool) {
 	d.Encoding, d.KeepIDs = f.Encoding, f.KeepIDs
 	if f.Currency != "" {
 		*currency = f.Currency
@@ -33,8 +33,8 @@ func (f *dialect) override(d *ingest.Dialect, currency *string, decimalComma *bo
 	}
 }
 
-// readingFlags returns the flags that a file of rejected rows needs again. It is written in UTF-8.
-func (f *dialect) readingFlags() (flags []string) {
+// readingFlags returns the flags required to reimport a rejects file. It omits --encoding because that file is UTF-8.
+func (f *formatFlags) readingFlags() (flags []string) {
 	for flag, set := range map[string]bool{"--currency=" + f.Currency: f.Currency != "", "--decimal-comma": f.DecimalComma, "--decimal-point": f.DecimalPoint, "--keep-ids": f.KeepIDs} {
 		if set {
 			flags = append(flags, flag)
@@ -44,7 +44,7 @@ func (f *dialect) readingFlags() (flags []string) {
 	return flags
 }
 
-// withColumns returns a layout's columns with those of --column laid over them.
+// withColumns returns a layout's columns, overridden by those of --column.
 func withColumns(layout, flags map[string]string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, layout)
@@ -52,14 +52,14 @@ func withColumns(layout, flags map[string]string) map[string]string {
 	return all
 }
 
-// without removes from a layout's values those that a flag names.
+// without removes from values every element that is in named, comparing with table.Fold.
 func without(values, named []string) []string {
 	return slices.DeleteFunc(values, func(v string) bool {
 		return slices.ContainsFunc(named, func(n string) bool { return table.Fold(n) == table.Fold(v) })
 	})
 }
 
-// printCounts prints rows by kind in one line, if there are any.
+// printCounts prints row counts by kind on one line. It prints nothing if rows is empty.
 func (c *cli) printCounts(what string, rows map[string]int) {
 	var kinds []string
 	for _, kind := range slices.Sorted(maps.Keys(rows)) {
@@ -72,7 +72,7 @@ func (c *cli) printCounts(what string, rows map[string]int) {
 
 var errTooLarge = errors.New("is larger than")
 
-// readBounded reads a file, or standard input for "-", that must not be larger than limit.
+// readBounded reads a file, or standard input for "-". It returns errTooLarge if the input exceeds limit bytes.
 func readBounded(path string, limit int64) ([]byte, error) {
 	in := os.Stdin
 	if path != "-" {
@@ -89,7 +89,7 @@ func readBounded(path string, limit int64) ([]byte, error) {
 	return raw, err
 }
 
-// readText is readBounded for text, which it returns as UTF-8 without a byte order mark.
+// readText is like readBounded but converts the input to UTF-8 without a byte order mark.
 func readText(path string, limit int64) ([]byte, error) {
 	raw, err := readBounded(path, limit)
 	if err != nil {

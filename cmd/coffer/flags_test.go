@@ -10,8 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/node"
 )
 
-// An empty value, such as of a variable that is not set, never means the
-// default.
+// An empty flag value, such as from an unset shell variable, never selects the default.
 func TestEmptyFlags(t *testing.T) {
 	for _, tc := range []struct {
 		words string
@@ -39,19 +38,19 @@ func TestEmptyFlags(t *testing.T) {
 	} {
 		fails(t, exitUsage, tc.words, tc.args...)
 	}
-	// A variable that is empty is one that is not set.
+	// An empty environment variable counts as unset.
 	code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=", "COFFER_TENANT="}, "budget", "list", "--timeout", "100ms")
 	if code == exitUsage {
 		t.Errorf("empty variables: %s", errs)
 	}
-	// The node's configuration is no sink's.
+	// COFFER_CONFIG does not apply to a sink's --config.
 	if _, _, errs = cofferEnv(t, []string{"COFFER_CONFIG=coffer.yaml", "COFFER_SERVER=http://127.0.0.1:1"}, "events", "sinks", "create", "s", "--webhook", "https://example.com", "--timeout", "100ms"); !strings.Contains(errs, "no server answers") {
 		t.Errorf("a sink where COFFER_CONFIG is set: %s", errs)
 	}
 }
 
-// A group of commands names them where none or an unknown one is given. One
-// thing is read by get everywhere, and what there is by list.
+// A command group lists its subcommands if the subcommand is missing or unknown. All groups use "get" and "list"
+// consistently.
 func TestUnknownCommands(t *testing.T) {
 	for args, words := range map[string]string{
 		"queue inspect mail j":         "inspect is no command of coffer queue (allowed: enqueue, stats, list, get, lease, complete, fail, return, dead)",
@@ -67,7 +66,7 @@ func TestUnknownCommands(t *testing.T) {
 		"foo":                          "foo is no command of coffer",
 		"nothing list":                 "(allowed: serve, dev, demo, health, budget, limit, order, wallet, job, queue, saga, fact, payment, statement, approval, events, import, case, ledger, reconcile, audit, token, cluster, archive, region, expiry, store, bench, version, completion)",
 		"budget get":                   "coffer: missing arguments: <budget>\ntry: coffer budget get --help",
-		"order list":                   "whose orders? Name a budget or wallet, or give --attribute",
+		"order list":                   "name a budget or wallet, or give --attribute",
 		"order get":                    "missing arguments: <order> <benefit>",
 		"budget get A B":               "unexpected argument B",
 		"budget reshard A many":        `<buckets> is "many" (allowed: 1 to 256)`,
@@ -84,7 +83,7 @@ func TestUnknownCommands(t *testing.T) {
 	}
 }
 
-// With --json a wrong command line is told on stdout, too, whoever finds it.
+// With --json, every usage error is also written to stdout.
 func TestUsageInJSON(t *testing.T) {
 	for args, words := range map[string]string{
 		"budget get --json":                              "missing arguments: <budget>",
@@ -103,7 +102,7 @@ func TestUsageInJSON(t *testing.T) {
 	}
 }
 
-// What a server says of a field names the flag to correct, and in JSON the field.
+// A server's field error names the flag in text output and the field in JSON.
 func TestRefusalsNameFlags(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -126,7 +125,7 @@ func TestRefusalsNameFlags(t *testing.T) {
 	}
 }
 
-// A number never means the server's default in place of 0.
+// An explicit 0 never selects the server's default.
 func TestZeroInFlags(t *testing.T) {
 	t.Parallel()
 	for args, words := range map[string]string{
@@ -149,10 +148,10 @@ func TestDaysInFlags(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	contains(t, s.cli(t, "budget", "create", "B", "--currency", "BRL", "--max-lifetime", "30d"), "budget B created")
-	contains(t, s.cli(t, "budget", "get", "B"), "longest life of a hold 30 days")
+	contains(t, s.cli(t, "budget", "get", "B"), "maximum hold lifetime 30 days")
 }
 
-// Help shows the default of every flag that has one, and a value for the others.
+// Help shows each flag's default, or a sample value if it has none.
 func TestHelpShowsDefaults(t *testing.T) {
 	for _, n := range commandLine().Parser.Model.Leaves(true) {
 		if strings.HasPrefix(n.Path(), "bench") {
@@ -174,7 +173,7 @@ func TestHelpShowsDefaults(t *testing.T) {
 	contains(t, must(t, "serve", "--help"), "--print-config", cfg.Store, cfg.Listen)
 	contains(t, must(t, "budget", "create", "--help"), "--over-percent=10")
 	contains(t, must(t, "dev", "--help"), "coffer-dev-data", "127.0.0.1:7420")
-	contains(t, must(t, "--help"), "Exit codes: 0 it worked, 1 it was refused or failed, 2 the command line is", "--version")
+	contains(t, must(t, "--help"), "Exit codes: 0 success, 1 rejected or failed, 2 usage error", "--version")
 	if must(t, "--version") != must(t, "version") {
 		t.Error("--version and version differ")
 	}
@@ -198,8 +197,7 @@ func TestNoIgnoredFlags(t *testing.T) {
 	}
 }
 
-// A flag that means nothing beside the others is refused, and a variable in its
-// place is not.
+// A flag that other flags make ineffective is rejected, but its environment variable is tolerated.
 func TestFlagsThatOthersMakeIdle(t *testing.T) {
 	for _, tc := range []struct{ args, words string }{
 		{"bench run --duration 2s --server http://x", "--server would do nothing (allowed: with the target server)"},
@@ -240,7 +238,7 @@ func TestPrintConfig(t *testing.T) {
 	contains(t, must(t, "serve", "--config", file, "--store", "here", "--print-config"), "\nstore: here\n", "# default embedded:coffer-data; env COFFER_STORE")
 }
 
-// A store that cannot be opened is named before the address is looked at.
+// A store error is reported before a listen address error.
 func TestServeChecksStoreFirst(t *testing.T) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -21,25 +21,25 @@ import (
 )
 
 var (
-	// guideCommand is a command of a guide, which goes on in lines that are indented further.
+	// guideCommand matches a command in a guide, including its indented continuation lines.
 	guideCommand = regexp.MustCompile(`(?m)^ {4}(?:\$ )?((?:(?:\./)?coffer|curl|cat) .*(?:\n {8}.*)*)\n`)
 	guideProgram = regexp.MustCompile("(?s)```([a-z]+)\n(.*?)```")
 	guideWord    = regexp.MustCompile("`([A-Z][A-Za-z_]+)`")
 	guideLink    = regexp.MustCompile(`\]\(([^)#:]*)(#[^):]*)?\)`)
 	guideToken   = regexp.MustCompile(`\btoken +([A-Z0-9]{26})\b`)
-	// immaterial is what may differ between what a guide prints and what a command does.
+	// immaterial matches white space and timestamps, which may differ between a guide and the actual output.
 	immaterial = regexp.MustCompile(`[\s─]+|\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z| UTC)`)
 )
 
-// guide is a page for people, with the server in place of the one it names.
+// guide returns a documentation page with its server URL replaced by server.
 func guide(t *testing.T, name, server string) string {
 	t.Helper()
 	page := readFile(t, filepath.Join("..", "..", name))
 	return strings.ReplaceAll(page, "http://"+node.DefaultListen, server)
 }
 
-// notRun are commands that the test of the guides leaves out, by a part of them, and why. Those of
-// other programs, such as docker, it does not look at.
+// notRun maps substrings of commands that the guide tests skip to the reason. Commands of other programs, such as
+// docker, are always ignored.
 var notRun = map[string]string{
 	"coffer dev":     "the server is the test's",
 	"coffer serve":   "the server is the test's",
@@ -52,8 +52,8 @@ var notRun = map[string]string{
 	"saga verify ":   "it needs a service that takes part",
 }
 
-// The commands of the guides, run one after the other, print what the page says: "…" stands
-// for anything, and times differ. Where the page has no output, they have to work.
+// The commands in the guides, run in order, print the documented output. "…" matches anything, and timestamps are
+// ignored. Commands without documented output must succeed.
 func TestGuideCommands(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip(err)
@@ -62,7 +62,7 @@ func TestGuideCommands(t *testing.T) {
 		commands int
 		pages    []string
 	}{
-		{20, []string{"README.md", "deploy/README.md"}}, // one goes on with the budget of the other
+		{20, []string{"README.md", "deploy/README.md"}}, // the second page continues with the first page's budget
 		{60, []string{"ledger/README.md", "ledger/saga/README.md", "ledger/payment/README.md", "ledger/casefile/README.md"}},
 		{20, []string{"rpc/README.md"}},
 	} {
@@ -81,7 +81,7 @@ func TestGuideCommands(t *testing.T) {
 	}
 }
 
-// The guide of approvals makes its tokens, and starts a server with them.
+// The approvals guide creates its own tokens and starts a server with them.
 func TestGuideOfApprovals(t *testing.T) {
 	tokens, story, _ := strings.Cut(guide(t, "ledger/approval/README.md", ""), "coffer serve")
 	inClone(t)
@@ -92,10 +92,10 @@ func TestGuideOfApprovals(t *testing.T) {
 	}
 }
 
-// follow runs the commands of a text and compares what they print. It returns how many there are.
+// follow runs the commands in text, checks their output and returns their number.
 func (s *served) follow(t *testing.T, text string) int {
 	t.Helper()
-	token := "TOKEN" // it stands for the one that was printed last
+	token := "TOKEN" // replaced by the most recently printed token
 	found := guideCommand.FindAllStringSubmatchIndex(text, -1)
 	for i, at := range found {
 		end := len(text)
@@ -125,7 +125,7 @@ func (s *served) follow(t *testing.T, text string) int {
 	return len(found)
 }
 
-// inClone makes a folder with what the guides find in theirs, and goes there.
+// inClone changes to a temporary directory that contains the files the guides use.
 func inClone(t *testing.T) {
 	t.Helper()
 	root, err := filepath.Abs(filepath.Join("..", ".."))
@@ -135,7 +135,7 @@ func inClone(t *testing.T) {
 	}
 }
 
-// shell runs a command against the server: coffer in this process, which is quicker.
+// shell runs a shell command against the server. For speed, coffer itself runs in-process.
 func (s *served) shell(t *testing.T, command string) (worked bool, printed string) {
 	t.Helper()
 	if args, ok := strings.CutPrefix(strings.TrimPrefix(command, "./"), "coffer "); ok {
@@ -152,7 +152,7 @@ func (s *served) shell(t *testing.T, command string) (worked bool, printed strin
 	return err == nil, string(out)
 }
 
-// Every command line, file and heading that the pages for people name is there.
+// Every command line, file and heading that the docs mention exists.
 func TestPages(t *testing.T) {
 	root := filepath.Join("..", "..")
 	commands, links := 0, 0
@@ -193,8 +193,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// named says whether the commands and flags of a line exist. A sentence need not name all that
-// the command needs.
+// named checks that the commands and flags in line exist. Required arguments may be omitted.
 func named(line string) error {
 	n := commandLine().Parser.Model.Node
 	for _, word := range strings.Fields(line)[1:] {
@@ -217,7 +216,7 @@ func named(line string) error {
 	return nil
 }
 
-// anchors are the names that headings of a page have in links.
+// anchors returns the link anchors of a page's headings.
 func anchors(page string) (all []string) {
 	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
 		name := regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(m[1]), "")
@@ -226,7 +225,7 @@ func anchors(page string) (all []string) {
 	return all
 }
 
-// The clients' examples in the guide reserve.
+// The guide's client examples each make a reservation.
 func TestGuidePrograms(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
@@ -257,7 +256,7 @@ func TestGuidePrograms(t *testing.T) {
 	}
 }
 
-// guideGo is what the guide leaves out of the example in Go.
+// guideGo is the boilerplate that the guide omits from its Go example.
 const guideGo = `package main
 
 import (
@@ -277,7 +276,7 @@ func main() {
 	ctx := context.Background()
 `
 
-// The guide names calls and reasons that there are.
+// The guide mentions only existing calls and error reasons.
 func TestGuideWords(t *testing.T) {
 	known := map[string]bool{}
 	for _, c := range ledger.Codes() {

@@ -10,25 +10,25 @@ import (
 	"time"
 )
 
-// healthTimeout is longer than a node takes to find that its store does not answer.
+// healthTimeout exceeds the time that a node takes to detect an unresponsive store.
 const healthTimeout = 5 * time.Second
 
 type healthCmd struct {
 	Config string `help:"The node's configuration file (env COFFER_CONFIG)." placeholder:"FILE"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (healthCmd) Help() string {
-	return `Asks the node on this machine that has this configuration what /readyz says. Exit code
-0: it takes commands. This is for containers, where no other program could ask.
+	return `Queries /readyz on the local node that uses this configuration. The exit code is 0 if the
+node accepts commands. Use it as a health check in containers that have no HTTP client.
 
 Examples:
   coffer health
   coffer health --config /etc/coffer/coffer.yaml`
 }
 
-// Run asks. The node need not prove who it is: the question has no secret in it, and
-// the certificate names the address that others use.
+// Run queries /readyz. It skips certificate verification because the request contains no secrets and the certificate
+// names the node's external address.
 func (h *healthCmd) Run(c *cli) error {
 	cfg, _, err := (&serveCmd{Config: h.Config}).config(c)
 	if err != nil {
@@ -36,23 +36,23 @@ func (h *healthCmd) Run(c *cli) error {
 	}
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // see above
 	defer transport.CloseIdleConnections()
-	asks := http.Client{Transport: transport, Timeout: healthTimeout}
-	res, err := asks.Get(cfg.URL(cmp.Or(cfg.OperatorListen, cfg.Listen)) + "/readyz")
+	httpClient := http.Client{Transport: transport, Timeout: healthTimeout}
+	res, err := httpClient.Get(cfg.URL(cmp.Or(cfg.OperatorListen, cfg.Listen)) + "/readyz")
 	if err != nil {
-		return fmt.Errorf("no node answers: %w", err)
+		return fmt.Errorf("cannot reach the node: %w", err)
 	}
 	defer res.Body.Close() //nolint:errcheck // read only
 	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<16))
 	if err != nil {
-		return fmt.Errorf("read the node's answer: %w", err)
+		return fmt.Errorf("read the node's response: %w", err)
 	}
-	said := strings.TrimSpace(string(body))
+	status := strings.TrimSpace(string(body))
 	if res.StatusCode != http.StatusOK {
-		return fmt.Errorf("the node takes no commands: %s", said)
+		return fmt.Errorf("the node is not ready: %s", status)
 	}
 	if c.JSON {
-		return c.PrintJSON(map[string]string{"ready": said})
+		return c.PrintJSON(map[string]string{"ready": status})
 	}
-	c.Printf("%s\n", said)
+	c.Printf("%s\n", status)
 	return nil
 }

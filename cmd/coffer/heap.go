@@ -12,13 +12,12 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// gcPercent is GOGC where the environment does not say otherwise. What lives in a
-// node is a few megabytes, so Go's own 100 collects many times a second, which costs
-// a sixth more processor time in the bench's workload hot. Where much lives, as
-// while an archive file is written, maxGarbage lowers it.
+// gcPercent is the default GOGC. A node's live heap is only a few megabytes, so Go's default of 100 collects many
+// times per second and costs a sixth more CPU in the "hot" benchmark. maxGarbage lowers the value when the live heap
+// is large, for example while an archive file is written.
 const gcPercent = 400
 
-// maxGarbage is how far the heap grows between two collections, unless more than that is live.
+// maxGarbage caps heap growth between collections, in bytes, unless the live heap is larger.
 const maxGarbage = 96 << 20
 
 // gcPercentFor returns GOGC for a live heap, in bytes.
@@ -26,7 +25,7 @@ func gcPercentFor(live uint64) int {
 	return int(min(max(100*maxGarbage/max(live, 1), 100), gcPercent)) //nolint:gosec // up to gcPercent
 }
 
-// gcFixed ends tuneGC once a command has chosen its own GOGC.
+// gcFixed stops tuneGC after a command has set its own GOGC.
 var gcFixed atomic.Bool
 
 // tuneGC sets GOGC for the live heap, now and after every collection.
@@ -40,10 +39,10 @@ func tuneGC() {
 	runtime.AddCleanup(new(*byte), func(struct{}) { tuneGC() }, struct{}{})
 }
 
-// ownsGC is set if this process chose its own GOGC, and a command may choose another.
+// ownsGC is true if GOGC is not set in the environment, so that commands may change it.
 var ownsGC bool
 
-// saveMemory makes the collector run often, for a command whose memory grows with the rows of a file.
+// saveMemory lowers GOGC for commands whose memory use grows with the input file.
 func saveMemory() {
 	if ownsGC {
 		gcFixed.Store(true)
@@ -51,30 +50,28 @@ func saveMemory() {
 	}
 }
 
-// outsideGo is what a node takes beside what Go counts: the engine's cache, its
-// write buffers, and what the system keeps for connections.
-const outsideGo = 512 << 20
+// nonGoMemory estimates the memory that the Go runtime does not track: the engine's cache and write buffers, and
+// socket buffers.
+const nonGoMemory = 512 << 20
 
-// limitMemory tells Go how much of the memory of this container, or machine, it may
-// use, where GOMEMLIMIT does not. The parts that messages and events may take follow
-// from it.
+// limitMemory sets Go's memory limit from the container's or machine's memory, unless GOMEMLIMIT is set. The memory
+// budgets for messages and events are derived from this limit.
 func limitMemory(log zerolog.Logger) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		log.Info().Int64("go_limit_bytes", debug.SetMemoryLimit(-1)).Msg("memory is limited by GOMEMLIMIT")
 		return
 	}
-	all, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
+	total, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
 	if err != nil {
-		log.Warn().Err(err).Msg("how much memory there is cannot be told: set GOMEMLIMIT")
+		log.Warn().Err(err).Msg("cannot determine the available memory: set GOMEMLIMIT")
 		return
 	}
-	limit := goMemory(all)
+	limit := goMemory(total)
 	debug.SetMemoryLimit(limit)
-	log.Info().Uint64("memory_bytes", all).Int64("go_limit_bytes", limit).Msg("memory is limited")
+	log.Info().Uint64("memory_bytes", total).Int64("go_limit_bytes", limit).Msg("memory is limited")
 }
 
-// goMemory is what Go may use of all memory: what the rest of a node leaves, and at
-// least half.
-func goMemory(all uint64) int64 {
-	return int64(min(max(all/2, all-min(all, outsideGo)), math.MaxInt64)) //nolint:gosec // it fits
+// goMemory returns Go's memory limit: total minus nonGoMemory, but at least half of total.
+func goMemory(total uint64) int64 {
+	return int64(min(max(total/2, total-min(total, nonGoMemory)), math.MaxInt64)) //nolint:gosec // capped at MaxInt64
 }

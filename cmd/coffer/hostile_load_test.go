@@ -22,21 +22,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// loadEnv makes this test binary one hostile caller, in a process of its own: what
-// it takes of the machine is then its own, and can be kept to one processor.
+// loadEnv makes this test binary act as a hostile caller. A separate process isolates the caller's resource use and
+// lets it be pinned to one CPU.
 const loadEnv = "COFFER_TEST_LOAD"
 
-// hostile is what a hostile caller does, and to whom.
+// hostile describes a hostile caller's load and target.
 type hostile struct {
 	Load, Address, Token string
-	// Count is how many of its things the load opens or sends, For how long it goes
-	// on. Both bound it.
+	// Count limits the connections or requests, and For limits the duration.
 	Count int
 	For   time.Duration
 }
 
-// loads are those of strangers and of one tenant that takes what it can get. Each
-// ends with its context.
+// loads holds the loads of unauthenticated callers and of a greedy tenant. Each runs until its context is done.
 var loads = map[string]func(context.Context, hostile){
 	"unfinished headers": func(ctx context.Context, h hostile) {
 		header := []byte("POST " + reserveProcedure + " HTTP/1.1\r\nHost: coffer\r\nX-Long: " + strings.Repeat("a", 900<<10))
@@ -64,7 +62,7 @@ var loads = map[string]func(context.Context, hostile){
 
 const reserveProcedure = "/coffer.v1.ReservationService/Reserve"
 
-// attack is the process of a hostile caller.
+// attack is the main function of a hostile caller's process.
 func attack(spec string) int {
 	var h hostile
 	if err := json.Unmarshal([]byte(spec), &h); err != nil {
@@ -77,8 +75,8 @@ func attack(spec string) int {
 	return 0
 }
 
-// connections opens connections, sends the same on each, and reads nothing. Those
-// that are closed are opened again, a second later.
+// connections opens connections, writes first to each and never reads. Closed connections are reopened after a
+// second.
 func (h hostile) connections(ctx context.Context, first []byte) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -104,13 +102,13 @@ func (h hostile) connection(ctx context.Context, first []byte) {
 		return
 	}
 	if bytes.Contains(first, []byte("Subscribe")) {
-		<-ctx.Done() // reads nothing: what was sent stays in the way
+		<-ctx.Done() // never read, so the server's output backs up
 		return
 	}
 	_, _ = io.Copy(io.Discard, c)
 }
 
-// calls sends the same message again and again, Count at once.
+// calls sends the same message repeatedly from Count goroutines.
 func (h hostile) calls(ctx context.Context, procedure string, body []byte, encoding string) {
 	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: h.Count}}
 	var wg sync.WaitGroup
@@ -135,8 +133,7 @@ func (h hostile) calls(ctx context.Context, procedure string, body []byte, encod
 	}
 }
 
-// flood sends HTTP/2 requests on Count connections as fast as it can write them, and
-// does not wait for answers.
+// flood writes HTTP/2 requests on Count connections as fast as possible, without waiting for responses.
 func (h hostile) flood(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()

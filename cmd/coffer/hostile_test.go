@@ -26,22 +26,19 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// hostileEnv gives TestHostileCallers its long form, which also holds how fast the node
-// answers against limits. It needs a machine that does nothing else:
+// hostileEnv enables the long form of TestHostileCallers, which also checks latency limits and requires an idle
+// machine. Its value is the duration of each load:
 //
 //	COFFER_TEST_HOSTILE=10s go test ./cmd/coffer -run TestHostileCallers -count 1 -v
 //
-// is how long each load goes on. The node is then in a memory cgroup of 1 GiB where
-// this process may make one, which root may on Linux. The callers have the last
-// processor to themselves and the node's; the quiet figure is taken beside a loop
-// that keeps that processor busy.
+// The node runs in a 1 GiB memory cgroup if this process may create one (root on Linux). The callers are pinned to
+// the last CPU, which the node may also use; the baseline is measured with a busy loop on that CPU.
 const hostileEnv = "COFFER_TEST_HOSTILE"
 
-// nodeMemory is what deploy/README.md tells operators to give a node.
+// nodeMemory is the memory per node that deploy/README.md recommends.
 const nodeMemory = 1 << 30
 
-// No caller takes a node's memory or keeps it from answering: strangers do not, nor
-// does one tenant the others.
+// Neither unauthenticated callers nor a greedy tenant can exhaust a node's memory or starve other tenants.
 func TestHostileCallers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("loads a process for some seconds")
@@ -55,7 +52,7 @@ func TestHostileCallers(t *testing.T) {
 		long = true
 	}
 	n := newVictim(t, long)
-	quiet := n.beside(t, hostile{Load: "busy loop", For: span})
+	quiet := n.measureUnder(t, hostile{Load: "busy loop", For: span})
 	t.Logf("quiet: %s", quiet)
 	for _, h := range []hostile{
 		{Load: "unfinished headers", Count: 400},
@@ -70,7 +67,7 @@ func TestHostileCallers(t *testing.T) {
 		}
 		h.For = span
 		t.Run(strings.ReplaceAll(h.Load, " ", "-"), func(t *testing.T) {
-			f := n.beside(t, h)
+			f := n.measureUnder(t, h)
 			t.Log(f)
 			if f.memory > nodeMemory && !raceDetector {
 				t.Errorf("the node took %d MiB", f.memory>>20)
@@ -91,24 +88,24 @@ func TestHostileCallers(t *testing.T) {
 	}
 }
 
-// victim is a node with a tenant that does its work and one that takes what it can.
+// victim is a node with one well-behaved tenant and one greedy tenant.
 type victim struct {
 	cmd         *exec.Cmd
 	url, health string
 	greedy      string // token
 	client      *client.Client
-	group       string // its memory cgroup, empty for none
+	group       string // memory cgroup; empty if none
 	next        int
 }
 
-// figures are what others than the caller see of a node.
+// figures holds a node's measurements as seen by well-behaved callers.
 type figures struct {
-	health   time.Duration // the slowest answer
-	silent   error         // of a question that had no answer
-	p50, p99 time.Duration // of reserves
+	health   time.Duration // slowest health check
+	silent   error         // error of a health check that got no response
+	p50, p99 time.Duration // reserve latency
 	reserves int
 	failed   int
-	memory   int64 // the most of the process, in bytes
+	memory   int64 // peak process memory, in bytes
 }
 
 func (f figures) String() string {
@@ -146,7 +143,7 @@ func newVictim(t *testing.T, grouped bool) *victim {
 	return n
 }
 
-// operators is the URL of the node's address for operators, which it logs.
+// operators returns the node's operator URL, taken from its log.
 func (n *victim) operators() string {
 	log, _ := n.cmd.Stderr.(*announced)
 	for line := range strings.Lines(log.String()) {
@@ -158,7 +155,7 @@ func (n *victim) operators() string {
 	return n.url
 }
 
-// prefill gives the subscribers of a tenant 64 times as many events to read.
+// prefill writes 64 × orders events for a tenant's subscribers to read.
 func (n *victim) prefill(t *testing.T, orders int) {
 	t.Helper()
 	c := client.New(n.url, client.WithToken(n.greedy))
@@ -184,8 +181,8 @@ func reserveOnce(ctx context.Context, c *client.Client, order string) error {
 	return err
 }
 
-// beside looks at the node while a hostile caller is at work.
-func (n *victim) beside(t *testing.T, h hostile) (f figures) {
+// measureUnder measures the node while a hostile caller runs.
+func (n *victim) measureUnder(t *testing.T, h hostile) (f figures) {
 	t.Helper()
 	h.Address, h.Token = strings.TrimPrefix(n.url, "http://"), n.greedy
 	spec, err := json.Marshal(h)
@@ -213,7 +210,7 @@ func (n *victim) beside(t *testing.T, h hostile) (f figures) {
 		})
 	}
 	every(50*time.Millisecond, func() {
-		d, err := n.answers(ctx)
+		d, err := n.healthLatency(ctx)
 		mu.Lock()
 		defer mu.Unlock()
 		if err != nil && ctx.Err() == nil {
@@ -252,9 +249,8 @@ func (n *victim) beside(t *testing.T, h hostile) (f figures) {
 	return f
 }
 
-// answers says how long /healthz takes on a connection of its own. A node that says
-// nothing for 20 s is taken for silent on any machine.
-func (n *victim) answers(ctx context.Context) (time.Duration, error) {
+// healthLatency times /healthz on a new connection. It fails after 20 s, which is generous for any machine.
+func (n *victim) healthLatency(ctx context.Context) (time.Duration, error) {
 	start := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -272,7 +268,7 @@ func (n *victim) answers(ctx context.Context) (time.Duration, error) {
 	return time.Since(start), err
 }
 
-// memory is what the node's process has in memory.
+// memory returns the resident memory of the node's process.
 func (n *victim) memory() (bytes int64) {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
 	if err != nil {
@@ -287,8 +283,8 @@ func (n *victim) memory() (bytes int64) {
 	return kib << 10
 }
 
-// peak is the most that the node's cgroup has used, with what the system keeps for
-// the node's files and connections; empty where it has none.
+// peak returns the peak usage of the node's cgroup, including kernel memory for files and sockets, or "" if there is
+// no cgroup.
 func (n *victim) peak() string {
 	for _, name := range []string{"memory.max_usage_in_bytes", "memory.peak"} {
 		if raw, err := os.ReadFile(filepath.Join(n.group, name)); err == nil {
@@ -298,8 +294,8 @@ func (n *victim) peak() string {
 	return ""
 }
 
-// startOnLastProcessor starts a process that runs on the machine's last processor
-// alone: it has the affinity of the thread that starts it.
+// startOnLastProcessor starts cmd pinned to the last CPU. A process inherits the affinity of the thread that starts
+// it.
 func startOnLastProcessor(cmd *exec.Cmd) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -320,8 +316,7 @@ func startOnLastProcessor(cmd *exec.Cmd) error {
 	return cmd.Start()
 }
 
-// memoryGroup makes a cgroup that has nodeMemory, below that of this process; empty
-// where that is not allowed.
+// memoryGroup creates a child cgroup limited to nodeMemory. It returns "" if that is not permitted.
 func memoryGroup(t *testing.T) string {
 	t.Helper()
 	raw, err := os.ReadFile("/proc/self/cgroup")

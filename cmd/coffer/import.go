@@ -20,50 +20,47 @@ import (
 )
 
 type importCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	File         string        `arg:"" help:"CSV file, also in gzip or zip, or - for standard input."`
-	Budget       string        `help:"Budget that pays." required:"" placeholder:"BUDGET"`
+	File         string        `arg:"" help:"CSV file, optionally gzip- or zip-compressed, or - for standard input."`
+	Budget       string        `help:"Budget to reserve from." required:"" placeholder:"BUDGET"`
 	Commit       bool          `help:"Commit every row once it is reserved."`
-	Attempt      uint32        `help:"Number of the try for the benefits, 1 to 16." default:"1" range:"1 to 16"`
+	Attempt      uint32        `help:"Attempt number of the benefits, 1 to 16." default:"1" range:"1 to 16"`
 	TTL          time.Duration `help:"How long the holds last." default:"15m" name:"ttl" range:"1ms to 9600h"`
-	Batch        int           `help:"Rows in one call, 1 to 1000." default:"200" range:"1 to 1000"`
-	Concurrency  int           `help:"Calls in flight at once, 1 to 64." default:"4" range:"1 to 64"`
+	Batch        int           `help:"Rows per call, 1 to 1000." default:"200" range:"1 to 1000"`
+	Concurrency  int           `help:"Concurrent calls, 1 to 64." default:"4" range:"1 to 64"`
 	Rejects      string        `help:"Write all rejected rows to this CSV file." placeholder:"FILE"`
-	AllowRejects bool          `help:"Exit with 0 although rows were rejected."`
+	AllowRejects bool          `help:"Exit with code 0 even if rows were rejected."`
 
-	Column  map[string]string `help:"Name of a column by what it has: order_id, benefit_key, amount_minor or amount, currency, attribute.NAME." placeholder:"order_id=NAME" mapsep:"none"`
-	dialect `embed:""`
+	Column      map[string]string `help:"Map a field to a column heading. Fields: order_id, benefit_key, amount_minor or amount, currency, attribute.NAME." placeholder:"order_id=NAME" mapsep:"none"`
+	formatFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (importCmd) Help() string {
-	return `The file has a header that names the columns order_id, benefit_key,
-amount_minor and currency, in any order; other columns are ignored. Each row is
-one benefit of one order, with its amount in minor units (1250 for 12.50):
+	return `The header must name the columns order_id, benefit_key, amount_minor and currency, in any
+order; other columns are ignored. Each row is one benefit of one order, with its amount in
+minor units (1250 for 12.50):
 
   order_id,benefit_key,amount_minor,currency
   o-1,coupon:SPRING,1250,BRL
 
-A column amount in place of amount_minor has major units (12.50). A column such
-as attribute.customer has an attribute that limits count by. --column names
-columns that have other headings.
+Use a column named amount instead of amount_minor for major units (12.50). A column such as
+attribute.customer supplies an attribute for limits. Use --column if the headings differ.
 
-The import can be stopped and run again: rows that were taken before are
-replayed and change nothing. A rejected row does not stop the others. A key
-that stands in the file twice is a replay the second time, which the total does
-not count again, or a conflict when its values differ.
+The import is safe to stop and rerun: rows that were already imported are replayed and
+change nothing. A rejected row does not stop the others. If a key appears twice in the file,
+the second row is a replay and is left out of the total, or a conflict if its values differ.
 
---rejects writes the rejected rows with all their columns, and line, code and
-reason after them: it can be corrected and imported as it is. A row that was
-refused for lack of money stays refused in this attempt; when the budget has
-money again, import the rejects with --attempt 2.
+--rejects writes the rejected rows with their original columns plus line, code and reason.
+You can correct that file and import it directly. A row that was rejected for insufficient
+funds stays rejected in this attempt; fund the budget, then import the rejects with
+--attempt 2.
 
-At the end all rejected rows are counted by reason, with the first row of each
-(in JSON always, else where a reason has several).
+The summary counts rejected rows by reason and shows the first row of each (always in JSON,
+otherwise only if a reason has several rows).
 
-Exit code 1 when a row was rejected, so that no fault goes unseen in a script;
-0 with --allow-rejects.
+The exit code is 1 if any row was rejected, or 0 with --allow-rejects.
 
 Examples:
   coffer import vouchers.csv --budget SPRING --commit
@@ -72,7 +69,7 @@ Examples:
   coffer import rejected.csv --budget SPRING --attempt 2`
 }
 
-// Check sees that the rejected rows have a file of their own.
+// Check requires --rejects to be a file other than the input.
 func (m *importCmd) Check(map[string]bool) error {
 	if m.Rejects == "-" {
 		return errors.New("--rejects is - (allowed: the name of a file)")
@@ -83,7 +80,7 @@ func (m *importCmd) Check(map[string]bool) error {
 	return nil
 }
 
-// Run imports the file.
+// Run executes "coffer import".
 func (m *importCmd) Run(c *cli) error {
 	in, size, err := openInput(m.File)
 	if err != nil {
@@ -91,7 +88,7 @@ func (m *importCmd) Run(c *cli) error {
 	}
 	defer in.Close() //nolint:errcheck // read only
 	bar := c.ByteBar(size, "import")
-	defer bar.Finish() //nolint:errcheck // before an error that comes early is printed
+	defer bar.Finish() //nolint:errcheck // clears the bar before an early error is printed
 	layout := ingest.FileLayout{Columns: m.Column}
 	m.override(&layout.Dialect, &layout.Currency, &layout.DecimalComma)
 	src, err := layout.Open(io.TeeReader(in, bar))
@@ -133,7 +130,7 @@ func (m *importCmd) Run(c *cli) error {
 	return m.report(c, imp.Summary(err != nil), err)
 }
 
-// openInput opens the file and tells its size, -1 where it has none.
+// openInput opens the input and returns its size, or -1 if the size is unknown.
 func openInput(path string) (io.ReadCloser, int64, error) {
 	if path == "-" {
 		return io.NopCloser(os.Stdin), -1, nil
@@ -156,16 +153,16 @@ func openInput(path string) (io.ReadCloser, int64, error) {
 	return f, st.Size(), nil
 }
 
-// report prints what was done. cause is why it stopped early, if it did.
+// report prints the summary. cause is the error that stopped the import early, or nil.
 func (m *importCmd) report(c *cli, sum ingest.Summary, cause error) error {
 	if cause != nil {
-		cause = fmt.Errorf("import stopped early: %w; run the same command again to go on, what was taken is replayed", cause)
+		cause = fmt.Errorf("import stopped early: %w; rerun the same command to continue; imported rows are replayed", cause)
 	}
 	if c.JSON {
 		if cause != nil {
 			sum.Error = jsonError(cause)
 			c.Fault(cause)
-			cause = errFailed // it is told, in the one document
+			cause = errFailed // already included in the JSON output
 		}
 		if err := c.PrintJSON(sum); err != nil {
 			return err
@@ -182,7 +179,7 @@ func (m *importCmd) report(c *cli, sum ingest.Summary, cause error) error {
 	return nil
 }
 
-// print writes the tables.
+// print prints the summary as tables.
 func (m *importCmd) print(c *cli, sum *ingest.Summary) {
 	if len(sum.Rejects) > 0 {
 		t := c.Table([]string{"line", "field", "code", "reason"}, "line")
@@ -199,8 +196,8 @@ func (m *importCmd) print(c *cli, sum *ingest.Summary) {
 		}
 		c.Printf("\n")
 	}
-	t := c.Table([]string{"rows", "reserved", "committed", "replayed", "skipped", "rejected", "no answer", "unsent", "total", "time"},
-		"rows", "reserved", "committed", "replayed", "skipped", "rejected", "no answer", "unsent", "total", "time")
+	t := c.Table([]string{"rows", "reserved", "committed", "replayed", "skipped", "rejected", "no response", "unsent", "total", "time"},
+		"rows", "reserved", "committed", "replayed", "skipped", "rejected", "no response", "unsent", "total", "time")
 	t.Row(sum.Rows, sum.Reserved, sum.Committed, sum.Replayed, sum.Skipped, sum.Rejected, orEmpty(sum.Unanswered), orEmpty(sum.Unsent),
 		totals(sum.Totals), terminal.Rounded(time.Duration(sum.Seconds*float64(time.Second))))
 	t.Print()
@@ -212,38 +209,38 @@ func (m *importCmd) print(c *cli, sum *ingest.Summary) {
 		}
 	}
 	if sum.Doubles > 0 {
-		c.Printf("\n%s in the file a second time; total counts a benefit once\n", rowsThat(sum.Doubles, "is", "are"))
+		c.Printf("\n%s in the file a second time; total counts a benefit once\n", rowsWithVerb(sum.Doubles, "is", "are"))
 	}
 	if n := sum.RejectedFor(ledger.IdempotencyConflict); n > 0 {
-		c.Sayf("\n%s sent before with other values, such as another budget, and not paid again; what became of an order:\n  coffer order explain ORDER\n", rowsThat(n, "was", "were"))
+		c.Sayf("\n%s sent before with other values, such as another budget, and not paid again; to inspect an order:\n  coffer order explain ORDER\n", rowsWithVerb(n, "was", "were"))
 	}
-	m.nextAttempt(c, sum)
+	m.printRetryHint(c, sum)
 }
 
-// printReasons writes how many rows each reason rejected, with its first row.
-// Where each has one row, the list of rejected rows says it all.
+// printReasons prints the number of rejected rows per reason, with the first row of each. It prints nothing if every
+// reason has only one row.
 func printReasons(c *cli, s *ingest.Summary) {
 	if len(s.Reasons) == s.Rejected {
 		return
 	}
 	c.Printf("\nrejected, by reason:\n")
-	t := c.Table([]string{"rows", "code", "the first of them"}, "rows")
+	t := c.Table([]string{"rows", "code", "first row"}, "rows")
 	for _, r := range s.Reasons {
 		t.Row(r.Rows, r.Code, fmt.Sprintf("line %d: %s", r.Example.Line, r.Example.Reason))
 	}
 	t.Print()
 }
 
-// rowsThat says how many rows do something, in the verb of one or of several.
-func rowsThat(rows int, one, several string) string {
+// rowsWithVerb formats a row count followed by the singular or plural verb, as in "2 rows are".
+func rowsWithVerb(rows int, singular, plural string) string {
 	if rows == 1 {
-		return "1 row " + one
+		return "1 row " + singular
 	}
-	return terminal.Count(int64(rows), "row") + " " + several
+	return terminal.Count(int64(rows), "row") + " " + plural
 }
 
-// nextAttempt says how to send again what the budget was too small for.
-func (m *importCmd) nextAttempt(c *cli, sum *ingest.Summary) {
+// printRetryHint prints the command that retries rows rejected for insufficient funds.
+func (m *importCmd) printRetryHint(c *cli, sum *ingest.Summary) {
 	rows := sum.RejectedFor(ledger.InsufficientBudget)
 	if rows == 0 || m.Attempt >= ledger.MaxAttempts {
 		return
@@ -259,11 +256,11 @@ func (m *importCmd) nextAttempt(c *cli, sum *ingest.Summary) {
 	for _, key := range slices.Sorted(maps.Keys(m.Column)) {
 		flags = append(flags, "--column", key+"="+m.Column[key])
 	}
-	c.Sayf("\n%s refused for lack of money, which is final for attempt %d; %s, and then:\n  coffer import %s %s --attempt %d\n",
+	c.Sayf("\n%s rejected for insufficient funds, which is final for attempt %d; %s, and then:\n  coffer import %s %s --attempt %d\n",
 		terminal.Count(int64(rows), "row"), m.Attempt, how, file, commandline.Quote(flags...), m.Attempt+1)
 }
 
-// orEmpty is a count, or nothing for 0.
+// orEmpty returns n, or "" if n is 0.
 func orEmpty(n int) any {
 	if n == 0 {
 		return ""
@@ -271,7 +268,7 @@ func orEmpty(n int) any {
 	return n
 }
 
-// sameFile reports whether two paths name one file that is there.
+// sameFile reports whether a and b name the same existing file.
 func sameFile(a, b string) bool {
 	x, err := os.Stat(a)
 	if err != nil {
@@ -281,7 +278,7 @@ func sameFile(a, b string) bool {
 	return err == nil && os.SameFile(x, y)
 }
 
-// totals writes sums by currency.
+// totals formats per-currency sums, joined by " + ".
 func totals(m map[string]int64) string {
 	var out []string
 	for cur, v := range m {
@@ -294,10 +291,9 @@ func totals(m map[string]int64) string {
 	return strings.Join(out, " + ")
 }
 
-// checkBudget asks for the budget before anything is sent: a wrong name would
-// reject every row.
+// checkBudget verifies up front that the budget exists, because a wrong name would reject every row.
 func (m *importCmd) checkBudget(c *cli, s *server) error {
-	ctx, cancel := c.call()
+	ctx, cancel := c.callContext()
 	defer cancel()
 	_, err := s.GetBudget(ctx, m.Budget)
 	return s.explain(err)

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
 )
 
-// An error does not stand behind a progress bar.
+// An error is not printed on the same line as a progress bar.
 func TestErrorAfterProgress(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "f.csv")
 	with(t, file, "order,benefit\n"+strings.Repeat("o-1,b\n", 20_000))

@@ -20,7 +20,7 @@ func readFile(t *testing.T, path string) string {
 	return string(raw)
 }
 
-// The rejects have all columns, so that they can be corrected and imported.
+// The rejects file keeps all columns, so that it can be corrected and reimported.
 func TestImportRejectsAgain(t *testing.T) {
 	s := importServer(t)
 	file := csvFile(t, "note,Order_ID,benefit_key,amount_minor,currency\n"+
@@ -47,7 +47,7 @@ func TestImportRejectsAgain(t *testing.T) {
 	contains(t, s.cli(t, "order", "get", "o2", "b"), "RESERVED", "7.00")
 }
 
-// Rows that were refused for lack of money are sent again as the next attempt.
+// Rows rejected for insufficient funds can be resent as the next attempt.
 func TestImportNextAttempt(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -60,11 +60,11 @@ func TestImportNextAttempt(t *testing.T) {
 	if code != exitFailed {
 		t.Errorf("exit code %d", code)
 	}
-	contains(t, out, "1 row refused for lack of money", "final for attempt 1", "coffer import "+rejects+" --budget B --commit --attempt 2")
+	contains(t, out, "1 row rejected for insufficient funds", "final for attempt 1", "coffer import "+rejects+" --budget B --commit --attempt 2")
 	s.cli(t, "budget", "fund", "B", "--amount", "10.00")
-	fails(t, exitFailed, "INSUFFICIENT_BUDGET", args...) // refused once, refused for ever
+	fails(t, exitFailed, "INSUFFICIENT_BUDGET", args...) // a rejection is final for its attempt
 	contains(t, s.cli(t, "order", "resolve", "o2", "b", "--op", "reserve"),
-		"refused: the reserve was answered with INSUFFICIENT_BUDGET: amount_minor 600 exceeded what B had available, and attempt 1 stays refused (allowed: 400)")
+		"refused: the reserve failed with INSUFFICIENT_BUDGET: amount_minor 600 exceeded what B had available, and attempt 1 stays refused (allowed: 400)")
 	sum := decode[ingest.Summary](t, s.cli(t, "import", rejects, "--budget", "B", "--commit", "--attempt", "2", "--json"))
 	if sum.Rows != 1 || sum.Committed != 1 || sum.Rejected != 0 {
 		t.Errorf("second attempt: %+v", sum)
@@ -73,8 +73,8 @@ func TestImportNextAttempt(t *testing.T) {
 	fails(t, exitUsage, "--attempt is 17 (allowed: 1 to 16)", "import", file, "--budget", "B", "--attempt", "17")
 }
 
-// All rejected rows are counted, though only the first ones are shown: each
-// reason with the first of its rows, whatever the order of the answers.
+// All rejected rows are counted although only the first few are shown. Each reason shows its first row, regardless of
+// response order.
 func TestImportCountsReasons(t *testing.T) {
 	s := importServer(t)
 	var b strings.Builder
@@ -93,7 +93,7 @@ func TestImportCountsReasons(t *testing.T) {
 		"    2  INVALID_ARGUMENT     line 62: amount_minor \"5.00\" is not a whole number",
 		"    1  BROKEN_ROW           line 63: row has 2 fields",
 		"    1  INSUFFICIENT_BUDGET  line 65: amount_minor 99999999 ",
-		"1 row refused for lack of money")
+		"1 row rejected for insufficient funds")
 	sum := decode[ingest.Summary](t, must(t, append(args, "--json")...))
 	var got []string
 	rows := 0

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// csvFile writes a file of the test and returns its path.
+// csvFile writes text to a temporary file and returns its path.
 func csvFile(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "rows.csv")
@@ -21,14 +21,13 @@ func csvFile(t *testing.T, text string) string {
 	return path
 }
 
-// serveStill is a server that writes nothing but what it is told to: money does
-// not move between buckets by itself, so that entries can be counted.
+// serveStill starts a server without background rebalancing, so that entry counts are predictable.
 func serveStill(t *testing.T) *served {
 	t.Helper()
 	return serveEnv(t, t.TempDir(), []string{"COFFER_REBALANCE_ENABLED=false"})
 }
 
-// importServer is such a server with one funded budget.
+// importServer is serveStill with one funded budget.
 func importServer(t *testing.T) *served {
 	t.Helper()
 	s := serveStill(t)
@@ -80,8 +79,8 @@ func TestImportTwice(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// A key that stands in a file twice: the first row wins, an equal one is a
-// replay, another is a conflict with its line, wherever the two stand.
+// If a key appears twice in a file, the first row wins. An identical row is a replay and a different one is a
+// conflict, wherever the rows are.
 func TestImportRepeatedKeys(t *testing.T) {
 	s := importServer(t)
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\n"+
@@ -92,7 +91,7 @@ func TestImportRepeatedKeys(t *testing.T) {
 		"o1,b,500,BRL\n"+ // 6: replay
 		"o2,b,100,USD\n"+ // 7: conflict
 		"o3,b,100,USD\n") // 8: mismatch
-	for range 3 { // never in one batch, whatever the size and the concurrency
+	for range 3 { // duplicates never share a batch, for any batch size and concurrency
 		sum := decode[ingest.Summary](t, must(t, "import", file, "--budget", "B", "--commit", "--batch", "3", "--allow-rejects", "--json", "--server", s.url))
 		var got []string
 		for _, r := range sum.Rejects {
@@ -177,8 +176,7 @@ func TestImportBrokenRows(t *testing.T) {
 	}
 }
 
-// The server goes away in the middle: the import says how to go on, and the
-// same command finishes the work.
+// If the server stops midway, the import explains how to continue, and rerunning the command finishes the work.
 func TestImportInterrupted(t *testing.T) {
 	dir := t.TempDir()
 	s := serve(t, dir)
@@ -196,7 +194,7 @@ func TestImportInterrupted(t *testing.T) {
 		out, errs string
 	}
 	done := make(chan ended, 1)
-	go func() { // in so many calls that it is far from its end when it is interrupted
+	go func() { // use enough calls that the import is interrupted well before the end
 		code, out, errs := coffer(t, "import", file, "--budget", "B", "--batch", "1", "--concurrency", "2", "--timeout", "5s", "--json", "--server", s.url)
 		done <- ended{code, out, errs}
 	}()
@@ -206,14 +204,14 @@ func TestImportInterrupted(t *testing.T) {
 	if first.code != exitFailed {
 		t.Errorf("exit code %d", first.code)
 	}
-	stopped := decode[ingest.Summary](t, first.out) // one document, with the error in it
+	stopped := decode[ingest.Summary](t, first.out) // a single JSON document that includes the error
 	if msg, _ := stopped.Error["message"].(string); !strings.HasPrefix(msg, "import stopped early: rows from line ") {
 		t.Errorf("the summary's error is %v", stopped.Error)
 	}
 	if stopped.Rows != rows || stopped.Unsent == 0 || stopped.Reserved+stopped.Rejected+stopped.Unanswered+stopped.Unsent != rows {
 		t.Errorf("import that stopped early: %+v", stopped)
 	}
-	contains(t, first.errs, "import stopped early: rows from line ", "run the same command again to go on, what was taken is replayed")
+	contains(t, first.errs, "import stopped early: rows from line ", "rerun the same command to continue; imported rows are replayed")
 
 	s = serve(t, dir)
 	sum := decode[ingest.Summary](t, must(t, "import", file, "--budget", "B", "--batch", "200", "--timeout", "2m", "--json", "--server", s.url))
@@ -223,7 +221,7 @@ func TestImportInterrupted(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// The real file of vouchers, where it is at hand: its totals are known.
+// The real voucher file, if available, imports with the known totals.
 func TestImportVouchers(t *testing.T) {
 	t.Parallel()
 	const file = "../../../shared/data/voucher_orders.csv"

@@ -25,8 +25,9 @@ const (
 	inputWhole   = "\npayment get p-1 => \"order_id\":\"o-1\",\"state\":\"PAYMENT_STATE_SUCCEEDED\" & \"rest_minor\":\"5000\""
 )
 
-// inputCases are scripts by the number of their file in testdata/inputs. A line is a command, which has to work, or a
-// command, "=>", and the parts of its output joined by "&". A part that begins with "!" must not be there.
+// inputCases holds test scripts, keyed by the number of their file in testdata/inputs. Each line is a command that
+// must succeed, or a command followed by "=>" and the expected output fragments joined by "&". A fragment that starts
+// with "!" must be absent.
 var inputCases = map[string]string{
 	"01": inputUnknown + inputImport + " --layout stripe => \"went_back_minor\":{\"EUR\":5000}\npayment get p-1 => \"rest_minor\":\"0\" & !\"order_id\":\"o-1\",\"state\":\"PAYMENT_STATE_SUCCEEDED\"",
 	"02": inputPaid + inputImport + ` --layout stripe => "bookings":3,` + inputWhole,
@@ -127,7 +128,7 @@ func TestImportAttributes(t *testing.T) {
 		load+` --column attribute.customer=Email --attempt 2 => "reserved":2, & "rejected":1, & "totals_minor":{"EUR":1350}`)
 }
 
-// The command that the import proposes for its rejected rows reads them as the first one did.
+// The suggested retry command parses the rejects with the same flags as the original import.
 func TestImportProposesItsFlags(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -137,7 +138,7 @@ func TestImportProposesItsFlags(t *testing.T) {
 		"import", file, "--budget", "B", "--currency", "EUR", "--decimal-comma", "--column", "amount=Net Sum", "--server", s.url)
 }
 
-// A transfer whose end-to-end id is the payer's own is found by its creditor reference.
+// A transfer whose end-to-end ID was chosen by the payer is matched by its creditor reference.
 func TestStatementSecondReference(t *testing.T) {
 	t.Parallel()
 	file := csvFile(t, strings.Replace(readFile(t, "testdata/inputs/26-camt-creditor-reference.xml"), "NOTPROVIDED", "payer-7", 1))

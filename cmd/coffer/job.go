@@ -14,46 +14,46 @@ import (
 )
 
 type jobCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
 	Charge  jobCharge  `cmd:"" help:"Charge a job's cost to a wallet."`
-	Refund  jobRefund  `cmd:"" help:"A job failed: refund what was charged."`
-	Reclaim jobReclaim `cmd:"" help:"A job succeeded: take a refund back, if there was one."`
+	Refund  jobRefund  `cmd:"" help:"Refund the charge of a failed job."`
+	Reclaim jobReclaim `cmd:"" help:"Report that a job succeeded, reversing any earlier refund."`
 	Hold    jobHold    `cmd:"" help:"Hold an estimate of a job's cost."`
 	Settle  jobSettle  `cmd:"" help:"Charge a job's actual cost."`
-	Release jobRelease `cmd:"" help:"Give a job's hold back."`
-	Resolve jobResolve `cmd:"" help:"Settle a command whose answer was lost."`
+	Release jobRelease `cmd:"" help:"Release a job's hold."`
+	Resolve jobResolve `cmd:"" help:"Determine the outcome of a command whose response was lost."`
 	Get     jobGet     `cmd:"" help:"Show a job's charge."`
 	Explain jobExplain `cmd:"" help:"Show a job's charge and everything that happened to it."`
 }
 
-// job names what a job command works on.
-type job struct {
-	Job     string `arg:"" help:"Job id."`
-	Attempt uint32 `help:"Number of the try to charge this job, 1 to 16; a new try needs those before it to be refused, released or expired." default:"1" range:"1 to 16"`
+// jobArgs identifies one attempt to charge a job.
+type jobArgs struct {
+	Job     string `arg:"" help:"Job ID."`
+	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires all earlier ones to be rejected, released or expired." default:"1" range:"1 to 16"`
 }
 
-// payable is what a job is to cost, and which wallet pays.
-type payable struct {
-	Wallet   string `help:"Wallet that pays." required:"" placeholder:"WALLET"`
-	price    `embed:""`
-	Currency string `help:"Currency, checked against the wallet's (default: the wallet's)." placeholder:"CREDIT"`
+// chargeFlags holds the amount to charge and the wallet that pays.
+type chargeFlags struct {
+	Wallet         string `help:"Wallet to charge." required:"" placeholder:"WALLET"`
+	requiredAmount `embed:""`
+	Currency       string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
 }
 
-// due is the amount in the wallet's currency.
-func (p *payable) due(ctx context.Context, s *server) (int64, error) {
+// amountMinor returns the amount in minor units, fetching the wallet's currency if --currency is not set.
+func (p *chargeFlags) amountMinor(ctx context.Context, s *server) (int64, error) {
 	if p.Currency == "" {
 		w, err := s.GetWallet(ctx, p.Wallet)
 		if err != nil {
-			return 0, s.unsent("the currency of wallet "+p.Wallet, err)
+			return 0, s.explainUnsent("the currency of wallet "+p.Wallet, err)
 		}
 		p.Currency = w.GetCurrency()
 	}
-	s.known = p.Currency
+	s.knownCurrency = p.Currency
 	return p.minor(p.Currency)
 }
 
-// jobOutcome prints the answer of a job command.
+// jobOutcome prints the outcome of a job command, or explains its error.
 func (c *cli) jobOutcome(ctx context.Context, s *server, o *cofferv1.Outcome, err error) error {
 	if err != nil {
 		var e *client.Error
@@ -67,13 +67,13 @@ func (c *cli) jobOutcome(ctx context.Context, s *server, o *cofferv1.Outcome, er
 	}
 	switch {
 	case o.GetReplayed():
-		c.Sayf("done before, at %s; this is the first answer, the job may have changed since (coffer job get %s)\n\n", terminal.Clock(o.GetTime()), o.GetOrderId())
+		c.Sayf("already done at %s; this is the original response, the job may have changed since (coffer job get %s)\n\n", terminal.Clock(o.GetTime()), o.GetOrderId())
 	case o.GetLate():
-		c.Printf("late: the hold had expired and was settled all the same\n\n")
+		c.Printf("late: the hold had expired but was still settled\n\n")
 	case o.GetEntrySeq() == 0 && o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED:
 		c.Printf("delivered: nothing had been refunded, so nothing moved\n\n")
 	case o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_CANCELLED:
-		c.Printf("cancelled before it was charged: a charge or a hold of this attempt that comes late is refused\n\n")
+		c.Printf("cancelled before it was charged: a later charge or hold for this attempt will be rejected\n\n")
 	}
 	cur, entry := "", ""
 	if o.GetBudget() != "" {
@@ -84,45 +84,45 @@ func (c *cli) jobOutcome(ctx context.Context, s *server, o *cofferv1.Outcome, er
 	}
 	t := c.Table([]string{"job", "attempt", "wallet", "moved", "held", "charged", "refunded", "currency", "entry"},
 		"attempt", "moved", "held", "charged", "refunded", "entry")
-	amount := amounts(o.GetState(), cur)
+	amount := amountFormatter(o.GetState(), cur)
 	t.Row(o.GetOrderId(), o.GetAttempt(), o.GetBudget(), amount(o.GetAmountMinor()), amount(o.GetHeldMinor()),
 		amount(o.GetCommittedMinor()), amount(o.GetReversedMinor()), cur, entry)
 	t.Print()
 	return nil
 }
 
-// walletCurrency is a wallet's currency, empty where it cannot be told.
+// walletCurrency returns a wallet's currency, or "" if the lookup fails.
 func (s *server) walletCurrency(ctx context.Context, wallet string) string {
-	if s.known == "" {
+	if s.knownCurrency == "" {
 		if w, err := s.GetWallet(ctx, wallet); err == nil {
-			s.known = w.GetCurrency()
+			s.knownCurrency = w.GetCurrency()
 		}
 	}
-	return s.known
+	return s.knownCurrency
 }
 
 type jobCharge struct {
-	job        `embed:""`
-	payable    `embed:""`
-	attributes `embed:""`
-	traced     `embed:""`
-	tried      `embed:""`
+	jobArgs         `embed:""`
+	chargeFlags     `embed:""`
+	attributeFlag   `embed:""`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobCharge) Help() string {
-	return `Sending the same charge again does nothing and gives the first answer. One that
-was refused for lack of credits stays refused: when there are credits again,
-charge the job as --attempt 2.
+	return `Repeating a charge has no effect and returns the original response. A charge that was
+rejected for insufficient credits stays rejected; add credits, then charge the job with
+--attempt 2.
 
 Example:
   coffer job charge j-1 --wallet acme --amount 30`
 }
 
-// Run charges.
+// Run executes "coffer job charge".
 func (j *jobCharge) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
-		amount, err := j.due(ctx, s)
+		amount, err := j.amountMinor(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -138,21 +138,21 @@ func (j *jobCharge) Run(c *cli) error {
 }
 
 type jobRefund struct {
-	job    `embed:""`
-	traced `embed:""`
-	tried  `embed:""`
+	jobArgs         `embed:""`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobRefund) Help() string {
-	return `Send it on every failure: it gives back what was charged, once. It is refused
-when the job's success was signalled first.
+	return `Send this on every failure. The charge is refunded only once. The refund is rejected if the
+job's success was reported first.
 
 Example:
   coffer job refund j-1`
 }
 
-// Run refunds.
+// Run executes "coffer job refund".
 func (j *jobRefund) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.RefundRequest{JobId: j.Job, Attempt: j.Attempt, CorrelationId: j.Correlation}
@@ -165,21 +165,21 @@ func (j *jobRefund) Run(c *cli) error {
 }
 
 type jobReclaim struct {
-	job    `embed:""`
-	traced `embed:""`
-	tried  `embed:""`
+	jobArgs         `embed:""`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobReclaim) Help() string {
-	return `Send it on every success: it takes a refund back, into debt if need be. Where
-nothing was refunded nothing moves, and no later failure refunds anything.
+	return `Send this on every success. It reverses an earlier refund, putting the wallet into debt if
+necessary. If there was no refund, no money moves, and later failures are not refunded.
 
 Example:
   coffer job reclaim j-1`
 }
 
-// Run reclaims.
+// Run executes "coffer job reclaim".
 func (j *jobReclaim) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.CreditServiceReclaimRequest{JobId: j.Job, Attempt: j.Attempt, CorrelationId: j.Correlation}
@@ -192,27 +192,27 @@ func (j *jobReclaim) Run(c *cli) error {
 }
 
 type jobHold struct {
-	job        `embed:""`
-	payable    `embed:""`
-	TTL        time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
-	attributes `embed:""`
-	traced     `embed:""`
-	tried      `embed:""`
+	jobArgs         `embed:""`
+	chargeFlags     `embed:""`
+	TTL             time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
+	attributeFlag   `embed:""`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobHold) Help() string {
-	return `For work whose cost is known only afterwards: then settle the job, or release
-the hold. A hold that is neither returns to the wallet by itself after --ttl.
+	return `Use a hold when the cost is known only afterwards, then settle or release it. Otherwise the
+hold returns to the wallet automatically after --ttl.
 
 Example:
   coffer job hold j-2 --wallet acme --amount 50 --ttl 1h`
 }
 
-// Run holds.
+// Run executes "coffer job hold".
 func (j *jobHold) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
-		amount, err := j.due(ctx, s)
+		amount, err := j.amountMinor(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -228,42 +228,42 @@ func (j *jobHold) Run(c *cli) error {
 }
 
 type jobSettle struct {
-	job       `embed:""`
-	price     `embed:""`
-	Partial   bool   `help:"Keep the rest held for further settlements."`
-	Operation string `help:"Operation id: tells the settlements of a job apart; the same one settles once." placeholder:"ID"`
-	traced    `embed:""`
-	tried     `embed:""`
+	jobArgs         `embed:""`
+	requiredAmount  `embed:""`
+	Partial         bool   `help:"Keep the rest held for further settlements."`
+	Operation       string `help:"Operation ID that distinguishes a job's settlements. Each ID settles once." placeholder:"ID"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobSettle) Help() string {
-	return `What was held and is not needed returns to the wallet. For a cost of nothing,
-release the hold.
+	return `The unused part of the hold returns to the wallet. If the cost is zero, release the hold
+instead.
 
-The same command again does nothing and gives the first answer: give each of
-several settlements its own --operation.
+Repeating the command has no effect and returns the original response, so give each
+settlement its own --operation.
 
 Examples:
   coffer job settle j-2 --amount 42
   coffer job settle j-3 --amount 10 --partial --operation part-1`
 }
 
-// Run settles.
+// Run executes "coffer job settle".
 func (j *jobSettle) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		if j.Amount != "" {
 			got, err := s.GetJob(ctx, j.Job)
 			if err != nil {
-				return s.unsent("job "+j.Job, err)
+				return s.explainUnsent("job "+j.Job, err)
 			}
 			for _, a := range got.GetAttempts() {
 				if a.GetAttempt() == j.Attempt {
-					s.known = a.GetCurrency()
+					s.knownCurrency = a.GetCurrency()
 				}
 			}
 		}
-		amount, err := j.minor(s.known)
+		amount, err := j.minor(s.knownCurrency)
 		if err != nil {
 			return err
 		}
@@ -274,30 +274,30 @@ func (j *jobSettle) Run(c *cli) error {
 			return c.preview(ctx, s, req)
 		}
 		o, err := s.Settle(ctx, req)
-		parts := several{"settlement", "operation", j.Operation}
+		op := repeatableOp{"settlement", "operation", j.Operation}
 		if j.Partial {
-			parts.repeated(c, o)
+			op.warnIfReplayed(c, o)
 		}
-		return parts.conflict(c.jobOutcome(ctx, s, o, err))
+		return op.explainConflict(c.jobOutcome(ctx, s, o, err))
 	})
 }
 
 type jobRelease struct {
-	job       `embed:""`
-	Operation string `help:"Operation id, which resolve can ask for; not needed, since this happens once." placeholder:"ID"`
-	traced    `embed:""`
-	tried     `embed:""`
+	jobArgs         `embed:""`
+	Operation       string `help:"Optional operation ID, for use with resolve." placeholder:"ID"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobRelease) Help() string {
-	return `Released before it was charged or held, a charge that comes later is refused.
+	return `If the release arrives before the charge or hold, the later charge is rejected.
 
 Example:
   coffer job release j-2`
 }
 
-// Run releases.
+// Run executes "coffer job release".
 func (j *jobRelease) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.ReleaseHoldRequest{JobId: j.Job, Attempt: j.Attempt, OperationId: j.Operation, CorrelationId: j.Correlation}
@@ -310,21 +310,21 @@ func (j *jobRelease) Run(c *cli) error {
 }
 
 type jobResolve struct {
-	job `embed:""`
-	Op  string `help:"Command whose answer was lost: charge, refund, reclaim, hold, settle or release." required:"" enum:"charge,refund,reclaim,hold,settle,release" placeholder:"OP"`
-	ID  string `help:"Its operation id, if it had one." name:"id" placeholder:"ID"`
+	jobArgs `embed:""`
+	Op      string `help:"Command whose response was lost: charge, refund, reclaim, hold, settle or release." required:"" enum:"charge,refund,reclaim,hold,settle,release" placeholder:"OP"`
+	ID      string `help:"Operation ID of the command, if it had one." name:"id" placeholder:"ID"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobResolve) Help() string {
-	return `Gives the command's outcome. If it did not happen, resolve makes sure that it
-never will.
+	return `Returns the command's outcome. If the command has not taken effect, resolve guarantees that
+it never will.
 
 Example:
   coffer job resolve j-1 --op charge`
 }
 
-// Run resolves.
+// Run executes "coffer job resolve".
 func (j *jobResolve) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		op := enumName(j.Op)
@@ -344,7 +344,7 @@ func (j *jobResolve) Run(c *cli) error {
 			c.Printf("void: the %s did not happen and never will\n", j.Op)
 		case res.Resolution == cofferv1.Resolution_RESOLUTION_REJECTED:
 			d := res.GetRejection()
-			c.Printf("refused: the %s was answered with %s: %s\n", j.Op, d.GetReason(), terminal.RefusalInMajor(d))
+			c.Printf("refused: the %s failed with %s: %s\n", j.Op, d.GetReason(), terminal.RefusalInMajor(d))
 		default:
 			c.Printf("applied: the %s took effect\n\n", j.Op)
 			res.Outcome.Replayed = false

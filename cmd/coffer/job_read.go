@@ -10,25 +10,25 @@ import (
 )
 
 type jobGet struct {
-	Job     string `arg:"" help:"Job id."`
-	watched `embed:""`
+	Job       string `arg:"" help:"Job ID."`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobGet) Help() string { return "Example:\n  coffer job get j-1" }
 
-// Run shows a job.
+// Run executes "coffer job get".
 func (j *jobGet) Run(c *cli) error { return c.showJob(j.Job, false) }
 
 type jobExplain struct {
-	Job     string `arg:"" help:"Job id."`
-	watched `embed:""`
+	Job       string `arg:"" help:"Job ID."`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (jobExplain) Help() string {
-	return `Shows also which commands on the job were sent again or refused, as coffer order explain
-does for an order. Those of the last seconds may be missing.
+	return `Also shows duplicate and rejected commands, like "coffer order explain". Those from the last
+few seconds may be missing.
 
 Example:
   coffer job explain j-1`
@@ -40,9 +40,9 @@ func (j *jobExplain) Run(c *cli) error { return c.showJob(j.Job, true) }
 func (c *cli) showJob(id string, timeline bool) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.GetJob(ctx, id)
-		if timeline && client.ReasonOf(err) == ledger.ReservationNotFound { // its commands may all have been refused
-			if told, none := s.ExplainOrder(ctx, id, ledger.JobBenefit); none == nil {
-				res, err = &cofferv1.GetJobResponse{Timeline: told.GetTimeline()}, nil
+		if timeline && client.ReasonOf(err) == ledger.ReservationNotFound { // every command may have been rejected
+			if explained, explainErr := s.ExplainOrder(ctx, id, ledger.JobBenefit); explainErr == nil {
+				res, err = &cofferv1.GetJobResponse{Timeline: explained.GetTimeline()}, nil
 			}
 		}
 		if err != nil {
@@ -73,7 +73,7 @@ func (c *cli) showJob(id string, timeline bool) error {
 	})
 }
 
-// chargeTable shows jobs with what was held, charged and refunded for them.
+// chargeTable prints the held, charged and refunded amounts of jobs.
 func (c *cli) chargeTable(jobs []*cofferv1.Job) {
 	t := c.Table([]string{"job", "attempt", "wallet", "state", "amount", "held", "charged", "refunded", "currency", "created"},
 		"attempt", "amount", "held", "charged", "refunded")

@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-// Callers may use the prefixes that the ledger shares with them, also in keys that look like its own.
+// Callers may use the key prefixes that the ledger also uses, even in keys that resemble internal ones.
 func TestKeysWithSharedPrefixes(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

@@ -14,13 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// consumer is a webhook's receiver with an inbox by event id.
+// consumer is a webhook receiver that deduplicates by event ID.
 type consumer struct {
 	*httptest.Server
 	mu      sync.Mutex
 	ids     map[string]bool
-	entries map[string]bool   // what the events were of
-	last    map[string]uint64 // sequence by key, of first deliveries
+	entries map[string]bool   // ledger entries of the received events
+	last    map[string]uint64 // last sequence number per key, ignoring redeliveries
 	late    []string
 	total   int
 }
@@ -58,12 +58,12 @@ func (c *consumer) take(e *event.Event) {
 	c.last[e.Key()] = e.Sequence()
 }
 
-// env is what a node needs to deliver here, and so long after a kill.
+// env returns the environment that lets a node deliver to c. lease sets the takeover delay after a kill.
 func (c *consumer) env(lease string) []string {
 	return []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_RELAY_LEASE=" + lease}
 }
 
-// attach makes the sink, in the first round.
+// attach creates the sink in the first round.
 func (c *consumer) attach(t *testing.T, to *client.Client) {
 	t.Helper()
 	config := &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: &cofferv1.WebhookSink{
@@ -76,11 +76,10 @@ func (c *consumer) attach(t *testing.T, to *client.Client) {
 	}
 }
 
-// complete starts the store once more, and waits until the consumer has every
-// event of the ledger: each once by its inbox, and no other.
+// complete restarts the server and waits until the consumer has received exactly the ledger's events.
 func (c *consumer) complete(t *testing.T, dir string) {
 	t.Helper()
-	s := serveEnv(t, dir, c.env("3s")) // a slow machine keeps it, too
+	s := serveEnv(t, dir, c.env("3s")) // a lease long enough for a slow machine
 	reader := client.New(s.url)
 	defer reader.Close()
 	want := map[string]bool{}

@@ -17,29 +17,28 @@ import (
 
 const (
 	killCallers = 16
-	// killAmount is what each order of a kill test pays.
+	// killAmount is the amount of each order in a kill test.
 	killAmount = 100
 )
 
-// promised is what the server acknowledged for one order; undone: the client
-// said that the reserve was certainly not done.
+// promised records what the server acknowledged for one order. undone means that the client reported the reserve as
+// definitely not applied.
 type promised struct {
 	reserved, committed, undone bool
 }
 
-// journal is what the callers of a server that is killed know. It is in another
-// process than the server.
+// journal records what callers were told. It lives outside the server's process and so survives a kill.
 type journal struct {
 	mu     sync.Mutex
-	orders []string // all that were ever sent
-	// open are the orders of the last server, and what it promised of them.
+	orders []string // every order ever sent
+	// open holds the orders sent to the most recent server, with their acknowledgements.
 	open map[string]promised
 
 	acknowledged, undone int
 }
 
-// fill sends orders until the server has answered that many of them, and goes on
-// until stop is called.
+// fill starts sending orders and returns once the server has acknowledged enough of them. The load continues until
+// stop is called.
 func (j *journal) fill(t *testing.T, c *client.Client, send func(context.Context, *client.Client, string) promised, answers int) (stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -74,7 +73,7 @@ func (j *journal) fill(t *testing.T, c *client.Client, send func(context.Context
 	return func() { cancel(); callers.Wait() }
 }
 
-// drive sends one order and tells what was acknowledged.
+// drive sends one order and returns what was acknowledged.
 func drive(ctx context.Context, c *client.Client, id string) (p promised) {
 	_, err := c.Reserve(ctx, killReserve(id))
 	if err != nil {
@@ -87,10 +86,9 @@ func drive(ctx context.Context, c *client.Client, id string) (p promised) {
 	return p
 }
 
-// driveTogether sends an order's commands in one call, which shares batches
-// with those of other callers.
+// driveTogether sends an order's commands in one call, which the server batches with those of other callers.
 func driveTogether(ctx context.Context, c *client.Client, id string) (p promised) {
-	results, _ := c.Execute(ctx, []*cofferv1.Command{ // the results say all
+	results, _ := c.Execute(ctx, []*cofferv1.Command{ // failures show in the results
 		{Command: &cofferv1.Command_Reserve{Reserve: killReserve(id)}},
 		{Command: &cofferv1.Command_Commit{Commit: killCommit(id)}},
 	})
@@ -107,9 +105,8 @@ func killCommit(id string) *cofferv1.CommitRequest {
 	return &cofferv1.CommitRequest{OrderId: id, BenefitKey: "b", Budget: "B"}
 }
 
-// settle compares what the last server promised with what there is, and sends the
-// same commands again, as callers do that got no answer. What was acknowledged gets its
-// first answer, and every order is paid once.
+// settle checks the previous server's acknowledgements against the store, then resends the commands as a retrying
+// caller would. Acknowledged commands must return their original response, and each order must be paid once.
 func (j *journal) settle(t *testing.T, c *client.Client) {
 	t.Helper()
 	ids := make(chan string)
@@ -174,7 +171,7 @@ func (j *journal) settleOne(t *testing.T, c *client.Client, id string, p promise
 	}
 }
 
-// checkAll looks for every order that was ever sent: each is paid by now.
+// checkAll checks that every order ever sent has been paid.
 func (j *journal) checkAll(t *testing.T, c *client.Client) {
 	t.Helper()
 	for _, id := range j.orders {

@@ -19,13 +19,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// child starts this binary as "coffer serve" in a process of its own.
+// child starts this binary as "coffer serve" in a subprocess.
 func child(t *testing.T, dir string, env ...string) (cmd *exec.Cmd, url string) {
 	t.Helper()
 	return childIn(t, "", dir, env...)
 }
 
-// childIn starts it in a cgroup; an empty one is that of this process.
+// childIn is like child but uses the given cgroup, or the current one if group is empty.
 func childIn(t *testing.T, group, dir string, env ...string) (cmd *exec.Cmd, url string) {
 	t.Helper()
 	log := newAnnounced()
@@ -49,19 +49,18 @@ func childIn(t *testing.T, group, dir string, env ...string) (cmd *exec.Cmd, url
 	return cmd, url
 }
 
-// killsEnv is how often TestKill ends a server, in the place of the few times that a
-// run of all tests has. The long form takes some minutes:
+// killsEnv overrides the small default number of kills in TestKill. The long form takes several minutes:
 //
 //	COFFER_TEST_KILLS=200 go test ./cmd/coffer -run 'TestKill$' -v -timeout 2h
 const killsEnv = "COFFER_TEST_KILLS"
 
-// A server is killed under load at random moments, again and again. After each kill
-// the store is whole, what was ever acknowledged is there, and once.
+// A server is killed repeatedly at random moments under load. After each kill, the store must be intact and contain
+// every acknowledged command exactly once.
 func TestKill(t *testing.T) {
 	if testing.Short() {
 		t.Skip("kills processes for some seconds")
 	}
-	kills := 4 // each way to send once
+	kills := 4 // one per sending mode
 	if n := os.Getenv(killsEnv); n != "" {
 		var err error
 		if kills, err = strconv.Atoi(n); err != nil {
@@ -115,7 +114,7 @@ func TestKill(t *testing.T) {
 	}
 }
 
-// prepare makes the budget in the first round and finds it in the others.
+// prepare creates the budget in the first round and checks that it exists in later ones.
 func prepare(t *testing.T, c *client.Client, round int) {
 	t.Helper()
 	res, err := c.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "B", Currency: "BRL", Buckets: 3})
@@ -131,7 +130,7 @@ func prepare(t *testing.T, c *client.Client, round int) {
 	}
 }
 
-// SIGTERM drains a real process, which then ends well.
+// SIGTERM drains a real process, which then exits successfully.
 func TestTerminate(t *testing.T) {
 	cmd, url := child(t, t.TempDir())
 	c := client.New(url)
@@ -146,12 +145,11 @@ func TestTerminate(t *testing.T) {
 	contains(t, fmt.Sprint(cmd.Stderr), `"message":"draining"`, `"message":"stopped"`)
 }
 
-// A server that is told to end answers what it accepted: of the commands that
-// got no answer, none took effect.
+// A draining server responds to every command that it accepted, so a command without a response has not taken effect.
 func TestDrain(t *testing.T) {
 	dir := t.TempDir()
 	s := serve(t, dir)
-	// An attempt that is given up may take effect all the same.
+	// An abandoned attempt could still take effect.
 	c := client.New(s.url, client.WithMaxAttempts(1), client.WithAttemptTimeout(patience), client.WithoutBatching())
 	defer c.Close()
 	prepare(t, c, 0)

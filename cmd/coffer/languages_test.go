@@ -17,11 +17,11 @@ import (
 	"testing"
 )
 
-// programs are what each language needs on the machine.
+// programs maps each language to the executable that it requires.
 var programs = map[string]string{"Go": "go", "Python": "python3", "curl": "curl", "TypeScript": "npm"}
 
-// foreign runs a program in another language from the folder rpc and gives its output. It
-// skips the test where what runs it is absent.
+// foreign runs a non-Go program in the rpc directory and returns its output. It skips the test if the runtime is not
+// installed.
 func foreign(t *testing.T, language string, command ...string) string {
 	t.Helper()
 	if raceDetector {
@@ -45,8 +45,8 @@ func foreign(t *testing.T, language string, command ...string) string {
 	return string(out)
 }
 
-// The same small shop in four languages has the same books as the ledger, although the server
-// misbehaves, one reserve never arrives, and the answer to a refund is lost however often it is sent.
+// The same example shop in four languages agrees with the ledger despite injected faults, a reserve that never
+// arrives, and refund responses that are always lost.
 func TestShops(t *testing.T) {
 	through := lossy(t, dev(t, io.Discard, "--temp", "--faults", "7").url)
 	var all sync.WaitGroup
@@ -56,7 +56,7 @@ func TestShops(t *testing.T) {
 		"curl":       {"bash", "shop.sh"},
 		"TypeScript": {"npm", "--silent", "--prefix", "typescript", "run", "shop"},
 	} {
-		all.Go(func() { // they wait most of the time, so all at once, whatever -parallel says
+		all.Go(func() { // the shops mostly wait, so run them concurrently regardless of -parallel
 			t.Run(language, func(t *testing.T) {
 				out := foreign(t, language, append(command, through, "12")...)
 				want := "SPRING: reserved 700, committed 1200, refunded 0\nWELCOME: reserved 0, committed 2500, refunded 200\n"
@@ -69,8 +69,8 @@ func TestShops(t *testing.T) {
 	all.Wait()
 }
 
-// lossy is a way to the server on which the reserve of each fourth order never arrives, and
-// the answers to refunds are lost. Only a resolve helps.
+// lossy returns the URL of a proxy that drops the reserve of every fourth order and all refund responses. Only
+// Resolve can recover from these.
 func lossy(t *testing.T, server string) string {
 	to, err := url.Parse(server)
 	if err != nil {
@@ -95,7 +95,7 @@ func lossy(t *testing.T, server string) string {
 	return way.URL
 }
 
-// A client that others' generator makes of the OpenAPI document reserves.
+// A client built from the OpenAPI document by a third-party generator can reserve.
 func TestOpenAPIClient(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

@@ -11,10 +11,9 @@ import (
 
 const module = "github.com/coffer-ledger/coffer/"
 
-// layering says which packages of ours each folder may import, outside of tests. A
-// longer folder name wins over a shorter one, and a name that ends with "/..." allows
-// the folder and all below. Every folder may import those of everywhere, and only tests
-// import ledger/kv/testengine and ledger/store/storetest.
+// layering lists the internal packages that each directory may import, excluding tests. The longest matching
+// directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
+// everywhere. Only tests import ledger/kv/testengine and ledger/store/storetest.
 const layering = `
 bench: bench/pgserver ledger ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard
 bench/pgserver:
@@ -98,10 +97,10 @@ shard/payments: ledger ledger/approval ledger/fact ledger/payment ledger/store/.
 shard/record: ledger ledger/store/... shard/admission
 `
 
-// everywhere are small packages that import nothing of ours.
+// everywhere lists small packages that have no internal imports.
 var everywhere = []string{"internal/compat", "internal/paste", "internal/redact", "ledger/bounds", "ledger/invariant", "ledger/pause"}
 
-// mayImport is layering by folder.
+// mayImport is layering, parsed and keyed by directory.
 var mayImport = func() map[string][]string {
 	m := map[string][]string{}
 	for line := range strings.Lines(strings.TrimSpace(layering)) {
@@ -111,8 +110,8 @@ var mayImport = func() map[string][]string {
 	return m
 }()
 
-// folder finds the row of mayImport that a package belongs to. Engines and
-// kvtest are rows of their own; below the others, subfolders count with them.
+// folder returns the key in mayImport that covers pkg. Engines and kvtest have their own keys; other subdirectories
+// use their parent's.
 func folder(pkg string) string {
 	for f := pkg; f != "."; f = filepath.Dir(f) {
 		if _, ok := mayImport[f]; ok {

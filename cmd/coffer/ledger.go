@@ -12,31 +12,31 @@ import (
 )
 
 type ledgerCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
 	Entries ledgerEntries `cmd:"" help:"List the entries of a budget."`
-	Replay  ledgerReplay  `cmd:"" help:"Add the entries up and compare with the stored balances."`
+	Replay  ledgerReplay  `cmd:"" help:"Recompute balances from the entries and compare them with the stored balances."`
 	Verify  ledgerVerify  `cmd:"" help:"Recompute the hash chain of a budget."`
 	Cases   ledgerCases   `cmd:"" help:"Deprecated: use coffer case list." hidden:""`
 }
 
 type ledgerEntries struct {
-	Budget string  `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	Bucket *uint32 `help:"Only this bucket, from 0 (see: coffer budget buckets)." placeholder:"N" range:"0 to 256"`
-	paged  `embed:""`
+	Budget    string  `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Bucket    *uint32 `help:"Only this bucket, from 0 (see: coffer budget buckets)." placeholder:"N" range:"0 to 256"`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (ledgerEntries) Help() string {
-	return `An entry has the name BUCKET/NUMBER and shows by how much it changed each sum of
-its bucket. Entries never change.
+	return `Each entry is named BUCKET/NUMBER and shows how it changed its bucket's balances. Entries
+are immutable.
 
 Examples:
   coffer ledger entries SPRING --rows 20
   coffer ledger entries SPRING --bucket 8`
 }
 
-// Run lists entries.
+// Run executes "coffer ledger entries".
 func (l *ledgerEntries) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.ListEntries(ctx, &cofferv1.ListEntriesRequest{Budget: l.Budget, Bucket: l.Bucket, PageSize: l.Rows, PageToken: l.Page})
@@ -60,12 +60,12 @@ func (l *ledgerEntries) Run(c *cli) error {
 				refers, e.Cause)
 		}
 		t.Print()
-		c.more(res.NextPageToken)
+		c.printNextPage(res.NextPageToken)
 		return nil
 	})
 }
 
-// delta shows a change with its sign, and nothing for none.
+// delta formats a signed amount, or returns "" for zero.
 func delta(v int64, currency string) string {
 	switch {
 	case v == 0:
@@ -81,28 +81,28 @@ type ledgerReplay struct {
 	Cutoff time.Time `help:"Only entries up to this time (RFC 3339)." placeholder:"2026-05-01T00:00:00Z"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (ledgerReplay) Help() string {
-	return `Exit code 1 when the sums differ from the balances that were stored at that time, or
-the chain or the sequence is broken. The hash stands for all entries up to the last:
-whoever wrote it down can prove them later. What is shown for a cutoff is final:
-asked again, it is the same. Without one it is a snapshot of now.
+	return `The exit code is 1 if the sums differ from the balances stored at that time, or if the hash
+chain or the sequence is broken. The hash covers all entries up to the last one; record it
+to verify them later. The result for a cutoff is final and never changes. Without --cutoff,
+the result is a current snapshot.
 
 Examples:
   coffer ledger replay SPRING
   coffer ledger replay SPRING --cutoff 2026-05-01T00:00:00Z`
 }
 
-// Run replays.
+// Run executes "coffer ledger replay".
 func (l *ledgerReplay) Run(c *cli) error {
 	s, err := c.dial(client.WithAttemptTimeout(c.Timeout))
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	ctx, cancel := c.call()
+	ctx, cancel := c.callContext()
 	defer cancel()
-	res, err := s.Replay(ctx, &cofferv1.ReplayRequest{Budget: l.Budget, CutoffTime: moment(l.Cutoff)})
+	res, err := s.Replay(ctx, &cofferv1.ReplayRequest{Budget: l.Budget, CutoffTime: optionalTime(l.Cutoff)})
 	if err != nil {
 		return s.explain(err)
 	}
@@ -117,7 +117,7 @@ func (l *ledgerReplay) Run(c *cli) error {
 	return err
 }
 
-// replayTable prints a replay.
+// replayTable prints the replayed balances per bucket and the verdict.
 func (c *cli) replayTable(res *cofferv1.ReplayResponse) {
 	cur := res.Currency
 	t := c.Table([]string{"bucket", "entries", "last", "funded", "available", "reserved", "committed", "reversed", "hash", "problem"},
@@ -145,24 +145,23 @@ type ledgerVerify struct {
 	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (ledgerVerify) Help() string {
-	return `Goes through the budget's ledger from its first entry to the last, also through the
-files that old entries have left for. The exit code is 1 when a chain is broken, or a
-file is missing.
+	return `Verifies the budget's ledger from the first entry to the last, including archived entries.
+The exit code is 1 if a chain is broken or an archive file is missing.
 
 Example:
   coffer ledger verify SPRING`
 }
 
-// Run verifies the chain.
+// Run executes "coffer ledger verify".
 func (l *ledgerVerify) Run(c *cli) error {
 	s, err := c.dial(client.WithAttemptTimeout(c.Timeout))
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	ctx, cancel := c.call()
+	ctx, cancel := c.callContext()
 	defer cancel()
 	res, err := s.VerifyChain(ctx, l.Budget)
 	if err != nil {
@@ -172,7 +171,7 @@ func (l *ledgerVerify) Run(c *cli) error {
 	for _, b := range res.Buckets {
 		missing = cmp.Or(missing, b.Missing)
 	}
-	ok := res.Ok && missing == "" // a server of release 0.2.0 says ok although a file is missing
+	ok := res.Ok && missing == "" // servers of release 0.2.0 report ok even if a file is missing
 	switch {
 	case c.JSON:
 		err = c.PrintMessage(res)

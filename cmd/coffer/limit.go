@@ -16,25 +16,25 @@ import (
 )
 
 type limitCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Create limitCreate `cmd:"" help:"Make a limit, which budgets and wallets may list."`
-	Update limitUpdate `cmd:"" help:"Change the maximum of a limit, when it counts, or who has another one."`
-	Pause  limitPause  `cmd:"" help:"Count nothing until the limit is resumed."`
-	Resume limitResume `cmd:"" help:"Count again."`
-	Delete limitDelete `cmd:"" help:"Delete a limit that no budget and no wallet lists."`
+	Create limitCreate `cmd:"" help:"Create a limit that budgets and wallets can use."`
+	Update limitUpdate `cmd:"" help:"Change a limit's maximum, schedule or per-subject exceptions."`
+	Pause  limitPause  `cmd:"" help:"Suspend a limit until it is resumed."`
+	Resume limitResume `cmd:"" help:"Resume a paused limit."`
+	Delete limitDelete `cmd:"" help:"Delete a limit that no budget or wallet uses."`
 	List   limitList   `cmd:"" help:"List all limits."`
-	Get    limitGet    `cmd:"" help:"Show a limit, and with --attribute what a subject has left of it."`
+	Get    limitGet    `cmd:"" help:"Show a limit or, with --attribute, a subject's remaining allowance."`
 }
 
-// limitMax is how a maximum is given.
+// limitMax holds a limit's maximum, as a number of uses or an amount.
 type limitMax struct {
-	Uses   *int64 `help:"How many uses each subject has in a period." placeholder:"N" range:"0 or more" xor:"max"`
-	Amount string `help:"How much money each subject may take in a period, in major units." type:"decimal" placeholder:"100.00" range:"0 or more" xor:"max"`
+	Uses   *int64 `help:"Maximum uses per subject and period." placeholder:"N" range:"0 or more" xor:"max"`
+	Amount string `help:"Maximum amount per subject and period, in major units." type:"decimal" placeholder:"100.00" range:"0 or more" xor:"max"`
 }
 
-// of gives the maximum; nil where there is none.
-func (m limitMax) of(currency string) (*int64, error) {
+// value returns the maximum in uses or minor units, or nil if neither flag is set.
+func (m limitMax) value(currency string) (*int64, error) {
 	if m.Amount == "" {
 		return m.Uses, nil
 	}
@@ -52,16 +52,16 @@ type limitCreate struct {
 	Limit    string `arg:"" help:"Name of the limit."`
 	limitMax `embed:""`
 	Currency string   `help:"Currency of --amount." placeholder:"BRL"`
-	By       []string `help:"Attribute whose value is a subject, such as customer; several may be given. None: it is everybody's together." placeholder:"NAME"`
-	Per      string   `help:"How often it starts anew: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
+	By       []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
+	Per      string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
 	TimeZone string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (limitCreate) Help() string {
-	return `A reserve, charge or hold counts at once. What is released, expires or is refunded goes
-back to the period that it was taken from. Making a limit again with the same values does
-nothing.
+	return `A reserve, charge or hold counts immediately. Released, expired and refunded amounts are
+credited back to their original period. Creating a limit again with the same values has no
+effect.
 
 Examples:
   coffer limit create once --by customer --uses 1
@@ -69,7 +69,7 @@ Examples:
   coffer limit create first-10000 --uses 10000`
 }
 
-// Check asks for a maximum, and for the currency of money.
+// Check requires a maximum, and --currency with --amount.
 func (l *limitCreate) Check(given map[string]bool) error {
 	switch {
 	case !given["uses"] && !given["amount"]:
@@ -80,15 +80,15 @@ func (l *limitCreate) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run makes the limit.
+// Run executes "coffer limit create".
 func (l *limitCreate) Run(c *cli) error {
-	most, err := l.of(l.Currency)
+	maxValue, err := l.value(l.Currency)
 	if err != nil {
 		return err
 	}
 	per := cofferv1.LimitPeriod(cofferv1.LimitPeriod_value["LIMIT_PERIOD_"+enumName(l.Per)])
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.CreateLimitResponse, error) {
-		return s.CreateLimit(ctx, &cofferv1.Limit{Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *most, Per: per, TimeZone: l.TimeZone})
+		return s.CreateLimit(ctx, &cofferv1.Limit{Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone})
 	})
 	if err != nil {
 		return err
@@ -99,46 +99,46 @@ func (l *limitCreate) Run(c *cli) error {
 type limitUpdate struct {
 	Limit    string `arg:"" help:"Name of the limit."`
 	limitMax `embed:""`
-	For      map[string]string `help:"The subject that gets this maximum, by its attributes; without it all do." placeholder:"NAME=VALUE" mapsep:"none"`
-	Starts   time.Time         `help:"It counts from then on (RFC 3339)." placeholder:"TIME"`
-	Ends     time.Time         `help:"It counts until then (RFC 3339)." placeholder:"TIME"`
+	For      map[string]string `help:"Attributes of the subject that gets this maximum (default: all subjects)." placeholder:"NAME=VALUE" mapsep:"none"`
+	Starts   time.Time         `help:"When the limit starts to apply (RFC 3339)." placeholder:"TIME"`
+	Ends     time.Time         `help:"When the limit stops applying (RFC 3339)." placeholder:"TIME"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (limitUpdate) Help() string {
-	return `A change counts for all orders from then on, on every node. What is held stays held, also
-above a lower maximum. If a shared budget lists the limit, the change applies to all of
-its regions, and a maximum for everybody is their total.
+	return `The change applies to all subsequent orders on every node. Existing holds remain, even if
+they exceed a lowered maximum. If a shared budget uses the limit, the change applies in all
+of its regions, and a global maximum is their total.
 
 Examples:
   coffer limit update once --uses 2
   coffer limit update monthly --amount 500.00 --for customer=c-17`
 }
 
-// Run changes the limit, and says what a lower maximum means for those who have taken more.
+// Run updates the limit. If the maximum was lowered, it explains the effect on existing usage.
 func (l *limitUpdate) Run(c *cli) error {
 	lowered := false
-	err := c.changeLimit(l.Limit, func(now *cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
-		req := &cofferv1.UpdateLimitRequest{Limit: l.Limit, StartTime: moment(l.Starts), EndTime: moment(l.Ends)}
-		most, err := l.of(now.GetCurrency())
+	err := c.changeLimit(l.Limit, func(current *cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
+		req := &cofferv1.UpdateLimitRequest{Limit: l.Limit, StartTime: optionalTime(l.Starts), EndTime: optionalTime(l.Ends)}
+		maxValue, err := l.value(current.GetCurrency())
 		if err != nil {
 			return nil, err
 		}
 		if l.For == nil {
-			req.Max = most
-		} else if most != nil {
-			req.Exceptions = []*cofferv1.LimitException{{Attributes: l.For, Max: *most}}
+			req.Max = maxValue
+		} else if maxValue != nil {
+			req.Exceptions = []*cofferv1.LimitException{{Attributes: l.For, Max: *maxValue}}
 		}
-		lowered = most != nil && *most < maxOf(now, l.For)
+		lowered = maxValue != nil && *maxValue < maxOf(current, l.For)
 		return req, nil
 	})
 	if err == nil && lowered && !c.JSON {
-		c.Sayf("What is taken stays taken: who has more than this gets nothing until enough of it comes back, or the next period begins.\n")
+		c.Sayf("Existing usage is kept: subjects above the new maximum are rejected until enough is returned or the next period begins.\n")
 	}
 	return err
 }
 
-// maxOf is the maximum of a subject, or of all.
+// maxOf returns the subject's exception if it has one, and otherwise the limit's maximum.
 func maxOf(l *cofferv1.Limit, subject map[string]string) int64 {
 	for _, e := range l.GetExceptions() {
 		if maps.Equal(e.GetAttributes(), subject) {
@@ -148,14 +148,14 @@ func maxOf(l *cofferv1.Limit, subject map[string]string) int64 {
 	return l.GetMax()
 }
 
-// changeLimit reads a limit, changes it and shows it.
+// changeLimit fetches a limit, sends the update that change builds and prints the result.
 func (c *cli) changeLimit(name string, change func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error)) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
-		now, err := s.GetLimit(ctx, name)
+		current, err := s.GetLimit(ctx, name)
 		if err != nil {
 			return s.explain(err)
 		}
-		req, err := change(now.GetLimit())
+		req, err := change(current.GetLimit())
 		if err != nil {
 			return err
 		}
@@ -173,20 +173,20 @@ type limitPause struct {
 	Limit string `arg:"" help:"Name of the limit."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (limitPause) Help() string { return "Example:\n  coffer limit pause once" }
 
-// Run pauses the limit.
+// Run executes "coffer limit pause".
 func (l *limitPause) Run(c *cli) error { return c.pauseLimit(l.Limit, true) }
 
 type limitResume struct {
 	Limit string `arg:"" help:"Name of the limit."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (limitResume) Help() string { return "Example:\n  coffer limit resume once" }
 
-// Run resumes the limit.
+// Run executes "coffer limit resume".
 func (l *limitResume) Run(c *cli) error { return c.pauseLimit(l.Limit, false) }
 
 func (c *cli) pauseLimit(name string, paused bool) error {
@@ -199,10 +199,10 @@ type limitDelete struct {
 	Limit string `arg:"" help:"Name of the limit."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (limitDelete) Help() string { return "Example:\n  coffer limit delete once" }
 
-// Run deletes the limit.
+// Run executes "coffer limit delete".
 func (l *limitDelete) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		if err := s.DeleteLimit(ctx, l.Limit); err != nil {
@@ -217,13 +217,13 @@ func (l *limitDelete) Run(c *cli) error {
 }
 
 type limitList struct {
-	paged `embed:""`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (limitList) Help() string { return "Example:\n  coffer limit list" }
 
-// Run lists limits.
+// Run executes "coffer limit list".
 func (l *limitList) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.ListLimits(ctx, &cofferv1.ListLimitsRequest{PageSize: l.Rows, PageToken: l.Page})
@@ -234,27 +234,27 @@ func (l *limitList) Run(c *cli) error {
 			return c.PrintMessage(res)
 		}
 		if len(res.Limits) == 0 {
-			c.Sayf("%s has no limits; make one with: coffer limit create once --by customer --uses 1\n", c.tenantName())
+			c.Sayf("%s has no limits; create one with: coffer limit create once --by customer --uses 1\n", c.tenantName())
 			return nil
 		}
 		c.limitTable(res.Limits)
-		c.more(res.NextPageToken)
+		c.printNextPage(res.NextPageToken)
 		return nil
 	})
 }
 
 type limitGet struct {
 	Limit     string            `arg:"" help:"Name of the limit."`
-	Attribute map[string]string `help:"Show what the subject with these attributes has left." placeholder:"NAME=VALUE" mapsep:"none"`
-	watched   `embed:""`
+	Attribute map[string]string `help:"Show the remaining allowance of the subject with these attributes." placeholder:"NAME=VALUE" mapsep:"none"`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (limitGet) Help() string {
 	return "Examples:\n  coffer limit get once\n  coffer limit get once --attribute customer=c-17"
 }
 
-// Run shows a limit, or what is left of it.
+// Run shows a limit or its usage.
 func (l *limitGet) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		got, err := s.GetLimit(ctx, l.Limit)
@@ -272,7 +272,7 @@ func (l *limitGet) Run(c *cli) error {
 			return c.PrintMessage(res)
 		}
 		u := res.GetUsage()
-		t := c.Table([]string{"limit", "of", "taken", "left", "maximum", "starts anew"}, "taken", "left", "maximum")
+		t := c.Table([]string{"limit", "of", "taken", "left", "maximum", "resets at"}, "taken", "left", "maximum")
 		t.Row(u.GetLimit(), cmp.Or(attributesText(u.GetAttributes()), "everybody"), limitAmount(u.GetMax()-u.GetLeft(), u.GetCurrency()),
 			limitAmount(u.GetLeft(), u.GetCurrency()), limitAmount(u.GetMax(), u.GetCurrency()), cmp.Or(terminal.Clock(u.GetRenewTime()), "never"))
 		t.Print()
@@ -280,10 +280,9 @@ func (l *limitGet) Run(c *cli) error {
 	})
 }
 
-// showLimit prints a limit.
-func (c *cli) showLimit(answer proto.Message, l *cofferv1.Limit) error {
+func (c *cli) showLimit(resp proto.Message, l *cofferv1.Limit) error {
 	if c.JSON {
-		return c.PrintMessage(answer)
+		return c.PrintMessage(resp)
 	}
 	c.limitTable([]*cofferv1.Limit{l})
 	return nil
@@ -308,7 +307,7 @@ func (c *cli) limitTable(all []*cofferv1.Limit) {
 	t.Print()
 }
 
-// limitAmount writes uses or money.
+// limitAmount formats v as money, or as a number of uses if currency is empty.
 func limitAmount(v int64, currency string) string {
 	if currency == "" {
 		return terminal.Count(v, "use")
@@ -316,7 +315,7 @@ func limitAmount(v int64, currency string) string {
 	return terminal.Money(v, currency)
 }
 
-// attributesText writes attributes as flags take them.
+// attributesText formats attributes as sorted NAME=VALUE pairs.
 func attributesText(m map[string]string) string {
 	out := make([]string, 0, len(m))
 	for name, value := range m {

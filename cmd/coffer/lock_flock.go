@@ -9,10 +9,9 @@ import (
 	"syscall"
 )
 
-// lockFile waits until nobody else holds the lock file that it names, and holds
-// it until unlock. A process that ends lets go of it, whatever it ends by. The
-// file is gone afterwards: whoever waited for it looks whether what it has locked
-// is the one that still stands there.
+// lockFile blocks until it holds an exclusive lock on the named file. The lock is released by unlock or when the
+// process exits. Because unlock removes the file, a waiter checks after locking that its file is still the one at
+// that path.
 func lockFile(name string) (unlock func(), err error) {
 	for {
 		f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
@@ -25,16 +24,16 @@ func lockFile(name string) (unlock func(), err error) {
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("lock %s: %w", name, err), f.Close())
 		}
-		mine, err := f.Stat()
+		locked, err := f.Stat()
 		if err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
-		if now, err := os.Stat(name); err == nil && os.SameFile(mine, now) {
+		if current, err := os.Stat(name); err == nil && os.SameFile(locked, current) {
 			return func() {
-				_ = os.Remove(name) // one that stays is locked by nobody
+				_ = os.Remove(name) // a leftover file is harmless
 				_ = f.Close()
 			}, nil
 		}
-		_ = f.Close() // the last holder has removed it
+		_ = f.Close() // the previous holder removed the file; retry
 	}
 }

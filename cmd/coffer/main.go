@@ -8,13 +8,9 @@ import (
 	"syscall"
 )
 
-// spareProcs is how many processors Go's scheduler has beyond those of the
-// machine, where GOMAXPROCS does not say otherwise. A goroutine that waits for
-// the disk keeps the one it ran on: the runtime looks only every ten
-// milliseconds for such to take back, a sync of the log lasts a fifth of one,
-// and there is one after the other. So one is for the log, and two are for
-// writing tables out and merging them. On two cores that is a tenth more calls,
-// and half the p99.
+// spareProcs is added to the default GOMAXPROCS. A goroutine blocked on disk I/O keeps its P until the runtime
+// retakes it, which can take 10 ms, while log syncs last about 0.2 ms and run back to back. One spare P covers the
+// log and two cover flushes and compactions. On two cores this adds 10% throughput and halves p99 latency.
 const spareProcs = 3
 
 func main() {
@@ -26,8 +22,8 @@ func main() {
 		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spareProcs)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	// After the first signal the second one has its default effect: the
-	// process ends at once. The store needs no clean shutdown.
+	// Restore default signal handling after the first signal, so that a second one kills the process. The store does
+	// not need a clean shutdown.
 	context.AfterFunc(ctx, stop)
 	code := run(ctx, os.Args, os.Stdout, os.Stderr, os.Environ())
 	stop()

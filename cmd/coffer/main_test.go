@@ -23,8 +23,7 @@ import (
 // kill a real process.
 const childEnv = "COFFER_TEST_CHILD"
 
-// patience bounds every wait of the tests. Nothing sleeps; waits end when what
-// they wait for happens.
+// patience is the timeout of every wait in these tests. Waits end as soon as their condition holds.
 const patience = 2 * time.Minute
 
 func TestMain(m *testing.M) {
@@ -53,7 +52,7 @@ func cofferEnv(t *testing.T, env []string, args ...string) (code int, stdout, st
 	return code, out.String(), errs.String()
 }
 
-// must runs a command line that has to work and returns its output.
+// must runs a command line that must succeed and returns its output.
 func must(t *testing.T, args ...string) string {
 	t.Helper()
 	code, out, errs := coffer(t, args...)
@@ -63,7 +62,7 @@ func must(t *testing.T, args ...string) string {
 	return out
 }
 
-// fails runs a command line that must end with the code and say the words.
+// fails runs a command line that must exit with code want and print words.
 func fails(t *testing.T, want int, words string, args ...string) {
 	t.Helper()
 	code, out, errs := coffer(t, args...)
@@ -72,7 +71,7 @@ func fails(t *testing.T, want int, words string, args ...string) {
 	}
 }
 
-// decode reads JSON output. The fields of T need no tags: order_id is OrderID, too.
+// decode parses JSON output. T needs no struct tags: order_id matches OrderID.
 func decode[T any](t *testing.T, out string) T {
 	t.Helper()
 	var all any
@@ -88,7 +87,7 @@ func decode[T any](t *testing.T, out string) T {
 	return v
 }
 
-// untagged gives each value of an object a second name, without underscores.
+// untagged adds a copy of each object key without underscores.
 func untagged(v any) any {
 	switch v := v.(type) {
 	case []any:
@@ -104,7 +103,7 @@ func untagged(v any) any {
 	return v
 }
 
-// contains checks that a text holds all the parts.
+// contains checks that text contains every part.
 func contains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, p := range parts {
@@ -116,12 +115,10 @@ func contains(t *testing.T, text string, parts ...string) {
 
 var stamps = regexp.MustCompile(`\d{4}-\d\d-\d\dT[0-9:.]+Z`)
 
-// untimed is text without its times, whose digits may spell anything: 20.002
-// seconds past a minute has a "0.00" in it.
+// untimed masks the timestamps in text, because their digits can match an amount: 20.002 seconds contains "0.00".
 func untimed(text string) string { return stamps.ReplaceAllString(text, "TIME") }
 
-// announced is the stderr of a server: it keeps what is written and tells the
-// URL once the server has logged it.
+// announced captures a server's stderr and reports the server's URL once it is logged.
 type announced struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -159,7 +156,7 @@ type served struct {
 	done chan int
 }
 
-// serve starts "coffer serve" on a free port. The test ends it.
+// serve starts "coffer serve" on a free port and stops it when the test ends.
 func serve(t *testing.T, dir string, args ...string) *served {
 	t.Helper()
 	return serveEnv(t, dir, []string{"COFFER_EXPIRY_INTERVAL=250ms"}, args...)
@@ -184,7 +181,7 @@ func serveEnv(t *testing.T, dir string, env []string, args ...string) *served {
 	return s
 }
 
-// end drains the server and waits for it.
+// end drains the server and waits for it to exit.
 func (s *served) end(t *testing.T) {
 	t.Helper()
 	s.stop()
@@ -199,13 +196,13 @@ func (s *served) end(t *testing.T) {
 	}
 }
 
-// cli runs a command against the server; it has to work.
+// cli runs a command against the server and requires it to succeed.
 func (s *served) cli(t *testing.T, args ...string) string {
 	t.Helper()
 	return must(t, append(args, "--server", s.url)...)
 }
 
-// until waits for a condition, looking at it again and again.
+// until polls until ok returns true.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.Now().Add(patience)
@@ -219,8 +216,8 @@ func until(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// figure reads one of a node's metrics.
-func figure(t *testing.T, url, name string) float64 {
+// metricValue returns the value of one of a node's metrics.
+func metricValue(t *testing.T, url, name string) float64 {
 	t.Helper()
 	m := regexp.MustCompile(`(?m)^` + name + ` (\S+)$`).FindStringSubmatch(get(t, url+"/metrics"))
 	if m == nil {
@@ -233,7 +230,7 @@ func figure(t *testing.T, url, name string) float64 {
 	return v
 }
 
-// get reads a page of a server.
+// get returns the body of url.
 func get(t *testing.T, url string) string {
 	t.Helper()
 	res, err := http.Get(url)

@@ -17,11 +17,11 @@ import (
 	"github.com/coffer-ledger/coffer/bench"
 )
 
-// distance is a network between clients and a server that takes its time, the same in each direction.
-type distance struct{ oneWay atomic.Int64 }
+// latencyProxy simulates a network with the same delay in both directions.
+type latencyProxy struct{ oneWay atomic.Int64 }
 
-// between takes connections at one address to another, until the test ends.
-func (d *distance) between(t *testing.T, clients, server string) {
+// forward proxies connections from the address clients to server until the test ends.
+func (d *latencyProxy) forward(t *testing.T, clients, server string) {
 	t.Helper()
 	ln, err := net.Listen("tcp", clients)
 	if err != nil {
@@ -35,7 +35,7 @@ func (d *distance) between(t *testing.T, clients, server string) {
 				return
 			}
 			there, err := net.Dial("tcp", server)
-			if err != nil { // it does not listen yet
+			if err != nil { // the server is not listening yet
 				_ = client.Close()
 				continue
 			}
@@ -45,8 +45,8 @@ func (d *distance) between(t *testing.T, clients, server string) {
 	}()
 }
 
-// carry brings what comes from one end to the other, each piece after the same time.
-func (d *distance) carry(to, from net.Conn) {
+// carry copies data between connections, delaying each chunk equally.
+func (d *latencyProxy) carry(to, from net.Conn) {
 	type piece struct {
 		due  time.Time
 		data []byte
@@ -64,15 +64,15 @@ func (d *distance) carry(to, from net.Conn) {
 		}
 	}()
 	for p := range way {
-		time.Sleep(time.Until(p.due)) // this is the distance itself
-		_, _ = to.Write(p.data)       // the reader hears of an end
+		time.Sleep(time.Until(p.due)) // the simulated latency
+		_, _ = to.Write(p.data)       // the reading side detects a closed connection
 	}
 	_ = to.Close()
 }
 
-// farCluster is a cluster of one process, and the network that leads there. With places it has one process in each: the
-// network leads to the first of them alone, also for the others.
-func farCluster(t *testing.T, places ...string) (place string, d *distance) {
+// farCluster starts a single-process cluster behind a latency proxy. With places, it starts one process per place,
+// and all connections to the first process go through the proxy, including those from the other processes.
+func farCluster(t *testing.T, places ...string) (place string, d *latencyProxy) {
 	t.Helper()
 	dir := clusterFolder(t)
 	file, listen, list := filepath.Join(dir, "fdb.cluster"), filepath.Join(dir, "listen"), ""
@@ -83,11 +83,11 @@ func farCluster(t *testing.T, places ...string) (place string, d *distance) {
 			list += port + " " + places[i] + "\n"
 			with(t, filepath.Join(dir, "places"), list)
 		}
-		if i == 0 { // the coordinator, so that the others open their connections to it, and not it to them
+		if i == 0 { // the first is the coordinator, so that the others connect to it rather than the reverse
 			with(t, file, "test:coffer@"+at+"\n")
 			with(t, listen, "127.0.0.2")
-			d = &distance{}
-			d.between(t, at, "127.0.0.2:"+port)
+			d = &latencyProxy{}
+			d.forward(t, at, "127.0.0.2:"+port)
 		}
 		fdbScript(t, "again", dir, port)
 		if err := os.RemoveAll(listen); err != nil {
@@ -103,12 +103,12 @@ func farCluster(t *testing.T, places ...string) (place string, d *distance) {
 	return "fdb:" + file, d
 }
 
-// modelError is how far the model's median may be from the measured one, as a part of it. Medians of three rounds were
-// within 0.15 on a busy machine; the rest is for a busier one.
+// modelError is the allowed relative error of the model's median. Medians of three rounds stay within 0.15 on a busy
+// machine; the rest is margin.
 const modelError = 0.3
 
-// The model of several regions, against clusters with a network that takes its time: what was measured without it and the
-// round trip say what is measured with it. COFFER_TEST_MODEL says of how many rounds the medians are; three take four minutes.
+// The multi-region model must predict a cluster's latency on a slow network from the round-trip time and a
+// measurement without delay. COFFER_TEST_MODEL sets the number of rounds; three take four minutes.
 func TestModelAgainstCluster(t *testing.T) {
 	rounds, err := strconv.Atoi(os.Getenv("COFFER_TEST_MODEL"))
 	if err != nil {
@@ -128,8 +128,9 @@ func TestModelAgainstCluster(t *testing.T) {
 	})
 }
 
-// compareModel measures one hot bucket without the distance and with each round trip in turn, and compares medians.
-func compareModel(t *testing.T, rounds int, place string, d *distance, far func(*bench.Figures, time.Duration), trips []time.Duration, load ...string) {
+// compareModel measures one hot bucket without delay and with each round-trip time, and compares the medians with the
+// model.
+func compareModel(t *testing.T, rounds int, place string, d *latencyProxy, far func(*bench.Figures, time.Duration), trips []time.Duration, load ...string) {
 	t.Helper()
 	trips = append([]time.Duration{0}, trips...)
 	measured := make([][]float64, len(trips))

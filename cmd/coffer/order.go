@@ -12,71 +12,71 @@ import (
 )
 
 type orderCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
 	Reserve   orderReserve   `cmd:"" help:"Hold money for one benefit of one order."`
-	Commit    orderCommit    `cmd:"" help:"Spend what is held, whole or in parts."`
-	Extend    orderExtend    `cmd:"" help:"Give a hold more time."`
-	Release   orderRelease   `cmd:"" help:"Give a hold back."`
+	Commit    orderCommit    `cmd:"" help:"Spend a hold, in full or in part."`
+	Extend    orderExtend    `cmd:"" help:"Extend a hold's expiry."`
+	Release   orderRelease   `cmd:"" help:"Release a hold."`
 	Reclaim   orderReclaim   `cmd:"" help:"Spend a hold that was released or expired."`
 	Refund    orderReverse   `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
 	Reinstate orderReinstate `cmd:"" help:"Undo a refund that was itself cancelled."`
-	Resolve   orderResolve   `cmd:"" help:"Settle a command whose answer was lost."`
+	Resolve   orderResolve   `cmd:"" help:"Determine the outcome of a command whose response was lost."`
 	Get       orderGet       `cmd:"" help:"Show the reservation of a benefit."`
 	List      orderList      `cmd:"" help:"List the orders of a budget by state and age."`
-	Find      orderFind      `cmd:"" help:"Find orders by any id: a payment's, a refund's, a correlation id."`
+	Find      orderFind      `cmd:"" help:"Find orders by payment, refund, operation or correlation ID."`
 	Explain   orderExplain   `cmd:"" help:"Show everything that happened to an order."`
 }
 
-// benefit names what an order command works on.
-type benefit struct {
-	Order   string `arg:"" help:"Order id."`
+// benefitArgs identifies one attempt of an order's benefit.
+type benefitArgs struct {
+	Order   string `arg:"" help:"Order ID."`
 	Benefit string `arg:"" help:"Benefit key, such as coupon:SPRING."`
-	Attempt uint32 `help:"Number of the try for this benefit, 1 to 16; a new try needs those before it to hold no money." default:"1" range:"1 to 16"`
+	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires that earlier ones hold no money." default:"1" range:"1 to 16"`
 }
 
-// reservation names the reservation of the benefit in errors.
-func (b benefit) reservation() string {
+// reservation describes the benefit's reservation for error messages.
+func (b benefitArgs) reservation() string {
 	return "the reservation of benefit " + b.Benefit + " of order " + b.Order
 }
 
-// absent is the error of an attempt that the benefit does not have.
-func (b benefit) absent() error {
-	return fmt.Errorf("order %s has no attempt %d of benefit %s; those that there are: coffer order get %s %s", b.Order, b.Attempt, b.Benefit, b.Order, b.Benefit)
+// errNoAttempt returns the error for an attempt that does not exist.
+func (b benefitArgs) errNoAttempt() error {
+	return fmt.Errorf("order %s has no attempt %d of benefit %s; list its attempts with: coffer order get %s %s", b.Order, b.Attempt, b.Benefit, b.Order, b.Benefit)
 }
 
-// attributes is the flag of commands that limits may count.
-type attributes struct {
-	Attribute map[string]string `help:"What limits count by, such as customer=c-17; several may be given." placeholder:"NAME=VALUE" mapsep:"none"`
+// attributeFlag holds the attributes that limits count by.
+type attributeFlag struct {
+	Attribute map[string]string `help:"Attribute that limits count by, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
 }
 
-// traced is the flag of commands that write.
-type traced struct {
-	Correlation string `help:"Tracing id; it has no meaning for the ledger." placeholder:"ID" may-be-empty:""`
+// correlationFlag holds the correlation ID of a write command.
+type correlationFlag struct {
+	Correlation string `help:"Correlation ID for tracing; it does not affect the ledger." placeholder:"ID" may-be-empty:""`
 }
 
-// orderOutcome prints the answer of a command on a benefit that was reserved.
-func (c *cli) orderOutcome(ctx context.Context, s *server, b benefit, o *cofferv1.Outcome, err error) error {
+// orderOutcome prints the outcome of a command on an existing reservation, or explains its error.
+func (c *cli) orderOutcome(ctx context.Context, s *server, b benefitArgs, o *cofferv1.Outcome, err error) error {
 	if err != nil {
-		return s.refused(ctx, b, err)
+		return s.explainOrderError(ctx, b, err)
 	}
 	return c.outcome(ctx, s, o)
 }
 
-// outcome prints the answer of an order command.
+// outcome prints the outcome of an order command.
 func (c *cli) outcome(ctx context.Context, s *server, o *cofferv1.Outcome) error {
 	if c.JSON {
 		return c.PrintMessage(o)
 	}
 	switch {
 	case o.GetSkipped():
-		c.Printf("skipped: nothing was reserved, the order goes on without the benefit\n")
+		c.Printf("skipped: nothing was reserved, the order continues without the benefit\n")
 		return nil
 	case o.GetReplayed():
-		c.Sayf("done before, at %s; this is the first answer, the benefit may have changed since (coffer order get %s %s)\n\n",
+		c.Sayf("already done at %s; this is the original response, the benefit may have changed since (coffer order get %s %s)\n\n",
 			terminal.Clock(o.GetTime()), o.GetOrderId(), o.GetBenefitKey())
 	case o.GetLate():
-		c.Printf("late: the hold had expired and was committed all the same\n\n")
+		c.Printf("late: the hold had expired but was still committed\n\n")
 	}
 	c.outcomeTable(ctx, s, o)
 	return nil
@@ -95,21 +95,21 @@ func (c *cli) outcomeTable(ctx context.Context, s *server, o *cofferv1.Outcome) 
 	if o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_RESERVED {
 		expires = terminal.Clock(o.GetExpireTime())
 	}
-	amount := amounts(o.GetState(), cur)
+	amount := amountFormatter(o.GetState(), cur)
 	t.Row(o.GetOrderId(), o.GetBenefitKey(), o.GetAttempt(), o.GetBudget(), stateName(o.GetState()),
 		amount(o.GetAmountMinor()), amount(o.GetHeldMinor()), amount(o.GetCommittedMinor()), amount(o.GetReversedMinor()), cur, expires, entry)
 	t.Print()
 }
 
-// neverHeld are the states of attempts that never had money.
+// neverHeld is the set of states in which an attempt has never held money.
 var neverHeld = map[cofferv1.ReservationState]bool{
 	cofferv1.ReservationState_RESERVATION_STATE_UNSPECIFIED: true, cofferv1.ReservationState_RESERVATION_STATE_NONE: true,
 	cofferv1.ReservationState_RESERVATION_STATE_REJECTED: true, cofferv1.ReservationState_RESERVATION_STATE_CANCELLED: true,
 	cofferv1.ReservationState_RESERVATION_STATE_VOID: true,
 }
 
-// amounts shows the amounts of an attempt: none where it never had money.
-func amounts(state cofferv1.ReservationState, currency string) func(int64) string {
+// amountFormatter returns a function that formats an attempt's amounts, leaving zeros blank if it never held money.
+func amountFormatter(state cofferv1.ReservationState, currency string) func(int64) string {
 	return func(v int64) string {
 		if v == 0 && neverHeld[state] {
 			return ""
@@ -121,26 +121,27 @@ func amounts(state cofferv1.ReservationState, currency string) func(int64) strin
 func stateName(s cofferv1.ReservationState) string { return terminal.Enum(s, "RESERVATION_STATE_") }
 
 type orderReserve struct {
-	benefit    `embed:""`
-	Budget     string `help:"Budget that pays." required:"" placeholder:"BUDGET"`
-	price      `embed:""`
-	Currency   string        `help:"Currency, checked against the budget's (default: the budget's)." placeholder:"BRL"`
-	TTL        time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
-	Quote      string        `help:"JSON file with the quote: the benefit on each order line, and who funds it." type:"existingfile" placeholder:"FILE"`
-	attributes `embed:""`
-	AsGiven    bool `help:"Reserve on a terminal also where order and benefit look exchanged."`
-	traced     `embed:""`
-	tried      `embed:""`
+	benefitArgs     `embed:""`
+	Budget          string `help:"Budget to reserve from." required:"" placeholder:"BUDGET"`
+	requiredAmount  `embed:""`
+	Currency        string        `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
+	TTL             time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
+	Quote           string        `help:"JSON quote file that allocates the benefit to order lines and funders." type:"existingfile" placeholder:"FILE"`
+	attributeFlag   `embed:""`
+	AsGiven         bool `help:"Reserve even if the order and benefit arguments look swapped (checked only on a terminal)."`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderReserve) Help() string {
-	return `Sending the same command again does nothing and gives the first answer. One that
-was refused for lack of money stays refused: when there is money again, the
-order tries as --attempt 2.
+	return `Repeating the command has no effect and returns the original response. A reserve that was
+rejected for insufficient funds stays rejected; fund the budget, then retry with --attempt
+2.
 
-With --quote the benefit can be refunded by order line. The lines' amounts, in
-minor units, must add up to the amount:
+With --quote, the benefit can be refunded by order line. The line amounts, in minor units,
+must add up to the reserved amount:
+
   {"quote_id": "q-7", "rounding": "ROUNDING_HALF_UP",
    "lines": [{"line_id": "A", "quantity": 3, "amount_minor": 1000},
              {"line_id": "B", "quantity": 1, "amount_minor": 250}],
@@ -151,9 +152,9 @@ Examples:
   coffer order reserve o-1002 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json`
 }
 
-// Run reserves.
+// Run executes "coffer order reserve".
 func (o *orderReserve) Run(c *cli) error {
-	if err := o.exchanged(c); err != nil {
+	if err := o.checkSwapped(c); err != nil {
 		return err
 	}
 	quote, err := readQuote(o.Quote)
@@ -164,11 +165,11 @@ func (o *orderReserve) Run(c *cli) error {
 		if o.Currency == "" {
 			got, err := s.GetBudget(ctx, o.Budget)
 			if err != nil {
-				return s.unsent("the currency of budget "+o.Budget, err)
+				return s.explainUnsent("the currency of budget "+o.Budget, err)
 			}
 			o.Currency = got.Budget.Currency
 		}
-		s.known = o.Currency
+		s.knownCurrency = o.Currency
 		amount, err := o.minor(o.Currency)
 		if err != nil {
 			return err
@@ -189,27 +190,27 @@ func (o *orderReserve) Run(c *cli) error {
 }
 
 type orderCommit struct {
-	benefit `embed:""`
-	moneyIn `embed:""`
-	Partial bool   `help:"Keep the rest reserved for further commits."`
-	Payment string `help:"Payment id: tells the commits of a reservation apart; the same one commits once." placeholder:"ID"`
-	Quote   string `help:"JSON file with the quote of what was really bought; it replaces the reserve's." type:"existingfile" placeholder:"FILE"`
-	traced  `embed:""`
-	tried   `embed:""`
+	benefitArgs     `embed:""`
+	amountFlags     `embed:""`
+	Partial         bool   `help:"Keep the rest reserved for further commits."`
+	Payment         string `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
+	Quote           string `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderCommit) Help() string {
-	return `Without an amount all that is held is spent. With one and without --partial
-the rest returns to the budget.
+	return `Without an amount, the whole hold is spent. With an amount and without --partial, the rest
+returns to the budget.
 
-The same command again does nothing and gives the first answer. So give each of
-several commits its own --payment: two of the same amount without one are one
-commit, and of different amounts the second is refused.
+Repeating the command has no effect and returns the original response, so give each commit
+its own --payment. Without it, a second commit is a duplicate if the amount is the same, and
+is rejected otherwise.
 
-If the cart changed, give the new quote with --quote, so that refunds by line
-follow it. Its lines must add up to everything committed, this commit included.
-"coffer order reserve --help" shows its form.
+If the cart changed, pass the new quote with --quote so that refunds by line use it. Its
+lines must add up to the total committed, including this commit. See "coffer order reserve
+--help" for the format.
 
 Examples:
   coffer order commit o-1001 coupon:SPRING
@@ -217,22 +218,22 @@ Examples:
   coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1`
 }
 
-// Check asks for the amount of a part.
+// Check requires an amount with --partial.
 func (o *orderCommit) Check(given map[string]bool) error {
 	if o.Partial {
-		return price{}.Check(given)
+		return requiredAmount{}.Check(given)
 	}
 	return nil
 }
 
-// Run commits.
+// Run executes "coffer order commit".
 func (o *orderCommit) Run(c *cli) error {
 	quote, err := readQuote(o.Quote)
 	if err != nil {
 		return err
 	}
 	return c.withServer(func(ctx context.Context, s *server) error {
-		amount, err := s.minorOf(ctx, o.benefit, o.moneyIn)
+		amount, err := s.minorOf(ctx, o.benefitArgs, o.amountFlags)
 		if err != nil {
 			return err
 		}
@@ -244,35 +245,35 @@ func (o *orderCommit) Run(c *cli) error {
 			return c.preview(ctx, s, req)
 		}
 		res, err := s.Commit(ctx, req)
-		parts := several{"commit", "payment", o.Payment}
+		op := repeatableOp{"commit", "payment", o.Payment}
 		if o.Partial {
-			parts.repeated(c, res)
+			op.warnIfReplayed(c, res)
 		}
-		return parts.conflict(c.orderOutcome(ctx, s, o.benefit, res, err))
+		return op.explainConflict(c.orderOutcome(ctx, s, o.benefitArgs, res, err))
 	})
 }
 
 type orderExtend struct {
-	benefit   `embed:""`
-	TTL       time.Duration `help:"New time to live, counted from now." required:"" name:"ttl" placeholder:"30m" range:"1ms to 9600h"`
-	Operation string        `help:"Operation id: tells the extensions of a hold apart; the same one extends once." placeholder:"ID"`
-	traced    `embed:""`
-	tried     `embed:""`
+	benefitArgs     `embed:""`
+	TTL             time.Duration `help:"New time to live, counted from now." required:"" name:"ttl" placeholder:"30m" range:"1ms to 9600h"`
+	Operation       string        `help:"Operation ID that distinguishes a hold's extensions. Each ID extends once." placeholder:"ID"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderExtend) Help() string {
-	return `The time to live counts from now, not from the end of the hold. A hold is never
-shortened: where it lasts longer already, it stays as it is.
+	return `The time to live counts from now, not from the current expiry. A hold is never shortened: if
+it already expires later, it is unchanged.
 
-The same command again does nothing and gives the first answer: give each
+Repeating the command has no effect and returns the original response, so give each
 extension its own --operation.
 
 Example:
   coffer order extend o-1001 coupon:SPRING --ttl 30m --operation e-1`
 }
 
-// Run extends.
+// Run executes "coffer order extend".
 func (o *orderExtend) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.ExtendRequest{
@@ -283,11 +284,11 @@ func (o *orderExtend) Run(c *cli) error {
 			return c.preview(ctx, s, req)
 		}
 		res, err := s.Extend(ctx, req)
-		more := several{"extension", "operation", o.Operation}
+		op := repeatableOp{"extension", "operation", o.Operation}
 		if err != nil {
-			return more.conflict(s.refused(ctx, o.benefit, err))
+			return op.explainConflict(s.explainOrderError(ctx, o.benefitArgs, err))
 		}
-		more.repeated(c, res)
+		op.warnIfReplayed(c, res)
 		if until := res.GetTime().AsTime().Add(o.TTL); !c.JSON && res.GetExpireTime().AsTime().After(until) {
 			c.Printf("the hold lasts longer than %s already, and is never shortened\n", terminal.Span(o.TTL))
 		}
@@ -296,21 +297,21 @@ func (o *orderExtend) Run(c *cli) error {
 }
 
 type orderRelease struct {
-	benefit   `embed:""`
-	Operation string `help:"Operation id, which resolve can ask for; not needed, since this happens once." placeholder:"ID"`
-	traced    `embed:""`
-	tried     `embed:""`
+	benefitArgs     `embed:""`
+	Operation       string `help:"Optional operation ID, for use with resolve." placeholder:"ID"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderRelease) Help() string {
-	return `Released before it was reserved, a reserve that comes later is refused.
+	return `If the release arrives before the reserve, the later reserve is rejected.
 
 Example:
   coffer order release o-1001 coupon:SPRING`
 }
 
-// Run releases.
+// Run executes "coffer order release".
 func (o *orderRelease) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.ReleaseRequest{
@@ -320,36 +321,36 @@ func (o *orderRelease) Run(c *cli) error {
 			return c.preview(ctx, s, req)
 		}
 		res, err := s.Release(ctx, req)
-		return c.orderOutcome(ctx, s, o.benefit, res, err)
+		return c.orderOutcome(ctx, s, o.benefitArgs, res, err)
 	})
 }
 
 type orderReclaim struct {
-	benefit   `embed:""`
-	moneyIn   `embed:""`
-	Operation string `help:"Operation id, such as the payment's: tells the reclaims of a reservation apart; the same one reclaims once." placeholder:"ID"`
-	traced    `embed:""`
-	tried     `embed:""`
+	benefitArgs     `embed:""`
+	amountFlags     `embed:""`
+	Operation       string `help:"Operation ID, such as the payment ID, that distinguishes a reservation's reclaims. Each ID reclaims once." placeholder:"ID"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderReclaim) Help() string {
-	return `For an order that was paid after all: takes what was released or has expired
-from the budget again, if it has that much. Without an amount that is all of it.
-What was committed before the rest went back stays as it is.
+	return `Use this for an order that was paid after its hold was released or expired. It takes the
+money from the budget again, if enough is available. The default is the full amount. Earlier
+commits are unaffected.
 
-The same command again does nothing and gives the first answer: give each of
-several reclaims its own --operation.
+Repeating the command has no effect and returns the original response, so give each reclaim
+its own --operation.
 
 Examples:
   coffer order reclaim o-1001 coupon:SPRING
   coffer order reclaim o-1001 coupon:SPRING --amount 4.00 --operation p-2`
 }
 
-// Run reclaims.
+// Run executes "coffer order reclaim".
 func (o *orderReclaim) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
-		amount, err := s.minorOf(ctx, o.benefit, o.moneyIn)
+		amount, err := s.minorOf(ctx, o.benefitArgs, o.amountFlags)
 		if err != nil {
 			return err
 		}
@@ -360,10 +361,10 @@ func (o *orderReclaim) Run(c *cli) error {
 			return c.preview(ctx, s, req)
 		}
 		res, err := s.Reclaim(ctx, req)
-		parts := several{"reclaim", "operation", o.Operation}
+		op := repeatableOp{"reclaim", "operation", o.Operation}
 		if o.given() {
-			parts.repeated(c, res)
+			op.warnIfReplayed(c, res)
 		}
-		return parts.conflict(c.orderOutcome(ctx, s, o.benefit, res, err))
+		return op.explainConflict(c.orderOutcome(ctx, s, o.benefitArgs, res, err))
 	})
 }

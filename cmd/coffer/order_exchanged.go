@@ -8,20 +8,19 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// exchanged refuses a reserve that somebody types with the order in the place of the
-// benefit, whose keys have the form coupon:SPRING: it would hold money for an order that
-// nobody pays. Any two names are legal, so programs are never refused: this looks at what
-// is typed on a terminal alone, and --as-given says that it is meant.
-func (o *orderReserve) exchanged(c *cli) error {
+// checkSwapped rejects a reserve whose order ID looks like a benefit key (coupon:SPRING) while its benefit key does
+// not, because it would hold money for an order that is never paid. Any names are valid, so the check runs only on a
+// terminal, and --as-given disables it.
+func (o *orderReserve) checkSwapped(c *cli) error {
 	if o.AsGiven || c.JSON || !terminal.Is(c.Out) || !strings.Contains(o.Order, ":") || strings.Contains(o.Benefit, ":") {
 		return nil
 	}
-	return usagef("order and benefit look exchanged, and nothing was reserved: %s has the form of a benefit key; try: %s; if it is meant, add --as-given",
-		o.Order, exchange(c.args, o.Order, o.Benefit))
+	return usagef("order and benefit look swapped, so nothing was reserved: %s has the form of a benefit key; try: %s; if this is intended, add --as-given",
+		o.Order, swapArgs(c.args, o.Order, o.Benefit))
 }
 
-// exchange gives a command line to type with two arguments in each other's place.
-func exchange(args []string, first, second string) string {
+// swapArgs returns the command line with the adjacent arguments first and second swapped.
+func swapArgs(args []string, first, second string) string {
 	args = slices.Clone(args)
 	for i := range len(args) - 1 {
 		if args[i] == first && args[i+1] == second {

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
 )
 
-// typed runs a command line with a terminal as its output.
+// typed runs a command line with a terminal as stdout.
 func typed(t *testing.T, args ...string) (code int, stderr string) {
 	t.Helper()
 	var errs bytes.Buffer
@@ -17,8 +17,8 @@ func typed(t *testing.T, args ...string) (code int, stderr string) {
 	return code, errs.String()
 }
 
-// Who types order and benefit in each other's place is told before money is held, and
-// how to say that it is meant. A program's command, legal as it is, is never refused.
+// On a terminal, swapped order and benefit arguments are rejected with a hint before any money is held. Scripts are
+// never rejected.
 func TestReserveWithOrderAndBenefitExchanged(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -40,7 +40,7 @@ func TestReserveWithOrderAndBenefitExchanged(t *testing.T) {
 		}
 	}
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "order", "get", "coupon:SPRING", "o-9", "--server", s.url)
-	must(t, reserve("coupon:SPRING", "o-9")...) // by a program
+	must(t, reserve("coupon:SPRING", "o-9")...) // not on a terminal
 	if code, errs := typed(t, reserve("coupon:SUMMER", "o-8", "--as-given")...); code != exitOK {
 		t.Errorf("as given: exit code %d: %s", code, errs)
 	}

@@ -13,7 +13,7 @@ func TestExchangedCommandLine(t *testing.T) {
 		},
 		{[]string{"order", "reserve", "coupon:SPRING", "--budget", "X", "o 9"}, "coffer order reserve 'o 9' coupon:SPRING, with the same flags"},
 	} {
-		if got := exchange(c.args, "coupon:SPRING", "o 9"); got != c.want {
+		if got := swapArgs(c.args, "coupon:SPRING", "o 9"); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}

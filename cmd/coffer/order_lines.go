@@ -10,10 +10,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// maxQuoteBytes bounds a quote's file.
+// maxQuoteBytes is the maximum size of a --quote file.
 const maxQuoteBytes = 1 << 20
 
-// readQuote reads the JSON form of a quote; nil without a file.
+// readQuote reads a JSON quote. It returns nil if file is empty.
 func readQuote(file string) (*cofferv1.Quote, error) {
 	if file == "" {
 		return nil, nil
@@ -27,13 +27,12 @@ func readQuote(file string) (*cofferv1.Quote, error) {
 	}
 	q := &cofferv1.Quote{}
 	if err := protojson.Unmarshal(raw, q); err != nil {
-		return nil, usagef("--quote %s is no quote: %v (its form is in \"coffer order reserve --help\")", file, err)
+		return nil, usagef("--quote %s is not a valid quote: %v (for the format, see \"coffer order reserve --help\")", file, err)
 	}
 	return q, nil
 }
 
-// allocationTable shows who paid what of a quoted benefit by line, and what was
-// refunded.
+// allocationTable prints the paid and refunded amounts of a quoted benefit, by line and funder.
 func (c *cli) allocationTable(r *cofferv1.Reservation) {
 	a, cur := r.GetAllocation(), r.GetCurrency()
 	name := "quote"
@@ -44,14 +43,14 @@ func (c *cli) allocationTable(r *cofferv1.Reservation) {
 	t := c.Table([]string{"line", "quantity", "refunded units", "funder", "weight", "paid", "refunded"}, "quantity", "refunded units", "weight", "paid", "refunded")
 	for _, l := range a.GetLines() {
 		for i, f := range l.GetFunders() {
-			line, quantity, back, weight := "", "", "", ""
+			line, quantity, refunded, weight := "", "", "", ""
 			if i == 0 {
-				line, quantity, back = l.GetLineId(), fmt.Sprint(l.GetQuantity()), fmt.Sprint(l.GetRefundedQuantity())
+				line, quantity, refunded = l.GetLineId(), fmt.Sprint(l.GetQuantity()), fmt.Sprint(l.GetRefundedQuantity())
 			}
 			if f.GetFunderId() != "" {
 				weight = fmt.Sprint(f.GetWeight())
 			}
-			t.Row(line, quantity, back, f.GetFunderId(), weight, terminal.Major(f.GetPaidMinor(), cur), terminal.Major(f.GetRefundedMinor(), cur))
+			t.Row(line, quantity, refunded, f.GetFunderId(), weight, terminal.Major(f.GetPaidMinor(), cur), terminal.Major(f.GetRefundedMinor(), cur))
 		}
 	}
 	t.Print()

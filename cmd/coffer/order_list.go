@@ -13,19 +13,19 @@ import (
 )
 
 type orderList struct {
-	Budget    string            `arg:"" optional:"" help:"Name of the budget or wallet: KEY or FUNDER/KEY. It may be left out with --attribute."`
-	Attribute map[string]string `help:"Only those that were reserved with it, such as customer=c-17; several may be given." placeholder:"NAME=VALUE" mapsep:"none"`
-	State     string            `help:"Only those in this state: ${enum}." enum:"any,reserved,committed,partly_reversed,reversed,released,expired" default:"any"`
-	OlderThan time.Duration     `help:"Only those that were reserved longer ago." placeholder:"10m" range:"more than 0s"`
-	NewerThan time.Duration     `help:"Only those that were reserved no longer ago." placeholder:"1h" range:"more than 0s"`
-	Newest    bool              `help:"The newest first, in place of the oldest."`
-	paged     `embed:""`
+	Budget    string            `arg:"" optional:"" help:"Name of the budget or wallet: KEY or FUNDER/KEY. Optional with --attribute."`
+	Attribute map[string]string `help:"Only orders reserved with this attribute, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+	State     string            `help:"Only orders in this state: ${enum}." enum:"any,reserved,committed,partly_reversed,reversed,released,expired" default:"any"`
+	OlderThan time.Duration     `help:"Only orders reserved more than this long ago." placeholder:"10m" range:"more than 0s"`
+	NewerThan time.Duration     `help:"Only orders reserved within this period." placeholder:"1h" range:"more than 0s"`
+	Newest    bool              `help:"List the newest orders first instead of the oldest."`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderList) Help() string {
-	return `Lists what a budget holds, has spent and has got back, as it is now. What changed
-in the last two seconds may be missing.
+	return `Lists a budget's reservations in their current state. Changes from the last two seconds may
+be missing.
 
 Examples:
   coffer order list SPRING --newest
@@ -33,15 +33,15 @@ Examples:
   coffer order list --attribute customer=c-17`
 }
 
-// Check asks whose orders to list.
+// Check requires a budget or --attribute.
 func (o *orderList) Check(map[string]bool) error {
 	if o.Budget == "" && len(o.Attribute) == 0 {
-		return errors.New("whose orders? Name a budget or wallet, or give --attribute, such as --attribute customer=c-17")
+		return errors.New("name a budget or wallet, or give --attribute, such as --attribute customer=c-17")
 	}
 	return nil
 }
 
-// Run lists orders.
+// Run executes "coffer order list".
 func (o *orderList) Run(c *cli) error {
 	req := &cofferv1.ListReservationsRequest{
 		Budget: o.Budget, State: cofferv1.ReservationState(cofferv1.ReservationState_value["RESERVATION_STATE_"+strings.ToUpper(o.State)]),
@@ -62,19 +62,19 @@ func (o *orderList) Run(c *cli) error {
 			return c.PrintMessage(res)
 		}
 		if res.Incomplete {
-			c.Printf("the lists are being made, older orders are still missing\n\n")
+			c.Printf("the index is still being built; older orders are missing\n\n")
 		}
-		c.found(res.Reservations, res.Jobs)
+		c.printMatches(res.Reservations, res.Jobs)
 		if res.ArchiveOmitted {
 			c.Printf("archived orders are not listed\n")
 		}
-		c.more(res.NextPageToken)
+		c.printNextPage(res.NextPageToken)
 		return nil
 	})
 }
 
-// found prints reservations of orders and jobs.
-func (c *cli) found(orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
+// printMatches prints the reservations and charges that a search returned.
+func (c *cli) printMatches(orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
 	if len(orders)+len(jobs) == 0 {
 		c.Printf("nothing was found\n")
 	}
@@ -82,7 +82,7 @@ func (c *cli) found(orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
 		t := c.Table([]string{"order", "benefit", "attempt", "budget", "state", "amount", "held", "committed", "reversed", "currency", "created"},
 			"attempt", "amount", "held", "committed", "reversed")
 		for _, r := range orders {
-			amount := amounts(r.GetState(), r.GetCurrency())
+			amount := amountFormatter(r.GetState(), r.GetCurrency())
 			t.Row(r.GetOrderId(), r.GetBenefitKey(), r.GetAttempt(), r.GetBudget(), stateName(r.GetState()), amount(r.GetAmountMinor()), amount(r.GetHeldMinor()),
 				amount(r.GetCommittedMinor()), amount(r.GetReversedMinor()), r.GetCurrency(), terminal.Clock(r.GetCreateTime()))
 		}
@@ -94,21 +94,21 @@ func (c *cli) found(orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
 }
 
 type orderFind struct {
-	ID    string `arg:"" help:"An order's or job's id, or that of a payment, refund or operation, or a correlation id."`
-	paged `embed:""`
+	ID        string `arg:"" help:"Order, job, payment, refund, operation or correlation ID."`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderFind) Help() string {
-	return `Finds orders and jobs by any id that belongs to them, also by that of a command which
-was repeated or refused. coffer order explain tells the rest.
+	return `Finds orders and jobs by any related ID, including the IDs of duplicate and rejected
+commands. Use "coffer order explain" for details.
 
 Examples:
   coffer order find r-1
   coffer order find 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01`
 }
 
-// Run finds orders.
+// Run executes "coffer order find".
 func (o *orderFind) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.FindReservations(ctx, &cofferv1.FindReservationsRequest{Id: o.ID, PageSize: o.Rows, PageToken: o.Page})
@@ -120,7 +120,7 @@ func (o *orderFind) Run(c *cli) error {
 		}
 		nothing := len(res.Reservations)+len(res.Jobs) == 0
 		if !nothing || len(res.RefusedOrderIds) == 0 {
-			c.found(res.Reservations, res.Jobs)
+			c.printMatches(res.Reservations, res.Jobs)
 		}
 		if nothing && strings.Contains(o.ID, "=") {
 			c.Printf("if %s is an attribute: coffer order list --attribute %s\n", o.ID, o.ID)
@@ -129,9 +129,9 @@ func (o *orderFind) Run(c *cli) error {
 			c.Printf("archived orders were searched only by order id and payment id\n")
 		}
 		for _, order := range res.RefusedOrderIds {
-			c.Printf("a command on %s was refused: coffer order explain %s tells why\n", order, order)
+			c.Printf("a command on %s was refused: coffer order explain %s shows why\n", order, order)
 		}
-		c.more(res.NextPageToken)
+		c.printNextPage(res.NextPageToken)
 		return nil
 	})
 }

@@ -9,15 +9,15 @@ import (
 )
 
 type orderGet struct {
-	Order   string `arg:"" help:"Order id."`
-	Benefit string `arg:"" help:"Benefit key."`
-	watched `embed:""`
+	Order     string `arg:"" help:"Order ID."`
+	Benefit   string `arg:"" help:"Benefit key."`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderGet) Help() string { return "Example:\n  coffer order get o-1001 coupon:SPRING" }
 
-// Run shows a reservation.
+// Run executes "coffer order get".
 func (o *orderGet) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.GetReservation(ctx, o.Order, o.Benefit)
@@ -43,7 +43,7 @@ func (c *cli) reservationTable(list []*cofferv1.Reservation) {
 				expires += " (overdue)"
 			}
 		}
-		amount := amounts(r.GetState(), cur)
+		amount := amountFormatter(r.GetState(), cur)
 		t.Row(r.GetBenefitKey(), r.GetAttempt(), r.GetBudget(), bucket, stateName(r.GetState()),
 			amount(r.GetAmountMinor()), amount(r.GetHeldMinor()), amount(r.GetCommittedMinor()),
 			amount(r.GetReversedMinor()), cur, terminal.Clock(r.GetCreateTime()), expires, len(r.GetReceipts()))
@@ -57,16 +57,16 @@ func (c *cli) reservationTable(list []*cofferv1.Reservation) {
 }
 
 type orderExplain struct {
-	Order   string `arg:"" help:"Order id."`
-	Benefit string `help:"Only this benefit." placeholder:"KEY"`
-	watched `embed:""`
+	Order     string `arg:"" help:"Order ID."`
+	Benefit   string `help:"Only this benefit." placeholder:"KEY"`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderExplain) Help() string {
-	return `Shows what took effect, and which commands were sent again or refused: why, how often
-and with which correlation ids. Those of the last seconds may be missing. Without a benefit it
-also tells of the order's payments.
+	return `Shows the commands that took effect, and the duplicate and rejected ones with their reasons,
+counts and correlation IDs. Those from the last few seconds may be missing. Without
+--benefit, it also shows the order's payments.
 
 Example:
   coffer order explain o-1001`
@@ -82,23 +82,23 @@ func (o *orderExplain) Run(c *cli) error {
 		if c.JSON {
 			return c.PrintMessage(res)
 		}
-		c.explanation(res)
+		c.printExplanation(res)
 		return nil
 	})
 }
 
-// explanation prints an order and what happened to it.
-func (c *cli) explanation(res *cofferv1.ExplainOrderResponse) {
+// printExplanation prints an order's reservations and timeline.
+func (c *cli) printExplanation(res *cofferv1.ExplainOrderResponse) {
 	c.Printf("order %s\n\n", res.OrderId)
 	if len(res.Reservations) > 0 {
 		c.reservationTable(res.Reservations)
 		c.Printf("\n")
 	}
-	c.timeline(res.Timeline)
+	c.printTimeline(res.Timeline)
 }
 
-// timeline prints what happened to an order.
-func (c *cli) timeline(events []*cofferv1.TimelineEvent) {
+// printTimeline prints an order's timeline as a table.
+func (c *cli) printTimeline(events []*cofferv1.TimelineEvent) {
 	t := c.Table([]string{"time", "benefit", "attempt", "what happened", "entry"}, "attempt", "entry")
 	for _, e := range events {
 		entry := ""
@@ -110,5 +110,5 @@ func (c *cli) timeline(events []*cofferv1.TimelineEvent) {
 	t.Print()
 }
 
-// entryName names an entry within its budget: bucket and sequence number.
+// entryName formats an entry's position in its budget as BUCKET/SEQ.
 func entryName(bucket uint32, seq uint64) string { return fmt.Sprintf("%d/%d", bucket, seq) }

@@ -11,25 +11,25 @@ import (
 )
 
 type orderReverse struct {
-	benefit  `embed:""`
-	Refund   string `help:"Refund id: the same one refunds once." required:"" placeholder:"ID"`
-	moneyIn  `embed:""`
-	All      bool     `help:"Refund all that is committed and not yet refunded." xor:"amount"`
-	Line     []string `help:"Order line of the quote to refund; may be given several times." placeholder:"LINE" sep:"none"`
-	Quantity []int64  `help:"Units of the line (default: 1), one for each --line." placeholder:"N" range:"1 to 1000000000"`
-	traced   `embed:""`
-	tried    `embed:""`
+	benefitArgs     `embed:""`
+	Refund          string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
+	amountFlags     `embed:""`
+	All             bool     `help:"Refund all that is committed and not yet refunded." xor:"amount"`
+	Line            []string `help:"Order line of the quote to refund; repeatable." placeholder:"LINE" sep:"none"`
+	Quantity        []int64  `help:"Units of the line (default: 1), one for each --line." placeholder:"N" range:"1 to 1000000000"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderReverse) Help() string {
-	return `A refund needs an amount, or --all. With --all the reservation is read first,
-and what is committed and not yet refunded then is the amount; a refund id that
-was used before keeps its amount. A refund that comes in between makes --all be
-refused or leave a rest, never refund too much.
+	return `A refund requires an amount or --all. With --all, the command reads the reservation and
+refunds the committed amount that is not yet refunded; a refund ID that was already used
+keeps its original amount. A concurrent refund may cause --all to be rejected or to leave a
+remainder, but never to refund too much.
 
-A benefit that was reserved with a quote can be refunded by order line: what was
-paid on the units that come back.
+A benefit that was reserved with a quote can be refunded by order line, for the amount paid
+on the returned units.
 
 Examples:
   coffer order refund o-1001 coupon:SPRING --refund r-1 --amount 3.00
@@ -37,7 +37,7 @@ Examples:
   coffer order refund o-1002 coupon:SPRING --refund r-3 --line A --quantity 2`
 }
 
-// Check asks for one way to say how much.
+// Check requires either an amount or order lines, but not both.
 func (o *orderReverse) Check(given map[string]bool) error {
 	lines, amount := given["line"] || given["quantity"], given["amount"] || given["minor"] || given["all"]
 	switch {
@@ -51,7 +51,7 @@ func (o *orderReverse) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run refunds.
+// Run executes "coffer order refund".
 func (o *orderReverse) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) (err error) {
 		lines, amount := o.lines(), int64(0)
@@ -67,11 +67,11 @@ func (o *orderReverse) Run(c *cli) error {
 			return c.preview(ctx, s, req)
 		}
 		res, err := s.Reverse(ctx, req)
-		return c.orderOutcome(ctx, s, o.benefit, res, err)
+		return c.orderOutcome(ctx, s, o.benefitArgs, res, err)
 	})
 }
 
-// lines are the order lines to refund.
+// lines returns the order lines to refund.
 func (o *orderReverse) lines() (out []*cofferv1.RefundLine) {
 	for i, l := range o.Line {
 		n := int64(1)
@@ -83,21 +83,21 @@ func (o *orderReverse) lines() (out []*cofferv1.RefundLine) {
 	return out
 }
 
-// amount is what to refund.
+// amount returns the amount to refund, in minor units.
 func (o *orderReverse) amount(ctx context.Context, s *server) (int64, error) {
 	if !o.All {
-		return s.minorOf(ctx, o.benefit, o.moneyIn)
+		return s.minorOf(ctx, o.benefitArgs, o.amountFlags)
 	}
-	a, err := s.attempt(ctx, o.benefit)
+	a, err := s.attempt(ctx, o.benefitArgs)
 	if err != nil {
-		return 0, s.unsent(o.reservation(), err)
+		return 0, s.explainUnsent(o.reservation(), err)
 	}
 	if a == nil {
-		return 0, o.absent()
+		return 0, o.errNoAttempt()
 	}
 	for _, r := range a.GetReceipts() {
 		if r.GetOperation() == cofferv1.Operation_OPERATION_REVERSE && r.GetId() == o.Refund && r.GetOutcome().GetAmountMinor() > 0 {
-			return r.GetOutcome().GetAmountMinor(), nil // the same refund again
+			return r.GetOutcome().GetAmountMinor(), nil // a retry must send the original amount
 		}
 	}
 	left := a.GetCommittedMinor() - a.GetReversedMinor()
@@ -109,22 +109,22 @@ func (o *orderReverse) amount(ctx context.Context, s *server) (int64, error) {
 }
 
 type orderReinstate struct {
-	benefit `embed:""`
-	Refund  string `help:"Id of the refund that was cancelled." required:"" placeholder:"ID"`
-	traced  `embed:""`
-	tried   `embed:""`
+	benefitArgs     `embed:""`
+	Refund          string `help:"ID of the refund that was cancelled." required:"" placeholder:"ID"`
+	correlationFlag `embed:""`
+	dryRunFlag      `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderReinstate) Help() string {
-	return `The refund did not happen after all: what it gave back to the budget is spent
-again, if the budget has it. A refund can be undone once.
+	return `Use this when a refund did not go through. The refunded amount is spent again, if the budget
+has enough available. A refund can be undone only once.
 
 Example:
   coffer order reinstate o-1001 coupon:SPRING --refund r-1`
 }
 
-// Run undoes a refund.
+// Run executes "coffer order reinstate".
 func (o *orderReinstate) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.ReinstateRequest{
@@ -134,27 +134,27 @@ func (o *orderReinstate) Run(c *cli) error {
 			return c.preview(ctx, s, req)
 		}
 		res, err := s.Reinstate(ctx, req)
-		return c.orderOutcome(ctx, s, o.benefit, res, err)
+		return c.orderOutcome(ctx, s, o.benefitArgs, res, err)
 	})
 }
 
 type orderResolve struct {
-	benefit `embed:""`
-	Op      string `help:"Command whose answer was lost: reserve, commit, extend, release, reclaim, refund (or reverse) or reinstate." required:"" enum:"reserve,commit,extend,release,reclaim,refund,reverse,reinstate" placeholder:"OP"`
-	ID      string `help:"Its payment, refund or operation id, if it had one; a refund and a reinstate always have one." name:"id" placeholder:"ID"`
-	Budget  string `help:"Its budget; saves the server a read." placeholder:"BUDGET"`
+	benefitArgs `embed:""`
+	Op          string `help:"Command whose response was lost: reserve, commit, extend, release, reclaim, refund (or reverse) or reinstate." required:"" enum:"reserve,commit,extend,release,reclaim,refund,reverse,reinstate" placeholder:"OP"`
+	ID          string `help:"Payment, refund or operation ID of the command, if it had one; required for refund and reinstate." name:"id" placeholder:"ID"`
+	Budget      string `help:"Budget of the command; saves the server a lookup." placeholder:"BUDGET"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (orderResolve) Help() string {
-	return `Gives the command's outcome. If it did not happen, resolve makes sure that it
-never will: only then is "it did not happen" true.
+	return `Returns the command's outcome. If the command has not taken effect, resolve guarantees that
+it never will. Only then is it safe to treat the command as failed.
 
 Example:
   coffer order resolve o-1001 coupon:SPRING --op reserve`
 }
 
-// Check asks for the id of what always has one.
+// Check requires --id for operations that always have one.
 func (o *orderResolve) Check(given map[string]bool) error {
 	if slices.Contains([]string{"refund", "reverse", "reinstate"}, o.Op) && !given["id"] {
 		return fmt.Errorf("--op %s needs --id, the id of the refund", o.Op)
@@ -162,10 +162,10 @@ func (o *orderResolve) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run resolves.
+// Run executes "coffer order resolve".
 func (o *orderResolve) Run(c *cli) error {
 	op := enumName(o.Op)
-	if op == "REFUND" { // of a job, to the API
+	if op == "REFUND" { // in the API, REFUND applies only to jobs
 		op = "REVERSE"
 	}
 	return c.withServer(func(ctx context.Context, s *server) error {
@@ -184,7 +184,7 @@ func (o *orderResolve) Run(c *cli) error {
 			c.Printf("void: the %s did not happen and never will\n", o.Op)
 		case cofferv1.Resolution_RESOLUTION_REJECTED:
 			d := res.GetRejection()
-			c.Printf("refused: the %s was answered with %s: %s\n", o.Op, d.GetReason(), terminal.RefusalInMajor(d))
+			c.Printf("refused: the %s failed with %s: %s\n", o.Op, d.GetReason(), terminal.RefusalInMajor(d))
 		default:
 			c.Printf("applied: the %s took effect\n\n", o.Op)
 			c.outcomeTable(ctx, s, res.Outcome)

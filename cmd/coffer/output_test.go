@@ -9,8 +9,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// tidy checks what every table must be: no spaces at line ends, and with one
-// row not wider than a screen.
+// tidy checks that a table has no trailing spaces and that a one-row table fits on a screen.
 func tidy(t *testing.T, out string) {
 	t.Helper()
 	for line := range strings.Lines(out) {
@@ -24,7 +23,7 @@ func tidy(t *testing.T, out string) {
 func TestBudgetOutput(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	const again = "done before; this is the first answer, the budget may have changed since (coffer budget get SPRING)"
+	const again = "already done; this is the original response, the budget may have changed since (coffer budget get SPRING)"
 	create := []string{"budget", "create", "SPRING", "--currency", "BRL", "--over-percent", "10", "--over-amount", "5.00", "--max-lifetime", "36h", "--reversal-sink", "POOL"}
 	s.cli(t, "budget", "create", "POOL", "--currency", "BRL")
 	contains(t, s.cli(t, create...), "budget SPRING created\n\n", "0.00")
@@ -44,10 +43,10 @@ func TestBudgetOutput(t *testing.T) {
 		contains(t, s.cli(t, args...), again)
 	}
 	out = s.cli(t, "budget", "get", "SPRING")
-	contains(t, out, "over-commit 10 % or 5.00 BRL, the larger of both", "refunds once it is closed go to budget POOL", "longest life of a hold 1 day 12 hours")
+	contains(t, out, "over-commit 10 % or 5.00 BRL, whichever is larger", "refunds once it is closed go to budget POOL", "maximum hold lifetime 1 day 12 hours")
 	tidy(t, out)
 	contains(t, s.cli(t, "budget", "get", "POOL"), "over-commit none", "go to this budget", "7 days")
-	// In the words of people above, in minor units for programs.
+	// The message uses major units, but the suggested command uses minor units.
 	const short = "budget defund POOL --minor 12345"
 	fails(t, exitFailed, "amount 123.45 BRL ", append(strings.Fields(short), "--server", s.url)...)
 	fails(t, exitFailed, "(allowed: 0.00 BRL)", append(strings.Fields(short), "--server", s.url)...)
@@ -62,7 +61,7 @@ func TestReplayToCutoff(t *testing.T) {
 	if out := s.cli(t, "ledger", "replay", "B"); !strings.HasSuffix(out, "Z, a snapshot\nreplay: ok\n") {
 		t.Errorf("replay:\n%s", out)
 	}
-	// A time that is printed can be pasted.
+	// A printed timestamp is accepted as a flag value.
 	_, rest, _ := strings.Cut(s.cli(t, "ledger", "entries", "B"), " 20")
 	stamp, _, _ := strings.Cut("20"+rest, " ")
 	out := s.cli(t, "ledger", "replay", "B", "--cutoff", stamp)
@@ -76,12 +75,12 @@ func TestOrderOutput(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00")
-	// The ids of the README, and time, make a row wider than a screen.
+	// The README's IDs plus a timestamp make the row wider than a screen.
 	out := s.cli(t, "order", "reserve", "o-1001", "coupon:SPRING", "--budget", "SPRING", "--amount", "12.50")
 	contains(t, out, "expires", "Z\n", " entry      0/3\n")
 	tidy(t, out)
 	out = s.cli(t, "order", "resolve", "o-1001", "coupon:SPRING", "--op", "reserve")
-	if contains(t, out, "applied: the reserve took effect"); strings.Contains(out, "done before") {
+	if contains(t, out, "applied: the reserve took effect"); strings.Contains(out, "already done") {
 		t.Errorf("resolve speaks with two voices:\n%s", out)
 	}
 	for _, out := range []string{
@@ -111,7 +110,7 @@ func TestReverseAll(t *testing.T) {
 	at := func(args ...string) []string { return append(append(reverse, args...), "--server", s.url) }
 	fails(t, exitFailed, "nothing to refund", at("r-1", "--all")...)
 	for _, amount := range []string{"--all", "--amount=1"} {
-		fails(t, exitFailed, "coffer: order o has no attempt 2 of benefit b; those that there are: coffer order get o b\n", at("r-1", "--attempt", "2", amount)...)
+		fails(t, exitFailed, "coffer: order o has no attempt 2 of benefit b; list its attempts with: coffer order get o b\n", at("r-1", "--attempt", "2", amount)...)
 	}
 	s.cli(t, "order", "release", "gone", "b")
 	fails(t, exitFailed, "attempt 1 of benefit b of order gone is CANCELLED and has no currency; give the amount with --minor", "order", "commit", "gone", "b", "--amount", "1", "--server", s.url)
@@ -124,11 +123,11 @@ func TestReverseAll(t *testing.T) {
 	fails(t, exitFailed, "amount_minor 2000 is above", at("r-1", "--minor", "2000", "--json")...)
 	must(t, at("r-1", "--amount", "2.50")...)
 	contains(t, must(t, at("r-2", "--all")...), "REVERSED", "10.00", "12.50")
-	contains(t, must(t, at("r-2", "--all")...), "done before", "10.00")
+	contains(t, must(t, at("r-2", "--all")...), "already done", "10.00")
 	fails(t, exitFailed, "committed 12.50 BRL, refunded 12.50 BRL", at("r-3", "--all")...)
 }
 
-// What a check proves is said where it failed, and everywhere if asked for.
+// A check's invariant is printed if the check failed or --verbose is set.
 func TestAuditTable(t *testing.T) {
 	r := &cofferv1.AuditReport{Checks: []*cofferv1.AuditCheck{
 		{Name: "good", Statement: "all is well", Checked: 3}, {Name: "bad", Statement: "nothing is lost", Checked: 2, Problems: 1, Examples: []string{"row 7"}},

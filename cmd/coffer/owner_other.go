@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// keepOwner does nothing where files have no owner to keep.
+// keepOwner is a no-op on systems without Unix file ownership.
 func keepOwner(*os.File, fs.FileInfo) error { return nil }

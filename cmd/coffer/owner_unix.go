@@ -8,15 +8,15 @@ import (
 	"syscall"
 )
 
-// keepOwner gives f the owner and the group of the file that it will replace.
-func keepOwner(f *os.File, was fs.FileInfo) error {
-	now, err := f.Stat()
+// keepOwner gives f the owner and group of prev, the file that it will replace.
+func keepOwner(f *os.File, prev fs.FileInfo) error {
+	current, err := f.Stat()
 	if err != nil {
 		return err
 	}
-	want, ok := was.Sys().(*syscall.Stat_t)
-	have, also := now.Sys().(*syscall.Stat_t)
-	if !ok || !also || (want.Uid == have.Uid && want.Gid == have.Gid) {
+	want, ok := prev.Sys().(*syscall.Stat_t)
+	have, haveOK := current.Sys().(*syscall.Stat_t)
+	if !ok || !haveOK || (want.Uid == have.Uid && want.Gid == have.Gid) {
 		return nil
 	}
 	return f.Chown(int(want.Uid), int(want.Gid))

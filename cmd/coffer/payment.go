@@ -14,48 +14,48 @@ import (
 )
 
 type paymentCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Start   paymentStart   `cmd:"" help:"Tell of a payment before it is sent to its channel."`
-	Report  paymentReport  `cmd:"" help:"Tell what was heard of a payment, or that its answer was lost."`
-	Refund  paymentRefund  `cmd:"" help:"Tell of a refund before it is sent to its channel, or of a chargeback."`
-	Settle  paymentSettle  `cmd:"" help:"Say what became of a payment after looking into it: the word of a person."`
-	Get     paymentGet     `cmd:"" help:"Show a payment: what was said of it, what its customer is told, when its channel is asked."`
+	Start   paymentStart   `cmd:"" help:"Register a payment before sending it to its channel."`
+	Report  paymentReport  `cmd:"" help:"Report a channel's result for a payment, or a lost response."`
+	Refund  paymentRefund  `cmd:"" help:"Register a refund before sending it to its channel, or a chargeback."`
+	Settle  paymentSettle  `cmd:"" help:"Set a payment's outcome after manual review."`
+	Get     paymentGet     `cmd:"" help:"Show a payment, its reports, its customer-facing status and its next query."`
 	List    paymentList    `cmd:"" help:"List payments of an order, or in a state."`
-	Channel paymentChannel `cmd:"" help:"What payment channels can, and how they are asked."`
+	Channel paymentChannel `cmd:"" help:"Configure payment channels and how they are queried."`
 }
 
-// paymentName names a payment.
+// paymentName is the argument that identifies a payment.
 type paymentName struct {
-	Payment string `arg:"" help:"Payment id: the merchant's own reference."`
+	Payment string `arg:"" help:"Payment ID: the merchant's own reference."`
 }
 
 type paymentStart struct {
-	paymentName `embed:""`
-	Order       string `help:"Order that it pays." required:"" placeholder:"ID"`
-	price       `embed:""`
-	Currency    string `help:"Currency of the payment." required:"" placeholder:"BRL"`
-	Channel     string `help:"Channel that the money takes." required:"" placeholder:"NAME"`
-	Attempt     uint32 `help:"Above 1, selects that attempt of the benefits that have it. Usually not required." default:"1" range:"1 to 16"`
-	Part        string `help:"Name of the part that it pays, such as card." placeholder:"NAME"`
-	Parts       uint32 `help:"In how many parts the order is paid." default:"1" range:"1 to 16"`
-	Supersedes  string `help:"Earlier payment of the same part whose outcome is not known." placeholder:"ID"`
-	NotSent     bool   `help:"It is not sent yet: the customer has to act first."`
-	traced      `embed:""`
+	paymentName     `embed:""`
+	Order           string `help:"Order that the payment is for." required:"" placeholder:"ID"`
+	requiredAmount  `embed:""`
+	Currency        string `help:"Currency of the payment." required:"" placeholder:"BRL"`
+	Channel         string `help:"Payment channel." required:"" placeholder:"NAME"`
+	Attempt         uint32 `help:"If above 1, use this attempt for the benefits that have it. Rarely required." default:"1" range:"1 to 16"`
+	Part            string `help:"Name of this part of a split payment, such as card." placeholder:"NAME"`
+	Parts           uint32 `help:"Number of parts in which the order is paid." default:"1" range:"1 to 16"`
+	Supersedes      string `help:"Earlier payment of the same part whose outcome is not known." placeholder:"ID"`
+	NotSent         bool   `help:"The payment has not been sent yet because it requires customer action."`
+	correlationFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (paymentStart) Help() string {
-	return `Coffer charges nobody: it keeps the truth about a payment until somebody who knows has
-spoken. Start it before it is sent. If nobody says what became of it, it is UNKNOWN, its
-channel is asked, and the benefits of the order stay held.
+	return `Coffer does not charge anyone; it tracks a payment until the outcome is known. Register the
+payment before sending it. If no result is reported, the payment becomes UNKNOWN, Coffer
+queries its channel, and the order's benefits stay held.
 
 Examples:
   coffer payment start p-1 --order o-1 --amount 99.90 --currency BRL --channel acme
   coffer payment start p-2 --order o-2 --amount 60.00 --currency BRL --channel acme --part card --parts 2`
 }
 
-// Run starts.
+// Run executes "coffer payment start".
 func (p *paymentStart) Run(c *cli) error {
 	amount, err := p.minor(p.Currency)
 	if err != nil {
@@ -70,18 +70,18 @@ func (p *paymentStart) Run(c *cli) error {
 	if err != nil {
 		return err
 	}
-	return c.payment(res, res.GetPayment(), res.GetReplayed())
+	return c.printPayment(res, res.GetPayment(), res.GetReplayed())
 }
 
-// payment prints one payment; answer is the message that it came in.
-func (c *cli) payment(answer proto.Message, p *cofferv1.Payment, replayed bool) error {
+// printPayment prints a payment. resp is the response to print with --json.
+func (c *cli) printPayment(resp proto.Message, p *cofferv1.Payment, replayed bool) error {
 	if c.JSON {
-		return c.PrintMessage(answer)
+		return c.PrintMessage(resp)
 	}
 	if replayed {
-		c.Printf("done before; this is the payment now\n\n")
+		c.Printf("already done; showing the current payment\n\n")
 	}
-	if p.GetOrderId() != "" { // otherwise it is not registered yet
+	if p.GetOrderId() != "" { // empty until the payment is registered
 		c.paymentTable([]*cofferv1.Payment{p})
 	}
 	return nil
@@ -90,7 +90,7 @@ func (c *cli) payment(answer proto.Message, p *cofferv1.Payment, replayed bool) 
 func paymentState(s cofferv1.PaymentState) string { return terminal.Enum(s, "PAYMENT_STATE_") }
 
 func (c *cli) paymentTable(all []*cofferv1.Payment) {
-	t := c.Table([]string{"payment", "order", "part", "state", "amount", "left", "currency", "channel", "reference", "started", "asked next"}, "amount", "left")
+	t := c.Table([]string{"payment", "order", "part", "state", "amount", "left", "currency", "channel", "reference", "started", "next query"}, "amount", "left")
 	for _, p := range all {
 		left := ""
 		if p.GetRestMinor() > 0 && p.GetRestMinor() < p.GetAmountMinor() {
@@ -102,25 +102,26 @@ func (c *cli) paymentTable(all []*cofferv1.Payment) {
 	t.Print()
 }
 
-// heard is what was said of a payment, or of a refund.
-type heard struct {
+// reportTarget identifies the payment or refund that a result applies to.
+type reportTarget struct {
 	paymentName `embed:""`
-	Refund      string `help:"It is about this refund." placeholder:"ID"`
+	Refund      string `help:"Apply the result to this refund instead of the payment." placeholder:"ID"`
 }
 
 type paymentReport struct {
-	heard     `embed:""`
-	Result    string `help:"What was heard: accepted, succeeded, failed, unknown, not-found, nothing or closed." enum:"accepted,succeeded,failed,unknown,not-found,nothing,closed" required:"" placeholder:"RESULT"`
-	Reference string `help:"The channel's own reference." placeholder:"ID"`
-	Code      string `help:"The channel's reason, such as TIMEOUT." placeholder:"CODE"`
-	Message   string `help:"What it said in words." placeholder:"TEXT"`
-	Minor     int64  `help:"What was paid, in minor units, where it was said." placeholder:"1234" range:"0 to 9223372036854775807"`
+	reportTarget `embed:""`
+	Result       string `help:"Result: accepted, succeeded, failed, unknown, not-found, nothing or closed." enum:"accepted,succeeded,failed,unknown,not-found,nothing,closed" required:"" placeholder:"RESULT"`
+	Reference    string `help:"The channel's own reference." placeholder:"ID"`
+	Code         string `help:"The channel's reason, such as TIMEOUT." placeholder:"CODE"`
+	Message      string `help:"The channel's message." placeholder:"TEXT"`
+	Minor        int64  `help:"Amount paid, in minor units, if the channel reported it." placeholder:"1234" range:"0 to 9223372036854775807"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (paymentReport) Help() string {
-	return `A report may come twice, late and in any order. What does not fit the state is kept and
-shown, and changes nothing; what contradicts it opens a case (coffer case list).
+	return `Reports may be duplicated, late or out of order. A report that does not apply to the current
+state is recorded but changes nothing. A report that contradicts the state opens a case
+(coffer case list).
 
 Examples:
   coffer payment report p-1 --result unknown --code TIMEOUT
@@ -128,7 +129,7 @@ Examples:
   coffer payment report p-1 --refund r-1 --result succeeded`
 }
 
-// Run reports.
+// Run executes "coffer payment report".
 func (p *paymentReport) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ReportPaymentResponse, error) {
 		return s.ReportPayment(ctx, &cofferv1.ReportPaymentRequest{
@@ -138,61 +139,61 @@ func (p *paymentReport) Run(c *cli) error {
 	if err != nil {
 		return err
 	}
-	if said := standings[res.GetStanding()]; said != "" && !c.JSON {
-		c.Printf("%s\n\n", said)
+	if msg := standingText[res.GetStanding()]; msg != "" && !c.JSON {
+		c.Printf("%s\n\n", msg)
 	}
-	return c.payment(res, res.GetPayment(), false)
+	return c.printPayment(res, res.GetPayment(), false)
 }
 
 func paymentResult(s string) cofferv1.PaymentResult {
 	return cofferv1.PaymentResult(cofferv1.PaymentResult_value["PAYMENT_RESULT_"+enumName(s)])
 }
 
-// standings say what became of a report that changed nothing.
-var standings = map[cofferv1.PaymentStanding]string{
-	cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES:   "that was known",
-	cofferv1.PaymentStanding_PAYMENT_STANDING_IDLE:     "kept; it says nothing about the money",
-	cofferv1.PaymentStanding_PAYMENT_STANDING_LATE:     "kept and not applied: it does not fit any more",
-	cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY: "kept and not applied: it contradicts what is known, and there is a case (coffer case list)",
+// standingText holds the message for each kind of report that changed nothing.
+var standingText = map[cofferv1.PaymentStanding]string{
+	cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES:   "already known",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_IDLE:     "recorded; it does not affect the outcome",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_LATE:     "recorded but not applied: it is out of date",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY: "recorded but not applied: it contradicts the known state, so a case is open (coffer case list)",
 	cofferv1.PaymentStanding_PAYMENT_STANDING_DEFERRED: "stored: it is applied once its payment or refund is registered, and is a case until then (coffer case list)",
 }
 
 type paymentRefund struct {
 	paymentName `embed:""`
-	Refund      string `help:"Refund id: the same one refunds once." required:"" placeholder:"ID"`
-	moneyIn     `embed:""`
-	Line        []string `help:"A benefit that goes back with it, as BENEFIT=AMOUNT: 3.00, or 300 in minor units; may be given again. Without one no benefit moves." sep:"none" placeholder:"BENEFIT=AMOUNT"`
-	Chargeback  bool     `help:"The channel has taken the money back already."`
+	Refund      string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
+	amountFlags `embed:""`
+	Line        []string `help:"Benefit to refund with the payment, as BENEFIT=AMOUNT (3.00, or 300 in minor units); repeatable. By default no benefit is refunded." sep:"none" placeholder:"BENEFIT=AMOUNT"`
+	Chargeback  bool     `help:"The channel has already taken the money back."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (paymentRefund) Help() string {
-	return `Without an amount it is all that is paid and not yet refunded. Tell its answer with
-coffer payment report --refund. While that is not known, the money cannot be refunded under
-another id.
+	return `The default amount is everything paid and not yet refunded. Report the result with "coffer
+payment report --refund". While the result is unknown, the same money cannot be refunded
+under another ID.
 
 Examples:
   coffer payment refund p-1 --refund r-1 --amount 30.00 --line coupon:SPRING=3.00
   coffer payment refund p-1 --refund dispute-9 --amount 30.00 --chargeback`
 }
 
-// Run refunds.
+// Run executes "coffer payment refund".
 func (p *paymentRefund) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		req := &cofferv1.RefundPaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Chargeback: p.Chargeback}
 		if p.given() || len(p.Line) > 0 {
-			now, err := s.GetPayment(ctx, p.Payment)
+			current, err := s.GetPayment(ctx, p.Payment)
 			switch unregistered := client.ReasonOf(err) == ledger.PaymentNotFound; {
 			case unregistered && p.Minor == nil:
-				return fmt.Errorf("%w; to store the refund until the payment is registered, give its amount with --minor", s.unsent("payment "+p.Payment, err))
+				return fmt.Errorf("%w; to store the refund until the payment is registered, give its amount with --minor", s.explainUnsent("payment "+p.Payment, err))
 			case err != nil && !unregistered:
-				return s.unsent("payment "+p.Payment, err)
+				return s.explainUnsent("payment "+p.Payment, err)
 			}
-			if req.AmountMinor, err = p.minor(now.GetPayment().GetCurrency()); err != nil {
+			if req.AmountMinor, err = p.minor(current.GetPayment().GetCurrency()); err != nil {
 				return err
 			}
-			s.known = now.GetPayment().GetCurrency()
-			if req.Lines, err = c.parseLines(p.Line, s.known); err != nil {
+			s.knownCurrency = current.GetPayment().GetCurrency()
+			if req.Lines, err = c.parseLines(p.Line, s.knownCurrency); err != nil {
 				return err
 			}
 		}
@@ -203,27 +204,28 @@ func (p *paymentRefund) Run(c *cli) error {
 		if res.GetDeferred() && !c.JSON {
 			c.Printf("stored: it is applied once the payment has succeeded, and is a case until then (coffer case list)\n\n")
 		}
-		return c.payment(res, res.GetPayment(), res.GetReplayed() && !res.GetDeferred())
+		return c.printPayment(res, res.GetPayment(), res.GetReplayed() && !res.GetDeferred())
 	})
 }
 
 type paymentSettle struct {
-	heard  `embed:""`
-	Result string `help:"What became of it: succeeded, failed or closed." enum:"succeeded,failed,closed" required:"" placeholder:"RESULT"`
-	Reason string `help:"How it was found out; it is kept with the payment." required:"" placeholder:"TEXT"`
+	reportTarget `embed:""`
+	Result       string `help:"Outcome: succeeded, failed or closed." enum:"succeeded,failed,closed" required:"" placeholder:"RESULT"`
+	Reason       string `help:"How the outcome was determined; stored with the payment." required:"" placeholder:"TEXT"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (paymentSettle) Help() string {
-	return `It ends what nobody else could tell, and the cases about it. A payment that had failed
-counts from then on if it succeeded; one that keeps its state is confirmed by it.
+	return `Sets the outcome of a payment that could not be resolved automatically, and closes its
+cases. Settling a failed payment as succeeded makes it count from then on. Settling a
+payment to its current state confirms that state.
 
 Examples:
   coffer payment settle p-1 --result succeeded --reason 'in the bank statement of 3 March'
   coffer payment settle p-2 --result failed --reason 'refunded by bank transfer, ticket 88'`
 }
 
-// Run settles.
+// Run executes "coffer payment settle".
 func (p *paymentSettle) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.SettlePaymentResponse, error) {
 		return s.SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Result: paymentResult(p.Result), Reason: p.Reason})
@@ -231,18 +233,18 @@ func (p *paymentSettle) Run(c *cli) error {
 	if err != nil {
 		return err
 	}
-	return c.payment(res, res.GetPayment(), false)
+	return c.printPayment(res, res.GetPayment(), false)
 }
 
 type paymentGet struct {
-	watched     `embed:""`
+	watchFlag   `embed:""`
 	paymentName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (paymentGet) Help() string { return "Example:\n  coffer payment get p-1" }
 
-// Run shows a payment.
+// Run executes "coffer payment get".
 func (p *paymentGet) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetPaymentResponse, error) {
 		return s.GetPayment(ctx, p.Payment)
@@ -252,7 +254,7 @@ func (p *paymentGet) Run(c *cli) error {
 	}
 	pay := res.GetPayment()
 	c.paymentTable([]*cofferv1.Payment{pay})
-	c.Printf("\nits customer is told: %s\n", strings.ToLower(strings.ReplaceAll(terminal.Enum(res.GetShown(), "SHOWN_STATE_"), "_", " ")))
+	c.Printf("\nstatus shown to the customer: %s\n", strings.ToLower(strings.ReplaceAll(terminal.Enum(res.GetShown(), "SHOWN_STATE_"), "_", " ")))
 	if res.GetMayBeRepeated() {
 		c.Printf("it may be sent again under the same id: the channel charges it once\n")
 	}
@@ -274,17 +276,17 @@ func (p *paymentGet) Run(c *cli) error {
 	}
 	if len(pay.GetReports()) > 0 {
 		c.Printf("\n")
-		t := c.Table([]string{"time", "by", "about", "said", "was", "times", "code", "message"}, "times")
+		t := c.Table([]string{"time", "source", "refund", "result", "effect", "times", "code", "message"}, "times")
 		for _, r := range pay.GetReports() {
 			t.Row(terminal.Clock(r.GetTime()), strings.ToLower(terminal.Enum(r.GetSource(), "PAYMENT_SOURCE_")), r.GetRefundId(), strings.ToLower(terminal.Enum(r.GetResult(), "PAYMENT_RESULT_")),
-				strings.ToLower(terminal.Enum(r.GetStanding(), "PAYMENT_STANDING_")), r.GetCount(), r.GetCode(), oneLine(r.GetMessage()))
+				strings.ToLower(terminal.Enum(r.GetStanding(), "PAYMENT_STANDING_")), r.GetCount(), r.GetCode(), truncateLine(r.GetMessage()))
 		}
 		t.Print()
 	}
 	return nil
 }
 
-// orPrint prints an answer in JSON, unless there is an error.
+// orPrint returns err if it is not nil, and otherwise prints m as JSON.
 func orPrint(c *cli, m proto.Message, err error) error {
 	if err != nil {
 		return err
@@ -292,27 +294,27 @@ func orPrint(c *cli, m proto.Message, err error) error {
 	return c.PrintMessage(m)
 }
 
-// adviceText says what became of payments like one.
+// adviceText summarizes the outcomes of similar payments.
 func adviceText(a *cofferv1.PaymentAdvice) string {
 	if a.GetCount() < 20 {
-		return fmt.Sprintf("too little is known of payments like it: %d ended so far", a.GetCount())
+		return fmt.Sprintf("too few similar payments for an estimate: %d ended so far", a.GetCount())
 	}
-	return fmt.Sprintf("of %d payments like it (%s), %.0f %% succeeded in the end; the rate is between %.0f and %.0f %%",
+	return fmt.Sprintf("of %d similar payments (%s), %.0f %% succeeded in the end; the rate is between %.0f and %.0f %%",
 		a.GetCount(), a.GetLike(), 100*a.GetRate(), 100*a.GetLow(), 100*a.GetHigh())
 }
 
 type paymentList struct {
-	Order string `help:"Payments of this order." placeholder:"ID"`
-	State string `help:"Only payments in this state: ${enum}." enum:"all,created,processing,unknown,succeeded,failed,closed,refunding,refund-unknown,refunded,revoked" default:"all" placeholder:"STATE"`
-	paged `embed:""`
+	Order     string `help:"Payments of this order." placeholder:"ID"`
+	State     string `help:"Only payments in this state: ${enum}." enum:"all,created,processing,unknown,succeeded,failed,closed,refunding,refund-unknown,refunded,revoked" default:"all" placeholder:"STATE"`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (paymentList) Help() string {
 	return "Examples:\n  coffer payment list --state unknown\n  coffer payment list --order o-1"
 }
 
-// Run lists.
+// Run executes "coffer payment list".
 func (p *paymentList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListPaymentsResponse, error) {
 		return s.ListPayments(ctx, &cofferv1.ListPaymentsRequest{
@@ -327,6 +329,6 @@ func (p *paymentList) Run(c *cli) error {
 	} else {
 		c.paymentTable(res.GetPayments())
 	}
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }

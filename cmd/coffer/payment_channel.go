@@ -15,40 +15,40 @@ import (
 )
 
 type paymentChannel struct {
-	Set    channelSet    `cmd:"" help:"Say what a channel can, and how it is asked."`
-	Get    channelGet    `cmd:"" help:"Show a channel, and how well its past could have been foretold."`
+	Set    channelSet    `cmd:"" help:"Configure a channel's capabilities and how it is queried."`
+	Get    channelGet    `cmd:"" help:"Show a channel and the accuracy of its outcome predictions."`
 	List   channelList   `cmd:"" help:"List the channels."`
-	Delete channelDelete `cmd:"" help:"Forget what was said of a channel: it has the defaults then."`
+	Delete channelDelete `cmd:"" help:"Delete a channel's configuration, restoring the defaults."`
 }
 
-// channelName names a channel.
+// channelName is the argument that identifies a payment channel.
 type channelName struct {
 	Channel string `arg:"" help:"Name of the channel."`
 }
 
 type channelSet struct {
 	channelName    `embed:""`
-	Idempotent     bool            `help:"A payment that is sent again under the same id is charged once."`
-	Statements     bool            `help:"It sends statements: an unknown payment that is in none of those which cover its time has failed."`
-	Ladder         []time.Duration `help:"When it is asked about a payment of which nobody has said anything; then every day (default: 30s,1m,5m,30m,4h)." placeholder:"30s,5m" range:"1s to 9600h"`
-	NotFoundWindow time.Duration   `help:"How long after a payment began \"not found\" says nothing yet (default: always)." placeholder:"24h" range:"0s to 9600h"`
-	NotPaidAfter   time.Duration   `help:"When customers are told that an unknown payment is not paid (default: never)." placeholder:"10m" range:"0s to 9600h"`
-	Within         time.Duration   `help:"How long after a payment began it is in the channel's statements at the latest." default:"168h" range:"1m to 9600h"`
-	TakeLate       bool            `help:"A payment that had failed and succeeds after all counts; otherwise it is a case."`
-	Paused         bool            `help:"It is in maintenance: it is asked nothing."`
-	URL            string          `help:"Endpoint that answers questions." name:"url" xor:"asked" placeholder:"URL"`
-	NewSecret      bool            `help:"Sign the questions with a new secret."`
-	Queue          string          `help:"Queue that gets the questions as jobs." xor:"asked" placeholder:"QUEUE"`
-	Rate           uint32          `help:"Questions in a second." default:"10" range:"1 to 1000"`
+	Idempotent     bool            `help:"The channel charges only once if a payment is resent with the same ID."`
+	Statements     bool            `help:"The channel provides statements. An unknown payment fails if it is missing from all statements that cover its booking window."`
+	Ladder         []time.Duration `help:"Schedule for querying a payment with no result; daily after the last step (default: 30s,1m,5m,30m,4h)." placeholder:"30s,5m" range:"1s to 9600h"`
+	NotFoundWindow time.Duration   `help:"How long after a payment starts a not-found result is inconclusive (default: always)." placeholder:"24h" range:"0s to 9600h"`
+	NotPaidAfter   time.Duration   `help:"How long until an unknown payment is shown to the customer as not paid (default: never)." placeholder:"10m" range:"0s to 9600h"`
+	Within         time.Duration   `help:"Maximum time from the start of a payment until it appears in the channel's statements." default:"168h" range:"1m to 9600h"`
+	TakeLate       bool            `help:"Accept a success reported after a failure, instead of opening a case."`
+	Paused         bool            `help:"Suspend queries, for example during channel maintenance."`
+	URL            string          `help:"Endpoint that receives payment queries." name:"url" xor:"asked" placeholder:"URL"`
+	NewSecret      bool            `help:"Sign queries with a new secret."`
+	Queue          string          `help:"Queue that receives payment queries as tasks." xor:"asked" placeholder:"QUEUE"`
+	Rate           uint32          `help:"Maximum queries per second." default:"10" range:"1 to 1000"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (channelSet) Help() string {
-	return `All that is not given has its default: what was said before is replaced.
+	return `Replaces the whole configuration: omitted flags revert to their defaults.
 
-Questions go to a URL of yours, as JSON that is signed like a webhook, or into a queue whose
-workers answer with coffer payment report. An error of the channel changes no payment. A new
-URL gets a new secret, which is shown once; it stays while the URL does.
+Queries go either to your URL, as JSON signed like a webhook, or to a queue whose workers
+respond with "coffer payment report". A channel error never changes a payment. A new URL
+gets a new secret, which is shown once and kept until the URL changes.
 
 Examples:
   coffer payment channel set acme --idempotent --queue ask-acme --not-paid-after 10m
@@ -56,7 +56,7 @@ Examples:
   coffer payment channel set acme --queue ask-acme --paused`
 }
 
-// Run sets.
+// Run executes "coffer payment channel set".
 func (p *channelSet) Run(c *cli) error {
 	m := &cofferv1.Channel{
 		Channel: p.Channel, Idempotent: p.Idempotent, Statements: p.Statements, TakeLateSuccess: p.TakeLate, Paused: p.Paused, Queue: p.Queue,
@@ -69,18 +69,18 @@ func (p *channelSet) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		if m.Url = p.URL; p.URL != "" {
 			m.Insecure, m.KeyId = strings.HasPrefix(p.URL, "http:"), webhookKey
-			if now, err := s.GetChannel(ctx, p.Channel); err != nil || p.NewSecret || redact.URL(now.GetConfig().GetUrl()) != redact.URL(p.URL) {
+			if current, err := s.GetChannel(ctx, p.Channel); err != nil || p.NewSecret || redact.URL(current.GetConfig().GetUrl()) != redact.URL(p.URL) {
 				m.Secret = receiver.NewSecret()
 			}
 		} else if p.NewSecret {
-			return idleFlag("new-secret", "with --url")
+			return unusedFlagError("new-secret", "with --url")
 		}
 		got, err := s.SetChannel(ctx, m)
 		if err != nil {
 			return s.explain(err)
 		}
-		got.Secret = m.GetSecret() // the server shows none
-		if err := c.channels(got, []*cofferv1.Channel{got}, nil); err != nil || c.JSON || got.GetSecret() == "" {
+		got.Secret = m.GetSecret() // the server never returns the secret
+		if err := c.printChannels(got, []*cofferv1.Channel{got}, nil); err != nil || c.JSON || got.GetSecret() == "" {
 			return err
 		}
 		c.Printf("\nkey id %s, secret %s: the endpoint needs both, and they are not shown again\n", got.GetKeyId(), got.GetSecret())
@@ -88,28 +88,28 @@ func (p *channelSet) Run(c *cli) error {
 	})
 }
 
-// channels prints channels; answer is the message that they came in.
-func (c *cli) channels(answer proto.Message, all []*cofferv1.Channel, err error) error {
+// printChannels prints channels, or returns err if it is not nil. resp is the response to print with --json.
+func (c *cli) printChannels(resp proto.Message, all []*cofferv1.Channel, err error) error {
 	if err != nil || c.JSON {
-		return orPrint(c, answer, err)
+		return orPrint(c, resp, err)
 	}
-	t := c.Table([]string{"channel", "asked by", "at", "not found is final after", "not paid after", "late success", "can", "state"})
+	t := c.Table([]string{"channel", "queried via", "at", "not found is final after", "not paid after", "late success", "can", "state"})
 	for _, m := range all {
-		var ladder, can []string
+		var ladder, features []string
 		for _, d := range m.GetLadder() {
 			ladder = append(ladder, terminal.Span(d.AsDuration()))
 		}
-		for name, is := range map[string]bool{"repeat": m.GetIdempotent(), "statements": m.GetStatements()} {
-			if is {
-				can = append(can, name)
+		for name, enabled := range map[string]bool{"repeat": m.GetIdempotent(), "statements": m.GetStatements()} {
+			if enabled {
+				features = append(features, name)
 			}
 		}
-		asked, late, state := "nobody", "a case", "asked"
+		target, late, state := "nobody", "a case", "asked"
 		switch {
 		case m.GetUrl() != "":
-			asked = m.GetUrl()
+			target = m.GetUrl()
 		case m.GetQueue() != "":
-			asked = "queue " + m.GetQueue()
+			target = "queue " + m.GetQueue()
 		}
 		if m.GetTakeLateSuccess() {
 			late = "counts"
@@ -117,7 +117,7 @@ func (c *cli) channels(answer proto.Message, all []*cofferv1.Channel, err error)
 		if m.GetPaused() {
 			state = "paused"
 		}
-		t.Row(m.GetChannel(), asked, strings.Join(ladder, ", "), spanOf(m.GetNotFoundWindow()), spanOf(m.GetNotPaidAfter()), late, strings.Join(can, ", "), state)
+		t.Row(m.GetChannel(), target, strings.Join(ladder, ", "), spanOf(m.GetNotFoundWindow()), spanOf(m.GetNotPaidAfter()), late, strings.Join(features, ", "), state)
 	}
 	t.Print()
 	return nil
@@ -132,43 +132,43 @@ func spanOf(d *durationpb.Duration) string {
 
 type channelGet struct {
 	channelName `embed:""`
-	watched     `embed:""`
+	watchFlag   `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (channelGet) Help() string {
-	return `It also says how well advice on unknown payments would have done in this channel: each
-payment is foretold from those before it, and the mean squared error (Brier score, less is
-better) stands beside that of the channel's plain rate.
+	return `Also backtests the predictions for unknown payments in this channel. Each payment is
+predicted from the earlier ones, and the mean squared error (Brier score; lower is better)
+is compared with that of the channel's base rate.
 
 Example:
   coffer payment channel get acme`
 }
 
-// Run shows a channel.
+// Run executes "coffer payment channel get".
 func (p *channelGet) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.GetChannelResponse, error) {
 		return s.GetChannel(ctx, p.Channel)
 	})
-	if err := c.channels(res, []*cofferv1.Channel{res.GetConfig()}, err); err != nil || c.JSON {
+	if err := c.printChannels(res, []*cofferv1.Channel{res.GetConfig()}, err); err != nil || c.JSON {
 		return err
 	}
 	if res.GetForetold() == 0 {
-		c.Printf("\nadvice: too few of its unknown payments have ended to foretell others\n")
+		c.Printf("\nadvice: too few of its unknown payments have ended to make predictions\n")
 		return nil
 	}
-	c.Printf("\nadvice: %d payments foretold, Brier score %.3f; by the plain rate %.3f\n", res.GetForetold(), res.GetBrier(), res.GetPlainBrier())
+	c.Printf("\nadvice: %d payments predicted, Brier score %.3f; with the base rate %.3f\n", res.GetForetold(), res.GetBrier(), res.GetPlainBrier())
 	return nil
 }
 
 type channelList struct {
-	paged `embed:""`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (channelList) Help() string { return "Example:\n  coffer payment channel list" }
 
-// Run lists.
+// Run executes "coffer payment channel list".
 func (p *channelList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListChannelsResponse, error) {
 		return s.ListChannels(ctx, &cofferv1.ListChannelsRequest{PageSize: int32(p.Rows), PageToken: p.Page})
@@ -177,10 +177,10 @@ func (p *channelList) Run(c *cli) error {
 		c.Printf("no channels are configured\n")
 		return nil
 	}
-	if err := c.channels(res, res.GetChannels(), err); err != nil || c.JSON {
+	if err := c.printChannels(res, res.GetChannels(), err); err != nil || c.JSON {
 		return err
 	}
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
@@ -188,10 +188,10 @@ type channelDelete struct {
 	channelName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (channelDelete) Help() string { return "Example:\n  coffer payment channel delete acme" }
 
-// Run deletes.
+// Run executes "coffer payment channel delete".
 func (p *channelDelete) Run(c *cli) error {
 	_, err := onServer(c, func(ctx context.Context, s *server) (struct{}, error) {
 		return struct{}{}, s.DeleteChannel(ctx, p.Channel)
@@ -199,6 +199,6 @@ func (p *channelDelete) Run(c *cli) error {
 	if err != nil || c.JSON {
 		return orPrint(c, &cofferv1.DeleteChannelResponse{}, err)
 	}
-	c.Printf("channel %s is forgotten\n", p.Channel)
+	c.Printf("channel %s is deleted\n", p.Channel)
 	return nil
 }

@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-// A payment whose answer is lost, as its operators see it.
+// TestPaymentsByCommand follows a payment with a lost response through the CLI.
 func TestPaymentsByCommand(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
@@ -12,14 +12,14 @@ func TestPaymentsByCommand(t *testing.T) {
 	contains(t, s.cli(t, "payment", "channel", "list"), "http://127.0.0.1:1/ask")
 	start := []string{"payment", "start", "p-1", "--order", "o-1", "--amount", "99.90", "--currency", "BRL", "--channel", "acme"}
 	contains(t, s.cli(t, start...), "PROCESSING", "99.90")
-	contains(t, s.cli(t, start...), "done before")
+	contains(t, s.cli(t, start...), "already done")
 	contains(t, s.cli(t, "payment", "report", "p-1", "--result", "unknown", "--code", "TIMEOUT"), "UNKNOWN")
-	contains(t, s.cli(t, "payment", "report", "p-1", "--result", "nothing", "--message", "in maintenance"), "says nothing about the money")
-	contains(t, s.cli(t, "payment", "get", "p-1"), "its customer is told: ", "charges it once", "too little is known", "in maintenance", "TIMEOUT")
+	contains(t, s.cli(t, "payment", "report", "p-1", "--result", "nothing", "--message", "in maintenance"), "does not affect the outcome")
+	contains(t, s.cli(t, "payment", "get", "p-1"), "status shown to the customer: ", "charges it once", "too few similar payments", "in maintenance", "TIMEOUT")
 	contains(t, s.cli(t, "payment", "list", "--state", "unknown"), "p-1")
 	contains(t, s.cli(t, "payment", "report", "p-1", "--result", "succeeded", "--reference", "ch-1"), "SUCCEEDED", "ch-1")
 	contains(t, s.cli(t, "order", "get", "o-1", "coupon"), "COMMITTED")
-	contains(t, s.cli(t, "payment", "report", "p-1", "--result", "failed"), "there is a case")
+	contains(t, s.cli(t, "payment", "report", "p-1", "--result", "failed"), "so a case is open")
 	contains(t, s.cli(t, "case", "list"), "STATE_DIFFERS/p-1", "WARNING", "99.90")
 	contains(t, s.cli(t, "payment", "settle", "p-1", "--result", "succeeded", "--reason", "the bank says so"), "SUCCEEDED")
 	contains(t, s.cli(t, "case", "list"), "no cases")
@@ -29,6 +29,6 @@ func TestPaymentsByCommand(t *testing.T) {
 	contains(t, s.cli(t, "order", "get", "o-1", "coupon"), "PARTLY_REVERSED", "3.00")
 	fails(t, exitFailed, "(allowed: up to 69.90 BRL)", "payment", "refund", "p-1", "--refund", "r-2", "--amount", "70.00", "--server", s.url)
 	contains(t, s.cli(t, "payment", "channel", "get", "acme"), "too few of its unknown payments")
-	contains(t, s.cli(t, "payment", "channel", "delete", "acme"), "forgotten")
+	contains(t, s.cli(t, "payment", "channel", "delete", "acme"), "channel acme is deleted")
 	checkAudit(t, s.cli(t, "audit"))
 }

@@ -14,21 +14,21 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// tried is the flag of commands that can be previewed.
-type tried struct {
-	DryRun bool `help:"Show what the command would do now, and do nothing."`
+// dryRunFlag holds the --dry-run flag of commands that can be previewed.
+type dryRunFlag struct {
+	DryRun bool `help:"Show what the command would do, without running it."`
 }
 
-// preview shows what a command would do. One that would be refused fails, as the command would.
+// preview prints what a command would do. It returns an error if the command would be rejected.
 func (c *cli) preview(ctx context.Context, s *server, command proto.Message) error {
-	req, whole := command.(*cofferv1.PreviewRequest)
-	if !whole {
+	req, isPreview := command.(*cofferv1.PreviewRequest)
+	if !isPreview {
 		req = &cofferv1.PreviewRequest{}
 	}
-	if !whole && !hold(req, command) {
-		of := &cofferv1.Command{}
-		hold(of, command)
-		hold(req, of)
+	if !isPreview && !setFieldByType(req, command) {
+		cmd := &cofferv1.Command{}
+		setFieldByType(cmd, command)
+		setFieldByType(req, cmd)
 	}
 	res, err := s.Preview(ctx, req)
 	if err != nil {
@@ -43,9 +43,9 @@ func (c *cli) preview(ctx context.Context, s *server, command proto.Message) err
 		return err
 	}
 	if refused != nil {
-		return refusedItem{refused}
+		return itemError{refused}
 	}
-	c.Printf("a dry run: nothing was done; the command would do this\n\n")
+	c.Printf("dry run: nothing was done; the command would do this\n\n")
 	if o := res.GetResult().GetOutcome(); o.GetBenefitKey() == ledger.JobBenefit {
 		err = c.jobOutcome(ctx, s, o, nil)
 	} else if o != nil {
@@ -66,15 +66,15 @@ func (c *cli) preview(ctx context.Context, s *server, command proto.Message) err
 			terminal.Major(m.GetReversedMinor(), cur), cur)
 	}
 	t.Print()
-	if then := res.GetAfter(); then.GetVersion() != res.GetBefore().GetVersion() {
-		c.Printf("\n%s\n%s\n", policyText(then.GetPolicy(), then.GetCurrency()), termsText(then))
+	if after := res.GetAfter(); after.GetVersion() != res.GetBefore().GetVersion() {
+		c.Printf("\n%s\n%s\n", policyText(after.GetPolicy(), after.GetCurrency()), settingsText(after))
 	}
 	c.previewLimits(res.GetLimits())
 	c.previewEvents(res.GetEvents())
 	return nil
 }
 
-// previewLimits shows the limits that a command would change, if there are any.
+// previewLimits prints the limits that a command would change, if any.
 func (c *cli) previewLimits(changes []*cofferv1.LimitChange) {
 	if len(changes) == 0 {
 		return
@@ -82,15 +82,15 @@ func (c *cli) previewLimits(changes []*cofferv1.LimitChange) {
 	c.Printf("\n")
 	t := c.Table([]string{"limit", "of", "left now", "left then", "maximum"}, "left now", "left then", "maximum")
 	for _, l := range changes {
-		now, cur := l.GetBefore(), l.GetBefore().GetCurrency()
-		t.Row(now.GetLimit(), cmp.Or(attributesText(now.GetAttributes()), "everybody"),
-			limitAmount(now.GetLeft(), cur), limitAmount(l.GetAfter().GetLeft(), cur), limitAmount(now.GetMax(), cur))
+		before, cur := l.GetBefore(), l.GetBefore().GetCurrency()
+		t.Row(before.GetLimit(), cmp.Or(attributesText(before.GetAttributes()), "everybody"),
+			limitAmount(before.GetLeft(), cur), limitAmount(l.GetAfter().GetLeft(), cur), limitAmount(before.GetMax(), cur))
 	}
 	t.Print()
 }
 
-// previewEvents counts the events that a command would emit, and names their types. A command on a budget may have
-// an event for each bucket, so they do not get a line each.
+// previewEvents prints the number and types of events that a command would emit. It does not list them, because a
+// budget command may emit one per bucket.
 func (c *cli) previewEvents(events []*cofferv1.Event) {
 	if len(events) == 0 {
 		return
@@ -102,9 +102,9 @@ func (c *cli) previewEvents(events []*cofferv1.Event) {
 	c.Printf("\nit would emit %s: %s\n", terminal.Count(int64(len(events)), "event"), strings.Join(slices.Compact(types), ", "))
 }
 
-// hold puts a message into the field of another one that is of its type, if there is one.
-func hold(in, part proto.Message) bool {
-	m, p := in.ProtoReflect(), part.ProtoReflect()
+// setFieldByType stores part in the first field of msg that has its type, and reports whether there is one.
+func setFieldByType(msg, part proto.Message) bool {
+	m, p := msg.ProtoReflect(), part.ProtoReflect()
 	for i := range m.Descriptor().Fields().Len() {
 		if f := m.Descriptor().Fields().Get(i); f.Message() == p.Descriptor() {
 			m.Set(f, protoreflect.ValueOfMessage(p))

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The dry run of a repair shows what a limit would get back, and the event that would tell of it.
+// The dry run of a repair shows the effect on limits and the event that would be emitted.
 func TestDryRunShowsLimitsAndEvents(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

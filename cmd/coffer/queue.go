@@ -20,49 +20,49 @@ import (
 )
 
 type queueCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Enqueue  queueEnqueue  `cmd:"" help:"Put a job into a queue."`
-	Stats    queueStats    `cmd:"" help:"List the queues, with how many jobs each has in each state."`
-	List     queueList     `cmd:"" help:"List a queue's jobs."`
-	Get      queueGet      `cmd:"" help:"Show a job."`
-	Lease    queueLease    `cmd:"" help:"Take jobs that are due, as a worker does."`
-	Complete queueComplete `cmd:"" help:"End a leased job for good."`
-	Fail     queueFail     `cmd:"" help:"Count an attempt of a leased job; it comes again."`
-	Return   queueReturn   `cmd:"" help:"Give a leased job back untried."`
-	Dead     queueDead     `cmd:"" help:"Dead letters: jobs that failed too often."`
+	Enqueue  queueEnqueue  `cmd:"" help:"Add a task to a queue."`
+	Stats    queueStats    `cmd:"" help:"List the queues with their task counts by state."`
+	List     queueList     `cmd:"" help:"List a queue's tasks."`
+	Get      queueGet      `cmd:"" help:"Show a task."`
+	Lease    queueLease    `cmd:"" help:"Lease due tasks, as a worker would."`
+	Complete queueComplete `cmd:"" help:"Mark a leased task as done."`
+	Fail     queueFail     `cmd:"" help:"Record a failed attempt of a leased task and schedule a retry."`
+	Return   queueReturn   `cmd:"" help:"Return a leased task without counting an attempt."`
+	Dead     queueDead     `cmd:"" help:"Manage dead letters: tasks that have exhausted their attempts."`
 }
 
-// jobName names a job.
-type jobName struct {
+// taskName holds the arguments that identify a queue task.
+type taskName struct {
 	Queue string `arg:"" help:"Name of the queue."`
-	Job   string `arg:"" help:"Job id."`
+	Job   string `arg:"" help:"Task ID (job_id in the API)."`
 }
 
-// leaseName names a lease.
+// leaseName identifies a leased task and holds its lease token.
 type leaseName struct {
-	jobName `embed:""`
-	Token   string `help:"Token that the lease came with." required:"" placeholder:"TOKEN"`
+	taskName `embed:""`
+	Token    string `help:"Lease token, from coffer queue lease." required:"" placeholder:"TOKEN"`
 }
 
 type queueEnqueue struct {
-	jobName       `embed:""`
-	Payload       string        `help:"Payload of the job." xor:"payload" placeholder:"TEXT"`
-	File          string        `help:"File that holds the payload; - is the standard input." xor:"payload" placeholder:"FILE"`
-	MaxAttempts   uint32        `help:"Attempts that may end without success." default:"10" range:"1 to 1000"`
-	BackoffBase   time.Duration `help:"Wait after the first attempt; it doubles." default:"1s" range:"1ms to 24h"`
-	BackoffMax    time.Duration `help:"Longest wait between two attempts." default:"5m" range:"1ms to 24h"`
-	Keep          time.Duration `help:"How long the finished job is remembered." default:"168h" range:"1m to 2160h"`
-	Delay         time.Duration `help:"Not due before this has passed." default:"0s" range:"0s to 720h"`
-	Charge        string        `help:"Job of a wallet that paid for this work: reclaimed when the work is done, refunded when it failed for good." placeholder:"JOB"`
-	ChargeAttempt uint32        `help:"Attempt of the job that paid." placeholder:"1" range:"1 to 16"`
-	traced        `embed:""`
+	taskName        `embed:""`
+	Payload         string        `help:"Payload of the task." xor:"payload" placeholder:"TEXT"`
+	File            string        `help:"File that contains the payload, or - for standard input." xor:"payload" placeholder:"FILE"`
+	MaxAttempts     uint32        `help:"Maximum number of failed attempts." default:"10" range:"1 to 1000"`
+	BackoffBase     time.Duration `help:"Backoff after the first attempt; doubles with each attempt." default:"1s" range:"1ms to 24h"`
+	BackoffMax      time.Duration `help:"Maximum backoff between attempts." default:"5m" range:"1ms to 24h"`
+	Keep            time.Duration `help:"How long to retain the finished task." default:"168h" range:"1m to 2160h"`
+	Delay           time.Duration `help:"Delay before the task becomes due." default:"0s" range:"0s to 720h"`
+	Charge          string        `help:"Job ID of the wallet charge for this task. The charge is reclaimed on success and refunded on permanent failure." placeholder:"JOB"`
+	ChargeAttempt   uint32        `help:"Attempt number of that charge." placeholder:"1" range:"1 to 16"`
+	correlationFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (queueEnqueue) Help() string {
-	return `The job id is the key: the same job again is answered with its state now, other
-values under the same id are refused.
+	return `The task ID is the idempotency key: a duplicate returns the task's current state, and
+different values under the same ID are rejected.
 
 Examples:
   coffer queue enqueue mail welcome-17 --payload '{"to":"c-17"}'
@@ -70,7 +70,7 @@ Examples:
   coffer queue enqueue render r-9 --charge j-9`
 }
 
-// Run enqueues.
+// Run executes "coffer queue enqueue".
 func (q *queueEnqueue) Run(c *cli) error {
 	payload, err := q.payload()
 	if err != nil {
@@ -88,12 +88,12 @@ func (q *queueEnqueue) Run(c *cli) error {
 		return err
 	}
 	if d := res[0].GetError(); d != nil {
-		return c.inFlags(refusedItem{d}, d)
+		return c.withFlagHint(itemError{d}, d)
 	}
-	return c.job(res[0], res[0].GetJob(), res[0].GetReplayed())
+	return c.printTask(res[0], res[0].GetJob(), res[0].GetReplayed())
 }
 
-// payload reads what the flags name, and never more than a job may carry.
+// payload returns the payload from --payload or --file. It rejects files larger than work.MaxPayload.
 func (q *queueEnqueue) payload() ([]byte, error) {
 	if q.File == "" {
 		return []byte(q.Payload), nil
@@ -112,48 +112,48 @@ func (q *queueEnqueue) payload() ([]byte, error) {
 		return nil, fmt.Errorf("read payload: %w", err)
 	}
 	if len(b) > work.MaxPayload {
-		return nil, fmt.Errorf("the payload in %s is larger than %d bytes; put it elsewhere and enqueue where it is", q.File, work.MaxPayload)
+		return nil, fmt.Errorf("the payload in %s is larger than %d bytes; store it elsewhere and enqueue a reference", q.File, work.MaxPayload)
 	}
 	return b, nil
 }
 
-// refusedItem is the refusal of the one item of a batch of one.
-type refusedItem struct{ detail *cofferv1.ErrorDetail }
+// itemError is the rejection of the only item in a batch request.
+type itemError struct{ detail *cofferv1.ErrorDetail }
 
-func (e refusedItem) Error() string {
+func (e itemError) Error() string {
 	d := e.detail
 	return d.GetReason() + ": " + terminal.RefusalInMajor(d) + "; " + d.GetNext()
 }
 
-// job prints one job; answer is the message that it came in.
-func (c *cli) job(answer proto.Message, j *cofferv1.QueueJob, replayed bool) error {
+// printTask prints a task. resp is the response to print with --json.
+func (c *cli) printTask(resp proto.Message, j *cofferv1.QueueJob, replayed bool) error {
 	if c.JSON {
-		return c.PrintMessage(answer)
+		return c.PrintMessage(resp)
 	}
 	if replayed {
-		c.Printf("done before; this is the job now\n\n")
+		c.Printf("already done; showing the current task\n\n")
 	}
-	c.jobTable([]*cofferv1.QueueJob{j})
+	c.taskTable([]*cofferv1.QueueJob{j})
 	return nil
 }
 
-func jobState(s cofferv1.QueueJobState) string { return terminal.Enum(s, "QUEUE_JOB_STATE_") }
+func taskState(s cofferv1.QueueJobState) string { return terminal.Enum(s, "QUEUE_JOB_STATE_") }
 
-func (c *cli) jobTable(jobs []*cofferv1.QueueJob) {
+func (c *cli) taskTable(jobs []*cofferv1.QueueJob) {
 	t := c.Table([]string{"queue", "job", "state", "attempts", "of", "due", "worker", "token", "last error", "reason", "paid by", "bytes"}, "attempts", "of", "bytes")
 	for _, j := range jobs {
 		due := terminal.Clock(j.GetDueTime())
 		if s := j.GetState(); s != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY && s != cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED {
 			due = ""
 		}
-		t.Row(j.GetQueue(), j.GetJobId(), jobState(j.GetState()), j.GetAttempt(), j.GetPolicy().GetMaxAttempts(), due, j.GetWorker(), j.GetLeaseToken(),
-			oneLine(j.GetLastError()), oneLine(j.GetDiscardReason()), j.GetChargeJobId(), len(j.GetPayload()))
+		t.Row(j.GetQueue(), j.GetJobId(), taskState(j.GetState()), j.GetAttempt(), j.GetPolicy().GetMaxAttempts(), due, j.GetWorker(), j.GetLeaseToken(),
+			truncateLine(j.GetLastError()), truncateLine(j.GetDiscardReason()), j.GetChargeJobId(), len(j.GetPayload()))
 	}
 	t.Print()
 }
 
-// oneLine shortens a text for a table.
-func oneLine(s string) string {
+// truncateLine shortens s to its first line and about 60 bytes, for a table cell.
+func truncateLine(s string) string {
 	for i, r := range s {
 		if r == '\n' || i >= 60 {
 			return s[:i] + "…"
@@ -163,19 +163,19 @@ func oneLine(s string) string {
 }
 
 type queueStats struct {
-	watched `embed:""`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (queueStats) Help() string { return "Example:\n  coffer queue stats" }
 
-// Run shows figures.
+// Run executes "coffer queue stats".
 func (q *queueStats) Run(c *cli) error {
 	queues, err := onServer(c, func(_ context.Context, s *server) ([]*cofferv1.QueueStats, error) {
 		var all []*cofferv1.QueueStats
 		req := &cofferv1.ListQueuesRequest{PageSize: 1000}
 		for {
-			ctx, cancel := c.call() // each page has its own time
+			ctx, cancel := c.callContext() // the timeout applies per page
 			res, err := s.ListQueues(ctx, req)
 			cancel()
 			if err != nil {
@@ -206,17 +206,17 @@ func (q *queueStats) Run(c *cli) error {
 }
 
 type queueList struct {
-	Queue string `arg:"" help:"Name of the queue."`
-	State string `help:"Only jobs in this state: ready, leased, done, dead, discarded, or all (default: all)." enum:"ready,leased,done,dead,discarded,all" default:"all" placeholder:"STATE"`
-	paged `embed:""`
+	Queue     string `arg:"" help:"Name of the queue."`
+	State     string `help:"Only tasks in this state: ready, leased, done, dead, discarded, or all (default: all)." enum:"ready,leased,done,dead,discarded,all" default:"all" placeholder:"STATE"`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (queueList) Help() string {
 	return "Examples:\n  coffer queue list mail\n  coffer queue list mail --state leased"
 }
 
-// Run lists.
+// Run executes "coffer queue list".
 func (q *queueList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListJobsResponse, error) {
 		return s.ListJobs(ctx, &cofferv1.ListJobsRequest{
@@ -229,28 +229,28 @@ func (q *queueList) Run(c *cli) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	return c.jobList(res.GetJobs(), res.GetNextPageToken(), "no jobs")
+	return c.printTasks(res.GetJobs(), res.GetNextPageToken(), "no tasks")
 }
 
-func (c *cli) jobList(jobs []*cofferv1.QueueJob, next, none string) error {
+func (c *cli) printTasks(jobs []*cofferv1.QueueJob, next, none string) error {
 	if len(jobs) == 0 {
 		c.Printf("%s\n", none)
 	} else {
-		c.jobTable(jobs)
+		c.taskTable(jobs)
 	}
-	c.more(next)
+	c.printNextPage(next)
 	return nil
 }
 
 type queueGet struct {
-	watched `embed:""`
-	jobName `embed:""`
+	watchFlag `embed:""`
+	taskName  `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (queueGet) Help() string { return "Example:\n  coffer queue get mail welcome-17" }
 
-// Run shows a job.
+// Run executes "coffer queue get".
 func (q *queueGet) Run(c *cli) error {
 	j, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.QueueJob, error) {
 		return s.GetQueueJob(ctx, q.Queue, q.Job)
@@ -261,7 +261,7 @@ func (q *queueGet) Run(c *cli) error {
 	if c.JSON {
 		return c.PrintMessage(j)
 	}
-	c.jobTable([]*cofferv1.QueueJob{j})
+	c.taskTable([]*cofferv1.QueueJob{j})
 	p := j.GetPolicy()
 	c.Printf("\nenqueued %s; leased %d times; dead %d times, replayed %d times\nbackoff %s to %s\n", terminal.Clock(j.GetCreateTime()), j.GetLeases(),
 		j.GetDeaths(), j.GetReplays(), p.GetBackoffBase().AsDuration(), p.GetBackoffMax().AsDuration())
@@ -271,13 +271,13 @@ func (q *queueGet) Run(c *cli) error {
 	if j.GetLastError() != "" {
 		c.Printf("last error:\n%s\n", j.GetLastError())
 	}
-	c.Printf("payload:\n%s\n", shownText(j.GetPayload()))
+	c.Printf("payload:\n%s\n", printable(j.GetPayload()))
 	return nil
 }
 
-// shownText is a payload as it is where it is a text, else quoted: bytes that a
-// terminal obeys are not sent to it.
-func shownText(b []byte) string {
+// printable returns b unchanged if it is printable text, and quoted otherwise, so that control characters never reach
+// the terminal.
+func printable(b []byte) string {
 	plain := utf8.Valid(b) && !bytes.ContainsFunc(b, func(r rune) bool { return r != '\n' && r != '\t' && !unicode.IsPrint(r) })
 	if plain {
 		return string(b)

@@ -20,13 +20,13 @@ type cliChanged struct {
 	Replayed bool
 }
 
-// Every command of a queue, in the life of three jobs.
+// TestQueueCommands runs every queue command over the lifecycle of three tasks.
 func TestQueueCommands(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	contains(t, s.cli(t, "queue", "stats"), "no queues")
 	contains(t, s.cli(t, "queue", "enqueue", "mail", "a", "--payload", "hello", "--max-attempts", "1"), "READY", "mail")
-	contains(t, s.cli(t, "queue", "enqueue", "mail", "a", "--payload", "hello", "--max-attempts", "1"), "done before; this is the job now")
+	contains(t, s.cli(t, "queue", "enqueue", "mail", "a", "--payload", "hello", "--max-attempts", "1"), "already done; showing the current task")
 	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT: job \"a\" was first enqueued with other values of payload; send the same values",
 		"queue", "enqueue", "mail", "a", "--payload", "bye", "--max-attempts", "1", "--server", s.url)
 	file := filepath.Join(t.TempDir(), "payload")
@@ -38,13 +38,13 @@ func TestQueueCommands(t *testing.T) {
 	if err := os.WriteFile(file, make([]byte, 65<<10), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fails(t, exitFailed, "is larger than 65536 bytes; put it elsewhere", "queue", "enqueue", "mail", "big", "--file", file, "--server", s.url)
+	fails(t, exitFailed, "is larger than 65536 bytes; store it elsewhere", "queue", "enqueue", "mail", "big", "--file", file, "--server", s.url)
 
 	leased := decode[cliJobs](t, s.cli(t, "queue", "lease", "mail", "--max", "5", "--for", "1h", "--json")).Jobs
 	if len(leased) != 2 || leased[0].JobID != "a" || string(leased[1].Payload) != "from a file" || leased[0].LeaseToken == "" {
 		t.Fatalf("leased %+v", leased)
 	}
-	contains(t, s.cli(t, "queue", "lease", "mail"), "no job is due")
+	contains(t, s.cli(t, "queue", "lease", "mail"), "no task is due")
 	token := leased[0].LeaseToken
 	contains(t, s.cli(t, "queue", "fail", "mail", "a", "--token", token, "--error", "no route"), "DEAD", "no route")
 	fails(t, exitFailed, "LEASE_LOST: lease_token", "queue", "complete", "mail", "a", "--token", token, "--server", s.url)
@@ -55,7 +55,7 @@ func TestQueueCommands(t *testing.T) {
 	contains(t, s.cli(t, "queue", "stats"), "mail", "1", "oldest due")
 	contains(t, s.cli(t, "queue", "list", "mail", "--state", "done"), "b")
 	contains(t, s.cli(t, "queue", "list", "mail", "--rows", "1"), "more with --page ")
-	contains(t, s.cli(t, "queue", "list", "empty"), "no jobs")
+	contains(t, s.cli(t, "queue", "list", "empty"), "no tasks")
 	contains(t, s.cli(t, "queue", "get", "mail", "a"), "leased 1 times; dead 1 times", "last error:\nno route", "payload:\nhello\n")
 
 	contains(t, s.cli(t, "queue", "dead", "list", "mail"), "a", "no route")
@@ -79,7 +79,7 @@ func TestQueueCommands(t *testing.T) {
 	s.cli(t, "audit")
 }
 
-// cliError is what a refused command prints with --json.
+// cliError is the --json output of a rejected command.
 type cliError struct {
 	Error struct {
 		Message string
@@ -103,7 +103,7 @@ type cliFact struct {
 	}
 }
 
-// Every command of facts, in the life of one order.
+// TestFactCommands runs every fact command over the lifecycle of one order.
 func TestFactCommands(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -124,7 +124,7 @@ func TestFactCommands(t *testing.T) {
 	if e := decode[cliError](t, out).Error; code != exitFailed || e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || len(e.Detail.DifferingFields) != 2 || !strings.Contains(e.Message, "said something else of kind, reference_id when it came first; send") {
 		t.Errorf("exit code %d, %s", code, out)
 	}
-	contains(t, s.cli(t, refund...), "came before; this is the fact now", "APPLIED", "REVERSE", "3.00 BRL")
+	contains(t, s.cli(t, refund...), "already submitted; showing the current fact", "APPLIED", "REVERSE", "3.00 BRL")
 	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--line", "coupon:A=301", "--server", s.url)
 	fails(t, exitFailed, "facts[0].lines 0 are missing", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--reference", "r-1", "--server", s.url)
 	fails(t, exitUsage, "--line is \"coupon:A=x\"", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--line", "coupon:A=x")
@@ -142,7 +142,7 @@ func TestFactCommands(t *testing.T) {
 	s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k")
 	s.cli(t, "job", "charge", "j", "--wallet", "w", "--amount", "4.00")
 	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1", "job-failed", "j"), "APPLIED", "REFUND")
-	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1b", "job-failed", "j"), "APPLIED", "REFUND had been done before this fact came, at 20", "before it came")
+	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1b", "job-failed", "j"), "APPLIED", "REFUND had been done before this fact came, at 20", "before this fact\n")
 	contains(t, s.cli(t, "fact", "submit", "renderer", "e-2", "job-succeeded", "j"), "APPLIED", "RECLAIM_CHARGE", "by this fact")
 	contains(t, s.cli(t, "job", "get", "j"), "DELIVERED", "4.00")
 	contains(t, s.cli(t, "order", "explain", "o-1"), "r-1")
@@ -153,7 +153,7 @@ func TestShownText(t *testing.T) {
 	for in, want := range map[string]string{
 		`{"to":"ü"}`: `{"to":"ü"}`, "a\n\tb": "a\n\tb", "": "", "\x1b[2J": `"\x1b[2J"`, "a\rb": `"a\rb"`, "\xff": `"\xff"`, "\u202e": `"\u202e"`,
 	} {
-		if got := shownText([]byte(in)); got != want {
+		if got := printable([]byte(in)); got != want {
 			t.Errorf("%q is shown as %s, not %s", in, got, want)
 		}
 	}

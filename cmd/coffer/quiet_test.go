@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 )
 
-// outside counts what a server sends to others, who are never well: all of it stays due.
+// outside counts a server's outbound requests. It fails all of them, so they stay pending.
 type outside struct {
 	mu   sync.Mutex
 	came map[string]int // by path
@@ -27,7 +27,7 @@ func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusServiceUnavailable)
 }
 
-// take gives what came since the last time.
+// take returns the counts since the previous call.
 func (o *outside) take() map[string]int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -36,7 +36,7 @@ func (o *outside) take() map[string]int {
 	return came
 }
 
-// all waits until each of the three ways out was used.
+// all waits for a request on each of the three outbound paths.
 func (o *outside) all(t *testing.T) {
 	t.Helper()
 	until(t, "a webhook, a question and a step of a saga", func() bool {
@@ -46,8 +46,7 @@ func (o *outside) all(t *testing.T) {
 	})
 }
 
-// S43: a copy of the live store sends no webhook, asks no payment channel and sends no step of a
-// saga, however long it runs, until an operator says that it is the live one.
+// S43: a copy of the live store sends no webhooks, payment queries or saga steps until an operator promotes it.
 func TestRestoredCopyIsQuiet(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("copies are not told from stores here")
@@ -82,14 +81,14 @@ func TestRestoredCopyIsQuiet(t *testing.T) {
 	s = serveEnv(t, copied, env)
 	contains(t, s.log.String(), "the store is a copy, and quiet")
 	contains(t, s.cli(t, "cluster", "status"), "quiet", "coffer cluster live")
-	until(t, "40 looks at what is due", func() bool { return figure(t, s.url, "coffer_work_passes_total") >= 40 })
+	until(t, "40 looks at what is due", func() bool { return metricValue(t, s.url, "coffer_work_passes_total") >= 40 })
 	if came := o.take(); len(came) > 0 {
 		t.Errorf("a copy has sent %v", came)
 	}
 	contains(t, get(t, strings.Replace(s.url, "127.0.0.1", "localhost", 1)+"/cluster"), "Make it the live one…")
 	contains(t, get(t, s.url+"/readyz"), "ok\nwarning: the store is a copy, and quiet")
-	contains(t, s.cli(t, "cluster", "live"), "the store is the live one")
-	contains(t, s.cli(t, "cluster", "live"), "was live before")
+	contains(t, s.cli(t, "cluster", "live"), "the store is now live")
+	contains(t, s.cli(t, "cluster", "live"), "is already live")
 	o.all(t)
 	if got := get(t, s.url+"/readyz"); got != "ok\n" {
 		t.Errorf("the node says %q", got)

@@ -2,5 +2,5 @@
 
 package main
 
-// raceDetector says that the race detector runs, which takes several times the memory.
+// raceDetector reports whether the race detector is on, which multiplies memory use.
 const raceDetector = false

@@ -17,8 +17,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// A number or a time beyond its range is refused with the flag, the value and the
-// range, however it is written, and before anything is sent.
+// An out-of-range number or duration, in any notation, is rejected before anything is sent. The error names the flag,
+// the value and the range.
 func TestRanges(t *testing.T) {
 	for _, tc := range []struct{ args, words string }{
 		{"ledger entries B --bucket -1", "--bucket is -1 (allowed: 0 to 256)"},
@@ -55,7 +55,7 @@ func TestRanges(t *testing.T) {
 	}
 }
 
-// What is at the edge of a range is taken.
+// Values at the edge of a range are accepted.
 func TestLegalZero(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -65,8 +65,7 @@ func TestLegalZero(t *testing.T) {
 	s.cli(t, "ledger", "entries", "B", "--bucket", "0", "--rows", "1000")
 }
 
-// Every number and time has a range of its own, or its command checks it; ranges
-// are those of the ledger.
+// Every numeric or duration flag has a range tag or is validated by its command, and the ranges match the ledger's.
 func TestRangesAreTheLedgers(t *testing.T) {
 	free := map[string]bool{"seed": true} // any number
 	want := map[string]string{
@@ -81,7 +80,7 @@ func TestRangesAreTheLedgers(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	for _, n := range commandLine().Parser.Model.Leaves(true) {
-		if strings.HasPrefix(n.Path(), "bench") { // bench.Config checks
+		if strings.HasPrefix(n.Path(), "bench") { // validated by bench.Config
 			continue
 		}
 		values := map[string]*kong.Value{}

@@ -20,34 +20,34 @@ import (
 )
 
 type reconcileCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
 	Cutoff time.Time     `help:"Compare both sides as they were at this time (RFC 3339; default: now)." placeholder:"2026-05-01T00:00:00Z"`
-	Grace  time.Duration `help:"How long nothing of an order may have changed before a difference counts." default:"15m" placeholder:"15m" range:"0s or more"`
+	Grace  time.Duration `help:"Ignore discrepancies in orders that changed within this period." default:"15m" placeholder:"15m" range:"0s or more"`
 
-	Orders    string            `help:"Compare the orders of this CSV file, and no others; - is the standard input." placeholder:"FILE"`
-	Layout    string            `help:"Columns and states of the file: shopify, or the path of a layout file." placeholder:"LAYOUT"`
-	Column    map[string]string `help:"Name of a column by what it has: order, state, paid, refunded, benefit, amount, currency." placeholder:"order=NAME" mapsep:"none"`
-	Paid      []string          `help:"Values of the column for the state of orders that are paid (paid,completed,shipped,delivered,partially_refunded)." default:"paid,completed,shipped,delivered,partially_refunded" placeholder:"VALUE"`
-	Refunded  []string          `help:"Values for orders whose money went back in full (refunded)." default:"refunded" placeholder:"VALUE"`
-	Cancelled []string          `help:"Values for orders that were cancelled (cancelled,canceled,failed)." default:"cancelled,canceled,failed" placeholder:"VALUE"`
-	Open      []string          `help:"Values for orders that are not compared; any other value is then an error (default: all other values)." placeholder:"VALUE"`
-	dialect   `embed:""`
+	Orders      string            `help:"Compare only the orders in this CSV file; - is standard input." placeholder:"FILE"`
+	Layout      string            `help:"Columns and states of the file: shopify, or the path of a layout file." placeholder:"LAYOUT"`
+	Column      map[string]string `help:"Map a field to a column heading. Fields: order, state, paid, refunded, benefit, amount, currency." placeholder:"order=NAME" mapsep:"none"`
+	Paid        []string          `help:"State values of paid orders (paid,completed,shipped,delivered,partially_refunded)." default:"paid,completed,shipped,delivered,partially_refunded" placeholder:"VALUE"`
+	Refunded    []string          `help:"State values of fully refunded orders (refunded)." default:"refunded" placeholder:"VALUE"`
+	Cancelled   []string          `help:"State values of cancelled orders (cancelled,canceled,failed)." default:"cancelled,canceled,failed" placeholder:"VALUE"`
+	Open        []string          `help:"State values of orders to skip; unlisted values then become errors (default: skip all unlisted values)." placeholder:"VALUE"`
+	formatFlags `embed:""`
 
 	given map[string]bool // flags on the command line
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (reconcileCmd) Help() string {
-	return `Every budget and wallet is replayed up to one cutoff, and every order is compared with its
-payments and with what other systems say of it, as it was at that time. Each difference has
-a case, which closes itself once the difference has gone. The node that leads does the same
-all the time; by hand it is for a report, for another cutoff, or for an order file.
+	return `Replays every budget and wallet up to one cutoff, and compares every order as of that time
+with its payments and with the facts reported by other systems. Each discrepancy opens a
+case, which closes automatically when the discrepancy disappears. The leader does this
+continuously; run the command to get a report, use another cutoff or check an order file.
 
-An order file has a line for each order, or for each of its benefits. Say with --cutoff when it
-was written.
+An order file has one row per order or per benefit. Set --cutoff to the time at which the
+file was exported.
 
-Exit code 1 where something does not agree.
+The exit code is 1 if there are discrepancies.
 
 Examples:
   coffer reconcile
@@ -56,35 +56,36 @@ Examples:
   coffer reconcile --orders orders_export.csv --layout shopify`
 }
 
-// reconciled is what a run came to.
-type reconciled struct {
+// reconcileSummary is the result of a reconciliation run.
+type reconcileSummary struct {
 	Cutoff  time.Time `json:"cutoff_time"`
 	Budgets int       `json:"budgets"`
 	Orders  int       `json:"orders"`
-	// Moving orders had changed within the grace time, Open ones go on as the file says.
+	// Moving counts orders that changed within the grace period. Open counts orders that the file lists as in
+	// progress.
 	Moving int `json:"moving,omitempty"`
 	Open   int `json:"open,omitempty"`
 	// Skipped counts the open orders by state, and rows that are not data by kind.
 	Skipped map[string]int `json:"not_compared,omitempty"`
-	// Differences by kind.
+	// Differences is keyed by kind.
 	Differences map[string]*differences `json:"differences"`
-	// First are some of them.
+	// First holds the first maxShownDifferences differences.
 	First      []*cofferv1.Difference `json:"-"`
 	Unreadable []string               `json:"unreadable,omitempty"`
 }
 
-// differences are those of one kind.
+// differences totals the discrepancies of one kind.
 type differences struct {
 	Count int              `json:"count"`
 	Money map[string]int64 `json:"minor"`
 }
 
 const (
-	comparedAtOnce   = 64 // orders of a file in one call
-	shownDifferences = 20
+	compareBatchSize    = 64 // orders per call
+	maxShownDifferences = 20
 )
 
-// Check notes which flags were given: those replace a layout's values, and defaults do not.
+// Check records which flags were set, because explicit flags override a layout's values and defaults do not.
 func (r *reconcileCmd) Check(given map[string]bool) error {
 	if r.given = given; given["layout"] && !given["orders"] {
 		return errors.New("--layout describes an order file; name it with --orders")
@@ -92,14 +93,14 @@ func (r *reconcileCmd) Check(given map[string]bool) error {
 	return nil
 }
 
-// orderFile returns the layout with the flags laid over it.
+// orderFile returns the layout with the flags applied.
 func (r *reconcileCmd) orderFile() (f ingest.Orders, err error) {
 	if r.Layout != "" {
 		if f, err = ingest.LoadOrdersLayout(r.Layout); err != nil {
 			return f, usagef("--layout: %w", err)
 		}
 	}
-	var named []string
+	var explicit []string
 	lists := []struct {
 		flag   string
 		values []string
@@ -110,12 +111,12 @@ func (r *reconcileCmd) orderFile() (f ingest.Orders, err error) {
 			*l.into = l.values
 		}
 		if r.given[l.flag] {
-			named = append(named, l.values...)
+			explicit = append(explicit, l.values...)
 		}
 	}
 	for _, l := range lists {
 		if !r.given[l.flag] {
-			*l.into = without(*l.into, named)
+			*l.into = without(*l.into, explicit)
 		}
 	}
 	if r.Layout == "" && !r.given["open"] {
@@ -126,20 +127,20 @@ func (r *reconcileCmd) orderFile() (f ingest.Orders, err error) {
 	return f, nil
 }
 
-// Run reconciles.
+// Run executes "coffer reconcile".
 func (r *reconcileCmd) Run(c *cli) error {
-	sum := &reconciled{Cutoff: r.Cutoff, Differences: map[string]*differences{}}
+	sum := &reconcileSummary{Cutoff: r.Cutoff, Differences: map[string]*differences{}}
 	file, err := r.orderFile()
 	if err != nil {
 		return err
 	}
-	var whole *ingest.OrdersSum
+	var fileSum *ingest.OrdersSum
 	if r.Orders != "" {
 		saveMemory()
 		var remove func()
 		if file.Path, remove, err = table.Spool(r.Orders); err == nil {
 			defer remove()
-			whole, err = file.Read(io.Discard, nil)
+			fileSum, err = file.Read(io.Discard, nil)
 		}
 		if err != nil {
 			return fmt.Errorf("order file %s: %w; nothing was compared", r.Orders, err)
@@ -151,17 +152,17 @@ func (r *reconcileCmd) Run(c *cli) error {
 	}
 	defer s.Close()
 	if r.Orders != "" {
-		err = r.file(c, s, sum, &file, whole)
-	} else if err = r.orders(c, s, sum); err == nil {
-		err = r.budgets(c, s, sum)
+		err = r.compareFile(c, s, sum, &file, fileSum)
+	} else if err = r.compareAll(c, s, sum); err == nil {
+		err = r.replayBudgets(c, s, sum)
 	}
 	if err != nil {
-		return fmt.Errorf("it stopped early: %w; run it again, what was found has a case", err)
+		return fmt.Errorf("reconciliation stopped early: %w; run it again (discrepancies found so far have cases)", err)
 	}
 	if c.JSON {
 		err = c.PrintJSON(sum)
 	} else {
-		c.reconciledTable(sum)
+		c.reconcileTable(sum)
 	}
 	if err == nil && len(sum.Differences)+len(sum.Unreadable) > 0 {
 		return errFailed
@@ -169,9 +170,9 @@ func (r *reconcileCmd) Run(c *cli) error {
 	return err
 }
 
-// compare sends one call, and counts its answer.
-func (r *reconcileCmd) compare(c *cli, s *server, sum *reconciled, req *cofferv1.ReconcileRequest) (next string, err error) {
-	ctx, cancel := c.call()
+// compare sends one request, adds the response to sum and returns the next page token.
+func (r *reconcileCmd) compare(c *cli, s *server, sum *reconcileSummary, req *cofferv1.ReconcileRequest) (next string, err error) {
+	ctx, cancel := c.callContext()
 	defer cancel()
 	req.Grace = durationpb.New(r.Grace)
 	if !sum.Cutoff.IsZero() {
@@ -191,21 +192,21 @@ func (r *reconcileCmd) compare(c *cli, s *server, sum *reconciled, req *cofferv1
 	return res.GetNextPageToken(), nil
 }
 
-func (s *reconciled) add(d *cofferv1.Difference) {
-	of := s.Differences[d.GetKind()]
-	if of == nil {
-		of = &differences{Money: map[string]int64{}}
-		s.Differences[d.GetKind()] = of
+func (s *reconcileSummary) add(d *cofferv1.Difference) {
+	total := s.Differences[d.GetKind()]
+	if total == nil {
+		total = &differences{Money: map[string]int64{}}
+		s.Differences[d.GetKind()] = total
 	}
-	of.Count++
-	of.Money[d.GetCurrency()] += d.GetAmountMinor()
-	if len(s.First) < shownDifferences {
+	total.Count++
+	total.Money[d.GetCurrency()] += d.GetAmountMinor()
+	if len(s.First) < maxShownDifferences {
 		s.First = append(s.First, d)
 	}
 }
 
-// orders compares all orders.
-func (r *reconcileCmd) orders(c *cli, s *server, sum *reconciled) error {
+// compareAll compares all orders.
+func (r *reconcileCmd) compareAll(c *cli, s *server, sum *reconcileSummary) error {
 	progress := c.Progress()
 	defer progress("", 0)
 	for token := ""; ; {
@@ -217,11 +218,11 @@ func (r *reconcileCmd) orders(c *cli, s *server, sum *reconciled) error {
 	}
 }
 
-// file compares the orders of a file.
-func (r *reconcileCmd) file(c *cli, s *server, sum *reconciled, file *ingest.Orders, whole *ingest.OrdersSum) error {
-	bar := c.CountBar(whole.Orders, "compare")
-	defer bar.Finish() //nolint:errcheck // of no consequence
-	sum.Open, sum.Skipped = whole.Open, whole.Skipped()
+// compareFile compares the orders in a file.
+func (r *reconcileCmd) compareFile(c *cli, s *server, sum *reconcileSummary, file *ingest.Orders, fileSum *ingest.OrdersSum) error {
+	bar := c.CountBar(fileSum.Orders, "compare")
+	defer bar.Finish() //nolint:errcheck // only a progress bar
+	sum.Open, sum.Skipped = fileSum.Open, fileSum.Skipped()
 	var batch []*cofferv1.OrderLine
 	send := func() error {
 		if len(batch) == 0 {
@@ -236,7 +237,7 @@ func (r *reconcileCmd) file(c *cli, s *server, sum *reconciled, file *ingest.Ord
 		if l.GetState() == 0 {
 			return nil
 		}
-		if batch = append(batch, l); len(batch) < comparedAtOnce {
+		if batch = append(batch, l); len(batch) < compareBatchSize {
 			return nil
 		}
 		return send()
@@ -247,12 +248,12 @@ func (r *reconcileCmd) file(c *cli, s *server, sum *reconciled, file *ingest.Ord
 	return send()
 }
 
-// budgets replays all budgets and wallets up to the cutoff.
-func (r *reconcileCmd) budgets(c *cli, s *server, sum *reconciled) error {
+// replayBudgets replays all budgets and wallets up to the cutoff.
+func (r *reconcileCmd) replayBudgets(c *cli, s *server, sum *reconcileSummary) error {
 	progress := c.Progress()
 	defer progress("", 0)
 	replay := func(budget string) error {
-		ctx, cancel := c.call()
+		ctx, cancel := c.callContext()
 		defer cancel()
 		res, err := s.Replay(ctx, &cofferv1.ReplayRequest{Budget: budget, CutoffTime: timestamppb.New(sum.Cutoff)})
 		if err != nil {
@@ -267,14 +268,14 @@ func (r *reconcileCmd) budgets(c *cli, s *server, sum *reconciled) error {
 		}
 		return nil
 	}
-	return c.everyBudget(s, replay)
+	return c.forEachBudget(s, replay)
 }
 
-// everyBudget visits all budgets and wallets of the tenant.
-func (c *cli) everyBudget(s *server, visit func(budget string) error) error {
+// forEachBudget calls visit for each of the tenant's budgets and wallets.
+func (c *cli) forEachBudget(s *server, visit func(budget string) error) error {
 	page := func(list func(ctx context.Context, token string) (names []string, next string, err error)) error {
 		for token := ""; ; {
-			ctx, cancel := c.call()
+			ctx, cancel := c.callContext()
 			names, next, err := list(ctx, token)
 			cancel()
 			if err != nil {
@@ -309,8 +310,8 @@ func (c *cli) everyBudget(s *server, visit func(budget string) error) error {
 	})
 }
 
-// reconciledTable prints what a run came to.
-func (c *cli) reconciledTable(sum *reconciled) {
+// reconcileTable prints the summary and the verdict.
+func (c *cli) reconcileTable(sum *reconcileSummary) {
 	if len(sum.First) > 0 {
 		t := c.Table([]string{"case", "amount", "currency", "what does not agree"}, "amount")
 		for _, d := range sum.First {
@@ -326,14 +327,14 @@ func (c *cli) reconciledTable(sum *reconciled) {
 		c.Printf("\n")
 	}
 	for _, order := range sum.Unreadable {
-		c.Printf("order %s cannot be read: coffer audit says why\n", order)
+		c.Printf("order %s cannot be read: coffer audit shows why\n", order)
 	}
 	if sum.Budgets > 0 {
 		c.Printf("%s replayed, ", terminal.Count(int64(sum.Budgets), "budget"))
 	}
 	c.Printf("%s compared as of %s", terminal.Count(int64(sum.Orders), "order"), terminal.Clock(timestamppb.New(sum.Cutoff)))
 	if sum.Moving > 0 {
-		c.Printf("; %d in motion", sum.Moving)
+		c.Printf("; %d recently changed", sum.Moving)
 	}
 	if sum.Open > 0 {
 		c.Printf("; %d not compared", sum.Open)

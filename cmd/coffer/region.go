@@ -10,32 +10,32 @@ import (
 )
 
 type regionCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Add     regionAdd     `cmd:"" help:"Make another region known, or change its address."`
-	List    regionList    `cmd:"" help:"List the other regions, and whether they answer."`
-	Status  regionStatus  `cmd:"" help:"Show what each region has of shared budgets, and what is on its way."`
+	Add     regionAdd     `cmd:"" help:"Register another region, or change its address."`
+	List    regionList    `cmd:"" help:"List the other regions and whether they are reachable."`
+	Status  regionStatus  `cmd:"" help:"Show each region's share of shared budgets, and funds in transit."`
 	Send    regionSend    `cmd:"" help:"Move money of a shared budget to another region."`
-	Drain   regionDrain   `cmd:"" help:"Keep money from a region, and have it give away what it has."`
-	Recover regionRecover `cmd:"" help:"Take over what a region had left that is lost for good."`
+	Drain   regionDrain   `cmd:"" help:"Stop funding a region and move its funds to the others."`
+	Recover regionRecover `cmd:"" help:"Take over the remaining funds of a permanently lost region."`
 }
 
 type regionAdd struct {
-	Region  string `arg:"" help:"Name of the region: small letters, digits and hyphens."`
-	Address string `help:"Base URL of its nodes, for this region and for orders that belong there." required:"" placeholder:"https://us.ledger.example:7420"`
+	Region  string `arg:"" help:"Region name: lower-case letters, digits and hyphens."`
+	Address string `help:"Base URL of the region's nodes, used by this region and for redirecting orders." required:"" placeholder:"https://us.ledger.example:7420"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (regionAdd) Help() string {
-	return `Each region has a cluster of its own. Make each known in all the others, and give
-its nodes the token that the other region has made for it (coffer token new --role
-region), in a file of the other region's name in the directory regions.tokens.
+	return `Each region runs its own cluster. Register every region in all the others. The other region
+must issue a token for this one (coffer token new --role region). Store that token on this
+region's nodes, in the regions.tokens directory, in a file named after the other region.
 
 Example:
   coffer region add us --address https://us.ledger.example:7420`
 }
 
-// Run makes a region known.
+// Run executes "coffer region add".
 func (r *regionAdd) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.SetRegionResponse, error) {
 		return s.SetRegion(ctx, r.Region, r.Address)
@@ -46,18 +46,18 @@ func (r *regionAdd) Run(c *cli) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	c.Sayf("region %s is known; see with \"coffer region list\" whether it answers\n", r.Region)
+	c.Sayf("region %s is registered; check that it is reachable with \"coffer region list\"\n", r.Region)
 	return nil
 }
 
 type regionList struct {
-	watched `embed:""`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (regionList) Help() string { return "Example:\n  coffer region list --watch" }
 
-// Run lists regions.
+// Run executes "coffer region list".
 func (regionList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListRegionsResponse, error) { return s.ListRegions(ctx) })
 	if err != nil {
@@ -67,10 +67,10 @@ func (regionList) Run(c *cli) error {
 		return c.PrintMessage(res)
 	}
 	if len(res.GetRegions()) == 0 {
-		c.Sayf("no other region is known; make one known with: coffer region add NAME --address URL\n")
+		c.Sayf("no other region is registered; add one with: coffer region add NAME --address URL\n")
 		return nil
 	}
-	t := c.Table([]string{"region", "state", "heard of", "address", "why"})
+	t := c.Table([]string{"region", "state", "last seen", "address", "why"})
 	for _, r := range res.GetRegions() {
 		t.Row(r.GetRegion(), regionState(r), terminal.Clock(r.GetSeenTime()), r.GetAddress(), r.GetError())
 	}
@@ -78,7 +78,7 @@ func (regionList) Run(c *cli) error {
 	return nil
 }
 
-// regionState is how a region does. One is asked while a budget is shared.
+// regionState returns the label for the STATE column. Regions are polled only while a budget is shared.
 func regionState(r *cofferv1.Region) string {
 	switch {
 	case r.GetError() != "" && r.GetDrained():
@@ -88,29 +88,29 @@ func regionState(r *cofferv1.Region) string {
 	case r.GetDrained():
 		return "drained"
 	case r.GetSeenTime() == nil:
-		return "not asked yet"
+		return "not polled yet"
 	}
 	return "answers"
 }
 
 type regionStatus struct {
-	Budget  string `arg:"" optional:"" help:"Name of one budget: KEY or FUNDER/KEY (default: all that are shared)."`
-	watched `embed:""`
+	Budget    string `arg:"" optional:"" help:"Name of one budget: KEY or FUNDER/KEY (default: all that are shared)."`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (regionStatus) Help() string {
-	return `HEARD is when this region heard from the other one last. What a region had then is
-its own, also while nobody reaches it. The funds of all regions and what is on its way
-come to what the budget was funded with. PACE PER HOUR is what a region would spend in
-an hour if it went on as in the last minutes.
+	return `HEARD is the time of the last contact with a region. The region keeps the share it had then,
+even while it is unreachable. The shares of all regions plus the funds in transit equal the
+budget's total funding. PACE PER HOUR extrapolates a region's spending over the last few
+minutes.
 
 Examples:
   coffer region status
   coffer region status SPRING --watch`
 }
 
-// Run shows shares.
+// Run executes "coffer region status".
 func (r *regionStatus) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		names, err := s.sharedBudgets(ctx, r.Budget)
@@ -118,7 +118,7 @@ func (r *regionStatus) Run(c *cli) error {
 			return s.explain(err)
 		}
 		if len(names) == 0 {
-			c.Sayf("%s shares no budget with other regions; say whose share one is with: coffer budget update NAME --region REGION\n", c.tenantName())
+			c.Sayf("%s shares no budget with other regions; share one with: coffer budget update NAME --region REGION\n", c.tenantName())
 		}
 		for i, name := range names {
 			res, err := s.GetShares(ctx, name)
@@ -134,16 +134,16 @@ func (r *regionStatus) Run(c *cli) error {
 			if i > 0 {
 				c.Printf("\n")
 			}
-			c.shares(name, res)
+			c.printShares(name, res)
 		}
 		return nil
 	})
 }
 
-// sharedBudgets are the names of those that the command is about.
-func (s *server) sharedBudgets(ctx context.Context, one string) (names []string, err error) {
-	if one != "" {
-		return []string{one}, nil
+// sharedBudgets returns only if it is not empty, and otherwise the names of all shared budgets.
+func (s *server) sharedBudgets(ctx context.Context, only string) (names []string, err error) {
+	if only != "" {
+		return []string{only}, nil
 	}
 	for req := (&cofferv1.ListBudgetsRequest{PageSize: 1000}); ; {
 		res, err := s.ListBudgets(ctx, req)
@@ -161,7 +161,7 @@ func (s *server) sharedBudgets(ctx context.Context, one string) (names []string,
 	}
 }
 
-func (c *cli) shares(name string, res *cofferv1.GetSharesResponse) {
+func (c *cli) printShares(name string, res *cofferv1.GetSharesResponse) {
 	cur := res.GetCurrency()
 	c.Printf("budget %s, funded with %s in all regions\n\n", name, terminal.Money(res.GetFundedMinor(), cur))
 	columns := []string{"share", "available", "held", "spent", "pace per hour"}
@@ -176,63 +176,63 @@ func (c *cli) shares(name string, res *cofferv1.GetSharesResponse) {
 	}
 	t.Print()
 	for _, w := range res.GetInTransit() {
-		c.Printf("%s on the way from %s to %s\n", terminal.Money(w.GetAmountMinor(), cur), w.GetFromRegion(), w.GetToRegion())
+		c.Printf("%s in transit from %s to %s\n", terminal.Money(w.GetAmountMinor(), cur), w.GetFromRegion(), w.GetToRegion())
 	}
 }
 
 type regionSend struct {
-	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	Region string `arg:"" help:"Region that gets the money."`
-	price  `embed:""`
-	keyed  `embed:""`
+	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Region         string `arg:"" help:"Region that gets the money."`
+	requiredAmount `embed:""`
+	keyFlag        `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (regionSend) Help() string {
-	return `The money leaves this region at once, and arrives once, as soon as the other one
-answers. Regions also send each other money by themselves, to where it is spent: they
-send some back once this one has much less than its part (regions.slack).
+	return `The money leaves this region immediately and arrives exactly once, as soon as the other
+region is reachable. Regions also rebalance automatically toward where money is spent, so
+some is sent back if this region falls well below its target share (regions.slack).
 
 Example:
   coffer region send SPRING us --amount 300.00 --key more-for-us`
 }
 
-// Run sends money.
+// Run executes "coffer region send".
 func (r *regionSend) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
-		s.known = s.currency(ctx, r.Budget)
-		amount, err := r.minor(s.known)
+		s.knownCurrency = s.currency(ctx, r.Budget)
+		amount, err := r.minor(s.knownCurrency)
 		if err != nil {
 			return err
 		}
 		res, err := s.SendShare(ctx, &cofferv1.SendShareRequest{Budget: r.Budget, ToRegion: r.Region, AmountMinor: amount, IdempotencyKey: r.get()})
 		if transit := res.GetInTransitMinor(); res.GetReplayed() && transit > 0 && !c.JSON {
 			c.Sayf("this transfer was sent before, and nothing was sent twice; %s is still in transit to region %s (coffer region status %s)\n",
-				terminal.Money(transit, s.known), r.Region, r.Budget)
+				terminal.Money(transit, s.knownCurrency), r.Region, r.Budget)
 			return nil
 		}
-		return budgetChanged(c, s, r.keyed, fmt.Sprintf("sent %s to region %s", terminal.Money(amount, s.known), r.Region), res, err)
+		return printBudgetChange(c, s, r.keyFlag, fmt.Sprintf("sent %s to region %s", terminal.Money(amount, s.knownCurrency), r.Region), res, err)
 	})
 }
 
 type regionDrain struct {
-	Region string `arg:"" help:"Region that is to have nothing."`
-	Undo   bool   `help:"Let it have a part of shared budgets again."`
+	Region string `arg:"" help:"Region to drain."`
+	Undo   bool   `help:"Let the region hold shares of budgets again."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (regionDrain) Help() string {
-	return `This region sends it no more money. Once the drained region hears of that, it sends
-what it has available to the others. What is held there stays, and can be committed.
-Drain a region before it is switched off, or where it is lost for good. Send the
-command to any other region.
+	return `This region stops sending funds to the drained region. When the drained region learns of
+this, it sends its available funds to the others. Its holds remain and can be committed.
+Drain a region before shutting it down, or when it is permanently lost. Send the command to
+any other region.
 
 Examples:
   coffer region drain us
   coffer region drain us --undo`
 }
 
-// Run drains a region.
+// Run executes "coffer region drain".
 func (r *regionDrain) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.DrainRegionResponse, error) {
 		return s.DrainRegion(ctx, r.Region, r.Undo)
@@ -253,26 +253,25 @@ func (r *regionDrain) Run(c *cli) error {
 
 type regionRecover struct {
 	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
-	Region string `arg:"" help:"Region that is lost."`
-	Yes    bool   `help:"Say that the region takes no more orders, for good."`
+	Region string `arg:"" help:"The lost region."`
+	Yes    bool   `help:"Confirm that the region has permanently stopped accepting orders."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (regionRecover) Help() string {
-	return `Adds to this region's share what the other one had available when it was heard of
-last, with what was on its way there. Only for a region that is drained and takes no
-more orders: what it spends after that is spent twice. If it returns, it gives the
-money up by itself. To write the money off, take it out of the budget afterwards
-(coffer budget defund).
+	return `Adds the lost region's last known available funds, and any funds in transit to it, to this
+region's share. Use this only for a drained region that accepts no more orders: anything it
+spends afterwards is spent twice. If the region comes back, it gives up the funds
+automatically. To write the funds off, withdraw them afterwards (coffer budget defund).
 
 Example:
   coffer region recover SPRING us --yes`
 }
 
-// Run takes over.
+// Run executes "coffer region recover".
 func (r *regionRecover) Run(c *cli) error {
 	if !r.Yes {
-		return usageError{errors.New("a region that still takes orders would spend the money again; if it is lost for good, say so with --yes")}
+		return usageError{errors.New("a region that still takes orders would spend the money again; if it is permanently lost, confirm with --yes")}
 	}
 	return c.withServer(func(ctx context.Context, s *server) error {
 		res, err := s.RecoverShare(ctx, r.Budget, r.Region)
@@ -282,7 +281,7 @@ func (r *regionRecover) Run(c *cli) error {
 		if c.JSON {
 			return c.PrintMessage(res)
 		}
-		c.budgetDone(fmt.Sprintf("took over %s of region %s", terminal.Money(res.GetAmountMinor(), res.GetBudget().GetCurrency()), r.Region), res.GetBudget(), false)
+		c.printBudgetResult(fmt.Sprintf("took over %s of region %s", terminal.Money(res.GetAmountMinor(), res.GetBudget().GetCurrency()), r.Region), res.GetBudget(), false)
 		return nil
 	})
 }

@@ -6,8 +6,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// confirmations prints which other regions have applied a change. It prints nothing if r is nil.
-func (c *cli) confirmations(r *cofferv1.RegionConfirmations) {
+// printConfirmations prints which other regions have applied a change. It prints nothing if r is nil.
+func (c *cli) printConfirmations(r *cofferv1.RegionConfirmations) {
 	if r == nil || c.JSON {
 		return
 	}
@@ -20,9 +20,9 @@ func (c *cli) confirmations(r *cofferv1.RegionConfirmations) {
 	}
 }
 
-// limitConfirmations also explains the maximum of a limit that regions divide.
+// limitConfirmations prints the confirmations of a limit update, and explains how regions divide a global maximum.
 func (c *cli) limitConfirmations(res *cofferv1.UpdateLimitResponse) {
-	c.confirmations(res.GetRegions())
+	c.printConfirmations(res.GetRegions())
 	if res.GetRegions() == nil || c.JSON || len(res.GetLimit().GetBy()) > 0 {
 		return
 	}

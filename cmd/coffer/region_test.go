@@ -17,8 +17,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// abroad is a region: a real process with a store of its own, which knows its callers.
-type abroad struct {
+// regionProcess is a region: a real process with its own store and access tokens.
+type regionProcess struct {
 	*testing.T
 	name, dir, secrets string
 	cmd                *exec.Cmd
@@ -26,7 +26,7 @@ type abroad struct {
 	client             *client.Client
 }
 
-func (a *abroad) start() {
+func (a *regionProcess) start() {
 	a.Helper()
 	a.cmd, a.url = child(a.T, a.dir, "COFFER_TOKENS="+filepath.Join(a.secrets, "tokens.yaml"), "COFFER_REGIONS_TOKENS="+filepath.Join(a.secrets, "regions"),
 		"COFFER_REGIONS_INTERVAL=100ms", "COFFER_WORK_INTERVAL=100ms", "COFFER_API_DEFAULT_TENANT=default")
@@ -37,19 +37,19 @@ func (a *abroad) start() {
 	a.client = client.New(a.url, client.WithToken(string(token)), client.WithAttemptTimeout(patience), client.WithMaxAttempts(1))
 }
 
-func (a *abroad) kill() {
+func (a *regionProcess) kill() {
 	_ = a.cmd.Process.Kill()
 	_ = a.cmd.Wait()
 	a.client.Close()
 }
 
-func (a *abroad) cli(args ...string) string {
+func (a *regionProcess) cli(args ...string) string {
 	a.Helper()
 	return must(a.T, append(args, "--server", a.url, "--token-file", filepath.Join(a.secrets, "ops.token"))...)
 }
 
-// Three regions, each a process, spend one budget. One of them is killed while money is on its way to it and from it,
-// and returns at another address. Nothing is spent twice, and nothing is lost.
+// Three region processes spend one budget. One is killed while funds are in transit to and from it, and returns at a
+// new address. No money may be lost or spent twice.
 func TestRegions(t *testing.T) {
 	const funds = 3000
 	secrets := t.TempDir()
@@ -69,15 +69,15 @@ func TestRegions(t *testing.T) {
 			}
 		}
 	}
-	all := map[string]*abroad{}
+	all := map[string]*regionProcess{}
 	for _, name := range names {
-		a := &abroad{T: t, name: name, dir: t.TempDir(), secrets: secrets}
+		a := &regionProcess{T: t, name: name, dir: t.TempDir(), secrets: secrets}
 		a.start()
 		t.Cleanup(a.kill)
 		a.cli("budget", "create", "SPRING", "--currency", "BRL", "--region", name)
 		all[name] = a
 	}
-	known := func(a *abroad) { // tells the others where it is
+	known := func(a *regionProcess) { // registers the address with the other regions
 		for _, o := range all {
 			if o != a {
 				o.cli("region", "add", a.name, "--address", a.url)
@@ -95,7 +95,7 @@ func TestRegions(t *testing.T) {
 	var orders sync.WaitGroup
 	for _, a := range all {
 		c := a.client
-		orders.Go(func() { // until the region has nothing left, or is killed
+		orders.Go(func() { // until the region is exhausted or killed
 			for i := 0; ; i++ {
 				_, err := c.Reserve(t.Context(), &cofferv1.ReserveRequest{
 					OrderId: fmt.Sprint(a.name, i), BenefitKey: "b", Budget: "SPRING", AmountMinor: 5, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: map[string]string{"home": a.name},
@@ -128,7 +128,7 @@ func TestRegions(t *testing.T) {
 		}
 		held += res.GetBudget().GetBalances().GetReservedMinor()
 	}
-	if held > funds || held < spent.Load() || held > spent.Load()+5 { // the last order of the one that was killed may have no answer
+	if held > funds || held < spent.Load() || held > spent.Load()+5 { // the killed region's last order may have had no response
 		t.Errorf("%d are held of %d, and %d were acknowledged", held, funds, spent.Load())
 	}
 	contains(t, all["eu"].cli("region", "status"), "funded with 30.00 BRL in all regions", "here")
@@ -138,7 +138,7 @@ func TestRegions(t *testing.T) {
 	fails(t, exitFailed, "no such region is known here", "order", "reserve", "o", "b", "--budget", "SPRING", "--minor", "1", "--attribute", "home=mars", "--server", us.url, "--token-file", filepath.Join(secrets, "ops.token"))
 }
 
-func (a *abroad) available() int64 {
+func (a *regionProcess) available() int64 {
 	res, err := a.client.GetBudget(a.Context(), "SPRING")
 	if err != nil {
 		a.Fatal(err)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// regionsOf starts a cluster of the test's own over two regions, and gives what runs .ci/fdb regions on it.
+// regionsOf starts a private two-region cluster and returns a function that runs ".ci/fdb regions" on it.
 func regionsOf(t *testing.T, how ...string) (dir string, run func(what string, args ...string) string) {
 	t.Helper()
 	dir = clusterFolder(t)
@@ -22,10 +22,10 @@ func regionsOf(t *testing.T, how ...string) (dir string, run func(what string, a
 	return dir, run
 }
 
-// One cluster over two regions: the datacenter that takes commits is lost under load, again and again. All its processes are
-// killed at once, or it is cut off by the network, which root alone can try. The other region takes over by itself, and gives
-// back what it took once the first one is whole. Nothing that was acknowledged is lost, and nothing takes effect twice.
-// COFFER_TEST_REGIONS says how many times; each takes half a minute.
+// A two-region cluster repeatedly loses its primary datacenter under load, either by killing its processes or by a
+// network partition (root only). The other region must take over automatically and fail back once the first has
+// recovered. No acknowledged command may be lost or applied twice. COFFER_TEST_REGIONS sets the number of rounds;
+// each takes half a minute.
 func TestRegionsOneCluster(t *testing.T) {
 	rounds, err := strconv.Atoi(os.Getenv("COFFER_TEST_REGIONS"))
 	if err != nil {
@@ -53,7 +53,7 @@ func loseRegion(t *testing.T, dir string, regions func(string, ...string) string
 		w.more(200)
 		start := time.Now()
 		lose()
-		w.more(callers + 1) // one at least was begun and answered after the loss
+		w.more(callers + 1) // at least one order started and finished after the loss
 		silent := time.Since(start)
 		if now := regions("active"); now != "e1" {
 			t.Errorf("w1 is lost, and %q takes commits", now)

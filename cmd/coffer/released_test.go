@@ -26,8 +26,8 @@ type surface map[string][]string
 // mustGive marks a flag or an argument that a command requires.
 const mustGive = "requires:"
 
-// Everything that a release offered is still there, and no command requires more. With COFFER_TEST_SNAPSHOT=VERSION the test also
-// writes that version's snapshot.
+// Everything that a release offered still exists, and no command has new required flags or arguments. With
+// COFFER_TEST_SNAPSHOT=VERSION the test also writes that version's snapshot.
 func TestReleasedSurface(t *testing.T) {
 	t.Parallel()
 	now := surface{}
@@ -54,10 +54,10 @@ func TestReleasedSurface(t *testing.T) {
 	}
 }
 
-// breaks lists how an entry of a snapshot no longer holds.
+// breaks returns the incompatibilities with one entry of a snapshot.
 func (s surface) breaks(name string, released []string) (problems []string) {
 	parts, ok := s[name]
-	if setting, is := strings.CutPrefix(name, "setting "); is && !ok { // a deprecated one is accepted, and not printed
+	if setting, is := strings.CutPrefix(name, "setting "); is && !ok { // deprecated settings are accepted but not printed
 		cfg := node.DefaultConfig()
 		if cfg.LoadYAML([]byte(strings.ReplaceAll(setting, ".", ":\n  ")+":")) == nil {
 			return nil
@@ -145,7 +145,7 @@ func (s surface) addSettings() {
 	}
 }
 
-// addMetrics adds the metrics of a node that has something of everything.
+// addMetrics adds the metrics of a node on which every feature has been used.
 func (s surface) addMetrics(t *testing.T) {
 	t.Helper()
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))

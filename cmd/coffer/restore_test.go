@@ -19,13 +19,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// follower reads a ledger's events as a service does that keeps where it is.
+// follower is a subscriber that remembers its cursors.
 type follower struct {
-	at     map[uint64]string // cursor of each partition
-	events map[string]string // what each event was of, by its id
+	at     map[uint64]string // cursor by partition
+	events map[string]string // subject of each event, by event ID
 }
 
-// follow reads on until all orders have come, or until nothing more comes.
+// follow reads events until all orders have arrived or the stream is idle.
 func (f *follower) follow(t *testing.T, c *client.Client, orders []string) {
 	t.Helper()
 	start := &cofferv1.EventStart{At: &cofferv1.EventStart_Beginning{Beginning: true}}
@@ -74,7 +74,7 @@ func (f *follower) follow(t *testing.T, c *client.Client, orders []string) {
 	}
 }
 
-// reserve sends n orders, one after the other, and gives their names.
+// reserve sends n orders sequentially and returns their IDs.
 func reserve(t *testing.T, c *client.Client, prefix string, n int) (orders []string) {
 	t.Helper()
 	for i := range n {
@@ -89,8 +89,8 @@ func reserve(t *testing.T, c *client.Client, prefix string, n int) (orders []str
 	return orders
 }
 
-// An older copy of a store goes on from where it was taken. Who had read the
-// events after that misses none of the new ones, and none has the id of another.
+// After a restore from an older copy, a subscriber that had read past the copy misses no new events, and no event ID
+// is reused.
 func TestRestoredCopyGivesEventsNewIDs(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "store")
 	backup := filepath.Join(t.TempDir(), "backup")
@@ -113,7 +113,7 @@ func TestRestoredCopyGivesEventsNewIDs(t *testing.T) {
 			kept = sent
 		}
 		f.follow(t, c, sent)
-		all := &follower{at: map[uint64]string{}, events: f.events} // a reader that begins now
+		all := &follower{at: map[uint64]string{}, events: f.events} // a new subscriber
 		all.follow(t, c, append(slices.Clone(kept), sent...))
 		checkAudit(t, s.cli(t, "audit"))
 		s.end(t)
@@ -129,6 +129,6 @@ func TestRestoredCopyGivesEventsNewIDs(t *testing.T) {
 	session("lost", 100)
 	copyStore(backup, dir)
 	session("new", 250)
-	copyStore(backup, dir) // and once more
+	copyStore(backup, dir) // restore a second time
 	session("newer", 50)
 }

@@ -23,96 +23,95 @@ import (
 // Exit codes.
 const (
 	exitOK     = 0
-	exitFailed = 1 // refused, or failed
+	exitFailed = 1 // rejected or failed
 	exitUsage  = 2
 )
 
-// usageError is a fault of the command line that shows only while the command runs.
+// usageError is a command-line error that is detected only when the command runs.
 type usageError struct{ error }
 
 func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
 
-// idleFlag refuses a flag that would do nothing.
-func idleFlag(name, allowed string) error {
+// unusedFlagError returns the usage error for a flag that would have no effect.
+func unusedFlagError(name, allowed string) error {
 	return usagef("--%s would do nothing (allowed: %s)", name, allowed)
 }
 
-// errFailed ends a command with exit code 1 whose output says why already.
+// errFailed sets exit code 1 for a command that has already printed the reason.
 var errFailed = errors.New("failed")
 
-// globals are the flags of every command.
+// globals holds the flags that every command accepts.
 type globals struct {
-	JSON bool `help:"Print JSON for programs instead of tables." name:"json"`
+	JSON bool `help:"Print JSON instead of tables." name:"json"`
 }
 
-// remote are the flags of commands that call a server. Those that do not call
-// one do not have them.
-type remote struct {
+// serverFlags holds the flags of commands that call a server.
+type serverFlags struct {
 	Server  string        `help:"Server's base URL (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"name a URL, or leave the flag out to use COFFER_SERVER or the default"`
-	Tenant  string        `help:"Tenant (default: that of the token, or default; env COFFER_TENANT)." placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
-	Timeout time.Duration `help:"Time one call may take, its retries included." default:"30s" placeholder:"30s" range:"more than 0s"`
+	Tenant  string        `help:"Tenant (default: the token's tenant, or default; env COFFER_TENANT)." placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
+	Timeout time.Duration `help:"Timeout per call, including retries." default:"30s" placeholder:"30s" range:"more than 0s"`
 
-	TokenFile string `help:"File with the token to show (env COFFER_TOKEN_FILE; COFFER_TOKEN has the token itself)." name:"token-file" placeholder:"FILE"`
-	Insecure  bool   `help:"Show the token over http:// beyond this machine, too: only where something else encrypts."`
-	trust     `embed:""`
+	TokenFile string `help:"File that contains the access token (env COFFER_TOKEN_FILE; or set COFFER_TOKEN to the token itself)." name:"token-file" placeholder:"FILE"`
+	Insecure  bool   `help:"Allow sending the token over http:// to another host. Use only if the connection is otherwise encrypted."`
+	caFlag    `embed:""`
 }
 
-// AfterApply hands the flags to the command.
-func (r *remote) AfterApply(c *cli) error {
-	c.remote = *r
+// AfterApply copies the flags into c.
+func (r *serverFlags) AfterApply(c *cli) error {
+	c.serverFlags = *r
 	return nil
 }
 
-// app is the command line.
+// app is the root of the command tree.
 type app struct {
 	globals
 
 	Serve     serveCmd     `cmd:"" help:"Run a node." group:"Server"`
-	Dev       devCmd       `cmd:"" help:"Run a node on this machine for trying things out." group:"Server"`
-	Demo      demoCmd      `cmd:"" help:"Run three nodes in this process, drive promotion traffic at them, pause one, kill one, and audit." group:"Server"`
-	Health    healthCmd    `cmd:"" help:"Ask the node on this machine whether it takes commands." group:"Server"`
-	Budget    budgetCmd    `cmd:"" help:"Create, fund and look at budgets." group:"Operations"`
-	Limit     limitCmd     `cmd:"" help:"Bound what a customer, a code or everybody may take." group:"Operations"`
+	Dev       devCmd       `cmd:"" help:"Run a local development node." group:"Server"`
+	Demo      demoCmd      `cmd:"" help:"Simulate a promotion on three in-process nodes, pause one, kill one, and audit." group:"Server"`
+	Health    healthCmd    `cmd:"" help:"Check whether the local node is ready." group:"Server"`
+	Budget    budgetCmd    `cmd:"" help:"Create, fund and inspect budgets." group:"Operations"`
+	Limit     limitCmd     `cmd:"" help:"Limit usage per customer, per code or globally." group:"Operations"`
 	Order     orderCmd     `cmd:"" help:"Reserve, commit, release and refund benefits of orders." group:"Operations"`
 	Wallet    walletCmd    `cmd:"" help:"Create wallets, grant credits and read statements." group:"Operations"`
-	Job       jobCmd       `cmd:"" help:"Charge, refund and settle what jobs cost: usage billing with wallets." group:"Operations"`
-	Queue     queueCmd     `cmd:"" help:"Queues of work that is done later or again, and its dead letters." group:"Operations"`
-	Saga      sagaCmd      `cmd:"" help:"Take an order through several systems, and undo it when a step fails." group:"Operations"`
-	Fact      factCmd      `cmd:"" help:"What other systems say happened: payments, refunds, results of jobs." group:"Operations"`
-	Payment   paymentCmd   `cmd:"" help:"Payments whose outcome may be unknown: what was said of them, refunds, channels." group:"Operations"`
-	Statement statementCmd `cmd:"" help:"Statements of payment channels: compare them with the payments here." group:"Operations"`
-	Approval  approvalCmd  `cmd:"" help:"What takes effect only once other people agree to it: requests and rules." group:"Operations"`
-	Events    eventsCmd    `cmd:"" help:"What happened in the ledger: print it, deliver it, settle what a receiver refused." group:"Operations"`
-	Import    importCmd    `cmd:"" help:"Send a CSV file of benefits through the server." group:"Operations"`
-	Case      caseCmd      `cmd:"" help:"What waits for a person: orders, payments and ledgers that do not agree, and whatever was given up." group:"Operations"`
+	Job       jobCmd       `cmd:"" help:"Charge, refund and settle jobs: usage billing with wallets." group:"Operations"`
+	Queue     queueCmd     `cmd:"" help:"Manage task queues and dead letters." group:"Operations"`
+	Saga      sagaCmd      `cmd:"" help:"Run multi-step workflows that roll back when a step fails." group:"Operations"`
+	Fact      factCmd      `cmd:"" help:"Submit and inspect external events: payments, refunds, job results." group:"Operations"`
+	Payment   paymentCmd   `cmd:"" help:"Track payments with unknown outcomes, refunds and channels." group:"Operations"`
+	Statement statementCmd `cmd:"" help:"Reconcile payments against channel statements." group:"Operations"`
+	Approval  approvalCmd  `cmd:"" help:"Manage approval requests and rules." group:"Operations"`
+	Events    eventsCmd    `cmd:"" help:"Stream ledger events, deliver them to sinks and handle failed deliveries." group:"Operations"`
+	Import    importCmd    `cmd:"" help:"Import benefits from a CSV file." group:"Operations"`
+	Case      caseCmd      `cmd:"" help:"Review discrepancies in orders, payments and ledgers, and work that failed permanently." group:"Operations"`
 	Ledger    ledgerCmd    `cmd:"" help:"Read, replay and verify the ledger." group:"Proof"`
-	Reconcile reconcileCmd `cmd:"" help:"Compare the ledger with itself, and orders with payments and what other systems say." group:"Proof"`
+	Reconcile reconcileCmd `cmd:"" help:"Check ledger balances, and compare orders with payments and external records." group:"Proof"`
 	Audit     auditCmd     `cmd:"" help:"Check every invariant of a server or a store." group:"Proof"`
-	Token     tokenCmd     `cmd:"" help:"Make tokens for those who may call a server, and list them." group:"Operations"`
-	Cluster   clusterCmd   `cmd:"" help:"The nodes over the store: who leads, who has how many buckets; drain one." group:"Operations"`
-	Archive   archiveCmd   `cmd:"" help:"Years of orders: what leaves the store for files." group:"Operations"`
-	Region    regionCmd    `cmd:"" help:"Budgets that several regions share: who has how much, and what is on its way." group:"Operations"`
+	Token     tokenCmd     `cmd:"" help:"Create and list access tokens." group:"Operations"`
+	Cluster   clusterCmd   `cmd:"" help:"Show the leader and nodes, or drain a node." group:"Operations"`
+	Archive   archiveCmd   `cmd:"" help:"Inspect and verify archived orders." group:"Operations"`
+	Region    regionCmd    `cmd:"" help:"Manage regions and the budgets they share." group:"Operations"`
 	Expiry    expiryCmd    `cmd:"" help:"Repair the expiry index." group:"Proof"`
-	Store     storeCmd     `cmd:"" help:"Check a store, copy it while it serves, restore it, and correct its counters." group:"Proof"`
-	Bench     benchCmd     `cmd:"" help:"Measure this machine, with an audit after each run." group:"Server"`
+	Store     storeCmd     `cmd:"" help:"Check, snapshot, restore and recount a store." group:"Proof"`
+	Bench     benchCmd     `cmd:"" help:"Run benchmarks, with an audit after each run." group:"Server"`
 	Version   versionCmd   `cmd:"" help:"Print the version." group:"Server"`
 
-	Completion completionCmd `cmd:"" help:"Print what makes a shell complete command lines of coffer." group:"Server"`
+	Completion completionCmd `cmd:"" help:"Print a shell completion script." group:"Server"`
 }
 
-// cli is what a command gets: the world and the global flags.
+// cli holds the I/O streams, environment and global flags that a command runs with.
 type cli struct {
 	terminal.Screen
-	ctx   context.Context
-	args  []string        // the command line, without the program
-	flags map[string]bool // that the command has
-	every time.Duration   // with --watch, how often the command runs
-	env   []string
+	ctx           context.Context
+	args          []string        // excluding the program name
+	flags         map[string]bool // flags that the command accepts
+	watchInterval time.Duration   // --watch interval, or 0
+	env           []string
 	*globals
-	remote
+	serverFlags
 }
 
-// getenv looks a variable up in the environment that run was given.
+// getenv looks up a variable in the environment passed to run.
 func (c *cli) getenv(name string) (string, bool) {
 	for i := len(c.env) - 1; i >= 0; i-- {
 		if v, ok := strings.CutPrefix(c.env[i], name+"="); ok {
@@ -122,34 +121,32 @@ func (c *cli) getenv(name string) (string, bool) {
 	return "", false
 }
 
-// plain reports whether the user wants no colours, or has a terminal without them.
-func (c *cli) plain() bool {
-	refused, _ := c.getenv("NO_COLOR")
+// noColor reports whether NO_COLOR or TERM disables colored output.
+func (c *cli) noColor() bool {
+	noColor, _ := c.getenv("NO_COLOR")
 	term, _ := c.getenv("TERM")
-	return refused != "" || term == "dumb"
+	return noColor != "" || term == "dumb"
 }
 
-// flagEnv names the variables that stand in for flags, where the flag's help says so: the
-// --config of a sink is not that of a node.
+// flagEnv maps flags to the environment variables that supply their defaults. A variable applies only if the flag's
+// help mentions it, which keeps COFFER_CONFIG away from a sink's --config.
 var flagEnv = map[string]string{"server": "COFFER_SERVER", "tenant": "COFFER_TENANT", "ca": "COFFER_CA", "files": "COFFER_ARCHIVE_FILES", "config": "COFFER_CONFIG"}
 
 const description = `A ledger for promotion budgets, credits and other money-like benefits: each is
-paid exactly once. Begin with "coffer demo", or with "coffer dev" in one terminal
+paid exactly once. Start with "coffer demo", or run "coffer dev" in one terminal
 and "coffer budget create SPRING --currency BRL" in another.
 
-Exit codes: 0 it worked, 1 it was refused or failed, 2 the command line is wrong.
-With --json an error is on stdout, too, as "error". "coffer --version" prints the
-version.`
+Exit codes: 0 success, 1 rejected or failed, 2 usage error. With --json, errors
+are also written to stdout as "error". "coffer --version" prints the version.`
 
-// exited carries an exit code out of kong, which wants to end the process.
-type exited int
+// exitPanic is the panic value that carries an exit code out of kong, which would otherwise call os.Exit.
+type exitPanic int
 
-// run is the whole program but for the process around it: args[0] is the program as
-// it was called. It returns the exit code.
+// run executes a command line and returns the exit code. args[0] is the program name as invoked.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer, env []string) (code int) {
 	defer func() {
 		if p := recover(); p != nil {
-			e, ok := p.(exited)
+			e, ok := p.(exitPanic)
 			if !ok {
 				panic(p)
 			}
@@ -158,10 +155,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer, env []str
 	}()
 	var a app
 	c := &cli{ctx: ctx, args: args[1:], env: env, globals: &a.globals}
-	c.Screen = terminal.NewScreen(stdout, stderr, c.plain())
-	reader := c.reader(&a, programName(args[0]))
-	k, err := reader.Read(wanted(c.args))
-	c.JSON = c.JSON || err != nil && slices.Contains(args, "--json") // a wrong line is not read to its end
+	c.Screen = terminal.NewScreen(stdout, stderr, c.noColor())
+	reader := c.newReader(&a, programName(args[0]))
+	k, err := reader.Read(normalizeArgs(c.args))
+	c.JSON = c.JSON || err != nil && slices.Contains(args, "--json") // parsing may have stopped before --json
 	c.Quiet = c.JSON
 	if err != nil {
 		return c.finish(err)
@@ -170,8 +167,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer, env []str
 	return c.finish(c.watch(func() error { return k.Run(c) }))
 }
 
-// programName is the program as its user types it: coffer, ./coffer or bin/coffer. An
-// absolute path, as go run has it, says less than its last part.
+// programName returns the program name as the user typed it: coffer, ./coffer or bin/coffer. An absolute path, as
+// with go run, is reduced to its base name.
 func programName(called string) string {
 	if filepath.IsAbs(called) {
 		return filepath.Base(called)
@@ -179,8 +176,8 @@ func programName(called string) string {
 	return called
 }
 
-// wanted is a command line in the form that the parser knows.
-func wanted(args []string) []string {
+// normalizeArgs rewrites an empty command line, "--version" and "help" to forms that the parser accepts.
+func normalizeArgs(args []string) []string {
 	switch {
 	case len(args) == 0:
 		return []string{"--help"}
@@ -192,15 +189,15 @@ func wanted(args []string) []string {
 	return args
 }
 
-// reader makes what reads the command line of a.
-func (c *cli) reader(a *app, program string) *commandline.Reader {
+// newReader returns a reader that parses a command line into a.
+func (c *cli) newReader(a *app, program string) *commandline.Reader {
 	parser, err := kong.New(a,
 		kong.Name(program),
 		kong.Description(description),
 		kong.Bind(c),
 		kong.Writers(c.Out, c.Err),
 		commandline.Values(),
-		kong.Exit(func(code int) { panic(exited(code)) }),
+		kong.Exit(func(code int) { panic(exitPanic(code)) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
 		kong.Help(printHelp),
 		kong.Resolvers(kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, f *kong.Flag) (any, error) {
@@ -211,46 +208,44 @@ func (c *cli) reader(a *app, program string) *commandline.Reader {
 		})),
 	)
 	if err != nil {
-		panic(err) // a fault of the program: the command line's definition
+		panic(err) // programming error in the command definitions
 	}
 	c.Called = commandline.Rename(parser.Model, "coffer", program)
 	return &commandline.Reader{Parser: parser, Synonyms: synonyms, Flags: fieldFlags}
 }
 
-// printHelp prints help, for the program as a whole with the words that people know
-// from elsewhere.
+// printHelp prints help. Top-level help also lists the synonyms.
 func printHelp(options kong.HelpOptions, k *kong.Context) error {
 	if err := kong.DefaultHelpPrinter(options, k); err != nil || k.Selected() != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(k.Stdout, "\nIf you look for\n%s", commandline.Glossary(synonyms))
+	_, err := fmt.Fprintf(k.Stdout, "\nIf you are looking for\n%s", commandline.Glossary(synonyms))
 	return err
 }
 
-// tellUsage says what is wrong with a command line, with --json on stdout, too.
-func (c *cli) tellUsage(err error) {
+// printUsageError prints a usage error to stderr and, with --json, to stdout.
+func (c *cli) printUsageError(err error) {
 	if c.JSON {
 		_ = c.PrintJSON(map[string]any{"error": map[string]any{"code": "usage", "message": err.Error(), "outcome_unknown": false}})
 	}
 	c.Fault(err)
 }
 
-// finish turns a command's error into words and an exit code. With --json the
-// error stands on stdout too, in a form that programs can tell apart.
+// finish prints a command's error and returns the exit code. With --json it also writes a structured error to stdout.
 func (c *cli) finish(err error) int {
 	var ue usageError
-	var wrong *commandline.Mistakes
+	var mistakes *commandline.Mistakes
 	switch {
 	case err == nil:
 		return exitOK
 	case errors.Is(err, errFailed):
 		return exitFailed
-	case errors.As(err, &wrong):
-		c.tellUsage(err)
-		c.Notef("try: %s\n", wrong.Next)
+	case errors.As(err, &mistakes):
+		c.printUsageError(err)
+		c.Notef("try: %s\n", mistakes.Next)
 		return exitUsage
 	case errors.As(err, &ue):
-		c.tellUsage(err)
+		c.printUsageError(err)
 		return exitUsage
 	}
 	if c.JSON {
@@ -260,11 +255,11 @@ func (c *cli) finish(err error) int {
 	return exitFailed
 }
 
-// jsonError is an error for programs: what the server said, where it did.
+// jsonError returns the JSON form of err, including the server's error detail if there is one.
 func jsonError(err error) map[string]any {
 	out := map[string]any{"message": err.Error()}
 	var e *client.Error
-	var item refusedItem
+	var item itemError
 	var st storage.Error
 	var detail *cofferv1.ErrorDetail
 	switch {

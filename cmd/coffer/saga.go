@@ -13,34 +13,34 @@ import (
 )
 
 type sagaCmd struct {
-	Start      sagaStart      `cmd:"" help:"Begin a saga; its steps go on by themselves."`
+	Start      sagaStart      `cmd:"" help:"Start a saga. Its steps run automatically."`
 	List       sagaList       `cmd:"" help:"List sagas."`
-	Get        sagaGet        `cmd:"" help:"Show a saga, and tell what has happened."`
-	Retry      sagaRetry      `cmd:"" help:"Try now what gave up, or waits for its next try."`
-	Compensate sagaCompensate `cmd:"" help:"Undo a saga that is not done yet."`
-	Stop       sagaStop       `cmd:"" help:"Send nothing more until the saga is resumed."`
-	Resume     sagaResume     `cmd:"" help:"Go on with a saga that was stopped."`
-	Settle     sagaSettle     `cmd:"" help:"Say that you did by hand what a stuck step could not."`
-	Verify     sagaVerify     `cmd:"" help:"Check that a service keeps what a participant promises."`
+	Get        sagaGet        `cmd:"" help:"Show a saga and its history."`
+	Retry      sagaRetry      `cmd:"" help:"Retry stuck or waiting steps now."`
+	Compensate sagaCompensate `cmd:"" help:"Roll back a saga that has not finished."`
+	Stop       sagaStop       `cmd:"" help:"Suspend a saga until it is resumed."`
+	Resume     sagaResume     `cmd:"" help:"Resume a stopped saga."`
+	Settle     sagaSettle     `cmd:"" help:"Mark a stuck step as completed manually."`
+	Verify     sagaVerify     `cmd:"" help:"Check that a service follows the participant protocol."`
 	Schema     sagaSchema     `cmd:"" help:"Print the JSON schema of definitions, for editors."`
 }
 
-// sagaName names a saga on a server.
+// sagaName holds the server flags and the ID of a saga.
 type sagaName struct {
-	remote `embed:""`
-	Saga   string `arg:"" help:"Id of the saga."`
+	serverFlags `embed:""`
+	Saga        string `arg:"" help:"Saga ID."`
 }
 
-// sagaKey is the key that signs messages to services.
+// sagaKey holds the flags for the key that signs messages to participants.
 type sagaKey struct {
-	KeyID      string `help:"Id by which services know the key." name:"key-id" default:"1"`
-	SecretFile string `help:"File with the key's secret, whsec_ and 24 to 64 bytes in base64." name:"secret-file" placeholder:"FILE"`
+	KeyID      string `help:"Key ID that participants use to look up the signing key." name:"key-id" default:"1"`
+	SecretFile string `help:"File that contains the signing secret: whsec_ followed by 24 to 64 bytes in base64." name:"secret-file" placeholder:"FILE"`
 }
 
-// read gives the key; nil where there is none.
+// read returns the key, or nil if --secret-file is not set.
 func (k *sagaKey) read() (*cofferv1.WebhookKey, error) {
 	if k.SecretFile == "" {
-		return nil, nil //nolint:nilnil // the server says whether it needs one
+		return nil, nil //nolint:nilnil // the server reports a missing key
 	}
 	b, err := readText(k.SecretFile, maxTokenFile)
 	if err != nil {
@@ -50,16 +50,16 @@ func (k *sagaKey) read() (*cofferv1.WebhookKey, error) {
 }
 
 type sagaStart struct {
-	remote  `embed:""`
-	File    string            `arg:"" help:"File with the definition, YAML or JSON; - is the standard input."`
-	ID      string            `help:"Id of the saga, such as the order's. The same start again does nothing." required:"" placeholder:"ID"`
-	Input   map[string]string `help:"A value that the definition refers to as $${input.NAME}; several may be given." placeholder:"NAME=VALUE" mapsep:"none"`
-	sagaKey `embed:""`
+	serverFlags `embed:""`
+	File        string            `arg:"" help:"Definition file in YAML or JSON, or - for standard input."`
+	ID          string            `help:"Saga ID, such as the order ID. Repeating the same start has no effect." required:"" placeholder:"ID"`
+	Input       map[string]string `help:"A value that the definition refers to as $${input.NAME}; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+	sagaKey     `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaStart) Help() string {
-	return `A definition lists steps, which the ledger, a service or a worker does:
+	return `A definition lists steps, each run by the ledger, a service or a queue worker:
 
   name: checkout
   steps:
@@ -72,7 +72,7 @@ Example:
   coffer saga start checkout.yaml --id o-17 --input amount=8750 --secret-file saga.secret`
 }
 
-// Run starts.
+// Run executes "coffer saga start".
 func (s *sagaStart) Run(c *cli) error {
 	definition, err := readDefinition(s.File)
 	if err != nil {
@@ -89,21 +89,21 @@ func (s *sagaStart) Run(c *cli) error {
 		return err
 	}
 	if res.GetReplayed() && !c.JSON {
-		c.Printf("started before; this is the saga now\n\n")
+		c.Printf("already started; showing the current saga\n\n")
 	}
 	return c.showSaga(res, res.GetSaga())
 }
 
-// showSaga prints a saga, its steps and its story.
-func (c *cli) showSaga(answer proto.Message, s *cofferv1.Saga) error {
+// showSaga prints a saga, its steps and its history.
+func (c *cli) showSaga(resp proto.Message, s *cofferv1.Saga) error {
 	if c.JSON {
-		return c.PrintMessage(answer)
+		return c.PrintMessage(resp)
 	}
 	c.sagaTable([]*cofferv1.Saga{s})
 	c.Printf("\n")
 	t := c.Table([]string{"step", "state", "tries", "error", "result"}, "tries")
 	for _, p := range s.GetSteps() {
-		t.Row(p.GetStep(), terminal.Enum(p.GetState(), "SAGA_STEP_STATE_"), p.GetTries(), oneLine(p.GetError()), oneLine(p.GetResult()))
+		t.Row(p.GetStep(), terminal.Enum(p.GetState(), "SAGA_STEP_STATE_"), p.GetTries(), truncateLine(p.GetError()), truncateLine(p.GetResult()))
 	}
 	t.Print()
 	c.Printf("\n")
@@ -114,31 +114,31 @@ func (c *cli) showSaga(answer proto.Message, s *cofferv1.Saga) error {
 }
 
 func (c *cli) sagaTable(all []*cofferv1.Saga) {
-	t := c.Table([]string{"saga", "name", "state", "started", "ended", "next look", "undone because"})
+	t := c.Table([]string{"saga", "name", "state", "started", "ended", "next check", "rollback reason"})
 	for _, s := range all {
 		t.Row(s.GetSagaId(), s.GetName(), terminal.Enum(s.GetState(), "SAGA_STATE_"), terminal.Clock(s.GetCreateTime()), terminal.Clock(s.GetEndTime()),
-			terminal.Clock(s.GetDueTime()), oneLine(s.GetReason()))
+			terminal.Clock(s.GetDueTime()), truncateLine(s.GetReason()))
 	}
 	t.Print()
 }
 
 type sagaList struct {
-	remote `embed:""`
-	State  string `help:"Only sagas in this state: ${enum} (default: all)." enum:"running,compensating,stuck,stopped,completed,compensated,all" default:"all" placeholder:"STATE"`
-	paged  `embed:""`
+	serverFlags `embed:""`
+	State       string `help:"Only sagas in this state: ${enum} (default: all)." enum:"running,compensating,stuck,stopped,completed,compensated,all" default:"all" placeholder:"STATE"`
+	pageFlags   `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaList) Help() string {
-	return "Stuck sagas wait for a person.\n\nExamples:\n  coffer saga list\n  coffer saga list --state stuck"
+	return "Stuck sagas require manual review.\n\nExamples:\n  coffer saga list\n  coffer saga list --state stuck"
 }
 
-// AfterApply hands the flags of both kinds to the command.
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
 func (s *sagaList) AfterApply(c *cli) error {
-	return errors.Join(s.remote.AfterApply(c), s.watched.AfterApply(c))
+	return errors.Join(s.serverFlags.AfterApply(c), s.watchFlag.AfterApply(c))
 }
 
-// Run lists.
+// Run executes "coffer saga list".
 func (s *sagaList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, srv *server) (*cofferv1.ListSagasResponse, error) {
 		return srv.ListSagas(ctx, &cofferv1.ListSagasRequest{
@@ -156,31 +156,31 @@ func (s *sagaList) Run(c *cli) error {
 		return nil
 	}
 	c.sagaTable(res.GetSagas())
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
 type sagaGet struct {
-	watched  `embed:""`
-	sagaName `embed:""`
+	watchFlag `embed:""`
+	sagaName  `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaGet) Help() string {
 	return "Examples:\n  coffer saga get o-17\n  coffer saga get o-17 --watch"
 }
 
-// AfterApply hands the flags of both kinds to the command.
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
 func (s *sagaGet) AfterApply(c *cli) error {
-	return errors.Join(s.remote.AfterApply(c), s.watched.AfterApply(c))
+	return errors.Join(s.serverFlags.AfterApply(c), s.watchFlag.AfterApply(c))
 }
 
-// Run shows a saga.
+// Run executes "coffer saga get".
 func (s *sagaGet) Run(c *cli) error {
 	return c.changeSaga(func(ctx context.Context, srv *server) (*cofferv1.Saga, error) { return srv.GetSaga(ctx, s.Saga) })
 }
 
-// changeSaga makes one call about a saga and shows the saga.
+// changeSaga makes a call that returns a saga and prints the saga.
 func (c *cli) changeSaga(call func(context.Context, *server) (*cofferv1.Saga, error)) error {
 	s, err := onServer(c, call)
 	if err != nil {

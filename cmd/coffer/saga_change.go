@@ -14,22 +14,22 @@ type sagaRetry struct {
 	sagaName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaRetry) Help() string {
-	return `A stuck saga goes on where it gave up, once the participant is well again.
+	return `Once the participant has recovered, a stuck saga continues from the step that failed.
 
 Example:
   coffer saga retry o-17`
 }
 
-// Run tries again.
+// Run executes "coffer saga retry".
 func (s *sagaRetry) Run(c *cli) error {
 	return c.changeSaga(func(ctx context.Context, srv *server) (*cofferv1.Saga, error) { return srv.RetrySaga(ctx, s.Saga) })
 }
 
-// sagaReason is why a person does something to a saga.
+// sagaReason holds the operator's reason for intervening in a saga.
 type sagaReason struct {
-	Reason string `help:"Why; it is kept in the saga's story." required:"" placeholder:"TEXT"`
+	Reason string `help:"Reason, stored in the saga's history." required:"" placeholder:"TEXT"`
 }
 
 type sagaCompensate struct {
@@ -37,15 +37,15 @@ type sagaCompensate struct {
 	sagaReason `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaCompensate) Help() string {
-	return `Steps that are under way are waited for, and then undone as well.
+	return `The saga waits for in-flight steps and then compensates them too.
 
 Example:
   coffer saga compensate o-17 --reason 'the customer has cancelled'`
 }
 
-// Run has the saga undone.
+// Run executes "coffer saga compensate".
 func (s *sagaCompensate) Run(c *cli) error {
 	return c.changeSaga(func(ctx context.Context, srv *server) (*cofferv1.Saga, error) {
 		return srv.CompensateSaga(ctx, s.Saga, s.Reason)
@@ -57,12 +57,12 @@ type sagaStop struct {
 	sagaReason `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaStop) Help() string {
 	return "Example:\n  coffer saga stop o-17 --reason 'the warehouse is moving'"
 }
 
-// Run stops.
+// Run executes "coffer saga stop".
 func (s *sagaStop) Run(c *cli) error {
 	return c.changeSaga(func(ctx context.Context, srv *server) (*cofferv1.Saga, error) {
 		return srv.StopSaga(ctx, s.Saga, s.Reason)
@@ -73,31 +73,31 @@ type sagaResume struct {
 	sagaName `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaResume) Help() string { return "Example:\n  coffer saga resume o-17" }
 
-// Run resumes.
+// Run executes "coffer saga resume".
 func (s *sagaResume) Run(c *cli) error {
 	return c.changeSaga(func(ctx context.Context, srv *server) (*cofferv1.Saga, error) { return srv.ResumeSaga(ctx, s.Saga) })
 }
 
 type sagaSettle struct {
 	sagaName `embed:""`
-	Step     string `arg:"" help:"Name of the step that gave up."`
-	Reason   string `help:"What you did; it is kept in the saga's story." required:"" placeholder:"TEXT"`
+	Step     string `arg:"" help:"Name of the stuck step."`
+	Reason   string `help:"What you did; stored in the saga's history." required:"" placeholder:"TEXT"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaSettle) Help() string {
-	return `Some things a participant will never do: the card has expired, so the payment cannot go
-back to it. Do it by hand, and say so here. The step counts as undone then, or as
-confirmed, and the saga goes on.
+	return `Some steps can never succeed, such as a refund to an expired card. Perform the step
+manually, then record it with this command. The step counts as compensated or confirmed, and
+the saga continues.
 
 Example:
   coffer saga settle o-17 payment --reason 'paid back by bank transfer 4711'`
 }
 
-// Run settles.
+// Run executes "coffer saga settle".
 func (s *sagaSettle) Run(c *cli) error {
 	return c.changeSaga(func(ctx context.Context, srv *server) (*cofferv1.Saga, error) {
 		return srv.SettleSagaStep(ctx, s.Saga, s.Step, s.Reason)
@@ -106,39 +106,40 @@ func (s *sagaSettle) Run(c *cli) error {
 
 type sagaSchema struct{}
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaSchema) Help() string {
-	return `An editor that knows YAML completes and checks a definition that begins with
+	return `An editor with YAML support completes and validates a definition that starts with:
+
   # yaml-language-server: $schema=saga.schema.json
 
 Example:
   coffer saga schema >saga.schema.json`
 }
 
-// Run prints the schema.
+// Run executes "coffer saga schema".
 func (sagaSchema) Run(c *cli) error {
 	_, err := c.Out.Write(saga.Schema)
 	return err
 }
 
 type sagaVerify struct {
-	URL     string `arg:"" help:"URL of the service, as a step names it." name:"url"`
-	With    string `help:"What the tries ask for, as JSON: something that the service can do and undo." default:"{}"`
-	Confirm bool   `help:"The service takes confirmations, too. One try is confirmed, and stays."`
+	URL     string `arg:"" help:"URL of the service, as it appears in a step." name:"url"`
+	With    string `help:"JSON input for the test requests; the service must be able to perform and undo it." default:"{}"`
+	Confirm bool   `help:"Also test confirmations. One test request is confirmed and is not undone."`
 	sagaKey `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (sagaVerify) Help() string {
-	return `Each promise is tried on the running service, under a key that was never used before.
-Use a test system: what is tried takes effect until it is cancelled.
+	return `Tests each protocol requirement against the running service, with fresh idempotency keys.
+Use a test system: the requests take effect until they are cancelled.
 
 Example:
   coffer saga verify https://stock.example/saga --with '{"sku":"test","count":1}' \
     --secret-file saga.secret`
 }
 
-// Run verifies.
+// Run executes "coffer saga verify".
 func (s *sagaVerify) Run(c *cli) error {
 	k, err := s.read()
 	switch {

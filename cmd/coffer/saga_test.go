@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 )
 
-// A saga is started from YAML, runs by itself, and tells its story; a service is verified.
+// A saga starts from YAML, runs to completion and shows its history. The test also verifies a participant.
 func TestSagaCommands(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
@@ -34,7 +34,7 @@ steps:
 	fails(t, exitFailed, "is too long (allowed: 65536 bytes)", "saga", "start", long, "--id", "long", "--server", s.url)
 	start := []string{"saga", "start", checkout, "--id", "o-17", "--input", "discount=1250"}
 	contains(t, s.cli(t, start...), "o-17", "checkout", "RUNNING", "benefit")
-	contains(t, s.cli(t, start...), "started before")
+	contains(t, s.cli(t, start...), "already started")
 	until(t, "the second step", func() bool { return strings.Contains(s.cli(t, "saga", "get", "o-17"), "shipment begins") })
 	contains(t, s.cli(t, "saga", "stop", "o-17", "--reason", "moving"), "STOPPED", "the saga was stopped: moving")
 	contains(t, s.cli(t, "saga", "list", "--state", "stopped"), "o-17")
@@ -49,6 +49,6 @@ steps:
 	srv := httptest.NewServer(&participanttest.Service{})
 	defer srv.Close()
 	contains(t, must(t, "saga", "verify", srv.URL, "--confirm", "--key-id", "k1", "--secret-file", secret), "ok    a cancel is taken although there was no try")
-	fails(t, exitFailed, "", "saga", "verify", srv.URL, "--secret-file", secret) // it knows no key 1
+	fails(t, exitFailed, "", "saga", "verify", srv.URL, "--secret-file", secret) // the service has no key 1
 	fails(t, exitUsage, "--secret-file is missing", "saga", "verify", srv.URL)
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 
-// readDefinition reads YAML, of which JSON is a part, as JSON.
+// readDefinition reads a YAML or JSON saga definition and returns it as JSON.
 func readDefinition(file string) (string, error) {
-	const most = 4 * saga.MaxDefinition // with comments and spaces
-	raw, err := readText(file, most)
+	const maxBytes = 4 * saga.MaxDefinition // allows for comments and white space
+	raw, err := readText(file, maxBytes)
 	if errors.Is(err, errTooLarge) {
-		return "", fmt.Errorf("the definition in %s is too long (allowed: %d bytes)", file, most)
+		return "", fmt.Errorf("the definition in %s is too long (allowed: %d bytes)", file, maxBytes)
 	}
 	if err != nil {
 		return "", fmt.Errorf("read the definition: %w", err)
@@ -30,7 +30,7 @@ func readDefinition(file string) (string, error) {
 	return string(out), nil
 }
 
-// yamlToJSON converts one document and keeps its scalars as they are written.
+// yamlToJSON converts a single YAML document to JSON, preserving the spelling of scalars.
 func yamlToJSON(raw []byte) ([]byte, error) {
 	var doc, second yaml.Node
 	d := yaml.NewDecoder(bytes.NewReader(raw))
@@ -42,7 +42,7 @@ func yamlToJSON(raw []byte) ([]byte, error) {
 	if err := d.Decode(&second); !errors.Is(err, io.EOF) && (err != nil || second.Content[0].Tag != "!!null") {
 		return nil, errors.New("it holds more than one document; keep one")
 	}
-	if err := doc.Decode(new(any)); err != nil { // refuses aliases that are cyclic or expand without bound
+	if err := doc.Decode(new(any)); err != nil { // rejects cyclic aliases and unbounded alias expansion
 		return nil, err
 	}
 	var v literal
@@ -52,8 +52,8 @@ func yamlToJSON(raw []byte) ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// literal is a YAML value whose scalars keep their spelling. A number is one only if JSON spells it the same way, so
-// that 01310, 0x1F and 2026-03-04 are strings, and a long id keeps its digits.
+// literal is a YAML value whose scalars keep their spelling. A scalar is a number only if it is also a valid JSON
+// number, so 01310, 0x1F and 2026-03-04 are strings, and long IDs keep all their digits.
 type literal struct{ value any }
 
 // UnmarshalYAML implements yaml.Unmarshaler.

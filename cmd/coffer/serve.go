@@ -23,28 +23,27 @@ import (
 
 type serveCmd struct {
 	Config      string `help:"YAML configuration file (env COFFER_CONFIG)." placeholder:"FILE"`
-	Store       string `help:"Where the data is: embedded:DIR, DIR, or fdb:FILE (default: embedded:coffer-data)." placeholder:"STORE"`
+	Store       string `help:"Store location: embedded:DIR, DIR, or fdb:FILE (default: embedded:coffer-data)." placeholder:"STORE"`
 	Listen      string `help:"Address to serve on (default: 127.0.0.1:7420)." placeholder:"HOST:PORT"`
-	NodeID      string `help:"Id of this node, of no other over the store, and kept in every block it writes (default: the host's name)." name:"node-id" placeholder:"ID"`
+	NodeID      string `help:"Node ID, unique within the cluster and recorded in every block that the node writes (default: the host name)." name:"node-id" placeholder:"ID"`
 	TLSCert     string `help:"Certificate file." name:"tls-cert" placeholder:"FILE"`
 	TLSKey      string `help:"Key file of the certificate." name:"tls-key" placeholder:"FILE"`
-	Tokens      string `help:"File of the tokens of those who may call; without one everybody may." placeholder:"FILE"`
-	Insecure    bool   `help:"Allow an address beyond loopback without TLS."`
+	Tokens      string `help:"Access token file. Without it, authentication is disabled." placeholder:"FILE"`
+	Insecure    bool   `help:"Allow a non-loopback address without TLS."`
 	LogLevel    string `help:"debug, info, warn or error (default: info)." placeholder:"LEVEL"`
 	LogFormat   string `help:"auto, json or console (default: auto)." placeholder:"FORMAT"`
-	PrintConfig bool   `help:"Print every setting with what it is, its default and its variable as a configuration file, and exit."`
+	PrintConfig bool   `help:"Print a configuration file that documents every setting, its default and its environment variable, then exit."`
 	Pprof       bool   `help:"Serve /debug/pprof/ (loopback only)."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (serveCmd) Help() string {
-	return `Settings come from the configuration file, then from COFFER_… variables
-(expiry.interval is COFFER_EXPIRY_INTERVAL), then from flags; the later wins.
-On SIGINT or SIGTERM the node answers every command it accepted, then ends; a
-second signal ends it at once.
+	return `Settings are read from the configuration file, then from COFFER_… variables (expiry.interval
+is COFFER_EXPIRY_INTERVAL), then from flags; later sources win. On SIGINT or SIGTERM the
+node finishes every accepted command and exits. A second signal stops it immediately.
 
---print-config writes a complete, commented configuration file: the defaults,
-with what file, variables and flags say in their place. It starts nothing.
+--print-config prints the effective settings as a complete, commented configuration file,
+without starting the node.
 
 Examples:
   coffer serve --store embedded:/var/lib/coffer/store
@@ -52,7 +51,7 @@ Examples:
   coffer serve --config coffer.yaml --listen 0.0.0.0:7420 --tls-cert c.pem --tls-key k.pem --tokens tokens.yaml`
 }
 
-// Run serves.
+// Run executes "coffer serve".
 func (s *serveCmd) Run(c *cli) error {
 	cfg, unknown, err := s.config(c)
 	if err != nil {
@@ -70,12 +69,13 @@ func (s *serveCmd) Run(c *cli) error {
 		return err
 	}
 	for _, name := range unknown {
-		log.Warn().Str("variable", name).Msg("environment variable names no setting")
+		log.Warn().Str("variable", name).Msg("environment variable matches no setting")
 	}
 	return c.serve(cfg, log, node.Deps{})
 }
 
-// config lays file, environment and flags over the defaults.
+// config applies the file, the environment and the flags to the defaults, in that order. unknown lists the COFFER_
+// variables that match no setting.
 func (s *serveCmd) config(c *cli) (cfg node.Config, unknown []string, err error) {
 	cfg = node.DefaultConfig()
 	if s.Config != "" {
@@ -111,7 +111,7 @@ func (s *serveCmd) config(c *cli) (cfg node.Config, unknown []string, err error)
 	return cfg, unknown, nil
 }
 
-// serve runs a node until the context ends. It adds to deps what all nodes have.
+// serve fills in the common dependencies and runs a node until c.ctx is done.
 func (c *cli) serve(cfg node.Config, log zerolog.Logger, deps node.Deps) error {
 	loc, err := parseStore(cfg.Store)
 	if err != nil {
@@ -123,7 +123,7 @@ func (c *cli) serve(cfg node.Config, log zerolog.Logger, deps node.Deps) error {
 	limitMemory(log)
 	deps.OpenStore = func(ctx context.Context) (kv.Store, error) { return loc.Open(ctx, false) }
 	deps.StoreKind, deps.Prefix, deps.Collector = loc.Kind, loc.KeyPrefix(), storage.Collector
-	deps.OpenArchive = func(_ context.Context, place string) (archive.Files, error) { return c.archiveFiles(place) }
+	deps.OpenArchive = func(_ context.Context, location string) (archive.Files, error) { return c.archiveFiles(location) }
 	deps.Version, deps.Log = buildVersion(), log
 	n, err := node.New(cfg, deps)
 	if err != nil {
@@ -136,11 +136,10 @@ func (c *cli) serve(cfg node.Config, log zerolog.Logger, deps node.Deps) error {
 	return err
 }
 
-// init makes log times precise enough to order what happens within a second.
-// The logging library keeps their form in one place for the whole process.
+// init enables sub-second log timestamps. The format is a process-wide setting in zerolog.
 func init() { zerolog.TimeFieldFormat = time.RFC3339Nano }
 
-// newLogger writes JSON, or readable lines on a terminal.
+// newLogger returns a logger that writes JSON or, by default on a terminal, human-readable lines.
 func newLogger(w io.Writer, cfg node.Log) (zerolog.Logger, error) {
 	level, err := zerolog.ParseLevel(cfg.Level)
 	if err != nil {
@@ -156,28 +155,27 @@ func newLogger(w io.Writer, cfg node.Log) (zerolog.Logger, error) {
 
 type devCmd struct {
 	Dir    string  `help:"Directory of the store (default: ${default})." default:"coffer-dev-data" placeholder:"DIR"`
-	Store  string  `help:"Where the data is, instead of a directory of dev's own: embedded:DIR, DIR, or fdb:FILE." placeholder:"STORE" xor:"place" empty:"name a store, or leave the flag out to use --dir"`
-	Temp   bool    `xor:"place" help:"Keep the store in a new temporary directory, removed at the end."`
+	Store  string  `help:"Store to use instead of --dir: embedded:DIR, DIR, or fdb:FILE." placeholder:"STORE" xor:"place" empty:"name a store, or leave the flag out to use --dir"`
+	Temp   bool    `xor:"place" help:"Use a temporary store that is removed on exit."`
 	Listen string  `help:"Loopback address to serve on (default: ${default})." default:"127.0.0.1:7420" placeholder:"HOST:PORT"`
 	Debug  bool    `help:"Log every call."`
-	Faults *uint64 `help:"Lose, delay and refuse calls on purpose, to try a program's retries. What happens follows from this number." placeholder:"SEED" range:"0 or more"`
+	Faults *uint64 `help:"Inject faults (lost, delayed and rejected calls) to test client retries. The seed determines the faults." placeholder:"SEED" range:"0 or more"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (devCmd) Help() string {
-	return `With --faults the server misbehaves as networks and servers do, so that you see your
-program's retries work before it goes live. One call in four is lost before it took
-effect, loses its answer after it did, is answered up to 3 seconds late, or is refused
-as OVERLOADED. Streams of events break, and events come twice.
+	return `With --faults the server injects network and server failures, so that you can test your
+client's retries before going live. One call in four is lost before it takes effect, loses
+its response afterwards, is delayed by up to 3 seconds, or is rejected as OVERLOADED. Event
+streams break, and events are duplicated.
 
-A request meets at most 3 faults, however often it is sent: a program that sends the
-same request again always comes through. What happens follows from SEED and the
-requests: the same program meets the same faults, if server and store are new.
+A request gets at most 3 faults, so a client that retries the same request always gets
+through. Faults depend only on SEED and the requests: with a fresh server and store, the
+same client sees the same faults.
 
-Each fault is logged. GET /faults lists the last 1000 with their requests, and a table at
-the end counts them. Spared is what shows the ledger and looks after it: order explain,
-ledger, audit, cluster, sinks, /docs, /metrics and /healthz. The other commands of coffer
-send again by themselves.
+Each fault is logged. GET /faults lists the last 1000 with their requests, and a summary is
+printed on exit. Inspection and administration are exempt: order explain, ledger, audit,
+cluster, sinks, /docs, /metrics and /healthz. The other coffer commands retry automatically.
 
 Examples:
   coffer dev
@@ -186,15 +184,15 @@ Examples:
   coffer dev --store fdb:/etc/foundationdb/fdb.cluster`
 }
 
-// Check names --dir beside what says otherwise where the store is.
+// Check rejects --dir together with --temp or --store.
 func (d *devCmd) Check(given map[string]bool) error {
 	if given["dir"] && (d.Temp || d.Store != "") {
-		return idleFlag("dir", "without --temp and --store")
+		return unusedFlagError("dir", "without --temp and --store")
 	}
 	return nil
 }
 
-// Run serves with settings for trying things out. It is as durable as serve.
+// Run starts a node with development settings. It is as durable as serve.
 func (d *devCmd) Run(c *cli) (err error) {
 	dir := d.Dir
 	if d.Temp {
@@ -205,20 +203,20 @@ func (d *devCmd) Run(c *cli) (err error) {
 	}
 	cfg := node.DefaultConfig()
 	cfg.Listen, cfg.Store, cfg.NodeID = d.Listen, "embedded:"+dir, "dev"
-	if d.Store != "" { // others may run one over it, too
+	if d.Store != "" { // other dev nodes may share this store
 		cfg.Store, cfg.NodeID = d.Store, "dev-"+rand.Text()
 	}
 	cfg.Log = node.Log{Level: "info", Format: "console"}
 	cfg.Expiry.Interval = 500 * time.Millisecond
-	cfg.Relay.PrivateWebhooks = true // a receiver on this machine
+	cfg.Relay.PrivateWebhooks = true // allow local receivers
 	cfg.Shutdown.Timeout = 10 * time.Second
 	if d.Debug {
 		cfg.Log.Level = "debug"
 	}
 	if err := cfg.Validate(); err != nil {
 		open := cfg
-		if open.Insecure = true; open.Validate() == nil { // the address is all that is wrong
-			return usagef("--listen is %q (allowed: a loopback address, since dev is for this machine alone; coffer serve listens elsewhere)", cfg.Listen)
+		if open.Insecure = true; open.Validate() == nil { // only the address is invalid
+			return usagef("--listen is %q (allowed: a loopback address, because dev is local only; use coffer serve for other addresses)", cfg.Listen)
 		}
 		return usageError{err}
 	}
@@ -234,16 +232,16 @@ func (d *devCmd) Run(c *cli) (err error) {
 	if err := c.serve(cfg, log, deps); err != nil {
 		return err
 	}
-	return c.tellFaults(*d.Faults, deps.Faults.Counts())
+	return c.printFaults(*d.Faults, deps.Faults.Counts())
 }
 
-// tellFaults says which calls have met which faults.
-func (c *cli) tellFaults(seed uint64, counts []faults.Count) error {
+// printFaults prints the number of injected faults by call and kind.
+func (c *cli) printFaults(seed uint64, counts []faults.Count) error {
 	if c.JSON {
 		return c.PrintJSON(map[string]any{"seed": seed, "faults": counts})
 	}
 	if len(counts) == 0 {
-		c.Printf("no call has met a fault\n")
+		c.Printf("no faults were injected\n")
 		return nil
 	}
 	t := c.Table([]string{"call", "fault", "times"}, "times")
@@ -254,19 +252,19 @@ func (c *cli) tellFaults(seed uint64, counts []faults.Count) error {
 	return nil
 }
 
-// welcome says what to try.
-func (c *cli) welcome(url, place string, seed *uint64) {
-	at := ""
+// welcome prints the node's URL and some commands to try.
+func (c *cli) welcome(url, location string, seed *uint64) {
+	serverFlag := ""
 	if url != "http://"+node.DefaultListen {
-		at = " --server " + url
+		serverFlag = " --server " + url
 	}
-	if dir, ok := strings.CutPrefix(place, "embedded:"); ok {
+	if dir, ok := strings.CutPrefix(location, "embedded:"); ok {
 		if abs, err := filepath.Abs(dir); err == nil {
-			place = abs
+			location = abs
 		}
 	}
-	c.Notef("%s", strings.NewReplacer("$URL", url, "$AT", at, "$DIR", place).Replace(`
-coffer answers at $URL, its store is $DIR (Ctrl-C ends it)
+	c.Notef("%s", strings.NewReplacer("$URL", url, "$AT", serverFlag, "$DIR", location).Replace(`
+coffer listens at $URL, its store is $DIR (Ctrl-C ends it)
 open $URL in a browser for the console, and $URL/docs for the API
 
 try, in another terminal:
@@ -279,6 +277,6 @@ try, in another terminal:
 
 `))
 	if seed != nil {
-		c.Notef("one call in four meets a fault of seed %d; %s/faults lists them\n\n", *seed, url)
+		c.Notef("injecting a fault into one call in four, with seed %d; %s/faults lists them\n\n", *seed, url)
 	}
 }

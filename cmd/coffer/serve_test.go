@@ -38,7 +38,7 @@ func TestServeConfig(t *testing.T) {
 	} {
 		write(tc.text)
 		code, out, errs := coffer(t, serveFile...)
-		errs = strings.ReplaceAll(errs, "\n        ", "\n") // each fault has a line
+		errs = strings.ReplaceAll(errs, "\n        ", "\n") // one line per error
 		if code == exitOK || !strings.Contains(errs, tc.words) {
 			t.Errorf("config %q: exit code %d, must say %q, says:\n%s%s", tc.text, code, tc.words, out, errs)
 		}
@@ -94,7 +94,7 @@ func TestServeFaults(t *testing.T) {
 	}
 }
 
-// A store that a newer version wrote is refused and not touched.
+// A store written by a newer version is rejected and left unmodified.
 func TestServeNewerStore(t *testing.T) {
 	dir := t.TempDir()
 	serve(t, dir).end(t)
@@ -118,7 +118,7 @@ func TestServeReadOnlyStore(t *testing.T) {
 	fails(t, exitFailed, "make the directory writable", "serve", "--listen", "127.0.0.1:0", "--store", dir, "--log-format", "json")
 }
 
-// dev starts "coffer dev" on a free port. The test ends it.
+// dev starts "coffer dev" on a free port and stops it when the test ends.
 func dev(t *testing.T, out io.Writer, args ...string) *served {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -128,16 +128,16 @@ func dev(t *testing.T, out io.Writer, args ...string) *served {
 	}()
 	t.Cleanup(func() { s.end(t) })
 	until(t, "the welcome", func() bool { return strings.Contains(s.log.String(), "coffer audit --server") })
-	_, rest, _ := strings.Cut(s.log.String(), "coffer answers at ")
+	_, rest, _ := strings.Cut(s.log.String(), "coffer listens at ")
 	s.url, _, _ = strings.Cut(rest, ",")
 	return s
 }
 
-// dev says what to try, and what it says works: JSON over plain HTTP.
+// The commands that "coffer dev" suggests work, including JSON over plain HTTP.
 func TestDevWelcome(t *testing.T) {
 	s := dev(t, io.Discard, "--dir", t.TempDir())
 	text := s.log.String()
-	contains(t, text, "coffer answers at http://127.0.0.1:", "Ctrl-C ends it", "budget create SPRING --currency BRL", "curl -s -H 'Content-Type: application/json'")
+	contains(t, text, "coffer listens at http://127.0.0.1:", "Ctrl-C ends it", "budget create SPRING --currency BRL", "curl -s -H 'Content-Type: application/json'")
 	_, rest, _ := strings.Cut(text, "-d '")
 	body, _, _ := strings.Cut(rest, "'")
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
@@ -154,8 +154,8 @@ func TestDevWelcome(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 }
 
-// With --faults the commands of coffer work all the same, and what went wrong is told. The
-// faults of a seed stay the same in later versions.
+// CLI commands succeed despite --faults, and the faults are reported. A seed produces the same faults in every
+// version.
 func TestDevFaults(t *testing.T) {
 	var out strings.Builder
 	s := dev(t, &out, "--temp", "--faults", "7", "--json")
@@ -178,8 +178,7 @@ func TestDevPortTaken(t *testing.T) {
 	fails(t, exitFailed, "address is in use", "dev", "--temp", "--listen", ln.Addr().String())
 }
 
-// The health check asks the node that its configuration describes, whose certificate may
-// name another address.
+// The health check queries the configured node, even if its certificate names another address.
 func TestHealth(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "coffer.yaml")
 	configure := func(text string) {
@@ -199,7 +198,7 @@ func TestHealth(t *testing.T) {
 	draining := httptest.NewTLSServer(http.HandlerFunc(answer))
 	defer draining.Close()
 	configure("listen: " + draining.Listener.Addr().String() + "\ntls: {cert_file: c.pem, key_file: k.pem}\n")
-	fails(t, exitFailed, "the node takes no commands: the node is draining", "health", "--config", file)
+	fails(t, exitFailed, "the node is not ready: the node is draining", "health", "--config", file)
 	draining.Close()
-	fails(t, exitFailed, "no node answers", "health", "--config", file)
+	fails(t, exitFailed, "cannot reach the node", "health", "--config", file)
 }

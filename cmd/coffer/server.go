@@ -20,23 +20,23 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// server is a connection to a server, for one tenant.
+// server is a client connection for one tenant.
 type server struct {
 	*client.Client
 	url, ca    string
 	currencies map[string]string
-	// known is the currency of what the command works on, once it is known;
-	// minor keeps amounts in errors as they are, for programs.
-	known   string
-	minor   bool
-	timeout time.Duration
-	inFlags func(error, *cofferv1.ErrorDetail) error
+	// knownCurrency is the currency of the command's target, once it has been looked up. keepMinor leaves amounts in
+	// errors in minor units, for --json.
+	knownCurrency string
+	keepMinor     bool
+	timeout       time.Duration
+	withFlagHint  func(error, *cofferv1.ErrorDetail) error
 }
 
-// defaultTenant is the tenant where neither a flag nor a token says otherwise.
+// defaultTenant is used if neither a flag nor a token specifies a tenant.
 const defaultTenant = "default"
 
-// tenantName names the tenant in a sentence, once there is a client.
+// tenantName describes the tenant for messages. Call it after dial, which sets the default.
 func (c *cli) tenantName() string {
 	if c.Tenant == "" {
 		return "the token's tenant (default, if it is for all)"
@@ -44,7 +44,7 @@ func (c *cli) tenantName() string {
 	return "tenant " + c.Tenant
 }
 
-// dial makes a client of the server. It opens no connection yet.
+// dial returns a client for the server. It does not connect yet.
 func (c *cli) dial(opts ...client.Option) (*server, error) {
 	u, err := url.Parse(c.Server)
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
@@ -56,28 +56,27 @@ func (c *cli) dial(opts ...client.Option) (*server, error) {
 	}
 	switch {
 	case token == "" && c.Insecure:
-		return nil, idleFlag("insecure", "with a token")
+		return nil, unusedFlagError("insecure", "with a token")
 	case token != "" && !c.Insecure && client.PlainToken(c.Server):
-		return nil, usagef("--server is %.80q and there is a token, which would be sent in plain text (allowed: https://, this machine, or --insecure where something else encrypts)", c.Server)
+		return nil, usagef("--server is %.80q and there is a token, which would be sent in plain text (allowed: https://, this machine, or --insecure if the connection is otherwise encrypted)", c.Server)
 	case token != "":
 		opts = append(opts, client.WithToken(token), client.WithPlainToken())
 	case c.Tenant == "":
 		c.Tenant = defaultTenant
 	}
-	demands, err := c.trust.config(c, c.Server)
+	tlsConfig, err := c.caFlag.config(c, c.Server)
 	if err != nil {
 		return nil, err
 	}
-	opts = append([]client.Option{client.WithTenant(c.Tenant), client.WithTLS(demands)}, opts...)
-	return &server{Client: client.New(c.Server, opts...), url: c.Server, ca: c.CA, currencies: map[string]string{}, minor: c.JSON, timeout: c.Timeout, inFlags: c.inFlags}, nil
+	opts = append([]client.Option{client.WithTenant(c.Tenant), client.WithTLS(tlsConfig)}, opts...)
+	return &server{Client: client.New(c.Server, opts...), url: c.Server, ca: c.CA, currencies: map[string]string{}, keepMinor: c.JSON, timeout: c.Timeout, withFlagHint: c.withFlagHint}, nil
 }
 
-// explain says in an error what to do when no server answers, and shows the
-// amounts in what a server says in major units.
+// explain adds advice to connection errors and converts the amounts in server errors to major units.
 func (s *server) explain(err error) error {
 	var e *client.Error
 	var op *net.OpError
-	untrusted := s.untrusted(err)
+	untrusted := s.explainCertError(err)
 	switch {
 	case err == nil:
 		return nil
@@ -86,56 +85,55 @@ func (s *server) explain(err error) error {
 	case !errors.As(err, &e):
 		return err
 	case e.Detail != nil:
-		return s.inFlags(s.inMajor(err, e.Detail), e.Detail)
+		return s.withFlagHint(s.inMajor(err, e.Detail), e.Detail)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("the server at %s speaks no TLS: %w; name it with http://", s.url, http.ErrSchemeMismatch)
-	case strings.HasPrefix(s.url, "http:") && strings.Contains(err.Error(), "400 Bad Request"): // Go's answer to plain text
-		return fmt.Errorf("%s: %w; if that server speaks TLS, name it with https://", s.url, err)
+		return fmt.Errorf("the server at %s does not use TLS: %w; name it with http://", s.url, http.ErrSchemeMismatch)
+	case strings.HasPrefix(s.url, "http:") && strings.Contains(err.Error(), "400 Bad Request"): // a Go TLS server's response to plain HTTP
+		return fmt.Errorf("%s: %w; if that server uses TLS, name it with https://", s.url, err)
 	case errors.As(err, &op) && op.Op == "dial":
-		said := fmt.Sprintf("no server answers at %s: %v; start one with \"coffer dev\" or \"coffer serve\", or name another with --server", s.url, op)
-		if e.Unknown { // it answered no more, but one of the attempts before had reached it
-			said += "; " + client.ErrOutcomeUnknown.Error()
+		msg := fmt.Sprintf("no server answers at %s: %v; start one with \"coffer dev\" or \"coffer serve\", or name another with --server", s.url, op)
+		if e.Unknown { // an earlier attempt reached the server
+			msg += "; " + client.ErrOutcomeUnknown.Error()
 		}
-		return reworded{err, said}
+		return rewordedError{err, msg}
 	case e.Code == connect.CodeDeadlineExceeded && errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("%s: no answer in %s; --timeout gives it longer: %w", s.url, s.timeout, err)
+		return fmt.Errorf("%s: no response in %s; try a longer --timeout: %w", s.url, s.timeout, err)
 	case e.Code == connect.CodeUnimplemented:
-		return fmt.Errorf("%s: %w; see that --server is the base URL of a Coffer server, such as http://%s, and no older one", s.url, err, node.DefaultListen)
+		return fmt.Errorf("%s: %w; check that --server is the base URL of an up-to-date Coffer server, such as http://%s", s.url, err, node.DefaultListen)
 	}
 	return fmt.Errorf("%s: %w", s.url, err)
 }
 
-// unsent explains the error of a read that a command needs before it is sent.
-// Where no server answered, it says that the command was not sent: the caller
-// need not ask what became of it.
-func (s *server) unsent(what string, err error) error {
+// explainUnsent explains the failure of a lookup that precedes a command. If the failure is ambiguous, the error
+// states that the command was not sent, so the user knows that there is no outcome to resolve.
+func (s *server) explainUnsent(what string, err error) error {
 	explained := s.explain(err)
 	var e *client.Error
 	var op *net.OpError
 	if (errors.As(err, &e) && e.Detail != nil) || (errors.As(err, &op) && op.Op == "dial") {
-		return explained // the server's own words, or that there is none
+		return explained // a server error or a failed dial is already clear
 	}
 	return fmt.Errorf("the command was not sent, since %s could not be read: %w", what, explained)
 }
 
-// call bounds one call.
-func (c *cli) call() (context.Context, context.CancelFunc) {
+// callContext returns a context that is limited by --timeout.
+func (c *cli) callContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(c.ctx, c.Timeout)
 }
 
-// withServer runs a command against the server, within its time.
+// withServer dials the server and calls run with a context that is limited by --timeout.
 func (c *cli) withServer(run func(context.Context, *server) error) error {
 	s, err := c.dial()
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	ctx, cancel := c.call()
+	ctx, cancel := c.callContext()
 	defer cancel()
 	return run(ctx, s)
 }
 
-// onServer makes one call and says what its error means.
+// onServer makes one call and passes its error through explain.
 func onServer[T any](c *cli, call func(context.Context, *server) (T, error)) (res T, err error) {
 	err = c.withServer(func(ctx context.Context, s *server) error {
 		res, err = call(ctx, s)
@@ -144,8 +142,7 @@ func onServer[T any](c *cli, call func(context.Context, *server) (T, error)) (re
 	return res, err
 }
 
-// currency is a budget's currency, empty where it cannot be told: it only
-// serves to show amounts.
+// currency returns a budget's currency for display, or "" if the lookup fails. Results are cached.
 func (s *server) currency(ctx context.Context, budget string) string {
 	if cur, ok := s.currencies[budget]; ok {
 		return cur
@@ -159,18 +156,18 @@ func (s *server) currency(ctx context.Context, budget string) string {
 	return cur
 }
 
-// minorOf is an amount in minor units of the currency a reservation has.
-func (s *server) minorOf(ctx context.Context, b benefit, in moneyIn) (int64, error) {
+// minorOf converts an amount to minor units of the reservation's currency.
+func (s *server) minorOf(ctx context.Context, b benefitArgs, in amountFlags) (int64, error) {
 	if in.Amount == "" {
 		return in.minor("")
 	}
 	a, err := s.attempt(ctx, b)
 	if err != nil {
-		return 0, s.unsent(b.reservation(), err)
+		return 0, s.explainUnsent(b.reservation(), err)
 	}
 	switch {
 	case a == nil:
-		return 0, b.absent()
+		return 0, b.errNoAttempt()
 	case a.GetCurrency() == "":
 		return 0, fmt.Errorf("attempt %d of benefit %s of order %s is %s and has no currency; give the amount with --minor, or check the attempt",
 			b.Attempt, b.Benefit, b.Order, stateName(a.GetState()))
@@ -178,54 +175,52 @@ func (s *server) minorOf(ctx context.Context, b benefit, in moneyIn) (int64, err
 	return in.minor(a.GetCurrency())
 }
 
-// attempt is the reservation that an order command works on, nil where there
-// is none.
-func (s *server) attempt(ctx context.Context, b benefit) (*cofferv1.Reservation, error) {
+// attempt returns the reservation for b's attempt, or nil if there is none.
+func (s *server) attempt(ctx context.Context, b benefitArgs) (*cofferv1.Reservation, error) {
 	res, err := s.GetReservation(ctx, b.Order, b.Benefit)
 	if err != nil {
 		return nil, err
 	}
 	for _, a := range res {
 		if a.Attempt == b.Attempt {
-			s.known = a.Currency
+			s.knownCurrency = a.Currency
 			return a, nil
 		}
 	}
 	return nil, nil
 }
 
-// refused explains the error of an order command. It asks for the currency of
-// the reservation if an amount has to be shown in it.
-func (s *server) refused(ctx context.Context, b benefit, err error) error {
+// explainOrderError explains the error of an order command. It looks up the reservation's currency if the error
+// contains amounts.
+func (s *server) explainOrderError(ctx context.Context, b benefitArgs, err error) error {
 	var e *client.Error
-	if errors.As(err, &e) && s.known == "" && !s.minor && e.Detail.GetCurrency() == "" && hasAmounts(e.Detail) {
-		_, _ = s.attempt(ctx, b) // without it the amounts stay as they are
+	if errors.As(err, &e) && s.knownCurrency == "" && !s.keepMinor && e.Detail.GetCurrency() == "" && hasAmounts(e.Detail) {
+		_, _ = s.attempt(ctx, b) // on failure, amounts stay in minor units
 	}
 	return s.explain(err)
 }
 
-// inMajor is a server's refusal with its amounts in major units, where the
-// currency is known.
+// inMajor converts the amounts in a server error to major units, if the currency is known.
 func (s *server) inMajor(err error, d *cofferv1.ErrorDetail) error {
-	if s.minor {
+	if s.keepMinor {
 		return err
 	}
-	return reworded{err, terminal.Reword(err.Error(), cmp.Or(d.GetCurrency(), s.known))}
+	return rewordedError{err, terminal.Reword(err.Error(), cmp.Or(d.GetCurrency(), s.knownCurrency))}
 }
 
-// hasAmounts reports whether a refusal names amounts in minor units.
+// hasAmounts reports whether an error detail contains amounts in minor units.
 func hasAmounts(d *cofferv1.ErrorDetail) bool {
 	return strings.HasSuffix(d.GetField(), "_minor") || d.GetSpent() != nil || (d.GetReason() == string(ledger.InsufficientBudget) && d.GetLimit() != "")
 }
 
-// reworded is an error in other words.
-type reworded struct {
+// rewordedError wraps an error and replaces its message.
+type rewordedError struct {
 	error
 	text string
 }
 
-// Error gives the words.
-func (e reworded) Error() string { return e.text }
+// Error returns the replacement message.
+func (e rewordedError) Error() string { return e.text }
 
-// Unwrap returns the error as it was.
-func (e reworded) Unwrap() error { return e.error }
+// Unwrap returns the original error.
+func (e rewordedError) Unwrap() error { return e.error }

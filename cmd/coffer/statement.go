@@ -10,23 +10,23 @@ import (
 )
 
 type statementCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Import  statementImport  `cmd:"" help:"Compare a payment channel's statement with the payments here, and settle what it settles."`
+	Import  statementImport  `cmd:"" help:"Reconcile a channel's statement with the recorded payments and settle unknown ones."`
 	List    statementList    `cmd:"" help:"List a channel's statements, and the days that they cover."`
-	Resolve statementResolve `cmd:"" help:"Say what became of a statement's bookings that name no payment."`
-	Layout  statementLayout  `cmd:"" help:"List the built-in layouts of files, or print one as a start for your own."`
+	Resolve statementResolve `cmd:"" help:"Resolve a statement's bookings that match no payment."`
+	Layout  statementLayout  `cmd:"" help:"List the built-in file layouts, or print one as a template."`
 }
 
 type statementList struct {
-	Channel string `arg:"" help:"Name of the channel."`
-	paged   `embed:""`
+	Channel   string `arg:"" help:"Name of the channel."`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (statementList) Help() string { return "Example:\n  coffer statement list acme" }
 
-// Run lists.
+// Run executes "coffer statement list".
 func (p *statementList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListStatementsResponse, error) {
 		return s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel, PageSize: int32(p.Rows), PageToken: p.Page})
@@ -39,35 +39,35 @@ func (p *statementList) Run(c *cli) error {
 		return nil
 	}
 	c.statementTable(res.GetStatements())
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
 func (c *cli) statementTable(all []*cofferv1.Statement) {
-	t := c.Table([]string{"from", "to", "statement", "file", "bookings", "unknown here", "of", "currency", "taken", "resolved"}, "bookings", "unknown here", "of")
+	t := c.Table([]string{"from", "to", "statement", "file", "bookings", "no payment", "of", "currency", "taken", "resolved"}, "bookings", "no payment", "of")
 	for _, s := range all {
-		of := ""
+		unmatched := ""
 		if s.GetUnknown() > 0 {
-			of = terminal.Major(s.GetUnknownMinor(), s.GetCurrency())
+			unmatched = terminal.Major(s.GetUnknownMinor(), s.GetCurrency())
 		}
-		t.Row(s.GetFromDate(), s.GetToDate(), s.GetStatementId(), s.GetName(), s.GetBookings(), orEmpty(int(s.GetUnknown())), of, s.GetCurrency(), terminal.Clock(s.GetTakeTime()),
-			oneLine(strings.TrimSpace(s.GetResolution())))
+		t.Row(s.GetFromDate(), s.GetToDate(), s.GetStatementId(), s.GetName(), s.GetBookings(), orEmpty(int(s.GetUnknown())), unmatched, s.GetCurrency(), terminal.Clock(s.GetTakeTime()),
+			truncateLine(strings.TrimSpace(s.GetResolution())))
 	}
 	t.Print()
 }
 
 type statementResolve struct {
 	Channel   string `arg:"" help:"Name of the channel."`
-	Statement string `arg:"" help:"Id of the statement (see: coffer statement list)."`
-	Reason    string `help:"What became of the bookings; it is kept with the statement." required:"" placeholder:"TEXT"`
+	Statement string `arg:"" help:"Statement ID (see: coffer statement list)."`
+	Reason    string `help:"How the bookings were resolved; stored with the statement." required:"" placeholder:"TEXT"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (statementResolve) Help() string {
-	return "It closes the case of the statement, which then counts among those that cover its days.\n\nExample:\n  coffer statement resolve acme 0f3a --reason 'they belong to another shop'"
+	return "Closes the statement's case. The statement then counts as covering its days.\n\nExample:\n  coffer statement resolve acme 0f3a --reason 'they belong to another shop'"
 }
 
-// Run resolves.
+// Run executes "coffer statement resolve".
 func (p *statementResolve) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ResolveStatementResponse, error) {
 		res, err := s.ResolveStatement(ctx, &cofferv1.ResolveStatementRequest{Channel: p.Channel, StatementId: p.Statement, Reason: p.Reason})
@@ -87,12 +87,12 @@ type statementLayout struct {
 	Name string `arg:"" optional:"" help:"Name of a built-in layout."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (statementLayout) Help() string {
 	return "A layout is a YAML file that names a report's columns and row types. --layout takes its path.\n\nExample:\n  coffer statement layout stripe >mine.yaml"
 }
 
-// Run prints.
+// Run executes "coffer statement layout".
 func (p *statementLayout) Run(c *cli) error {
 	if p.Name == "" {
 		if c.JSON {

@@ -16,32 +16,32 @@ import (
 )
 
 type statementImport struct {
-	File      string            `arg:"" help:"File: ISO 20022 camt.053 or CSV, also in gzip or zip; - is the standard input."`
-	Channel   string            `help:"Channel whose statement it is." required:"" placeholder:"NAME"`
-	Layout    string            `help:"Columns and row types of a CSV file: adyen, alipay, paypal, stripe, wechat, or the path of a layout file (default: none, which recognizes these by their header)." default:"none" placeholder:"LAYOUT"`
-	Column    map[string]string `help:"Name of a column by what it has: payment, refund, reference, amount (or credit and debit), currency, date, type." placeholder:"payment=NAME" mapsep:"none"`
-	Paid      []string          `help:"Values of the type column for money that came." placeholder:"TYPE"`
-	Returned  []string          `help:"Values of the type column for money that went back." placeholder:"TYPE"`
-	Ignore    []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`
-	DateOrder string            `help:"Order in dates such as 03/04/2026: dmy, mdy or ymd (default: as the file's dates show)." placeholder:"ORDER"`
-	dialect   `embed:""`
-	From      time.Time `help:"First day that it covers (default: what it says of itself, or that of its first booking)." type:"day" placeholder:"2026-03-01"`
-	To        time.Time `help:"Last day that it covers." type:"day" placeholder:"2026-03-31"`
-	DryRun    bool      `help:"Say what would be, and write nothing."`
+	File        string            `arg:"" help:"ISO 20022 camt.053 or CSV file, optionally gzip- or zip-compressed, or - for standard input."`
+	Channel     string            `help:"Channel that issued the statement." required:"" placeholder:"NAME"`
+	Layout      string            `help:"Columns and row types of a CSV file: adyen, alipay, paypal, stripe, wechat, or the path of a layout file (default: none, which recognizes these by their header)." default:"none" placeholder:"LAYOUT"`
+	Column      map[string]string `help:"Map a field to a column heading. Fields: payment, refund, reference, amount (or credit and debit), currency, date, type." placeholder:"payment=NAME" mapsep:"none"`
+	Paid        []string          `help:"Values of the type column for incoming payments." placeholder:"TYPE"`
+	Returned    []string          `help:"Values of the type column for refunds and other returns." placeholder:"TYPE"`
+	Ignore      []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`
+	DateOrder   string            `help:"Field order in dates such as 03/04/2026: dmy, mdy or ymd (default: detected from the file)." placeholder:"ORDER"`
+	formatFlags `embed:""`
+	From        time.Time `help:"First day that the statement covers (default: from its header or its first booking)." type:"day" placeholder:"2026-03-01"`
+	To          time.Time `help:"Last day that the statement covers." type:"day" placeholder:"2026-03-31"`
+	DryRun      bool      `help:"Show the result without writing anything."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (statementImport) Help() string {
-	return `The whole file is checked first: one that is cut off, or has an amount that could be read in
-two ways, books nothing. Each row is booked or counted by its type; an unknown type stops the
-import. The same file again changes nothing, nor does one that overlaps.
+	return `The whole file is validated first. Nothing is booked if it is truncated or contains an
+ambiguous amount. Each row is booked or counted according to its type, and an unknown type
+stops the import. Importing the same or an overlapping file again has no further effect.
 
-A payment that was unknown is settled by its booking. One that does not agree is a case (coffer
-case list); so is one that succeeded here and is in none of the statements that cover its
-time, once all of them are in. Bookings that name no payment are one case for the statement, and
-until that is resolved the statement does not prove that a payment is missing.
+A booking settles a payment whose outcome was unknown. A booking that contradicts its
+payment opens a case (coffer case list). So does a succeeded payment that is missing after
+statements cover its whole booking window. Bookings that match no payment open one case for
+the statement; until it is resolved, the statement is not used to detect missing payments.
 
-An import that stopped is run again. Exit code 1 where something does not agree.
+If an import stops, run it again. The exit code is 1 if there are discrepancies.
 
 Examples:
   coffer statement import march.xml --channel bank --dry-run
@@ -50,12 +50,12 @@ Examples:
     --column amount=Betrag --column currency=Waehrung --column date=Datum`
 }
 
-// statementSum is what an import came to.
+// statementSum is the result of a statement import.
 type statementSum struct {
 	Channel   string `json:"channel"`
 	Statement string `json:"statement_id"`
 	Bookings  int    `json:"bookings"`
-	// Each booking is in one of these.
+	// Each booking is counted in exactly one of Agree to Refused.
 	Agree   int `json:"agree"`
 	Settled int `json:"settled"`
 	Known   int `json:"taken_before"`
@@ -67,43 +67,43 @@ type statementSum struct {
 	Missing int              `json:"missing_in_statements"`
 	Came    map[string]int64 `json:"came_minor"`
 	Back    map[string]int64 `json:"went_back_minor"`
-	// Since is the first of the days before it that no statement covers; empty where there are none.
+	// Since is the first day of the coverage gap before this statement, or empty if there is no gap.
 	Since string `json:"uncovered_since,omitempty"`
 
-	// Skipped counts the rows that are no bookings, by type.
+	// Skipped counts the rows that are not bookings, by type.
 	Skipped map[string]int `json:"not_booked,omitempty"`
 	// Partial is set if pages of the statement are missing.
 	Partial bool `json:"partial,omitempty"`
-	// Layout is the one that was recognized by the header.
+	// Layout is the name of the layout detected from the header.
 	Layout string `json:"recognized_layout,omitempty"`
 
-	Problems []ingest.Reject `json:"problems,omitempty"` // the first ones
+	Problems []ingest.Reject `json:"problems,omitempty"` // at most ingest.MaxShown
 	DryRun   bool            `json:"dry_run,omitempty"`
 
 	mu      sync.Mutex
 	unknown map[string]int64 // by currency
 }
 
-// layout returns the named layout with the flags laid over it.
+// layout returns the named layout with the flags applied.
 func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 	if name != "none" {
 		if l, err = ingest.LoadLayout(name); err != nil {
 			return l, usagef("--layout: %w", err)
 		}
 	}
-	named := slices.Concat(p.Paid, p.Returned, p.Ignore)
+	explicit := slices.Concat(p.Paid, p.Returned, p.Ignore)
 	// A row that is ignored for one import may still be a payment; only a layout file can rule that out.
-	l.Review, l.Reversed = append(without(l.Review, named), p.Ignore...), without(l.Reversed, named)
-	l.Paid, l.Returned = append(without(l.Paid, named), p.Paid...), append(without(l.Returned, named), p.Returned...)
+	l.Review, l.Reversed = append(without(l.Review, explicit), p.Ignore...), without(l.Reversed, explicit)
+	l.Paid, l.Returned = append(without(l.Paid, explicit), p.Paid...), append(without(l.Returned, explicit), p.Returned...)
 	l.Columns, l.DateOrder = withColumns(l.Columns, p.Column), cmp.Or(p.DateOrder, l.DateOrder)
 	p.override(&l.Dialect, &l.Currency, &l.DecimalComma)
-	if len(named) > 0 && len(l.Columns) > 0 && l.Columns["type"] == "" {
+	if len(explicit) > 0 && len(l.Columns) > 0 && l.Columns["type"] == "" {
 		return l, usagef("--paid, --returned and --ignore name values of the type column; name it with --column type=NAME")
 	}
 	return l, nil
 }
 
-// Run imports.
+// Run executes "coffer statement import".
 func (p *statementImport) Run(c *cli) error {
 	saveMemory()
 	file := &ingest.Statement{From: p.From, To: p.To}
@@ -124,8 +124,8 @@ func (p *statementImport) Run(c *cli) error {
 			return err
 		}
 	}
-	bar, times := c.ByteBar(-1, "check"), map[uint64]uint32{}
-	whole, err := file.Check(bar, times)
+	bar, perPayment := c.ByteBar(-1, "check"), map[uint64]uint32{}
+	fileSum, err := file.Check(bar, perPayment)
 	if _ = bar.Finish(); err != nil {
 		return refused(err)
 	}
@@ -135,24 +135,25 @@ func (p *statementImport) Run(c *cli) error {
 	}
 	defer s.Close()
 	sum := &statementSum{
-		Channel: p.Channel, Statement: whole.ID, Bookings: whole.Bookings, Unclear: whole.Unclear, Came: whole.Came, Back: whole.WentBack, DryRun: p.DryRun,
-		Problems: whole.Problems, Skipped: whole.Skipped, Partial: whole.Partial, Layout: recognized, unknown: map[string]int64{},
+		Channel: p.Channel, Statement: fileSum.ID, Bookings: fileSum.Bookings, Unclear: fileSum.Unclear, Came: fileSum.Came, Back: fileSum.WentBack, DryRun: p.DryRun,
+		Problems: fileSum.Problems, Skipped: fileSum.Skipped, Partial: fileSum.Partial, Layout: recognized, unknown: map[string]int64{},
 	}
-	if err := p.send(c, s, file, sum, times); err != nil {
-		return fmt.Errorf("the import stopped early: %w; run it again to go on, what was taken changes nothing", err)
+	if err := p.send(c, s, file, sum, perPayment); err != nil {
+		return fmt.Errorf("the import stopped early: %w; run it again to continue; imported bookings are not applied twice", err)
 	}
-	if !p.DryRun && sum.whole() && !sum.Partial {
-		if err := p.close(c, s, whole, sum); err != nil {
+	if !p.DryRun && sum.complete() && !sum.Partial {
+		if err := p.close(c, s, fileSum, sum); err != nil {
 			return err
 		}
 	}
 	return p.report(c, sum)
 }
 
-// whole reports whether all of the statement was taken. What was not may hide a payment, so that none is missing yet.
-func (s *statementSum) whole() bool { return s.Unclear+s.Refused == 0 }
+// complete reports whether every entry was booked. An unbooked entry could hide a payment, so an incomplete import
+// cannot prove that one is missing.
+func (s *statementSum) complete() bool { return s.Unclear+s.Refused == 0 }
 
-// count adds the answers to some bookings.
+// count adds the results of a batch of bookings to s.
 func (s *statementSum) count(all []ingest.Booking, res []*cofferv1.BookingResult) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -162,7 +163,7 @@ func (s *statementSum) count(all []ingest.Booking, res []*cofferv1.BookingResult
 		case d.GetReason() == string(ledger.PaymentNotFound), d != nil && all[i].GetPaymentId() == "":
 			s.Unknown++
 			s.unknown[all[i].GetCurrency()] += all[i].GetAmountMinor()
-			problem.Code, problem.Reason = string(ledger.PaymentNotFound), "it names no payment that is known here"
+			problem.Code, problem.Reason = string(ledger.PaymentNotFound), "it matches no known payment"
 		case d != nil:
 			s.Refused++
 			problem.Code, problem.Reason = d.GetReason(), terminal.Refusal(d, d.GetField())
@@ -181,28 +182,28 @@ func (s *statementSum) count(all []ingest.Booking, res []*cofferv1.BookingResult
 		}
 		s.Problems = append(s.Problems, problem)
 		if len(s.Problems) > 2*ingest.MaxShown {
-			s.first()
+			s.trimProblems()
 		}
 	}
 }
 
-func (s *statementSum) first() {
+func (s *statementSum) trimProblems() {
 	slices.SortStableFunc(s.Problems, func(a, b ingest.Reject) int { return a.Line - b.Line })
 	s.Problems = s.Problems[:min(len(s.Problems), ingest.MaxShown)]
 }
 
-// close says which days the statement covers, and learns what is missing in all of them.
-func (p *statementImport) close(c *cli, s *server, whole *ingest.StatementSum, sum *statementSum) error {
+// close records the days that the statement covers, and adds the missing payments and any coverage gap to sum.
+func (p *statementImport) close(c *cli, s *server, fileSum *ingest.StatementSum, sum *statementSum) error {
 	st := &cofferv1.Statement{
-		Channel: p.Channel, StatementId: whole.ID, Name: ledger.Cut(filepath.Base(p.File), ledger.MaxIDBytes), FromDate: whole.From.Format(time.DateOnly), ToDate: whole.To.Format(time.DateOnly),
-		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown), //nolint:gosec // lines of a file
+		Channel: p.Channel, StatementId: fileSum.ID, Name: ledger.Cut(filepath.Base(p.File), ledger.MaxIDBytes), FromDate: fileSum.From.Format(time.DateOnly), ToDate: fileSum.To.Format(time.DateOnly),
+		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown), //nolint:gosec // bounded by the line count
 	}
 	for currency, minor := range sum.unknown {
-		if len(sum.unknown) == 1 { // several currencies have no sum
+		if len(sum.unknown) == 1 { // amounts in different currencies cannot be summed
 			st.Currency, st.UnknownMinor = currency, minor
 		}
 	}
-	ctx, cancel := c.call()
+	ctx, cancel := c.callContext()
 	defer cancel()
 	var err error
 	if sum.Missing, err = s.CloseStatement(ctx, st); err != nil {
@@ -213,7 +214,7 @@ func (p *statementImport) close(c *cli, s *server, whole *ingest.StatementSum, s
 	return s.explain(err)
 }
 
-// uncovered gives the first day after the statements before a day, where it is not that day itself; empty where there is none.
+// uncovered returns the first day of the gap between day and the statements before it, or "" if there is no gap.
 func uncovered(all []*cofferv1.Statement, day string) string {
 	last := ""
 	for _, st := range all {
@@ -228,9 +229,9 @@ func uncovered(all []*cofferv1.Statement, day string) string {
 	return ""
 }
 
-// report prints what was done.
+// report prints the summary and returns errFailed if there are discrepancies.
 func (p *statementImport) report(c *cli, sum *statementSum) error {
-	sum.first()
+	sum.trimProblems()
 	if c.JSON {
 		if err := c.PrintJSON(sum); err != nil {
 			return err
@@ -244,7 +245,7 @@ func (p *statementImport) report(c *cli, sum *statementSum) error {
 			t.Print()
 			c.Printf("\n")
 		}
-		names := []string{"bookings", "agree", "settled", "taken before", "differ", "unknown here", "refused", "unclear entries", "missing there", "came", "went back"}
+		names := []string{"bookings", "agree", "settled", "already booked", "differ", "no payment", "refused", "unclear entries", "missing payments", "paid in", "paid back"}
 		t := c.Table(names, names...)
 		t.Row(sum.Bookings, orEmpty(sum.Agree), orEmpty(sum.Settled), orEmpty(sum.Known), orEmpty(sum.Differ), orEmpty(sum.Unknown), orEmpty(sum.Refused), orEmpty(sum.Unclear), orEmpty(sum.Missing),
 			totals(sum.Came), totals(sum.Back))
@@ -255,11 +256,11 @@ func (p *statementImport) report(c *cli, sum *statementSum) error {
 		}
 		switch {
 		case p.DryRun:
-			c.Printf("\na dry run: nothing was done\n")
+			c.Printf("\ndry run: nothing was done\n")
 		case sum.Partial:
 			c.Printf("\npages of the statement are missing, so it does not cover its days; join all pages in their order into one file, and import that\n")
-		case !sum.whole():
-			c.Printf("\nnot all of it could be taken, so it does not count among the statements that cover its days\n")
+		case !sum.complete():
+			c.Printf("\nsome entries could not be booked, so the statement does not count as covering its days\n")
 		case sum.Since != "":
 			c.Printf("\nno statement covers the days from %s on up to this one; if nothing was booked on them, import it again with --from %s\n", sum.Since, sum.Since)
 		}

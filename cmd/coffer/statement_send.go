@@ -13,16 +13,17 @@ import (
 )
 
 const (
-	bookedAtOnce = 200     // bookings in one call
-	bookingCalls = 4       // calls in flight at once
-	maxGrouped   = 100_000 // bookings that wait for the others of their payment
+	bookingBatchSize = 200     // bookings per call
+	bookingCalls     = 4       // concurrent calls
+	maxGrouped       = 100_000 // bookings buffered until their payment's group is complete
 )
 
-// send sends the bookings, several calls at once. The bookings of a payment go in one call, which the server applies
-// as a unit: a charge and its failure then commit nothing. times counts the bookings of each payment.
-func (p *statementImport) send(c *cli, s *server, file *ingest.Statement, sum *statementSum, times map[uint64]uint32) error {
+// send sends the bookings in concurrent calls. All bookings of a payment go in one call, which the server applies as
+// a unit, so a charge followed by its failure commits nothing. perPayment holds the number of bookings per payment
+// hash.
+func (p *statementImport) send(c *cli, s *server, file *ingest.Statement, sum *statementSum, perPayment map[uint64]uint32) error {
 	bar := c.CountBar(sum.Bookings, "book")
-	defer bar.Finish() //nolint:errcheck // of no consequence
+	defer bar.Finish() //nolint:errcheck // only a progress bar
 	g, ctx := errgroup.WithContext(c.ctx)
 	g.SetLimit(bookingCalls)
 	var batch []ingest.Booking
@@ -42,8 +43,8 @@ func (p *statementImport) send(c *cli, s *server, file *ingest.Statement, sum *s
 		})
 	}
 	add := func(group []ingest.Booking) {
-		for part := range slices.Chunk(group, bookedAtOnce) {
-			if len(batch)+len(part) > bookedAtOnce {
+		for part := range slices.Chunk(group, bookingBatchSize) {
+			if len(batch)+len(part) > bookingBatchSize {
 				flush()
 			}
 			batch = append(batch, part...)
@@ -53,13 +54,13 @@ func (p *statementImport) send(c *cli, s *server, file *ingest.Statement, sum *s
 	err := file.Each(func(b ingest.Booking) error {
 		key := ingest.PaymentHash(b.GetPaymentId())
 		group := append(groups[key], b)
-		// Once too many wait, a new payment's bookings go one by one. A group that has begun is completed.
-		if len(group) < int(times[key]) && (waiting < maxGrouped || len(group) > 1 && len(group) < bookedAtOnce) {
+		// When the buffer is full, bookings of new payments are sent individually. Groups in progress are completed.
+		if len(group) < int(perPayment[key]) && (waiting < maxGrouped || len(group) > 1 && len(group) < bookingBatchSize) {
 			groups[key], waiting = group, waiting+1
 			return ctx.Err()
 		}
-		if times[key] > 0 {
-			times[key] -= uint32(len(group)) //nolint:gosec // at most as many
+		if perPayment[key] > 0 {
+			perPayment[key] -= uint32(len(group)) //nolint:gosec // bounded by the count
 		}
 		waiting -= len(group) - 1
 		delete(groups, key)
@@ -75,27 +76,27 @@ func (p *statementImport) send(c *cli, s *server, file *ingest.Statement, sum *s
 	return errors.Join(g.Wait(), err)
 }
 
-// book sends bookings in one call, and in a second one those that name no payment and have another reference.
+// book sends a batch of bookings. It resends those that match no payment and have a fallback reference.
 func (p *statementImport) book(ctx context.Context, s *server, all []ingest.Booking) ([]*cofferv1.BookingResult, error) {
 	req := &cofferv1.BookStatementRequest{Channel: p.Channel, DryRun: p.DryRun}
 	for _, b := range all {
 		req.Bookings = append(req.Bookings, b.StatementBooking)
 	}
 	res, err := s.BookStatement(ctx, req)
-	var again []ingest.Booking
-	var at []int
+	var fallback []ingest.Booking
+	var indexes []int
 	for i, r := range res {
 		if all[i].Otherwise != nil && r.GetError().GetReason() == string(ledger.PaymentNotFound) {
 			all[i].StatementBooking, all[i].Otherwise = all[i].Otherwise, nil
-			again, at = append(again, all[i]), append(at, i)
+			fallback, indexes = append(fallback, all[i]), append(indexes, i)
 		}
 	}
-	if len(again) == 0 {
+	if len(fallback) == 0 {
 		return res, err
 	}
-	second, err := p.book(ctx, s, again)
+	second, err := p.book(ctx, s, fallback)
 	for i, r := range second {
-		res[at[i]] = r
+		res[indexes[i]] = r
 	}
 	return res, err
 }

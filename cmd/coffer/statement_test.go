@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A statement settles what was unknown, tells what does not agree, and changes nothing the second time.
+// A statement settles unknown payments and reports discrepancies. A second import changes nothing.
 func TestStatementImport(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -46,7 +46,7 @@ func TestStatementImport(t *testing.T) {
 		r.Cameminor = nil
 		return r
 	}
-	// The second booking of p-2 is one too many.
+	// The second booking of p-2 is a duplicate charge.
 	if got, want := run("--dry-run"), (result{Bookings: 7, Agree: 1, Settled: 2, Differ: 3, Unknownpayment: 1}); !reflect.DeepEqual(got, want) {
 		t.Errorf("a dry run: %+v, want %+v", got, want)
 	}
@@ -66,13 +66,13 @@ func TestStatementImport(t *testing.T) {
 		Statements []struct{ Statementid string }
 	}](t, s.cli(t, "statement", "list", "bank", "--json")).Statements[0].Statementid
 	contains(t, s.cli(t, "statement", "resolve", "bank", id, "--reason", "another shop"), "another shop")
-	run() // does not take that back
+	run() // reimporting does not undo the resolution
 	contains(t, s.cli(t, "statement", "list", "bank"), "another shop")
 	checkAudit(t, s.cli(t, "audit"))
 	write(lines[:len(lines)-9])
 	fails(t, exitFailed, "nothing was booked", args[:len(args)-1]...)
 
-	// The statement of another channel books nothing, and proves nothing about the payments of the one that was named.
+	// Another channel's statement books nothing and marks none of the named channel's payments as missing.
 	s.cli(t, "payment", "channel", "set", "card", "--statements", "--within", "24h")
 	s.cli(t, "payment", "start", "p-5", "--order", "o-5", "--amount", "1.00", "--currency", "BRL", "--channel", "card")
 	write("Zweck;Betrag;Waehrung;Datum\np-1;99,90;BRL;2026-04-01\np-2;99,90;BRL;2026-04-01\n")
@@ -81,12 +81,12 @@ func TestStatementImport(t *testing.T) {
 	if code != exitFailed {
 		t.Errorf("exit code %d", code)
 	}
-	contains(t, out, `channel "card" is not the channel of payment "p-1"`, "does not count among the statements")
+	contains(t, out, `channel "card" is not the channel of payment "p-1"`, "does not count as covering its days")
 	contains(t, s.cli(t, "statement", "list", "card"), "no statements")
 	contains(t, s.cli(t, "payment", "get", "p-5"), "PROCESSING")
 }
 
-// Days that no statement covers are named, with what to do about them.
+// Gaps in statement coverage are reported, with a suggested fix.
 func TestDaysWithoutAStatement(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())

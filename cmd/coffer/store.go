@@ -14,15 +14,15 @@ import (
 )
 
 type storeCmd struct {
-	Check       storeCheck       `cmd:"" help:"Say whether a store can be used, and if not, why."`
-	Snapshot    storeSnapshot    `cmd:"" help:"Copy a store while its server serves."`
-	Snapshots   storeSnapshots   `cmd:"" help:"List the snapshots in a directory, and say which of them are complete."`
-	Restore     storeRestore     `cmd:"" help:"Make a store of a snapshot."`
-	Incarnation storeIncarnation `cmd:"" help:"Show or raise a store's incarnation, as after a restore."`
-	Recount     storeRecount     `cmd:"" help:"Count jobs and facts of a store again, and correct its counters."`
+	Check       storeCheck       `cmd:"" help:"Check that a store is usable, and diagnose it if not."`
+	Snapshot    storeSnapshot    `cmd:"" help:"Take a snapshot of a store, even while it is in use."`
+	Snapshots   storeSnapshots   `cmd:"" help:"List the snapshots in a directory and check that they are complete."`
+	Restore     storeRestore     `cmd:"" help:"Restore a store from a snapshot."`
+	Incarnation storeIncarnation `cmd:"" help:"Show or raise a store's incarnation, for example after a restore."`
+	Recount     storeRecount     `cmd:"" help:"Recount a store's tasks and facts, and repair its counters."`
 }
 
-// parseStore reads the name of a store as it is given on the command line.
+// parseStore parses a store location from the command line.
 func parseStore(name string) (storage.Location, error) {
 	loc, err := storage.Parse(name)
 	if err != nil {
@@ -31,70 +31,67 @@ func parseStore(name string) (storage.Location, error) {
 	return loc, nil
 }
 
-// atStore is the store a command works on.
-type atStore struct {
+// storeFlags holds the flags of commands that open a store directly.
+type storeFlags struct {
 	Store   string        `help:"The store: embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME (default: ${default}, as for serve)." default:"embedded:coffer-data" placeholder:"STORE" empty:"name a store, or leave the flag out to use the default"`
-	Timeout time.Duration `help:"Time the store has to answer (default: ${default})." default:"10s" range:"more than 0s"`
+	Timeout time.Duration `help:"Timeout for store operations (default: ${default})." default:"10s" range:"more than 0s"`
 }
 
 type storeCheck struct {
-	atStore `embed:""`
+	storeFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (storeCheck) Help() string {
-	return `Opens the store, reads what it says of itself, and writes and reads one row that
-means nothing to the ledger. A store that is not there is not made. An embedded
-store must not be open in a server; a cluster may be in use. The last line is
-"store: ok"; else the exit code is 1 and the error begins with one of these, and
-says what to do:
+	return `Opens the store, reads its metadata, and writes and reads a probe row that does not affect
+the ledger. A missing store is not created. An embedded store must not be open in a server;
+a cluster may be in use. On success the last line is "store: ok". Otherwise the exit code is
+1, and the error suggests a fix and starts with one of these codes:
 
   NOT_BUILT         this coffer was built without -tags fdb
   CLUSTER_FILE      the cluster file is missing, unreadable or malformed
   API_VERSION       the client library is older than version 7.3
-  PROTOCOL_VERSION  no client library here speaks the cluster's version
-  UNREACHABLE       half of the coordinators or more do not answer
+  PROTOCOL_VERSION  no installed client library supports the cluster's version
+  UNREACHABLE       at least half of the coordinators do not respond
   UNAVAILABLE       the database is not configured, or in recovery
   DATABASE_LOCKED   a restore or a switch-over has locked the database
   IN_USE            another process has the embedded store open
-  NOT_A_STORE       the directory is no store
+  NOT_A_STORE       the directory is not a store
   NO_LEDGER         there is no ledger under the prefix
   FORMAT            a newer version of coffer wrote it
   DAMAGED           a file is damaged, cut short or missing
-  DISK_FULL         there is no room on the disk
-  DISK              the disk does not give a file
+  DISK_FULL         the disk is full
+  DISK              a file cannot be read from the disk
   READ_ONLY         the directory cannot be written
   PERMISSION        this user may not read a file
-  TIMEOUT           no answer within --timeout
+  TIMEOUT           no response within --timeout
 
-Whatever else is wrong stands there alone, and is OTHER with --json.
+Other errors have no code, and are reported as OTHER with --json.
 
-Of an embedded store it first reads every table of rows, whole, and compares all
-checksums. That takes as long as the disk needs for it, and --timeout does not
-bound it. Its logs are read as at every start, and must hold all that was synced when
-the store was closed, or a second before its server was killed. After a loss of power
-that is what the system had written by then, usually half a minute before. A cluster
-checks its own files. Whether the rows add up to a ledger is what "coffer audit --store"
-checks.
+For an embedded store, the command first reads every table file and verifies all checksums;
+--timeout does not apply to this step. The logs are read as on every start. They must
+contain everything that was synced when the store was closed, or up to a second before its
+server was killed. After a power loss, that is whatever the operating system had written,
+usually up to half a minute earlier. A cluster checks its own files. To check the ledger's
+invariants, run "coffer audit --store".
 
-One fault comes before coffer runs: a build with -tags fdb on a machine without
-the client library ends with the system's "error while loading shared libraries:
-libfdb_c.so" and exit code 127. Install the FoundationDB client package there.
+A binary built with -tags fdb cannot start without the client library. It exits with code
+127 and "error while loading shared libraries: libfdb_c.so". Install the FoundationDB client
+package to fix this.
 
 Examples:
   coffer store check --store /var/lib/coffer/store
   coffer store check --store fdb:/etc/foundationdb/fdb.cluster --timeout 5s --json`
 }
 
-// storeReport is what a check found.
+// storeReport is the result of "store check".
 type storeReport struct {
 	Store   string `json:"store"`
 	OK      bool   `json:"ok"`
 	Engine  string `json:"engine"`
 	Version string `json:"version,omitempty"`
 	*cluster.Info
-	// VerifiedBytes is the size of the files whose checksums are right;
-	// embedded stores only.
+	// VerifiedBytes is the size of the files whose checksums were verified. It is set only for embedded stores.
 	VerifiedBytes *int64  `json:"verified_bytes,omitempty"`
 	WriteMS       float64 `json:"write_ms,omitempty"`
 	ReadMS        float64 `json:"read_ms,omitempty"`
@@ -102,17 +99,16 @@ type storeReport struct {
 	Error         string  `json:"error,omitempty"`
 }
 
-// Run checks.
+// Run executes "coffer store check".
 func (s *storeCheck) Run(c *cli) error {
 	loc, err := s.location()
 	if err != nil {
 		return err
 	}
 	rep := &storeReport{Store: loc.String(), Engine: loc.Kind}
-	// A damaged store must not be opened for writing: the engine would begin to
-	// merge its tables.
+	// Verify first: opening a damaged store for writing would start compactions.
 	if err = s.verify(c, loc, rep); err == nil {
-		err = s.bounded(c, func(c *cli, step func(string)) error { return inspect(c, loc, rep, step) })
+		err = s.withTimeout(c, func(c *cli, step func(string)) error { return inspect(c, loc, rep, step) })
 	}
 	if err = loc.Explain(err); err != nil {
 		if !c.JSON {
@@ -128,10 +124,10 @@ func (s *storeCheck) Run(c *cli) error {
 	}
 	c.Printf(" store        %s\n engine       %s\n format       %d\n incarnation  %d\n", rep.Store, rep.Version, rep.Format, rep.Incarnation)
 	if rep.Quiet {
-		c.Printf(" quiet        it is a copy, and sends nothing until \"coffer cluster live\"\n")
+		c.Printf(" quiet        it is a copy in standby, and sends nothing until \"coffer cluster live\"\n")
 	}
 	if rep.VerifiedBytes != nil {
-		c.Printf(" checksums    right, in all %d bytes of tables\n", *rep.VerifiedBytes)
+		c.Printf(" checksums    valid for all %d bytes of tables\n", *rep.VerifiedBytes)
 	}
 	c.Printf(" write        %.2f ms\n read         %.2f ms\nstore: ok\n", rep.WriteMS, rep.ReadMS)
 	return nil
@@ -143,7 +139,7 @@ func (s *storeCheck) verify(c *cli, loc storage.Location, rep *storeReport) erro
 		return nil
 	}
 	var engine kv.Store
-	err := s.bounded(c, func(c *cli, _ func(string)) (err error) {
+	err := s.withTimeout(c, func(c *cli, _ func(string)) (err error) {
 		_, engine, err = loc.OpenLedger(c.ctx, true)
 		return err
 	})
@@ -157,7 +153,7 @@ func (s *storeCheck) verify(c *cli, loc storage.Location, rep *storeReport) erro
 		return engine.Close()
 	}
 	var read int64
-	progress, end := c.reading()
+	progress, end := c.checksumProgress()
 	defer end()
 	err = v.Verify(c.ctx, func(done, total int64) {
 		read = done
@@ -167,33 +163,33 @@ func (s *storeCheck) verify(c *cli, loc storage.Location, rep *storeReport) erro
 	return errors.Join(err, engine.Close())
 }
 
-func (s *atStore) location() (storage.Location, error) { return parseStore(s.Store) }
+func (s *storeFlags) location() (storage.Location, error) { return parseStore(s.Store) }
 
-// hangGrace is how long after the timeout a step may still come to its end.
+// hangGrace is how long a step may keep running after the timeout.
 const hangGrace = time.Second
 
-// bounded runs work within the timeout. Work that does not end although it was
-// told to, such as on a file system that hangs, is left behind.
-func (s *atStore) bounded(c *cli, work func(c *cli, step func(string)) error) error {
+// withTimeout runs work under --timeout. It abandons work that ignores cancellation, for example on a hung file
+// system.
+func (s *storeFlags) withTimeout(c *cli, work func(c *cli, step func(string)) error) error {
 	ctx, cancel := context.WithTimeout(c.ctx, s.Timeout)
 	defer cancel()
 	inner := *c
 	inner.ctx = ctx
-	var at atomic.Value
-	at.Store("open")
+	var lastStep atomic.Value
+	lastStep.Store("open")
 	done := make(chan error, 1)
-	go func() { done <- work(&inner, func(step string) { at.Store(step) }) }()
+	go func() { done <- work(&inner, func(step string) { lastStep.Store(step) }) }()
 	hang := time.NewTimer(s.Timeout + hangGrace)
 	defer hang.Stop()
 	select {
 	case err := <-done:
 		return err
 	case <-hang.C:
-		return fmt.Errorf("store %s does not answer within %s: it hangs at: %s: %w", s.Store, s.Timeout, at.Load(), context.DeadlineExceeded)
+		return fmt.Errorf("store %s did not respond within %s: stuck at step: %s: %w", s.Store, s.Timeout, lastStep.Load(), context.DeadlineExceeded)
 	}
 }
 
-// inspect opens the ledger, asks it about itself and makes a round trip.
+// inspect opens the ledger, reads its metadata and times a probe write and read.
 func inspect(c *cli, l storage.Location, rep *storeReport, step func(string)) (err error) {
 	st, engine, err := l.OpenLedger(c.ctx, false)
 	if err != nil {
@@ -201,7 +197,7 @@ func inspect(c *cli, l storage.Location, rep *storeReport, step func(string)) (e
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	rep.Version = engineVersion(l.Kind, engine)
-	step("read what the store says of itself")
+	step("read the store's metadata")
 	in, err := st.Cluster.Info(c.ctx)
 	if err != nil {
 		return err
@@ -218,7 +214,7 @@ func inspect(c *cli, l storage.Location, rep *storeReport, step func(string)) (e
 
 func millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// engineVersion is the version of the software below the ledger.
+// engineVersion returns the name and version of the storage engine.
 func engineVersion(kind string, engine kv.Store) string {
 	if v, ok := engine.(interface{ Version() string }); ok {
 		return v.Version()
@@ -235,21 +231,22 @@ func engineVersion(kind string, engine kv.Store) string {
 }
 
 type storeIncarnation struct {
-	atStore `embed:""`
-	Set     uint64 `help:"Raise it to N. The present value changes nothing, so that a repetition is safe; a lower one is refused." placeholder:"N" range:"1 to 4294967296" xor:"to"`
-	Next    bool   `help:"Raise it above every one that the ledger ever had, by the clock." xor:"to"`
+	storeFlags `embed:""`
+	Set        uint64 `help:"Raise the incarnation to N. The current value is a no-op, so retries are safe; a lower value is rejected." placeholder:"N" range:"1 to 4294967296" xor:"to"`
+	Next       bool   `help:"Raise the incarnation above every previous value, based on the clock." xor:"to"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (storeIncarnation) Help() string {
-	return `The incarnation leads the order of all events. The engine's stamps order them
-within one incarnation, but they may begin again at lower ones in a store that
-was restored from a backup or copied to another cluster. Raise the incarnation
-there, before the first node starts, above every value the ledger ever had, also
-after the backup was taken: whatever follows stands after all that was before.
---next finds such a value. A node does so by itself when it starts on an embedded
-store that was copied file by file. The store is quiet then, until you say that it is the
-live one: see "coffer cluster live --help".
+	return `Events are ordered by incarnation first, and then by the engine's commit stamps. Stamps can
+go backwards in a store that was restored from a backup or copied to another cluster. Before
+starting the first node on such a store, raise the incarnation above every value that the
+ledger has ever had, including after the backup, so that new events sort after all earlier
+ones.
+
+--next picks such a value. A node does this automatically when it starts on an embedded
+store that was copied file by file. The store is then in standby until you promote it: see
+"coffer cluster live --help".
 
 Examples:
   coffer store incarnation --store fdb:/etc/foundationdb/fdb.cluster
@@ -262,8 +259,8 @@ func (s *storeIncarnation) Run(c *cli) error {
 	if err != nil {
 		return err
 	}
-	var was, now uint64
-	err = s.bounded(c, func(c *cli, step func(string)) (err error) {
+	var prev, current uint64
+	err = s.withTimeout(c, func(c *cli, step func(string)) (err error) {
 		st, engine, err := loc.OpenLedger(c.ctx, s.Set == 0 && !s.Next)
 		if err != nil {
 			return err
@@ -271,17 +268,17 @@ func (s *storeIncarnation) Run(c *cli) error {
 		defer func() { err = errors.Join(err, engine.Close()) }()
 		if s.Next {
 			step("set the incarnation")
-			was, now, err = st.Cluster.NextIncarnation(c.ctx)
+			prev, current, err = st.Cluster.NextIncarnation(c.ctx)
 			return err
 		}
 		step("read the incarnation")
 		in, err := st.Cluster.Info(c.ctx)
-		if was, now = in.Incarnation, in.Incarnation; err != nil || s.Set == 0 {
+		if prev, current = in.Incarnation, in.Incarnation; err != nil || s.Set == 0 {
 			return err
 		}
 		step("set the incarnation")
-		was, err = st.Cluster.SetIncarnation(c.ctx, s.Set)
-		now = s.Set
+		prev, err = st.Cluster.SetIncarnation(c.ctx, s.Set)
+		current = s.Set
 		return err
 	})
 	switch {
@@ -290,11 +287,11 @@ func (s *storeIncarnation) Run(c *cli) error {
 	case err != nil:
 		return loc.Explain(err)
 	case c.JSON:
-		return c.PrintJSON(map[string]any{"store": loc.String(), "incarnation": now, "was": was})
-	case now != was:
-		c.Printf("incarnation raised from %d to %d\n", was, now)
+		return c.PrintJSON(map[string]any{"store": loc.String(), "incarnation": current, "was": prev})
+	case current != prev:
+		c.Printf("incarnation raised from %d to %d\n", prev, current)
 	default:
-		c.Printf("incarnation is %d\n", now)
+		c.Printf("incarnation is %d\n", current)
 	}
 	return nil
 }

@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-// noEngine is what a command says of the store fdb:x, in this build.
+// noEngine is the error that this build reports for the store fdb:x.
 const noEngine = "x does not exist; copy it from a machine of the cluster"
 
-// What is wrong with a cluster is named by every command that opens one.
+// Every command that opens a cluster diagnoses its problems.
 func TestStoreCheckExplainsClusters(t *testing.T) {
 	dir := t.TempDir()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -41,8 +41,7 @@ func TestStoreCheckExplainsClusters(t *testing.T) {
 	}
 }
 
-// asChild runs this test binary as coffer with another client library in the
-// place of FoundationDB's.
+// asChild runs this test binary as coffer with a substitute FoundationDB client library.
 func asChild(t *testing.T, library string, args ...string) (code int, out string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
@@ -54,8 +53,7 @@ func asChild(t *testing.T, library string, args ...string) (code int, out string
 	return cmd.ProcessState.ExitCode(), string(raw)
 }
 
-// A client library that is too old is told apart from a missing one, of which
-// only the system's loader can speak.
+// An outdated client library is distinguished from a missing one, which only the dynamic loader can report.
 func TestClientLibrary(t *testing.T) {
 	cc, err := exec.LookPath("cc")
 	if err != nil {
@@ -85,7 +83,7 @@ int fdb_get_max_api_version(void) { return 710; }
 	}
 }
 
-// stubs defines what else this binary wants of the client library.
+// stubs returns stub definitions of the other client library symbols that this binary imports.
 func stubs(t *testing.T) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "nm", "-D", "--undefined-only", os.Args[0]).Output()

@@ -4,11 +4,10 @@ package main
 
 import "testing"
 
-// noEngine is what a command says of the store fdb:x, in this build.
+// noEngine is the error that this build reports for the store fdb:x.
 const noEngine = "no FoundationDB engine"
 
-// A build without FoundationDB says so at once, and how to get it, in every
-// command that takes a store.
+// In a build without FoundationDB, every command that takes a store fails immediately and explains how to enable it.
 func TestWithoutFoundationDB(t *testing.T) {
 	const place = "fdb:/etc/foundationdb/fdb.cluster?prefix=x"
 	for _, args := range [][]string{

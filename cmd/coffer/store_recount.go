@@ -12,30 +12,30 @@ type storeRecount struct {
 	Store string `help:"The store: embedded:DIR or DIR (default: ${default}, as for serve). No server may have it open." default:"embedded:coffer-data" placeholder:"STORE" empty:"name a store, or leave the flag out to use the default"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (storeRecount) Help() string {
-	return `Queues, tenants and facts have counters: how many jobs are ready, leased or dead,
-how many a tenant has open, how many facts wait. They decide what a queue still
-takes and gives, never what money does. Under load older versions of coffer could
-lose some of their value on an embedded store. "coffer audit" finds that, and this
-command counts the rows again and corrects them. It may be repeated at any time.
+	return `The store keeps counters of ready, leased and dead tasks per queue, open tasks per tenant,
+and pending facts. They control queue admission and leasing, and never affect money. Older
+versions of coffer could lose counter updates on an embedded store under load. "coffer
+audit" detects this, and this command recounts the rows and repairs the counters. It is safe
+to repeat.
 
-Stop the server first: the rows must stand still while they are counted. A cluster
-never lost a count, and is refused.
+Stop the server first, because rows must not change during the count. FoundationDB clusters
+are not affected, and the command rejects them.
 
 Examples:
   coffer store recount
   coffer store recount --store /var/lib/coffer/store`
 }
 
-// Run recounts.
+// Run executes "coffer store recount".
 func (s *storeRecount) Run(c *cli) error {
 	loc, err := parseStore(s.Store)
 	if err != nil {
 		return err
 	}
 	if loc.Kind != "embedded" {
-		return usagef("--store is %s (allowed: an embedded store; the counters of a cluster are right)", loc)
+		return usagef("--store is %s (allowed: an embedded store; a cluster's counters need no repair)", loc)
 	}
 	out, err := c.recount(loc)
 	if err != nil {
@@ -44,7 +44,7 @@ func (s *storeRecount) Run(c *cli) error {
 	if c.JSON {
 		return c.PrintJSON(out)
 	}
-	c.Printf("%d rows counted: %d of %d counters were wrong and are right now\n", out.Rows, out.Wrong, out.Counters)
+	c.Printf("%d rows counted: %d of %d counters were wrong and have been repaired\n", out.Rows, out.Wrong, out.Counters)
 	return nil
 }
 

@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// Counters that an engine lost are found by the audit, which names the command that
-// makes them right.
+// The audit detects wrong counters and suggests the command that repairs them.
 func TestStoreRecount(t *testing.T) {
 	dir := t.TempDir()
 	s := serve(t, dir)
@@ -18,17 +17,17 @@ func TestStoreRecount(t *testing.T) {
 		s.cli(t, "queue", "enqueue", "mail", fmt.Sprint("j", i))
 	}
 	s.end(t)
-	spoil(t, dir)
+	corruptCounters(t, dir)
 	fails(t, exitFailed, "coffer store recount", "audit", "--store", dir)
-	for _, want := range []string{"3 rows counted: 2 of 2 counters were wrong and are right now\n", "3 rows counted: 0 of 2 counters were wrong and are right now\n"} {
+	for _, want := range []string{"3 rows counted: 2 of 2 counters were wrong and have been repaired\n", "3 rows counted: 0 of 2 counters were wrong and have been repaired\n"} {
 		contains(t, must(t, "store", "recount", "--store", dir), want)
 	}
 	checkAudit(t, must(t, "audit", "--store", dir))
-	fails(t, exitUsage, "the counters of a cluster are right", "store", "recount", "--store", "fdb:/etc/fdb.cluster")
+	fails(t, exitUsage, "a cluster's counters need no repair", "store", "recount", "--store", "fdb:/etc/fdb.cluster")
 }
 
-// spoil makes all counters of jobs wrong.
-func spoil(t *testing.T, dir string) {
+// corruptCounters corrupts all task counters.
+func corruptCounters(t *testing.T, dir string) {
 	t.Helper()
 	st, err := embedded.Open(embedded.Options{Dir: dir})
 	if err != nil {

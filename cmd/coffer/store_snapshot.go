@@ -10,10 +10,10 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// clusterBackup is what to do where the store is a cluster.
+// clusterBackup is the advice shown when a snapshot command is given a FoundationDB store.
 const clusterBackup = "an embedded store; a cluster has backups of its own: fdbbackup and fdbrestore"
 
-// embeddedStore reads the name of a store that must be an embedded one.
+// embeddedStore parses a store location and requires it to be embedded.
 func embeddedStore(flag, name string) (storage.Location, error) {
 	loc, err := parseStore(name)
 	if err == nil && loc.Kind != "embedded" {
@@ -22,45 +22,45 @@ func embeddedStore(flag, name string) (storage.Location, error) {
 	return loc, err
 }
 
-// reading shows how much of some files was read, until end.
-func (c *cli) reading() (progress func(done, total int64), end func()) {
+// checksumProgress returns a callback that shows checksum progress, and a function that clears the display.
+func (c *cli) checksumProgress() (progress func(done, total int64), end func()) {
 	show := c.Progress()
 	return func(done, total int64) { show(fmt.Sprintf("checksums, KiB of %d:", total>>10), uint64(done>>10)) }, func() { show("", 0) }
 }
 
 type storeSnapshot struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Store string `help:"Copy this embedded store, which no server may have open, instead of a server's." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
-	To    string `help:"With --store, the directory for the snapshot (default: the store's own with -snapshots)." placeholder:"DIR" empty:"name a directory, or leave the flag out to use the default"`
+	Store string `help:"Snapshot this embedded store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
+	To    string `help:"Destination directory with --store (default: the store's path plus -snapshots)." placeholder:"DIR" empty:"name a directory, or leave the flag out to use the default"`
 }
 
-// Check refuses a directory where the server has its own.
+// Check rejects --to without --store, because a server uses its configured directory.
 func (s *storeSnapshot) Check(map[string]bool) error {
 	if s.To != "" && s.Store == "" {
-		return idleFlag("to", "with --store; a server writes to the directory that its setting snapshots names")
+		return unusedFlagError("to", "with --store; a server writes to the directory in its snapshots setting")
 	}
 	return nil
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (storeSnapshot) Help() string {
-	return `Copies a server's embedded store while it serves. All that was answered before is in
-the copy. The server writes it to the directory that its setting "snapshots" names, by
-default the store's own with -snapshots, and nowhere else. Only operators may ask for it.
+	return `Takes a snapshot of a running server's embedded store. The snapshot contains every command
+that was acknowledged before it. The server writes only to the directory in its "snapshots"
+setting, by default the store's path plus -snapshots. The operator role is required.
 
-Customers do not wait: the copy shares its large files with the store, and takes room
-only as the store goes on without them. So copy it to another machine: the disk that
-takes the store would take it, too. Remove the snapshots that you no longer need.
+Requests are not blocked. The snapshot shares its large files with the store and uses extra
+space only as the store changes. Copy it to another machine, because a disk failure would
+destroy both. Delete snapshots that you no longer need.
 
-A store on FoundationDB has backups of its own: fdbbackup.
+To back up a FoundationDB store, use fdbbackup.
 
 Examples:
   coffer store snapshot
   coffer store snapshot --store /var/lib/coffer/store --to /mnt/backup`
 }
 
-// Run takes a snapshot. That takes as long as the disk needs to read the store, so --timeout does not bound it.
+// Run takes a snapshot. The run time grows with the store, so --timeout does not apply.
 func (s *storeSnapshot) Run(c *cli) error {
 	path, n, err := s.take(c)
 	if err != nil {
@@ -75,7 +75,7 @@ func (s *storeSnapshot) Run(c *cli) error {
 }
 
 func (s *storeSnapshot) take(c *cli) (path string, n int64, err error) {
-	progress, end := c.reading()
+	progress, end := c.checksumProgress()
 	defer end()
 	if s.Store != "" {
 		loc, err := embeddedStore("--store", s.Store)
@@ -96,22 +96,22 @@ func (s *storeSnapshot) take(c *cli) (path string, n int64, err error) {
 
 type storeSnapshots struct {
 	Dir    string `arg:"" help:"Directory with snapshots."`
-	Verify bool   `help:"Also read all their files, and compare them with what they were."`
+	Verify bool   `help:"Also verify the checksums of all files."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (storeSnapshots) Help() string {
-	return `Lists the snapshots in a directory, the newest first. One that lacks a file is not
-complete, cannot be restored, and says which file. The exit code is 1 then. --verify
-also finds files that were changed. So does "sha256sum -c SHA256SUMS" in a snapshot.
+	return `Lists the snapshots in a directory, newest first. A snapshot with a missing file cannot be
+restored; the command names the file and exits with code 1. --verify also detects modified
+files, as does "sha256sum -c SHA256SUMS" inside a snapshot.
 
 Examples:
   coffer store snapshots /var/lib/coffer/store-snapshots
   coffer store snapshots /mnt/backup --verify`
 }
 
-// snapshotLine is a snapshot for programs.
-type snapshotLine struct {
+// snapshotJSON is the JSON output for one snapshot.
+type snapshotJSON struct {
 	Path     string    `json:"path"`
 	Taken    time.Time `json:"taken"`
 	Bytes    int64     `json:"bytes"`
@@ -119,22 +119,22 @@ type snapshotLine struct {
 	Fault    string    `json:"fault,omitempty"`
 }
 
-// Run lists.
+// Run executes "coffer store snapshots".
 func (s *storeSnapshots) Run(c *cli) error {
-	progress, end := c.reading()
+	progress, end := c.checksumProgress()
 	all, err := storage.Snapshots(c.ctx, s.Dir, s.Verify, progress)
 	end()
 	if err != nil {
 		return err
 	}
-	lines, faults := make([]snapshotLine, len(all)), 0
+	lines, unusable := make([]snapshotJSON, len(all)), 0
 	t := c.Table([]string{"taken", "size", "state", "snapshot"}, "size")
 	for i, n := range all {
-		lines[i] = snapshotLine{Path: n.Path, Taken: n.Taken, Bytes: n.Bytes, Complete: n.Fault == nil}
+		lines[i] = snapshotJSON{Path: n.Path, Taken: n.Taken, Bytes: n.Bytes, Complete: n.Fault == nil}
 		state := "complete"
 		if n.Fault != nil {
 			state, lines[i].Fault = "unusable", n.Fault.Error()
-			faults++
+			unusable++
 		}
 		t.Row(terminal.Clock(timestamppb.New(n.Taken)), terminal.Bytes(n.Bytes), c.Toned(state), n.Path)
 	}
@@ -148,7 +148,7 @@ func (s *storeSnapshots) Run(c *cli) error {
 			}
 		}
 	}
-	if err == nil && faults > 0 {
+	if err == nil && unusable > 0 {
 		return errFailed
 	}
 	return err
@@ -156,34 +156,31 @@ func (s *storeSnapshots) Run(c *cli) error {
 
 type storeRestore struct {
 	Snapshot string `arg:"" help:"The snapshot."`
-	Dir      string `arg:"" help:"Directory for the store: an empty one, or one that is not there."`
+	Dir      string `arg:"" help:"Directory for the new store; must be empty or not exist."`
 	Audit    bool   `help:"First check every invariant of the ledger in the snapshot."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (storeRestore) Help() string {
-	return `Makes a store of a snapshot. It first reads all files of the snapshot, and writes
-nothing where one is missing or was changed. The snapshot stays as it is. Run it as
-the user that the server runs as.
+	return `Creates a store from a snapshot. The command first verifies all of the snapshot's files and
+writes nothing if one is missing or modified. The snapshot is left unchanged. Run the
+command as the server's user.
 
-What was answered after the snapshot was taken is not in the store. Let callers send
-their commands of that time again, with the same keys. Subscribers go on with the
-cursors that they have: new events have a new incarnation, so that none has the id of
-another, and none is missed.
+Commands acknowledged after the snapshot are not in the restored store; have callers resend
+them with the same keys. Subscribers keep their cursors. New events have a new incarnation,
+so no ID is reused and no event is missed.
 
-The store is quiet until "coffer cluster live": it sends no events to sinks, asks no
-payment channel and sends no steps of sagas, since the store that it was copied from
-may live.
+Because the original store may still be running, the restored one stays in standby until
+"coffer cluster live": it sends no events, payment queries or saga steps.
 
-A backup of FoundationDB is restored with fdbrestore, and needs "coffer store
-incarnation --next" after that.
+Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
 
 Examples:
   coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/restored
   coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z /var/lib/coffer/store --audit`
 }
 
-// Run restores.
+// Run executes "coffer store restore".
 func (s *storeRestore) Run(c *cli) error {
 	loc, err := embeddedStore("the directory", s.Dir)
 	if err != nil {
@@ -199,7 +196,7 @@ func (s *storeRestore) Run(c *cli) error {
 			return fmt.Errorf("%s was not restored: its ledger does not add up; restore an older snapshot", s.Snapshot)
 		}
 	}
-	progress, end := c.reading()
+	progress, end := c.checksumProgress()
 	r, err := loc.Restore(c.ctx, s.Snapshot, progress)
 	end()
 	if err != nil {
@@ -212,12 +209,11 @@ func (s *storeRestore) Run(c *cli) error {
 	c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, taken)
 	c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
 	c.Sayf(`
-Subscribers go on with the cursors that they have. They miss nothing that happens from
-now on, and no event gets the id of another. What they got after %s stays
-with them, although this ledger does not know of it: let callers send their commands of
-that time again, with the same keys.
+Subscribers keep their cursors. They will miss no new events, and no event ID is reused.
+Events that they received after %s are not in this ledger: have
+callers resend the commands from that period with the same keys.
 
-The store sends nothing to others until it has taken the place of the live one. Then run
+The store is in standby and sends nothing. Once it has replaced the original, run
 "coffer cluster live".
 `, taken)
 	return nil

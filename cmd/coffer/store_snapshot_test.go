@@ -18,7 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// load reserves orders until it is ended.
+// load reserves orders until it is stopped.
 type load struct {
 	mu       sync.Mutex
 	answered []string
@@ -50,7 +50,7 @@ func startLoad(t *testing.T, c *client.Client) *load {
 	return l
 }
 
-// more waits until n more orders were answered, and gives all.
+// more waits for n more acknowledged orders and returns all orders so far.
 func (l *load) more(t *testing.T, n int) (all []string) {
 	t.Helper()
 	was := -1
@@ -66,8 +66,8 @@ func (l *load) more(t *testing.T, n int) (all []string) {
 	return all
 }
 
-// A snapshot that is taken under load has all that was answered before, and its ledger adds up. Who
-// had read events goes on with the restored store: it misses none, and gets none again under another id.
+// A snapshot taken under load contains every acknowledged command and passes the audit. A subscriber that resumes on
+// the restored store misses no events and receives none again under a new ID.
 func TestSnapshotOfAServer(t *testing.T) {
 	top := t.TempDir()
 	s := serve(t, filepath.Join(top, "store"))
@@ -91,11 +91,12 @@ func TestSnapshotOfAServer(t *testing.T) {
 
 	copied := filepath.Join(top, "restored")
 	contains(t, must(t, "store", "restore", taken.Path, copied, "--audit"), "restored ", "incarnation raised from 1 to ", "coffer cluster live")
-	f.goesOn(t, copied, before)
+	f.resumeOn(t, copied, before)
 }
 
-// goesOn serves a restored store, which has to have the orders that were answered before its backup, and reads on in it.
-func (f *follower) goesOn(t *testing.T, restored string, before []string) {
+// resumeOn serves a restored store, checks that it has the orders acknowledged before the backup, and resumes reading
+// from it.
+func (f *follower) resumeOn(t *testing.T, restored string, before []string) {
 	t.Helper()
 	s := serve(t, restored)
 	contains(t, s.log.String(), "the store is a copy, and quiet")
@@ -103,7 +104,7 @@ func (f *follower) goesOn(t *testing.T, restored string, before []string) {
 	c := client.New(s.url)
 	defer c.Close()
 	f.follow(t, c, reserve(t, c, "new", 50))
-	all := &follower{at: map[uint64]string{}, events: f.events} // a reader that begins now
+	all := &follower{at: map[uint64]string{}, events: f.events} // a new subscriber
 	all.follow(t, c, before)
 	ids := map[string]string{}
 	for id, is := range f.events {
@@ -114,7 +115,7 @@ func (f *follower) goesOn(t *testing.T, restored string, before []string) {
 	}
 }
 
-// S42: a snapshot that lacks a file is offered no more; the list names the file, and a restore writes nothing.
+// S42: a snapshot with a missing file is unusable. The list names the file, and a restore writes nothing.
 func TestSnapshotWithoutAFile(t *testing.T) {
 	dir := newLedger(t)
 	backups := t.TempDir()

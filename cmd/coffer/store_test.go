@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// checked is what "store check --json" prints.
+// checked is the output of "store check --json".
 type checked struct {
 	Store, Engine, Version, Problem, Error string
 	OK                                     bool
@@ -24,7 +24,7 @@ type checked struct {
 	ReadMS                                 float64 `json:"read_ms"`
 }
 
-// newLedger makes a store with a little in it.
+// newLedger creates a store with a little data.
 func newLedger(t *testing.T) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "store")
@@ -36,10 +36,10 @@ func newLedger(t *testing.T) (dir string) {
 	return dir
 }
 
-// firstTable is the path of a store's first table.
+// firstTable returns the path of a store's first table file.
 func firstTable(t *testing.T, dir string) string {
 	t.Helper()
-	put(t, dir, map[string]string{"other": "data"}) // opening writes the log's rows into tables
+	put(t, dir, map[string]string{"other": "data"}) // opening the store flushes the log to table files
 	tables, err := filepath.Glob(filepath.Join(dir, "data", "*.sst"))
 	if err != nil || len(tables) == 0 {
 		t.Fatalf("no table: %v", err)
@@ -47,8 +47,7 @@ func firstTable(t *testing.T, dir string) string {
 	return tables[0]
 }
 
-// damage overwrites four bytes of the store's first table, at a share of its
-// length, and returns the table's path.
+// damage overwrites four bytes at num/den of the length of the store's first table file, and returns its path.
 func damage(t *testing.T, dir string, num, den int64) string {
 	t.Helper()
 	table := firstTable(t, dir)
@@ -69,7 +68,7 @@ func damage(t *testing.T, dir string, num, den int64) string {
 	return table
 }
 
-// A damaged file is named by every command that reads it, and what to do.
+// Every command that reads a damaged file names the file and suggests a fix.
 func TestDamagedStore(t *testing.T) {
 	dir := newLedger(t)
 	table := damage(t, dir, 1, 10)
@@ -103,7 +102,7 @@ func TestDamagedStore(t *testing.T) {
 	}
 }
 
-// A check finds what is damaged also where no row is.
+// A check also detects damage in parts of a file that hold no rows.
 func TestStoreCheckReadsAll(t *testing.T) {
 	for _, at := range []int64{0, 30, 50, 70, 90, 99} {
 		dir := newLedger(t)
@@ -114,7 +113,7 @@ func TestStoreCheckReadsAll(t *testing.T) {
 
 func TestStoreCheck(t *testing.T) {
 	dir := newLedger(t)
-	contains(t, must(t, "store", "check", "--store", dir, "--timeout", patience.String()), "embedded", "format       3\n", "incarnation  1\n", "checksums    right, in all ", " ms\n", "\nstore: ok\n")
+	contains(t, must(t, "store", "check", "--store", dir, "--timeout", patience.String()), "embedded", "format       3\n", "incarnation  1\n", "checksums    valid for all ", " ms\n", "\nstore: ok\n")
 	got := decode[checked](t, must(t, "store", "check", "--store", "embedded:"+dir, "--json", "--timeout", patience.String()))
 	if !got.OK || got.Engine != "embedded" || got.Format != 3 || got.Incarnation != 1 || got.VerifiedBytes == nil || *got.VerifiedBytes <= 0 || got.WriteMS <= 0 || got.ReadMS < 0 || got.Problem != "" {
 		t.Errorf("check --json: %+v", got)
@@ -122,7 +121,7 @@ func TestStoreCheck(t *testing.T) {
 	checkAudit(t, must(t, "audit", "--store", dir))
 }
 
-// put writes rows into an engine that no ledger has open.
+// put writes rows directly to the engine of a closed store.
 func put(t *testing.T, dir string, rows map[string]string) {
 	t.Helper()
 	st, err := embedded.Open(embedded.Options{Dir: dir})
@@ -143,8 +142,7 @@ func put(t *testing.T, dir string, rows map[string]string) {
 	}
 }
 
-// Each thing that can be wrong with a store is told apart, in words and for
-// programs, and at once.
+// Each kind of store problem is diagnosed promptly, in both text and JSON.
 func TestStoreCheckExplains(t *testing.T) {
 	for _, tc := range []struct {
 		problem string
@@ -225,7 +223,7 @@ func TestStoreCheckExplains(t *testing.T) {
 	}
 }
 
-// with writes a file and returns nothing to add to a path.
+// with writes a file and returns "", so that a call can be appended to a path expression.
 func with(t *testing.T, file, content string) string {
 	t.Helper()
 	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
@@ -234,7 +232,7 @@ func with(t *testing.T, file, content string) string {
 	return ""
 }
 
-// A check never makes a store or a ledger.
+// A check never creates a store or a ledger.
 func TestStoreCheckMakesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "none")
 	for _, args := range [][]string{{"check"}, {"incarnation"}, {"incarnation", "--set", "2"}} {
@@ -245,19 +243,19 @@ func TestStoreCheckMakesNothing(t *testing.T) {
 	}
 }
 
-// A step that hangs is left behind, and named.
+// A step that hangs is abandoned and named in the error.
 func TestStoreCheckNeverHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stuck, left := make(chan struct{}), make(chan struct{})
-		s := atStore{Store: "embedded:x", Timeout: time.Second}
+		s := storeFlags{Store: "embedded:x", Timeout: time.Second}
 		start := time.Now()
-		err := s.bounded(&cli{ctx: t.Context()}, func(_ *cli, step func(string)) error {
+		err := s.withTimeout(&cli{ctx: t.Context()}, func(_ *cli, step func(string)) error {
 			defer close(left)
 			step("wait for a disk")
 			<-stuck
 			return nil
 		})
-		if err == nil || storage.Problem(err) != "TIMEOUT" || !strings.Contains(err.Error(), "it hangs at: wait for a disk") {
+		if err == nil || storage.Problem(err) != "TIMEOUT" || !strings.Contains(err.Error(), "stuck at step: wait for a disk") {
 			t.Errorf("got %v", err)
 		}
 		if took := time.Since(start); took != s.Timeout+hangGrace {
@@ -268,7 +266,7 @@ func TestStoreCheckNeverHangs(t *testing.T) {
 	})
 }
 
-// After a restore the incarnation is raised, offline; nothing else changes.
+// Raising the incarnation offline after a restore changes nothing else.
 func TestStoreIncarnation(t *testing.T) {
 	dir := newLedger(t)
 	at := []string{"store", "incarnation", "--store", dir}
@@ -279,7 +277,7 @@ func TestStoreIncarnation(t *testing.T) {
 	if got := decode[map[string]any](t, must(t, append(at, "--json")...)); got["incarnation"] != 3.0 || got["was"] != 3.0 {
 		t.Errorf("incarnation --json: %v", got)
 	}
-	clock := float64(time.Now().Unix()) // no earlier restore had this one
+	clock := float64(time.Now().Unix()) // higher than any earlier incarnation
 	if got := decode[map[string]any](t, must(t, append(at, "--next", "--json")...)); got["incarnation"].(float64) < clock || got["was"] != 3.0 {
 		t.Errorf("incarnation --next --json: %v, want %.0f or more", got, clock)
 	}
@@ -290,8 +288,8 @@ func TestStoreIncarnation(t *testing.T) {
 	checkAudit(t, must(t, "audit", "--store", dir))
 }
 
-// A log that lost its end after a clean stop holds acknowledged commands no more. No
-// command takes that for a torn end, and with the whole log back all is well.
+// A log truncated after a clean shutdown has lost acknowledged commands. No command may treat that as a torn write,
+// and restoring the full log fixes the store.
 func TestCutLog(t *testing.T) {
 	dir := newLedger(t)
 	logs, err := filepath.Glob(filepath.Join(dir, "data", "*.log"))
@@ -303,7 +301,7 @@ func TestCutLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	records := strings.TrimRight(string(whole), "\x00") // zeros are written ahead of them
+	records := strings.TrimRight(string(whole), "\x00") // the log is preallocated with zeros
 	if err := os.Truncate(newest, int64(len(records)/2)); err != nil {
 		t.Fatal(err)
 	}

@@ -2,9 +2,8 @@ package main
 
 import "github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 
-// synonyms are words that payment systems, shops and billing have for what the commands
-// here do. Help lists them, and an unknown command that is one of them is told the
-// right one.
+// synonyms maps terms from payment, commerce and billing systems to the equivalent commands. They appear in help and
+// as suggestions for unknown commands.
 var synonyms = []commandline.Synonym{
 	{Words: []string{"voucher", "coupon", "authorize", "hold"}, Commands: []string{"order reserve"}},
 	{Words: []string{"capture", "charge", "redeem", "pay"}, Commands: []string{"order commit"}},

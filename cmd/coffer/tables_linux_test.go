@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
 )
 
-// On a terminal of 80 columns tables have room and lose nothing.
+// Tables fit an 80-column terminal without losing data.
 func TestTablesAt80Columns(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, name := range []string{"SPRING", "SUMMER"} {

@@ -23,7 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// process is one node of three, in a process of its own.
+// process is one of the three nodes, running as a subprocess.
 type process struct {
 	id     string
 	url    string
@@ -33,8 +33,8 @@ type process struct {
 	gone   bool
 }
 
-// three are nodes that elect a leader and share buckets, over one cluster.
-type three struct {
+// threeNodes is a group of three nodes that elect a leader and share buckets on one FoundationDB cluster.
+type threeNodes struct {
 	*testing.T
 	place string
 	nodes [3]*process
@@ -47,7 +47,7 @@ type three struct {
 	paid, held []string
 }
 
-// freePort finds a port below those that the system gives away.
+// freePort returns a free port below the ephemeral range.
 func freePort(t *testing.T) string {
 	t.Helper()
 	for range 1000 {
@@ -61,9 +61,9 @@ func freePort(t *testing.T) string {
 	return ""
 }
 
-func startThree(t *testing.T, place, advertise string) *three {
+func startThree(t *testing.T, place, advertise string) *threeNodes {
 	t.Helper()
-	w := &three{T: t, place: place}
+	w := &threeNodes{T: t, place: place}
 	dir := t.TempDir()
 	var peers []string
 	for i := range w.nodes {
@@ -85,20 +85,20 @@ func startThree(t *testing.T, place, advertise string) *three {
 			}
 		}
 	})
-	w.whole()
+	w.waitConnected()
 	return w
 }
 
-// run starts a node, for the first time or again.
-func (w *three) run(n *process) {
+// run starts or restarts a node.
+func (w *threeNodes) run(n *process) {
 	w.Helper()
 	n.cmd, n.url = child(w.T, w.place, n.env...)
 	n.gone = false
 	n.client.Store(client.New(n.url, client.WithMaxAttempts(1), client.WithAttemptTimeout(2*time.Second)))
 }
 
-// whole waits until all see each other.
-func (w *three) whole() {
+// waitConnected waits until all nodes see each other.
+func (w *threeNodes) waitConnected() {
 	w.Helper()
 	for _, n := range w.nodes {
 		until(w.T, n.id+" to see three live nodes", func() bool {
@@ -114,8 +114,8 @@ func (w *three) whole() {
 	}
 }
 
-// leader waits for a leader above a term, by what a node says.
-func (w *three) leader(by *process, above uint64) (*process, uint64) {
+// leader waits until the node by reports a leader in a term greater than above.
+func (w *threeNodes) leader(by *process, above uint64) (*process, uint64) {
 	w.Helper()
 	var st *cofferv1.GetClusterResponse
 	until(w.T, "a leader", func() bool {
@@ -132,8 +132,8 @@ func (w *three) leader(by *process, above uint64) (*process, uint64) {
 	return nil, 0
 }
 
-// other is a node that is none of these.
-func (w *three) other(than ...*process) *process {
+// other returns a node that is not among the given ones.
+func (w *threeNodes) other(than ...*process) *process {
 	for _, n := range w.nodes {
 		free := true
 		for _, o := range than {
@@ -146,8 +146,8 @@ func (w *three) other(than ...*process) *process {
 	return nil
 }
 
-// kill ends a node as kill -9 does.
-func (w *three) kill(n *process) {
+// kill sends SIGKILL to a node.
+func (w *threeNodes) kill(n *process) {
 	w.Helper()
 	if err := n.cmd.Process.Kill(); err != nil {
 		w.Fatal(err)
@@ -156,9 +156,9 @@ func (w *three) kill(n *process) {
 	n.gone = true
 }
 
-// load sends orders until end; each is tried on one node after the other until
-// it is acknowledged. One in eight is left to expire.
-func (w *three) load(callers int) {
+// load sends orders until end is called, retrying each on the nodes in turn until it is acknowledged. One order in
+// eight is left to expire.
+func (w *threeNodes) load(callers int) {
 	for range callers {
 		w.wg.Go(func() {
 			for !w.stop.Load() {
@@ -169,7 +169,7 @@ func (w *three) load(callers int) {
 	}
 }
 
-func (w *three) order(i int) {
+func (w *threeNodes) order(i int) {
 	id := fmt.Sprint("o", i)
 	ttl, commit := time.Hour, true
 	if i%8 == 0 {
@@ -204,14 +204,14 @@ func (w *three) order(i int) {
 	w.done.Add(1)
 }
 
-// more waits until so many more orders are acknowledged.
-func (w *three) more(n int64) {
+// more waits for n more acknowledged orders.
+func (w *threeNodes) more(n int64) {
 	w.Helper()
 	want := w.done.Load() + n
 	until(w.T, fmt.Sprint(n, " more orders"), func() bool { return w.done.Load() >= want })
 }
 
-func (w *three) fund(buckets uint32) {
+func (w *threeNodes) fund(buckets uint32) {
 	w.Helper()
 	c := w.nodes[0].client.Load()
 	if _, err := c.CreateBudget(w.Context(), &cofferv1.CreateBudgetRequest{Budget: "B", Currency: "BRL", Buckets: buckets}); err != nil {
@@ -222,8 +222,8 @@ func (w *three) fund(buckets uint32) {
 	}
 }
 
-// Three processes that live and cannot call each other: each runs by itself what
-// comes to it, also on one hot bucket, and the store keeps them right.
+// Three live processes that cannot reach each other each execute their own requests, even on one hot bucket, and the
+// store keeps the ledger consistent.
 func TestThreeProcessesApartOnOneCluster(t *testing.T) {
 	place := onCluster(t)
 	w := startThree(t, place, "http://127.0.0.1:1") // nothing listens there
@@ -234,10 +234,10 @@ func TestThreeProcessesApartOnOneCluster(t *testing.T) {
 	took := time.Since(start)
 	var ran, forwarded, conflicts, commits float64
 	for _, n := range w.nodes {
-		ran += figure(t, n.url, "coffer_forwarded_ran_here_total")
-		forwarded += figure(t, n.url, "coffer_forwarded_commands_total")
-		conflicts += figure(t, n.url, "coffer_kv_conflicts_total")
-		commits += figure(t, n.url, "coffer_kv_commits_total")
+		ran += metricValue(t, n.url, "coffer_forwarded_ran_here_total")
+		forwarded += metricValue(t, n.url, "coffer_forwarded_commands_total")
+		conflicts += metricValue(t, n.url, "coffer_kv_conflicts_total")
+		commits += metricValue(t, n.url, "coffer_kv_commits_total")
 	}
 	t.Logf("apart: %.0f orders a second, %.1f %% of transactions in conflict", 400/took.Seconds(), 100*conflicts/(conflicts+commits))
 	if ran == 0 || forwarded != 0 {
@@ -246,9 +246,8 @@ func TestThreeProcessesApartOnOneCluster(t *testing.T) {
 	w.end()
 }
 
-// Three processes over one cluster, under load: the leader is stopped for some
-// seconds and goes on, then the leader is killed, then another node. Nothing
-// that was acknowledged is lost, every hold expires once, and the audit is ok.
+// Under load, the leader of three processes is paused for a few seconds, then the leader is killed, then another
+// node. No acknowledged command may be lost, every hold must expire once, and the audit must pass.
 func TestThreeProcessesOneCluster(t *testing.T) {
 	place := onCluster(t)
 	w := startThree(t, place, "auto")
@@ -276,15 +275,15 @@ func TestThreeProcessesOneCluster(t *testing.T) {
 	t.Logf("%s led in term %d and was killed; %s led in term %d %.1fs later", second.id, term, third.id, next, time.Since(start).Seconds())
 	w.more(200)
 	w.run(second)
-	w.whole()
+	w.waitConnected()
 	w.more(100)
 	w.kill(w.other(third))
 	w.more(200)
 	w.end()
 }
 
-// end stops the load and checks what is left of it.
-func (w *three) end() {
+// end stops the load and verifies the ledger.
+func (w *threeNodes) end() {
 	w.Helper()
 	w.stop.Store(true)
 	w.wg.Wait()

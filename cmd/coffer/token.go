@@ -14,16 +14,15 @@ import (
 )
 
 type tokenCmd struct {
-	New  tokenNew  `cmd:"" help:"Make a token and print it, once."`
-	List tokenList `cmd:"" help:"List the tokens of a file."`
+	New  tokenNew  `cmd:"" help:"Create a token. It is printed only once."`
+	List tokenList `cmd:"" help:"List the tokens in a token file."`
 }
 
-// maxTokenFile bounds a file that holds one token.
+// maxTokenFile is the maximum size in bytes of a file that holds one token or secret.
 const maxTokenFile = 4 << 10
 
-// token is the token to show to a server, empty for none: that of the file, or
-// of the environment. No flag takes it, since everybody on a machine can read
-// the command lines of the others.
+// token returns the access token from the token file or the environment, or "" if there is none. No flag takes the
+// token itself, because command lines are visible to other users of the machine.
 func (c *cli) token() (string, error) {
 	from, file := "COFFER_TOKEN", c.TokenFile
 	if file == "" {
@@ -48,23 +47,26 @@ func (c *cli) token() (string, error) {
 }
 
 type tokenNew struct {
-	ID      string        `help:"Name of the token, in logs and in the file: small letters, digits and hyphens." name:"id" required:"" placeholder:"ID"`
-	Tenant  string        `help:"Tenant it is for; '*' for every tenant." required:"" placeholder:"NAME"`
-	Role    []string      `help:"service, operator, auditor, monitor, approver or proposer; several with commas." required:"" placeholder:"ROLE"`
-	Person  string        `help:"Who has it (default: the id). Nobody approves with one token what he asks for with another." placeholder:"NAME"`
-	Expires time.Duration `help:"How long it is good, such as 90d or 12h (default: for ever)." placeholder:"TIME" range:"1s or more"`
-	Comment string        `help:"What it is for." placeholder:"TEXT"`
-	File    string        `help:"Put it into this file of tokens, at the end. Without it the entry is printed." placeholder:"FILE"`
+	ID      string        `help:"Token name, used in logs and in the token file: lower-case letters, digits and hyphens." name:"id" required:"" placeholder:"ID"`
+	Tenant  string        `help:"Tenant that the token is valid for, or '*' for all tenants." required:"" placeholder:"NAME"`
+	Role    []string      `help:"Comma-separated roles: service, operator, auditor, monitor, approver or proposer." required:"" placeholder:"ROLE"`
+	Person  string        `help:"Token holder (default: the ID). Holders cannot approve their own requests, even with another token." placeholder:"NAME"`
+	Expires time.Duration `help:"Validity period, such as 90d or 12h (default: no expiry)." placeholder:"TIME" range:"1s or more"`
+	Comment string        `help:"Purpose of the token." placeholder:"TEXT"`
+	File    string        `help:"Append the entry to this token file instead of printing it." placeholder:"FILE"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (tokenNew) Help() string {
-	return `The token goes to stdout and is nowhere else: the file has only the SHA-256 of
-its secret. A service does the work of orders, wallets, queues and facts; an
-auditor reads; a monitor sees metrics and the state of nodes; an operator may do
-everything. A proposer may only ask for refunds and changes of budgets, and an
-approver agrees to them. A node reads its file again when it changes (coffer
-serve --tokens), so a token is revoked by taking its entry out.
+	return `The token is printed to stdout and not stored: the file holds only the SHA-256 of its
+secret.
+
+A service token operates on orders, wallets, queues and facts. An auditor has read-only
+access, a monitor sees metrics and node state, and an operator can do everything. A proposer
+can only request refunds and budget changes, which an approver approves.
+
+A node reloads its token file when it changes (coffer serve --tokens). To revoke a token,
+remove its entry.
 
 Examples:
   coffer token new --id checkout --tenant shop --role service --expires 90d --file tokens.yaml >checkout.token
@@ -72,7 +74,7 @@ Examples:
   coffer token new --id ops --tenant '*' --role operator`
 }
 
-// Run makes a token.
+// Run executes "coffer token new".
 func (t *tokenNew) Run(c *cli) error {
 	e := access.Entry{ID: t.ID, Person: t.Person, Tenant: t.Tenant, Comment: t.Comment}
 	for _, name := range t.Role {
@@ -91,7 +93,7 @@ func (t *tokenNew) Run(c *cli) error {
 	}
 	e.Sum = sum
 	if _, err := access.Append(nil, e); err != nil {
-		return usagef("the token cannot be written down: %w", err)
+		return usagef("invalid token entry: %w", err)
 	}
 	if t.File != "" {
 		if err := addToken(t.File, e); err != nil {
@@ -99,7 +101,7 @@ func (t *tokenNew) Run(c *cli) error {
 		}
 	}
 	if c.JSON {
-		out := shownToken(&e, time.Now())
+		out := tokenJSON(&e, time.Now())
 		out["token"], out["sha256"] = token, hex.EncodeToString(e.Sum[:])
 		return c.PrintJSON(out)
 	}
@@ -112,27 +114,25 @@ func (t *tokenNew) Run(c *cli) error {
 	return nil
 }
 
-// addToken puts an entry into a file, at once: a node reads the file as it was
-// or as it is then. A new file is for its owner alone; another keeps its mode and
-// its owner, so that whoever could read it still can. Several at once go one after
-// the other, each with what the ones before it have written.
+// addToken atomically appends an entry to a token file. A new file is readable only by its owner; an existing file
+// keeps its mode and owner. A lock file serializes concurrent calls.
 func addToken(path string, e access.Entry) (err error) {
-	if at, err := filepath.EvalSymlinks(path); err == nil {
-		path = at
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		path = resolved
 	}
 	unlock, err := lockFile(path + ".lock")
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	was, err := os.Stat(path)
+	prev, err := os.Stat(path)
 	var raw []byte
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return err
-	case !was.Mode().IsRegular():
-		return errors.New("it is no regular file")
+	case !prev.Mode().IsRegular():
+		return errors.New("not a regular file")
 	default:
 		if raw, err = readBounded(path, access.MaxFileBytes); err != nil {
 			return err
@@ -151,8 +151,8 @@ func addToken(path string, e access.Entry) (err error) {
 		}
 	}()
 	_, err = f.Write(raw)
-	if was != nil {
-		err = errors.Join(err, f.Chmod(was.Mode().Perm()), keepOwner(f, was))
+	if prev != nil {
+		err = errors.Join(err, f.Chmod(prev.Mode().Perm()), keepOwner(f, prev))
 	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
@@ -161,13 +161,13 @@ func addToken(path string, e access.Entry) (err error) {
 }
 
 type tokenList struct {
-	File string `help:"The file of tokens." required:"" placeholder:"FILE"`
+	File string `help:"Token file." required:"" placeholder:"FILE"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (tokenList) Help() string { return "Example:\n  coffer token list --file tokens.yaml" }
 
-// Run lists.
+// Run executes "coffer token list".
 func (t *tokenList) Run(c *cli) error {
 	raw, err := readBounded(t.File, access.MaxFileBytes)
 	if err != nil {
@@ -181,7 +181,7 @@ func (t *tokenList) Run(c *cli) error {
 	if c.JSON {
 		out := make([]map[string]any, len(entries))
 		for i := range entries {
-			out[i] = shownToken(&entries[i], now)
+			out[i] = tokenJSON(&entries[i], now)
 		}
 		return c.PrintJSON(map[string]any{"tokens": out})
 	}
@@ -209,8 +209,8 @@ func stateOf(e *access.Entry, now time.Time) string {
 	return "good"
 }
 
-// shownToken is an entry for programs.
-func shownToken(e *access.Entry, now time.Time) map[string]any {
+// tokenJSON returns the JSON output for a token entry.
+func tokenJSON(e *access.Entry, now time.Time) map[string]any {
 	out := map[string]any{"id": e.ID, "person": e.Holder(), "tenant": e.Tenant, "roles": e.Roles.Names(), "expired": e.Expired(now)}
 	if !e.NotAfter.IsZero() {
 		out["not_after"] = e.NotAfter.Format(time.RFC3339)

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// newToken makes one in a file.
+// newToken creates a token in file and returns it.
 func newToken(t *testing.T, file, id, tenant, roles string, more ...string) string {
 	t.Helper()
 	return strings.TrimSpace(must(t, append([]string{"token", "new", "--id", id, "--tenant", tenant, "--role", roles, "--file", file}, more...)...))
@@ -24,7 +24,7 @@ func (s *served) as(t *testing.T, token string, args ...string) (code int, out, 
 	return cofferEnv(t, []string{"COFFER_SERVER=" + s.url, "COFFER_TOKEN=" + token}, args...)
 }
 
-// may is as, for a command that has to work.
+// may runs a command with a token and requires it to succeed.
 func (s *served) may(t *testing.T, token string, args ...string) string {
 	t.Helper()
 	code, out, errs := s.as(t, token, args...)
@@ -34,7 +34,7 @@ func (s *served) may(t *testing.T, token string, args ...string) string {
 	return out
 }
 
-// mayNot is as, for a command that is refused with words.
+// mayNot runs a command with a token and requires it to fail with an error that contains words.
 func (s *served) mayNot(t *testing.T, token, words string, args ...string) {
 	t.Helper()
 	if code, out, errs := s.as(t, token, args...); code != exitFailed || !strings.Contains(errs, words) {
@@ -42,8 +42,8 @@ func (s *served) mayNot(t *testing.T, token, words string, args ...string) {
 	}
 }
 
-// Tenants are kept apart and roles hold, from the command line to the ledger;
-// a token that is taken out of the file ends without a restart.
+// Tenant isolation and roles are enforced from the CLI to the ledger. Removing a token from the file revokes it
+// without a restart.
 func TestTokensEndToEnd(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	ops := newToken(t, file, "ops", "*", "operator")
@@ -68,7 +68,7 @@ func TestTokensEndToEnd(t *testing.T) {
 	s.mayNot(t, other, "BUDGET_NOT_FOUND", "budget", "get", "SPRING")
 	s.mayNot(t, other, "RESERVATION_NOT_FOUND", "order", "get", "o-1", "coupon")
 	s.mayNot(t, other, `a token for every tenant, "*"`, "audit")
-	// A page token is no way to another tenant, either.
+	// A page token gives no access to another tenant.
 	s.may(t, ops, "budget", "create", "WINTER", "--currency", "BRL", "--tenant", "shop")
 	page := decode[struct{ NextPageToken string }](t, s.may(t, checkout, "budget", "list", "--rows", "1", "--json")).NextPageToken
 	if page == "" {
@@ -112,7 +112,7 @@ func TestTokensEndToEnd(t *testing.T) {
 	}
 }
 
-// A new token is shown once; its entry is printed, or in the file.
+// A new token is shown once, and its entry is either printed or added to the file.
 func TestTokenNew(t *testing.T) {
 	code, out, errs := coffer(t, "token", "new", "--id", "checkout", "--tenant", "shop", "--role", "service,monitor", "--expires", "12h")
 	if code != exitOK || access.IDOf(strings.TrimSpace(out)) != "checkout" || strings.Count(out, "\n") != 1 {
@@ -163,8 +163,7 @@ func TestTokenNew(t *testing.T) {
 	}
 }
 
-// A token goes to no other machine in plain text, and what is no token is refused
-// without being repeated.
+// A token is never sent to another host in plain text, and a malformed token is rejected without being echoed.
 func TestTokenOfCaller(t *testing.T) {
 	token, _, err := access.New("a")
 	if err != nil {
@@ -206,8 +205,8 @@ func TestTokenOfCaller(t *testing.T) {
 	}
 }
 
-// A file of tokens with a fault stops the start, with every fault; nodes without
-// certificates have no tokens.
+// An invalid token file prevents startup, and all of its errors are listed. Nodes without certificates cannot use
+// tokens.
 func TestServeRefusesBadTokens(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	if err := os.WriteFile(file, []byte("tokens:\n  - {id: a, tenant: shop, roles: [boss], sha256: x}\n"), 0o600); err != nil {

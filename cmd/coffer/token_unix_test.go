@@ -14,12 +14,11 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// The file stays its owner's, also when somebody else adds a token: the node
-// must be able to read it.
+// The token file keeps its owner when another user adds a token, so that the node can still read it.
 func TestTokenFileKeepsItsOwner(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	newToken(t, file, "a", "shop", "service")
-	_ = os.Chown(file, 7420, 7421) // where the test may not, it stays its own
+	_ = os.Chown(file, 7420, 7421) // without permission, the current user stays the owner
 	owner := func() [2]uint32 {
 		info, err := os.Stat(file)
 		if err != nil {
@@ -38,20 +37,20 @@ func TestTokenFileKeepsItsOwner(t *testing.T) {
 	}
 }
 
-// What is no file is not replaced by one.
+// A path that is not a regular file is never replaced.
 func TestTokenGoesIntoNoPipe(t *testing.T) {
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fails(t, exitFailed, "it is no regular file", "token", "new", "--id", "a", "--tenant", "shop", "--role", "service", "--file", pipe)
+	fails(t, exitFailed, "not a regular file", "token", "new", "--id", "a", "--tenant", "shop", "--role", "service", "--file", pipe)
 	if info, err := os.Lstat(pipe); err != nil || info.Mode().IsRegular() {
 		t.Errorf("%v, %v", info, err)
 	}
 }
 
-// Those who add tokens to one file at once, by whichever name, lose none, and
-// leave nothing beside it; what a process that was killed left holds up nobody.
+// Concurrent additions to one token file, through any path, lose no tokens and leave no temporary files. A stale lock
+// file blocks nobody.
 func TestTokensAtOnce(t *testing.T) {
 	dir := t.TempDir()
 	file, link := filepath.Join(dir, "tokens.yaml"), filepath.Join(t.TempDir(), "link.yaml")

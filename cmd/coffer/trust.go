@@ -12,37 +12,36 @@ import (
 	"strings"
 )
 
-// maxAuthorityBytes bounds a file of certificates.
+// maxAuthorityBytes is the maximum size of a --ca file.
 const maxAuthorityBytes = 1 << 20
 
-// trust is whom a client of a server with TLS believes.
-type trust struct {
-	CA string `help:"PEM file with the certificate of the authority that signed the server's, in place of the system's list (env COFFER_CA)." name:"ca" placeholder:"FILE" empty:"name a file, or leave the flag out to use COFFER_CA or the system's list"`
+// caFlag holds the certificate authority that the client trusts.
+type caFlag struct {
+	CA string `help:"PEM file of the CA that signed the server's certificate; replaces the system roots (env COFFER_CA)." name:"ca" placeholder:"FILE" empty:"name a file, or leave the flag out to use COFFER_CA or the system's list"`
 }
 
-// config is what a client demands of the server at url, nil for what Go
-// demands by itself. COFFER_CA may be set beside a server without TLS; a flag
-// there would do nothing.
-func (t *trust) config(c *cli, url string) (*tls.Config, error) {
+// config returns the TLS configuration for the server at url, or nil for Go's defaults. For a non-TLS URL, COFFER_CA
+// is ignored but an explicit --ca is an error.
+func (t *caFlag) config(c *cli, url string) (*tls.Config, error) {
 	if t.CA == "" {
 		return nil, nil
 	}
 	if !strings.HasPrefix(strings.ToLower(url), "https://") {
 		if env, _ := c.getenv(flagEnv["ca"]); env != t.CA {
-			return nil, idleFlag("ca", "with a --server of https://")
+			return nil, unusedFlagError("ca", "with a --server of https://")
 		}
 		return nil, nil
 	}
-	pool, err := authorities(t.CA)
+	pool, err := loadCertPool(t.CA)
 	if err != nil {
 		return nil, usagef("--ca: %w; name the PEM file of the authority that signed the server's certificate", err)
 	}
 	return &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, nil
 }
 
-// authorities reads a file of certificates. One that cannot be read is an
-// error, as are a file without any and one that holds something else.
-func authorities(path string) (*x509.CertPool, error) {
+// loadCertPool reads a PEM file of certificates. It fails if the file is empty or contains a malformed certificate or
+// another kind of block.
+func loadCertPool(path string) (*x509.CertPool, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -55,15 +54,15 @@ func authorities(path string) (*x509.CertPool, error) {
 	if len(rest) > maxAuthorityBytes {
 		return nil, fmt.Errorf("%s is larger than %d bytes", path, maxAuthorityBytes)
 	}
-	pool, begun := x509.NewCertPool(), bytes.Count(rest, []byte("-----BEGIN "))
+	pool, numBlocks := x509.NewCertPool(), bytes.Count(rest, []byte("-----BEGIN "))
 	for n := 0; ; n++ {
 		var block *pem.Block
 		if block, rest = pem.Decode(rest); block == nil {
 			switch {
 			case n == 0:
 				return nil, fmt.Errorf("%s holds no certificate (allowed: PEM, which begins with -----BEGIN CERTIFICATE-----)", path)
-			case n < begun: // the decoder leaves out what it cannot read
-				return nil, fmt.Errorf("%s holds %d certificates, of which %d can be read", path, begun, n)
+			case n < numBlocks: // pem.Decode skips malformed blocks
+				return nil, fmt.Errorf("%s holds %d certificates, of which %d can be read", path, numBlocks, n)
 			}
 			return pool, nil
 		}
@@ -78,9 +77,8 @@ func authorities(path string) (*x509.CertPool, error) {
 	}
 }
 
-// untrusted says in an error what to do about a certificate that the client
-// does not believe; nil for any other error.
-func (s *server) untrusted(err error) error {
+// explainCertError adds advice to a certificate verification error. It returns nil for any other error.
+func (s *server) explainCertError(err error) error {
 	var cert *tls.CertificateVerificationError
 	if !errors.As(err, &cert) {
 		return nil

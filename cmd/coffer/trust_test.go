@@ -17,8 +17,7 @@ import (
 	"testing"
 )
 
-// behindTLS serves s over TLS too, with a certificate that only the file's
-// readers believe.
+// behindTLS also serves s over TLS, and returns the URL and the CA file that clients need.
 func behindTLS(t *testing.T, s *served) (base, file string) {
 	t.Helper()
 	to, err := url.Parse(s.url)
@@ -39,7 +38,7 @@ func pemFile(t *testing.T, kind string, der []byte) string {
 	return path
 }
 
-// authority makes the certificate of one that has signed nothing.
+// authority returns the certificate of an unrelated CA.
 func authority(t *testing.T) []byte {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -54,8 +53,7 @@ func authority(t *testing.T) []byte {
 	return der
 }
 
-// A server with a certificate of one's own authority: by flag, by variable, and
-// for a bench.
+// A private CA works through the flag, through the environment variable and in benchmarks.
 func TestCA(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
@@ -64,8 +62,7 @@ func TestCA(t *testing.T) {
 	if code, out, errs := cofferEnv(t, []string{"COFFER_CA=" + ca, "COFFER_SERVER=" + base}, "budget", "list"); code != exitOK || !strings.Contains(out, "5.00") {
 		t.Errorf("with COFFER_CA: exit code %d\n%s%s", code, out, errs)
 	}
-	// The variable may be set beside a server without TLS; the flag would say
-	// what is not so.
+	// For a non-TLS server the variable is ignored, but the flag is rejected as misleading.
 	if code, _, errs := cofferEnv(t, []string{"COFFER_CA=nowhere.pem", "COFFER_SERVER=" + s.url}, "budget", "list"); code != exitOK {
 		t.Errorf("COFFER_CA without TLS: exit code %d\n%s", code, errs)
 	}
@@ -89,7 +86,7 @@ func TestServerNotBelieved(t *testing.T) {
 	fails(t, exitFailed, "no certificate of "+other+" has signed it", create("--server", base, "--ca", other)...)
 	byName := strings.Replace(base, "127.0.0.1", "localhost", 1)
 	fails(t, exitFailed, "name the server by a name its certificate has", create("--server", byName, "--ca", ca)...)
-	fails(t, exitFailed, "if that server speaks TLS, name it with https://", "budget", "list", "--server", strings.Replace(base, "https:", "http:", 1))
+	fails(t, exitFailed, "if that server uses TLS, name it with https://", "budget", "list", "--server", strings.Replace(base, "https:", "http:", 1))
 }
 
 func TestBadCA(t *testing.T) {
@@ -106,7 +103,7 @@ func TestBadCA(t *testing.T) {
 	} {
 		fails(t, exitUsage, words, "budget", "list", "--server", "https://127.0.0.1:1", "--ca", path)
 	}
-	// One that is cut off, at the end or between others, is not left out silently.
+	// A truncated certificate, at the end or in the middle of the file, is not skipped silently.
 	good := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority(t)})
 	half := append(append([]byte{}, good[:len(good)/2]...), '\n')
 	for _, parts := range [][][]byte{{good, half}, {half, good}} {

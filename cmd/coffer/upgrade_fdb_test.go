@@ -21,7 +21,7 @@ import (
 
 // drill is a cluster of three nodes whose binaries are replaced under load.
 type drill struct {
-	*three
+	*threeNodes
 	v010, v020, current string // paths of the binaries
 	logs                []*announced
 	// outcomes maps each order of budget P to the state that it must reach. mu guards it.
@@ -62,7 +62,7 @@ func TestUpgradeDrill(t *testing.T) {
 	d.refused(d.v020)
 	d.refused(d.v010)
 	d.start(d.nodes[2], d.current)
-	d.whole()
+	d.waitConnected()
 	d.stop.Store(false)
 	d.load(1)
 	d.loadPayments(2)
@@ -78,7 +78,7 @@ func newDrill(t *testing.T) *drill {
 		t.Skip("COFFER_TEST_BINARY_010 and COFFER_TEST_BINARY_020 name no binaries")
 	}
 	// An unpaced load would grow the store faster than the audits between the steps can read it.
-	d.three = &three{T: t, place: onCluster(t), pace: 250 * time.Millisecond}
+	d.threeNodes = &threeNodes{T: t, place: onCluster(t), pace: 250 * time.Millisecond}
 	var peers []string
 	for i := range d.nodes {
 		d.nodes[i] = &process{id: fmt.Sprint("n", i+1), gone: true}
@@ -103,7 +103,7 @@ func newDrill(t *testing.T) *drill {
 		}
 		d.start(n, d.v020)
 	}
-	d.whole()
+	d.waitConnected()
 	must(t, "budget", "create", "P", "--currency", "BRL", "--buckets", "2", "--server", d.nodes[0].url)
 	must(t, "budget", "fund", "P", "--amount", "1000000.00", "--server", d.nodes[0].url)
 	return d
@@ -153,10 +153,10 @@ func (d *drill) replace(n *process, binary string, env ...string) {
 		d.Fatalf("%s: %v:\n%s", n.id, err, n.cmd.Stderr)
 	}
 	d.start(n, binary, env...)
-	d.whole()
+	d.waitConnected()
 }
 
-// check lets the load run on, and audits the store with each binary meanwhile.
+// check audits the store with each binary while the load continues.
 func (d *drill) check(stage string, auditors ...string) {
 	d.Helper()
 	d.more(40)
@@ -198,8 +198,8 @@ func (d *drill) wantFormat(want string) {
 	})
 }
 
-// raiseBehind lets the format rise while a node of 0.2.0 is paused. When that node resumes,
-// it must not execute a command, and must exit.
+// raiseBehind raises the format while a 0.2.0 node is paused. When that node resumes, it must exit without executing
+// a command.
 func (d *drill) raiseBehind(n *process) {
 	d.Helper()
 	d.signal(n, syscall.SIGSTOP)
@@ -239,7 +239,7 @@ func (d *drill) forget(node string) {
 		all, _, err := st.Cluster.Members(d.Context())
 		for _, m := range all {
 			if m.Node == node {
-				_ = st.Cluster.Forget(d.Context(), m) // the next look tells
+				_ = st.Cluster.Forget(d.Context(), m) // a failure shows in the next poll
 				return false
 			}
 		}

@@ -45,7 +45,7 @@ func commitOf(settings []debug.BuildSetting) string {
 
 type versionCmd struct{}
 
-// Help is the long help.
+// Help returns the extended help text.
 func (versionCmd) Help() string {
 	return `Prints the release, the commit if the build recorded it, and the highest store format
 that this binary reads.
@@ -54,7 +54,7 @@ Example:
   coffer version --json`
 }
 
-// Run prints the version.
+// Run executes "coffer version".
 func (versionCmd) Run(c *cli) error {
 	built, platform := buildCommit(), runtime.GOOS+"/"+runtime.GOARCH
 	if c.JSON {

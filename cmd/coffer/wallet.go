@@ -12,14 +12,14 @@ import (
 )
 
 type walletCmd struct {
-	remote `embed:""`
+	serverFlags `embed:""`
 
-	Create    walletCreate    `cmd:"" help:"Make an empty wallet."`
-	Grant     walletGrant     `cmd:"" help:"Put credits into a wallet."`
+	Create    walletCreate    `cmd:"" help:"Create an empty wallet."`
+	Grant     walletGrant     `cmd:"" help:"Add credits to a wallet."`
 	List      walletList      `cmd:"" help:"List the tenant's wallets."`
 	Get       walletGet       `cmd:"" help:"Show one wallet."`
-	Grants    walletGrants    `cmd:"" help:"Show what a wallet's credits came as, and when they expire."`
-	Statement walletStatement `cmd:"" help:"Show a wallet's account up to a cutoff."`
+	Grants    walletGrants    `cmd:"" help:"List a wallet's grants and their expiry."`
+	Statement walletStatement `cmd:"" help:"Show a wallet's statement up to a cutoff."`
 }
 
 type walletCreate struct {
@@ -29,13 +29,13 @@ type walletCreate struct {
 	DebtCap     string        `help:"How far below zero the cost of delivered work may go, in major units (default: 0)." type:"decimal" placeholder:"100" range:"0 or more"`
 	OverPercent int32         `help:"Percent by which a settlement may exceed its hold (default: 0)." placeholder:"10" range:"0 to 1000"`
 	OverAmount  string        `help:"Amount by which a settlement may exceed its hold, in major units (default: 0)." type:"decimal" placeholder:"5" range:"0 or more"`
-	LateSettle  string        `help:"What a settlement after the hold's expiry does: reject it, reclaim (take the credits again, if they are there) or open a case for a person." enum:"reject,reclaim,case" default:"reclaim"`
-	Limit       []string      `help:"Limit that counts what the wallet pays; several may be given (see: coffer limit)." placeholder:"NAME"`
-	MaxLifetime time.Duration `help:"Longest life of a hold, extensions included (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
-	RefundGrace time.Duration `help:"How long credits can be spent that are refunded to a grant after its expiry (default: they expire at once)." placeholder:"72h" range:"0s to 9600h"`
+	LateSettle  string        `help:"How to handle a settlement after the hold expires: reject, reclaim (take the credits again if available) or case (open a case for manual review)." enum:"reject,reclaim,case" default:"reclaim"`
+	Limit       []string      `help:"Limit that applies to the wallet's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
+	MaxLifetime time.Duration `help:"Maximum lifetime of a hold, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
+	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable (default: they expire immediately)." placeholder:"72h" range:"0s to 9600h"`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (walletCreate) Help() string {
 	return `Creating a wallet again with the same definition does nothing.
 
@@ -43,7 +43,7 @@ Example:
   coffer wallet create acme --currency CREDIT --debt-cap 100`
 }
 
-// Run creates the wallet.
+// Run executes "coffer wallet create".
 func (w *walletCreate) Run(c *cli) error {
 	p := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+enumName(w.LateSettle)])}
 	over := &cofferv1.OverCommit{Percent: w.OverPercent}
@@ -78,8 +78,8 @@ func (w *walletCreate) Run(c *cli) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	if res.Replayed { // its first answer is an empty wallet
-		c.Sayf("wallet %s created\ndone before; \"coffer wallet get %s\" shows what it has now\n", w.Wallet, w.Wallet)
+	if res.Replayed { // the replayed response shows an empty wallet
+		c.Sayf("wallet %s created\nalready done; \"coffer wallet get %s\" shows what it has now\n", w.Wallet, w.Wallet)
 		return nil
 	}
 	c.Printf("wallet %s created\n\n", w.Wallet)
@@ -88,42 +88,42 @@ func (w *walletCreate) Run(c *cli) error {
 }
 
 type walletGrant struct {
-	Wallet   string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	price    `embed:""`
-	Currency string `help:"Currency, checked against the wallet's (default: the wallet's)." placeholder:"CREDIT"`
-	terms    `embed:""`
-	keyed    `embed:""`
+	Wallet         string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	requiredAmount `embed:""`
+	Currency       string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
+	grantTerms     `embed:""`
+	keyFlag        `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (walletGrant) Help() string {
-	return `The same --key grants once, however often it is sent.
+	return `Repeating the command with the same --key grants the credits only once.
 
-With an expiry, a priority or a kind of jobs the credits are a grant of their own: it is
-spent before the wallet's other credits, a refund returns to it, and what it has
-left when it expires is booked as BREAKAGE.
+With an expiry, a priority or a job kind, the credits form a separate grant. It is spent
+before the wallet's other credits, refunds return to it, and any remainder at expiry is
+booked as BREAKAGE.
 
 Examples:
   coffer wallet grant acme --amount 500 --key invoice-2026-05
   coffer wallet grant acme --amount 100 --key welcome --expires-in 720h --priority 10 --for gpu`
 }
 
-// Run grants.
+// Run executes "coffer wallet grant".
 func (w *walletGrant) Run(c *cli) error {
 	return c.withServer(func(ctx context.Context, s *server) error {
 		if w.Currency == "" {
 			got, err := s.GetWallet(ctx, w.Wallet)
 			if err != nil {
-				return s.unsent("the currency of wallet "+w.Wallet, err)
+				return s.explainUnsent("the currency of wallet "+w.Wallet, err)
 			}
 			w.Currency = got.GetCurrency()
 		}
-		s.known = w.Currency
+		s.knownCurrency = w.Currency
 		amount, err := w.minor(w.Currency)
 		if err != nil {
 			return err
 		}
-		res, err := s.Grant(ctx, w.into(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.get()}))
+		res, err := s.Grant(ctx, w.applyTo(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.get()}))
 		w.warn(c, err)
 		if err != nil {
 			return w.hint(s.explain(err))
@@ -132,7 +132,7 @@ func (w *walletGrant) Run(c *cli) error {
 			return c.PrintMessage(res)
 		}
 		if res.Replayed {
-			c.Printf("done before; this is the first answer\n")
+			c.Printf("already done; this is the original response\n")
 		}
 		c.Printf("wallet %s granted %s\n\n", w.Wallet, terminal.Money(amount, w.Currency))
 		c.walletTable(res.Wallet)
@@ -141,13 +141,13 @@ func (w *walletGrant) Run(c *cli) error {
 }
 
 type walletList struct {
-	paged `embed:""`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (walletList) Help() string { return "Example:\n  coffer wallet list --json" }
 
-// Run lists wallets.
+// Run executes "coffer wallet list".
 func (w *walletList) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.ListWalletsResponse, error) {
 		return s.ListWallets(ctx, &cofferv1.ListWalletsRequest{PageSize: w.Rows, PageToken: w.Page})
@@ -163,19 +163,19 @@ func (w *walletList) Run(c *cli) error {
 		return nil
 	}
 	c.walletTable(res.Wallets...)
-	c.more(res.NextPageToken)
+	c.printNextPage(res.NextPageToken)
 	return nil
 }
 
 type walletGet struct {
-	Wallet  string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	watched `embed:""`
+	Wallet    string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	watchFlag `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (walletGet) Help() string { return "Example:\n  coffer wallet get acme" }
 
-// Run shows one wallet.
+// Run executes "coffer wallet get".
 func (w *walletGet) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.Wallet, error) {
 		return s.GetWallet(ctx, w.Wallet)
@@ -192,7 +192,7 @@ func (w *walletGet) Run(c *cli) error {
 		c.grantTable(res)
 	}
 	p, cur := res.GetPolicy(), res.GetCurrency()
-	c.Printf("\noverdraft %s, debt cap %s, late settle %s, longest life of a hold %s\n", terminal.Money(p.GetOverdraftMinor(), cur), terminal.Money(p.GetDebtCapMinor(), cur),
+	c.Printf("\noverdraft %s, debt cap %s, late settle %s, maximum hold lifetime %s\n", terminal.Money(p.GetOverdraftMinor(), cur), terminal.Money(p.GetDebtCapMinor(), cur),
 		terminal.Enum(p.GetLateSettle(), "LATE_COMMIT_"), terminal.Span(p.GetMaxLifetime().AsDuration()))
 	if grace := p.GetRefundGrace().AsDuration(); grace > 0 {
 		c.Printf("refunds to expired grants last %s\n", terminal.Span(grace))
@@ -215,26 +215,26 @@ func (c *cli) walletTable(wallets ...*cofferv1.Wallet) {
 }
 
 type walletStatement struct {
-	Wallet string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	From   time.Time `help:"First moment, RFC 3339 (default: the beginning)." placeholder:"TIME"`
-	Cutoff time.Time `help:"Last moment, RFC 3339 (default: now)." placeholder:"TIME"`
-	paged  `embed:""`
+	Wallet    string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	From      time.Time `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
+	Cutoff    time.Time `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
+	pageFlags `embed:""`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (walletStatement) Help() string {
-	return `The balance before, what changed it with the balance after each row, and the
-balance at the cutoff. That is final: asked again, the statement is the same.
-Without --cutoff it is a snapshot of now.
+	return `Shows the opening balance, each change with the running balance, and the closing balance at
+the cutoff. A statement with a cutoff is final and never changes. Without --cutoff, it is a
+current snapshot.
 
 Examples:
   coffer wallet statement acme
   coffer wallet statement acme --from 2026-05-01T00:00:00Z --cutoff 2026-05-31T23:59:59.999Z`
 }
 
-// Run shows the statement.
+// Run executes "coffer wallet statement".
 func (w *walletStatement) Run(c *cli) error {
-	req := &cofferv1.StatementRequest{Wallet: w.Wallet, FromTime: moment(w.From), CutoffTime: moment(w.Cutoff), PageSize: w.Rows, PageToken: w.Page}
+	req := &cofferv1.StatementRequest{Wallet: w.Wallet, FromTime: optionalTime(w.From), CutoffTime: optionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page}
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.StatementResponse, error) {
 		return s.Statement(ctx, req)
 	})
@@ -264,12 +264,12 @@ func (w *walletStatement) Run(c *cli) error {
 	}
 	c.Printf("wallet %s, %s\n\n", res.GetWallet(), cur)
 	t.Print()
-	c.more(res.GetNextPageToken())
+	c.printNextPage(res.GetNextPageToken())
 	return nil
 }
 
-// moment is the value of a flag that is a point in time, nil where it was not given.
-func moment(t time.Time) *timestamppb.Timestamp {
+// optionalTime converts a time flag to a timestamp, or returns nil if the flag was not set.
+func optionalTime(t time.Time) *timestamppb.Timestamp {
 	if t.IsZero() {
 		return nil
 	}

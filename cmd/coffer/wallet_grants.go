@@ -11,15 +11,15 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// terms are those of a grant.
-type terms struct {
-	ExpiresIn time.Duration `help:"How long the credits can be spent (default: for ever)." placeholder:"720h" range:"1ms to 87840h"`
-	Priority  uint32        `help:"Grants with the lowest are spent first, and all of them before the wallet's own credits." placeholder:"10" range:"0 to 1000"`
-	For       []string      `help:"Only for jobs of this kind; may be repeated." placeholder:"KIND"`
+// grantTerms holds the flags for a grant's expiry, priority and job kinds.
+type grantTerms struct {
+	ExpiresIn time.Duration `help:"How long the credits can be spent (default: no expiry)." placeholder:"720h" range:"1ms to 87840h"`
+	Priority  uint32        `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
+	For       []string      `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
 }
 
-// into puts the terms into a request.
-func (t *terms) into(m *cofferv1.GrantRequest) *cofferv1.GrantRequest {
+// applyTo copies the terms into m and returns m.
+func (t *grantTerms) applyTo(m *cofferv1.GrantRequest) *cofferv1.GrantRequest {
 	if t.ExpiresIn != 0 {
 		m.ExpiresIn = durationpb.New(t.ExpiresIn)
 	}
@@ -31,16 +31,16 @@ type walletGrants struct {
 	Wallet string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 }
 
-// Help is the long help.
+// Help returns the extended help text.
 func (walletGrants) Help() string {
-	return `Those that are spent first come first. A charge says
-of which kind its job is with --attribute kind=KIND.
+	return `Grants are listed in spending order. A charge specifies its job kind with --attribute
+kind=KIND.
 
 Example:
   coffer wallet grants acme`
 }
 
-// Run lists a wallet's grants.
+// Run executes "coffer wallet grants".
 func (w *walletGrants) Run(c *cli) error {
 	res, err := onServer(c, func(ctx context.Context, s *server) (*cofferv1.Wallet, error) {
 		return s.GetWallet(ctx, w.Wallet)
@@ -59,7 +59,7 @@ func (w *walletGrants) Run(c *cli) error {
 	return nil
 }
 
-// grantTable shows a wallet's grants, and what it has beside them.
+// grantTable prints a wallet's grants and the balance outside them.
 func (c *cli) grantTable(w *cofferv1.Wallet) {
 	cur, own := w.GetCurrency(), w.GetBalanceMinor()
 	t := c.Table([]string{"grant", "left", "priority", "expires", "for jobs of kind", "entry"}, "left", "priority", "entry")
@@ -71,7 +71,7 @@ func (c *cli) grantTable(w *cofferv1.Wallet) {
 	t.Print()
 }
 
-// sharesText says what grants paid or got back: "gift -30, bought -40".
+// sharesText formats the amount per grant, as in "gift -30, bought -40".
 func sharesText(shares []*cofferv1.GrantShare, currency string) string {
 	words := make([]string, len(shares))
 	for i, s := range shares {

@@ -10,22 +10,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// watched is the flag of commands that read from a server.
-type watched struct {
-	Watch time.Duration `help:"Show it anew every two seconds, or as often as --watch=10s says, until Ctrl-C." type:"interval" alone:"2s" range:"100ms to 24h"`
+// watchFlag holds the --watch flag of read commands.
+type watchFlag struct {
+	Watch time.Duration `help:"Refresh until Ctrl-C, every two seconds or at the given interval, as in --watch=10s." type:"interval" alone:"2s" range:"100ms to 24h"`
 }
 
-// AfterApply hands the flag to the command.
-func (w watched) AfterApply(c *cli) error {
-	c.every = w.Watch
+// AfterApply copies the interval into c.
+func (w watchFlag) AfterApply(c *cli) error {
+	c.watchInterval = w.Watch
 	return nil
 }
 
-// watch runs a command, with --watch again and again until it is interrupted: in place on
-// a terminal, elsewhere one answer below the other. An error ends it the first time; later
-// ones are shown, since a server that is gone may come back.
+// watch calls show once or, with --watch, repeatedly until interrupted. Output is redrawn in place on a terminal and
+// appended otherwise. An error in the first run is returned; later errors are only printed, because the server may
+// recover.
 func (c *cli) watch(show func() error) error {
-	if c.every == 0 {
+	if c.watchInterval == 0 {
 		return show()
 	}
 	frame, out := terminal.NewFrame(c.Out), c.Out
@@ -35,7 +35,7 @@ func (c *cli) watch(show func() error) error {
 		c.Out = &text
 		c.Columns, _ = terminal.Size(out)
 		if !c.JSON {
-			c.Printf("%s, every %s until Ctrl-C\n\n", terminal.Clock(timestamppb.Now()), c.every)
+			c.Printf("%s, every %s until Ctrl-C\n\n", terminal.Clock(timestamppb.Now()), c.watchInterval)
 		}
 		err := show()
 		switch {
@@ -53,7 +53,7 @@ func (c *cli) watch(show func() error) error {
 		} else {
 			frame.Show(text.String() + "\n")
 		}
-		if !pause.For(c.ctx, c.every) {
+		if !pause.For(c.ctx, c.watchInterval) {
 			return nil
 		}
 	}

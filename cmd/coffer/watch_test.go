@@ -14,13 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
-// An answer is shown anew until the command is interrupted. An error ends the first round
-// alone: a server that is gone may come back.
+// Output is refreshed until the command is interrupted. Only an error in the first round ends it, because the server
+// may recover.
 func TestWatch(t *testing.T) {
 	gone := errors.New("gone")
 	for _, tc := range []struct {
 		json bool
-		errs []error // of each round
+		errs []error // one per round
 		want string
 		err  error
 	}{
@@ -33,7 +33,7 @@ func TestWatch(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var out bytes.Buffer
-			c := &cli{Screen: terminal.Screen{Out: &out, Err: io.Discard}, ctx: ctx, globals: &globals{JSON: tc.json}, every: 2 * time.Second}
+			c := &cli{Screen: terminal.Screen{Out: &out, Err: io.Discard}, ctx: ctx, globals: &globals{JSON: tc.json}, watchInterval: 2 * time.Second}
 			round := 0
 			err := c.watch(func() error {
 				round++
@@ -50,7 +50,7 @@ func TestWatch(t *testing.T) {
 	}
 }
 
-// endAfter ends a command after some writes.
+// endAfter cancels a command after a number of writes.
 type endAfter struct {
 	text   bytes.Buffer
 	writes int

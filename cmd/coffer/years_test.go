@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// ordersInStore is how far the shop may be ahead of the archive.
+	// ordersInStore is the maximum number of orders that may be waiting to be archived.
 	ordersInStore = 700_000
-	// ordersInCall are reserved and committed by one call.
+	// ordersInCall is the number of orders that one call reserves and commits.
 	ordersInCall = client.MaxBatch / 2
-	// maxBytesLeft is what an order may leave behind in the store.
+	// maxBytesLeft is the space that an archived order may still use in the store.
 	maxBytesLeft = 40
 	// maxResident leaves room in the 1 GiB that the manifests give a node.
 	maxResident = 896 << 20
 )
 
-// years is a node in a process of its own whose orders leave after a minute, and the shop that sends them.
+// years is a node subprocess that archives orders after a minute, and the client that sends them.
 type years struct {
 	*testing.T
 	client            *client.Client
@@ -36,8 +36,8 @@ type years struct {
 	sent              int
 }
 
-// Years of orders take no more memory than the first tenth of them, and leave little on the disk. COFFER_TEST_YEARS says how
-// many orders come. The node runs all its scanners, and nobody helps its engine to merge tables.
+// Years of orders use no more memory than the first tenth of them, and little disk space. COFFER_TEST_YEARS sets the
+// number of orders. The node runs all its scanners, and the test triggers no manual compaction.
 func TestYears(t *testing.T) {
 	orders, err := strconv.Atoi(os.Getenv("COFFER_TEST_YEARS"))
 	if err != nil {
@@ -95,7 +95,7 @@ func startYears(t *testing.T) *years {
 	return y
 }
 
-// orderOfYears names an order. The names do not come in their order, as those of a shop with many checkouts do not.
+// orderOfYears returns the ID of order n. IDs are not sequential, as in a shop with many checkouts.
 func orderOfYears(n int) string { return fmt.Sprintf("o-%010d", int64(n)*1_000_000_007%10_000_000_000) }
 
 // send reserves and commits n orders.
@@ -117,7 +117,7 @@ func (y *years) send(from, n int) []*cofferv1.CommandResult {
 	return results
 }
 
-// sell sends orders until there are so many in all, and gives the most memory that the node had meanwhile, in bytes.
+// sell sends orders until the total reaches orders, and returns the node's peak memory in bytes.
 func (y *years) sell(orders int) (memory int64) {
 	for ; y.sent < orders; y.sent += ordersInCall {
 		if y.sent%(20*ordersInCall) == 0 {
@@ -135,15 +135,15 @@ func (y *years) sell(orders int) (memory int64) {
 	return memory
 }
 
-// waitForArchive waits until the entries of so many orders have left, and gives the most memory that the node had meanwhile.
+// waitForArchive waits until that many orders have been archived, and returns the node's peak memory.
 func (y *years) waitForArchive(orders int) (memory int64) {
 	began := time.Now()
 	for tick := time.Tick(time.Second); ; <-tick {
-		memory = max(memory, int64(figure(y.T, y.url, "process_resident_memory_bytes")))
+		memory = max(memory, int64(metricValue(y.T, y.url, "process_resident_memory_bytes")))
 		if memory > maxResident {
 			y.Fatalf("the node has %d MiB of memory (allowed: %d)", memory>>20, maxResident>>20)
 		}
-		if figure(y.T, y.url, "coffer_archive_entries_total") >= float64(2*orders) {
+		if metricValue(y.T, y.url, "coffer_archive_entries_total") >= float64(2*orders) {
 			return memory
 		}
 		if time.Since(began) > 10*patience {
@@ -152,7 +152,7 @@ func (y *years) waitForArchive(orders int) (memory int64) {
 	}
 }
 
-// rest waits until all orders have left but too few for a file, and gives the size of the store then.
+// rest waits until too few orders remain for another archive file, and returns the store's size.
 func (y *years) rest() int64 {
 	memory := y.waitForArchive(y.sent - ordersInCall)
 	size := y.sizeOf(y.store)
@@ -165,7 +165,7 @@ func (y *years) sizeOf(dir string) (sum int64) {
 		if err != nil {
 			return err
 		}
-		if info, err := e.Info(); err == nil { // a file may go meanwhile
+		if info, err := e.Info(); err == nil { // files may be deleted concurrently
 			sum += info.Size()
 		}
 		return nil
