@@ -6,17 +6,15 @@ import (
 	"slices"
 )
 
-// Apportion divides total over weights by the method of largest remainders
-// (Hamilton's method; M. L. Balinski, H. P. Young, "Fair Representation",
-// 1982): each share is its exact quota rounded down, and the units that are
-// left go, one each, to the largest remainders, the earlier first where they
-// are equal. The shares add up to total. Where total is at most the sum of the
-// weights no share is above its weight, so that weights may be what is left
-// to give; where it equals the sum, each share is its weight: the last one
-// takes the exact tail.
+// Apportion divides total in proportion to weights by the largest remainder method (Hamilton's method; M. L.
+// Balinski, H. P. Young, "Fair Representation", 1982). Each share is its exact quota rounded down. The leftover units
+// go to the largest remainders, one each, with ties going to the lower index.
 //
-// total and weights must not be negative, and the sum of the weights must fit
-// an int64; with no weights at all every share is zero.
+// The shares add up to total. If total is at most the sum of the weights, no share exceeds its weight, so remaining
+// balances can serve as weights. If total equals that sum, each share equals its weight.
+//
+// total and weights must not be negative, and the sum of the weights must fit in an int64. If that sum is zero, every
+// share is zero.
 func Apportion(total int64, weights []int64) []int64 {
 	shares := make([]int64, len(weights))
 	sum := int64(0)
@@ -30,7 +28,7 @@ func Apportion(total int64, weights []int64) []int64 {
 	left := total
 	for i, w := range weights {
 		hi, lo := bits.Mul64(uint64(total), uint64(w))
-		q, r := bits.Div64(hi, lo, uint64(sum)) // hi < sum, for w ≤ sum and total < 2⁶³
+		q, r := bits.Div64(hi, lo, uint64(sum)) // hi < sum because w ≤ sum and total < 2⁶³
 		shares[i], rest[i] = int64(q), r
 		left -= shares[i]
 	}
@@ -48,16 +46,16 @@ func Apportion(total int64, weights []int64) []int64 {
 			return 0
 		}
 	})
-	for i := range left { // fewer than there are weights with a remainder
+	for i := range left { // left is less than the number of nonzero remainders
 		shares[order[i]]++
 	}
 	return shares
 }
 
-// round is a·n/d in whole units, for 0 ≤ n ≤ d and d > 0.
+// round returns a·n/d rounded to an integer. It requires 0 ≤ n ≤ d and d > 0.
 func (r Rounding) round(a, n, d int64) int64 {
 	hi, lo := bits.Mul64(uint64(a), uint64(n))
-	q, rest := bits.Div64(hi, lo, uint64(d)) // hi < d, for n ≤ d and a < 2⁶³
+	q, rest := bits.Div64(hi, lo, uint64(d)) // hi < d because n ≤ d and a < 2⁶³
 	up := false
 	switch r {
 	case RoundUp:
@@ -74,21 +72,19 @@ func (r Rounding) round(a, n, d int64) int64 {
 	return int64(q)
 }
 
-// Allocation is who paid what of a quoted benefit and what of it was refunded,
-// per order line and funder. The sum of Paid over all cells is Total; the sum of
-// Reversed is what the reservation has reversed.
+// Allocation records the paid and refunded amounts of a quoted benefit per order line and funder. Over all cells,
+// Paid adds up to Total and Reversed to the reservation's reversed amount.
 type Allocation struct {
 	Quote Quote
-	// Total is what the cells divide: what was reserved, and from the first
-	// refund on what was committed.
+	// Total is the reserved amount until the first refund, and the committed amount afterwards.
 	Total int64
 	Lines []LineAllocation
-	// older: it grows as in older versions, by what the cells paid until then.
-	older bool
+	// legacyGrowth makes resize weight an increase by the amounts paid so far, as older versions did.
+	legacyGrowth bool
 }
 
-// LineAllocation is one line: Returned of its units were refunded by line, and
-// its cells are in the order of the quote's funders (one where it has none).
+// LineAllocation is the allocation of one order line. Returned is the number of units refunded by line. Cells follow
+// the order of the quote's funders; a quote without funders has one cell.
 type LineAllocation struct {
 	Returned int64
 	Cells    []Cell
@@ -97,22 +93,21 @@ type LineAllocation struct {
 // Cell is one funder's part of one line.
 type Cell struct{ Paid, Reversed int64 }
 
-// Split is what one refund took from which line and funder. It is stored with
-// the refund, and a reinstatement gives back just that.
+// Split is the breakdown of one refund by line and funder. It is stored with the refund so that a reinstatement can
+// undo it exactly.
 type Split struct{ Lines []SplitLine }
 
-// SplitLine is a refund's part on the line at Index: units, and an amount for
-// each funder.
+// SplitLine is the part of a refund on the quote line at Index: a quantity and an amount per funder.
 type SplitLine struct {
 	Index    int
 	Quantity int64
 	Amounts  []int64
 }
 
-// Amount is the line's sum over the funders.
+// Amount returns the line's total over all funders.
 func (l *SplitLine) Amount() int64 { return sumOf(l.Amounts) }
 
-// Amount is the refund's sum.
+// Amount returns the total of the refund.
 func (s *Split) Amount() int64 {
 	sum := int64(0)
 	for i := range s.Lines {
@@ -121,14 +116,14 @@ func (s *Split) Amount() int64 {
 	return sum
 }
 
-// Equal reports whether both took the same from the same lines and funders.
+// Equal reports whether s and o have the same lines, quantities and amounts.
 func (s *Split) Equal(o *Split) bool {
 	return slices.EqualFunc(s.Lines, o.Lines, func(x, y SplitLine) bool {
 		return x.Index == y.Index && x.Quantity == y.Quantity && slices.Equal(x.Amounts, y.Amounts)
 	})
 }
 
-// units are the lines and units of a refund by line.
+// units returns the line IDs and quantities of a refund by line.
 func (s *Split) units(q *Quote) []RefundLine {
 	out := make([]RefundLine, len(s.Lines))
 	for i, l := range s.Lines {
@@ -145,7 +140,7 @@ func sumOf(v []int64) int64 {
 	return sum
 }
 
-// Paid and Reversed are a line's sums over its funders.
+// Paid returns the line's paid and reversed totals over all funders.
 func (l *LineAllocation) Paid() (paid, reversed int64) {
 	for _, c := range l.Cells {
 		paid += c.Paid
@@ -154,8 +149,8 @@ func (l *LineAllocation) Paid() (paid, reversed int64) {
 	return paid, reversed
 }
 
-// left is what each of a line's cells may still give back.
-func (l *LineAllocation) left() []int64 {
+// refundable returns the amount that each cell of the line can still refund.
+func (l *LineAllocation) refundable() []int64 {
 	out := make([]int64, len(l.Cells))
 	for i, c := range l.Cells {
 		out[i] = c.Paid - c.Reversed
@@ -163,9 +158,8 @@ func (l *LineAllocation) left() []int64 {
 	return out
 }
 
-// allocate divides a quote's amounts over its funders. Each line is exact, and
-// so is each funder's share of the whole: the funders' totals are apportioned
-// first, and every line takes from what is left of them.
+// allocate divides a quote's amounts among its funders. Line totals and funder totals are both exact: the funder
+// totals are apportioned first, and each line draws on the remainder of those totals.
 func allocate(q *Quote, total int64) *Allocation {
 	a := &Allocation{Quote: *q, Total: total, Lines: make([]LineAllocation, len(q.Lines))}
 	weights := []int64{1}
@@ -187,7 +181,7 @@ func allocate(q *Quote, total int64) *Allocation {
 	return a
 }
 
-// clone copies what a refund changes.
+// clone returns a copy whose lines and cells can be modified.
 func (a *Allocation) clone() *Allocation {
 	c := *a
 	c.Lines = slices.Clone(a.Lines)
@@ -197,11 +191,10 @@ func (a *Allocation) clone() *Allocation {
 	return &c
 }
 
-// resize makes the cells divide what was committed, where that is not what was
-// reserved, in the proportions of the quote. Before the first refund they may
-// shrink; afterwards what is committed only grows (a late commit or a reclaim), and
-// so does each cell: by what it lacks of its quote, so that a small first part, of
-// which a line may have had nothing, decides nothing.
+// resize scales the cells to the committed amount, in the proportions of the quote. Cells can shrink only before the
+// first refund. Afterwards the committed amount only grows, by a late commit or a reclaim. Each cell then grows in
+// proportion to its shortfall against the quote, so that rounding in a small first commit does not skew the final
+// shares.
 func (a *Allocation) resize(committed int64) {
 	if committed == a.Total {
 		return
@@ -220,8 +213,8 @@ func (a *Allocation) resize(committed int64) {
 			cells[i].Paid = v
 		}
 	} else {
-		if lacks := a.lacks(); !a.older && committed-a.Total <= sumOf(lacks) {
-			weights = lacks
+		if shortfall := a.shortfall(); !a.legacyGrowth && committed-a.Total <= sumOf(shortfall) {
+			weights = shortfall
 		}
 		for i, v := range Apportion(committed-a.Total, weights) {
 			cells[i].Paid += v
@@ -230,39 +223,37 @@ func (a *Allocation) resize(committed int64) {
 	a.Total = committed
 }
 
-// lacks is how much less each cell paid than the quote says.
-func (a *Allocation) lacks() (lacks []int64) {
+// shortfall returns, per cell, the quoted amount less the paid amount, or 0 if that is negative.
+func (a *Allocation) shortfall() (shortfall []int64) {
 	for i, l := range allocate(&a.Quote, a.Quote.total()).Lines {
 		for f, c := range l.Cells {
-			lacks = append(lacks, max(0, c.Paid-a.Lines[i].Cells[f].Paid))
+			shortfall = append(shortfall, max(0, c.Paid-a.Lines[i].Cells[f].Paid))
 		}
 	}
-	return lacks
+	return shortfall
 }
 
-// byAmount divides a refund over what the lines have left, by largest
-// remainder, and each line's part over what its funders have left. amount is at
-// most what is left in all.
+// byAmount apportions a refund over the lines by their refundable amounts, and then over each line's funders. amount
+// must not exceed the refundable total.
 func (a *Allocation) byAmount(amount int64) *Split {
 	left := make([]int64, len(a.Lines))
 	for i := range a.Lines {
-		left[i] = sumOf(a.Lines[i].left())
+		left[i] = sumOf(a.Lines[i].refundable())
 	}
 	s := &Split{}
 	for i, v := range Apportion(amount, left) {
 		if v > 0 {
-			s.Lines = append(s.Lines, SplitLine{Index: i, Amounts: Apportion(v, a.Lines[i].left())})
+			s.Lines = append(s.Lines, SplitLine{Index: i, Amounts: Apportion(v, a.Lines[i].refundable())})
 		}
 	}
 	return s
 }
 
-// unitPrice is what n units of the line at an index give back.
+// unitPrice returns the refund amount for n units of the line with index at.
 type unitPrice func(a *Allocation, at int, n int64) int64
 
-// originalShare is what the units paid, whatever was refunded by amount since, as
-// far as it is left. Rounding goes by running totals, and the last units take all
-// that is left, so that a line's refunds add up to what was paid on it.
+// originalShare prices units at the amount originally paid for them, capped at the line's refundable amount. It
+// rounds running totals and gives the remainder to the last units, so a line's refunds add up to the amount paid.
 func originalShare(a *Allocation, at int, n int64) int64 {
 	returned, all := a.Lines[at].Returned, a.Quote.Lines[at].Quantity
 	paid, reversed := a.Lines[at].Paid()
@@ -273,39 +264,38 @@ func originalShare(a *Allocation, at int, n int64) int64 {
 	return min(r.round(paid, returned+n, all)-r.round(paid, returned, all), paid-reversed)
 }
 
-// shareOfRest is the price of refunds that older versions made: the units' part of
-// what was left on their line, which a refund by amount made smaller.
-func shareOfRest(a *Allocation, at int, n int64) int64 {
+// legacyShare prices units as older versions did: as a share of the line's refundable amount, which earlier refunds
+// by amount may have reduced.
+func legacyShare(a *Allocation, at int, n int64) int64 {
 	paid, reversed := a.Lines[at].Paid()
 	return a.Quote.Rounding.round(paid-reversed, n, a.Quote.Lines[at].Quantity-a.Lines[at].Returned)
 }
 
-// byLines divides a refund of units, line by line, over what the line's funders
-// have left.
+// byLines prices the returned units of each line and apportions the result over the line's funders.
 func (a *Allocation) byLines(lines []RefundLine, price unitPrice) (*Split, *Rejection) {
 	s := &Split{}
 	for i, l := range lines {
 		field := fmt.Sprintf("lines[%d]", i)
 		at := slices.IndexFunc(a.Quote.Lines, func(q QuoteLine) bool { return q.ID == l.ID })
 		if at < 0 {
-			return nil, &Rejection{Code: QuoteLineNotFound, Field: field + ".line_id", Value: clip(l.ID), Message: "is no line of the quote"}
+			return nil, &Rejection{Code: QuoteLineNotFound, Field: field + ".line_id", Value: clip(l.ID), Message: "is not a line of the quote"}
 		}
 		line := &a.Lines[at]
 		units := a.Quote.Lines[at].Quantity - line.Returned
 		if l.Quantity > units {
 			return nil, &Rejection{
 				Code: RefundExceedsCommit, Field: field + ".quantity", Value: itoa(l.Quantity), Limit: itoa(units),
-				Message: fmt.Sprintf("is above what of line %s was not refunded yet", clip(l.ID)),
+				Message: fmt.Sprintf("exceeds the unrefunded quantity of line %s", clip(l.ID)),
 			}
 		}
-		s.Lines = append(s.Lines, SplitLine{Index: at, Quantity: l.Quantity, Amounts: Apportion(price(a, at, l.Quantity), line.left())})
+		s.Lines = append(s.Lines, SplitLine{Index: at, Quantity: l.Quantity, Amounts: Apportion(price(a, at, l.Quantity), line.refundable())})
 	}
 	slices.SortFunc(s.Lines, func(x, y SplitLine) int { return x.Index - y.Index })
 	return s, nil
 }
 
-// book takes a split into account; sign −1 undoes it.
-func (a *Allocation) book(s *Split, sign int64) {
+// applySplit adds s to the allocation if sign is 1, and undoes it if sign is -1.
+func (a *Allocation) applySplit(s *Split, sign int64) {
 	for i := range s.Lines {
 		l := &s.Lines[i]
 		line := &a.Lines[l.Index]
@@ -316,7 +306,7 @@ func (a *Allocation) book(s *Split, sign int64) {
 	}
 }
 
-// split decides what a refund takes from where, and what is left then.
+// split returns the allocation after a refund, and the refund's breakdown.
 func (a *Allocation) split(c *Command, leg *Leg, price unitPrice) (*Allocation, *Split, *Rejection) {
 	after := a.clone()
 	after.resize(leg.Committed)
@@ -329,11 +319,11 @@ func (a *Allocation) split(c *Command, leg *Leg, price unitPrice) (*Allocation, 
 	} else {
 		s = after.byAmount(c.Amount)
 	}
-	after.book(s, 1)
+	after.applySplit(s, 1)
 	return after, s, nil
 }
 
-// Reversed is the sum of what was refunded.
+// Reversed returns the total refunded amount.
 func (a *Allocation) Reversed() int64 {
 	sum := int64(0)
 	for i := range a.Lines {

@@ -42,7 +42,7 @@ func TestApportionIsFair(t *testing.T) {
 			t.Fatalf("%v add up to %d, not %d", shares, sumOf(shares), total)
 		}
 		for i, s := range shares {
-			// Within one unit of the exact quota, and never above what is left.
+			// Each share is within one unit of the exact quota and at most its weight.
 			if s < 0 || s > weights[i] {
 				t.Fatalf("share %d of weight %d", s, weights[i])
 			}
@@ -93,10 +93,8 @@ func genQuote(t *rapid.T) (*Quote, int64) {
 	return q, total
 }
 
-// Whatever the weights, quantities and roundings: what lines and funders paid
-// adds up to the benefit, refunding every unit of every line gives back exactly
-// that, in whatever order and portions, and each funder gets exactly what it
-// paid.
+// For any weights, quantities and rounding, the cells add up to the benefit. Refunding all units, in any order and
+// portions, returns exactly that amount, and each funder gets back its share.
 func TestRefundsByLineAddUp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q, total := genQuote(t)
@@ -139,7 +137,7 @@ func TestRefundsByLineAddUp(t *testing.T) {
 			if r != nil {
 				t.Fatal(r)
 			}
-			a.book(s, 1)
+			a.applySplit(s, 1)
 			left[i] -= n
 			sum += s.Amount()
 			for f, v := range s.Lines[0].Amounts {
@@ -155,8 +153,7 @@ func TestRefundsByLineAddUp(t *testing.T) {
 	})
 }
 
-// Refunds by amount and by line, and reinstatements, in any order: nothing is
-// refunded twice, and the tail is exact.
+// Refunds by amount, refunds by line and reinstatements in any order never refund twice and leave an exact remainder.
 func TestMixedRefunds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q, total := genQuote(t)
@@ -170,7 +167,7 @@ func TestMixedRefunds(t *testing.T) {
 					continue
 				}
 				s := a.byAmount(rapid.Int64Range(1, left).Draw(t, "amount"))
-				a.book(s, 1)
+				a.applySplit(s, 1)
 				done = append(done, s)
 			case 1, 2:
 				i := rapid.IntRange(0, len(q.Lines)-1).Draw(t, "line")
@@ -185,14 +182,14 @@ func TestMixedRefunds(t *testing.T) {
 				if s, r = a.byLines([]RefundLine{{ID: q.Lines[i].ID, Quantity: rapid.Int64Range(1, units).Draw(t, "units")}}, originalShare); r != nil {
 					t.Fatal(r)
 				}
-				a.book(s, 1)
+				a.applySplit(s, 1)
 				done = append(done, s)
 			default:
 				if len(done) == 0 {
 					continue
 				}
 				i := rapid.IntRange(0, len(done)-1).Draw(t, "undo")
-				a.book(done[i], -1)
+				a.applySplit(done[i], -1)
 				done = slices.Delete(done, i, i+1)
 			}
 			if err := a.Check(); err != nil {
@@ -207,7 +204,7 @@ func TestMixedRefunds(t *testing.T) {
 			t.Fatalf("the refunds add up to %d, the lines to %d", sum, a.Reversed())
 		}
 		if left := total - sum; left > 0 {
-			a.book(a.byAmount(left), 1)
+			a.applySplit(a.byAmount(left), 1)
 		}
 		if a.Reversed() != total || a.Check() != nil {
 			t.Fatalf("refunded %d of %d in the end: %v", a.Reversed(), total, a.Check())
@@ -240,7 +237,7 @@ func TestReverseByLine(t *testing.T) {
 	if a := w.attempt(); a.State != StateReversed || a.Leg.Reversed != 1250 {
 		t.Errorf("the benefit is %s, reversed %d", a.State, a.Leg.Reversed)
 	}
-	// The same lines in another order are the same request, others are not.
+	// The order of the lines does not matter; different lines are a conflict.
 	if d := w.do(Command{Op: OpReverse, ID: "r1", Lines: []RefundLine{{"A", 1}, {"B", 1}}}); !d.Result.Replayed {
 		t.Errorf("again: %v", d.Rejection)
 	}
@@ -258,13 +255,13 @@ func TestReverseByLine(t *testing.T) {
 }
 
 func TestReverseByLineWithoutQuote(t *testing.T) {
-	w := bring(t, StateCommitted)
+	w := worldIn(t, StateCommitted)
 	if r := w.refused(QuoteMissing, Command{Op: OpReverse, ID: "r", Lines: []RefundLine{{"A", 1}}}); r.Field != "lines" {
 		t.Errorf("the refusal is %+v", r)
 	}
 }
 
-// A unit whose share rounds to nothing is refunded all the same.
+// A unit whose share rounds to zero can still be refunded.
 func TestRefundOfNothing(t *testing.T) {
 	w := newWorld(t)
 	w.ok(Command{Op: OpReserve, Amount: 1, Quote: &Quote{Lines: []QuoteLine{{ID: "A", Quantity: 3, Amount: 1}}}}, Command{Op: OpCommit})
@@ -280,8 +277,7 @@ func TestRefundOfNothing(t *testing.T) {
 	}
 }
 
-// A quote does not change what older receipts say: without one a reserve has
-// the form it always had, and the fields of a quote that differ are named.
+// A reserve without a quote keeps its version 1 form, and a conflict names the quote fields that differ.
 func TestQuoteInCanonicalForm(t *testing.T) {
 	plain := Command{Op: OpReserve, Budget: BudgetID{Key: "b"}, Amount: 1250, Currency: "BRL", TTL: 1e9}
 	if got := string(plain.Canonical()); got != "\x01\x01b\x041250\x03BRL\x041000" {
@@ -304,14 +300,14 @@ func TestQuoteInCanonicalForm(t *testing.T) {
 		{quoted, other, []string{"quote.funders", "quote.lines"}},
 		{quoted, quoted, nil},
 	} {
-		if got := differing(OpReserve, tc.a.Canonical(), tc.b.Canonical()); !slices.Equal(got, tc.want) {
+		if got := diffFields(OpReserve, tc.a.Canonical(), tc.b.Canonical()); !slices.Equal(got, tc.want) {
 			t.Errorf("they differ in %v, want %v", got, tc.want)
 		}
 	}
 	wallet := Command{Op: OpCreate, Kind: KindWallet, Budget: BudgetID{Key: "b"}, Currency: "BRL", Buckets: 1, Policy: Policy{DebtCap: 5}}
 	promo := wallet
 	promo.Kind, promo.Policy = KindPromotion, Policy{}
-	if got := differing(OpCreate, promo.Canonical(), wallet.Canonical()); !slices.Equal(got, []string{"kind", "policy.debt_cap_minor"}) {
+	if got := diffFields(OpCreate, promo.Canonical(), wallet.Canonical()); !slices.Equal(got, []string{"kind", "policy.debt_cap_minor"}) {
 		t.Errorf("they differ in %v", got)
 	}
 }
@@ -344,8 +340,7 @@ func TestQuoteIsValidated(t *testing.T) {
 	}
 }
 
-// A refund by amount takes no units, and leaves those that come back later their
-// worth, as far as there is money left on their line.
+// A refund by amount returns no units. Units returned later keep their price, up to the line's refundable amount.
 func TestUnitsKeepTheirWorthAfterRefundByAmount(t *testing.T) {
 	w := newWorld(t)
 	w.ok(Command{Op: OpReserve, Amount: 100, Quote: &Quote{Lines: []QuoteLine{{ID: "A", Quantity: 5, Amount: 100}}}}, Command{Op: OpCommit, ID: "p"})
@@ -355,16 +350,15 @@ func TestUnitsKeepTheirWorthAfterRefundByAmount(t *testing.T) {
 	}
 }
 
-// Refunds of units that older versions made took a part of what was left on the
-// line. They stay right, and those that follow go by the units' original share.
+// Refunds priced by older versions still verify, and later refunds use the original share.
 func TestRetraceOfOlderRefunds(t *testing.T) {
 	q := &Quote{Lines: []QuoteLine{{ID: "A", Quantity: 5, Amount: 100}}}
 	w := newWorld(t)
 	w.ok(Command{Op: OpReserve, Amount: 100, Quote: q}, Command{Op: OpCommit, ID: "p"}, Command{Op: OpReverse, ID: "r1", Amount: 60})
 	older := Command{Op: OpReverse, ID: "r2", Attempt: 1, Lines: []RefundLine{{"A", 3}}}
-	after, split, _ := w.alloc.split(&older, &w.attempt().Leg, shareOfRest)
+	after, split, _ := w.alloc.split(&older, &w.attempt().Leg, legacyShare)
 	n := *w.attempt()
-	d := giveBack(&View{Now: w.now, Budget: &w.budget, Bucket: &w.bucket, Row: &w.row}, &older, &n, split.Amount())
+	d := reverseAmount(&View{Now: w.now, Budget: &w.budget, Bucket: &w.bucket, Row: &w.row}, &older, &n, split.Amount())
 	d.Allocation, d.Split = after, split
 	w.apply(&d)
 	if last := w.ok(Command{Op: OpReverse, ID: "r3", Lines: []RefundLine{{"A", 1}}}); split.Amount() != 24 || last.Result.Outcome.Amount != 16 {
@@ -376,8 +370,7 @@ func TestRetraceOfOlderRefunds(t *testing.T) {
 	}
 }
 
-// A first part that was so small that a line had nothing of it, and was refunded,
-// does not keep that line from its share of what is paid later.
+// A line that got nothing from a small, refunded first commit still gets its share of later commits.
 func TestSharesAfterASmallFirstPart(t *testing.T) {
 	q := &Quote{Lines: []QuoteLine{{ID: "a", Quantity: 5, Amount: 100}, {ID: "b", Quantity: 3, Amount: 50}}}
 	a := allocate(q, 150)
@@ -395,14 +388,14 @@ func TestSharesAfterASmallFirstPart(t *testing.T) {
 	}
 }
 
-// What older versions made of such an order stays right, too.
+// Allocations that older versions made for such an order still verify.
 func TestRetraceOfOlderShares(t *testing.T) {
 	q := &Quote{Lines: []QuoteLine{{ID: "a", Quantity: 5, Amount: 100}, {ID: "b", Quantity: 3, Amount: 50}}}
 	for _, older := range []bool{false, true} {
 		w := newWorld(t)
 		w.ok(Command{Op: OpReserve, Amount: 150, Quote: q}, Command{Op: OpCommit, ID: "p", Amount: 1, Partial: true}, Command{Op: OpRelease},
 			Command{Op: OpReverse, ID: "r1", Amount: 1}, Command{Op: OpReclaim})
-		w.alloc.older = older
+		w.alloc.legacyGrowth = older
 		w.ok(Command{Op: OpReverse, ID: "r2", Amount: 10})
 		a, splits, err := Retrace(w.attempt(), q, w.splits, older)
 		if err != nil || !slices.EqualFunc(a.Lines, w.alloc.Lines, func(x, y LineAllocation) bool { return slices.Equal(x.Cells, y.Cells) }) || !splits["r2"].Equal(w.splits["r2"]) {

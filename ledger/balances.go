@@ -5,14 +5,13 @@ import (
 	"time"
 )
 
-// Balances are the five sums of a bucket, in minor units. They also serve as a
-// delta. The invariant of a bucket is Available + Reserved + Committed −
-// Reversed = Funded.
+// Balances holds the five balances of a bucket in minor units, or a change to them. A bucket's invariant is Available
+// + Reserved + Committed − Reversed = Funded.
 type Balances struct {
 	Funded, Available, Reserved, Committed, Reversed int64
 }
 
-// Add returns the sum, or false when one of the five overflows.
+// Add returns b + d. It returns false if any balance overflows.
 func (b Balances) Add(d Balances) (Balances, bool) {
 	var s Balances
 	var ok [5]bool
@@ -24,10 +23,8 @@ func (b Balances) Add(d Balances) (Balances, bool) {
 	return s, ok == [5]bool{true, true, true, true, true}
 }
 
-// Check returns what is wrong with the balances, or nil: a negative sum, more
-// reversed than committed, or sums that do not add up to what was funded.
-// Available may go down to floor, which is 0 but for wallets; see
-// [Policy.Floor].
+// Check returns an error if a balance is negative, Reversed exceeds Committed, or the balances do not add up to
+// Funded. Available may be as low as floor, which is 0 except for wallets; see [Policy.Floor].
 func (b Balances) Check(floor int64) error {
 	switch {
 	case b.Funded < 0 || b.Reserved < 0 || b.Committed < 0 || b.Reversed < 0:
@@ -50,7 +47,7 @@ func (b Balances) Check(floor int64) error {
 	return nil
 }
 
-// Bucket is the row of one bucket: its balances and the head of its chain.
+// Bucket is the stored state of a bucket: its balances and the head of its hash chain.
 type Bucket struct {
 	ID BucketID
 	Balances
@@ -58,13 +55,12 @@ type Bucket struct {
 	Seq uint64
 	// Hash is the hash of the last block, zero before the first.
 	Hash [32]byte
-	// Time is the time of the last block. To a decision it is the earliest time
-	// that the next one may have.
+	// Time is the timestamp of the last block, and the lower bound for the next one.
 	Time time.Time
-	// Grants are a wallet's, in the order in which they are spent: part of what is available.
-	// Nil where it never had any.
+	// Grants lists a wallet's grants in spending order. Their amounts are included in Available. It is nil if the
+	// wallet never had a grant.
 	Grants []Grant
-	// Lapsed are the credits that a wallet's grants lost at their expiry and that no late success has used
-	// since, oldest first. Only Seq, Expires and Amount are set. They are not part of any balance.
+	// Lapsed lists expired grant credits that no late success has used yet, oldest first. Only Seq, Expires and
+	// Amount are set. They are not part of any balance.
 	Lapsed []Grant
 }

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// BenchmarkDecide is the pure part of a command: what the state, the command
-// and the time amount to.
+// BenchmarkDecide measures the decision alone, without storage.
 func BenchmarkDecide(b *testing.B) {
 	for _, name := range []string{"reserve", "replay", "commit"} {
 		b.Run(name, func(b *testing.B) {

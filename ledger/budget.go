@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// BudgetState is the life of a budget: OPEN ⇄ FROZEN, either → CLOSED.
+// BudgetState is the lifecycle state of a budget. OPEN and FROZEN can alternate; CLOSED is terminal.
 type BudgetState uint8
 
-// Budget states. FROZEN and CLOSED refuse new reservations; commits, releases
-// and refunds of what is already reserved go on in every state.
+// Budget states. FROZEN and CLOSED reject new reservations. Existing reservations can be committed, released and
+// refunded in every state.
 const (
 	BudgetOpen BudgetState = iota + 1
 	BudgetFrozen
@@ -21,65 +21,63 @@ func (s BudgetState) String() string {
 	return [...]string{"", "OPEN", "FROZEN", "CLOSED"}[min(int(s), 3)]
 }
 
-// LateCommit decides what a Commit does that comes after Expire.
+// LateCommit is the policy for a Commit that arrives after Expire.
 type LateCommit uint8
 
 // Late-commit policies.
 const (
-	LateReject  LateCommit = iota // refuse
-	LateReclaim                   // take the money from available again, refuse if it does not fit
-	LateCase                      // refuse and open a case for a person
+	LateReject  LateCommit = iota // reject
+	LateReclaim                   // take the amount from available again; reject if funds are insufficient
+	LateCase                      // reject and open a case for manual review
 )
 
 func (p LateCommit) String() string {
 	return [...]string{"REJECT", "RECLAIM", "CASE"}[min(int(p), 2)]
 }
 
-// Exhaustion decides when a Reserve finds too little money.
+// Exhaustion is the policy for when a Reserve is rejected for insufficient funds.
 type Exhaustion uint8
 
 // Exhaustion policies.
 const (
-	Exact  Exhaustion = iota // only when the whole budget is short
-	Strict                   // as soon as the order's bucket is short
+	Exact  Exhaustion = iota // only if the whole budget has too little
+	Strict                   // as soon as the order's bucket has too little
 )
 
 func (p Exhaustion) String() string { return [...]string{"EXACT", "STRICT"}[min(int(p), 1)] }
 
-// Risk says which differences freeze new reservations of a budget at once; package casefile has the kinds.
+// Risk selects the kinds of case that freeze a budget automatically; see package casefile.
 type Risk uint8
 
 // Risk classes.
 const (
-	RiskDefault Risk = iota // the ledger does not agree with itself
-	RiskStrict              // and also an order that is held twice, or paid and not spent
+	RiskDefault Risk = iota // freeze if the ledger is inconsistent
+	RiskStrict              // also freeze if an order is held twice, or paid but not committed
 )
 
 func (r Risk) String() string { return [...]string{"DEFAULT", "STRICT"}[min(int(r), 1)] }
 
-// OnUnavailable decides what a Reserve answers when the store certainly did
-// not take it.
+// OnUnavailable selects the response to a Reserve that the store definitely did not apply.
 type OnUnavailable uint8
 
 // Unavailability policies.
 const (
-	FailClosed  OnUnavailable = iota // an error
-	SkipBenefit                      // a typed "no benefit" answer
+	FailClosed  OnUnavailable = iota // return an error
+	SkipBenefit                      // return a result with Skipped set
 )
 
 func (p OnUnavailable) String() string {
 	return [...]string{"FAIL_CLOSED", "SKIP_BENEFIT"}[min(int(p), 1)]
 }
 
-// OverCommit bounds a Commit above the reserved amount: the difference may
-// be at most Percent of the reserved amount or at most Amount minor units,
-// whichever is larger. Zero refuses it.
+// OverCommit limits how far a Commit may exceed the reserved amount: by Percent of that amount or by Amount minor
+// units, whichever is larger. The zero value allows no excess.
 type OverCommit struct {
 	Percent int32
 	Amount  int64
 }
 
-// Limit is the largest legal excess over reserved.
+// Limit returns the largest allowed excess over reserved.
 func (o OverCommit) Limit(reserved int64) int64 {
 	hi, lo := bits.Mul64(uint64(reserved), uint64(o.Percent))
 	if hi >= 100 {
@@ -89,14 +87,13 @@ func (o OverCommit) Limit(reserved int64) int64 {
 	return max(int64(min(byPct, math.MaxInt64)), o.Amount)
 }
 
-// DefaultMaxLifetime bounds a reservation's life where the budget's definition
-// says nothing.
+// DefaultMaxLifetime is the maximum lifetime of a reservation if its budget sets none.
 const DefaultMaxLifetime = 7 * 24 * time.Hour
 
 // MaxLifetimeLimit is the longest lifetime a budget may allow.
 const MaxLifetimeLimit = 400 * 24 * time.Hour
 
-// Bounds of how long entries and settled orders stay before they leave for the archive.
+// Bounds of the retention period, after which entries and settled orders are archived.
 const (
 	MinRetention = time.Minute
 	MaxRetention = 100 * 365 * 24 * time.Hour
@@ -107,13 +104,12 @@ const (
 type Epoch struct {
 	Number  uint32
 	Buckets uint16
-	// Retired is how many buckets with higher indexes earlier epochs left. No
-	// new reservation goes there, but theirs are settled there, and what they
-	// give back counts as the budget's money.
+	// Retired is the number of higher-indexed buckets left over from earlier epochs. They take no new reservations,
+	// but existing ones settle there, and their funds still belong to the budget.
 	Retired uint16
 }
 
-// next is the epoch after e with another number of buckets.
+// next returns the epoch that follows e, with the given number of buckets.
 func (e Epoch) next(buckets uint16) Epoch {
 	made := max(e.Buckets+e.Retired, buckets)
 	return Epoch{Number: e.Number + 1, Buckets: buckets, Retired: made - buckets}
@@ -126,26 +122,23 @@ type Budget struct {
 	Currency string
 	State    BudgetState
 	Policy   Policy
-	// Limits names those that count what the budget pays, sorted.
+	// Limits holds the sorted names of the limits that apply to the budget.
 	Limits  []string
 	Epoch   Epoch
 	Created time.Time
-	// Version counts the commands that changed the budget, beginning with 0 where it was created.
-	// Changed is the idempotency key of the last of them; its receipt names the one before.
+	// Version is 0 at creation and increases with each command that changes the budget. Changed is the idempotency
+	// key of the last such command, whose receipt links to the previous one.
 	Version uint64
 	Changed string
-	// Final is the latest cutoff that was read: no entry that is made from then on
-	// is of this time or before.
+	// Final is the latest cutoff that has been read. All new entries get a later timestamp.
 	Final time.Time
-	// Definition is the canonical form of the Create that made it, which
-	// makes Create idempotent.
+	// Definition is the canonical form of the Create command, kept to make Create idempotent.
 	Definition []byte
 }
 
-// Route names the bucket of a new reservation: a pure function of budget,
-// routing epoch, order and benefit, so that a retry never changes bucket.
-// The hash is reduced by multiplication (Lemire, "A fast alternative to the
-// modulo reduction", 2016).
+// Route returns the bucket for a new reservation. It depends only on the budget, routing epoch, order and benefit, so
+// a retry gets the same bucket. The hash is reduced by multiplication (Lemire, "A fast alternative to the modulo
+// reduction", 2016).
 func (b *Budget) Route(k OrderKey) BucketID {
 	id := BucketID{Budget: b.ID}
 	if b.Epoch.Buckets <= 1 {
@@ -156,10 +149,9 @@ func (b *Budget) Route(k OrderKey) BucketID {
 	return id
 }
 
-// Buckets is how many buckets an order may be routed to in the current epoch,
-// without the retired ones and the unallocated one: those from 0 on.
+// Buckets returns the number of active buckets, which have the indexes from 0. It excludes retired buckets and the
+// unallocated bucket.
 func (b *Budget) Buckets() int { return int(b.Epoch.Buckets) }
 
-// Made is how many buckets there are, with the retired ones and without the
-// unallocated one.
+// Made returns the number of active and retired buckets. It excludes the unallocated bucket.
 func (b *Budget) Made() int { return int(b.Epoch.Buckets) + int(b.Epoch.Retired) }

@@ -2,29 +2,29 @@ package ledger
 
 import "fmt"
 
-// Caller is who sent a command.
+// Caller identifies the sender of a command.
 type Caller struct {
-	// Person is the same for all tokens of his. It is empty for what a node sends by itself, and where the
-	// server asks for no tokens: nobody knows then.
+	// Person identifies the user across all of their tokens. It is empty for internal commands and if the server does
+	// not require authentication.
 	Person string
-	// Proposes: he may ask for things and do none of them, so all that he sends needs an approval.
+	// Proposes is set if the caller may only propose commands, so that each one requires approval.
 	Proposes bool
 }
 
-// Kinds of what can need approval and is no command of the ledger: no executor runs it. Their numbers are stored with
-// those of commands.
+// Administrative operations that can require approval but are not ledger commands, so no executor runs them. Their
+// numbers are stored and share a space with those of commands.
 const (
-	OpLimit         Op = iota + 64 // a limit is made, changed or removed
-	OpChannel                      // a payment channel gets other settings, or none
-	OpSettlePayment                // a person says what became of a payment
+	OpLimit         Op = iota + 64 // create, update or delete a limit
+	OpChannel                      // set or remove the settings of a payment channel
+	OpSettlePayment                // set the outcome of a payment manually
 )
 
-// Beside reports whether the kind is one of these.
+// Beside reports whether o is an administrative operation rather than a ledger command.
 func (o Op) Beside() bool { return o >= OpLimit && o <= OpSettlePayment }
 
-// Approvable reports whether a policy can ask for the approval of other people: for what gives money back or moves it by
-// hand, what changes a budget or the rules that it is spent by, and calling its broken ledger known. Orders never wait for
-// a person, and neither does what protects money, such as a freeze.
+// Approvable reports whether a policy can require approval for o. That covers refunds, manual movements of money,
+// changes to a budget or its spending rules, and acknowledging a corrupt ledger. Checkout commands and protective
+// commands such as a freeze never wait for approval.
 func (o Op) Approvable() bool {
 	switch o {
 	case OpReverse, OpReinstate, OpReclaim, OpRefund, OpFund, OpDefund, OpReshard, OpUpdate, OpClose, OpUnfreeze, OpNote:
@@ -34,35 +34,35 @@ func (o Op) Approvable() bool {
 	}
 }
 
-// Proposable reports whether somebody may ask for it who may do nothing by himself: what is approvable, and all else that
-// mends a case.
+// Proposable reports whether a propose-only caller may request o. That covers approvable operations and those that
+// repair a case.
 func (o Op) Proposable() bool {
 	return o.Approvable() || o == OpCommit || o == OpRelease || o == OpReclaimCharge
 }
 
-// Approvable reports whether the command can need approval, as its kind and its caller have it. What a node does by itself
-// cannot, such as a reshard for more load: it has keys that no caller can use. Transfers between regions have such keys
-// also where a person makes them.
+// Approvable reports whether the command can require approval, given its operation and caller. Internal commands,
+// such as an automatic reshard, cannot; they are recognized by their reserved keys. Manual transfers between regions
+// are approvable even though they use reserved keys.
 func (c *Command) Approvable() bool {
-	return (c.Op.Approvable() || c.By.Proposes) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.transfersByHand())
+	return (c.Op.Approvable() || c.By.Proposes) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.isManualTransfer())
 }
 
-// checkCaller refuses to somebody who may only propose what nobody could approve.
+// checkCaller rejects a command from a propose-only caller if the operation is not proposable.
 func (c *Command) checkCaller() *Rejection {
 	if !c.By.Proposes || c.Op.Proposable() {
 		return nil
 	}
 	return &Rejection{
 		Code: PermissionDenied, Field: "operation", Value: c.Op.String(),
-		Limit: "what mends a case, and what changes a budget", Message: fmt.Sprintf("cannot be proposed, and %.64q may do nothing else", c.By.Person),
+		Limit: "case repairs and budget changes", Message: fmt.Sprintf("cannot be proposed, and %.64q may do nothing else", c.By.Person),
 	}
 }
 
-// Value is a field of a command, and what it has there.
+// Value is the name and value of a command field.
 type Value struct{ Field, Value string }
 
-// Values are all that a command asks for beside its key, by the names that requests have: what its canonical
-// form has, but for what is empty.
+// Values returns the non-empty fields of the command's canonical form under their request names, except the operation
+// and the budget.
 func (c *Command) Values() []Value {
 	fields, _ := splitFields(c.Canonical())
 	var out []Value

@@ -9,19 +9,16 @@ import (
 	"strings"
 )
 
-// Versions of the canonical form. Version 2 appends the fields of canonicalAdded
-// to those of its operation. A request that has all of them at their defaults is
-// written in version 1: so a request has one form, whichever version first
-// knew its fields, and receipts of any age compare with it byte by byte.
+// Versions of the canonical form. Version 2 appends the fields in canonicalAdded. A request that leaves all of them
+// at their defaults is encoded as version 1, so each request has exactly one form and can be compared bytewise with
+// receipts of any age.
 const (
 	canonicalVersion   = 1
 	canonicalVersionV2 = 2
 )
 
-// canonicalFields names, per operation and in order, the fields that carry
-// meaning. Their values follow the version byte in the same order, each with
-// its length in front. Correlation ids and the optional budget of later
-// commands carry none.
+// canonicalFields lists the significant fields of each operation in encoding order. The length-prefixed values follow
+// the version byte. Correlation IDs and the optional budget hint are not significant.
 var canonicalFields = map[Op][]string{
 	OpReserve: {"budget", "amount_minor", "currency", "ttl_ms"},
 	OpCommit:  {"amount_minor", "partial"},
@@ -41,49 +38,47 @@ var canonicalFields = map[Op][]string{
 	OpThreshold:  {"operation", "budget"},
 	OpNote:       {"operation", "budget"},
 	OpCheckpoint: {"operation", "budget"},
-	OpUpdate:     slices.Concat([]string{"operation", "budget", "version"}, changeable()[:updateFields]),
+	OpUpdate:     slices.Concat([]string{"operation", "budget", "version"}, budgetFieldNames()[:updateFieldsV1]),
 	OpCharge:     {"wallet", "amount_minor", "currency"},
 	OpHold:       {"wallet", "amount_minor", "currency", "ttl_ms"},
 	OpSettle:     {"amount_minor", "partial"},
 }
 
-// addedField is a field that version 2 appended, and its value in a request
-// without it. One that came later is left out at the end of a request that has it
-// at its default, so that such requests stay as they were.
+// addedField is a field appended by version 2, with its default value. If omitTrailing is set, the field is omitted
+// when it is last and has its default, which keeps the encoding of older requests unchanged.
 type addedField struct {
-	name, def string
-	later     bool
+	name, def    string
+	omitTrailing bool
 }
 
 var canonicalAdded = map[Op][]addedField{
-	OpReserve: {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}, {name: "attributes", later: true}},
+	OpReserve: {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}, {name: "attributes", omitTrailing: true}},
 	OpCommit:  {{name: "quote.id"}, {name: "quote.rounding"}, {name: "quote.funders"}, {name: "quote.lines"}},
-	OpCharge:  {{name: "attributes", later: true}},
-	OpHold:    {{name: "attributes", later: true}},
+	OpCharge:  {{name: "attributes", omitTrailing: true}},
+	OpHold:    {{name: "attributes", omitTrailing: true}},
 	OpReclaim: {{name: "amount_minor", def: "0"}},
 	OpReverse: {{name: "lines"}},
 	OpCreate: {
 		{name: "kind", def: "PROMOTION"},
 		{name: "policy.overdraft_minor", def: "0"},
 		{name: "policy.debt_cap_minor", def: "0"},
-		{name: "limits", later: true},
-		{name: "policy.refund_grace_ms", def: "0", later: true},
-		{name: "display_name", later: true},
-		{name: "start_time", later: true},
-		{name: "end_time", later: true},
-		{name: "alert_spent_percent", def: "0", later: true},
-		{name: "alert_dry_within_ms", def: "0", later: true},
-		{name: "policy.risk", def: "DEFAULT", later: true},
-		{name: "policy.retention_ms", def: "0", later: true},
-		{name: "policy.region", later: true},
+		{name: "limits", omitTrailing: true},
+		{name: "policy.refund_grace_ms", def: "0", omitTrailing: true},
+		{name: "display_name", omitTrailing: true},
+		{name: "start_time", omitTrailing: true},
+		{name: "end_time", omitTrailing: true},
+		{name: "alert_spent_percent", def: "0", omitTrailing: true},
+		{name: "alert_dry_within_ms", def: "0", omitTrailing: true},
+		{name: "policy.risk", def: "DEFAULT", omitTrailing: true},
+		{name: "policy.retention_ms", def: "0", omitTrailing: true},
+		{name: "policy.region", omitTrailing: true},
 	},
-	OpUpdate: {{name: "policy.risk"}, {name: "policy.retention_ms", later: true}, {name: "policy.region", later: true}},
+	OpUpdate: {{name: "policy.risk"}, {name: "policy.retention_ms", omitTrailing: true}, {name: "policy.region", omitTrailing: true}},
 	OpFund:   {{name: "expires_in_ms", def: "0"}, {name: "priority", def: "0"}, {name: "kinds"}},
 }
 
-// added are the values of the appended fields, nil when all are at their
-// defaults.
-func (c *Command) added() []string {
+// addedValues returns the values of the version 2 fields, or nil if all have their defaults.
+func (c *Command) addedValues() []string {
 	var values []string
 	switch c.Op {
 	case OpReserve:
@@ -107,18 +102,18 @@ func (c *Command) added() []string {
 	case OpReverse:
 		values = []string{canonicalLines(c.Lines)}
 	case OpCreate:
-		texts := c.defines().Texts()
+		texts := c.asBudget().Texts()
 		values = []string{
-			c.Kind.String(), itoa(c.Policy.Overdraft), itoa(c.Policy.DebtCap), texts[firstFields], itoa(c.Policy.RefundGrace.Milliseconds()),
+			c.Kind.String(), itoa(c.Policy.Overdraft), itoa(c.Policy.DebtCap), texts[createFieldsV1], itoa(c.Policy.RefundGrace.Milliseconds()),
 		}
-		values = append(values, texts[firstFields+1:]...)
+		values = append(values, texts[createFieldsV1+1:]...)
 	case OpUpdate:
-		values = c.changed()[updateFields:]
+		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ",")}
 	}
 	fields := canonicalAdded[c.Op]
-	for n := len(values); n > 0 && fields[n-1].later && values[n-1] == fields[n-1].def; n-- {
+	for n := len(values); n > 0 && fields[n-1].omitTrailing && values[n-1] == fields[n-1].def; n-- {
 		values = values[:n-1]
 	}
 	for i, v := range values {
@@ -129,7 +124,7 @@ func (c *Command) added() []string {
 	return nil
 }
 
-// canonicalAttributes writes attributes as one value.
+// canonicalAttributes encodes attributes as a single string.
 func canonicalAttributes(attributes []Attribute) string {
 	var b strings.Builder
 	for i, a := range attributes {
@@ -141,12 +136,12 @@ func canonicalAttributes(attributes []Attribute) string {
 	return b.String()
 }
 
-// Canonical is the versioned canonical form of the command: what a receipt
-// stores and what a repeated command is compared with.
+// Canonical returns the versioned canonical encoding of the command. Receipts store it, and retries are compared with
+// it.
 func (c *Command) Canonical() []byte {
 	b := make([]byte, 0, 64)
 	b = append(b, canonicalVersion)
-	added := c.added()
+	added := c.addedValues()
 	if added != nil {
 		b[0] = canonicalVersionV2
 	}
@@ -170,14 +165,14 @@ func (c *Command) Canonical() []byte {
 	case OpCreate:
 		b = appendField(b, c.Currency)
 		b = appendInt(b, int64(c.Buckets))
-		for _, text := range c.defines().Texts()[:firstFields] {
+		for _, text := range c.asBudget().Texts()[:createFieldsV1] {
 			b = appendField(b, text)
 		}
 	case OpUpdate:
 		b = appendField(b, c.Op.String())
 		b = appendField(b, c.Budget.String())
 		b = appendInt(b, int64(c.Version))
-		for _, text := range c.changed()[:updateFields] {
+		for _, text := range c.updateValues()[:updateFieldsV1] {
 			b = appendField(b, text)
 		}
 	case OpFund, OpDefund:
@@ -205,14 +200,15 @@ func (c *Command) Canonical() []byte {
 	return b
 }
 
-// changed are the values of what an UPDATE changes, in quotes, to tell what is to be empty from what stays.
-func (c *Command) changed() []string {
-	texts := c.defines().Texts()
+// updateValues returns the field values of an UPDATE. Changed fields are quoted, to distinguish an empty value from
+// an unchanged field.
+func (c *Command) updateValues() []string {
+	texts := c.asBudget().Texts()
 	for i := range texts {
 		if c.Changes&(1<<i) == 0 {
 			texts[i] = ""
 		} else {
-			texts[i] = strconv.QuoteToASCII(texts[i]) // Quote depends on the version of Unicode
+			texts[i] = strconv.QuoteToASCII(texts[i]) // strconv.Quote depends on the Unicode version
 		}
 	}
 	return texts
@@ -226,11 +222,11 @@ func appendField(b []byte, s string) []byte {
 func appendInt(b []byte, v int64) []byte {
 	var tmp [20]byte
 	s := strconv.AppendInt(tmp[:0], v, 10)
-	b = append(b, byte(len(s))) // at most 20 digits: one byte is the uvarint
+	b = append(b, byte(len(s))) // at most 20 digits, so the uvarint length is one byte
 	return append(b, s...)
 }
 
-// fieldNames are the names of an operation's fields, those of all versions.
+// fieldNames returns the names of an operation's fields in all versions.
 func fieldNames(op Op) []string {
 	names := slices.Clone(canonicalFields[op])
 	for _, f := range canonicalAdded[op] {
@@ -239,15 +235,14 @@ func fieldNames(op Op) []string {
 	return names
 }
 
-// differing names the fields in which two canonical forms of one operation
-// differ, in the order of the operation's list. It is never empty for forms
-// that are not equal.
-func differing(op Op, stored, sent []byte) []string {
+// diffFields returns the names of the fields in which two canonical forms of op differ, in encoding order. The result
+// is empty only if the forms are equal.
+func diffFields(op Op, stored, sent []byte) []string {
 	if string(stored) == string(sent) {
 		return nil
 	}
-	a, okA := fieldsOf(op, stored)
-	b, okB := fieldsOf(op, sent)
+	a, okA := decodeFields(op, stored)
+	b, okB := decodeFields(op, sent)
 	var diff []string
 	for i, name := range fieldNames(op) {
 		if okA && okB && i < len(a) && i < len(b) && a[i] != b[i] {
@@ -260,9 +255,9 @@ func differing(op Op, stored, sent []byte) []string {
 	return diff
 }
 
-// firstValues are the values that a stored request has in some fields, in
-// words for an error; empty where one of them is not for people to read.
-func firstValues(op Op, stored []byte, fields []string) string {
+// describeValues formats the given fields of a stored request for an error message. It returns "" unless all of them
+// are version 1 fields, since later ones may not be printable.
+func describeValues(op Op, stored []byte, fields []string) string {
 	all, ok := splitFields(stored)
 	values := make([]string, len(fields))
 	for i, f := range fields {
@@ -275,9 +270,8 @@ func firstValues(op Op, stored []byte, fields []string) string {
 	return " (" + strings.Join(values, ", ") + ")"
 }
 
-// fieldsOf reads the values of a request of any version; those its version
-// did not have are at their defaults.
-func fieldsOf(op Op, b []byte) ([]string, bool) {
+// decodeFields decodes a request of any version, filling in defaults for missing fields.
+func decodeFields(op Op, b []byte) ([]string, bool) {
 	fields, ok := splitFields(b)
 	added := canonicalAdded[op]
 	if n := len(fields) - len(canonicalFields[op]); ok && n >= 0 && n < len(added) {
@@ -288,7 +282,7 @@ func fieldsOf(op Op, b []byte) ([]string, bool) {
 	return fields, ok
 }
 
-// splitFields reads the values of a canonical form.
+// splitFields decodes the values of a canonical form.
 func splitFields(b []byte) ([]string, bool) {
 	if len(b) == 0 {
 		return nil, false
@@ -306,6 +300,5 @@ func splitFields(b []byte) ([]string, bool) {
 	return out, true
 }
 
-// RequestHash is SHA-256 over the canonical request, derived when asked for:
-// the canonical form itself is what is stored and compared.
+// RequestHash computes the SHA-256 hash of the canonical request. The hash is not stored.
 func (r *Receipt) RequestHash() [32]byte { return sha256.Sum256(r.Request) }

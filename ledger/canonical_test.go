@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// The canonical form is stored in every receipt: its bytes, and with them the
-// request hash, are fixed for ever. A later version gets bytes of its own.
+// Receipts store the canonical form, so its bytes and the request hash must never change.
 func TestCanonicalIsFixed(t *testing.T) {
 	budget := BudgetID{Tenant: "t1", Funder: "brand", Key: "spring"}
 	policy := Policy{
@@ -72,11 +71,11 @@ func TestDiffering(t *testing.T) {
 		{OpFund, []byte("\x01\xff"), a.Canonical(), []string{"request"}},
 		{OpRelease, []byte("\x02"), []byte("\x01"), []string{"request"}},
 	} {
-		if got := differing(tc.op, tc.stored, tc.sent); !slices.Equal(got, tc.want) {
+		if got := diffFields(tc.op, tc.stored, tc.sent); !slices.Equal(got, tc.want) {
 			t.Errorf("%q and %q differ in %v, want %v", tc.stored, tc.sent, got, tc.want)
 		}
 	}
-	// No two values run into each other.
+	// Adjacent values are delimited unambiguously.
 	c, d := Command{Op: OpFund, Budget: BudgetID{Key: "a1"}, Amount: 2, Currency: "BRL"}, Command{Op: OpFund, Budget: BudgetID{Key: "a"}, Amount: 12, Currency: "BRL"}
 	if string(c.Canonical()) == string(d.Canonical()) {
 		t.Error("two requests have one canonical form")
@@ -96,8 +95,7 @@ func TestAmountOfBudgetReceipt(t *testing.T) {
 	}
 }
 
-// Route is stored in every reservation and recomputed by every retry: it is
-// fixed for ever.
+// Every retry recomputes the route, so it must never change.
 func TestRouteIsFixed(t *testing.T) {
 	b := &Budget{ID: BudgetID{Tenant: "t1", Funder: "brand", Key: "spring"}, Epoch: Epoch{Number: 1, Buckets: 16}}
 	var got []uint16
@@ -121,8 +119,7 @@ func TestRouteIsFixed(t *testing.T) {
 	}
 }
 
-// Orders spread evenly: no bucket is far from its share, also for ids that
-// count up, and a routing epoch shuffles anew.
+// Orders spread evenly over buckets, even with sequential IDs, and a new epoch reshuffles them.
 func TestRouteDistribution(t *testing.T) {
 	const orders = 100_000
 	for _, buckets := range []uint16{2, 3, 16, 256} {
@@ -150,7 +147,7 @@ func TestRouteDistribution(t *testing.T) {
 	}
 }
 
-// The request of an UPDATE stays as it is when Go learns of new characters.
+// The canonical form of an UPDATE does not depend on Go's Unicode version.
 func TestCanonicalUpdateIsASCII(t *testing.T) {
 	c := Command{Op: OpUpdate, Budget: BudgetID{Tenant: "t1", Key: "b"}, ID: "u", Changes: ChangeDisplayName, Policy: Policy{DisplayName: "Frühling"}}
 	if got := valueIn(OpUpdate, c.Canonical(), "display_name"); got != `"Fr\u00fchling"` {
@@ -158,8 +155,7 @@ func TestCanonicalUpdateIsASCII(t *testing.T) {
 	}
 }
 
-// A request has no value for a field that its operation does not know, and the default of one that
-// came after the request was written.
+// valueIn returns "" for an unknown field, and the default for a field newer than the request.
 func TestValueIn(t *testing.T) {
 	c := Command{Op: OpFund, Budget: BudgetID{Tenant: "t1", Key: "b"}, ID: "f", Amount: 70, Currency: "BRL"}
 	for field, want := range map[string]string{"amount_minor": "70", "expires_in_ms": "0", "kinds": "", "quote.lines": ""} {

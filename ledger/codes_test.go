@@ -79,7 +79,7 @@ func TestEveryCodeHasARow(t *testing.T) {
 	}
 }
 
-// Only refusals of Reserve by the budget's state, time, money or limits are recorded.
+// Only Reserve rejections due to the budget's state, schedule, funds or limits are recorded.
 func TestRecordedCodes(t *testing.T) {
 	want := map[Code]bool{BudgetFrozenCode: true, BudgetClosedCode: true, BudgetNotStarted: true, BudgetEnded: true, InsufficientBudget: true, LimitReachedCode: true}
 	for _, row := range Codes() {
@@ -95,7 +95,7 @@ func TestRecordedCodes(t *testing.T) {
 func TestRejectionIsAnError(t *testing.T) {
 	cause := errors.New("cause")
 	r := &Rejection{Code: InsufficientBudget, Field: "amount_minor", Value: "7", Limit: "5", Message: "exceeds what budget b has available", Cause: cause, RetryAfter: time.Second}
-	if got, want := r.Error(), "INSUFFICIENT_BUDGET: amount_minor 7 exceeds what budget b has available (allowed: 5); go on without it, ask for less, or fund it first; a reserve, charge or hold then needs the next attempt"; got != want {
+	if got, want := r.Error(), "INSUFFICIENT_BUDGET: amount_minor 7 exceeds what budget b has available (allowed: 5); continue without it, request less, or fund it first; a reserve, charge or hold then needs the next attempt"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
 	if !errors.Is(r, &Rejection{Code: InsufficientBudget}) || errors.Is(r, &Rejection{Code: Voided}) || !errors.Is(r, cause) {
@@ -106,15 +106,15 @@ func TestRejectionIsAnError(t *testing.T) {
 	}
 }
 
-// A refusal says each thing once, and names what there is to look at.
+// A rejection message does not repeat itself, and names the relevant resource.
 func TestRefusalsSayEachThingOnce(t *testing.T) {
 	for want, r := range map[string]*Rejection{
-		"LATE_COMMIT: the hold of attempt 1 expired at 2026-03-01T12:10:00.000Z; reclaim it if the order was paid": bring(t, StateExpired).refused(
+		"LATE_COMMIT: the hold of attempt 1 expired at 2026-03-01T12:10:00.000Z; reclaim it if the order was paid": worldIn(t, StateExpired).refused(
 			LateCommitRejected, Command{Op: OpCommit, ID: "c"}),
-		"VOIDED: a resolve settled that RESERVE of attempt 1 never happens; use the next attempt or a new id": bring(t, StateVoid).refused(
+		"VOIDED: a resolve settled that RESERVE of attempt 1 never happens; use the next attempt or a new id": worldIn(t, StateVoid).refused(
 			Voided, Command{Op: OpReserve, Amount: 100}),
-		"LATE_COMMIT_CASE: expired; a case was opened, a person decides (coffer case list)":                                               {Code: LateCommitCase, Message: "expired"},
-		"DEBT_CAP: too much; fund the wallet, then send the same command again; a case was opened for a person to see (coffer case list)": {Code: DebtCapReached, Message: "too much"},
+		"LATE_COMMIT_CASE: expired; a case was opened for manual review (coffer case list)":                                      {Code: LateCommitCase, Message: "expired"},
+		"DEBT_CAP: too much; fund the wallet, then send the same command again; a case was opened for review (coffer case list)": {Code: DebtCapReached, Message: "too much"},
 	} {
 		if got := r.Error(); got != want {
 			t.Errorf("the refusal says %q, want %q", got, want)

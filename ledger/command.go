@@ -5,14 +5,13 @@ import "time"
 // Op is the kind of a command.
 type Op uint8
 
-// The commands. Those up to OpResolve work on one benefit of one order, those
-// up to OpCheckpoint on a budget. Their numbers are stored.
+// Commands up to OpResolve act on one benefit of an order, and the rest on a budget. Their numbers are stored.
 const (
 	OpReserve Op = iota + 1
 	OpCommit
 	OpExtend
 	OpRelease
-	OpExpire // internal: only the expiry scanner sends it
+	OpExpire // internal: sent by the expiry scanner
 	OpReclaim
 	OpReverse
 	OpReinstate
@@ -24,23 +23,22 @@ const (
 	OpUnfreeze
 	OpClose
 	OpReshard
-	OpMove // internal: only the rebalancer sends it
+	OpMove // internal: sent by the rebalancer
 	OpUpdate
-	OpThreshold  // internal: only the scanner of spending sends it
-	OpNote       // Noted.Command and Acknowledge make it
-	OpCheckpoint // internal: only the scanner of the archive sends it
+	OpThreshold  // internal: sent by the spending scanner
+	OpNote       // built by Noted.Command and Acknowledge
+	OpCheckpoint // internal: sent by the archive scanner
 )
 
-// The commands on a job, which pays out of a wallet. A job also takes
-// OpRelease, OpExtend, OpExpire and OpResolve. Their numbers leave room for
-// more of the others.
+// Commands on a charge, which is paid from a wallet. Charges also accept OpRelease, OpExtend, OpExpire and OpResolve.
+// The numbering leaves room for more commands above.
 const (
 	OpCharge Op = iota + 32
 	OpRefund
 	OpReclaimCharge
 	OpHold
 	OpSettle
-	OpBreakage // internal, on a wallet: only the expiry scanner sends it
+	OpBreakage // internal: sent to a wallet by the expiry scanner
 )
 
 var opNames = [...]string{
@@ -62,18 +60,17 @@ func (o Op) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the op is one of the above.
+// Valid reports whether o is a known ledger command.
 func (o Op) Valid() bool { return int(o) < len(opNames) && opNames[o] != "" && !o.Beside() }
 
-// OnBudget reports whether the command works on a budget and not on an order.
+// OnBudget reports whether the command acts on a budget rather than an order.
 func (o Op) OnBudget() bool { return (o >= OpCreate && o <= OpCheckpoint) || o == OpBreakage }
 
-// Opens reports whether the command begins an attempt: it names the budget
-// that pays, and with it the bucket.
+// Opens reports whether the command starts an attempt, and so determines its budget and bucket.
 func (o Op) Opens() bool { return o == OpReserve || o == OpCharge || o == OpHold }
 
-// forJobs says whether the command works on a job; both: on either.
-func (o Op) forJobs() (job, both bool) {
+// appliesToJobs reports whether o applies to charges, and whether it applies to both charges and orders.
+func (o Op) appliesToJobs() (job, both bool) {
 	switch o {
 	case OpExtend, OpRelease, OpExpire, OpResolve:
 		return true, true
@@ -82,89 +79,83 @@ func (o Op) forJobs() (job, both bool) {
 	}
 }
 
-// Command is one request to change the ledger. Which fields count depends on
-// Op; Validate refuses what is missing or out of bounds.
+// Command is a request to change the ledger. The relevant fields depend on Op; Validate rejects missing and
+// out-of-range values.
 type Command struct {
 	Op Op
-	// Key is the subject of commands on an order.
+	// Key identifies the reservation of a command on an order.
 	Key OrderKey
 	// Attempt is part of the key; 0 means 1.
 	Attempt uint32
-	// ID tells commands of one kind on one attempt apart: payment id of
-	// Commit (optional), refund id of Reverse and Reinstate (required),
-	// operation id of Extend, Release and Reclaim (optional). On a budget it
-	// is the idempotency key (required, but for Create).
+	// ID distinguishes commands of the same kind on one attempt. It is the payment ID of Commit (optional), the
+	// refund ID of Reverse and Reinstate (required), or the operation ID of Extend, Release and Reclaim (optional).
+	// For budget commands it is the idempotency key (required except for Create).
 	ID string
-	// Budget is required for commands that open an attempt and for those on a
-	// budget. Elsewhere it is optional: it saves a read, and is refused if it is not the
-	// reservation's budget.
+	// Budget is required for budget commands and commands that open an attempt. Otherwise it is an optional hint that
+	// saves a read, and must match the reservation's budget.
 	Budget BudgetID
-	// Amount in minor units. Commit: 0 means all that is held; Reclaim: 0 means
-	// all that was released or has expired. Refund and ReclaimCharge have none:
-	// it is what was charged.
+	// Amount is in minor units. Zero means the whole hold for Commit, and the whole released or expired amount for
+	// Reclaim. Refund and ReclaimCharge always use the charged amount.
 	Amount   int64
 	Currency string
-	// TTL of Reserve, Hold and Extend, counted from when the server decides. Of Fund it is how
-	// long a grant lasts, 0 for ever.
+	// TTL is the hold duration for Reserve, Hold and Extend, measured from the decision. For Fund it is the lifetime
+	// of the grant; 0 means no expiry.
 	TTL time.Duration
-	// Priority of a grant, and the kinds of jobs that it may pay for, sorted; see [Grant].
+	// Priority and Kinds (sorted) are the terms of a grant; see [Grant].
 	Priority uint16
 	Kinds    []string
-	// Partial keeps the rest of a Commit or Settle reserved.
+	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
-	// Attributes of a command that opens an attempt say what limits count by, sorted by name.
+	// Attributes, sorted by name, select the subjects of limits when an attempt is opened.
 	Attributes []Attribute
-	// Quote is what the benefit was priced with; nil for none. That of a Commit replaces that of the Reserve.
+	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.
 	Quote *Quote
-	// Lines make Reverse refund units of the quote's lines; Amount is 0 then.
+	// Lines lists the quote lines and quantities that Reverse refunds. If it is set, Amount must be 0.
 	Lines []RefundLine
 	// Target is the kind of command whose outcome Resolve settles.
 	Target Op
-	// Kind, Buckets, Policy and Limits define the budget of Create; Buckets is also
-	// how many Reshard leaves.
+	// Kind, Buckets, Policy and Limits define the budget for Create. Buckets is also the new bucket count for
+	// Reshard.
 	Kind    BudgetKind
 	Buckets int
 	Policy  Policy
-	// Limits names those that count what the budget pays, sorted.
+	// Limits holds the sorted names of the limits that apply to the budget.
 	Limits []string
-	// Changes are what Update changes of Policy and Limits; the rest does not count. Version is
-	// the budget's that the change is based on, 0 for any.
+	// Changes selects the fields of Policy and Limits that Update applies. Version is the budget version that Update
+	// expects, or 0 for any.
 	Changes Changes
 	Version uint64
 	// From and To are the buckets of Move.
 	From, To uint16
-	// Correlation is a tracing id; it carries no meaning for the ledger.
+	// Correlation is a tracing ID. It does not affect the decision.
 	Correlation string
-	// CallerKey is the idempotency key as the caller sent it, if AcceptCallerKey had to escape
-	// it. It is no part of the request.
+	// CallerKey is the original idempotency key if AcceptCallerKey escaped it. It is not part of the canonical
+	// request.
 	CallerKey string
-	// By is who sends the command. It is no part of the request.
+	// By is the sender. It is not part of the canonical request.
 	By Caller
-	// Term, if not 0, is the term of the leader whose scanner sends the
-	// command: it is refused with FENCED unless that term is the current one.
-	// It is no part of the request.
+	// Term is the leader term of the scanner that sent the command, or 0. A command from a stale term is rejected
+	// with FENCED. Term is not part of the canonical request.
 	Term uint64
 }
 
-// Result is the answer to an accepted command.
+// Result is the response to an accepted command.
 type Result struct {
 	Key     OrderKey
 	Attempt uint32
 	Budget  BudgetID
 	Outcome Outcome
-	// Replayed: the command had taken effect before; this is its first
-	// answer and nothing was written.
+	// Replayed is set if the command had already taken effect. The result is then the original response, and nothing
+	// was written.
 	Replayed bool
-	// Void answers Resolve: the command did not happen and never will.
+	// Void is set by Resolve if the target command did not take effect and never will.
 	Void bool
-	// Skipped answers Reserve under the SKIP_BENEFIT policy: the store could
-	// not take it, nothing was reserved, go on without the benefit.
+	// Skipped is set by Reserve under the SKIP_BENEFIT policy if the store was unavailable. Nothing was reserved, and
+	// the caller should continue without the benefit.
 	Skipped bool
-	// Refusal answers Resolve: the command was refused, with this answer, and
-	// stays refused.
+	// Refusal is set by Resolve if the target command was permanently rejected.
 	Refusal *Rejection
-	// Definition and Totals answer commands on a budget. Grants are a wallet's, where the
-	// command has looked at them.
+	// Definition and Totals are set by budget commands. Grants is set if the command read a wallet's grants.
 	Definition *Budget
 	Totals     Balances
 	Grants     []Grant
@@ -192,8 +183,7 @@ func (c Command) Normalize() Command {
 	return c
 }
 
-// Reply is the answer to one command of many: a result, or the error that
-// refused it (a *Rejection).
+// Reply is the response to one command of a batch: a result, or an error of type *Rejection.
 type Reply struct {
 	Result Result
 	Err    error

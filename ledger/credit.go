@@ -2,11 +2,11 @@ package ledger
 
 import "fmt"
 
-// BudgetKind says what a budget's money is for.
+// BudgetKind distinguishes promotion budgets from wallets.
 type BudgetKind uint8
 
-// Kinds of budgets. A wallet is a budget with exactly one bucket whose money
-// pays for jobs: its balance, what is available, is the sum of its entries.
+// Budget kinds. A wallet is a single-bucket budget that pays for charges. Its available balance is the sum of its
+// entries.
 const (
 	KindPromotion BudgetKind = iota // benefits of orders
 	KindWallet                      // a customer's credits
@@ -14,28 +14,27 @@ const (
 
 func (k BudgetKind) String() string { return [...]string{"PROMOTION", "WALLET"}[min(int(k), 1)] }
 
-// named is what the budget's owner calls it.
-func (b *Budget) named() string {
+// label returns "budget ID" or "wallet ID", for messages.
+func (b *Budget) label() string {
 	if b.Kind == KindWallet {
 		return "wallet " + b.ID.String()
 	}
 	return "budget " + b.ID.String()
 }
 
-// JobBenefit is the benefit key of every job. A job is an order with this one
-// benefit, so that receipts, attempts, expiry and audit are those of orders;
-// no benefit of an order may use it.
+// JobBenefit is the reserved benefit key of every charge. A charge is stored as an order with this single benefit, so
+// it shares receipts, attempts, expiry and auditing with orders.
 const JobBenefit = "$job"
 
-// JobKey names a job.
+// JobKey returns the key of the charge with the given job ID.
 func JobKey(tenant, job string) OrderKey {
 	return OrderKey{Tenant: tenant, Order: job, Benefit: JobBenefit}
 }
 
-// IsJob reports whether the key names a job.
+// IsJob reports whether the key identifies a wallet charge.
 func (k OrderKey) IsJob() bool { return k.Benefit == JobBenefit }
 
-// field names the request's field that has the order.
+// field returns the name of the request field that holds k.Order.
 func (k OrderKey) field() string {
 	if k.IsJob() {
 		return "job_id"
@@ -43,17 +42,15 @@ func (k OrderKey) field() string {
 	return "order_id"
 }
 
-// Debt is how far below zero the cost of delivered work may take available:
-// the debt cap, or the overdraft where that is larger.
+// Debt returns how far below zero delivered work may take the available balance: the larger of the debt cap and the
+// overdraft.
 func (p *Policy) Debt() int64 { return max(p.Overdraft, p.DebtCap) }
 
-// Floor is the lowest that a bucket's available may ever be: 0 but for
-// wallets.
+// Floor returns the lowest allowed available balance, which is 0 except for wallets.
 func (p *Policy) Floor() int64 { return -p.Debt() }
 
-// Delivered reports whether it is settled that the job's work was done: its
-// success was signalled, or its actual cost was. From then on nothing refunds
-// it. That follows from the receipts, so no other field can contradict them.
+// Delivered reports whether the charged work is known to be done, because a reclaim or settlement was accepted. A
+// delivered charge cannot be refunded. The flag is derived from the receipts, so it cannot contradict them.
 func (a *Attempt) Delivered() bool {
 	for i := range a.Receipts {
 		if r := &a.Receipts[i]; (r.Op == OpReclaimCharge || r.Op == OpSettle) && !r.Void {
@@ -63,10 +60,9 @@ func (a *Attempt) Delivered() bool {
 	return false
 }
 
-// checkSubject keeps jobs and benefits apart: each kind of command works on
-// one of them.
+// checkSubject rejects a charge command on an order, and an order command on a charge.
 func (c *Command) checkSubject() *Rejection {
-	job, both := c.Op.forJobs()
+	job, both := c.Op.appliesToJobs()
 	if both || job == c.Key.IsJob() {
 		return nil
 	}
@@ -76,7 +72,7 @@ func (c *Command) checkSubject() *Rejection {
 	return invalid("benefit_key", clip(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, on which %s does not work", c.Op))
 }
 
-// checkKind keeps wallets for jobs and promotion budgets for orders.
+// checkKind requires a wallet for charges and a promotion budget for orders.
 func checkKind(b *Budget, c *Command) *Rejection {
 	want := KindPromotion
 	if c.Key.IsJob() {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// newWallet is a world whose budget is a wallet and whose order is a job.
+// newWallet returns a world with a wallet and a charge.
 func newWallet(t testing.TB, available, overdraft, debtCap int64) *world {
 	w := newWorld(t)
 	w.budget.Kind = KindWallet
@@ -49,9 +49,8 @@ func interleavings(n int, visit func(order []bool)) {
 	place(n, n)
 }
 
-// One worker signals five times that the job failed, another one five times
-// that it succeeded. In every order the net is the cost: three rows where the
-// failure came first, one where the success did.
+// Five failure and five success signals, in any order, net to the cost. There are three entries if a failure came
+// first, and one otherwise.
 func TestEveryOrderOfFailureAndSuccess(t *testing.T) {
 	seen, threeRows := 0, 0
 	interleavings(5, func(order []bool) {
@@ -102,7 +101,7 @@ func TestChargeRefundReclaim(t *testing.T) {
 	if d = w.ok(Command{Op: OpReclaimCharge}); d.Entry.Type != EntryReclaim || d.Entry.Delta != (Balances{Available: -30, Reversed: -30}) || d.Entry.RefersTo != 4 {
 		t.Errorf("the reclaim is %+v", d.Entry)
 	}
-	// A retry that reports another cost is another request, and changes nothing.
+	// A retry with a different cost is a conflict and changes nothing.
 	wantFields(t, w.refused(IdempotencyConflict, w.openJob(OpCharge, 31)), "amount_minor")
 	for _, n := range []uint32{2, 7} {
 		c := w.openJob(OpCharge, 30)
@@ -115,8 +114,7 @@ func TestChargeRefundReclaim(t *testing.T) {
 	}
 }
 
-// A refunded job is not charged a second time: its success takes the refund
-// back, whatever attempt of the work it was.
+// A refunded charge is not charged again; a later success reclaims the refund.
 func TestRefundedJobIsNotChargedAgain(t *testing.T) {
 	w := newWallet(t, 50, 0, 0)
 	w.ok(w.openJob(OpCharge, 30), Command{Op: OpRefund})
@@ -152,12 +150,12 @@ func TestRefusedChargeIsRecorded(t *testing.T) {
 
 func TestOverdraftAndDebt(t *testing.T) {
 	w := newWallet(t, 20, 5, 12)
-	w.ok(w.openJob(OpCharge, 25)) // the overdraft, to the last unit
+	w.ok(w.openJob(OpCharge, 25)) // uses the whole overdraft
 	if w.bucket.Available != -5 {
 		t.Fatalf("available is %d", w.bucket.Available)
 	}
 	w.ok(Command{Op: OpRefund})
-	// Meanwhile another job takes all that the first one gave back, and more.
+	// Meanwhile another charge spends the refund and more.
 	w.bucket.Available, w.bucket.Committed = -2, w.bucket.Committed+22
 	r := w.refused(DebtCapReached, Command{Op: OpReclaimCharge})
 	if r.Requested != 25 || r.Available != 10 || r.Limit != "10" {
@@ -223,8 +221,7 @@ func TestHoldAndSettle(t *testing.T) {
 	})
 }
 
-// Work that was done under a hold that lapsed or was given up is paid, into
-// debt if need be.
+// Work delivered after its hold expired or was released is charged, even into debt.
 func TestDeliveredAfterTheHold(t *testing.T) {
 	for name, tc := range map[string]struct {
 		end, pay Command
@@ -248,14 +245,14 @@ func TestDeliveredAfterTheHold(t *testing.T) {
 	}
 }
 
-// Jobs and benefits, wallets and promotion budgets stay apart.
+// Charge commands and wallets cannot be mixed with order commands and promotion budgets.
 func TestJobsStayApart(t *testing.T) {
 	budget := BudgetID{Tenant: "t1", Key: "b"}
 	for op := Op(1); op < 64; op++ {
 		if !op.Valid() || op.OnBudget() {
 			continue
 		}
-		job, both := op.forJobs()
+		job, both := op.appliesToJobs()
 		for _, key := range []OrderKey{{Tenant: "t1", Order: "o", Benefit: "coupon"}, JobKey("t1", "j")} {
 			c := Command{Op: op, Key: key, Budget: budget, Amount: 5, Currency: "BRL", TTL: time.Minute, Attempt: 1}
 			switch op {
@@ -280,7 +277,7 @@ func TestJobsStayApart(t *testing.T) {
 	w.refused(BudgetKindMismatch, Command{Op: OpReserve, Amount: 1})
 }
 
-// A release before the charge keeps it out, as it does for a benefit.
+// A release that arrives before the charge blocks it, as for a benefit.
 func TestCancelledJob(t *testing.T) {
 	w := newWallet(t, 50, 0, 0)
 	w.ok(Command{Op: OpRelease})
@@ -300,12 +297,12 @@ func TestResolveOfAJob(t *testing.T) {
 	c := w.openJob(OpCharge, 5)
 	c.Attempt = 2
 	w.ok(c)
-	// Settling a hold as never happening leaves the charge alone.
+	// Voiding a hold does not affect the charge.
 	w.ok(Command{Op: OpResolve, Target: OpHold, Attempt: 2})
 	if a := w.row.Attempt(2); a.State != StateCommitted {
 		t.Errorf("the job is %s", a.State)
 	}
-	// A success that was settled as never signalled is none.
+	// A voided success does not count as delivery.
 	w.ok(Command{Op: OpResolve, Target: OpReclaimCharge, Attempt: 2}, Command{Op: OpRefund, Attempt: 2})
 	if w.bucket.Available != 50 {
 		t.Errorf("available is %d", w.bucket.Available)

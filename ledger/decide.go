@@ -8,102 +8,89 @@ import (
 	"time"
 )
 
-// View is all a decision may look at. Decide changes nothing in it.
+// View is the state that a decision reads. Decide does not modify it.
 type View struct {
 	// Now is the server's clock, in whole milliseconds.
 	Now time.Time
-	// Budget is the budget of the reservation (for Reserve: the named one),
-	// nil where there is none.
+	// Budget is the reservation's budget, or the budget that a Reserve names. It is nil if absent.
 	Budget *Budget
-	// Bucket is the reservation's bucket, nil where none is known yet.
+	// Bucket is the reservation's bucket, or nil if not yet known.
 	Bucket *Bucket
-	// Row is the reservation row; an empty one where none is stored.
+	// Row is the reservation row, or an empty row if none is stored.
 	Row *Reservation
-	// Pulled: what other buckets could give is in Bucket already, and
-	// TotalAvailable is what the whole budget has. For money that has to come
-	// back from Sink it is what Sink's budget has.
+	// Pulled is set once funds from other buckets have been added to Bucket. TotalAvailable is then the available
+	// balance of the whole budget, or of Sink's budget if the money comes from Sink.
 	Pulled         bool
 	TotalAvailable int64
-	// Sink is the bucket that takes (or gave) the money of a reversal into a
-	// closed budget; set after a decision asked for it.
+	// Sink is the bucket that receives, or received, a closed budget's refund. It is set after NeedSink.
 	Sink *Bucket
-	// Allocation is that of the attempt, and Split that of the refund to
-	// reinstate; set after a decision asked for them.
+	// Allocation is the attempt's allocation, and Split is the breakdown of the refund to reinstate. They are set
+	// after NeedAllocation.
 	Allocation *Allocation
 	Split      *Split
-	// Limits are those of the budget that an opening command takes something of, or those
-	// that the attempt has taken of, in the order of its uses. Set after a decision asked for
-	// them; nil until then.
+	// Limits holds the budget's applicable limits for an opening command, and otherwise one element per Attempt.Uses.
+	// It is nil until a decision returns NeedLimits.
 	Limits []LimitView
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
 
-	// kind is the job's, and barred is what of the wallet's grants may not pay for it.
-	kind   string
-	barred int64
-	// prepaid are the lapsed credits that pay for a late success, and restored the entries that bring them
-	// back. Bucket already reflects both.
+	// kind is the charge's kind attribute, and ineligible is the grant balance that cannot pay for it.
+	kind       string
+	ineligible int64
+	// prepaid lists the lapsed credits that pay for a late success, and restored lists the entries that restore them.
+	// Bucket already reflects both.
 	prepaid  []Grant
 	restored []Entry
 }
 
-// Need says what a decision must see before it can be made.
+// Need identifies additional state that a decision requires.
 type Need uint8
 
-// Needs. The store supplies what is asked for and decides again.
+// Needs. The store adds the requested state to the view and calls Decide again.
 const (
 	NeedNothing Need = iota
-	// NeedPull: the bucket is short by Decision.Short and the policy says
-	// that the whole budget counts.
+	// NeedPull requests Decision.Short minor units from the budget's other buckets.
 	NeedPull
-	// NeedSink: the money of a reversal goes to another bucket, or Short of it
-	// has to come back from there.
+	// NeedSink requests the bucket that receives a reversal, or that must return Decision.Short of one.
 	NeedSink
-	// NeedAllocation: the attempt has a quote, and a refund of it needs the
-	// allocation.
+	// NeedAllocation requests the allocation of a quoted attempt, for a refund.
 	NeedAllocation
-	// NeedLimits: the command takes something of limits. Counts says how much, where it does
-	// not open the attempt.
+	// NeedLimits requests the limits that the command counts against. Decision.Counts has the amounts, unless the
+	// command opens the attempt.
 	NeedLimits
 )
 
-// Decision is what a command does, as values to be written.
+// Decision is the effect of a command, as values for the store to write.
 type Decision struct {
-	// Need other than NeedNothing: nothing is decided yet.
+	// Need is NeedNothing if the decision is complete.
 	Need  Need
 	Short int64
-	// SinkBucket names the sink where it is already known (reinstatement).
+	// SinkBucket is the sink if it is already known, as in a reinstatement.
 	SinkBucket *BucketID
-	// Counts is by how much the command changes what each of the attempt's uses takes of its
-	// limit; nil: by nothing.
+	// Counts is the change in limit usage per element of Attempt.Uses, or nil if nothing changes.
 	Counts []int64
 
 	Result Result
-	// Rejection is the refusal, nil when accepted. A recorded one comes with
-	// an Attempt to write.
+	// Rejection is nil if the command is accepted. A recorded rejection comes with an Attempt to write.
 	Rejection *Rejection
-	// Attempt replaces the attempt of its number in the row, or joins it.
-	// Nil: the row stays as it is.
+	// Attempt, if not nil, is added to the row or replaces the attempt with the same number.
 	Attempt *Attempt
-	// Entry goes to the bucket's ledger; its After are the bucket's new
-	// balances. Nil: the bucket stays as it is.
+	// Entry, if not nil, is appended to the bucket's ledger. Entry.After holds the new balances.
 	Entry *Entry
-	// SinkEntry goes to View.Sink in the same way.
+	// SinkEntry, if not nil, is appended to the ledger of View.Sink.
 	SinkEntry *Entry
-	// Allocation replaces that of the attempt, Split is stored with the
-	// refund.
+	// Allocation replaces the attempt's allocation. Split is stored with the refund.
 	Allocation *Allocation
 	Split      *Split
-	// Grants replace those of the wallet; nil: they stay.
+	// Grants, if not nil, replaces the wallet's grants.
 	Grants []Grant
-	// Lapsed replaces that of the wallet whenever Grants does.
+	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
 	Lapsed []Grant
-	// Restored go to the bucket's ledger before Entry. They reverse the breakage of credits that pay for it.
+	// Restored is appended to the ledger before Entry. It reverses the breakage of the credits that pay for Entry.
 	Restored []Entry
 }
 
-// Decide says what a normalized, valid command on an order does in the given
-// view. It is a pure function: no clock, no I/O, no randomness.
+// Decide returns the effect of a normalized, valid order command in the given view. It is a pure function.
 func Decide(v *View, c *Command) Decision {
 	if v.Row.Archive != 0 {
 		return reject(v.Row.Archived())
@@ -122,7 +109,7 @@ func Decide(v *View, c *Command) Decision {
 	default:
 		return reject(invalid("operation", c.Op.String(), "a command on an order", "does not work on an order"))
 	}
-	a, done := existing(v, c)
+	a, done := findAttempt(v, c)
 	if done != nil {
 		return *done
 	}
@@ -146,9 +133,9 @@ func Decide(v *View, c *Command) Decision {
 	}
 }
 
-// existing is the top of the ladder of every command that follows a Reserve:
-// idempotency first, then whether there is anything to work on.
-func existing(v *View, c *Command) (*Attempt, *Decision) {
+// findAttempt runs the checks common to commands that follow a Reserve. It returns the attempt, or a decision if the
+// command is a duplicate or has no reservation to act on.
+func findAttempt(v *View, c *Command) (*Attempt, *Decision) {
 	a := v.Row.Attempt(c.Attempt)
 	if rc := a.receipt(c.Op, c.ID); rc != nil {
 		d := replay(c, rc)
@@ -184,9 +171,9 @@ func checkBudgetHint(c *Command, a *Attempt) *Rejection {
 
 func reject(r *Rejection) Decision { return Decision{Rejection: r} }
 
-// illegal refuses a command in a state that it is not legal from. Where the money
-// is spent, it says by what and since when, and how to get it back.
-func illegal(c *Command, a *Attempt, want string) Decision {
+// illegalState rejects a command that is not allowed in the attempt's state. If the money was spent, the rejection
+// says when and by which command, and how to refund it.
+func illegalState(c *Command, a *Attempt, want string) Decision {
 	r := &Rejection{
 		Code: IllegalState, State: a.State.String(), Attempt: a.Number,
 		Message: fmt.Sprintf("%s is legal from %s; attempt %d is %s", c.Op, want, a.Number, a.State),
@@ -203,12 +190,12 @@ func illegal(c *Command, a *Attempt, want string) Decision {
 	if rc := a.lastSpending(); rc != nil && a.State.spent() {
 		res := resultOf(c, rc.Outcome, true)
 		r.Spent = &res
-		r.Message += fmt.Sprintf(": %s took %d minor units at %s", rc.Op, rc.Outcome.Amount, timeText(rc.Outcome.At))
+		r.Message += fmt.Sprintf(": %s took %d minor units at %s", rc.Op, rc.Outcome.Amount, formatTime(rc.Outcome.At))
 	}
 	return reject(r)
 }
 
-// replay answers a command whose receipt is there.
+// replay returns the response to a command that already has a receipt.
 func replay(c *Command, rc *Receipt) Decision {
 	if rc.Void {
 		return reject(&Rejection{
@@ -216,11 +203,11 @@ func replay(c *Command, rc *Receipt) Decision {
 			Message: fmt.Sprintf("a resolve settled that %s of attempt %d never happens", rc.Op, c.Attempt),
 		})
 	}
-	if fields := differing(c.Op, rc.Request, c.Canonical()); fields != nil {
+	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil {
 		return reject(&Rejection{
 			Code: IdempotencyConflict, Fields: fields, Attempt: c.Attempt, State: rc.Outcome.State.String(),
 			Message: fmt.Sprintf("%s with this key was first sent with other values of %s%s; %s",
-				c.Op, strings.Join(fields, ", "), firstValues(c.Op, rc.Request, fields), rc.ending()),
+				c.Op, strings.Join(fields, ", "), describeValues(c.Op, rc.Request, fields), rc.describeOutcome()),
 		})
 	}
 	if rc.Rejection != "" {
@@ -229,37 +216,37 @@ func replay(c *Command, rc *Receipt) Decision {
 	return Decision{Result: resultOf(c, rc.Outcome, true)}
 }
 
-// ending says in words what became of the command with the receipt.
-func (r *Receipt) ending() string {
+// describeOutcome describes the outcome of the receipt's command, for error messages.
+func (r *Receipt) describeOutcome() string {
 	if r.Rejection == "" {
 		return "that one took effect"
 	}
 	return fmt.Sprintf("that one was refused (%s), and stays refused", r.Rejection)
 }
 
-// Refusal gives a recorded rejection again, with the figures that it had.
+// Refusal rebuilds a recorded rejection with its original amounts.
 func (r *Receipt) Refusal(attempt uint32) *Rejection {
-	again := &Rejection{
+	rej := &Rejection{
 		Code: r.Rejection, State: r.Outcome.State.String(), Attempt: attempt, Replayed: true,
 		Requested: r.Requested, Available: r.Available,
 		Message: fmt.Sprintf("attempt %d was refused for this reason and stays refused", attempt),
 	}
 	if r.Rejection == InsufficientBudget {
-		again.Field, again.Value, again.Limit = "amount_minor", itoa(r.Requested), itoa(max(0, r.Available))
-		again.Message = fmt.Sprintf("exceeded what %s had available, and attempt %d stays refused", r.Outcome.Bucket.Budget, attempt)
+		rej.Field, rej.Value, rej.Limit = "amount_minor", itoa(r.Requested), itoa(max(0, r.Available))
+		rej.Message = fmt.Sprintf("exceeded what %s had available, and attempt %d stays refused", r.Outcome.Bucket.Budget, attempt)
 	}
 	if len(r.Limits) > 0 {
 		first := limitRejection(r.Limits)
-		again.Limits, again.Message = first.Limits, fmt.Sprintf("%s; attempt %d stays refused", first.Message, attempt)
+		rej.Limits, rej.Message = first.Limits, fmt.Sprintf("%s; attempt %d stays refused", first.Message, attempt)
 	}
-	return again
+	return rej
 }
 
 func resultOf(c *Command, o Outcome, replayed bool) Result {
 	return Result{Key: c.Key, Attempt: c.Attempt, Budget: o.Bucket.Budget, Outcome: o, Replayed: replayed}
 }
 
-// Later is the time a bucket's next block carries: never before its last.
+// Later returns the later of now and last, which keeps a bucket's block timestamps monotonic.
 func Later(now, last time.Time) time.Time {
 	if last.After(now) {
 		return last
@@ -269,7 +256,7 @@ func Later(now, last time.Time) time.Time {
 
 // change is an accepted command before it is turned into a Decision.
 type change struct {
-	attempt Attempt // as it will be, without the new receipt
+	attempt Attempt // new state, without the new receipt
 	entry   EntryType
 	delta   Balances
 	amount  int64
@@ -279,19 +266,19 @@ type change struct {
 	sink    *BucketID // recorded in the receipt
 }
 
-// accept is the only way a decision changes a balance: it checks the sums,
-// makes the entry and the receipt.
+// accept validates the new balances and builds the entry and the receipt. Every balance change of an order command
+// goes through it.
 func accept(v *View, c *Command, ch change) Decision {
 	a := ch.attempt
-	if r := room(v.Row, c, &a); r != nil {
+	if r := checkReceiptLimit(v.Row, c, &a); r != nil {
 		return reject(r)
 	}
-	counts, more := count(v, &a)
-	if more && v.Limits == nil {
+	counts, increased := limitDeltas(v, &a)
+	if increased && v.Limits == nil {
 		return Decision{Need: NeedLimits, Counts: counts}
 	}
-	if more && !c.Op.Opens() && c.Op != OpReclaimCharge { // whose work was done, whoever's limit is full
-		if r := refusedBy(v.Limits, counts, a.Attributes, v.Now); r != nil {
+	if increased && !c.Op.Opens() && c.Op != OpReclaimCharge { // delivered work is charged even if a limit is exhausted
+		if r := checkUsage(v.Limits, counts, a.Attributes, v.Now); r != nil {
 			r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
 			r.Instead = "take less, or send the same command again once the limit has room"
 			return reject(r)
@@ -326,32 +313,30 @@ func accept(v *View, c *Command, ch change) Decision {
 	}
 }
 
-// count is by how much an attempt takes more of its limits than before the command, nil for
-// nothing at all; more says that it does of one of them.
-func count(v *View, a *Attempt) (counts []int64, more bool) {
-	var was Leg
+// limitDeltas returns the change in the attempt's usage of each limit, or nil if there is none. increased reports
+// whether any usage grows.
+func limitDeltas(v *View, a *Attempt) (counts []int64, increased bool) {
+	var prev Leg
 	if old := v.Row.Attempt(a.Number); old != nil {
-		was = old.Leg
+		prev = old.Leg
 	}
 	for i := range a.Uses {
-		if n := a.Uses[i].Count(&a.Leg) - a.Uses[i].Count(&was); n != 0 {
+		if n := a.Uses[i].Count(&a.Leg) - a.Uses[i].Count(&prev); n != 0 {
 			if counts == nil {
 				counts = make([]int64, len(a.Uses))
 			}
-			counts[i], more = n, more || n > 0
+			counts[i], increased = n, increased || n > 0
 		}
 	}
-	return counts, more
+	return counts, increased
 }
 
-// correlation is the tracing id of what a command does to an attempt. Where the command has
-// none, and where nobody called for it, it is that of the reserve.
+// correlation returns the command's tracing ID, falling back to that of the reserve.
 func correlation(c *Command, a *Attempt) string { return cmp.Or(c.Correlation, a.Correlation) }
 
-// apply adds a delta to a bucket and refuses sums that break an invariant. The
-// ladders above it make that impossible but for overflow; if they have a hole,
-// the command fails loudly and nothing is written. floor is the lowest legal
-// available.
+// apply returns the bucket's balances plus d, or a rejection if they would break an invariant. floor is the lowest
+// allowed available balance. Earlier checks rule out everything but overflow; this check ensures that a bug in them
+// cannot write bad balances.
 func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 	after, ok := b.Balances.Add(d)
 	if !ok || max(after.Funded, after.Available, after.Reserved, after.Committed, after.Reversed) > MaxSum {
@@ -366,9 +351,9 @@ func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 	return after, nil
 }
 
-// room keeps receipts bounded, and always leaves some for the way back. a is
-// the attempt as the command would leave it.
-func room(row *Reservation, c *Command, a *Attempt) *Rejection {
+// checkReceiptLimit bounds the number of receipts, keeping headroom for the commands that settle or undo an attempt.
+// a is the attempt as the command would leave it.
+func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	limit, rowLimit := MaxReceipts, 2*MaxReceipts
 	switch {
 	case c.Op == OpExtend || ((c.Op == OpCommit || c.Op == OpSettle) && c.Partial) || (c.Op == OpReclaim && c.Amount != 0):
@@ -381,25 +366,25 @@ func room(row *Reservation, c *Command, a *Attempt) *Rejection {
 	}
 	return &Rejection{
 		Code: OperationLimit, Field: "operation", Value: c.Op.String(),
-		Limit: fmt.Sprintf("%d operations an attempt, %d a benefit", limit, rowLimit), State: a.State.String(), Attempt: a.Number,
+		Limit: fmt.Sprintf("%d operations per attempt, %d per benefit", limit, rowLimit), State: a.State.String(), Attempt: a.Number,
 		Message: fmt.Sprintf("comes after %d operations on attempt %d", len(a.Receipts), a.Number),
 	}
 }
 
-// short decides what happens when the bucket lacks money: ask for a pull from
-// the budget's other buckets if its policy and shape allow one, else refuse.
-func short(v *View, want int64) Decision {
+// insufficientFunds requests a pull from the budget's other buckets if the policy allows one and none was made yet.
+// Otherwise it rejects the command.
+func insufficientFunds(v *View, want int64) Decision {
 	missing := want - v.spendable()
 	if v.Budget.Policy.Exhaustion == Exact && !v.Pulled {
 		return Decision{Need: NeedPull, Short: missing}
 	}
 	available := v.available()
 	if v.Pulled {
-		available = v.TotalAvailable - v.barred
+		available = v.TotalAvailable - v.ineligible
 	}
 	available += v.leeway()
 	return reject(&Rejection{
 		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(want), Limit: itoa(max(0, available)),
-		Requested: want, Available: available, Message: "exceeds what " + v.Budget.named() + " has available",
+		Requested: want, Available: available, Message: "exceeds what " + v.Budget.label() + " has available",
 	})
 }

@@ -6,31 +6,30 @@ import (
 	"time"
 )
 
-// BudgetView is what a command on a budget is decided on.
+// BudgetView is the state that DecideBudget reads.
 type BudgetView struct {
 	Now time.Time
-	// Budget is nil where none exists. Sink is the budget that the command's
-	// policy names as reversal sink, nil where none exists.
+	// Budget is the target budget, and Sink is the reversal sink that the command's policy names. Each is nil if
+	// absent.
 	Budget, Sink *Budget
-	// Limits are those that Create lists, in its order; nil for one that does not exist.
+	// Limits has one element per name in Command.Limits, nil if that limit does not exist.
 	Limits []*Limit
-	// Buckets are all buckets of the budget, the unallocated one last if it
-	// exists. Empty for Create; for Move those of its two that exist.
+	// Buckets holds the budget's buckets, with the unallocated bucket last if it exists. It is empty for Create. For
+	// Move it holds only the source and destination, if they exist.
 	Buckets []*Bucket
-	// Receipt is what the command's idempotency key has done, nil if nothing.
+	// Receipt is the receipt stored under the command's idempotency key, or nil.
 	Receipt *BudgetReceipt
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
 }
 
-// BudgetReceipt is what makes a command on a budget idempotent.
+// BudgetReceipt records a budget command and its response, to make the command idempotent.
 type BudgetReceipt struct {
 	Op      Op
 	Budget  BudgetID
 	Request []byte
-	// State, Totals, Epoch, Policy, Limits and Version are the answer, as it was given first.
-	// Totals of a move are the sums of its two buckets. Earlier versions kept no Policy, and
-	// the Epoch of a RESHARD alone.
+	// State, Totals, Epoch, Policy, Limits and Version are the original response. For a move, Totals covers its two
+	// buckets. Receipts of earlier versions have no Policy, and an Epoch only for RESHARD.
 	State   BudgetState
 	Totals  Balances
 	At      time.Time
@@ -38,10 +37,10 @@ type BudgetReceipt struct {
 	Policy  Policy
 	Limits  []string
 	Version uint64
-	// Grants are a wallet's, as the command left them; nil where it has none.
+	// Grants holds the wallet's grants after the command, or nil if it has none.
 	Grants []Grant
-	// Previous is the key of the command that had changed the budget before this one; empty
-	// where this one did not change it, or was the first.
+	// Previous is the key of the previous command that changed the budget. It is empty if this command was the first
+	// change or changed nothing.
 	Previous string
 }
 
@@ -51,25 +50,23 @@ type BucketEntry struct {
 	Entry  Entry
 }
 
-// BudgetDecision is what a command on a budget does.
+// BudgetDecision is the effect of a budget command.
 type BudgetDecision struct {
 	Result    Result
 	Rejection *Rejection
-	// Budget replaces the stored definition; nil: it stays.
+	// Budget, if not nil, replaces the stored definition.
 	Budget *Budget
-	// Entries go to their buckets' ledgers. Create's buckets are new.
+	// Entries are appended to their buckets' ledgers. For Create, the buckets are new.
 	Entries []BucketEntry
-	// Receipt is stored under the command's key; nil for Create, whose
-	// receipt is the budget itself.
+	// Receipt is stored under the command's key. It is nil for Create, where the budget serves as the receipt.
 	Receipt *BudgetReceipt
-	// Grants replace those of the wallet; nil: they stay.
+	// Grants, if not nil, replaces the wallet's grants.
 	Grants []Grant
-	// Lapsed replaces that of the wallet whenever Grants does.
+	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
 	Lapsed []Grant
 }
 
-// DecideBudget says what a normalized, valid command on a budget does. It is
-// a pure function.
+// DecideBudget returns the effect of a normalized, valid budget command. It is a pure function.
 func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	if c.Op == OpCreate {
 		return create(v, c)
@@ -86,7 +83,7 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 		if c.Currency != b.Currency {
 			return BudgetDecision{Rejection: &Rejection{
 				Code: CurrencyMismatch, Field: "currency", Value: c.Currency, Limit: b.Currency,
-				Message: "is not the currency of " + b.named(),
+				Message: "is not the currency of " + b.label(),
 			}}
 		}
 		if r := b.checkTransfer(c); r != nil {
@@ -110,13 +107,13 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 		return update(v, c)
 	case OpThreshold:
 		if b.State == BudgetClosed {
-			return budgetIllegal(b, c, "OPEN or FROZEN")
+			return illegalBudgetState(b, c, "OPEN or FROZEN")
 		}
-		return noted(v, c, EntryThreshold, b)
+		return appendMarker(v, c, EntryThreshold, b)
 	case OpNote:
-		return noted(v, c, EntryNote, b)
+		return appendMarker(v, c, EntryNote, b)
 	case OpCheckpoint:
-		return noted(v, c, EntryCheckpoint, b)
+		return appendMarker(v, c, EntryCheckpoint, b)
 	case OpBreakage:
 		return breakage(v, c)
 	default:
@@ -125,11 +122,11 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 }
 
 func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
-	if fields := differing(c.Op, rc.Request, c.Canonical()); fields != nil {
+	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: IdempotencyConflict, Field: "idempotency_key", Value: clip(c.ID), Fields: fields,
 			Message: fmt.Sprintf("was first used for %s of budget %s with other values of %s%s", rc.Op, rc.Budget,
-				strings.Join(fields, ", "), firstValues(rc.Op, rc.Request, fields)),
+				strings.Join(fields, ", "), describeValues(rc.Op, rc.Request, fields)),
 		}}
 	}
 	if v.Budget == nil {
@@ -140,7 +137,7 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	if rc.Epoch.Number != 0 {
 		def.Epoch = rc.Epoch
 	}
-	if rc.Policy.MaxLifetime != 0 { // as every budget's, but not of a receipt that kept none
+	if rc.Policy.MaxLifetime != 0 { // zero only in old receipts, which have no policy
 		def.Policy, def.Limits, def.Version = rc.Policy, rc.Limits, rc.Version
 	}
 	return BudgetDecision{Result: Result{Budget: rc.Budget, Definition: &def, Totals: rc.Totals, Grants: rc.Grants, Replayed: true}}
@@ -149,11 +146,11 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 func create(v *BudgetView, c *Command) BudgetDecision {
 	def := c.Canonical()
 	if b := v.Budget; b != nil {
-		if fields := differing(OpCreate, b.Definition, def); fields != nil {
+		if fields := diffFields(OpCreate, b.Definition, def); fields != nil {
 			return BudgetDecision{Rejection: &Rejection{
 				Code: IdempotencyConflict, Field: "budget", Value: b.ID.String(), Fields: fields,
 				State: b.State.String(), Message: fmt.Sprintf("exists with other values of %s%s",
-					strings.Join(fields, ", "), firstValues(OpCreate, b.Definition, fields)),
+					strings.Join(fields, ", "), describeValues(OpCreate, b.Definition, fields)),
 			}}
 		}
 		first := *b
@@ -170,10 +167,10 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 	}
 	r := checkSink(b, v.Sink)
 	if r == nil {
-		r = b.checkShare("")
+		r = b.checkRegionChange("")
 	}
 	if r == nil {
-		r = checkListed(c.Limits, v.Limits, c.Currency)
+		r = checkLimitList(c.Limits, v.Limits, c.Currency)
 	}
 	if r != nil {
 		return BudgetDecision{Rejection: r}
@@ -182,8 +179,8 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 	return BudgetDecision{Result: Result{Budget: b.ID, Definition: b}, Budget: b, Entries: []BucketEntry{entry}}
 }
 
-// checkListed refuses limits that cannot count what a budget pays.
-func checkListed(names []string, limits []*Limit, currency string) *Rejection {
+// checkLimitList rejects limits that do not exist or that count another currency.
+func checkLimitList(names []string, limits []*Limit, currency string) *Rejection {
 	for i, l := range limits {
 		if l == nil {
 			return &Rejection{Code: LimitNotFound, Field: "limits", Value: clip(names[i]), Message: "does not exist"}
@@ -197,13 +194,13 @@ func checkListed(names []string, limits []*Limit, currency string) *Rejection {
 	return nil
 }
 
-// fund spreads money evenly; what does not divide goes to the first buckets. What another region has sent is taken
-// in every state: it is nowhere else.
+// fund spreads the amount evenly over the buckets, giving the remainder to the first ones. A transfer from another
+// region is accepted even by a closed budget, because the money has already left the sender.
 func fund(v *BudgetView, c *Command) BudgetDecision {
 	if _, sent := TransferOf(c.ID); v.Budget.State == BudgetClosed && !sent {
-		return budgetIllegal(v.Budget, c, "OPEN or FROZEN")
+		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
 	}
-	if c.onTerms() {
+	if c.hasGrantTerms() {
 		return grant(v, c)
 	}
 	n := int64(v.Budget.Buckets())
@@ -214,7 +211,7 @@ func fund(v *BudgetView, c *Command) BudgetDecision {
 			shares[i]++
 		}
 	}
-	return move(v, c, EntryFund, shares, 1)
+	return applyShares(v, c, EntryFund, shares, 1)
 }
 
 func defund(v *BudgetView, c *Command) BudgetDecision {
@@ -227,17 +224,17 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 	if c.Amount > total {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: InsufficientBudget, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(max(0, total)),
-			Requested: c.Amount, Available: total, Message: "exceeds what " + v.Budget.named() + " has available",
+			Requested: c.Amount, Available: total, Message: "exceeds what " + v.Budget.label() + " has available",
 		}}
 	}
 	if v.Buckets[0].Grants != nil {
 		return withdraw(v, c)
 	}
-	return move(v, c, EntryDefund, Apportion(c.Amount, have), -1)
+	return applyShares(v, c, EntryDefund, Apportion(c.Amount, have), -1)
 }
 
-// move writes one entry for each bucket with a share.
-func move(v *BudgetView, c *Command, t EntryType, shares []int64, sign int64) BudgetDecision {
+// applyShares writes an entry for each bucket that has a nonzero share.
+func applyShares(v *BudgetView, c *Command, t EntryType, shares []int64, sign int64) BudgetDecision {
 	var d BudgetDecision
 	var totals Balances
 	for i, b := range v.Buckets {
@@ -247,7 +244,7 @@ func move(v *BudgetView, c *Command, t EntryType, shares []int64, sign int64) Bu
 			delta := Balances{Funded: s, Available: s}
 			if after, r = apply(b, delta, v.Budget.Policy.Floor()); r != nil {
 				if r.Code == AmountOverflow {
-					r.Value = itoa(c.Amount) // and not the bucket's share of it
+					r.Value = itoa(c.Amount) // report the requested amount, not the bucket's share
 				}
 				return BudgetDecision{Rejection: r}
 			}
@@ -259,7 +256,7 @@ func move(v *BudgetView, c *Command, t EntryType, shares []int64, sign int64) Bu
 		if totals, ok = totals.Add(after); !ok {
 			return BudgetDecision{Rejection: &Rejection{
 				Code: AmountOverflow, Field: "amount_minor", Value: itoa(c.Amount),
-				Limit: "9223372036854775807 minor units in all", Message: "makes the total of " + v.Budget.named() + " overflow",
+				Limit: "9223372036854775807 minor units in all", Message: "makes the total of " + v.Budget.label() + " overflow",
 			}}
 		}
 	}
@@ -267,8 +264,8 @@ func move(v *BudgetView, c *Command, t EntryType, shares []int64, sign int64) Bu
 	return d
 }
 
-// finish makes the answer and the receipt. def is the budget as the command leaves it: that of
-// the view where it changes nothing but balances.
+// finish builds the result and the receipt. def is the budget after the command, and must be v.Budget itself if only
+// balances change.
 func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals Balances) {
 	previous := ""
 	if def != v.Budget {
@@ -284,8 +281,8 @@ func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals B
 	}
 }
 
-// switchState moves the budget to another state. Asking for the state it is
-// in already is refused: two people who freeze one budget should both know.
+// switchState changes the budget's state. A change to the current state is rejected, so that the second of two
+// operators who freeze a budget learns of the first.
 func switchState(v *BudgetView, c *Command, t EntryType, to BudgetState, from ...BudgetState) BudgetDecision {
 	b := *v.Budget
 	legal, names := false, ""
@@ -297,14 +294,14 @@ func switchState(v *BudgetView, c *Command, t EntryType, to BudgetState, from ..
 		names += s.String()
 	}
 	if !legal {
-		return budgetIllegal(v.Budget, c, names)
+		return illegalBudgetState(v.Budget, c, names)
 	}
 	b.State = to
-	return noted(v, c, t, &b)
+	return appendMarker(v, c, t, &b)
 }
 
-// noted writes an entry that moves nothing into the first bucket. def is as finish has it.
-func noted(v *BudgetView, c *Command, t EntryType, def *Budget) BudgetDecision {
+// appendMarker writes an entry with a zero delta to the first bucket. def is passed to finish.
+func appendMarker(v *BudgetView, c *Command, t EntryType, def *Budget) BudgetDecision {
 	first := v.Buckets[0]
 	d := BudgetDecision{Entries: []BucketEntry{{Bucket: first.ID, Entry: Entry{
 		Seq: first.Seq + 1, Type: t, After: first.Balances, Cause: c.ID, Correlation: c.Correlation,
@@ -313,9 +310,9 @@ func noted(v *BudgetView, c *Command, t EntryType, def *Budget) BudgetDecision {
 	return d
 }
 
-func budgetIllegal(b *Budget, c *Command, want string) BudgetDecision {
+func illegalBudgetState(b *Budget, c *Command, want string) BudgetDecision {
 	return BudgetDecision{Rejection: &Rejection{
 		Code: BudgetIllegalState, State: b.State.String(),
-		Message: fmt.Sprintf("%s is legal from %s; %s is %s", c.Op, want, b.named(), b.State),
+		Message: fmt.Sprintf("%s is legal from %s; %s is %s", c.Op, want, b.label(), b.State),
 	}}
 }

@@ -23,7 +23,7 @@ func TestBudgetStates(t *testing.T) {
 	}
 	for op, table := range legal {
 		for from := BudgetOpen; from <= BudgetClosed; from++ {
-			c := good(op)
+			c := validCommand(op)
 			d := DecideBudget(budgetWorld(from, 100, 100), &c)
 			to, ok := table[from]
 			if !ok {
@@ -44,12 +44,11 @@ func TestBudgetStates(t *testing.T) {
 	}
 }
 
-// New budgets are in a currency that is in use, also a young one, or in a unit of
-// their owner's. What was withdrawn stays with the budgets that have it: they take
-// commands, and are made again with the first answer.
+// A new budget requires an active currency, even a recent one, or a custom unit. A budget in a withdrawn currency
+// still accepts commands and replays its Create.
 func TestCurrenciesOfBudgets(t *testing.T) {
 	create := func(v *BudgetView, cur string) BudgetDecision {
-		c := good(OpCreate)
+		c := validCommand(OpCreate)
 		c.Currency = cur
 		if r := c.Validate(); r != nil {
 			t.Fatalf("%s: %v", cur, r)
@@ -68,13 +67,13 @@ func TestCurrenciesOfBudgets(t *testing.T) {
 		}
 	}
 	v := budgetWorld(BudgetOpen, 100)
-	c := good(OpCreate)
+	c := validCommand(OpCreate)
 	c.Currency = "DEM"
 	v.Budget.Currency, v.Budget.Definition = "DEM", c.Canonical()
 	if d := create(v, "DEM"); d.Rejection != nil || !d.Result.Replayed {
 		t.Errorf("made again: %+v", d)
 	}
-	f := good(OpFund)
+	f := validCommand(OpFund)
 	f.Currency = "DEM"
 	if d := DecideBudget(v, &f); f.Validate() != nil || d.Rejection != nil || d.Result.Totals.Funded != 110 {
 		t.Errorf("funded: %+v", d)
@@ -82,7 +81,7 @@ func TestCurrenciesOfBudgets(t *testing.T) {
 }
 
 func TestFundSpreadsAndDefundTakesInProportion(t *testing.T) {
-	c := good(OpFund)
+	c := validCommand(OpFund)
 	c.Amount = 8
 	d := DecideBudget(budgetWorld(BudgetOpen, 0, 0, 0), &c)
 	for i, want := range []int64{3, 3, 2} {
@@ -94,7 +93,7 @@ func TestFundSpreadsAndDefundTakesInProportion(t *testing.T) {
 	if d := DecideBudget(budgetWorld(BudgetOpen, 0, 0, 0), &c); len(d.Entries) != 2 {
 		t.Errorf("2 over 3 buckets make %d entries", len(d.Entries))
 	}
-	c = good(OpDefund)
+	c = validCommand(OpDefund)
 	c.Amount = 50
 	d = DecideBudget(budgetWorld(BudgetOpen, 90, 10, 0), &c)
 	if len(d.Entries) != 2 || d.Entries[0].Entry.Delta.Funded != -45 || d.Entries[1].Entry.Delta.Funded != -5 || d.Result.Totals.Funded != 50 {
@@ -103,7 +102,7 @@ func TestFundSpreadsAndDefundTakesInProportion(t *testing.T) {
 }
 
 func TestFundOverflows(t *testing.T) {
-	c := good(OpFund)
+	c := validCommand(OpFund)
 	c.Amount = MaxSum
 	for _, v := range []*BudgetView{budgetWorld(BudgetOpen, 1), budgetWorld(BudgetOpen, MaxSum, 5)} {
 		d := DecideBudget(v, &c)
@@ -117,14 +116,14 @@ func TestFundOverflows(t *testing.T) {
 }
 
 func TestCreate(t *testing.T) {
-	c := good(OpCreate)
+	c := validCommand(OpCreate)
 	d := DecideBudget(&BudgetView{Now: start}, &c)
 	if d.Rejection != nil || d.Budget == nil || d.Budget.State != BudgetOpen || d.Budget.Epoch != (Epoch{Number: 1, Buckets: 4}) || len(d.Entries) != 1 ||
 		d.Entries[0].Entry.Type != EntryCreate || d.Entries[0].Entry.Seq != 1 || d.Receipt != nil {
 		t.Fatalf("%+v", d)
 	}
 	made := d.Budget
-	made.State = BudgetClosed // the first answer stays the answer
+	made.State = BudgetClosed // a replay returns the original response
 	d = DecideBudget(&BudgetView{Now: start, Budget: made}, &c)
 	if d.Rejection != nil || !d.Result.Replayed || d.Result.Definition.State != BudgetOpen || d.Budget != nil || d.Entries != nil {
 		t.Errorf("again: %+v", d)
@@ -149,7 +148,7 @@ func TestCreate(t *testing.T) {
 }
 
 func TestBudgetReplayAndRefusals(t *testing.T) {
-	c := good(OpFund)
+	c := validCommand(OpFund)
 	v := budgetWorld(BudgetOpen, 0)
 	d := DecideBudget(v, &c)
 	v.Receipt, v.Budget.State = d.Receipt, BudgetClosed
@@ -164,14 +163,14 @@ func TestBudgetReplayAndRefusals(t *testing.T) {
 	if r.Field != "idempotency_key" || r.Value != `"id"` || r.Message != "was first used for FUND of budget spring with other values of amount_minor, currency (10, BRL)" {
 		t.Errorf("%+v", r)
 	}
-	other = good(OpDefund)
+	other = validCommand(OpDefund)
 	wantFields(t, DecideBudget(v, &other).Rejection, "operation")
 	v = budgetWorld(BudgetOpen, 5)
 	c.Currency = "USD"
 	if r := DecideBudget(v, &c).Rejection; r == nil || r.Code != CurrencyMismatch || r.Field != "currency" || r.Value != "USD" || r.Limit != "BRL" {
 		t.Errorf("%+v", r)
 	}
-	c = good(OpDefund)
+	c = validCommand(OpDefund)
 	if r := DecideBudget(v, &c).Rejection; r == nil || r.Code != InsufficientBudget || r.Available != 5 || r.Requested != 10 {
 		t.Errorf("%+v", r)
 	}
@@ -179,7 +178,7 @@ func TestBudgetReplayAndRefusals(t *testing.T) {
 	if r := DecideBudget(v, &c).Rejection; r == nil || r.Code != BudgetNotFound || r.Value != "spring" {
 		t.Errorf("%+v", r)
 	}
-	c = good(OpReserve)
+	c = validCommand(OpReserve)
 	if r := DecideBudget(budgetWorld(BudgetOpen, 1), &c).Rejection; r == nil || r.Code != InvalidArgument {
 		t.Errorf("%+v", r)
 	}

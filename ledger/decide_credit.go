@@ -5,14 +5,13 @@ import (
 	"slices"
 )
 
-// charge: none → COMMITTED. A charge that the wallet cannot pay is recorded,
-// as a refused Reserve is.
+// charge opens an attempt directly in state COMMITTED. Rejections are recorded as for Reserve.
 func charge(v *View, c *Command) Decision {
-	a, done := opening(v, c)
+	a, done := checkOpening(v, c)
 	if done != nil {
 		return *done
 	}
-	n := open(v, c, a)
+	n := newAttempt(v, c, a)
 	n.State = StateCommitted
 	n.Leg.Committed = c.Amount
 	n.CommitSeq = v.Bucket.Seq + 1
@@ -22,12 +21,11 @@ func charge(v *View, c *Command) Decision {
 	})
 }
 
-// onceCharged keeps a job at one charge: once an attempt was charged, its
-// refund and its reclaim are the only ways back and forth, so that the net of
-// the job is its cost or nothing.
-func onceCharged(row *Reservation, c *Command) *Rejection {
+// checkNotCharged rejects a second charge under the same job ID. After the first, only refund and reclaim are
+// allowed, so the net amount is always the cost or zero.
+func checkNotCharged(row *Reservation, c *Command) *Rejection {
 	if a := row.Attempt(c.Attempt); a != nil && a.State != StateNone {
-		return illegal(c, a, "none").Rejection
+		return illegalState(c, a, "none").Rejection
 	}
 	for i := range row.Attempts {
 		if a := &row.Attempts[i]; a.State.spent() {
@@ -40,9 +38,8 @@ func onceCharged(row *Reservation, c *Command) *Rejection {
 	return nil
 }
 
-// refund: COMMITTED → REVERSED, by the recorded cost. Work that was delivered
-// is not refunded: a failure signal that comes after the success changes
-// nothing.
+// refund moves a charge from COMMITTED to REVERSED and returns its recorded cost. It rejects a delivered charge, so a
+// failure reported after a success has no effect.
 func refund(v *View, c *Command, a *Attempt) Decision {
 	switch {
 	case a.State == StateCommitted && a.Delivered():
@@ -51,7 +48,7 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 			Message: fmt.Sprintf("the work of attempt %d was delivered, and stays charged", a.Number),
 		})
 	case a.State != StateCommitted:
-		return illegal(c, a, "COMMITTED")
+		return illegalState(c, a, "COMMITTED")
 	}
 	n := *a
 	amount := n.Leg.Committed
@@ -63,17 +60,16 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 	})
 }
 
-// reclaimCharge is the success of a job: the work was delivered. It takes back
-// a refund, or a hold that was given up, and may drive the wallet into debt for
-// it; where the charge stands it only notes the delivery, without an entry, so
-// that no refund can follow.
+// reclaimCharge marks a charge as delivered. If the charge was refunded, released or expired, it takes the amount
+// again, which may put the wallet in debt. If the charge is still committed, it writes only a receipt, which blocks
+// later refunds.
 func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	switch a.State {
 	case StateCommitted:
-		return note(v, c, a)
+		return acceptWithoutEntry(v, c, a)
 	case StateReversed, StateReleased, StateExpired:
 	default:
-		return illegal(c, a, "COMMITTED, REVERSED, RELEASED or EXPIRED")
+		return illegalState(c, a, "COMMITTED, REVERSED, RELEASED or EXPIRED")
 	}
 	if a.State != StateReversed {
 		n := *a
@@ -88,7 +84,7 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	if r != nil {
 		return reject(r)
 	}
-	if d := debt(v, a, amount); d != nil {
+	if d := checkDebtCap(v, a, amount); d != nil {
 		return *d
 	}
 	n := *a
@@ -100,10 +96,10 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	})
 }
 
-// note records an accepted command that moves nothing: no entry, no event.
-func note(v *View, c *Command, a *Attempt) Decision {
+// acceptWithoutEntry accepts a command that moves no money. It writes a receipt but no entry or event.
+func acceptWithoutEntry(v *View, c *Command, a *Attempt) Decision {
 	n := *a
-	if r := room(v.Row, c, &n); r != nil {
+	if r := checkReceiptLimit(v.Row, c, &n); r != nil {
 		return reject(r)
 	}
 	o := Outcome{
@@ -114,10 +110,9 @@ func note(v *View, c *Command, a *Attempt) Decision {
 	return Decision{Result: resultOf(c, o, false), Attempt: &n}
 }
 
-// debt refuses to take more for delivered work than the wallet may owe. The
-// first refusal opens a case, so that a person sees work that is not paid; the
-// same command goes through once the wallet was funded.
-func debt(v *View, a *Attempt, amount int64) *Decision {
+// checkDebtCap rejects an amount that would exceed the wallet's allowed debt. The first rejection opens a case so
+// that an operator sees the unpaid work. A retry succeeds once the wallet is funded.
+func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
 	left := v.available() + v.Budget.Policy.Debt()
 	if amount <= left {
 		return nil

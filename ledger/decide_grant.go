@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// onTerms reports whether a FUND makes a grant. Without terms it is the wallet's own money.
-func (c *Command) onTerms() bool { return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 }
+// hasGrantTerms reports whether a FUND creates a grant rather than adding unrestricted funds.
+func (c *Command) hasGrantTerms() bool { return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 }
 
-// checkTerms refuses terms that no grant can have.
+// checkTerms validates the terms of a grant.
 func (c *Command) checkTerms() *Rejection {
 	if (c.TTL != 0 && c.TTL < time.Millisecond) || c.TTL > MaxGrantLife {
-		return invalid("expires_in", c.TTL.String(), "1ms to "+MaxGrantLife.String()+", or none for ever", "is out of range")
+		return invalid("expires_in", c.TTL.String(), "1ms to "+MaxGrantLife.String()+", or unset for no expiry", "is out of range")
 	}
 	if c.Priority > MaxPriority {
 		return invalid("priority", fmt.Sprint(c.Priority), fmt.Sprintf("0 to %d", MaxPriority), "is out of range")
@@ -27,28 +27,28 @@ func (c *Command) checkTerms() *Rejection {
 			return r
 		}
 		if len(k) > MaxKindBytes || strings.Contains(k, ",") || (i > 0 && c.Kinds[i-1] >= k) {
-			return invalid("kinds", clip(k), fmt.Sprintf("kinds of up to %d bytes without commas, each once", MaxKindBytes), "is no kind of jobs, or comes twice")
+			return invalid("kinds", clip(k), fmt.Sprintf("kinds of up to %d bytes without commas, each once", MaxKindBytes), "is not a valid kind, or is repeated")
 		}
 	}
 	return nil
 }
 
-// account is a decision that gives a wallet money or takes it away, entry by entry.
-type account struct {
+// walletDecision builds a decision that credits or debits a wallet in one or more entries.
+type walletDecision struct {
 	BudgetDecision
 	wallet workingBuckets
 	floor  int64
 }
 
-func newAccount(v *BudgetView) *account {
-	return &account{
+func newWalletDecision(v *BudgetView) *walletDecision {
+	return &walletDecision{
 		BudgetDecision: BudgetDecision{Lapsed: slices.Clone(v.Buckets[0].Lapsed)},
 		wallet:         newWorkingBuckets(v.Buckets), floor: v.Budget.Policy.Floor(),
 	}
 }
 
-// add makes an entry. grant is the number of the grant whose money it is, 0 for the wallet's own.
-func (d *account) add(c *Command, t EntryType, amount int64, grant uint64, cause string) *Rejection {
+// add appends an entry. grant is the Seq of the affected grant, or 0 for unrestricted funds.
+func (d *walletDecision) add(c *Command, t EntryType, amount int64, grant uint64, cause string) *Rejection {
 	en := Entry{Type: t, Delta: Balances{Funded: amount, Available: amount}, RefersTo: grant, Cause: cause, Correlation: c.Correlation}
 	var r *Rejection
 	if en.After, r = apply(d.wallet[0], en.Delta, d.floor); r == nil {
@@ -57,32 +57,32 @@ func (d *account) add(c *Command, t EntryType, amount int64, grant uint64, cause
 	return r
 }
 
-// end finishes the decision; grants are the wallet's from now on.
-func (d *account) end(v *BudgetView, c *Command, grants []Grant) BudgetDecision {
+// end completes the decision and sets the wallet's new grants.
+func (d *walletDecision) end(v *BudgetView, c *Command, grants []Grant) BudgetDecision {
 	d.finish(v, c, v.Budget, d.wallet[0].Balances)
 	d.Grants, d.Result.Grants, d.Receipt.Grants = grants, grants, grants
 	return d.BudgetDecision
 }
 
-// grant funds a wallet on terms. What is not bound to kinds of jobs pays first what the wallet owes,
-// by an entry of its own, so that the grant is what its own entry gave.
+// grant adds a grant to a wallet. A grant that is not restricted to kinds first repays the wallet's debt. The
+// repayment is a separate entry, so the grant's amount equals that of its FUND entry.
 func grant(v *BudgetView, c *Command) BudgetDecision {
 	if v.Budget.Kind != KindWallet {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetKindMismatch, Field: "budget", Value: v.Budget.ID.String(), Limit: "a budget of kind WALLET",
-			Message: fmt.Sprintf("is of kind %s, whose money has no terms", v.Budget.Kind),
+			Message: fmt.Sprintf("is of kind %s, which does not support grants", v.Budget.Kind),
 		}}
 	}
 	b := v.Buckets[0]
-	grants, ok := withRoom(slices.Clone(b.Grants))
+	grants, ok := evictExhausted(slices.Clone(b.Grants))
 	if !ok {
 		return BudgetDecision{Rejection: &Rejection{
-			Code: GrantLimit, Field: "wallet", Value: v.Budget.ID.String(), Limit: fmt.Sprintf("%d grants at once", MaxGrants), Message: "has as many that are not used up",
+			Code: GrantLimit, Field: "wallet", Value: v.Budget.ID.String(), Limit: fmt.Sprintf("%d grants at once", MaxGrants), Message: "has the maximum number of unspent grants",
 		}}
 	}
-	d, owed := newAccount(v), int64(0)
+	d, owed := newWalletDecision(v), int64(0)
 	if len(c.Kinds) == 0 {
-		owed = min(c.Amount, max(0, -b.own()))
+		owed = min(c.Amount, max(0, -b.unrestricted()))
 	}
 	if owed > 0 {
 		if r := d.add(c, EntryFund, owed, 0, c.ID); r != nil {
@@ -98,15 +98,15 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 			return BudgetDecision{Rejection: r}
 		}
 		grants = append(grants, g)
-		slices.SortFunc(grants, before)
+		slices.SortFunc(grants, compareGrants)
 	}
 	return d.end(v, c, grants)
 }
 
-// withdraw takes money out of a wallet that has grants, what would be spent last first: its own,
-// then that of the last grant.
+// withdraw defunds a wallet that has grants, in reverse spending order: unrestricted funds first, then the grants
+// from last to first.
 func withdraw(v *BudgetView, c *Command) BudgetDecision {
-	b, d := v.Buckets[0], newAccount(v)
+	b, d := v.Buckets[0], newWalletDecision(v)
 	grants, rest := slices.Clone(b.Grants), c.Amount
 	take := func(part int64, grant uint64) *Rejection {
 		if part <= 0 {
@@ -115,7 +115,7 @@ func withdraw(v *BudgetView, c *Command) BudgetDecision {
 		rest -= part
 		return d.add(c, EntryDefund, -part, grant, c.ID)
 	}
-	r := take(min(rest, b.own()), 0)
+	r := take(min(rest, b.unrestricted()), 0)
 	for i := len(grants) - 1; i >= 0 && r == nil; i-- {
 		if g := &grants[i]; !g.Expired(v.Now) {
 			part := min(rest, g.Amount)
@@ -129,10 +129,10 @@ func withdraw(v *BudgetView, c *Command) BudgetDecision {
 	return d.end(v, c, grants)
 }
 
-// breakage ends the grants that have expired: each by one entry, which takes what was left, also
-// where that is nothing. It has no receipt: what is done once leaves nothing to do.
+// breakage removes expired grants, writing one entry per grant for its remaining amount, even if that is zero. It
+// needs no receipt because a repeat finds nothing to remove.
 func breakage(v *BudgetView, c *Command) BudgetDecision {
-	d, next := newAccount(v), time.Time{}
+	d, next := newWalletDecision(v), time.Time{}
 	var grants []Grant
 	for _, g := range v.Buckets[0].Grants {
 		if g.Expired(v.Now) {
@@ -157,17 +157,17 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 	case !next.IsZero():
 		return BudgetDecision{Rejection: &Rejection{
 			Code: NotDue, State: v.Budget.State.String(), RetryAfter: next.Sub(v.Now),
-			Message: "the next grant of " + v.Budget.named() + " expires at " + timeText(next),
+			Message: "the next grant of " + v.Budget.label() + " expires at " + formatTime(next),
 		}}
 	default:
 		return BudgetDecision{Result: Result{Budget: v.Budget.ID, Definition: v.Budget, Totals: totalOf(v.Buckets), Replayed: true}}
 	}
 }
 
-// Gave reports whether the command with this receipt gave the grant its terms. back is the latest
-// expiry with which money came back to the grant, zero where none did. Parts of the grant may last
-// until then, or until any earlier refund allowed.
-func (r *BudgetReceipt) Gave(g *Grant, back time.Time) bool {
+// Gave reports whether the receipt's command is a FUND whose terms match g. A refund can extend a grant's expiry, so
+// any expiry up to refundExpiry also matches. refundExpiry is the latest expiry set by a refund to the grant, or zero
+// if there was none.
+func (r *BudgetReceipt) Gave(g *Grant, refundExpiry time.Time) bool {
 	life, err := strconv.ParseInt(valueIn(r.Op, r.Request, "expires_in_ms"), 10, 64)
 	if r.Op != OpFund || err != nil {
 		return false
@@ -176,6 +176,6 @@ func (r *BudgetReceipt) Gave(g *Grant, back time.Time) bool {
 	if life > 0 {
 		until = r.At.Add(time.Duration(life) * time.Millisecond)
 	}
-	return (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(back))) &&
+	return (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
 		valueIn(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && valueIn(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")
 }

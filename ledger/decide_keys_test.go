@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// The same command again gives the first answer and writes nothing, for every
-// kind of command, also after the state went on.
+// A duplicate of any command returns the original response and writes nothing, even after later state changes.
 func TestReplayOfEveryCommand(t *testing.T) {
 	w := newWorld(t)
 	life := []Command{
@@ -31,19 +30,19 @@ func TestReplayOfEveryCommand(t *testing.T) {
 		}
 	}
 	for _, s := range []State{StateReleased, StateCancelled} {
-		w = bring(t, s)
+		w = worldIn(t, s)
 		if d := w.do(Command{Op: OpRelease, ID: "l0"}); !d.Result.Replayed || d.Result.Outcome.State != s {
 			t.Errorf("release again from %s: %+v, %v", s, d.Result, d.Rejection)
 		}
 	}
-	w = bring(t, StateReleased)
+	w = worldIn(t, StateReleased)
 	w.ok(Command{Op: OpReclaim, ID: "m"})
 	if d := w.do(Command{Op: OpReclaim, ID: "m"}); !d.Result.Replayed {
 		t.Errorf("reclaim again: %+v", d.Result)
 	}
 }
 
-// The same key with other values is refused and names the fields.
+// Reusing a key with different values is rejected, and the rejection names the fields.
 func TestConflictNamesFields(t *testing.T) {
 	base := Command{Op: OpReserve, Amount: 100, Currency: "BRL", TTL: 10 * time.Minute}
 	for _, tc := range []struct {
@@ -73,14 +72,14 @@ func TestConflictNamesFields(t *testing.T) {
 	wantFields(t, w.refused(IdempotencyConflict, Command{Op: OpCommit, ID: "c", Amount: 51, Partial: true}), "amount_minor")
 	wantFields(t, w.refused(IdempotencyConflict, Command{Op: OpCommit, ID: "c", Amount: 50}), "partial")
 	wantFields(t, w.refused(IdempotencyConflict, Command{Op: OpReverse, ID: "r", Amount: 11}), "amount_minor")
-	// A correlation id and a budget that is named carry no meaning.
+	// The correlation ID and the budget hint are not compared.
 	c := Command{Op: OpReverse, ID: "r", Amount: 10, Correlation: "trace", Budget: w.budget.ID}
 	if d := w.do(c); d.Rejection != nil || !d.Result.Replayed {
 		t.Errorf("with a correlation id: %v", d.Rejection)
 	}
 }
 
-// A conflict says what the first request was and how it ended, in words.
+// A conflict describes the original request and its outcome.
 func TestConflictTellsOfTheFirst(t *testing.T) {
 	w := newWorld(t)
 	w.refused(InsufficientBudget, Command{Op: OpReserve, Amount: 1001})
@@ -90,7 +89,7 @@ func TestConflictTellsOfTheFirst(t *testing.T) {
 			t.Errorf("the refusal says\n%s, want\n%s", r.Message, want)
 		}
 	}
-	// Less than was refused, and there is as much: but the key is used.
+	// The smaller amount is available, but the key is already used.
 	r := w.refused(IdempotencyConflict, Command{Op: OpReserve, Amount: 1})
 	want(r, "RESERVE with this key was first sent with other values of amount_minor (1001); that one was refused (INSUFFICIENT_BUDGET), and stays refused")
 	if r.State != "REJECTED" {
@@ -102,7 +101,7 @@ func TestConflictTellsOfTheFirst(t *testing.T) {
 		t.Errorf("the refusal again is %+v", r)
 	}
 
-	w = bring(t, StateReserved)
+	w = worldIn(t, StateReserved)
 	r = w.refused(IdempotencyConflict, Command{Op: OpReserve, Amount: 7, TTL: time.Minute})
 	want(r, "RESERVE with this key was first sent with other values of amount_minor, ttl_ms (100, 600000); that one took effect")
 	r = w.refused(IdempotencyConflict, Command{Op: OpReserve, Amount: 100, TTL: 10 * time.Minute, Quote: &Quote{Lines: []QuoteLine{{ID: "A", Quantity: 1, Amount: 100}}}})
@@ -135,7 +134,7 @@ func TestResolve(t *testing.T) {
 	if d.Result.Void || !d.Result.Replayed || d.Result.Refusal != nil || d.Result.Outcome != first || d.Attempt != nil {
 		t.Errorf("resolve of what happened: %+v", d.Result)
 	}
-	// Of what did not happen: void for ever.
+	// A command that did not happen is voided permanently.
 	for _, c := range []Command{{Op: OpCommit, ID: "c"}, {Op: OpExtend, ID: "e", TTL: time.Minute}, {Op: OpRelease, ID: "l"}, {Op: OpReclaim, ID: "m"}, {Op: OpReverse, ID: "r", Amount: 1}, {Op: OpReinstate, ID: "r"}} {
 		v := Command{Op: OpResolve, Target: c.Op, ID: c.ID}
 		if d := w.ok(v); !d.Result.Void || d.Entry != nil || d.Result.Outcome.State != StateReserved {
@@ -156,13 +155,13 @@ func TestResolve(t *testing.T) {
 	}
 	w.refused(Voided, reserve)
 	w.ok(Command{Op: OpReserve, Amount: 100, Attempt: 2})
-	// A tombstone keeps the reserve out already.
-	w = bring(t, StateCancelled)
+	// A tombstone already blocks the reserve.
+	w = worldIn(t, StateCancelled)
 	if d := w.do(resolve); !d.Result.Void || d.Attempt != nil {
 		t.Errorf("%+v", d)
 	}
-	// A recorded refusal is an outcome.
-	w = bring(t, StateRejected)
+	// A recorded rejection is an outcome.
+	w = worldIn(t, StateRejected)
 	if d := w.do(resolve); d.Result.Void || d.Result.Refusal == nil || d.Result.Refusal.Code != InsufficientBudget || !d.Result.Refusal.Replayed {
 		t.Errorf("%+v", d.Result)
 	}
@@ -176,7 +175,7 @@ func TestResolve(t *testing.T) {
 func TestAttempts(t *testing.T) {
 	second := Command{Op: OpReserve, Amount: 10, Attempt: 2}
 	for _, s := range allStates {
-		w := bring(t, s)
+		w := worldIn(t, s)
 		if s.HoldsMoney() {
 			if r := w.refused(AttemptHoldsMoney, second); r.Attempt != 1 || r.State != s.String() {
 				t.Errorf("from %s: %+v", s, r)
@@ -188,12 +187,12 @@ func TestAttempts(t *testing.T) {
 			t.Errorf("an earlier attempt after a later one: %v", r)
 		}
 	}
-	// Money that went back is not taken again under a new holder.
+	// Returned money cannot be taken again while another attempt holds the benefit.
 	for _, tc := range []struct {
 		s State
 		c Command
 	}{{StateReleased, Command{Op: OpReclaim}}, {StateExpired, Command{Op: OpReclaim}}, {StateExpired, Command{Op: OpCommit, ID: "late"}}, {StateReversed, Command{Op: OpReinstate, ID: "r0"}}} {
-		w := bring(t, tc.s)
+		w := worldIn(t, tc.s)
 		w.budget.Policy.LateCommit = LateReclaim
 		w.ok(second)
 		tc.c.Attempt = 1
@@ -202,7 +201,7 @@ func TestAttempts(t *testing.T) {
 		}
 		w.ok(Command{Op: OpRelease, Attempt: 2}, tc.c)
 	}
-	// Attempts only count up.
+	// Attempt numbers must increase.
 	w := newWorld(t)
 	w.ok(Command{Op: OpReserve, Amount: 1, Attempt: 5}, Command{Op: OpRelease, Attempt: 5})
 	if r := w.refused(AttemptSuperseded, Command{Op: OpReserve, Amount: 1, Attempt: 4}); r.Field != "attempt" || r.Value != "4" || r.Limit != "above 5" || r.State != "RELEASED" {
@@ -228,13 +227,13 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%s: %+v", c.Op, r)
 		}
 	}
-	// Repeats leave room for the way back.
-	w = bring(t, StateReserved)
+	// Repeated commands leave room for settling and refunding.
+	w = worldIn(t, StateReserved)
 	for i := range MaxRepeats - 1 {
 		w.ok(Command{Op: OpExtend, ID: fmt.Sprint("e", i), TTL: time.Minute})
 	}
 	for _, c := range []Command{{Op: OpExtend, ID: "e", TTL: time.Minute}, {Op: OpCommit, ID: "c", Amount: 1, Partial: true}} {
-		if r := w.refused(OperationLimit, c); r.Field != "operation" || r.Value != c.Op.String() || r.Limit != "32 operations an attempt, 96 a benefit" || r.State != "RESERVED" {
+		if r := w.refused(OperationLimit, c); r.Field != "operation" || r.Value != c.Op.String() || r.Limit != "32 operations per attempt, 96 per benefit" || r.State != "RESERVED" {
 			t.Errorf("%s: %+v", c.Op, r)
 		}
 	}
@@ -242,14 +241,13 @@ func TestLimits(t *testing.T) {
 	for i := range MaxReceipts - MaxRepeats - 1 {
 		w.ok(Command{Op: OpReverse, ID: fmt.Sprint("r", i), Amount: 1})
 	}
-	if r := w.refused(OperationLimit, Command{Op: OpReverse, ID: "r", Amount: 1}); r.Limit != "64 operations an attempt, 128 a benefit" {
+	if r := w.refused(OperationLimit, Command{Op: OpReverse, ID: "r", Amount: 1}); r.Limit != "64 operations per attempt, 128 per benefit" {
 		t.Errorf("%+v", r)
 	}
 	if n := len(w.attempt().Receipts); n != MaxReceipts {
 		t.Errorf("the attempt has %d receipts, want %d", n, MaxReceipts)
 	}
-	// Also when all is used up, every refund can be undone and the rest be
-	// refunded at once.
+	// Even at the limit, every refund can be reinstated and the remainder refunded in one command.
 	left := w.attempt().Leg.Committed - w.attempt().Leg.Reversed
 	w.ok(Command{Op: OpReinstate, ID: "r0"}, Command{Op: OpReverse, ID: "rest", Amount: left + 1})
 	if a := w.attempt(); a.State != StateReversed {
@@ -265,7 +263,7 @@ func TestLimits(t *testing.T) {
 	if r := w.refused(TTLTooLong, Command{Op: OpExtend, ID: "e", TTL: 41 * time.Minute}); r.Value != "41m0s" || r.Limit != "0s to 40m0s" {
 		t.Errorf("%+v", r)
 	}
-	// An extension gives more time, never less.
+	// An extension never shortens a hold.
 	if d := w.ok(Command{Op: OpExtend, ID: "e", TTL: time.Minute}); !d.Result.Outcome.Expires.Equal(start.Add(time.Hour)) {
 		t.Errorf("expires %s", d.Result.Outcome.Expires)
 	}
@@ -287,12 +285,12 @@ func TestOtherRefusals(t *testing.T) {
 			t.Error("the refusal is not remembered")
 		}
 	}
-	for _, s := range []BudgetState{BudgetFrozen, BudgetClosed} { // what is reserved goes on
-		w = bring(t, StateReserved)
+	for _, s := range []BudgetState{BudgetFrozen, BudgetClosed} { // existing reservations still settle
+		w = worldIn(t, StateReserved)
 		w.budget.State = s
 		w.ok(Command{Op: OpExtend, ID: "e", TTL: time.Minute}, Command{Op: OpCommit, ID: "c"}, Command{Op: OpReverse, ID: "r", Amount: 1})
 	}
-	w = bring(t, StateReserved)
+	w = worldIn(t, StateReserved)
 	other := BudgetID{Tenant: "t1", Key: "other"}
 	for _, op := range []Op{OpCommit, OpRelease} {
 		if r := w.refused(BudgetMismatch, Command{Op: op, Budget: other}); r.Field != "budget" || r.Value != "other" || r.Limit != "spring" {
@@ -308,15 +306,15 @@ func TestOtherRefusals(t *testing.T) {
 	}
 }
 
-// Sums that do not fit are refused, and a hole in the ladders fails loudly.
+// Overflowing sums are rejected, and so is any change that would break an invariant.
 func TestOverflow(t *testing.T) {
-	w := bring(t, StateCommitted)
+	w := worldIn(t, StateCommitted)
 	w.bucket.Balances = Balances{Funded: math.MaxInt64, Available: math.MaxInt64, Committed: math.MaxInt64, Reversed: math.MaxInt64}
 	w.attempt().Leg.Committed = 100
 	if d := w.do(Command{Op: OpReverse, ID: "r", Amount: 1}); d.Rejection == nil || d.Rejection.Code != AmountOverflow || d.Rejection.Limit != "35888607147294847 minor units in each sum of a bucket" || d.Entry != nil {
 		t.Errorf("%+v", d)
 	}
-	w = bring(t, StateCommitted)
+	w = worldIn(t, StateCommitted)
 	w.bucket.Balances = Balances{Funded: 5, Available: 5}
 	if d := w.do(Command{Op: OpReverse, ID: "r", Amount: 1}); d.Rejection == nil || d.Rejection.Code != Corrupt || d.Rejection.Cause == nil || d.Entry != nil {
 		t.Errorf("%+v", d)
@@ -331,7 +329,7 @@ func TestOverflow(t *testing.T) {
 	}
 }
 
-// Times of a bucket never go back, whatever the clock does.
+// A bucket's timestamps are monotonic even if the clock goes back.
 func TestTimeNeverGoesBack(t *testing.T) {
 	w := newWorld(t)
 	w.now = start.Add(-time.Hour)

@@ -2,11 +2,11 @@ package ledger
 
 import "fmt"
 
-// reverse: refunds part or all of what was committed. In a closed budget the
-// money goes to the sink in the same transaction; the budget stays closed.
+// reverse refunds part or all of the committed amount. If the budget is closed, the money goes to the sink in the
+// same transaction.
 func reverse(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateCommitted && a.State != StatePartlyReversed {
-		return illegal(c, a, "COMMITTED or PARTLY_REVERSED")
+		return illegalState(c, a, "COMMITTED or PARTLY_REVERSED")
 	}
 	n := *a
 	if left := n.Leg.Committed - n.Leg.Reversed; c.Amount > left {
@@ -22,7 +22,7 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 				Message: fmt.Sprintf("are not known: attempt %d was reserved without a quote", a.Number),
 			})
 		}
-		return giveBack(v, c, &n, c.Amount)
+		return reverseAmount(v, c, &n, c.Amount)
 	}
 	if v.Allocation == nil {
 		return Decision{Need: NeedAllocation}
@@ -32,16 +32,16 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 		r.State, r.Attempt = a.State.String(), a.Number
 		return reject(r)
 	}
-	d := giveBack(v, c, &n, split.Amount())
+	d := reverseAmount(v, c, &n, split.Amount())
 	if d.Need == NeedNothing && d.Rejection == nil {
 		d.Allocation, d.Split = after, split
 	}
 	return d
 }
 
-// giveBack moves the money of a refund. Units whose share rounds to nothing
-// move none, but are refunded all the same.
-func giveBack(v *View, c *Command, n *Attempt, amount int64) Decision {
+// reverseAmount moves the money of a refund. amount is zero if the returned units' share rounds to zero; the refund
+// is still recorded.
+func reverseAmount(v *View, c *Command, n *Attempt, amount int64) Decision {
 	n.Leg.Reversed += amount
 	n.State = refundState(&n.Leg)
 	ch := change{
@@ -68,8 +68,7 @@ func refundState(l *Leg) State {
 	}
 }
 
-// reinstate undoes one refund: what it gave back is taken again, from the same
-// lines and funders. The REVERSE entry stays.
+// reinstate undoes a refund by taking its amount again from the same lines and funders. The REVERSE entry remains.
 func reinstate(v *View, c *Command, a *Attempt) Decision {
 	rc := a.receipt(OpReverse, c.ID)
 	if rc == nil || rc.Void {
@@ -82,21 +81,21 @@ func reinstate(v *View, c *Command, a *Attempt) Decision {
 		return reject(holdsMoney(h))
 	}
 	if !a.Quoted() {
-		return takeAgain(v, c, a, rc)
+		return reinstateAmount(v, c, a, rc)
 	}
 	if v.Allocation == nil || v.Split == nil {
 		return Decision{Need: NeedAllocation}
 	}
-	d := takeAgain(v, c, a, rc)
+	d := reinstateAmount(v, c, a, rc)
 	if d.Need == NeedNothing && d.Rejection == nil {
 		d.Allocation = v.Allocation.clone()
-		d.Allocation.book(v.Split, -1)
+		d.Allocation.applySplit(v.Split, -1)
 	}
 	return d
 }
 
-// takeAgain moves the money of a reinstatement.
-func takeAgain(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
+// reinstateAmount moves the money of a reinstatement.
+func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 	n := *a
 	amount := rc.Outcome.Amount
 	n.Leg.Reversed -= amount
@@ -107,7 +106,7 @@ func takeAgain(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 	}
 	if rc.Sink == nil {
 		if amount > v.Bucket.Available {
-			return short(v, amount)
+			return insufficientFunds(v, amount)
 		}
 		return accept(v, c, ch)
 	}
@@ -125,9 +124,8 @@ func takeAgain(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 	return acceptWithSink(v, c, ch, -amount, EntryMoveOut)
 }
 
-// acceptWithSink accepts a refund command whose money does not stay in its own
-// bucket: the bucket's funds shrink (or grow) by what the sink's grow (or
-// shrink), one entry in each.
+// acceptWithSink accepts a reversal or reinstatement that moves amount from the reservation's bucket to the sink, or
+// back if amount is negative. It writes one entry to each bucket.
 func acceptWithSink(v *View, c *Command, ch change, amount int64, move EntryType) Decision {
 	ch.delta.Available -= amount
 	ch.delta.Funded -= amount
@@ -151,8 +149,7 @@ func acceptWithSink(v *View, c *Command, ch change, amount int64, move EntryType
 	return d
 }
 
-// SinkBudget names where a reversal of a closed budget goes first: its policy's
-// sink, or itself.
+// SinkBudget returns the budget that receives reversals after b is closed: the policy's sink, or b itself.
 func (b *Budget) SinkBudget() BudgetID {
 	if b.Policy.ReversalSink.IsZero() {
 		return b.ID
@@ -160,10 +157,8 @@ func (b *Budget) SinkBudget() BudgetID {
 	return b.Policy.ReversalSink
 }
 
-// SinkBucket is the bucket that takes a reversal of closed budget b for an
-// order. The sink takes it while it is there, not closed and of the same
-// currency; otherwise it stays in b's own unallocated bucket. Either way it is
-// not lost, and b stays closed.
+// SinkBucket returns the bucket that receives an order's reversal after b is closed. It is a bucket of sink if sink
+// exists, is not closed and has the same currency. Otherwise it is b's unallocated bucket.
 func (b *Budget) SinkBucket(sink *Budget, k OrderKey) BucketID {
 	if sink != nil && sink.ID != b.ID && sink.State != BudgetClosed && sink.Currency == b.Currency {
 		return sink.Route(k)

@@ -7,15 +7,14 @@ import (
 	"time"
 )
 
-// reserve: none → RESERVED, of a benefit or, as Hold, of a job. Refusals that
-// the code table calls recorded are stored as state REJECTED, so that a stale
-// duplicate cannot succeed after its caller was refused.
+// reserve opens an attempt in state RESERVED, for Reserve or Hold. Rejections with [CodeInfo.Recorded] are stored as
+// state REJECTED, so that a stale duplicate cannot succeed after the caller saw a rejection.
 func reserve(v *View, c *Command) Decision {
-	a, done := opening(v, c)
+	a, done := checkOpening(v, c)
 	if done != nil {
 		return *done
 	}
-	n := open(v, c, a)
+	n := newAttempt(v, c, a)
 	n.State = StateReserved
 	n.Leg.Held = c.Amount
 	n.Expires = v.Now.Add(c.TTL)
@@ -33,9 +32,9 @@ func reserve(v *View, c *Command) Decision {
 	return d
 }
 
-// opening is the ladder of every command that begins an attempt. It returns
-// what of the attempt is there already (receipts of Resolve), or the decision.
-func opening(v *View, c *Command) (*Attempt, *Decision) {
+// checkOpening runs the checks for a command that opens an attempt. It returns a decision if the command cannot
+// proceed. Otherwise it returns the existing attempt, which is nil or holds only receipts of Resolve.
+func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 	a := v.Row.Attempt(c.Attempt)
 	done := func(d Decision) (*Attempt, *Decision) { return nil, &d }
 	if rc := a.receipt(c.Op, ""); rc != nil {
@@ -48,7 +47,7 @@ func opening(v *View, c *Command) (*Attempt, *Decision) {
 		}))
 	}
 	if c.Key.IsJob() {
-		if r := onceCharged(v.Row, c); r != nil {
+		if r := checkNotCharged(v.Row, c); r != nil {
 			return done(reject(r))
 		}
 	}
@@ -69,45 +68,44 @@ func opening(v *View, c *Command) (*Attempt, *Decision) {
 	case c.Currency != b.Currency:
 		return done(reject(&Rejection{
 			Code: CurrencyMismatch, Field: "currency", Value: c.Currency, Limit: b.Currency,
-			Message: "is not the currency of " + b.named(),
+			Message: "is not the currency of " + b.label(),
 		}))
 	case c.TTL > b.Policy.MaxLifetime:
 		return done(reject(tooLong("ttl", c.TTL, b.Policy.MaxLifetime, "1ms")))
 	case b.State == BudgetFrozen:
-		return done(record(v, c, a, &Rejection{Code: BudgetFrozenCode, State: b.State.String(), Message: b.named() + " is frozen"}))
+		return done(recordRejection(v, c, a, &Rejection{Code: BudgetFrozenCode, State: b.State.String(), Message: b.label() + " is frozen"}))
 	case b.State == BudgetClosed:
-		return done(record(v, c, a, &Rejection{Code: BudgetClosedCode, State: b.State.String(), Message: b.named() + " is closed"}))
+		return done(recordRejection(v, c, a, &Rejection{Code: BudgetClosedCode, State: b.State.String(), Message: b.label() + " is closed"}))
 	}
-	if r := b.notNow(v.Now); r != nil {
-		return done(record(v, c, a, r))
+	if r := b.checkSchedule(v.Now); r != nil {
+		return done(recordRejection(v, c, a, r))
 	}
 	if len(b.Limits) > 0 && v.Limits == nil {
 		return done(Decision{Need: NeedLimits})
 	}
 	if r := overLimits(v, c); r != nil {
-		return done(record(v, c, a, r))
+		return done(recordRejection(v, c, a, r))
 	}
 	if c.Amount > v.spendable() {
-		d := short(v, c.Amount)
+		d := insufficientFunds(v, c.Amount)
 		if d.Need != NeedNothing {
 			return done(d)
 		}
-		return done(record(v, c, a, d.Rejection))
+		return done(recordRejection(v, c, a, d.Rejection))
 	}
 	return a, nil
 }
 
-// overLimits names the limits that have no room for what an opening command takes.
+// checkLimits rejects an opening command that would exceed any limit.
 func overLimits(v *View, c *Command) *Rejection {
 	wanted := make([]int64, len(v.Limits))
 	for i := range v.Limits {
 		wanted[i] = v.Limits[i].Use.Count(&Leg{Held: c.Amount})
 	}
-	return refusedBy(v.Limits, wanted, c.Attributes, v.Now)
+	return checkUsage(v.Limits, wanted, c.Attributes, v.Now)
 }
 
-// BudgetMissing is the answer to a budget that does not exist, and to one that
-// belongs to another tenant.
+// BudgetMissing returns the rejection for a budget that does not exist or belongs to another tenant.
 func BudgetMissing(id BudgetID) *Rejection {
 	return &Rejection{Code: BudgetNotFound, Field: "budget", Value: id.String(), Message: "does not exist"}
 }
@@ -119,8 +117,8 @@ func tooLong(field string, v, limit time.Duration, from string) *Rejection {
 	}
 }
 
-// checkAttempts keeps an order from holding a benefit twice: attempts only
-// count up, and a new one needs all others to hold no money.
+// checkAttempts prevents an order from holding a benefit twice. Attempt numbers must increase, and no other attempt
+// may hold money.
 func checkAttempts(row *Reservation, n uint32) *Rejection {
 	if h := row.holder(n); h != nil {
 		return holdsMoney(h)
@@ -133,19 +131,19 @@ func checkAttempts(row *Reservation, n uint32) *Rejection {
 			}
 		}
 	}
-	return attemptRoom(row, n)
+	return checkRowSize(row, n)
 }
 
-// attemptRoom keeps the row bounded: a new attempt comes after few enough
-// operations, with few enough names, that its own way back has room.
-func attemptRoom(row *Reservation, n uint32) *Rejection {
-	made, size := row.receipts(), row.size()
-	if row.Attempt(n) != nil || made <= MaxReceipts && size <= MaxEarlierBytes {
+// checkRowSize rejects a new attempt if the row already has too many receipts or bytes to leave room for settling and
+// refunding it.
+func checkRowSize(row *Reservation, n uint32) *Rejection {
+	receipts, size := row.receipts(), row.size()
+	if row.Attempt(n) != nil || receipts <= MaxReceipts && size <= MaxEarlierBytes {
 		return nil
 	}
-	r := &Rejection{Code: OperationLimit, Field: "attempt", Value: fmt.Sprint(n), Instead: "go on without it"}
-	if made > MaxReceipts {
-		r.Limit, r.Message = fmt.Sprintf("%d operations before", MaxReceipts), fmt.Sprintf("comes after %d operations on this benefit", made)
+	r := &Rejection{Code: OperationLimit, Field: "attempt", Value: fmt.Sprint(n), Instead: "continue without the benefit"}
+	if receipts > MaxReceipts {
+		r.Limit, r.Message = fmt.Sprintf("%d operations before", MaxReceipts), fmt.Sprintf("comes after %d operations on this benefit", receipts)
 		return r
 	}
 	r.Limit = fmt.Sprintf("%d bytes before", MaxEarlierBytes)
@@ -160,9 +158,8 @@ func holdsMoney(h *Attempt) *Rejection {
 	}
 }
 
-// open is a fresh attempt with the request's figures, keeping the VOID
-// receipts that other operations may have left.
-func open(v *View, c *Command, a *Attempt) Attempt {
+// newAttempt returns an attempt initialized from the request. It keeps any VOID receipts of a.
+func newAttempt(v *View, c *Command, a *Attempt) Attempt {
 	n := Attempt{
 		Number: c.Attempt, Created: v.Now, Correlation: c.Correlation,
 		Leg: Leg{Bucket: v.Bucket.ID, Currency: c.Currency, Amount: c.Amount}, Attributes: c.Attributes,
@@ -176,12 +173,13 @@ func open(v *View, c *Command, a *Attempt) Attempt {
 	return n
 }
 
-// record stores a refusal of an opening command in the row: no entry, no event.
-func record(v *View, c *Command, a *Attempt, r *Rejection) Decision {
+// recordRejection rejects an opening command and, if the code is a recorded one, stores the rejection in the row. It
+// writes no entry or event.
+func recordRejection(v *View, c *Command, a *Attempt, r *Rejection) Decision {
 	if !r.Code.Info().Recorded {
 		return reject(r)
 	}
-	n := open(v, c, a)
+	n := newAttempt(v, c, a)
 	n.State = StateRejected
 	n.Receipts = append(slices.Clip(n.Receipts), Receipt{
 		Op: c.Op, Request: c.Canonical(), Rejection: r.Code, Requested: r.Requested, Available: r.Available, Limits: r.Limits,
@@ -191,8 +189,8 @@ func record(v *View, c *Command, a *Attempt, r *Rejection) Decision {
 	return Decision{Rejection: r, Attempt: &n}
 }
 
-// release: RESERVED → RELEASED, or COMMITTED when part of it was committed
-// before. Where nothing was ever reserved it leaves a tombstone.
+// release moves an attempt from RESERVED to RELEASED, or to COMMITTED after a partial commit. If nothing was
+// reserved, it writes a tombstone.
 func release(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
 	if rc := a.receipt(OpRelease, c.ID); rc != nil {
@@ -205,13 +203,13 @@ func release(v *View, c *Command) Decision {
 		return reject(r)
 	}
 	if a.State != StateReserved {
-		return recordWithdrawal(v, c, a, illegal(c, a, "RESERVED"))
+		return recordWithdrawal(v, c, a, illegalState(c, a, "RESERVED"))
 	}
-	return lapse(v, c, a, EntryRelease, StateReleased)
+	return endHold(v, c, a, EntryRelease, StateReleased)
 }
 
-// lapse gives back what is still held.
-func lapse(v *View, c *Command, a *Attempt, entry EntryType, to State) Decision {
+// endHold returns the held amount to the available balance.
+func endHold(v *View, c *Command, a *Attempt, entry EntryType, to State) Decision {
 	n := *a
 	held := n.Leg.Held
 	n.Leg.Held = 0
@@ -225,17 +223,17 @@ func lapse(v *View, c *Command, a *Attempt, entry EntryType, to State) Decision 
 	return accept(v, c, change{attempt: n, entry: entry, amount: held, delta: Balances{Available: held, Reserved: -held}})
 }
 
-// tombstone records that the attempt was cancelled before it was reserved:
-// normal in a distributed system, where a cancellation may overtake.
+// tombstone records that the attempt was cancelled before it was reserved, which happens when a Release overtakes its
+// Reserve.
 func tombstone(v *View, c *Command, a *Attempt) Decision {
-	if r := attemptRoom(v.Row, c.Attempt); r != nil {
+	if r := checkRowSize(v.Row, c.Attempt); r != nil {
 		return reject(r)
 	}
 	n := Attempt{Number: c.Attempt, Created: v.Now, Correlation: c.Correlation}
 	if a != nil {
 		n.Receipts = a.Receipts
 	}
-	if r := room(v.Row, c, &n); r != nil {
+	if r := checkReceiptLimit(v.Row, c, &n); r != nil {
 		return reject(r)
 	}
 	n.State = StateCancelled
@@ -244,8 +242,8 @@ func tombstone(v *View, c *Command, a *Attempt) Decision {
 	return Decision{Result: resultOf(c, o, false), Attempt: &n}
 }
 
-// resolve gives the outcome of a command, or writes the VOID receipt that
-// keeps it from ever landing. Only a committed VOID proves absence.
+// resolve returns the outcome of a command, or writes a VOID receipt that prevents it from ever taking effect. Only a
+// durable VOID receipt proves that the command did not happen.
 func resolve(v *View, c *Command) Decision {
 	res := Result{Key: c.Key, Attempt: c.Attempt}
 	a := v.Row.Attempt(c.Attempt)
@@ -263,12 +261,12 @@ func resolve(v *View, c *Command) Decision {
 	}
 	if c.Target.Opens() && n.State == StateCancelled {
 		res.Outcome = Outcome{State: n.State, At: v.Now}
-		return Decision{Result: res} // the tombstone already keeps it out
+		return Decision{Result: res} // the tombstone already blocks the command
 	}
-	if r := attemptRoom(v.Row, c.Attempt); r != nil {
+	if r := checkRowSize(v.Row, c.Attempt); r != nil {
 		return reject(r)
 	}
-	if r := room(v.Row, c, &n); r != nil {
+	if r := checkReceiptLimit(v.Row, c, &n); r != nil {
 		return reject(r)
 	}
 	if c.Target.Opens() && n.State == StateNone {
@@ -279,5 +277,5 @@ func resolve(v *View, c *Command) Decision {
 	return Decision{Result: res, Attempt: &n}
 }
 
-// spendable is the amount that a new commitment may take.
+// spendable returns the amount that a new reservation or charge may take.
 func (v *View) spendable() int64 { return v.available() + v.leeway() }

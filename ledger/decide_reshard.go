@@ -2,19 +2,17 @@ package ledger
 
 import "fmt"
 
-// Causes of moves within a budget. They are part of the stored format: an
-// audit tells by them which command a move belongs to.
+// Causes of moves within a budget. They are part of the stored format: audits use them to match a move to its
+// command.
 const (
-	// CausePull is a move that an order's own command made, which was short.
+	// CausePull marks a move made by an order command whose bucket had insufficient funds.
 	CausePull = "pull"
-	// CauseMove and CauseReshard come before the idempotency key of the MOVE
-	// or RESHARD.
+	// CauseMove and CauseReshard prefix the idempotency key of the MOVE or RESHARD.
 	CauseMove, CauseReshard = "move:", "reshard:"
 )
 
-// reshard begins a new routing epoch and levels what is available over its
-// buckets, in one decision: no order meets a bucket that has no money yet, and
-// retired buckets keep none but what their reservations give back later.
+// reshard starts a new routing epoch and rebalances the available funds in the same decision, so no order is routed
+// to an unfunded bucket. Retired buckets are emptied.
 func reshard(v *BudgetView, c *Command) BudgetDecision {
 	b := v.Budget
 	switch {
@@ -24,11 +22,11 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 			Limit: "a budget of kind " + KindPromotion.String(), Message: "is a wallet, which has one bucket",
 		}}
 	case b.State == BudgetClosed:
-		return budgetIllegal(b, c, "OPEN or FROZEN")
+		return illegalBudgetState(b, c, "OPEN or FROZEN")
 	case c.Buckets == b.Buckets():
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetIllegalState, State: b.State.String(), Field: "buckets", Value: itoa(int64(c.Buckets)),
-			Limit: "another number than it has", Message: fmt.Sprintf("is what budget %s has already", b.ID),
+			Limit: "a different number of buckets", Message: fmt.Sprintf("is what budget %s has already", b.ID),
 		}}
 	}
 	def := *b
@@ -53,22 +51,21 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 	return d
 }
 
-// moveBetween moves available from one bucket of a budget to another. A plan
-// is made on balances of the past, so it may find less than it counted on, or
-// a bucket that was retired since: then it is refused and nothing moves.
+// moveBetween moves available funds between two buckets of a budget. Moves are planned from stale balances, so it
+// rejects the move if the source has too little or the destination has been retired.
 func moveBetween(v *BudgetView, c *Command) BudgetDecision {
 	b := v.Budget
 	w := newWorkingBuckets(v.Buckets)
 	from, to := w[c.From], w[c.To]
 	switch {
 	case b.State == BudgetClosed:
-		return budgetIllegal(b, c, "OPEN or FROZEN")
+		return illegalBudgetState(b, c, "OPEN or FROZEN")
 	case from == nil:
 		return BudgetDecision{Rejection: invalid("from", itoa(int64(c.From)), "a bucket of the budget", "does not exist")}
 	case to == nil || int(c.To) >= b.Buckets():
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetIllegalState, State: b.State.String(), Field: "to", Value: itoa(int64(c.To)),
-			Limit: fmt.Sprintf("0 to %d", b.Buckets()-1), Message: fmt.Sprintf("is no bucket that budget %s routes to", b.ID),
+			Limit: fmt.Sprintf("0 to %d", b.Buckets()-1), Message: fmt.Sprintf("is not an active bucket of budget %s", b.ID),
 		}}
 	case c.Amount > from.Available:
 		return BudgetDecision{Rejection: &Rejection{
@@ -84,8 +81,7 @@ func moveBetween(v *BudgetView, c *Command) BudgetDecision {
 	return d
 }
 
-// workingBuckets are copies of a budget's buckets that a decision carries on
-// from entry to entry.
+// workingBuckets holds copies of a budget's buckets that a decision updates as it adds entries.
 type workingBuckets map[uint16]*Bucket
 
 func newWorkingBuckets(buckets []*Bucket) workingBuckets {
@@ -97,7 +93,7 @@ func newWorkingBuckets(buckets []*Bucket) workingBuckets {
 	return w
 }
 
-// add numbers an entry and takes it into its bucket.
+// add assigns the entry's sequence number and applies the entry to the bucket.
 func (w workingBuckets) add(index uint16, en Entry) BucketEntry {
 	k := w[index]
 	en.Seq = k.Seq + 1
@@ -116,7 +112,7 @@ func (d *BudgetDecision) move(w workingBuckets, m Move, cause, correlation strin
 	return nil
 }
 
-// totalOf adds up buckets; their sums are bounded so that it fits.
+// totalOf returns the sum of the buckets' balances. MaxSum rules out overflow.
 func totalOf(buckets []*Bucket) (total Balances) {
 	for _, k := range buckets {
 		total, _ = total.Add(k.Balances)

@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// apply takes a decision's entries into the view, as the store does, and checks
-// that each follows from the one before it.
+// apply applies a decision's entries to the view, as the store does, and checks that each follows from the previous
+// one.
 func (v *BudgetView) apply(t testing.TB, d *BudgetDecision) {
 	t.Helper()
 	if d.Budget != nil {
@@ -64,14 +64,14 @@ func TestReshardLevelsAndRetires(t *testing.T) {
 			t.Errorf("bucket %d has %d, want %d", i, got, want)
 		}
 	}
-	// What a retired bucket gets back later goes home by a move.
+	// Funds returned to a retired bucket can be moved to an active one.
 	v.Buckets[3].Available, v.Buckets[3].Funded = 7, 7
 	d = DecideBudget(v, reshardTo(8, "up again"))
 	v.apply(t, &d)
 	if v.Budget.Epoch != (Epoch{Number: 4, Buckets: 8}) || v.Buckets[7].Available != 13 || v.Buckets[0].Available != 14 {
 		t.Errorf("epoch %+v, %+v", v.Budget.Epoch, v.Buckets[7])
 	}
-	// A repeated command gets the epoch that it began.
+	// A duplicate returns the epoch that the original started.
 	r := BudgetReceipt{Op: OpReshard, Budget: v.Budget.ID, Request: reshardTo(4, "up").Canonical(), State: BudgetOpen, Epoch: Epoch{Number: 2, Buckets: 4}}
 	v.Receipt = &r
 	if d := DecideBudget(v, reshardTo(4, "up")); !d.Result.Replayed || d.Result.Definition.Epoch != r.Epoch || d.Entries != nil || d.Budget != nil {

@@ -5,15 +5,14 @@ import (
 	"fmt"
 )
 
-// commit: RESERVED → COMMITTED, or still RESERVED while a rest is held. The
-// state decides, not the clock: a reservation that is overdue but not yet
-// expired commits.
+// commit moves an attempt from RESERVED to COMMITTED, or leaves it RESERVED while a remainder is held. It checks the
+// state, not the clock, so an overdue reservation can be committed until Expire runs.
 func commit(v *View, c *Command, a *Attempt) Decision {
 	if a.State == StateExpired || (a.State.spent() && a.Leg.Lapsed > 0) {
 		return commitLate(v, c, a)
 	}
 	if a.State != StateReserved {
-		return illegal(c, a, "RESERVED")
+		return illegalState(c, a, "RESERVED")
 	}
 	n := *a
 	amount := c.Amount
@@ -23,8 +22,7 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	taken := min(amount, n.Leg.Held)
 	over := amount - taken
 	if over > 0 {
-		// Taking more than is held ends the hold, so this happens once and
-		// the limit bounds the sum of all commits.
+		// An over-commit ends the hold, so it happens at most once and the limit bounds the sum of all commits.
 		if limit := v.Budget.Policy.OverCommit.Limit(n.Leg.Amount); over > limit {
 			return reject(&Rejection{
 				Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(n.Leg.Held + limit),
@@ -32,7 +30,7 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 			})
 		}
 		if over > v.spendable() {
-			return short(v, over)
+			return insufficientFunds(v, over)
 		}
 	}
 	rest := n.Leg.Held - taken
@@ -55,8 +53,8 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	})
 }
 
-// commitLate decides a Commit that comes after Expire, by the budget's policy.
-// A paid order is never silently uncounted.
+// commitLate applies the budget's policy to a Commit that arrives after Expire. The commit is either counted or
+// explicitly rejected.
 func commitLate(v *View, c *Command, a *Attempt) Decision {
 	amount := c.Amount
 	if amount == 0 {
@@ -64,7 +62,7 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	}
 	base := Rejection{
 		State: a.State.String(), Attempt: a.Number,
-		Message: fmt.Sprintf("the hold of attempt %d expired at %s", a.Number, timeText(a.Expires)),
+		Message: fmt.Sprintf("the hold of attempt %d expired at %s", a.Number, formatTime(a.Expires)),
 	}
 	switch v.Budget.Policy.LateCommit {
 	case LateReclaim:
@@ -90,18 +88,18 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	}
 	n := *a
 	n.Leg.Lapsed -= amount
-	if !c.Partial { // final: what is not committed now can no longer be
+	if !c.Partial { // a final commit forfeits the remainder
 		n.Leg.Lapsed = 0
 	}
 	return spendAgain(v, c, &n, amount, true)
 }
 
-// reclaim takes back what was released or has expired, whole or in parts: the
-// order was paid after all. A part that was committed before stays as it is.
+// reclaim commits all or part of a released or expired amount, for an order that turned out to be paid. Earlier
+// commits are unaffected.
 func reclaim(v *View, c *Command, a *Attempt) Decision {
 	returned := a.Returned()
 	if returned == 0 {
-		return illegal(c, a, "RELEASED or EXPIRED, or while a released or expired rest is not paid")
+		return illegalState(c, a, "RELEASED or EXPIRED, or while a released or expired rest is not paid")
 	}
 	amount := cmp.Or(c.Amount, returned)
 	if amount > returned {
@@ -115,9 +113,8 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 	return spendAgain(v, c, &n, amount, false)
 }
 
-// spendAgain takes money that had gone back to the budget: available →
-// committed. A wallet may owe it, since the work was done. n is the attempt to
-// change.
+// spendAgain commits money that had been returned to the available balance, and updates n. A wallet may go into debt
+// for it, because the work was delivered.
 func spendAgain(v *View, c *Command, n *Attempt, amount int64, late bool) Decision {
 	if h := v.Row.holder(n.Number); h != nil {
 		return reject(holdsMoney(h))
@@ -127,11 +124,11 @@ func spendAgain(v *View, c *Command, n *Attempt, amount int64, late bool) Decisi
 		if v, r = v.withLapsed(c, n, amount); r != nil {
 			return reject(r)
 		}
-		if d := debt(v, v.Row.Attempt(n.Number), amount); d != nil {
+		if d := checkDebtCap(v, v.Row.Attempt(n.Number), amount); d != nil {
 			return *d
 		}
 	} else if amount > v.Bucket.Available {
-		return short(v, amount)
+		return insufficientFunds(v, amount)
 	}
 	n.Leg.Committed += amount
 	n.State = refundState(&n.Leg)
@@ -146,10 +143,10 @@ func spendAgain(v *View, c *Command, n *Attempt, amount int64, late bool) Decisi
 	return accept(v, c, ch)
 }
 
-// extend gives a hold more time, never less.
+// extend postpones the expiry of a hold. It never shortens a hold.
 func extend(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateReserved {
-		return illegal(c, a, "RESERVED")
+		return illegalState(c, a, "RESERVED")
 	}
 	n := *a
 	until := v.Now.Add(c.TTL)
@@ -162,16 +159,16 @@ func extend(v *View, c *Command, a *Attempt) Decision {
 	return accept(v, c, change{attempt: n, entry: EntryExtend})
 }
 
-// expire: RESERVED and past its expiry → EXPIRED.
+// expire ends a hold that is past its expiry time.
 func expire(v *View, c *Command, a *Attempt) Decision {
 	if a.State != StateReserved {
-		return illegal(c, a, "RESERVED")
+		return illegalState(c, a, "RESERVED")
 	}
 	if v.Now.Before(a.Expires) {
 		return reject(&Rejection{
 			Code: NotDue, State: a.State.String(), Attempt: a.Number, RetryAfter: a.Expires.Sub(v.Now),
-			Message: fmt.Sprintf("attempt %d expires at %s", a.Number, timeText(a.Expires)),
+			Message: fmt.Sprintf("attempt %d expires at %s", a.Number, formatTime(a.Expires)),
 		})
 	}
-	return lapse(v, c, a, EntryExpire, StateExpired)
+	return endHold(v, c, a, EntryExpire, StateExpired)
 }

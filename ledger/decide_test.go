@@ -9,15 +9,14 @@ import (
 
 var allStates = []State{StateNone, StateReserved, StateCommitted, StatePartlyReversed, StateReversed, StateReleased, StateExpired, StateRejected, StateCancelled, StateVoid}
 
-// TestEveryTransition is the table of commands: for each command and each
-// state, what it leads to or why it is refused. The commands come with fresh
-// ids, for 100 reserved (and all committed, 40 refunded where partly).
+// TestEveryTransition checks the resulting state or rejection of each command in each state. Commands use fresh IDs.
+// The attempt reserved 100 and, depending on the state, committed it all and refunded 40.
 func TestEveryTransition(t *testing.T) {
 	type row struct {
 		cmd   Command
 		entry EntryType
 		legal map[State]State // from → to
-		// refusal is the code elsewhere, but for those in other.
+		// refusal is the code for the remaining states, unless other overrides it.
 		refusal Code
 		other   map[State]Code
 	}
@@ -56,7 +55,7 @@ func TestEveryTransition(t *testing.T) {
 	} {
 		for _, from := range allStates {
 			t.Run(fmt.Sprint(tc.cmd.Op, tc.cmd.Amount, "/", from), func(t *testing.T) {
-				w := bring(t, from)
+				w := worldIn(t, from)
 				before := w.bucket.Balances
 				want, legal := tc.legal[from]
 				code, special := tc.other[from]
@@ -69,7 +68,7 @@ func TestEveryTransition(t *testing.T) {
 					if w.attempt().State != want || d.Entry.Type != tc.entry || d.Result.Outcome.State != want || d.Result.Outcome.Seq != d.Entry.Seq {
 						t.Errorf("leads to %s with %+v, want %s and %s", w.attempt().State, d.Entry, want, tc.entry)
 					}
-				case code == "" && tc.cmd.Op == OpReserve: // it has a reserve already: the same answer
+				case code == "" && tc.cmd.Op == OpReserve: // a duplicate reserve replays the response
 					if d := w.do(tc.cmd); d.Rejection != nil || !d.Result.Replayed || d.Entry != nil || d.Attempt != nil {
 						t.Errorf("again: %+v, %v", d.Result, d.Rejection)
 					}
@@ -94,7 +93,7 @@ func TestEveryTransition(t *testing.T) {
 // Expire is legal from RESERVED only, and only when it is due.
 func TestExpire(t *testing.T) {
 	for _, from := range allStates {
-		w := bring(t, from)
+		w := worldIn(t, from)
 		w.now = w.now.Add(time.Hour)
 		c := Command{Op: OpExpire}
 		switch from {
@@ -160,7 +159,7 @@ func TestPartialCommitThenEnd(t *testing.T) {
 		if a := w.attempt(); a.State != StateCommitted || a.Leg.Committed != 30 || a.Leg.Held != 0 || d.Result.Outcome.Amount != 70 {
 			t.Errorf("%s leads to %+v", c.Op, a)
 		}
-		// What expired can still be committed late; what was released cannot.
+		// An expired remainder can be committed late; a released one cannot.
 		w.budget.Policy.LateCommit = LateReclaim
 		if c.Op == OpRelease {
 			w.refused(IllegalState, Command{Op: OpCommit, ID: "late"})
@@ -179,14 +178,14 @@ func TestPartialCommitThenEnd(t *testing.T) {
 
 func TestLateCommit(t *testing.T) {
 	c := Command{Op: OpCommit, ID: "p"}
-	w := bring(t, StateExpired)
+	w := worldIn(t, StateExpired)
 	if r := w.refused(LateCommitRejected, c); r.State != "EXPIRED" || r.Attempt != 1 || r.Message == "" {
 		t.Errorf("REJECT: %+v", r)
 	}
 	w.budget.Policy.LateCommit = LateCase
 	w.refused(LateCommitCase, c)
 	if d := w.do(c); d.Rejection == nil || d.Rejection.Code != LateCommitCase || d.Attempt != nil || !w.attempt().CaseOpened || w.attempt().Leg.Lapsed != 100 {
-		t.Errorf("CASE: the second time it is %+v", d) // which is nothing new
+		t.Errorf("CASE: the second time it is %+v", d) // a repeat writes nothing
 	}
 	w.budget.Policy.LateCommit = LateReclaim
 	d := w.ok(c)
@@ -196,22 +195,22 @@ func TestLateCommit(t *testing.T) {
 	if again := w.do(c); !again.Result.Replayed || again.Result.Outcome != d.Result.Outcome {
 		t.Errorf("again: %+v", again.Result)
 	}
-	// It fits or it is refused.
-	w = bring(t, StateExpired)
+	// A late commit is rejected if funds are insufficient.
+	w = worldIn(t, StateExpired)
 	w.budget.Policy.LateCommit = LateReclaim
 	w.bucket.Balances = Balances{Funded: 99, Available: 99}
 	if r := w.refused(InsufficientBudget, c); r.Requested != 100 || r.Available != 99 {
 		t.Errorf("%+v", r)
 	}
-	// A commit before the scanner came wins over the clock.
-	w = bring(t, StateReserved)
+	// An overdue hold can be committed until the scanner expires it.
+	w = worldIn(t, StateReserved)
 	w.now = w.now.Add(time.Hour)
 	w.ok(c)
 }
 
 func TestOverCommit(t *testing.T) {
 	c := func(n int64) Command { return Command{Op: OpCommit, ID: "p", Amount: n} }
-	w := bring(t, StateReserved)
+	w := worldIn(t, StateReserved)
 	if r := w.refused(OverCommitRefused, c(101)); r.Value != "101" || r.Limit != "100" || r.State != "RESERVED" {
 		t.Errorf("%+v", r)
 	}
@@ -223,8 +222,8 @@ func TestOverCommit(t *testing.T) {
 	if w.bucket.Balances != (Balances{Funded: 1000, Available: 890, Committed: 110}) || d.Result.Outcome.Amount != 110 {
 		t.Errorf("%+v", w.bucket.Balances)
 	}
-	// After a part was committed, over and above the rest counts.
-	w = bring(t, StateReserved)
+	// After a partial commit, the excess is measured against the remaining hold.
+	w = worldIn(t, StateReserved)
 	w.budget.Policy.OverCommit = OverCommit{Amount: 25}
 	w.ok(Command{Op: OpCommit, ID: "a", Amount: 60, Partial: true})
 	w.refused(OverCommitRefused, c(66))
@@ -233,7 +232,7 @@ func TestOverCommit(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 	// The excess must fit the bucket.
-	w = bring(t, StateReserved)
+	w = worldIn(t, StateReserved)
 	w.budget.Policy.OverCommit = OverCommit{Amount: math.MaxInt64}
 	if r := w.refused(InsufficientBudget, c(1001)); r.Requested != 901 || r.Available != 900 {
 		t.Errorf("%+v", r)
@@ -273,7 +272,7 @@ func TestExhaustion(t *testing.T) {
 	if w.bucket.Balances != (Balances{Funded: 1500, Reserved: 1500}) {
 		t.Errorf("%+v", w.bucket.Balances)
 	}
-	// The recorded refusal stays, whatever there is now.
+	// The recorded rejection stands even after funding.
 	w.bucket.Funded, w.bucket.Available = 3500, 2000
 	if r := w.refused(InsufficientBudget, Command{Op: OpReserve, Amount: 1001}); !r.Replayed || r.Available != 1000 || r.Requested != 1001 || r.State != "REJECTED" {
 		t.Errorf("again: %+v", r)
@@ -281,7 +280,7 @@ func TestExhaustion(t *testing.T) {
 }
 
 func TestReversalSinkOfAClosedBudget(t *testing.T) {
-	w := bring(t, StateCommitted)
+	w := worldIn(t, StateCommitted)
 	w.budget.State = BudgetClosed
 	w.ok(Command{Op: OpReverse, ID: "r1", Amount: 40})
 	if w.bucket.Balances != (Balances{Funded: 960, Available: 900, Committed: 100, Reversed: 40}) || w.sink.Balances != (Balances{Funded: 40, Available: 40}) {
@@ -332,8 +331,8 @@ func TestSinkBucket(t *testing.T) {
 	}
 }
 
-// What expired after a partial commit can still be counted: late under the
-// policy, after a refund too, or by a person's reclaim, and never twice.
+// A remainder that expired after a partial commit can be committed once: by a late commit, even after a refund, or by
+// a manual reclaim.
 func TestLapsedRestIsNeverLost(t *testing.T) {
 	lapsed := func() *world {
 		w := newWorld(t)
@@ -354,7 +353,7 @@ func TestLapsedRestIsNeverLost(t *testing.T) {
 		t.Errorf("reclaim of the rest leads to %+v", a)
 	}
 	w.refused(IllegalState, Command{Op: OpReclaim, ID: "again"})
-	// A final late commit gives up the rest, as one in time does.
+	// A final late commit forfeits the remainder, like a timely one.
 	w = lapsed()
 	w.ok(Command{Op: OpCommit, ID: "late1", Amount: 40})
 	w.refused(IllegalState, Command{Op: OpCommit, ID: "late2", Amount: 30})

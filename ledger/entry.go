@@ -7,11 +7,10 @@ import (
 	"time"
 )
 
-// EntryType says which transition an entry records.
+// EntryType identifies the transition that an entry records.
 type EntryType uint8
 
-// Entry types. Those of a budget's own life (CREATE, FREEZE, UPDATE, …) carry a zero
-// delta and stand in bucket 0.
+// Entry types. Lifecycle entries of a budget (CREATE, FREEZE, UPDATE, …) have a zero delta and go to bucket 0.
 const (
 	EntryReserve EntryType = iota + 1
 	EntryCommit
@@ -32,18 +31,17 @@ const (
 	EntryReshard
 	EntryUpdate
 	EntryThreshold
-	EntryNote       // what happened to something that concerns the budget, as its cause says
-	EntryCheckpoint // older entries are in a file of the archive, which its cause names
+	EntryNote       // an occurrence that concerns the budget, named by the cause
+	EntryCheckpoint // older entries are in the archive file named by the cause
 )
 
-// Entry types of jobs; their reclaims are RECLAIM entries, too. The numbers
-// leave room for more of the others.
+// Entry types of charges, which also use RECLAIM. The numbering leaves room for more types above.
 const (
 	EntryCharge EntryType = iota + 32
 	EntryRefund
 	EntryHold
 	EntrySettle
-	EntryBreakage // of a wallet: what a grant had left when it expired
+	EntryBreakage // the unspent remainder of an expired grant
 )
 
 var entryNames = [...]string{
@@ -64,46 +62,42 @@ func (t EntryType) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the type is one of the above.
+// Valid reports whether t is a known entry type.
 func (t EntryType) Valid() bool { return int(t) < len(entryNames) && entryNames[t] != "" }
 
 // Opens reports whether the entry is the first of an attempt.
 func (t EntryType) Opens() bool { return t == EntryReserve || t == EntryCharge || t == EntryHold }
 
-// OfBudget reports whether the entry is of a command on the budget itself.
+// OfBudget reports whether the entry records a budget command.
 func (t EntryType) OfBudget() bool {
 	return (t >= EntryCreate && t <= EntryClose) || (t >= EntryReshard && t <= EntryCheckpoint) || t == EntryBreakage
 }
 
 // Entry is one immutable ledger row.
 type Entry struct {
-	// Seq counts the bucket's entries from 1, without gaps.
+	// Seq numbers the bucket's entries from 1, without gaps.
 	Seq  uint64
 	Type EntryType
-	// Order, Benefit and Attempt name the reservation; empty for entries of
-	// the budget itself.
+	// Order, Benefit and Attempt identify the reservation. They are empty for budget commands.
 	Order, Benefit string
 	Attempt        uint32
-	// EventSeq counts the reservation's entries from 1.
+	// EventSeq numbers the reservation's entries from 1.
 	EventSeq uint32
-	// Delta is the whole change, After the balances once it was made.
+	// Delta is the change in the balances, and After is the result.
 	Delta, After Balances
-	// RefersTo is the Seq of the entry that this one undoes, 0 if none. Of a FUND, DEFUND or
-	// BREAKAGE that is of a grant's money it is the FUND that gave it.
+	// RefersTo is the Seq of the entry that this entry undoes, or 0. For a FUND, DEFUND or BREAKAGE of a grant, it is
+	// the Seq of the FUND that created the grant.
 	RefersTo uint64
-	// Cause is the id that tells the command from others of its kind
-	// (payment, refund, idempotency key), or for an internal command why.
+	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause string
-	// Correlation is the tracing id of the command, or where it had none that of the reserve.
+	// Correlation is the tracing ID of the command, or else of the reserve.
 	Correlation string
-	// Peer is the other bucket of a move between buckets. Of a RESHARD it is
-	// the last of the buckets that orders are routed to from then on.
+	// Peer is the other bucket of a move. For RESHARD it is the last active bucket of the new epoch.
 	Peer *BucketID
 }
 
-// Digest is a fingerprint of the entry with the bucket that has it: SHA-256, in hex. Events
-// carry it, so that whoever stored one can hold it against the ledger later. It depends on
-// what the entry says and not on how it is stored.
+// Digest returns the hex SHA-256 fingerprint of the entry in the given bucket. Events carry it so that consumers can
+// verify them against the ledger. It is independent of the storage encoding.
 func (e *Entry) Digest(at BucketID) string {
 	b := make([]byte, 0, 256)
 	for _, s := range []string{at.Budget.Tenant, at.Budget.String(), e.Order, e.Benefit, e.Cause, e.Correlation} {
@@ -124,7 +118,7 @@ func (e *Entry) Digest(at BucketID) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Block is the entries that one batch wrote to one bucket, chained by hash.
+// Block holds the entries that one batch wrote to one bucket. Blocks form a hash chain.
 type Block struct {
 	Bucket  BucketID
 	First   uint64 // Seq of Entries[0]

@@ -9,32 +9,31 @@ import (
 
 // Bounds of grants.
 const (
-	// MaxGrants is how many grants a wallet keeps at once. Those that are used up make room
-	// for new ones.
+	// MaxGrants is the maximum number of grants in a wallet. Exhausted grants are evicted to make room.
 	MaxGrants = 64
-	// MaxPriority is the priority of what is spent last.
+	// MaxPriority is the largest priority value. Such grants are spent last.
 	MaxPriority = 1000
-	// MaxGrantLife is the longest that a grant may last.
+	// MaxGrantLife is the maximum lifetime of a grant.
 	MaxGrantLife = 10 * 366 * 24 * time.Hour
-	// MaxKinds is how many kinds of jobs a grant may be for, MaxKindBytes the longest one.
+	// MaxKinds is the maximum number of kinds per grant, and MaxKindBytes the maximum length of each.
 	MaxKinds     = 4
 	MaxKindBytes = 32
 )
 
-// KindAttribute is the attribute of a job by which grants may pay for it.
+// KindAttribute is the charge attribute that is matched against Grant.Kinds.
 const KindAttribute = "kind"
 
-// Grant is money of a wallet that came on terms. In a wallet Amount is what is left of it;
-// in a receipt it is what the grant paid, and below zero what came back to it.
+// Grant is wallet credit with an expiry, a priority or a restriction to kinds of charges. In a wallet, Amount is the
+// remaining credit. In a receipt, it is the amount that the grant paid, negative for a refund.
 type Grant struct {
-	// Seq is that of the FUND entry that gave it, Key the idempotency key of that command.
+	// Seq and Key are the sequence number and idempotency key of the FUND that created the grant.
 	Seq uint64
 	Key string
 	// Priority orders the grants of a wallet: the lowest is spent first.
 	Priority uint16
-	// Expires is when it can no longer be spent, zero for never.
+	// Expires is the expiry time, or zero if the grant never expires.
 	Expires time.Time
-	// Kinds are those of the jobs that it may pay for; none: it pays for all.
+	// Kinds lists the kinds of charges that the grant may pay for. Empty means all.
 	Kinds  []string
 	Amount int64
 }
@@ -42,27 +41,26 @@ type Grant struct {
 // Expired reports whether the grant can no longer be spent.
 func (g *Grant) Expired(now time.Time) bool { return !g.Expires.IsZero() && !now.Before(g.Expires) }
 
-// pays reports whether the grant may pay for a job of a kind.
-func (g *Grant) pays(kind string, now time.Time) bool {
+// canPay reports whether the grant may pay for a charge of the given kind.
+func (g *Grant) canPay(kind string, now time.Time) bool {
 	return !g.Expired(now) && (len(g.Kinds) == 0 || slices.Contains(g.Kinds, kind))
 }
 
-// before orders grants as they are spent: by priority, then what expires first, then what
-// came first.
-func before(a, b Grant) int {
-	return cmp.Or(cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.lasts(), b.lasts()), cmp.Compare(a.Seq, b.Seq))
+// compareGrants defines the spending order: by priority, then expiry, then creation.
+func compareGrants(a, b Grant) int {
+	return cmp.Or(cmp.Compare(a.Priority, b.Priority), cmp.Compare(a.expiryMillis(), b.expiryMillis()), cmp.Compare(a.Seq, b.Seq))
 }
 
-// lasts is when the grant expires, in milliseconds; later than all others where it never does.
-func (g *Grant) lasts() int64 {
+// expiryMillis returns the expiry in Unix milliseconds, or math.MaxInt64 if there is none.
+func (g *Grant) expiryMillis() int64 {
 	if g.Expires.IsZero() {
 		return math.MaxInt64
 	}
 	return g.Expires.UnixMilli()
 }
 
-// own is the wallet's money that came without terms. Below zero it is what the wallet owes.
-func (b *Bucket) own() int64 {
+// unrestricted returns the part of the available balance that is in no grant. A negative value is debt.
+func (b *Bucket) unrestricted() int64 {
 	n := b.Available
 	for i := range b.Grants {
 		n -= b.Grants[i].Amount
@@ -70,18 +68,17 @@ func (b *Bucket) own() int64 {
 	return n
 }
 
-// Barred is what of available cannot pay for a job of a kind now.
+// Barred returns the part of the available balance that cannot pay for a charge of the given kind.
 func (b *Bucket) Barred(kind string, now time.Time) (n int64) {
 	for i := range b.Grants {
-		if g := &b.Grants[i]; !g.pays(kind, now) {
+		if g := &b.Grants[i]; !g.canPay(kind, now) {
 			n += g.Amount
 		}
 	}
 	return n
 }
 
-// Lost is what of available has expired. It counts no more, though its BREAKAGE may come a
-// moment later.
+// Lost returns the part of the available balance that has expired but has no BREAKAGE entry yet.
 func (b *Bucket) Lost(now time.Time) (n int64) {
 	for i := range b.Grants {
 		if g := &b.Grants[i]; g.Expired(now) {
@@ -91,8 +88,8 @@ func (b *Bucket) Lost(now time.Time) (n int64) {
 	return n
 }
 
-// Current is the bucket without the grants that have expired, and without their money: nobody can
-// spend it, also where the scanner has not written their BREAKAGE yet.
+// Current returns a copy of the bucket without expired grants and their credits, which cannot be spent even before
+// the scanner writes their BREAKAGE.
 func (b *Bucket) Current(now time.Time) Bucket {
 	k := *b
 	if lost := b.Lost(now); lost != 0 {
@@ -102,8 +99,7 @@ func (b *Bucket) Current(now time.Time) Bucket {
 	return k
 }
 
-// forJob is the view of a command on a job whose wallet has had grants: it knows what of
-// them may not pay.
+// forJob returns a view with kind and ineligible set, or v itself if the wallet never had a grant.
 func (v *View) forJob(c *Command) *View {
 	if v.Bucket == nil || v.Bucket.Grants == nil {
 		return v
@@ -117,42 +113,41 @@ func (v *View) forJob(c *Command) *View {
 			w.kind = a.Value
 		}
 	}
-	w.barred = v.Bucket.Barred(w.kind, v.Now)
+	w.ineligible = v.Bucket.Barred(w.kind, v.Now)
 	return &w
 }
 
-// available is what of the bucket may pay for the command.
-func (v *View) available() int64 { return v.Bucket.Available - v.barred }
+// available returns the part of the available balance that may pay for the command.
+func (v *View) available() int64 { return v.Bucket.Available - v.ineligible }
 
-// leeway is the amount that a new commitment may take beyond available. It is the overdraft, or the
-// wallet's debt if that is larger and a grant can pay: a grant for some kinds of jobs does not repay the
-// debt, so none of it is withheld for the debt either.
+// leeway returns how far a new charge may exceed available. It is the overdraft, or the wallet's debt if that is
+// larger and a grant can pay. A grant restricted to kinds does not repay debt, so none of it is withheld for the debt
+// either.
 func (v *View) leeway() int64 {
 	overdraft := v.Budget.Policy.Overdraft
-	if own := v.Bucket.own(); v.Format3 && v.available() > own {
+	if own := v.Bucket.unrestricted(); v.Format3 && v.available() > own {
 		return max(overdraft, -own)
 	}
 	return overdraft
 }
 
-// divide shares out what a command changes of a wallet's available: what it takes comes from
-// prepaid, then from the grants that may pay, in order, and then from the wallet's own money; what it
-// gives back returns to where it came from. moved is what each grant paid or got, grants are all of the
-// wallet's as they are then, nil where it never had any.
+// applyToGrants distributes a change in a wallet's available balance over its grants. A debit draws on v.prepaid,
+// then on eligible grants in order, then on unrestricted funds. A credit returns to its source. moved lists each
+// grant's part, and grants is the updated list, nil if the wallet never had a grant.
 func (v *View) divide(a *Attempt, change int64) (moved, grants []Grant) {
 	if v.Bucket.Grants == nil {
 		return nil, nil
 	}
 	grants = slices.Clone(v.Bucket.Grants)
 	if change > 0 {
-		return v.giveBack(a, change, grants)
+		return v.returnToGrants(a, change, grants)
 	}
 	for _, g := range v.prepaid {
 		moved, change = append(moved, g), change+g.Amount
 	}
 	for i := range grants {
 		g := &grants[i]
-		if part := min(-change, g.Amount); part > 0 && g.pays(v.kind, v.Now) {
+		if part := min(-change, g.Amount); part > 0 && g.canPay(v.kind, v.Now) {
 			g.Amount -= part
 			change += part
 			paid := *g
@@ -163,10 +158,10 @@ func (v *View) divide(a *Attempt, change int64) (moved, grants []Grant) {
 	return moved, grants
 }
 
-// giveBack returns money of an attempt, the last that it took first. What is not bound to
-// kinds of jobs pays first what the wallet owes.
-func (v *View) giveBack(a *Attempt, change int64, grants []Grant) (moved, _ []Grant) {
-	owed := max(0, -v.Bucket.own())
+// returnToGrants returns an attempt's money to its sources, most recent first. Money that is not restricted to kinds
+// first repays the wallet's debt.
+func (v *View) returnToGrants(a *Attempt, change int64, grants []Grant) (moved, _ []Grant) {
+	owed := max(0, -v.Bucket.unrestricted())
 	paid := a.payers()
 	for i := len(paid) - 1; i >= 0 && change > 0; i-- {
 		g := paid[i]
@@ -181,19 +176,19 @@ func (v *View) giveBack(a *Attempt, change int64, grants []Grant) (moved, _ []Gr
 			continue
 		}
 		var ok bool
-		if grants, ok = v.put(grants, &g); ok {
+		if grants, ok = v.creditGrant(grants, &g); ok {
 			g.Amount = -g.Amount
 			moved = append(moved, g)
 		}
 	}
-	slices.SortFunc(grants, before)
+	slices.SortFunc(grants, compareGrants)
 	return moved, grants
 }
 
-// put returns money to its grant. After the grant's expiry it can be spent for as long as the
-// wallet's policy says; where that is no time at all, it has expired. Where the wallet has
-// forgotten the grant and has no room for it, the money is the wallet's own from then on.
-func (v *View) put(grants []Grant, g *Grant) ([]Grant, bool) {
+// creditGrant returns g.Amount to its grant. If the grant has expired, the credit is valid for the policy's refund
+// grace period, if any. It returns false if the grant was evicted and there is no room for it; the money then becomes
+// unrestricted.
+func (v *View) creditGrant(grants []Grant, g *Grant) ([]Grant, bool) {
 	if grace := v.Budget.Policy.RefundGrace; g.Expired(v.Now) && grace > 0 {
 		g.Expires = v.Now.Add(grace)
 	}
@@ -207,25 +202,23 @@ func (v *View) put(grants []Grant, g *Grant) ([]Grant, bool) {
 			return grants, true
 		}
 	}
-	grants, ok := withRoom(grants)
+	grants, ok := evictExhausted(grants)
 	if ok {
 		grants = append(grants, *g)
 	}
 	return grants, ok
 }
 
-// withRoom forgets grants that are used up, where there is no room for another one. It reports
-// whether there is now.
-func withRoom(grants []Grant) ([]Grant, bool) {
+// evictExhausted removes exhausted grants if the list is full, and reports whether another grant fits.
+func evictExhausted(grants []Grant) ([]Grant, bool) {
 	if len(grants) >= MaxGrants {
 		grants = slices.DeleteFunc(grants, func(g Grant) bool { return g.Amount == 0 })
 	}
 	return grants, len(grants) < MaxGrants
 }
 
-// payers are the grants that paid for what an attempt holds and has spent, in the order in which
-// it took from them. The wallet's own money is one without a number. All of that follows
-// from the receipts.
+// payers derives from the receipts which grants fund the attempt's held and spent amounts, in the order they were
+// drawn on. Unrestricted funds appear as a grant with Seq 0.
 func (a *Attempt) payers() (paid []Grant) {
 	net := int64(0)
 	for i := range a.Receipts {

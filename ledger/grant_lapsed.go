@@ -37,13 +37,13 @@ func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
 			}
 		}
 	}
-	slices.SortFunc(returned, before)
+	slices.SortFunc(returned, compareGrants)
 	return returned, at
 }
 
-// withLapsed returns the view for a late success that takes amount again. Credits that the attempt returned
-// to a grant and that expired there unspent pay first, so the job is not paid twice. Credits that a BREAKAGE
-// has already removed are restored by a BREAKAGE entry with a positive amount.
+// withLapsed returns the view for a late success that takes amount again. Credits that the attempt returned to a
+// grant and that expired unspent are used first, so the customer does not pay twice. Credits that a BREAKAGE has
+// already removed are restored by a BREAKAGE entry with a positive amount.
 func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejection) {
 	if !v.Format3 || v.Bucket.Grants == nil {
 		return v, nil
@@ -69,14 +69,14 @@ func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 			b.Balances, b.Seq, w.restored = en.After, en.Seq, append(w.restored, en)
 		}
 		if g.Amount = restored + unbooked; g.Amount > 0 {
-			w.barred, w.prepaid, amount = w.barred-unbooked, append(w.prepaid, g), amount-g.Amount
+			w.ineligible, w.prepaid, amount = w.ineligible-unbooked, append(w.prepaid, g), amount-g.Amount
 		}
 	}
 	return &w, nil
 }
 
-// takeLapsed takes up to want of the expired credits of grant g, to which a job returned credits at the given
-// time. A BREAKAGE has removed the restored credits from the balance, and has not yet removed the unbooked ones.
+// takeLapsed takes up to want expired credits of grant g, to which a charge returned credits at the given time.
+// restored is the part that a BREAKAGE has already removed from the balance, and unbooked is the rest.
 func (b *Bucket) takeLapsed(g *Grant, want int64, returned, now time.Time) (restored, unbooked int64) {
 	matches := func(o Grant) bool { return o.Seq == g.Seq && o.Expired(now) && !o.Expires.Before(g.Expires) }
 	recorded := len(b.Lapsed) == MaxLapsed || slices.ContainsFunc(b.Lapsed, matches)
@@ -88,7 +88,7 @@ func (b *Bucket) takeLapsed(g *Grant, want int64, returned, now time.Time) (rest
 		}
 	}
 	if !recorded && g.Expired(returned) {
-		// Format 2 keeps no list, but nobody can have spent what was returned after the expiry.
+		// Format 2 does not record lapsed credits, but credits returned after the expiry cannot have been spent.
 		return want - unbooked, unbooked
 	}
 	for i := range b.Lapsed {

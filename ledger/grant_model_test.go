@@ -9,29 +9,28 @@ import (
 	"pgregory.net/rapid"
 )
 
-// coin is one minor unit of a naive wallet, which knows each by itself.
+// coin is one minor unit in the model wallet, which tracks each unit individually.
 type coin struct {
-	grant    string // empty: the wallet's own
+	grant    string // empty for unrestricted funds
 	priority uint16
 	expires  time.Time
 	labels   []string
-	order    int // in which the grants came
+	order    int // creation order of the grant
 }
 
-// coins is the naive model of a wallet: what it has coin by coin, what each job took, what it
-// owes.
+// coins is a naive model of a wallet: its coins, the coins each charge took, and its debt.
 type coins struct {
 	has  []coin
 	owed int
-	jobs map[string][]coin // a coin with the order -1 was owed
-	// returned are the coins that each job gave back to grants, lost those that breakage took.
+	jobs map[string][]coin // order -1 marks a coin taken as debt
+	// returned holds the coins that each charge returned to grants, and lost the coins removed by breakage.
 	returned map[string][]coin
 	lost     []coin
 }
 
 func (c coin) expired(now time.Time) bool { return !c.expires.IsZero() && !now.Before(c.expires) }
 
-// reclaim pays for a refunded job: first with the coins that it returned, where they expired unspent.
+// reclaim pays for a refunded charge, first with the coins it returned that expired unspent.
 func (m *coins) reclaim(job string, n int, labels []string, now time.Time, limit int) bool {
 	has, lost := slices.Clone(m.has), slices.Clone(m.lost)
 	var lapsed []coin
@@ -61,7 +60,7 @@ func (m *coins) usable(c coin, labels []string, now time.Time) bool {
 	return (c.expires.IsZero() || now.Before(c.expires)) && (len(c.labels) == 0 || slices.Contains(labels, c.labels[0]))
 }
 
-// pick takes the coin that is spent first, if there is one.
+// pick removes and returns the next coin in spending order, if any.
 func (m *coins) pick(labels []string, now time.Time) (coin, bool) {
 	best := -1
 	sooner := func(a, b coin) bool {
@@ -97,7 +96,7 @@ func (m *coins) count(labels []string, now time.Time) (n int) {
 	return n
 }
 
-// take pays for a job; what is missing is owed, up to a limit.
+// take pays for a charge. Any shortfall becomes debt, up to limit.
 func (m *coins) take(job string, n int, labels []string, now time.Time, limit int) bool {
 	if m.count(labels, now)+max(0, limit-m.owed) < n {
 		return false
@@ -113,7 +112,7 @@ func (m *coins) take(job string, n int, labels []string, now time.Time, limit in
 	return true
 }
 
-// back returns the last n coins of a job.
+// back refunds the last n coins of a charge.
 func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 	took := m.jobs[job]
 	for range n {
@@ -127,7 +126,7 @@ func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 		default:
 			if !c.expires.IsZero() && !now.Before(c.expires) && grace > 0 {
 				c.expires = now.Add(grace)
-				for i := range m.has { // all of a grant that can be spent ends together
+				for i := range m.has { // all spendable coins of a grant expire together
 					if o := &m.has[i]; o.grant == c.grant && now.Before(o.expires) {
 						o.expires = c.expires
 					}
@@ -139,11 +138,11 @@ func (m *coins) back(job string, n int, now time.Time, grace time.Duration) {
 	m.jobs[job] = took
 }
 
-// Random grants, jobs and hours: the ledger has what the naive wallet has, grant by grant.
+// After random grants, charges and clock advances, the ledger matches the model for every grant.
 func TestGrantsAgainstCoins(t *testing.T) {
 	accepted := map[Op]int{}
 	rapid.Check(t, func(rt *rapid.T) {
-		p, m := newPurse(t), &coins{jobs: map[string][]coin{}, returned: map[string][]coin{}}
+		p, m := newTestWallet(t), &coins{jobs: map[string][]coin{}, returned: map[string][]coin{}}
 		p.budget.Policy.RefundGrace = time.Duration(rapid.IntRange(0, 1).Draw(rt, "grace")) * 5 * time.Hour
 		p.budget.Policy.OverCommit = OverCommit{Amount: 1000}
 		over, debt := int(p.budget.Policy.Overdraft), int(p.budget.Policy.DebtCap)
@@ -153,7 +152,7 @@ func TestGrantsAgainstCoins(t *testing.T) {
 			id, n := fmt.Sprint("j", d.n(20)), 1+d.n(15)
 			gpu := [][]string{nil, {"gpu"}}[d.n(2)]
 			var op Op
-			ok, did := false, false // the model's answer, the ledger's
+			ok, did := false, false // accepted by the model, by the ledger
 			switch d.n(12) {
 			case 0:
 				p.now = p.now.Add(time.Duration(1+d.n(4)) * time.Hour)
@@ -162,7 +161,7 @@ func TestGrantsAgainstCoins(t *testing.T) {
 				c := Command{Op: OpFund, ID: fmt.Sprint("f", step), Amount: int64(n), Priority: uint16(d.n(3)), TTL: time.Duration(d.n(3)*d.n(5)) * time.Hour, Kinds: gpu}
 				op, ok, did = OpFund, true, p.wallet(c).Rejection == nil
 				one := coin{order: step}
-				if c.onTerms() {
+				if c.hasGrantTerms() {
 					one = coin{grant: c.ID, priority: c.Priority, labels: gpu, order: step}
 					if c.TTL > 0 {
 						one.expires = p.now.Add(c.TTL)
@@ -247,25 +246,25 @@ func TestGrantsAgainstCoins(t *testing.T) {
 	}
 }
 
-func (m *coins) compare(t *rapid.T, step int, op Op, p *purse) {
+func (m *coins) compare(t *rapid.T, step int, op Op, p *testWallet) {
 	type lot struct {
 		grant   string
 		expires int64
 	}
 	want, got := map[lot]int{}, map[lot]int{}
 	for _, c := range m.has {
-		want[lot{c.grant, (&Grant{Expires: c.expires}).lasts()}]++
+		want[lot{c.grant, (&Grant{Expires: c.expires}).expiryMillis()}]++
 	}
 	if m.owed > 0 {
-		want[lot{"", (&Grant{}).lasts()}] -= m.owed
+		want[lot{"", (&Grant{}).expiryMillis()}] -= m.owed
 	}
 	for _, g := range p.bucket.Grants {
 		if g.Amount != 0 {
-			got[lot{g.Key, g.lasts()}] += int(g.Amount)
+			got[lot{g.Key, g.expiryMillis()}] += int(g.Amount)
 		}
 	}
-	if n := int(p.bucket.own()); n != 0 {
-		got[lot{"", (&Grant{}).lasts()}] = n
+	if n := int(p.bucket.unrestricted()); n != 0 {
+		got[lot{"", (&Grant{}).expiryMillis()}] = n
 	}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Fatalf("step %d: after %s the ledger has %v, the model %v", step, op, got, want)

@@ -7,22 +7,22 @@ import (
 	"time"
 )
 
-// purse is a wallet with the jobs it pays for, driven as the store does it.
-type purse struct {
+// testWallet is a wallet and its charges. It applies decisions as the store does.
+type testWallet struct {
 	*world
 	jobs map[string]*Reservation
 }
 
-func newPurse(t testing.TB) *purse {
+func newTestWallet(t testing.TB) *testWallet {
 	w := newWorld(t)
 	w.budget.Kind = KindWallet
 	w.budget.Policy = Policy{LateCommit: LateReclaim, MaxLifetime: 1000 * time.Hour, Exhaustion: Strict, Overdraft: 10, DebtCap: 60, OverCommit: OverCommit{Percent: 50}}
 	w.bucket.Balances = Balances{}
-	return &purse{world: w, jobs: map[string]*Reservation{}}
+	return &testWallet{world: w, jobs: map[string]*Reservation{}}
 }
 
-// job sends a command on a job.
-func (p *purse) job(op Op, id string, amount int64, kind ...string) Decision {
+// job sends a command on a charge.
+func (p *testWallet) job(op Op, id string, amount int64, kind ...string) Decision {
 	p.t.Helper()
 	r := p.jobs[id]
 	if r == nil {
@@ -46,7 +46,7 @@ func (p *purse) job(op Op, id string, amount int64, kind ...string) Decision {
 }
 
 // wallet sends a command on the wallet.
-func (p *purse) wallet(c Command) BudgetDecision {
+func (p *testWallet) wallet(c Command) BudgetDecision {
 	p.t.Helper()
 	c.Budget = p.budget.ID
 	if c.Op != OpBreakage {
@@ -71,22 +71,22 @@ func (p *purse) wallet(c Command) BudgetDecision {
 	return d
 }
 
-// give makes a grant that must be accepted.
-func (p *purse) give(key string, amount int64, priority uint16, life time.Duration, kinds ...string) {
+// give creates a grant, which must be accepted.
+func (p *testWallet) give(key string, amount int64, priority uint16, life time.Duration, kinds ...string) {
 	p.t.Helper()
 	if d := p.wallet(Command{Op: OpFund, ID: key, Amount: amount, Priority: priority, TTL: life, Kinds: kinds}); d.Rejection != nil {
 		p.t.Fatal(d.Rejection)
 	}
 }
 
-// has is what each grant has left, and the wallet itself.
-func (p *purse) has(want string) {
+// has checks the remaining balance of each grant and of the wallet.
+func (p *testWallet) has(want string) {
 	p.t.Helper()
 	got := ""
 	for _, g := range p.bucket.Grants {
 		got += fmt.Sprintf("%s %d, ", g.Key, g.Amount)
 	}
-	if got += fmt.Sprint("own ", p.bucket.own()); got != want {
+	if got += fmt.Sprint("own ", p.bucket.unrestricted()); got != want {
 		p.t.Errorf("the wallet has %s; want %s", got, want)
 	}
 }
@@ -98,10 +98,10 @@ func paidBy(grants []Grant) (s string) {
 	return s
 }
 
-// Grants are spent by priority, then by what expires first, those for other work never, and
-// the wallet's own money last. What is given back returns to where it came from.
+// Grants are spent by priority, then by expiry, and unrestricted funds last. Grants for other kinds are skipped.
+// Refunds return to their source.
 func TestGrantsAreSpentInOrder(t *testing.T) {
-	p := newPurse(t)
+	p := newTestWallet(t)
 	p.give("own", 100, 0, 0)
 	p.give("late", 10, 1, 48*time.Hour)
 	p.give("soon", 10, 1, 24*time.Hour)
@@ -116,7 +116,7 @@ func TestGrantsAreSpentInOrder(t *testing.T) {
 	p.has("gpu 10, first 0, soon 0, late 5, own 100")
 	p.job(OpHold, "b", 20, "gpu")
 	p.has("gpu 0, first 0, soon 0, late 0, own 95")
-	if d := p.job(OpSettle, "b", 12); d.Rejection != nil { // the last money comes back first
+	if d := p.job(OpSettle, "b", 12); d.Rejection != nil { // the most recently taken money is returned first
 		t.Fatal(d.Rejection)
 	}
 	p.has("gpu 0, first 0, soon 0, late 3, own 100")
@@ -131,14 +131,13 @@ func TestGrantsAreSpentInOrder(t *testing.T) {
 	}
 }
 
-// S18: expired money counts no more, whether its BREAKAGE was written or not; and that is
-// written once.
+// Expired credits cannot be spent, even before their BREAKAGE, which is written once.
 func TestExpiredGrant(t *testing.T) {
-	p := newPurse(t)
+	p := newTestWallet(t)
 	p.budget.Policy.Overdraft = 0
-	for _, life := range []time.Duration{-1, time.Millisecond - 1} { // the ledger counts in milliseconds: less would be for ever
+	for _, life := range []time.Duration{-1, time.Millisecond - 1} { // less than a millisecond would be truncated to "no expiry"
 		c := Command{Op: OpFund, Budget: p.budget.ID, ID: "short", Amount: 1, Currency: p.budget.Currency, TTL: life}
-		if r := c.Validate(); r == nil || r.Field != "expires_in" || r.Value != life.String() || r.Limit != "1ms to 87840h0m0s, or none for ever" {
+		if r := c.Validate(); r == nil || r.Field != "expires_in" || r.Value != life.String() || r.Limit != "1ms to 87840h0m0s, or unset for no expiry" {
 			t.Errorf("a grant for %s: %+v", life, r)
 		}
 	}
@@ -168,11 +167,10 @@ func TestExpiredGrant(t *testing.T) {
 	}
 }
 
-// What is refunded to a grant after its expiry follows the wallet's policy, and a success
-// that comes after it is paid by the same credits.
+// A refund to an expired grant follows the wallet's policy, and a later success uses the same credits.
 func TestRefundToAnExpiredGrant(t *testing.T) {
 	for _, grace := range []time.Duration{0, time.Hour} {
-		p := newPurse(t)
+		p := newTestWallet(t)
 		p.budget.Policy.RefundGrace = grace
 		p.give("g", 50, 3, time.Hour, "gpu")
 		p.job(OpCharge, "j", 30, "gpu")
@@ -191,7 +189,7 @@ func TestRefundToAnExpiredGrant(t *testing.T) {
 
 // A wallet lists the lapsed credits of its last MaxLapsed grants. Older ones pay for no late success.
 func TestLapsedCreditsAreBounded(t *testing.T) {
-	p := newPurse(t)
+	p := newTestWallet(t)
 	for i := range MaxLapsed + 1 {
 		id := fmt.Sprint("j", i)
 		p.give("g"+id, 10, 0, time.Hour)
@@ -209,9 +207,9 @@ func TestLapsedCreditsAreBounded(t *testing.T) {
 	p.has("own -10")
 }
 
-// A grant pays first what the wallet owes, unless it is for some jobs alone.
+// A grant first repays the wallet's debt, unless it is restricted to kinds.
 func TestGrantsAndDebt(t *testing.T) {
-	p := newPurse(t)
+	p := newTestWallet(t)
 	p.give("a", 20, 0, time.Hour)
 	p.job(OpCharge, "j", 20)
 	p.job(OpRefund, "j", 0)
@@ -230,7 +228,7 @@ func TestGrantsAndDebt(t *testing.T) {
 	if en := p.entries[len(p.entries)-2:]; en[0].Delta.Funded != 10 || en[0].RefersTo != 0 || en[1].Delta.Funded != 5 || en[1].RefersTo != en[1].Seq {
 		t.Errorf("%+v", en)
 	}
-	// Refunds pay it, too.
+	// Refunds also repay debt.
 	p.job(OpCharge, "l", 5)
 	p.job(OpCharge, "m", 10)
 	p.has("a 0, gpu 40, c 0, own -10")
@@ -238,9 +236,9 @@ func TestGrantsAndDebt(t *testing.T) {
 	p.has("a 0, gpu 40, c 0, own -5")
 }
 
-// Money is taken out from the end: the wallet's own first.
+// Defunding uses reverse spending order, unrestricted funds first.
 func TestWithdrawGrants(t *testing.T) {
-	p := newPurse(t)
+	p := newTestWallet(t)
 	p.give("own", 10, 0, 0)
 	p.give("a", 10, 0, time.Hour)
 	p.give("b", 10, 1, time.Hour)
@@ -253,9 +251,9 @@ func TestWithdrawGrants(t *testing.T) {
 	}
 }
 
-// There is an end to the grants of a wallet; those that are used up make room.
+// The number of grants is limited, and exhausted grants are evicted.
 func TestGrantLimit(t *testing.T) {
-	p := newPurse(t)
+	p := newTestWallet(t)
 	for i := range MaxGrants {
 		p.give(fmt.Sprint("g", i), 1, 0, time.Hour)
 	}
@@ -268,13 +266,13 @@ func TestGrantLimit(t *testing.T) {
 		t.Errorf("%+v, %d grants", d.Rejection, len(p.bucket.Grants))
 	}
 	p.give("last", 1, 0, time.Hour)
-	p.job(OpRefund, "j", 0) // its grants are forgotten, and there is no room
-	if got := p.bucket.own(); got != 2 {
+	p.job(OpRefund, "j", 0) // its grants were evicted, and the list is full
+	if got := p.bucket.unrestricted(); got != 2 {
 		t.Errorf("the wallet has %d of its own, want the refund", got)
 	}
 }
 
-// The requests of grants have a form of their own, which is fixed for ever; all others keep theirs.
+// The canonical form of a grant must never change, and does not affect other requests.
 func TestCanonicalOfGrants(t *testing.T) {
 	wallet := BudgetID{Tenant: "t1", Key: "acme"}
 	fund := Command{Op: OpFund, Budget: wallet, Amount: 5, Currency: "CREDIT"}
@@ -296,7 +294,7 @@ func TestCanonicalOfGrants(t *testing.T) {
 			t.Errorf("%s has canonical form %q, want %q", tc.cmd.Op, got, tc.want)
 		}
 	}
-	if got := differing(OpFund, fund.Canonical(), terms.Canonical()); !slices.Equal(got, []string{"expires_in_ms", "priority", "kinds"}) {
+	if got := diffFields(OpFund, fund.Canonical(), terms.Canonical()); !slices.Equal(got, []string{"expires_in_ms", "priority", "kinds"}) {
 		t.Errorf("they differ in %v", got)
 	}
 }

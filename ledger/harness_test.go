@@ -8,8 +8,8 @@ import (
 
 var start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// world is one budget with one bucket and one reservation row, and applies
-// decisions as the store does: what the table tests of Decide run on.
+// world is a test fixture with one budget, one bucket and one reservation row. It applies decisions as the store
+// does.
 type world struct {
 	t      testing.TB
 	now    time.Time
@@ -17,14 +17,14 @@ type world struct {
 	bucket Bucket
 	sink   Bucket
 	row    Reservation
-	// whole is what the whole budget could give beyond the bucket.
+	// whole is the amount available in the budget's other buckets.
 	whole int64
 	// entries are all entries made, in order.
 	entries []Entry
-	// alloc and splits are those of the last attempt.
+	// alloc and splits belong to the last attempt.
 	alloc  *Allocation
 	splits map[string]*Split
-	// format2 keeps decisions to what release 0.2.0 reads.
+	// format2 restricts decisions to the format that release 0.2.0 reads.
 	format2 bool
 }
 
@@ -148,8 +148,7 @@ func (w *world) ok(cmds ...Command) Decision {
 	return d
 }
 
-// refused runs a command that must be refused, and that changes nothing but
-// where the refusal is recorded.
+// refused runs a command that must be rejected and must change nothing, except to record the rejection.
 func (w *world) refused(code Code, c Command) *Rejection {
 	w.t.Helper()
 	before := len(w.entries)
@@ -168,8 +167,8 @@ func (w *world) refused(code Code, c Command) *Rejection {
 
 func (w *world) attempt() *Attempt { return &w.row.Attempts[len(w.row.Attempts)-1] }
 
-// bring drives attempt 1 into a state, from nothing.
-func bring(t testing.TB, s State) *world {
+// worldIn returns a new world with attempt 1 in state s.
+func worldIn(t testing.TB, s State) *world {
 	w := newWorld(t)
 	paths := map[State][]Command{
 		StateNone:           {{Op: OpResolve, Target: OpCommit, ID: "other"}},

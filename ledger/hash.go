@@ -1,8 +1,7 @@
 package ledger
 
-// Hash64 is 64-bit FNV-1a over the strings, each ended by a zero byte, then
-// salt mixed in and the finalizer of MurmurHash3. Routes and keys are made of
-// it: it is part of the stored format.
+// Hash64 computes 64-bit FNV-1a over the zero-terminated strings, mixes in salt and applies the MurmurHash3
+// finalizer. Routes and keys depend on it, so it is part of the stored format.
 func Hash64(salt uint64, parts ...string) uint64 {
 	h := uint64(14695981039346656037)
 	for _, p := range parts {

@@ -8,44 +8,40 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds of identifiers and counts. Every list and string that reaches the
-// ledger has one.
+// Size limits. Every list and string that reaches the ledger is bounded.
 const (
 	// MaxIDBytes is the longest identifier (order, benefit, budget key, …).
 	MaxIDBytes = 128
 	// MaxBuckets is the largest number of buckets of a budget.
 	MaxBuckets = 256
-	// Unallocated is the index of a budget's extra bucket that no order is
-	// routed to: it takes reversals after the budget was closed.
+	// Unallocated is the index of the extra bucket that receives reversals after a budget is closed. No order is
+	// routed to it.
 	Unallocated = MaxBuckets
 	// MaxSum bounds each of a bucket's sums, so that the sums of a whole
 	// budget always fit an int64.
 	MaxSum = math.MaxInt64 / (MaxBuckets + 1)
-	// MaxAttempts is how many attempts one benefit of one order may have.
+	// MaxAttempts is the maximum number of attempts per benefit of an order.
 	MaxAttempts = 16
-	// MaxReceipts is how many receipts one attempt may hold before only the
-	// way back is left: final commit, release, reclaim, the refund of all the
-	// rest, and reinstatements. Those may use as many again.
+	// MaxReceipts is the number of receipts after which an attempt accepts only a final commit, a release, a reclaim,
+	// a refund of the whole remainder, or a reinstatement. Those may add another MaxReceipts.
 	MaxReceipts = 64
-	// MaxRepeats is how many of them Extend, partial Commit and a Reclaim that
-	// names its amount may leave.
+	// MaxRepeats is the number of receipts after which an attempt rejects Extend, partial Commit and Reclaim with an
+	// amount.
 	MaxRepeats = 32
 	// MaxRowReceipts bounds the receipts of all attempts of one benefit, and
 	// with them the size of its row.
 	MaxRowReceipts = 3 * MaxReceipts
-	// MaxEarlierBytes is what the attempts of one benefit may take, about, before
-	// another one. With the largest one that can follow, the row fits a value of
-	// the store.
+	// MaxEarlierBytes is the approximate row size above which no new attempt is accepted. It ensures that the row
+	// fits in a store value even if the next attempt has the maximum size.
 	MaxEarlierBytes = 20 << 10
 )
 
-// BudgetID names a budget: unique per tenant, funder and key. The funder may
-// be empty (the tenant itself pays).
+// BudgetID identifies a budget. Funder is empty if the tenant itself pays.
 type BudgetID struct {
 	Tenant, Funder, Key string
 }
 
-// String is the form people use, "key" or "funder/key", without the tenant.
+// String returns "key" or "funder/key", without the tenant.
 func (b BudgetID) String() string {
 	if b.Funder == "" {
 		return b.Key
@@ -53,7 +49,7 @@ func (b BudgetID) String() string {
 	return b.Funder + "/" + b.Key
 }
 
-// ParseBudget reads the form that String writes.
+// ParseBudget parses the output of [BudgetID.String].
 func ParseBudget(tenant, s string) BudgetID {
 	if funder, key, ok := strings.Cut(s, "/"); ok {
 		return BudgetID{Tenant: tenant, Funder: funder, Key: key}
@@ -70,7 +66,7 @@ type BucketID struct {
 	Index  uint16
 }
 
-// String is "budget#index".
+// String returns "budget#index".
 func (b BucketID) String() string {
 	if b.Index == Unallocated {
 		return b.Budget.String() + "#unallocated"
@@ -78,7 +74,7 @@ func (b BucketID) String() string {
 	return fmt.Sprintf("%s#%d", b.Budget, b.Index)
 }
 
-// ParseBucket reads the form that String writes, of a bucket of a budget.
+// ParseBucket parses the output of [BucketID.String] for a bucket of the given budget.
 func ParseBucket(budget BudgetID, s string) (BucketID, bool) {
 	for i := range MaxBuckets + 1 {
 		if b := (BucketID{Budget: budget, Index: uint16(i)}); b.String() == s {
@@ -88,20 +84,19 @@ func ParseBucket(budget BudgetID, s string) (BucketID, bool) {
 	return BucketID{}, false
 }
 
-// OrderKey names one benefit of one order: the subject of a reservation.
+// OrderKey identifies a reservation by its order and benefit.
 type OrderKey struct {
 	Tenant, Order, Benefit string
 }
 
-// String is "order/benefit", without the tenant.
+// String returns "order/benefit", without the tenant.
 func (k OrderKey) String() string { return k.Order + "/" + k.Benefit }
 
-// EveryTenant stands for all tenants where callers are let in, and so is the name
-// of no new one: no budget or wallet is made for it. It is an identifier as any
-// other else, so that what was stored under it before stays within reach.
+// EveryTenant is the wildcard tenant in access rules. No budget or wallet can be created under it. It is otherwise a
+// valid identifier, so that existing data under that name stays accessible.
 const EveryTenant = "*"
 
-// CheckTenant rejects what is no name for a new tenant.
+// CheckTenant validates the name of a new tenant.
 func CheckTenant(field, s string) *Rejection {
 	if s == EveryTenant {
 		return invalid(field, `"*"`, "the name of one tenant", "stands for every tenant")
@@ -109,15 +104,13 @@ func CheckTenant(field, s string) *Rejection {
 	return checkID(field, s)
 }
 
-// CheckID rejects an identifier that no command may carry: the same rule for
-// jobs, facts and what else is named by callers.
+// CheckID validates a caller-supplied identifier. The same rule applies to orders, charges, tasks and facts.
 func CheckID(field, s string) *Rejection { return checkID(field, s) }
 
 // CheckOptionalID is CheckID for an identifier that may be left out.
 func CheckOptionalID(field, s string) *Rejection { return checkOptionalID(field, s) }
 
-// checkID rejects an identifier that is empty, too long, not UTF-8 or that
-// holds a control character.
+// checkID rejects an identifier that is empty, too long or not UTF-8, or that contains a control character.
 func checkID(field, s string) *Rejection {
 	switch {
 	case s == "":
@@ -128,14 +121,14 @@ func checkID(field, s string) *Rejection {
 		return invalid(field, fmt.Sprintf("%q", s), "UTF-8", "is not valid UTF-8")
 	}
 	for _, r := range s {
-		if (r < ' ' || r > '~') && isControl(r) { // nearly all are between the two, and need no table
+		if (r < ' ' || r > '~') && isControl(r) { // printable ASCII skips the table lookup
 			return invalid(field, fmt.Sprintf("%q", s), "no control characters", "holds a control character")
 		}
 	}
 	return nil
 }
 
-// isControl is true also of what turns the direction of text, or ends a line.
+// isControl reports whether r is a control character, a bidi control, or a line or paragraph separator.
 func isControl(r rune) bool {
 	return unicode.IsControl(r) || unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }
@@ -147,8 +140,7 @@ func checkOptionalID(field, s string) *Rejection {
 	return checkID(field, s)
 }
 
-// check validates a budget's name, which callers write as one field. Neither
-// part may hold a slash.
+// check validates a budget ID. Callers write it as "funder/key", so neither part may contain a slash.
 func (b BudgetID) check(field string) *Rejection {
 	if r := checkID("tenant", b.Tenant); r != nil {
 		return r

@@ -10,63 +10,58 @@ import (
 
 // Bounds of limits and attributes.
 const (
-	// MaxAttributes is how many attributes a command may carry, and MaxLimits how many
-	// limits a budget or wallet may have.
+	// MaxAttributes is the maximum number of attributes per command, and MaxLimits of limits per budget.
 	MaxAttributes = 8
 	MaxLimits     = 8
-	// MaxAttributeName is the longest name of an attribute, in bytes. A value is as long as
-	// an identifier may be.
+	// MaxAttributeName is the maximum length of an attribute name in bytes. Values are limited to MaxIDBytes.
 	MaxAttributeName = 64
-	// MaxExceptions is how many subjects of a limit may have a maximum of their own, and
-	// MaxExceptionBytes how long their attributes may be together.
+	// MaxExceptions is the maximum number of exceptions per limit, and MaxExceptionBytes the maximum total size of
+	// their attributes.
 	MaxExceptions     = 256
 	MaxExceptionBytes = 64 << 10
 )
 
-// Attribute says something of what a command is for, such as its customer.
+// Attribute is a label on a command, such as the customer ID.
 type Attribute struct{ Name, Value string }
 
-// subjectSeparator stands between the values of a subject. No value holds it, since it is a
-// control character.
+// subjectSeparator joins the values of a subject. It is a control character, so no value contains it.
 const subjectSeparator = "\x1f"
 
-// Limit bounds how much each of its subjects may take within a period, over all budgets and
-// wallets that list it. What is held, spent and not refunded counts.
+// Limit caps the usage of each subject, such as a customer, per period across all budgets and wallets that list it.
+// Usage is the held and committed amount less refunds.
 type Limit struct {
 	Tenant, Name string
-	// Created tells it from an earlier limit of that name.
+	// Created distinguishes the limit from an earlier one with the same name.
 	Created time.Time
-	// Currency of the money that it counts; empty: it counts uses, one a reservation.
+	// Currency is the currency that the limit counts. If it is empty, each reservation counts as one use.
 	Currency string
-	// By names the attributes whose values make a subject, sorted; none: all share one
-	// maximum.
+	// By holds the sorted names of the attributes that identify a subject. If it is empty, the limit is global.
 	By []string
-	// Max is what each subject may take in a period. Exceptions have another one.
+	// Max is the maximum per subject and period. Exceptions override it for individual subjects.
 	Max        int64
 	Exceptions []Exception
 	Per        Period
-	// Zone is the time zone that periods begin in, an IANA name.
+	// Zone is the IANA time zone of the period boundaries.
 	Zone string
-	// Starts and Ends bound when it counts; zero: always. Paused: it counts nothing now.
+	// Starts and Ends bound the time in which the limit is active; zero means unbounded. Paused deactivates it.
 	Starts, Ends time.Time
 	Paused       bool
-	// Version counts its changes.
+	// Version increases with each change.
 	Version uint64
 }
 
-// Exception is a subject with a maximum of its own. It has the attributes that the limit counts
-// by, sorted.
+// Exception overrides a limit's maximum for one subject. Subject has the attributes in Limit.By, sorted.
 type Exception struct {
 	Subject []Attribute
 	Max     int64
 }
 
-// Counts reports whether the limit counts what is taken at a time.
+// Counts reports whether the limit is active at the given time.
 func (l *Limit) Counts(now time.Time) bool {
 	return !l.Paused && !now.Before(l.Starts) && (l.Ends.IsZero() || now.Before(l.Ends))
 }
 
-// MaxOf is the maximum of a subject.
+// MaxOf returns the maximum for a subject.
 func (l *Limit) MaxOf(subject string) int64 {
 	if len(l.Exceptions) == 0 {
 		return l.Max
@@ -80,20 +75,20 @@ func (l *Limit) MaxOf(subject string) int64 {
 	return l.Max
 }
 
-// Use is what a reservation takes of one limit. How much follows from its leg.
+// Use links a reservation to a limit. The amount used is derived from the reservation's leg.
 type Use struct {
 	Limit string
-	// Created is the limit's, Window where the period begins that the use belongs to: what is
-	// returned goes back there.
+	// Created is the limit's creation time. Window is the start of the period that the use counts in; releases and
+	// refunds are credited to that period.
 	Created, Window time.Time
 	// Of has a bit for each of the attempt's attributes whose value is part of the subject.
 	Of uint8
-	// Money: it counts money, and not uses.
+	// Money is set if the limit counts amounts rather than uses.
 	Money bool
 }
 
-// Count is how much a leg takes of the limit: what is held and spent, or one use as long as
-// that is anything.
+// Count returns the leg's usage of the limit: its held and net committed amount, or 1 if the limit counts uses and
+// that amount is positive.
 func (u *Use) Count(l *Leg) int64 {
 	n := l.Held + l.Committed - l.Reversed
 	if !u.Money && n > 0 {
@@ -102,7 +97,7 @@ func (u *Use) Count(l *Leg) int64 {
 	return n
 }
 
-// Subject is whose use it is, given the attributes of its attempt.
+// Subject returns the encoded subject of the use, given the attempt's attributes.
 func (u *Use) Subject(attributes []Attribute) string {
 	values := make([]string, 0, MaxAttributes)
 	for i, a := range attributes {
@@ -113,8 +108,8 @@ func (u *Use) Subject(attributes []Attribute) string {
 	return strings.Join(values, subjectSeparator)
 }
 
-// ViewOf says which limits count what an opening command takes. One that asks for an attribute
-// which the command does not carry refuses it. What is left of them is for the caller to see.
+// ViewOf returns views of the active limits for an opening command. It rejects the command if it lacks an attribute
+// that one of them requires. The caller must fill in LimitView.Left.
 func ViewOf(limits []*Limit, attributes []Attribute, now time.Time) ([]LimitView, *Rejection) {
 	views := make([]LimitView, 0, len(limits))
 	for _, l := range limits {
@@ -135,32 +130,30 @@ func ViewOf(limits []*Limit, attributes []Attribute, now time.Time) ([]LimitView
 	return views, nil
 }
 
-// LimitView is what a decision sees of a limit.
+// LimitView is the state of a limit that a decision reads.
 type LimitView struct {
-	// Limit is nil where it was deleted.
+	// Limit is nil if the limit was deleted.
 	Limit *Limit
 	Use   Use
-	// Left is how much the subject may still take of it, negative where the maximum was
-	// lowered below what is taken.
+	// Left is the subject's remaining allowance. It is negative if the maximum was lowered below the usage.
 	Left int64
 }
 
-// LimitReached says which limit refused a command, whose it is, what is left of it, and when it
-// starts anew.
+// LimitReached describes a limit that rejected a command.
 type LimitReached struct {
 	Limit string
-	// Subject has the attributes that the limit counts by; none: it is everybody's.
+	// Subject holds the attributes that identify the subject. It is empty for a global limit.
 	Subject []Attribute
-	// Left of Max: uses, or minor units of Currency.
+	// Left and Max are in uses, or in minor units if Currency is set.
 	Left, Max int64
 	Currency  string
-	// Renews is when the next period begins; zero: never.
+	// Renews is the start of the next period, or zero if the limit never resets.
 	Renews time.Time
 }
 
-// String says it in words.
+// String returns a description for error messages.
 func (r *LimitReached) String() string {
-	unit, whose := "uses", "of everybody"
+	unit, scope := "uses", "of everybody"
 	if r.Currency != "" {
 		unit = "minor units of " + r.Currency
 	}
@@ -169,18 +162,18 @@ func (r *LimitReached) String() string {
 		for i, a := range r.Subject {
 			of[i] = a.Name + " " + a.Value
 		}
-		whose = "of " + strings.Join(of, ", ")
+		scope = "of " + strings.Join(of, ", ")
 	}
-	text := fmt.Sprintf("limit %s %s has %d of %d %s left", r.Limit, whose, max(0, r.Left), r.Max, unit)
+	text := fmt.Sprintf("limit %s %s has %d of %d %s left", r.Limit, scope, max(0, r.Left), r.Max, unit)
 	if !r.Renews.IsZero() {
 		text += " until " + r.Renews.UTC().Format(time.RFC3339)
 	}
 	return text
 }
 
-// refusedBy names all limits that a change does not fit: wanted[i] is how much it takes of
-// limits[i]. It is nil where all have room. What is not taken anew always fits.
-func refusedBy(limits []LimitView, wanted []int64, attributes []Attribute, now time.Time) *Rejection {
+// checkUsage returns a rejection that lists every limit that would be exceeded, or nil. wanted[i] is the additional
+// usage of limits[i]; zero or less always passes.
+func checkUsage(limits []LimitView, wanted []int64, attributes []Attribute, now time.Time) *Rejection {
 	var reached []LimitReached
 	for i := range limits {
 		v := &limits[i]
@@ -193,7 +186,7 @@ func refusedBy(limits []LimitView, wanted []int64, attributes []Attribute, now t
 				r.Subject = append(r.Subject, a)
 			}
 		}
-		if _, end := v.Limit.Window(v.Use.Window); end.After(now) { // what is taken again may be of a period that has passed
+		if _, end := v.Limit.Window(v.Use.Window); end.After(now) { // a reclaim or reinstatement may count in a past period
 			r.Renews = end
 		}
 		reached = append(reached, r)
@@ -212,7 +205,7 @@ func limitRejection(reached []LimitReached) *Rejection {
 	return &Rejection{Code: LimitReachedCode, Limits: reached, Message: strings.Join(words, "; ")}
 }
 
-// CheckAttributes refuses attributes that no command may carry. They must be sorted.
+// CheckAttributes validates a command's attributes, which must be sorted by name.
 func CheckAttributes(attributes []Attribute) *Rejection {
 	if len(attributes) > MaxAttributes {
 		return invalid("attributes", fmt.Sprint(len(attributes)), fmt.Sprint(MaxAttributes), "are too many")
@@ -222,7 +215,7 @@ func CheckAttributes(attributes []Attribute) *Rejection {
 			return r
 		}
 		if i > 0 && attributes[i-1].Name >= a.Name {
-			return invalid("attributes."+a.Name, clip(a.Value), "one value a name", "comes twice")
+			return invalid("attributes."+a.Name, clip(a.Value), "one value per name", "comes twice")
 		}
 		if r := checkID(a.Name, a.Value); r != nil {
 			r.Field = "attributes." + r.Field
@@ -233,20 +226,20 @@ func CheckAttributes(attributes []Attribute) *Rejection {
 }
 
 func checkAttributeName(field, name string) *Rejection {
-	foreign := func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' && c != '-' }
-	if name != "" && len(name) <= MaxAttributeName && !strings.ContainsFunc(name, foreign) {
+	disallowed := func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '_' && c != '-' }
+	if name != "" && len(name) <= MaxAttributeName && !strings.ContainsFunc(name, disallowed) {
 		return nil
 	}
 	allowed := fmt.Sprintf("a name of 1 to %d of the characters a-z, 0-9, _ and -", MaxAttributeName)
-	return invalid(field, clip(name), allowed, "is no name of an attribute")
+	return invalid(field, clip(name), allowed, "is not a valid attribute name")
 }
 
-// Check refuses a limit that can never be right.
+// Check validates the limit's definition.
 func (l *Limit) Check() *Rejection {
 	if r := checkID("limit", l.Name); r != nil {
 		return r
 	}
-	if strings.Contains(l.Name, ",") { // which stands between the names of a budget's limits
+	if strings.Contains(l.Name, ",") { // commas separate the names in a budget's list of limits
 		return invalid("limit", clip(l.Name), "a name without commas", "holds a comma")
 	}
 	if l.Currency != "" {
@@ -262,7 +255,7 @@ func (l *Limit) Check() *Rejection {
 			return r
 		}
 		if i > 0 && l.By[i-1] >= name {
-			return invalid("by", clip(name), "each attribute once, sorted", "comes twice, or too late")
+			return invalid("by", clip(name), "each attribute once, sorted", "is repeated or out of order")
 		}
 	}
 	if l.Max < 0 || l.Max > MaxSum {
@@ -272,7 +265,7 @@ func (l *Limit) Check() *Rejection {
 		return r
 	}
 	if !l.Per.Valid() {
-		return invalid("per", l.Per.String(), "HOUR, DAY, WEEK, MONTH, YEAR, or none for ever", "is no period")
+		return invalid("per", l.Per.String(), "HOUR, DAY, WEEK, MONTH, YEAR, or unset to never reset", "is not a valid period")
 	}
 	if _, err := zone(l.Zone); err != nil {
 		return invalid("time_zone", clip(l.Zone), "a name of the time zone database, such as America/Sao_Paulo", "is unknown")
@@ -283,10 +276,10 @@ func (l *Limit) Check() *Rejection {
 	return nil
 }
 
-// CheckSubject refuses attributes that are not just those by which the limit counts.
+// CheckSubject checks that subject has exactly the attributes in l.By, with valid values.
 func (l *Limit) CheckSubject(subject []Attribute) *Rejection {
 	if len(l.By) == 0 || !slices.EqualFunc(subject, l.By, func(a Attribute, name string) bool { return a.Name == name }) {
-		return invalid("exceptions", clip(canonicalAttributes(subject)), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is no subject of limit "+l.Name)
+		return invalid("exceptions", clip(canonicalAttributes(subject)), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is not a subject of limit "+l.Name)
 	}
 	return CheckAttributes(subject)
 }

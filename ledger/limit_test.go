@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// A limit that would be taken for another one, that has a maximum for nobody, or that no row can hold
-// is refused.
+// Check rejects ambiguous names, exceptions without a valid subject, and oversized limits.
 func TestCheckLimit(t *testing.T) {
 	long := strings.Repeat("x", MaxIDBytes-4)
 	most := Limit{Name: "long", By: []string{"a", "b", "c"}}
@@ -22,10 +21,10 @@ func TestCheckLimit(t *testing.T) {
 		return l
 	}
 	for want, l := range map[string]Limit{
-		`limit "a,b" holds a comma (allowed: a name without commas)`:                               {Name: "a,b"}, // as two limits of a budget
-		`exceptions "customer=c1" comes twice (allowed: one maximum for each subject)`:             by("customer", "customer"),
-		`exceptions "code=c1" is no subject of limit once (allowed: a value for each of customer)`: by("code"),
-		"exceptions 65766 bytes are too long (allowed: 65536 bytes of attributes in all)":          most,
+		`limit "a,b" holds a comma (allowed: a name without commas)`:                                  {Name: "a,b"}, // would parse as two names in a budget's list
+		`exceptions "customer=c1" comes twice (allowed: one maximum for each subject)`:                by("customer", "customer"),
+		`exceptions "code=c1" is not a subject of limit once (allowed: a value for each of customer)`: by("code"),
+		"exceptions 65766 bytes are too long (allowed: 65536 bytes of attributes in all)":             most,
 	} {
 		if r := l.Check(); r == nil || r.InWords() != want {
 			t.Errorf("limit %s: %v, want %s", l.Name, r, want)

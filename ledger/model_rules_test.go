@@ -2,7 +2,7 @@ package ledger
 
 import "slices"
 
-// The rules of the model, one command after the other.
+// This file has the model's rules for each command.
 
 func (m *model) decide(r *modelRow, c *Command) Code {
 	a := r.attempts[c.Attempt]
@@ -60,7 +60,7 @@ func (m *model) decide(r *modelRow, c *Command) Code {
 
 func (m *model) overdraft() int64 { return m.w.budget.Policy.Overdraft }
 
-// other says whether another attempt holds money.
+// other reports whether an attempt other than n satisfies the predicate.
 func (r *modelRow) other(n uint32, of func(*modelAttempt) bool) bool {
 	for k, a := range r.attempts {
 		if k != n && of(a) {
@@ -180,7 +180,7 @@ func (m *model) commit(r *modelRow, c *Command, a *modelAttempt) Code {
 	return ""
 }
 
-// spend takes money again that had gone back.
+// spend commits money that had been returned.
 func (m *model) spend(r *modelRow, c *Command, a *modelAttempt, amount int64) Code {
 	switch {
 	case r.other(c.Attempt, holds):
@@ -254,8 +254,7 @@ func (m *model) success(r *modelRow, c *Command, a *modelAttempt) Code {
 	}
 }
 
-// priced divides a quote: each funder's total first, then line by line of what
-// is left of them.
+// priced allocates a quote: funder totals first, then each line from their remainders.
 func (a *modelAttempt) priced(q *Quote) {
 	a.quote = q
 	weights := []int64{1}
@@ -277,7 +276,7 @@ func (a *modelAttempt) priced(q *Quote) {
 	}
 }
 
-// grown is what the cells paid, once what was committed is known.
+// grown returns the cells scaled to the committed amount.
 func (a *modelAttempt) grown() [][]int64 {
 	var flat []int64
 	total := int64(0)
@@ -339,7 +338,7 @@ func (a *modelAttempt) refund(m *model, c *Command) Code {
 	return ""
 }
 
-// divide fills in what a refund takes from which cell.
+// divide computes the refund's amount per cell.
 func (rf *modelRefund) divide(a *modelAttempt, paid [][]int64, c *Command) Code {
 	n := len(paid)
 	rf.units, rf.cells = make([]int64, n), make([][]int64, n)
@@ -371,7 +370,7 @@ func (rf *modelRefund) divide(a *modelAttempt, paid [][]int64, c *Command) Code 
 		}
 		mode := a.quote.Rounding
 		parts[at] = rounded(mode, whole, back, all) - rounded(mode, whole, a.units[at], all)
-		if parts[at] > sums[at] || back == all { // no more than is left, and the last units take it
+		if parts[at] > sums[at] || back == all { // cap at the remainder, which the last units take
 			parts[at] = sums[at]
 		}
 		rf.units[at] = l.Quantity

@@ -10,21 +10,20 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The model knows the rules in their plainest form: for each attempt a few
-// numbers, for each line and funder what was paid and given back, what each key
-// was first used for. It has no receipts, no entries and no decisions, and
-// divides amounts with fractions.
+// The model is a minimal implementation of the rules. It keeps a few numbers per attempt, the paid and refunded
+// amounts per line and funder, and the first request per key. It has no receipts, entries or decisions, and divides
+// amounts with exact fractions.
 
 type modelAttempt struct {
 	state                                     State
 	amount, held, lapsed, committed, reversed int64
-	released                                  int64 // and not reclaimed yet
+	released                                  int64 // excludes reclaimed amounts
 	expires, limit                            time.Time
 	delivered                                 bool
 	quote                                     *Quote
 	paid, back                                [][]int64 // by line and funder
-	quoted                                    []int64   // what the quote says of each
-	units                                     []int64   // given back, by line
+	quoted                                    []int64   // quoted amount per cell
+	units                                     []int64   // returned units per line
 	refunds                                   map[string]*modelRefund
 }
 
@@ -39,7 +38,7 @@ type model struct {
 	wallet    bool
 	rows      map[OrderKey]*modelRow
 	available int64
-	done      map[string]modelDone // by the keys of commands that were accepted or recorded
+	done      map[string]modelDone // accepted or recorded commands by key
 	steps     int
 	accepted  map[Op]int
 }
@@ -67,8 +66,7 @@ func newModel(t testing.TB, wallet bool) *model {
 	return m
 }
 
-// draws makes small choices out of one random number, which is quicker than to
-// ask for each.
+// draws derives many small choices from one random number, which is faster than drawing each.
 type draws uint64
 
 func (d *draws) n(n int) int {
@@ -82,7 +80,7 @@ var (
 	orderOps = []Op{OpReserve, OpReserve, OpReserve, OpCommit, OpCommit, OpReverse, OpReverse, OpReverse, OpReverse, OpReinstate, OpReinstate, OpRelease, OpExpire, OpReclaim, OpExtend}
 )
 
-// command draws any command, legal or not, new or sent before.
+// command draws a random command, which may be invalid or a duplicate.
 func (m *model) command(d *draws) Command {
 	ids := []string{"i1", "i2", "i3"}
 	c := Command{Attempt: uint32(1 + d.n(2)), ID: ids[d.n(3)], Amount: int64(1 + d.n(40)), Currency: "BRL", TTL: time.Duration(1+d.n(20)) * time.Minute}
@@ -150,7 +148,7 @@ func (m *model) step(t *rapid.T, d *draws) {
 		}
 		m.rows[c.Key] = r
 	}
-	if len(r.row.Attempts) > 0 && r.row.receipts() > MaxRepeats-2 { // the bounds of a row have tests of their own
+	if len(r.row.Attempts) > 0 && r.row.receipts() > MaxRepeats-2 { // row limits are tested separately
 		m.forget(r)
 		return
 	}
@@ -199,8 +197,7 @@ func (m *model) send(r *modelRow, c *Command) *Decision {
 	return &d
 }
 
-// forget takes an order out of the model and the ledger, with the money that it
-// took.
+// forget removes an order and its money from the model and the ledger.
 func (m *model) forget(r *modelRow) {
 	for n := range r.attempts {
 		a := r.row.Attempt(n)
@@ -220,7 +217,7 @@ func (m *model) forget(r *modelRow) {
 	delete(m.rows, r.row.Key)
 }
 
-// compare looks at every number both keep.
+// compare checks that the model and the ledger agree on every number.
 func (m *model) compare(t *rapid.T, r *modelRow, c *Command) {
 	if b := &m.w.bucket; b.Available != m.available || b.Check(m.w.budget.Policy.Floor()) != nil {
 		t.Fatalf("step %d: after %s the bucket has %+v, the model %d available", m.steps, c.Op, b.Balances, m.available)
@@ -238,7 +235,7 @@ func (m *model) compare(t *rapid.T, r *modelRow, c *Command) {
 		t.Fatalf("step %d: refunds of %d exceed commits of %d", m.steps, l.Reversed, l.Committed)
 	}
 	if m.wallet {
-		// The net of a job is its cost or nothing, and its cost once delivered.
+		// A charge nets to its cost or zero, and to its cost once delivered.
 		net := l.Committed - l.Reversed
 		if got.Delivered() != want.delivered || (net != 0 && net != l.Committed) || (want.delivered && net == 0) {
 			t.Fatalf("step %d: after %s the net is %d of %d, delivered %v, in the model %v", m.steps, c.Op, net, l.Committed, got.Delivered(), want.delivered)
@@ -300,7 +297,7 @@ func share(total int64, weights []int64) []int64 {
 	return out
 }
 
-// rounded is a·n/d by fractions.
+// rounded computes a·n/d with exact fractions and rounds it.
 func rounded(mode Rounding, a, n, d int64) int64 {
 	x := big.NewRat(a*n, d)
 	floor := new(big.Int).Quo(x.Num(), x.Denom()).Int64()
@@ -315,8 +312,8 @@ func rounded(mode Rounding, a, n, d int64) int64 {
 	return floor
 }
 
-// More than 100,000 random commands, legal and not, new and repeated, over a
-// wallet and a budget: the ledger and the model never differ.
+// The ledger matches the model over more than 100,000 random commands, including invalid ones and duplicates, on a
+// wallet and a budget.
 func TestLedgerAgainstModel(t *testing.T) {
 	steps, accepted := 0, map[Op]int{}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -337,8 +334,7 @@ func TestLedgerAgainstModel(t *testing.T) {
 	if steps < 100_000 && !t.Failed() {
 		t.Errorf("only %d steps", steps)
 	}
-	// The rarest is accepted some 115 times; far fewer would mean that the
-	// commands no longer reach it.
+	// The rarest command is accepted about 115 times. Far fewer would mean that the generator misses it.
 	for _, op := range append(jobOps, orderOps...) {
 		if accepted[op] < 25 && !t.Failed() {
 			t.Errorf("%s was accepted %d times only", op, accepted[op])

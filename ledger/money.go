@@ -22,12 +22,10 @@ func checkAmount(field string, v int64) *Rejection {
 	return nil
 }
 
-// CheckUnit refuses what no budget can have as its currency, whenever it was made:
-// neither a code of three letters nor a custom unit. Custom units have 4 to 12
-// upper-case letters, digits or underscores and start with a letter (CREDIT,
-// POINTS), so that they cannot be mistaken for a mistyped code. It takes every
-// code: ISO 4217 withdraws some, and a budget that has one goes on. Commands and
-// facts need no more, since they are compared with their budget.
+// CheckUnit checks that c is a three-letter code or a custom unit. A custom unit, such as CREDIT, has 4 to 12
+// upper-case letters, digits or underscores and starts with a letter, so it cannot be confused with a mistyped code.
+// Any three-letter code passes, because a budget keeps working after ISO 4217 withdraws its currency. That suffices
+// for commands and facts, whose currency is compared with the budget's.
 func CheckUnit(field, c string) *Rejection {
 	if len(c) < 3 || len(c) > 12 {
 		return unknownCurrency(field, c)
@@ -41,8 +39,8 @@ func CheckUnit(field, c string) *Rejection {
 	return nil
 }
 
-// checkInUse refuses a code that a new budget can't have: one that ISO 4217 does
-// not list for paying with. XXX, XTS, metals and withdrawn codes are none.
+// checkInUse rejects a code that is not an active ISO 4217 currency, such as XXX, XTS, a metal or a withdrawn code.
+// It applies to new budgets only.
 func checkInUse(field, c string) *Rejection {
 	if len(c) == 3 && !currency.IsValid(c) {
 		return unknownCurrency(field, c)
@@ -54,9 +52,8 @@ func unknownCurrency(field, c string) *Rejection {
 	return invalid(field, clip(c), "an ISO 4217 code in use, such as BRL, or a custom unit of 4 to 12 characters A-Z, 0-9, _", "is not a known currency")
 }
 
-// Digits is the number of decimal places of a currency's minor unit by ISO 4217:
-// 2 for BRL, 0 for JPY. Custom units count in whole units. A code that was
-// withdrawn has 2, as nearly all had.
+// Digits returns the number of decimal places of a currency under ISO 4217: 2 for BRL, 0 for JPY. It returns 0 for
+// custom units, and 2, the usual value, for withdrawn codes.
 func Digits(c string) int {
 	if len(c) != 3 {
 		return 0

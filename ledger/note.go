@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// Noted is what a NOTE tells: something that happened at a time and concerns a budget, but moves no money.
-// The ledger has it in its own order beside what does, and whoever listens to events learns of it.
+// Noted is the content of a NOTE entry: an occurrence that concerns a budget but moves no money. It is ordered with
+// the budget's other entries and published as an event.
 type Noted struct {
 	Budget BudgetID
-	// What happened, in two words such as "case.opened", and About what: the id of a case, say.
+	// What is the type of the note, such as "case.opened". About is its subject, such as a case ID.
 	What, About string
 	At          time.Time
 }
 
-// Command makes the command that writes the note. It has one key for each that is told, so it takes effect
-// once, whoever sends it. An entry has room for 128 bytes of About; what is longer is cut.
+// Command returns the command that writes the note. Its key is derived from the note, so it takes effect once. About
+// is truncated to 128 bytes.
 func (n *Noted) Command() Command {
 	return Command{
 		Op: OpNote, Budget: n.Budget, Correlation: Cut(n.About, MaxIDBytes),
@@ -24,16 +24,16 @@ func (n *Noted) Command() Command {
 	}
 }
 
-// Freeze makes the command that freezes the budget because of what is told. It takes effect once, too.
+// Freeze returns the command that freezes the budget because of the note. It also takes effect once.
 func (n *Noted) Freeze() Command {
 	c := n.Command()
 	c.Op, c.ID = OpFreeze, KeyGate+strings.TrimPrefix(c.ID, KeyNote)
 	return c
 }
 
-// Acknowledge makes the command by which a person says that he knows of something that cannot be mended, such as a
-// broken ledger: the budget has an entry of it. It takes the approval of others where their policy says so, and
-// once where the digest of what he has seen is the same.
+// Acknowledge returns the command with which an operator acknowledges a problem that cannot be repaired, such as a
+// corrupt ledger. It writes a NOTE entry, is subject to the approval policy, and takes effect once per digest of the
+// reviewed findings.
 func Acknowledge(b BudgetID, about, digest string) Command {
 	return Command{
 		Op: OpNote, Budget: b, Correlation: Cut(about, MaxIDBytes),
@@ -41,7 +41,7 @@ func Acknowledge(b BudgetID, about, digest string) Command {
 	}
 }
 
-// NoteOf is what happened, from the cause of a NOTE entry.
+// NoteOf returns the note's type (Noted.What) from the cause of a NOTE entry.
 func NoteOf(cause string) string {
 	what, _, _ := strings.Cut(strings.TrimPrefix(cause, KeyNote), ":")
 	return what

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Prefixes of the idempotency keys of the ledger's own commands on budgets. A caller who took
-// such a key first could block the command, so [Command.AcceptCallerKey] keeps callers out.
+// Prefixes of the idempotency keys of internal budget commands. A caller could block such a command by using its key
+// first, which [Command.AcceptCallerKey] prevents.
 const (
 	KeyIntegrity = "integrity:"
 	KeyRebalance = "rebalance:"
@@ -20,15 +20,15 @@ const (
 )
 
 var (
-	// reservedPrefixes belong to the ledger alone.
+	// reservedPrefixes are for internal keys only.
 	reservedPrefixes = []string{KeyIntegrity, KeyRebalance, KeyAdapt}
-	// sharedPrefixes are open to callers. Under them the ledger owns only the keys that match
-	// ownKeyForm or name a transfer, so each new kind of key must end in a hash.
+	// sharedPrefixes are open to callers. Only keys that match ownKeyForm or name a transfer are internal, so each
+	// new kind of internal key must end in a hash.
 	sharedPrefixes = []string{KeyThreshold, KeyNote, KeyGate, KeyArchive, KeyTransfer}
 	ownKeyForm     = regexp.MustCompile(`^(threshold|note|gate):.*:[0-9a-f]{16}$|^archive:[0-9]+:[0-9a-f]{64}$`)
 )
 
-// escapedKeyPrefix begins the stored form of a caller's key that has the form of one of the ledger's.
+// escapedKeyPrefix is prepended to a caller's key that looks like an internal key.
 const escapedKeyPrefix = "caller:"
 
 func hasAnyPrefix(key string, prefixes []string) bool {
@@ -49,7 +49,7 @@ func isOwnKey(key string) bool {
 	return transfer || ownKeyForm.MatchString(key)
 }
 
-// CheckCallersKey refuses an idempotency key in the ledger's namespace.
+// CheckCallersKey rejects an idempotency key in the ledger's namespace.
 func CheckCallersKey(key string) *Rejection {
 	switch {
 	case hasAnyPrefix(key, reservedPrefixes):
@@ -61,10 +61,9 @@ func CheckCallersKey(key string) *Rejection {
 	return nil
 }
 
-// AcceptCallerKey prepares a command on a budget that came from a caller. It refuses a key with
-// a reserved prefix, and escapes one that has the form of a key of the ledger's. So no text that
-// a caller sends reaches the ledger's namespace, and the ledger's keys are the same in every
-// format and region. Any other key is stored as it is.
+// AcceptCallerKey prepares a caller's budget command. It rejects a key with a reserved prefix, escapes a key that
+// looks like an internal key, and leaves other keys unchanged. Callers therefore cannot reach the ledger's namespace,
+// and internal keys are the same in every format and region.
 func (c *Command) AcceptCallerKey() *Rejection {
 	if r := CheckCallersKey(c.ID); r == nil || hasAnyPrefix(c.ID, reservedPrefixes) {
 		return r
@@ -77,12 +76,12 @@ func (c *Command) AcceptCallerKey() *Rejection {
 	return nil
 }
 
-// UsesSharedPrefix reports whether the command has a caller's key that release 0.2.0 would
-// take for one of the ledger's own.
+// UsesSharedPrefix reports whether the command has a caller's key that release 0.2.0 would mistake for an internal
+// key.
 func (c *Command) UsesSharedPrefix() bool {
 	return c.Op.OnBudget() && hasAnyPrefix(c.ID, sharedPrefixes) && !isOwnKey(c.ID)
 }
 
-// FromFormat1 reports whether release 0.1.0 wrote the receipt: later ones keep the budget's policy.
-// That release had no keys of its own under the shared prefixes.
+// FromFormat1 reports whether release 0.1.0 wrote the receipt, which then has no policy. That release had no internal
+// keys under the shared prefixes.
 func (r *BudgetReceipt) FromFormat1() bool { return r.Policy.MaxLifetime == 0 }

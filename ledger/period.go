@@ -6,10 +6,10 @@ import (
 	_ "time/tzdata" // an image may have no files of time zones, and all nodes must agree on what a day is
 )
 
-// Period is how often a limit starts anew.
+// Period is how often a limit resets.
 type Period uint8
 
-// Periods. They begin with the hour, the day, Monday, the month and the year of a time zone.
+// Periods follow the calendar in the limit's time zone. Weeks start on Monday.
 const (
 	Ever Period = iota
 	PerHour
@@ -28,22 +28,21 @@ func (p Period) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the period is one of the above.
+// Valid reports whether p is a known period.
 func (p Period) Valid() bool { return int(p) < len(periodNames) }
 
-// Window is the period of the limit that a time is in: where it begins, and where the next one
-// does. Both are zero where it never starts anew.
+// Window returns the bounds [start, end) of the period that contains now. Both are zero if the limit never resets.
 func (l *Limit) Window(now time.Time) (start, end time.Time) {
 	if l.Per == Ever {
 		return start, end
 	}
 	loc, err := zone(l.Zone)
 	if err != nil {
-		loc = time.UTC // it was checked when the limit was made
+		loc = time.UTC // the zone was validated when the limit was created
 	}
 	local := now.In(loc)
 	if l.Per == PerHour {
-		return hour(local)
+		return hourWindow(local)
 	}
 	y, m, d := local.Date()
 	switch l.Per {
@@ -59,9 +58,9 @@ func (l *Limit) Window(now time.Time) (start, end time.Time) {
 	}
 }
 
-// hour is by the time that has passed: one that comes twice is two, and one in which clocks
-// change by a part of it ends there.
-func hour(local time.Time) (start, end time.Time) {
+// hourWindow returns the bounds of the hour that contains local. An hour that repeats at a clock change counts as two
+// periods, and a clock change within an hour splits it.
+func hourWindow(local time.Time) (start, end time.Time) {
 	start = local.Truncate(time.Second).Add(-time.Duration(local.Minute())*time.Minute - time.Duration(local.Second())*time.Second)
 	end = start.Add(time.Hour)
 	from, until := local.ZoneBounds()
@@ -74,13 +73,12 @@ func hour(local time.Time) (start, end time.Time) {
 	return start.UTC(), end.UTC()
 }
 
-// midnight is when a day begins: its first moment, also where clocks change at midnight, so
-// that 00:00 comes twice or never.
+// midnight returns the first instant of a day, even if a clock change skips or repeats 00:00.
 func midnight(y int, m time.Month, d int, loc *time.Location) time.Time {
 	noon := time.Date(y, m, d, 12, 0, 0, 0, loc)
 	day := noon.YearDay()
 	start, _ := noon.ZoneBounds()
-	for at := noon; ; { // back over the changes of the day, of which there is one at most
+	for at := noon; ; { // step back over the day's clock change, if any
 		_, offset := at.Zone()
 		first := time.Date(noon.Year(), noon.Month(), noon.Day(), 0, 0, 0, 0, time.FixedZone("", offset))
 		if start.IsZero() || first.After(start) {
@@ -94,9 +92,9 @@ func midnight(y int, m time.Month, d int, loc *time.Location) time.Time {
 	}
 }
 
-var zones sync.Map // by name: reading one from the system's files takes longer than all else here
+var zones sync.Map // caches locations by name, because loading one reads a file
 
-// zone is a time zone by its name; UTC where that is empty.
+// zone returns the named time zone, or UTC if name is empty.
 func zone(name string) (*time.Location, error) {
 	if loc, ok := zones.Load(name); ok {
 		known, _ := loc.(*time.Location)

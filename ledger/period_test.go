@@ -46,8 +46,7 @@ func TestWindows(t *testing.T) {
 	}
 }
 
-// Periods follow each other without a gap, hold the times that they are of, and begin where
-// the local date changes.
+// Periods are contiguous, contain the given time, and start when the local date changes.
 func TestWindowsDivideTime(t *testing.T) {
 	zones := []string{
 		"", "America/Sao_Paulo", "America/Havana", "Europe/Berlin", "Asia/Tokyo", "Asia/Beirut", "Australia/Lord_Howe", "Pacific/Apia",

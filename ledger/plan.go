@@ -5,17 +5,15 @@ import (
 	"slices"
 )
 
-// Pull is how much one bucket gives to another.
+// Pull is an amount to take from a donor bucket.
 type Pull struct {
 	From   BucketID
 	Amount int64
 }
 
-// PlanPull covers a bucket's shortage from the budget's other buckets with as
-// few of them as possible, the richest first. Where one donor suffices it
-// gives half of what it has, if that is more: near the end of a budget each
-// pull then serves many orders. It returns nil when all donors together are
-// short: nothing is moved in vain.
+// PlanPull covers a bucket's shortfall from as few donors as possible, largest balance first. The last donor gives at
+// least half of its balance, so that one pull serves many orders when a budget is nearly exhausted. PlanPull returns
+// nil if the donors together cannot cover the shortfall.
 func PlanPull(donors []Bucket, missing int64) []Pull {
 	order := make([]int, 0, len(donors))
 	sum := int64(0)
@@ -41,18 +39,16 @@ func PlanPull(donors []Bucket, missing int64) []Pull {
 	return pulls
 }
 
-// Move is an amount of available that goes from one bucket of a budget to
-// another.
+// Move is a transfer of available funds between two buckets of a budget.
 type Move struct {
 	From, To uint16
 	Amount   int64
 }
 
-// PlanSpread levels what is available: each of the first living buckets gets an
-// equal share, what does not divide goes to the first ones, and the buckets
-// after them keep nothing. It makes fewer moves than there are buckets, and
-// none where a bucket is in debt.
-func PlanSpread(available []int64, living int) []Move {
+// PlanSpread returns the moves that spread the available balances evenly over the first active buckets and empty the
+// others. The remainder goes to the first buckets. It returns fewer moves than there are buckets, and none if a
+// balance is negative.
+func PlanSpread(available []int64, active int) []Move {
 	total := int64(0)
 	for _, v := range available {
 		if v < 0 {
@@ -60,12 +56,12 @@ func PlanSpread(available []int64, living int) []Move {
 		}
 		total += v // bounded: see MaxSum
 	}
-	excess := make([]int64, len(available)) // above the share; below zero: missing
+	excess := make([]int64, len(available)) // balance less target share
 	for i, v := range available {
 		excess[i] = v
-		if i < living {
-			excess[i] -= total / int64(living)
-			if int64(i) < total%int64(living) {
+		if i < active {
+			excess[i] -= total / int64(active)
+			if int64(i) < total%int64(active) {
 				excess[i]--
 			}
 		}
@@ -86,8 +82,7 @@ func PlanSpread(available []int64, living int) []Move {
 	return moves
 }
 
-// MoveEntries are the two entries of a pull, for the giving and the taking
-// bucket. Neither bucket's funds in sum change.
+// MoveEntries returns the entries for the source and destination of a move. Total funds are unchanged.
 func MoveEntries(from, to *Bucket, amount int64, cause string) (out, in Entry, r *Rejection) {
 	f, t := from.ID, to.ID
 	out = Entry{Seq: from.Seq + 1, Type: EntryMoveOut, Cause: cause, Peer: &t, Delta: Balances{Funded: -amount, Available: -amount}}

@@ -27,7 +27,7 @@ func TestDefundTakesInProportion(t *testing.T) {
 				t.Fatalf("takes %d of %d", v, have[i])
 			}
 			sum += v
-			// In proportion, but for what does not divide.
+			// Shares are proportional, up to rounding.
 			exact := float64(have[i]) * float64(amount) / math.Max(float64(total), 1)
 			if d := math.Abs(float64(v) - exact); d > float64(len(have))+exact*1e-9 {
 				t.Fatalf("takes %d of %d, in proportion it is %.1f", v, have[i], exact)
@@ -72,7 +72,7 @@ func TestPlanPull(t *testing.T) {
 		if sum < missing {
 			t.Fatalf("pulls %d in all, %d are missing", sum, missing)
 		}
-		for i, v := range have { // as few as possible: the richest first
+		for i, v := range have { // fewest donors, largest balance first
 			for j := range pulls {
 				if !seen[uint16(i)] && v > have[pulls[j].From.Index] {
 					t.Fatalf("bucket %d has %d and gives nothing, bucket %d has less and gives", i, v, pulls[j].From.Index)

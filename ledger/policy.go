@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Policy is what of a budget's definition can be changed while the budget is in use (but
-// for Overdraft, DebtCap and RefundGrace): the answers to hard cases, its name and its time.
+// Policy holds a budget's settings. All except Overdraft, DebtCap and RefundGrace can be updated while the budget is
+// in use.
 type Policy struct {
 	LateCommit    LateCommit
 	Exhaustion    Exhaustion
@@ -15,38 +15,36 @@ type Policy struct {
 	// ReversalSink takes reversals after the budget was closed. Zero means
 	// the budget's own unallocated bucket.
 	ReversalSink BudgetID
-	// MaxLifetime bounds expiry minus creation of a reservation, extensions
-	// included.
+	// MaxLifetime bounds the time from a reservation's creation to its expiry, including extensions.
 	MaxLifetime time.Duration
-	// Overdraft and DebtCap let a wallet's available go below zero, by so
-	// many minor units at most; see credit.go.
+	// Overdraft and DebtCap are how many minor units a wallet's available balance may go below zero, for new charges
+	// and for delivered work respectively; see [Policy.Debt].
 	Overdraft, DebtCap int64
-	// RefundGrace is how long a wallet's money can be spent that is refunded to a grant after
-	// its expiry; 0: it expires at once.
+	// RefundGrace is how long credits refunded to an expired grant remain valid. With 0 they expire immediately.
 	RefundGrace time.Duration
-	// DisplayName is what people call the budget. It decides nothing.
+	// DisplayName is a human-readable name. It does not affect decisions.
 	DisplayName string
-	// Starts and Ends bound the time in which the budget takes new reservations: from Starts
-	// on and before Ends. Zero: no bound. What was reserved goes on at any time.
+	// Starts and Ends bound the interval [Starts, Ends) in which the budget accepts new reservations. Zero means
+	// unbounded. Existing reservations are unaffected.
 	Starts, Ends time.Time
-	// AlertSpent is the percentage of its funds, and AlertDry the time until it runs dry as fast
-	// as it is spent now, at which the node that leads writes a THRESHOLD. 0: none.
+	// AlertSpent and AlertDry make the leader write a THRESHOLD entry when that percentage of the funds is spent, or
+	// when the budget would be exhausted within that time at the current rate. Zero disables each alert.
 	AlertSpent int32
 	AlertDry   time.Duration
-	// Risk says which cases freeze the budget.
+	// Risk selects the cases that freeze the budget.
 	Risk Risk
-	// Retention is how long entries, and orders that are settled, stay before they leave for the archive; 0: as long as the
-	// node's default says.
+	// Retention is how long entries and settled orders are kept before they are archived. Zero means the node's
+	// default.
 	Retention time.Duration
-	// Region is the one whose share of the budget this is, where several regions share it: each has a
-	// budget of that name, with money of its own. Empty: the budget is of one region.
+	// Region is set if the budget is one region's share of a multi-region budget. Each region then has a budget with
+	// the same name and separate funds.
 	Region string
 }
 
-// Changes says what of a budget an UPDATE changes, a bit for each row of budgetFields.
+// Changes is the set of fields that an UPDATE changes, with one bit per element of budgetFields.
 type Changes uint32
 
-// What an UPDATE can change.
+// Fields that an UPDATE can change.
 const (
 	ChangeLateCommit Changes = 1 << iota
 	ChangeExhaustion
@@ -68,8 +66,8 @@ const (
 	ChangeOverCommit = changeOverCommitPercent | changeOverCommitAmount
 )
 
-// budgetField is a part of a budget's definition that can be changed: its name in requests, its
-// value as canonical requests and histories have it, and how to copy it.
+// budgetField describes an updatable field of a budget: its request name, how to format it for canonical requests and
+// histories, and how to copy it.
 type budgetField struct {
 	name string
 	text func(*Budget) string
@@ -80,8 +78,8 @@ func fieldOf[T any](name string, at func(*Budget) *T, text func(T) string) budge
 	return budgetField{name, func(b *Budget) string { return text(*at(b)) }, func(to, from *Budget) { *at(to) = *at(from) }}
 }
 
-// budgetFields are in the order of Changes. Names and texts are stored in receipts: they are
-// fixed for ever, and new fields go to the end.
+// budgetFields is in the bit order of Changes. The names and formats are stored in receipts and must never change.
+// Append new fields at the end.
 var budgetFields = [...]budgetField{
 	fieldOf("policy.late_commit", func(b *Budget) *LateCommit { return &b.Policy.LateCommit }, LateCommit.String),
 	fieldOf("policy.exhaustion", func(b *Budget) *Exhaustion { return &b.Policy.Exhaustion }, Exhaustion.String),
@@ -92,8 +90,8 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.max_lifetime_ms", func(b *Budget) *time.Duration { return &b.Policy.MaxLifetime }, milliseconds),
 	fieldOf("limits", func(b *Budget) *[]string { return &b.Limits }, func(names []string) string { return strings.Join(names, ",") }),
 	fieldOf("display_name", func(b *Budget) *string { return &b.Policy.DisplayName }, func(s string) string { return s }),
-	fieldOf("start_time", func(b *Budget) *time.Time { return &b.Policy.Starts }, timeText),
-	fieldOf("end_time", func(b *Budget) *time.Time { return &b.Policy.Ends }, timeText),
+	fieldOf("start_time", func(b *Budget) *time.Time { return &b.Policy.Starts }, formatTime),
+	fieldOf("end_time", func(b *Budget) *time.Time { return &b.Policy.Ends }, formatTime),
 	fieldOf("alert_spent_percent", func(b *Budget) *int32 { return &b.Policy.AlertSpent }, number32),
 	fieldOf("alert_dry_within_ms", func(b *Budget) *time.Duration { return &b.Policy.AlertDry }, milliseconds),
 	fieldOf("policy.risk", func(b *Budget) *Risk { return &b.Policy.Risk }, Risk.String),
@@ -101,18 +99,18 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.region", func(b *Budget) *string { return &b.Policy.Region }, func(s string) string { return s }),
 }
 
-// How many of budgetFields a request has in its first version.
+// Number of budgetFields in version 1 of each canonical request.
 const (
-	firstFields  = 7  // of CREATE
-	updateFields = 13 // of UPDATE
+	createFieldsV1 = 7  // CREATE
+	updateFieldsV1 = 13 // UPDATE
 )
 
 func number32(v int32) string { return itoa(int64(v)) }
 
 func milliseconds(d time.Duration) string { return itoa(d.Milliseconds()) }
 
-// changeable are the names of budgetFields.
-func changeable() []string {
+// budgetFieldNames returns the names of budgetFields.
+func budgetFieldNames() []string {
 	names := make([]string, len(budgetFields))
 	for i := range budgetFields {
 		names[i] = budgetFields[i].name
@@ -120,7 +118,7 @@ func changeable() []string {
 	return names
 }
 
-// Texts are the values of what can be changed of a budget, in the order of Changes.
+// Texts returns the budget's updatable fields as strings, in the bit order of Changes.
 func (b *Budget) Texts() []string {
 	texts := make([]string, len(budgetFields))
 	for i := range budgetFields {
@@ -129,41 +127,41 @@ func (b *Budget) Texts() []string {
 	return texts
 }
 
-// defines is what a command says of a budget.
-func (c *Command) defines() *Budget { return &Budget{Policy: c.Policy, Limits: c.Limits} }
+// asBudget returns a budget with the command's policy and limits.
+func (c *Command) asBudget() *Budget { return &Budget{Policy: c.Policy, Limits: c.Limits} }
 
-// timeText is a time as errors and canonical requests have it, empty for none.
-func timeText(t time.Time) string {
+// formatTime formats t for errors and canonical requests. It returns "" for the zero time.
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
 	return t.UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// notNow refuses a new reservation before the budget's start and after its end; nil in between.
-func (b *Budget) notNow(now time.Time) *Rejection {
+// checkSchedule rejects a new reservation before the budget's start or after its end.
+func (b *Budget) checkSchedule(now time.Time) *Rejection {
 	switch p := &b.Policy; {
 	case now.Before(p.Starts):
-		return &Rejection{Code: BudgetNotStarted, State: b.State.String(), Limit: "from " + timeText(p.Starts) + " on", Message: b.named() + " has not started"}
+		return &Rejection{Code: BudgetNotStarted, State: b.State.String(), Limit: "from " + formatTime(p.Starts) + " on", Message: b.label() + " has not started"}
 	case !p.Ends.IsZero() && !now.Before(p.Ends):
-		return &Rejection{Code: BudgetEnded, State: b.State.String(), Limit: "before " + timeText(p.Ends), Message: b.named() + " has ended"}
+		return &Rejection{Code: BudgetEnded, State: b.State.String(), Limit: "before " + formatTime(p.Ends), Message: b.label() + " has ended"}
 	}
 	return nil
 }
 
-// update changes what the command gives of a budget, and nothing else.
+// update applies the fields that c.Changes selects.
 func update(v *BudgetView, c *Command) BudgetDecision {
 	b := *v.Budget
 	if b.State == BudgetClosed {
-		return budgetIllegal(v.Budget, c, "OPEN or FROZEN")
+		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
 	}
 	if c.Version != 0 && c.Version != b.Version {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetChanged, Field: "version", Value: itoa(int64(c.Version)), Limit: itoa(int64(b.Version)), State: b.State.String(),
-			Message: "is not the current one of " + b.named(),
+			Message: "is not the current one of " + b.label(),
 		}}
 	}
-	given := c.defines()
+	given := c.asBudget()
 	for i := range budgetFields {
 		if c.Changes&(1<<i) != 0 {
 			budgetFields[i].copy(&b, given)
@@ -171,37 +169,36 @@ func update(v *BudgetView, c *Command) BudgetDecision {
 	}
 	r := b.Policy.checkTimes()
 	if r == nil && c.Changes&ChangeRegion != 0 {
-		r = b.checkShare(v.Budget.Policy.Region)
+		r = b.checkRegionChange(v.Budget.Policy.Region)
 	}
 	if r == nil && c.Changes&ChangeReversalSink != 0 {
 		r = checkSink(&b, v.Sink)
 	}
 	if r == nil && c.Changes&ChangeLimits != 0 {
-		r = checkListed(b.Limits, v.Limits, b.Currency)
+		r = checkLimitList(b.Limits, v.Limits, b.Currency)
 	}
 	if r != nil {
 		return BudgetDecision{Rejection: r}
 	}
-	return noted(v, c, EntryUpdate, &b)
+	return appendMarker(v, c, EntryUpdate, &b)
 }
 
-// checkTimes refuses an end that is not after the start.
+// checkTimes rejects an end time that is not after the start time.
 func (p *Policy) checkTimes() *Rejection {
 	if p.Starts.IsZero() || p.Ends.IsZero() || p.Starts.Before(p.Ends) {
 		return nil
 	}
-	return invalid("end_time", timeText(p.Ends), "after "+timeText(p.Starts), "is not after the start")
+	return invalid("end_time", formatTime(p.Ends), "after "+formatTime(p.Starts), "is not after the start")
 }
 
-// checkSink refuses a reversal sink that cannot take a budget's money. sink is nil where
-// there is none of the name.
+// checkSink rejects a reversal sink that cannot receive b's money. sink is nil if it does not exist.
 func checkSink(b, sink *Budget) *Rejection {
 	id := b.Policy.ReversalSink
 	switch {
 	case id.IsZero():
 		return nil
 	case b.Kind == KindWallet:
-		return sinkOfWallet(id)
+		return walletSinkRejection(id)
 	case sink == nil:
 		r := BudgetMissing(id)
 		r.Field = "policy.reversal_sink"
@@ -220,6 +217,6 @@ func checkSink(b, sink *Budget) *Rejection {
 	return nil
 }
 
-func sinkOfWallet(id BudgetID) *Rejection {
-	return invalid("policy.reversal_sink", id.String(), "empty", "is not for a wallet, whose refunds stay in it")
+func walletSinkRejection(id BudgetID) *Rejection {
+	return invalid("policy.reversal_sink", id.String(), "empty", "is not supported for a wallet, which keeps its own refunds")
 }

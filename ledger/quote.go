@@ -8,8 +8,7 @@ import (
 	"slices"
 )
 
-// Bounds of a quote and of a refund by lines. They bound the rows that keep
-// them well below what a store takes as one value.
+// Bounds of a quote and of a refund by line. They keep rows well below the store's value size limit.
 const (
 	MaxQuoteLines  = 200
 	MaxFunders     = 8
@@ -18,13 +17,13 @@ const (
 	MaxQuantity    = 1_000_000_000
 )
 
-// Rounding says how a line's share of a refund becomes whole minor units.
+// Rounding selects how a line's share of a refund is rounded to minor units.
 type Rounding uint8
 
-// Roundings of a quote's money policy.
+// Rounding modes.
 const (
-	RoundHalfUp   Rounding = iota // to the nearest, halves up
-	RoundHalfEven                 // to the nearest, halves to the even one
+	RoundHalfUp   Rounding = iota // to nearest, ties up
+	RoundHalfEven                 // to nearest, ties to even
 	RoundDown
 	RoundUp
 )
@@ -33,31 +32,27 @@ func (r Rounding) String() string {
 	return [...]string{"HALF_UP", "HALF_EVEN", "DOWN", "UP"}[min(int(r), 3)]
 }
 
-// Quote is what an order's benefit was priced with, recorded with its Reserve
-// or Commit and never computed again. Amounts are minor units of the reservation's
-// currency.
+// Quote is the pricing of an order's benefit. It is recorded with the Reserve or Commit and never recomputed. Amounts
+// are in minor units of the reservation's currency.
 type Quote struct {
-	// ID names the quote at the pricing engine; optional.
+	// ID is the pricing engine's optional ID for the quote.
 	ID       string
 	Rounding Rounding
-	// Lines are the order's lines with the benefit's amount on each. The
-	// amounts add up to what is reserved.
+	// Lines holds the benefit amount per order line. The amounts add up to the reserved amount.
 	Lines []QuoteLine
-	// Funders share each amount by their weights; empty: one payer, the
-	// budget.
+	// Funders share each amount in proportion to their weights. If it is empty, the budget is the only payer.
 	Funders []Funder
 }
 
 // QuoteLine is one line of the order.
 type QuoteLine struct {
 	ID string
-	// Quantity counts units, from 1. Amount is the benefit on all of them; it
-	// may be 0.
+	// Quantity is the number of units, at least 1. Amount is the benefit for all of them and may be 0.
 	Quantity, Amount int64
 }
 
-// Funder pays a share of the benefit. Its money is the budget's one leg: what
-// is kept per funder is who has to bear it.
+// Funder bears a share of the benefit's cost. The share is for attribution only; all money comes from the
+// reservation's budget.
 type Funder struct {
 	ID     string
 	Weight int64
@@ -69,7 +64,7 @@ type RefundLine struct {
 	Quantity int64
 }
 
-// validate refuses a quote that cannot be the one of a Reserve of amount.
+// validate checks that the quote is well formed and that its lines add up to amount.
 func (q *Quote) validate(amount int64) *Rejection {
 	if r := checkOptionalID("quote.id", q.ID); r != nil {
 		return r
@@ -78,7 +73,7 @@ func (q *Quote) validate(amount int64) *Rejection {
 	case q.Rounding > RoundUp:
 		return invalid("quote.rounding", fmt.Sprint(uint8(q.Rounding)), "HALF_UP, HALF_EVEN, DOWN or UP", "is unknown")
 	case len(q.Lines) == 0 || len(q.Lines) > MaxQuoteLines:
-		return invalid("quote.lines", fmt.Sprint(len(q.Lines)), fmt.Sprintf("1 to %d lines", MaxQuoteLines), "is no legal number of lines")
+		return invalid("quote.lines", fmt.Sprint(len(q.Lines)), fmt.Sprintf("1 to %d lines", MaxQuoteLines), "is not a valid number of lines")
 	case len(q.Funders) > MaxFunders:
 		return invalid("quote.funders", fmt.Sprint(len(q.Funders)), fmt.Sprintf("up to %d funders", MaxFunders), "are too many")
 	}
@@ -87,7 +82,7 @@ func (q *Quote) validate(amount int64) *Rejection {
 	for i := range q.Lines {
 		l := &q.Lines[i]
 		field := fmt.Sprintf("quote.lines[%d]", i)
-		if r := checkNew(field+".line_id", l.ID, ids); r != nil {
+		if r := checkUniqueID(field+".line_id", l.ID, ids); r != nil {
 			return r
 		}
 		if l.Quantity < 1 || l.Quantity > MaxQuantity {
@@ -108,7 +103,7 @@ func (q *Quote) validate(amount int64) *Rejection {
 	for i := range q.Funders {
 		f := &q.Funders[i]
 		field := fmt.Sprintf("quote.funders[%d]", i)
-		if r := checkNew(field+".funder_id", f.ID, ids); r != nil {
+		if r := checkUniqueID(field+".funder_id", f.ID, ids); r != nil {
 			return r
 		}
 		if f.Weight < 1 || f.Weight > MaxWeight {
@@ -118,12 +113,12 @@ func (q *Quote) validate(amount int64) *Rejection {
 	return nil
 }
 
-func checkNew(field, id string, seen map[string]bool) *Rejection {
+func checkUniqueID(field, id string, seen map[string]bool) *Rejection {
 	if r := checkID(field, id); r != nil {
 		return r
 	}
 	if seen[id] {
-		return invalid(field, clip(id), "each id once", "is there twice")
+		return invalid(field, clip(id), "each id once", "is repeated")
 	}
 	seen[id] = true
 	return nil
@@ -148,7 +143,7 @@ func (c *Command) validateCommitQuote() *Rejection {
 	return c.Quote.validate(c.Quote.total())
 }
 
-// requote adds the allocation of a Commit's quote to the decision that accepts the commit, or refuses it.
+// requote adds the allocation of a Commit's quote to the accepting decision d, or rejects the quote.
 func requote(c *Command, d Decision) Decision {
 	if c.Op != OpCommit || c.Quote == nil || d.Entry == nil {
 		return d
@@ -167,13 +162,13 @@ func requote(c *Command, d Decision) Decision {
 	return d
 }
 
-// validateReverse wants an amount or lines.
+// validateReverse requires either an amount or lines.
 func (c *Command) validateReverse() *Rejection {
 	if len(c.Lines) == 0 {
 		return checkAmount("amount_minor", c.Amount)
 	}
 	if c.Amount != 0 {
-		return invalid("amount_minor", itoa(c.Amount), "0", "does not go with lines, which have their amounts from the quote")
+		return invalid("amount_minor", itoa(c.Amount), "0", "cannot be combined with lines, whose amounts come from the quote")
 	}
 	if len(c.Lines) > MaxRefundLines {
 		return invalid("lines", fmt.Sprint(len(c.Lines)), fmt.Sprintf("up to %d lines", MaxRefundLines), "are too many")
@@ -182,7 +177,7 @@ func (c *Command) validateReverse() *Rejection {
 	for i := range c.Lines {
 		l := &c.Lines[i]
 		field := fmt.Sprintf("lines[%d]", i)
-		if r := checkNew(field+".line_id", l.ID, ids); r != nil {
+		if r := checkUniqueID(field+".line_id", l.ID, ids); r != nil {
 			return r
 		}
 		if l.Quantity < 1 || l.Quantity > MaxQuantity {
@@ -192,8 +187,7 @@ func (c *Command) validateReverse() *Rejection {
 	return nil
 }
 
-// canonical are the values of a quote in a canonical request: its lists as
-// digests, so that a receipt stays small.
+// canonical returns the quote's values for a canonical request. The lists are hashed to keep receipts small.
 func (q *Quote) canonical() []string {
 	if q == nil {
 		return []string{"", "", "", ""}
@@ -209,7 +203,7 @@ func (q *Quote) canonical() []string {
 	return []string{q.ID, q.Rounding.String(), digest(funders), digest(lines)}
 }
 
-// canonicalLines is the value of a refund's lines, in whatever order they came.
+// canonicalLines returns an order-independent digest of a refund's lines.
 func canonicalLines(lines []RefundLine) string {
 	if len(lines) == 0 {
 		return ""
@@ -228,8 +222,7 @@ func digest(b []byte) string {
 	return string(h[:])
 }
 
-// Quoted reports whether the attempt was reserved or committed with a quote: then the store
-// keeps an Allocation for it.
+// Quoted reports whether the attempt was reserved or committed with a quote, and so has a stored Allocation.
 func (a *Attempt) Quoted() bool { return a.QuotedBy() != nil }
 
 // QuotedBy returns the receipt of the Reserve or Commit that brought the attempt's current quote, or nil.
@@ -246,20 +239,20 @@ func (a *Attempt) QuotedBy() *Receipt {
 	return nil
 }
 
-// ByLines reports whether a receipt of REVERSE is of a refund by lines.
+// ByLines reports whether r is the receipt of a refund by line.
 func (r *Receipt) ByLines() bool { return r.Op == OpReverse && valueIn(r.Op, r.Request, "lines") != "" }
 
-// SameQuote reports whether two attempts were reserved with one and the same quote, which has a name: then what was
-// priced once is held twice. A quote is of one benefit, so two vouchers of one amount have two.
+// SameQuote reports whether two attempts were reserved with identical quotes that have an ID, which means that one
+// benefit is held twice. A quote covers a single benefit, so two vouchers of equal amount have different quotes.
 func SameQuote(a, b *Attempt) bool {
-	of := func(a *Attempt) []string {
+	quoteFields := func(a *Attempt) []string {
 		rc := a.receipt(OpReserve, "")
 		if rc == nil || rc.Void || rc.Rejection != "" {
 			return nil
 		}
-		fields, _ := fieldsOf(OpReserve, rc.Request)
+		fields, _ := decodeFields(OpReserve, rc.Request)
 		return fields[min(len(fields), len(canonicalFields[OpReserve])):]
 	}
-	x, y := of(a), of(b)
+	x, y := quoteFields(a), quoteFields(b)
 	return len(x) > 0 && x[0] != "" && slices.Equal(x, y)
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// What was given back unspent can be paid after all, whole or in parts, also
-// where a part had been committed before, and never more than that.
+// A released or expired amount can be reclaimed in whole or in parts, even after a partial commit, but never
+// exceeded.
 func TestReclaimOfWhatWasReturned(t *testing.T) {
 	part := Command{Op: OpCommit, ID: "p1", Amount: 15, Partial: true}
 	for name, tc := range map[string]struct {

@@ -5,14 +5,14 @@ import (
 	"testing"
 )
 
-// A release that comes after the money was spent is told what spent it and how to
-// get it back; a commit after a release, how to spend it again.
+// A release after a commit reports which command spent the money and how to refund it. A commit after a release
+// suggests a reclaim.
 func TestRefusalNamesTheWayOn(t *testing.T) {
 	paid := []Command{{Op: OpReserve, Amount: 40}, {Op: OpCommit, ID: "p1", Amount: 15}}
 	for name, tc := range map[string]struct {
 		before []Command
 		send   Command
-		spent  int64 // by the last command that spent anything, 0 for none
+		spent  int64 // amount of the last spending command, or 0
 		words  string
 	}{
 		"committed":           {paid, Command{Op: OpRelease}, 15, "RELEASE is legal from RESERVED; attempt 1 is COMMITTED: COMMIT took 15 minor units at 2026-03-01T12:00:00.000Z; refund what is spent (coffer order refund)"},

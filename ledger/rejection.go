@@ -8,11 +8,10 @@ import (
 	"time"
 )
 
-// Code is the machine-readable reason of a refused command.
+// Code is the machine-readable reason for a rejection.
 type Code string
 
-// The reasons. Their table is codeTable; a test proves that every one has a
-// row.
+// Rejection codes. Each must have a row in codeTable, which a test checks.
 const (
 	InvalidArgument        Code = "INVALID_ARGUMENT"
 	CurrencyMismatch       Code = "CURRENCY_MISMATCH"
@@ -66,7 +65,7 @@ const (
 	Internal               Code = "INTERNAL"
 )
 
-// Reasons of queues, facts, payments, events and nodes.
+// Codes for queues, facts, payments, events and nodes.
 const (
 	JobNotFound      Code = "JOB_NOT_FOUND"
 	JobIllegalState  Code = "JOB_ILLEGAL_STATE"
@@ -95,22 +94,22 @@ const (
 	RegionNotFound Code = "REGION_NOT_FOUND"
 )
 
-// UpgradeRequired refuses a feature that needs a higher format than the store has.
+// UpgradeRequired rejects a feature that requires a newer store format.
 const UpgradeRequired Code = "UPGRADE_REQUIRED"
 
-// Reasons of a server that knows its callers.
+// Codes for authentication and authorization.
 const (
 	Unauthenticated  Code = "UNAUTHENTICATED"
 	PermissionDenied Code = "PERMISSION_DENIED"
 )
 
-// Reasons of sagas.
+// Codes for sagas.
 const (
 	SagaNotFound     Code = "SAGA_NOT_FOUND"
 	SagaIllegalState Code = "SAGA_ILLEGAL_STATE"
 )
 
-// Reasons of approvals.
+// Codes for approvals.
 const (
 	ApprovalRequired     Code = "APPROVAL_REQUIRED"
 	ApprovalRejected     Code = "APPROVAL_REJECTED"
@@ -119,7 +118,7 @@ const (
 	ApprovalIllegalState Code = "APPROVAL_ILLEGAL_STATE"
 )
 
-// Reasons of cases.
+// Codes for cases.
 const (
 	CaseNotFound     Code = "CASE_NOT_FOUND"
 	CaseIllegalState Code = "CASE_ILLEGAL_STATE"
@@ -132,25 +131,24 @@ type Class uint8
 // Classes of codes.
 const (
 	ClassInvalid   Class = iota + 1 // the request can never succeed as it is
-	ClassNotFound                   // what it names does not exist
+	ClassNotFound                   // the named resource does not exist
 	ClassConflict                   // another request has the same key
-	ClassState                      // the current state forbids it, until a command changes that
-	ClassExhausted                  // too much at once: a limit that time alone lifts
-	ClassRetry                      // certainly not done; the same request may be sent again
-	ClassUnknown                    // may have been done: send the same request again, or Resolve
-	ClassStranger                   // the server does not know who calls, and looked at nothing else
-	ClassDenied                     // the caller may not do this; nothing else was looked at
-	ClassDefect                     // a fault of the ledger; tell its operators
+	ClassState                      // not allowed in the current state
+	ClassExhausted                  // a temporary limit was reached; retry later
+	ClassRetry                      // definitely not applied; safe to retry
+	ClassUnknown                    // possibly applied; retry the same request, or call Resolve
+	ClassStranger                   // the caller is not authenticated; nothing else was checked
+	ClassDenied                     // the caller lacks permission; nothing else was checked
+	ClassDefect                     // an internal error; report it to the operators
 )
 
-// CodeInfo is one row of the table of codes.
+// CodeInfo describes a rejection code.
 type CodeInfo struct {
 	Code  Code
 	Class Class
-	// Recorded: a Reserve refused for this reason is stored and stays
-	// refused for ever.
+	// Recorded is set if a Reserve rejected with this code is stored and stays rejected permanently.
 	Recorded bool
-	// Next tells the caller what to do.
+	// Next is advice for the caller.
 	Next string
 }
 
@@ -167,13 +165,13 @@ var codeTable = []CodeInfo{
 	{BudgetNotStarted, ClassState, true, "wait until it starts, then send the next attempt"},
 	{BudgetEnded, ClassState, true, "use another one, or give it a later end and send the next attempt"},
 	{BudgetIllegalState, ClassState, false, "look at it (coffer budget get, coffer wallet get)"},
-	{BudgetChanged, ClassState, false, "read the budget again and repeat the change on what it is now"},
-	{RegionNotFound, ClassNotFound, false, "check its name (coffer region list), or make it known (coffer region add)"},
+	{BudgetChanged, ClassState, false, "read the budget again and reapply the change"},
+	{RegionNotFound, ClassNotFound, false, "check its name (coffer region list), or register it (coffer region add)"},
 	{WrongRegion, ClassState, false, "send it to that region (coffer region list)"},
-	{InsufficientBudget, ClassState, true, "go on without it, ask for less, or fund it first; a reserve, charge or hold then needs the next attempt"},
-	{LimitReachedCode, ClassState, true, "go on without it, or send the next attempt once the limit has room"},
+	{InsufficientBudget, ClassState, true, "continue without it, request less, or fund it first; a reserve, charge or hold then needs the next attempt"},
+	{LimitReachedCode, ClassState, true, "continue without it, or send the next attempt once the limit has room"},
 	{LimitNotFound, ClassNotFound, false, "create the limit, or check its name and the tenant (coffer limit list)"},
-	{LimitInUse, ClassState, false, "take it from the budgets and wallets that list it first, or pause it"},
+	{LimitInUse, ClassState, false, "remove it from the budgets and wallets that list it first, or pause it"},
 	{ReservationNotFound, ClassNotFound, false, "reserve (or charge) first, or check order, benefit, attempt and tenant"},
 	{Gone, ClassState, false, "read it in the archive (coffer archive read)"},
 	{IdempotencyConflict, ClassConflict, false, "send the same values, or use another key, name or attempt"},
@@ -184,7 +182,7 @@ var codeTable = []CodeInfo{
 	{AttemptSuperseded, ClassState, false, "use an attempt number above every earlier one"},
 	{OverCommitRefused, ClassState, false, "commit at most the limit"},
 	{LateCommitRejected, ClassState, false, "reclaim it if the order was paid"},
-	{LateCommitCase, ClassState, false, "a case was opened, a person decides (coffer case list)"},
+	{LateCommitCase, ClassState, false, "a case was opened for manual review (coffer case list)"},
 	{RefundExceedsCommit, ClassState, false, "refund at most what is committed and not yet refunded"},
 	{RefundNotFound, ClassNotFound, false, "check the refund id"},
 	{QuoteMissing, ClassState, false, "refund by amount: the benefit was reserved without a quote"},
@@ -192,11 +190,11 @@ var codeTable = []CodeInfo{
 	{BudgetKindMismatch, ClassInvalid, false, "name a wallet for jobs, a promotion budget for benefits of orders"},
 	{JobCharged, ClassState, false, "a job is charged once: reclaim takes a refund back; another piece of work is another job"},
 	{JobDelivered, ClassState, false, "leave the charge; grant the customer credits if the work is to cost nothing"},
-	{DebtCapReached, ClassState, false, "fund the wallet, then send the same command again; a case was opened for a person to see (coffer case list)"},
+	{DebtCapReached, ClassState, false, "fund the wallet, then send the same command again; a case was opened for review (coffer case list)"},
 	{GrantLimit, ClassState, false, "grant it without terms, or once another grant is used up or has expired (coffer wallet grants)"},
 	{NotDue, ClassState, false, "wait for the expiry"},
 	{OperationLimit, ClassState, false, "this reservation has used up its operations of this kind; settle it"},
-	{CutoffInFuture, ClassInvalid, false, "send a cutoff that has passed, or none for now"},
+	{CutoffInFuture, ClassInvalid, false, "send a cutoff in the past, or omit it to use the current time"},
 	{CutoffTooRecent, ClassRetry, false, "wait for the retry delay, then send the same request; or send no cutoff for a snapshot of now"},
 	{BadPageToken, ClassInvalid, false, "start again without a page token"},
 	{JobNotFound, ClassNotFound, false, "check queue, job id and tenant; a finished job is kept for its policy's keep and then forgotten"},
@@ -206,25 +204,25 @@ var codeTable = []CodeInfo{
 	{QueueFull, ClassExhausted, false, "wait until jobs are done, settle the dead letters, or raise the limit"},
 	{FactNotFound, ClassNotFound, false, "check source, event id and tenant"},
 	{FactIllegalState, ClassState, false, "look at the fact (coffer fact get)"},
-	{FactLimit, ClassState, false, "this order has as many facts as one order may have; look at them, and settle the rest by commands"},
+	{FactLimit, ClassState, false, "the order has the maximum number of facts; review them, and settle the rest with commands"},
 	{PaymentNotFound, ClassNotFound, false, "check the payment id and the tenant (coffer payment list)"},
-	{PaymentUnknown, ClassState, false, "find out what became of that payment, or name it in supersedes"},
+	{PaymentUnknown, ClassState, false, "find out the outcome of that payment, or name it in supersedes"},
 	{PaymentIllegalState, ClassState, false, "look at the payment (coffer payment get)"},
-	{PaymentLimit, ClassState, false, "look at those that are there (coffer payment list), and settle the rest elsewhere"},
-	{RefundExceedsPaid, ClassState, false, "refund at most what is paid and neither refunded nor on its way back"},
+	{PaymentLimit, ClassState, false, "review the existing ones (coffer payment list), and settle the rest elsewhere"},
+	{RefundExceedsPaid, ClassState, false, "refund at most the paid amount less completed and pending refunds"},
 	{ChannelNotFound, ClassNotFound, false, "check the channel's name and the tenant (coffer payment channel list)"},
 	{StatementNotFound, ClassNotFound, false, "check the statement's id and its channel (coffer statement list)"},
 	{BadCursor, ClassInvalid, false, "use the id of an event of this store, or subscribe from the beginning"},
-	{EventsTrimmed, ClassState, false, "begin with the oldest event that is kept, and take what was missed from the ledger"},
+	{EventsTrimmed, ClassState, false, "start from the oldest retained event, and read the missed entries from the ledger"},
 	{SinkNotFound, ClassNotFound, false, "check the sink's name and the tenant"},
-	{SinkChanged, ClassState, false, "read the sink again and repeat the change on what it is now"},
+	{SinkChanged, ClassState, false, "read the sink again and reapply the change"},
 	{SinkLimit, ClassState, false, "delete a sink that is not needed"},
 	{ParkedNotFound, ClassNotFound, false, "list the sink's parked keys again; it may have been retried or skipped"},
 	{NodeNotFound, ClassNotFound, false, "coffer cluster status lists the nodes"},
 	{UpgradeRequired, ClassState, false, "send the same request again once the store's format is raised (coffer cluster status)"},
-	{SagaNotFound, ClassNotFound, false, "check the saga's id and the tenant (coffer saga list); one that is over is forgotten after 30 days"},
+	{SagaNotFound, ClassNotFound, false, "check the saga's id and the tenant (coffer saga list); finished sagas are deleted after 30 days"},
 	{SagaIllegalState, ClassState, false, "look at the saga (coffer saga get)"},
-	{ApprovalRequired, ClassState, false, "have another person look at the request and approve it (coffer approval list); it takes effect at once then"},
+	{ApprovalRequired, ClassState, false, "have another person review and approve the request (coffer approval list); it then takes effect immediately"},
 	{ApprovalRejected, ClassState, false, "talk to whoever rejected it, and ask for something else"},
 	{ApprovalNotFound, ClassNotFound, false, "check the request's id and the tenant (coffer approval list)"},
 	{ApprovalChanged, ClassState, false, "look at the request again, and approve it as it is now (coffer approval get)"},
@@ -237,7 +235,7 @@ var codeTable = []CodeInfo{
 	{Draining, ClassRetry, false, "send the same request to another node"},
 	{Unavailable, ClassRetry, false, "send the same request again"},
 	{OutcomeUnknown, ClassUnknown, false, "send the same request again, or resolve its key"},
-	{Fenced, ClassState, false, "stop scanning: another node leads by now"},
+	{Fenced, ClassState, false, "stop scanning: another node is now the leader"},
 	{Corrupt, ClassDefect, false, "run coffer audit; do not repair by hand"},
 	{Internal, ClassDefect, false, "see the server's log"},
 }
@@ -250,15 +248,14 @@ var codeIndex = func() map[Code]*CodeInfo {
 	return m
 }()
 
-// SendAgain reports that the same request may be sent again, and may fare better
-// then: it was certainly not done, or nobody knows.
+// SendAgain reports whether the error is retryable: the request was not applied, or its outcome is unknown.
 func (c Code) SendAgain() bool {
 	class := c.Info().Class
 	return class == ClassRetry || class == ClassUnknown
 }
 
-// Unjudged reports that the command was not looked at: what an earlier sending
-// of it did is as open as before.
+// Unjudged reports whether the command was turned away before evaluation, so the error says nothing about the outcome
+// of earlier tries.
 func (c Code) Unjudged() bool {
 	switch c.Info().Class {
 	case ClassRetry, ClassStranger, ClassDenied:
@@ -268,7 +265,7 @@ func (c Code) Unjudged() bool {
 	}
 }
 
-// Info returns the row of a code. An unknown code is a defect.
+// Info describes the code. An unknown code has ClassDefect.
 func (c Code) Info() CodeInfo {
 	if i, ok := codeIndex[c]; ok {
 		return *i
@@ -276,48 +273,47 @@ func (c Code) Info() CodeInfo {
 	return CodeInfo{Code: c, Class: ClassDefect, Next: "see the server's log"}
 }
 
-// Codes lists all rows, in the table's order.
+// Codes returns the descriptions of all codes.
 func Codes() []CodeInfo { return append([]CodeInfo(nil), codeTable...) }
 
-// Rejection is the error of a refused command: why, and all the caller needs
-// to go on.
+// Rejection is the error for a rejected command. It carries the reason and the details that the caller needs to
+// recover.
 type Rejection struct {
 	Code Code
-	// Field, Value and Limit name what was wrong with the request.
+	// Field, Value and Limit are the offending field, its value and the allowed values.
 	Field, Value, Limit string
-	// Message says it in words.
+	// Message is the human-readable reason.
 	Message string
 	// Fields lists the fields that differ from the first request
 	// (IDEMPOTENCY_CONFLICT).
 	Fields []string
-	// State is the current state of the reservation or budget, if that was
-	// the reason; Attempt the attempt it belongs to.
+	// State is the state of the reservation or budget, if that caused the rejection. Attempt is the attempt in that
+	// state.
 	State   string
 	Attempt uint32
 	// Requested and Available are in minor units (INSUFFICIENT_BUDGET).
 	Requested, Available int64
-	// Currency is that of the amounts that the rejection names; empty if there are none, or it is not known.
+	// Currency is the currency of the amounts in the rejection, if known.
 	Currency string
-	// Limits are those that refused (LIMIT_REACHED).
+	// Limits lists the exceeded limits (LIMIT_REACHED).
 	Limits []LimitReached
-	// Approval is the id of the request that waits for people (APPROVAL_REQUIRED), or that they rejected.
+	// Approval is the ID of the pending (APPROVAL_REQUIRED) or rejected approval request.
 	Approval string
-	// Address is the base URL of the region where an order belongs, where it is known (WRONG_REGION).
+	// Address is the base URL of the order's home region, if known (WRONG_REGION).
 	Address string
 	// RetryAfter suggests when to try again.
 	RetryAfter time.Duration
-	// Replayed: the refusal was recorded before and is given again.
+	// Replayed is set if this is a repeat of a recorded rejection.
 	Replayed bool
-	// Spent is the answer of the command that spent the money of a reservation
-	// whose state forbids this one; nil where it was another reason.
+	// Spent is the result of the command that spent the reservation's money, if that caused the rejection.
 	Spent *Result
-	// Instead is what to do next, where that is more than the code's advice.
+	// Instead, if set, replaces the code's generic advice.
 	Instead string
-	// Cause is for logs, never for the wire.
+	// Cause is logged but never sent to clients.
 	Cause error
 }
 
-// Error says code, field, value, limit and what to do next.
+// Error returns the code, the reason and the advice.
 func (r *Rejection) Error() string {
 	s := string(r.Code) + ": " + r.InWords()
 	if n := r.Next(); n != "" {
@@ -326,7 +322,7 @@ func (r *Rejection) Error() string {
 	return s
 }
 
-// InWords says why the command was refused: field, value and limit.
+// InWords returns the reason, including field, value and limit, without the code or advice.
 func (r *Rejection) InWords() string {
 	var b strings.Builder
 	if r.Field != "" {
@@ -342,13 +338,13 @@ func (r *Rejection) InWords() string {
 	return b.String()
 }
 
-// Next tells the caller what to do.
+// Next returns advice for the caller.
 func (r *Rejection) Next() string { return cmp.Or(r.Instead, r.Code.Info().Next) }
 
 // Unwrap returns the cause.
 func (r *Rejection) Unwrap() error { return r.Cause }
 
-// Is matches a rejection of the same code.
+// Is reports whether target is a rejection with the same code.
 func (r *Rejection) Is(target error) bool {
 	t, ok := target.(*Rejection)
 	return ok && t.Code == r.Code
@@ -363,12 +359,11 @@ func invalid(field, value, limit, msg string) *Rejection {
 
 func itoa(v int64) string { return strconv.FormatInt(v, 10) }
 
-// clip bounds what of a bad value an error repeats.
+// clip quotes and truncates a value for an error message.
 func clip(s string) string { return fmt.Sprintf("%.40q", s) }
 
-// Cut bounds a text from outside to so many bytes, at the end of a character, and makes
-// it valid UTF-8.
-func Cut(s string, most int) string {
+// Cut makes s valid UTF-8 and truncates it to at most limit bytes, at a character boundary.
+func Cut(s string, limit int) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
-	return strings.ToValidUTF8(s[:min(len(s), most)], "")
+	return strings.ToValidUTF8(s[:min(len(s), limit)], "")
 }

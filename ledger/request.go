@@ -6,16 +6,13 @@ import (
 	"time"
 )
 
-// Amount is the amount_minor of the request that a receipt of FUND, DEFUND or
-// MOVE stores; false where the request has none.
+// Amount returns the amount_minor of a FUND, DEFUND or MOVE request, or false if the request has none.
 func (r *BudgetReceipt) Amount() (int64, bool) { return numberIn(r.Op, r.Request, "amount_minor") }
 
-// Buckets is the number of buckets that the request of a RESHARD's receipt asks
-// for; false where the request has none.
+// Buckets returns the bucket count of a RESHARD request, or false if the request has none.
 func (r *BudgetReceipt) Buckets() (int64, bool) { return numberIn(r.Op, r.Request, "buckets") }
 
-// FirstBuckets is the number of buckets the budget was created with, 0 where
-// its definition cannot be read.
+// FirstBuckets returns the budget's initial bucket count, or 0 if its definition cannot be decoded.
 func (b *Budget) FirstBuckets() int {
 	v, ok := numberIn(OpCreate, b.Definition, "buckets")
 	if !ok || v < 1 || v > MaxBuckets {
@@ -24,18 +21,17 @@ func (b *Budget) FirstBuckets() int {
 	return int(v)
 }
 
-// FirstOverCommit is the over-commit that the budget was created with, zero where its definition
-// cannot be read.
+// FirstOverCommit returns the budget's initial over-commit policy, or zero if its definition cannot be decoded.
 func (b *Budget) FirstOverCommit() OverCommit {
 	percent, _ := numberIn(OpCreate, b.Definition, "policy.over_commit.percent")
 	amount, _ := numberIn(OpCreate, b.Definition, "policy.over_commit.amount_minor")
 	return OverCommit{Percent: int32(percent), Amount: amount}
 }
 
-// valueIn is the value of a field in a canonical request of any version; empty where the request
-// cannot be read, or its operation has no such field.
+// valueIn returns a field of a canonical request of any version. It returns "" if the request cannot be decoded or
+// has no such field.
 func valueIn(op Op, request []byte, field string) string {
-	fields, ok := fieldsOf(op, request)
+	fields, ok := decodeFields(op, request)
 	i := slices.Index(fieldNames(op), field)
 	if !ok || i < 0 || i >= len(fields) {
 		return ""
@@ -43,25 +39,24 @@ func valueIn(op Op, request []byte, field string) string {
 	return fields[i]
 }
 
-// numberIn is the same for a number; false where there is none.
+// numberIn is like valueIn for an integer field.
 func numberIn(op Op, request []byte, field string) (int64, bool) {
 	v, err := strconv.ParseInt(valueIn(op, request, field), 10, 64)
 	return v, err == nil
 }
 
-// Partial reports whether the request that a receipt of COMMIT stores kept the
-// rest.
+// Partial reports whether the receipt's COMMIT kept the remainder reserved.
 func (r *Receipt) Partial() bool { return valueIn(r.Op, r.Request, "partial") == "true" }
 
-// ReclaimsAll reports whether the request that a receipt of a reclaim stores named
-// no amount: it is for all that was released or has expired.
-func (r *Receipt) ReclaimsAll() bool { return r.Op == OpReclaimCharge || r.asked("0") }
+// ReclaimsAll reports whether the receipt's reclaim had no amount, and so covered the whole released or expired
+// amount.
+func (r *Receipt) ReclaimsAll() bool { return r.Op == OpReclaimCharge || r.hasAppended("0") }
 
-// UsualRequest is the canonical request of a command that had no options and asked for
-// just what came of it. Most receipts have this one, and a store need not keep it. It
-// follows from the receipt without its request, and from the attempt without its receipts.
+// UsualRequest reconstructs the canonical request of a command that had no options and got exactly the amount it
+// requested. Most receipts have such a request, so the store omits it. UsualRequest reads neither r.Request nor
+// a.Receipts.
 //
-// What it gives for a receipt must never change: stored rows leave such requests out.
+// Stored rows depend on the result, so it must never change.
 func (r *Receipt) UsualRequest(a *Attempt) []byte {
 	c := Command{Op: r.Op}
 	switch r.Op {

@@ -7,10 +7,8 @@ import (
 	"time"
 )
 
-// CheckRequest returns what is wrong with the request that a receipt keeps, or
-// nil: the outcome does not follow from it, or it is no request of the
-// operation. The request decides whether a command that comes again is the same
-// one, so one that was changed refuses the caller's retry, or takes another's.
+// CheckRequest returns an error if the receipt's stored request is malformed or inconsistent with its outcome. A
+// corrupt request would reject the caller's retry, or match a different command.
 func (r *Receipt) CheckRequest(a *Attempt) error {
 	if r.Void {
 		if len(r.Request) != 0 {
@@ -41,19 +39,18 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 		amount := f.int()
 		f.want("amount_minor", amount == o.Amount || (amount == 0 && r.ByLines()))
 	case OpReclaim:
-		if amount := f.appended("amount_minor"); amount != "" { // without one it is for all that was returned
+		if amount := f.appended("amount_minor"); amount != "" { // a reclaim without an amount takes everything returned
 			f.want("amount_minor", amount == itoa(o.Amount))
 		}
 	}
 	return f.end()
 }
 
-// requestReader takes a canonical request apart, field by field, and keeps the
-// first thing that is wrong.
+// requestReader decodes a canonical request field by field and records the first error.
 type requestReader struct {
-	b     []byte
-	added []addedField // those that the request's version appended, and that are still to come
-	err   error
+	b           []byte
+	addedValues []addedField // version 2 fields not yet read
+	err         error
 }
 
 func readRequest(op Op, b []byte) requestReader {
@@ -61,7 +58,7 @@ func readRequest(op Op, b []byte) requestReader {
 	switch {
 	case len(b) > 0 && b[0] == canonicalVersion:
 	case len(b) > 0 && b[0] == canonicalVersionV2:
-		f.added = canonicalAdded[op]
+		f.addedValues = canonicalAdded[op]
 	default:
 		f.err = fmt.Errorf("has a request of no known version")
 		return f
@@ -81,12 +78,12 @@ func (f *requestReader) next() []byte {
 	return v
 }
 
-// appended is the value of a field that the request's version appended, empty where it has none.
+// appended skips to the named version 2 field and returns its value, or "" if absent.
 func (f *requestReader) appended(name string) string {
-	for len(f.added) > 0 {
-		next := f.added[0]
-		f.added = f.added[1:]
-		if next.later && len(f.b) == 0 {
+	for len(f.addedValues) > 0 {
+		next := f.addedValues[0]
+		f.addedValues = f.addedValues[1:]
+		if next.omitTrailing && len(f.b) == 0 {
 			continue
 		}
 		if v := f.next(); next.name == name {
@@ -116,9 +113,9 @@ func (f *requestReader) want(field string, ok bool) {
 	}
 }
 
-// end gives what was wrong, if the request has no more fields than it should.
+// end checks that there are no extra fields and returns the first error.
 func (f *requestReader) end() error {
-	f.appended("") // the rest of them
+	f.appended("") // skip the remaining version 2 fields
 	if len(f.b) != 0 {
 		f.fail("has a request with more fields than its operation")
 	}

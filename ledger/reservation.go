@@ -10,16 +10,16 @@ type State uint8
 
 // Reservation states; doc.go has the diagram.
 const (
-	StateNone           State = iota // no Reserve has come; only VOID receipts may be there
+	StateNone           State = iota // not reserved; may hold VOID receipts
 	StateReserved                    // money is held
 	StateCommitted                   // money is spent
-	StatePartlyReversed              // part of it was refunded
-	StateReversed                    // all of it was refunded
-	StateReleased                    // the hold was given up
-	StateExpired                     // the hold lapsed
-	StateRejected                    // Reserve was refused, and stays refused
-	StateCancelled                   // Release came before Reserve: the tombstone
-	StateVoid                        // Resolve settled that Reserve will never land
+	StatePartlyReversed              // partly refunded
+	StateReversed                    // fully refunded
+	StateReleased                    // the hold was released
+	StateExpired                     // the hold expired
+	StateRejected                    // Reserve was permanently rejected
+	StateCancelled                   // tombstone: Release arrived before Reserve
+	StateVoid                        // Resolve voided the Reserve
 )
 
 var stateNames = [...]string{
@@ -34,23 +34,22 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the state is one of the above.
+// Valid reports whether s is a known state.
 func (s State) Valid() bool { return int(s) < len(stateNames) }
 
-// HoldsMoney reports whether an attempt in this state has money reserved or
-// spent, so that no other attempt of the same benefit may take any.
+// HoldsMoney reports whether an attempt in this state has reserved or spent money, which blocks other attempts of the
+// benefit.
 func (s State) HoldsMoney() bool {
 	return s == StateReserved || s == StateCommitted || s == StatePartlyReversed
 }
 
-// Leg is the money of a reservation on one bucket. A reservation has exactly
-// one leg today; the stored form holds a list.
+// Leg holds a reservation's amounts in one bucket. A reservation has exactly one leg, although the stored form is a
+// list.
 type Leg struct {
 	Bucket   BucketID
 	Currency string
-	// Amount is what Reserve asked for. Held is what of it is still
-	// reserved, Lapsed what expired and may be committed late. Committed
-	// grows by commits, Reversed by refunds net of reinstatements.
+	// Amount is the requested amount. Held is the part still reserved, and Lapsed the part that expired and may be
+	// committed late. Committed is the sum of commits, and Reversed the sum of refunds less reinstatements.
 	Amount, Held, Lapsed, Committed, Reversed int64
 }
 
@@ -59,32 +58,31 @@ type Attempt struct {
 	Number uint32
 	State  State
 	Leg    Leg
-	// Created is when Reserve was taken, Expires when the hold lapses.
+	// Created is when Reserve was accepted, and Expires is when the hold expires.
 	Created, Expires time.Time
 	// CommitSeq is the Seq of the last COMMIT or RECLAIM entry, to which
 	// refunds refer.
 	CommitSeq uint64
-	// CaseOpened: a late commit, or the cost of a delivered job, was refused
-	// and left to a person.
+	// CaseOpened is set once a rejected late commit or an unpaid delivered charge has opened a case.
 	CaseOpened  bool
 	Correlation string
-	// Attributes and Uses are what limits count of it.
+	// Attributes and Uses determine how the attempt counts against limits.
 	Attributes []Attribute
 	Uses       []Use
 	Receipts   []Receipt
 }
 
-// Reservation is the row of one benefit of one order: all its attempts.
+// Reservation is the stored row for one benefit of one order, with all its attempts.
 type Reservation struct {
 	Key OrderKey
 	// EventSeq is the number of entries of this reservation so far.
 	EventSeq uint32
-	// Archive is the number of the archive's file that the row has left for, 0 for none. The store has no attempts of it then.
+	// Archive is the number of the archive file that holds the row, or 0. An archived row is a stub without attempts.
 	Archive  uint64
 	Attempts []Attempt
 }
 
-// Attempt finds an attempt by number.
+// Attempt returns the attempt with number n, or nil.
 func (r *Reservation) Attempt(n uint32) *Attempt {
 	if r == nil {
 		return nil
@@ -106,7 +104,7 @@ func (r *Reservation) receipts() int {
 	return n
 }
 
-// size is about how many bytes the row takes.
+// size returns the approximate size of the row in bytes.
 func (r *Reservation) size() (n int) {
 	for i := range r.Attempts {
 		a := &r.Attempts[i]
@@ -132,7 +130,7 @@ func (r *Receipt) size() int {
 	return n
 }
 
-// holder finds an attempt other than n that holds money.
+// holder returns an attempt other than n that holds money, or nil.
 func (r *Reservation) holder(n uint32) *Attempt {
 	for i := range r.Attempts {
 		if a := &r.Attempts[i]; a.Number != n && a.State.HoldsMoney() {
@@ -142,53 +140,50 @@ func (r *Reservation) holder(n uint32) *Attempt {
 	return nil
 }
 
-// Receipt is what makes a command idempotent: its key, its canonical request
-// and its outcome, stored in the row the command changed.
+// Receipt records a command's key, canonical request and outcome, to make the command idempotent. It is stored in the
+// row that the command changed.
 type Receipt struct {
 	Op Op
-	// ID tells commands of one kind apart: payment, refund or operation id.
+	// ID is the payment, refund or operation ID.
 	ID string
 	// Request is the canonical form; empty on a VOID receipt.
 	Request []byte
 	Void    bool
-	// Rejection is the reason of a recorded refusal, empty when accepted.
+	// Rejection is the code of a recorded rejection, or empty if the command was accepted.
 	Rejection Code
-	// Short and Available carry the figures of a recorded
-	// INSUFFICIENT_BUDGET.
+	// Requested and Available are the amounts of a recorded INSUFFICIENT_BUDGET.
 	Requested, Available int64
-	// Limits are those that a recorded LIMIT_REACHED named.
+	// Limits lists the limits of a recorded LIMIT_REACHED.
 	Limits []LimitReached
-	// Outcome is the answer, as it was given first.
+	// Outcome is the original response.
 	Outcome Outcome
-	// Sink is the bucket that took the money of a reversal into a closed
-	// budget, nil otherwise.
+	// Sink is the bucket that received a closed budget's reversal, or nil.
 	Sink *BucketID
-	// Grants are what each grant of the wallet paid for this, or got back.
+	// Grants lists the amount that each grant paid or got back.
 	Grants []Grant
 }
 
-// Outcome is the reservation as a command left it.
+// Outcome is the state of a reservation right after a command.
 type Outcome struct {
 	State State
-	// Amount is what this command moved.
+	// Amount is the amount that the command moved.
 	Amount                    int64
 	Held, Committed, Reversed int64
 	Expires, At               time.Time
-	// Bucket and Seq name the entry the command wrote; Seq is 0 when it
-	// wrote none.
+	// Bucket and Seq identify the entry that the command wrote. Seq is 0 if there is none.
 	Bucket BucketID
 	Seq    uint64
-	// Late: a Commit that came after Expire and was taken by RECLAIM.
+	// Late is set for a Commit that arrived after Expire and was accepted under the RECLAIM policy.
 	Late bool
 }
 
-// Overdue says that a hold is past its expiry and nobody has noticed yet. Commit
-// still wins over the clock then.
+// Overdue reports whether the hold is past its expiry time but not yet expired by the scanner. It can still be
+// committed.
 func (a *Attempt) Overdue(now time.Time) bool {
 	return a.State == StateReserved && !a.Expires.After(now)
 }
 
-// receipt finds the receipt of a command.
+// receipt returns the receipt of a command, or nil.
 func (a *Attempt) receipt(op Op, id string) *Receipt {
 	if a == nil {
 		return nil
@@ -201,7 +196,7 @@ func (a *Attempt) receipt(op Op, id string) *Receipt {
 	return nil
 }
 
-// lastSpending is the receipt of the last command that spent money, nil for none.
+// lastSpending returns the receipt of the last command that spent money, or nil.
 func (a *Attempt) lastSpending() *Receipt {
 	for i := len(a.Receipts) - 1; i >= 0; i-- {
 		r := &a.Receipts[i]
@@ -215,10 +210,8 @@ func (a *Attempt) lastSpending() *Receipt {
 	return nil
 }
 
-// Returned is what the attempt gave back unspent, because its hold was released
-// or has expired, and has not taken again: the most that Reclaim may take. The
-// rest that a final Commit gives back is none of it, since its caller has said
-// what the benefit costs.
+// Returned returns the maximum that Reclaim may take: the released or expired amount that has not been taken again.
+// It excludes the remainder of a final Commit, which fixed the benefit's cost.
 func (a *Attempt) Returned() int64 {
 	returned, released := a.Leg.Lapsed, false
 	for i := range a.Receipts {
@@ -233,8 +226,7 @@ func (a *Attempt) Returned() int64 {
 	return returned
 }
 
-// spent reports whether an attempt in this state has committed money, refunded
-// or not.
+// spent reports whether an attempt in this state has committed money, even if it was later refunded.
 func (s State) spent() bool {
 	return s == StateCommitted || s == StatePartlyReversed || s == StateReversed
 }

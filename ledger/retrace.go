@@ -6,14 +6,12 @@ import (
 	"slices"
 )
 
-// Retrace makes the allocation and the splits of a quoted attempt again, from
-// its quote, its receipts and the splits that are stored, of which it takes the
-// lines and units that a refund was for. The error says that these are not the
-// ones that the receipts were made of. With older it divides what was committed
-// after a refund as older versions did.
-func Retrace(at *Attempt, q *Quote, stored map[string]*Split, older bool) (*Allocation, map[string]*Split, error) {
+// Retrace recomputes the allocation and splits of a quoted attempt from its quote and receipts, for auditing. The
+// stored splits supply the lines and quantities of each refund. It returns an error if they or the quote do not match
+// the receipts. If legacyGrowth is set, commits after a refund are allocated as older versions did.
+func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacy bool) (*Allocation, map[string]*Split, error) {
 	rc := at.QuotedBy()
-	if rc == nil || !rc.asked(q.canonical()...) {
+	if rc == nil || !rc.hasAppended(q.canonical()...) {
 		return nil, nil, errors.New("it was reserved or committed with another quote")
 	}
 	total := at.Leg.Amount
@@ -21,7 +19,7 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, older bool) (*Allo
 		total = rc.Outcome.Committed
 	}
 	a, splits := allocate(q, total), map[string]*Split{}
-	a.older = older
+	a.legacyGrowth = legacy
 	for i := range at.Receipts {
 		rc := &at.Receipts[i]
 		switch {
@@ -29,7 +27,7 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, older bool) (*Allo
 		case rc.Op == OpReverse:
 			c := Command{Op: OpReverse, ID: rc.ID, Amount: rc.Outcome.Amount}
 			if rc.ByLines() {
-				if c.Amount, c.Lines = 0, stored[rc.ID].units(q); !rc.asked(canonicalLines(c.Lines)) {
+				if c.Amount, c.Lines = 0, stored[rc.ID].units(q); !rc.hasAppended(canonicalLines(c.Lines)) {
 					return nil, nil, fmt.Errorf("refund %s was of other lines", rc.ID)
 				}
 			}
@@ -39,8 +37,8 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, older bool) (*Allo
 			leg := Leg{Committed: rc.Outcome.Committed}
 			after, split, r := a.split(&c, &leg, originalShare)
 			if r == nil && !split.Equal(stored[rc.ID]) {
-				if older, was, _ := a.split(&c, &leg, shareOfRest); was.Equal(stored[rc.ID]) {
-					after, split = older, was
+				if legacy, legacySplit, _ := a.split(&c, &leg, legacyShare); legacySplit.Equal(stored[rc.ID]) {
+					after, split = legacy, legacySplit
 				}
 			}
 			if r != nil {
@@ -48,21 +46,20 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, older bool) (*Allo
 			}
 			a, splits[rc.ID] = after, split
 		case rc.Op == OpReinstate && splits[rc.ID] != nil:
-			a.book(splits[rc.ID], -1)
+			a.applySplit(splits[rc.ID], -1)
 		}
 	}
 	return a, splits, nil
 }
 
-// asked reports whether the first of the appended fields of the request are these.
-func (r *Receipt) asked(appended ...string) bool {
-	fields, ok := fieldsOf(r.Op, r.Request)
+// hasAppended reports whether the request's version 2 fields start with the given values.
+func (r *Receipt) hasAppended(appended ...string) bool {
+	fields, ok := decodeFields(r.Op, r.Request)
 	from := len(canonicalFields[r.Op])
 	return ok && len(fields) >= from+len(appended) && slices.Equal(fields[from:from+len(appended)], appended)
 }
 
-// Check returns what is wrong with an allocation, or nil: cells that do not add
-// up, more refunded than paid, more units back than there were.
+// Check returns an error if the cells do not add up to Total, or if more money or units were refunded than paid for.
 func (a *Allocation) Check() error {
 	funders := max(1, len(a.Quote.Funders))
 	if len(a.Lines) != len(a.Quote.Lines) {

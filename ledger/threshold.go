@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Reached are the thresholds that a budget has reached with its balances, where it is spent by
-// so many minor units a second: "spent:80", at least that percentage of its funds is spent or
-// held, and "dry:2h0m0s", it runs dry within that time.
+// Reached returns the alert thresholds that the budget has reached, given its balances and its spending rate in minor
+// units per second. "spent:80" means that at least 80% of its funds are spent or held, and "dry:2h0m0s" that it will
+// be exhausted within two hours.
 func (b *Budget) Reached(total Balances, rate float64) []string {
 	var reached []string
 	p := &b.Policy
@@ -21,7 +21,8 @@ func (b *Budget) Reached(total Balances, rate float64) []string {
 	return reached
 }
 
-// DryIn is in how many seconds an amount is spent at a rate; infinite where it is not.
+// DryIn returns the number of seconds until available is exhausted at the given rate, or +Inf if the rate is not
+// positive.
 func DryIn(available int64, rate float64) float64 {
 	if rate <= 0 {
 		return math.Inf(1)
@@ -29,14 +30,13 @@ func DryIn(available int64, rate float64) float64 {
 	return max(0, float64(available)) / rate
 }
 
-// ThresholdCommand makes the command that says that a budget has reached a threshold. It has one
-// key for each threshold and each sum that the budget was funded with: so it takes effect once,
-// whoever sends it, and again when money was added or taken out.
+// ThresholdCommand returns the command that records a reached threshold. Its key includes the threshold and the
+// funded total, so it takes effect once, and again after funds are added or removed.
 func ThresholdCommand(b BudgetID, reached string, funded int64) Command {
 	return Command{Op: OpThreshold, Budget: b, ID: fmt.Sprintf(KeyThreshold+"%s:%d:%016x", reached, funded, Hash64(0, b.Tenant, b.Funder, b.Key))}
 }
 
-// ThresholdOf is the threshold in the cause of a THRESHOLD entry.
+// ThresholdOf returns the threshold from the cause of a THRESHOLD entry.
 func ThresholdOf(cause string) string {
 	kind, rest, _ := strings.Cut(strings.TrimPrefix(cause, KeyThreshold), ":")
 	value, _, _ := strings.Cut(rest, ":")

@@ -33,7 +33,7 @@ func TestReached(t *testing.T) {
 	}
 }
 
-// Each bit of Changes copies its own field and no other, and names it as requests do.
+// Each bit of Changes copies only its own field, and uses the field's request name.
 func TestChangesAreFields(t *testing.T) {
 	full := &Budget{Limits: []string{"a", "b"}, Policy: Policy{
 		LateCommit: LateCase, Exhaustion: Strict, OnUnavailable: SkipBenefit, OverCommit: OverCommit{Percent: 1, Amount: 2}, ReversalSink: BudgetID{Key: "s"},

@@ -5,18 +5,17 @@ import (
 	"strings"
 )
 
-// HomeAttribute is the attribute of orders that names the region where an order belongs. Where several regions
-// share a budget, that one alone takes what opens an attempt, so that no order is held in two of them, and all
-// that a customer does counts in one place.
+// HomeAttribute is the attribute that names an order's home region. For a multi-region budget, only that region can
+// open attempts, so no order is held in two regions and a customer's usage is counted in one place.
 const HomeAttribute = "home"
 
-// MaxRegionBytes is the longest name of a region.
+// MaxRegionBytes is the maximum length of a region name.
 const MaxRegionBytes = 32
 
 // maxTransferID leaves room in an idempotency key for the names of two regions.
 const maxTransferID = MaxIDBytes - len(KeyTransfer) - 2*MaxRegionBytes - 2
 
-// CheckRegion refuses what is no name of a region.
+// CheckRegion validates a region name.
 func CheckRegion(field, name string) *Rejection {
 	ok := name != "" && len(name) <= MaxRegionBytes && !strings.ContainsFunc(name, func(c rune) bool {
 		return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-'
@@ -24,49 +23,50 @@ func CheckRegion(field, name string) *Rejection {
 	if ok {
 		return nil
 	}
-	return invalid(field, clip(name), fmt.Sprintf("1 to %d small letters, digits and hyphens, such as eu-west", MaxRegionBytes), "is no name of a region")
+	return invalid(field, clip(name), fmt.Sprintf("1 to %d lower-case letters, digits and hyphens, such as eu-west", MaxRegionBytes), "is not a valid region name")
 }
 
-// Transfer names money of a shared budget that goes from one region to another: a DEFUND in the one and a FUND in the
-// other, under the same key. So whoever reads either ledger sees where it went, and it arrives once, however often it
-// is sent.
+// Transfer identifies a movement of a shared budget's funds between regions: a DEFUND in the source and a FUND in the
+// destination, with the same idempotency key. Either ledger therefore shows the counterpart, and retries cannot
+// deliver the money twice.
 type Transfer struct{ From, To, ID string }
 
-// recovered begins the ids of transfers that a lost region never sent.
-const recovered = "recovered-"
+// recoveryPrefix starts the IDs of transfers that take over a lost region's funds.
+const recoveryPrefix = "recovered-"
 
-// Recovery names the transfer by which a region takes over what a lost one had of a budget: the next after it has had so
-// much from there. If the lost one ever returns, it gives the money up by a DEFUND of the same kind, which sends nothing.
+// Recovery returns the transfer with which a region takes over a lost region's share of a budget. before is the total
+// already received from that region. If the lost region returns, it gives up the funds with a matching DEFUND, which
+// sends nothing.
 func Recovery(b BudgetID, from, to string, before int64) Transfer {
-	return Transfer{From: from, To: to, ID: recovered + next(b, before)}
+	return Transfer{From: from, To: to, ID: recoveryPrefix + transferSuffix(b, before)}
 }
 
-// levelled begins the ids of transfers that a node plans by itself.
-const levelled = "level-"
+// rebalancePrefix starts the IDs of automatic transfers.
+const rebalancePrefix = "level-"
 
-// Levelling names the transfer by which a region sends a part of a budget to where it is spent: the next after it has
-// sent so much there. So the same plan is carried out once.
+// Levelling returns an automatic rebalancing transfer. before is the total already sent to that region, which makes
+// each plan take effect once.
 func Levelling(b BudgetID, from, to string, before int64) Transfer {
-	return Transfer{From: from, To: to, ID: levelled + next(b, before)}
+	return Transfer{From: from, To: to, ID: rebalancePrefix + transferSuffix(b, before)}
 }
 
-// Rest names the transfer of what has not come yet of money from a region that was taken over in part.
+// Rest returns the transfer of the amount still outstanding from a region whose funds were partly taken over.
 func Rest(b BudgetID, from, to string, before int64) Transfer {
-	return Transfer{From: from, To: to, ID: "rest-" + next(b, before)}
+	return Transfer{From: from, To: to, ID: "rest-" + transferSuffix(b, before)}
 }
 
-// next tells transfers of a budget from those of the tenant's others, whose keys are in the same place.
-func next(b BudgetID, before int64) string {
+// transferSuffix makes a transfer ID unique per budget, because a tenant's budgets share one key space.
+func transferSuffix(b BudgetID, before int64) string {
 	return fmt.Sprintf("%016x-%d", Hash64(0, b.Tenant, b.Funder, b.Key), before)
 }
 
-// Recovered reports whether the money was taken over, and never sent.
-func (t Transfer) Recovered() bool { return strings.HasPrefix(t.ID, recovered) }
+// Recovered reports whether the funds were taken over from a lost region rather than sent.
+func (t Transfer) Recovered() bool { return strings.HasPrefix(t.ID, recoveryPrefix) }
 
-// Key is the idempotency key of both commands.
+// Key returns the idempotency key of both commands.
 func (t Transfer) Key() string { return KeyTransfer + t.From + ">" + t.To + ":" + t.ID }
 
-// Check refuses names that no transfer can have.
+// Check validates the transfer's regions and ID.
 func (t Transfer) Check() *Rejection {
 	r := CheckRegion("from_region", t.From)
 	if r == nil {
@@ -76,14 +76,14 @@ func (t Transfer) Check() *Rejection {
 	case r != nil:
 		return r
 	case t.From == t.To:
-		return invalid("to_region", t.To, "another region", "is where the money is")
+		return invalid("to_region", t.To, "another region", "is the source region")
 	case len(t.ID) > maxTransferID:
 		return invalid("idempotency_key", clip(t.ID), fmt.Sprintf("1 to %d bytes", maxTransferID), "is too long for a transfer")
 	}
 	return checkID("idempotency_key", t.ID)
 }
 
-// TransferOf reads the key of a command on a budget; false where it moves nothing between regions.
+// TransferOf parses the idempotency key of a transfer. It returns false for other keys.
 func TransferOf(key string) (t Transfer, ok bool) {
 	rest, ok := strings.CutPrefix(key, KeyTransfer)
 	if !ok {
@@ -98,10 +98,10 @@ func TransferOf(key string) (t Transfer, ok bool) {
 	return t, ok
 }
 
-// transfersByHand reports whether a person sends money to another region, or takes over what a lost one had. Other people
-// may have to agree to that, while a node that moves money by itself asks nobody. The key alone does not tell them apart:
-// a person may use the key of a levelling, to send again what the other region has lost.
-func (c *Command) transfersByHand() bool {
+// isManualTransfer reports whether an operator sends funds to another region or takes over a lost region's funds.
+// Unlike automatic transfers, these can require approval. The key alone is not enough to tell, because an operator
+// may reuse an automatic transfer's key to resend funds that the destination lost.
+func (c *Command) isManualTransfer() bool {
 	t, ok := TransferOf(c.ID)
 	switch {
 	case !ok:
@@ -109,11 +109,11 @@ func (c *Command) transfersByHand() bool {
 	case t.Recovered():
 		return c.Op == OpFund
 	default:
-		return c.Op == OpDefund && (c.By.Person != "" || !strings.HasPrefix(t.ID, levelled))
+		return c.Op == OpDefund && (c.By.Person != "" || !strings.HasPrefix(t.ID, rebalancePrefix))
 	}
 }
 
-// checkTransfer refuses money that was meant for another region's share, or comes from one.
+// checkTransfer rejects a FUND whose destination, or a DEFUND whose source, is not the budget's region.
 func (b *Budget) checkTransfer(c *Command) *Rejection {
 	t, ok := TransferOf(c.ID)
 	if !ok {
@@ -126,15 +126,15 @@ func (b *Budget) checkTransfer(c *Command) *Rejection {
 	if region == b.Policy.Region {
 		return t.Check()
 	}
-	r := &Rejection{Code: WrongRegion, Field: field, Value: clip(region), Limit: b.Policy.Region, Message: "has another share of " + b.named()}
+	r := &Rejection{Code: WrongRegion, Field: field, Value: clip(region), Limit: b.Policy.Region, Message: "has another share of " + b.label()}
 	if b.Policy.Region == "" {
-		r.Message = "has no part in " + b.named() + ", which is of one region"
+		r.Message = "has no part in " + b.label() + ", which is of one region"
 		r.Instead = "say which region's share the budget is here (coffer budget update --region)"
 	}
 	return r
 }
 
-// checkHome refuses an order that belongs to another region, or does not say where it belongs.
+// checkHome rejects an order on a multi-region budget if its home attribute is missing or names another region.
 func (b *Budget) checkHome(attributes []Attribute) *Rejection {
 	if b.Policy.Region == "" {
 		return nil
@@ -147,22 +147,23 @@ func (b *Budget) checkHome(attributes []Attribute) *Rejection {
 		default:
 			return &Rejection{
 				Code: WrongRegion, Field: "attributes." + HomeAttribute, Value: a.Value, Limit: b.Policy.Region,
-				Message: "is another region: this one has a share of its own of " + b.named(),
+				Message: "is another region: this one has a share of its own of " + b.label(),
 			}
 		}
 	}
-	r := invalid("attributes."+HomeAttribute, "", "the name of a region", "is missing: several regions share "+b.named())
+	r := invalid("attributes."+HomeAttribute, "", "the name of a region", "is missing: several regions share "+b.label())
 	r.Instead = "send the attribute home with the name of the customer's region, and the same one with each retry; this region is " + b.Policy.Region
 	return r
 }
 
-// checkShare refuses a region that a budget cannot have. was is the one that it had.
-func (b *Budget) checkShare(was string) *Rejection {
+// checkRegionChange rejects a region on a wallet, and any change to a region once it is set. prev is the previous
+// region.
+func (b *Budget) checkRegionChange(prev string) *Rejection {
 	switch {
 	case b.Kind == KindWallet && b.Policy.Region != "":
-		return invalid("policy.region", b.Policy.Region, "none", "is for budgets of orders, and a wallet is of one region")
-	case was != "" && b.Policy.Region != was:
-		return invalid("policy.region", clip(b.Policy.Region), was, "is not what other regions know the share by")
+		return invalid("policy.region", b.Policy.Region, "none", "is not supported for a wallet, which belongs to a single region")
+	case prev != "" && b.Policy.Region != prev:
+		return invalid("policy.region", clip(b.Policy.Region), prev, "cannot be changed, because other regions identify the share by it")
 	}
 	return nil
 }

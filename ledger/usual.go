@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// Again is a way in which callers send what changes nothing.
+// Again classifies duplicate requests.
 type Again uint8
 
-// The ways.
+// Kinds of duplicate requests.
 const (
-	KeyReused Again = iota + 1 // a key that was used with other values before
-	SentAgain                  // a command that had taken effect a short while before
-	SentLate                   // one that had taken effect long before
+	KeyReused Again = iota + 1 // the key was used before with different values
+	SentAgain                  // duplicate of a recent command
+	SentLate                   // duplicate of a command older than retryHorizon
 )
 
 var againNames = [...]string{"", "key_reused", "sent_again", "sent_late"}
 
 func (a Again) String() string { return againNames[a] }
 
-// longAgo is when a command took effect that no caller's retry sends any more.
-const longAgo = time.Hour
+// retryHorizon is the age beyond which a duplicate is unlikely to be a normal retry.
+const retryHorizon = time.Hour
 
-// AgainOf says in which way a command was nothing new; 0 where it was.
+// AgainOf classifies the reply to a duplicate request. It returns 0 if the request was not a duplicate.
 func AgainOf(now time.Time, r *Reply) Again {
 	var refusal *Rejection
 	refused := errors.As(r.Err, &refusal)
@@ -34,44 +34,43 @@ func AgainOf(now time.Time, r *Reply) Again {
 		return SentAgain
 	case r.Err != nil || !r.Result.Replayed:
 		return 0
-	case now.Sub(r.Result.Outcome.At) > longAgo:
+	case now.Sub(r.Result.Outcome.At) > retryHorizon:
 		return SentLate
 	}
 	return SentAgain
 }
 
 const (
-	// daysSpans is how many spans of time of the past count as much as what came before them: a day, where each
-	// is five minutes.
-	daysSpans = 288
-	// enoughSpans is how many there must be before anything is unusual, and fewest how often it must happen.
-	enoughSpans = 12
-	fewest      = 20
-	// widest is how many standard deviations from the mean are usual.
-	widest = 5
+	// windowSpans is the averaging window in intervals: one day of five-minute intervals.
+	windowSpans = 288
+	// minSpans is the history required before a count can be anomalous, and minThreshold is the lowest threshold.
+	minSpans     = 12
+	minThreshold = 20
+	// maxSigmas is the number of standard deviations above the mean that is still normal.
+	maxSigmas = 5
 )
 
-// Usual is how often something happened in spans of time of one length: their weighted mean and variance
-// (T. Finch, Incremental calculation of weighted mean and variance, 2009). The zero value knows no past.
+// Usual is a baseline for anomaly detection: the weighted mean and variance of an event count per fixed interval (T.
+// Finch, Incremental calculation of weighted mean and variance, 2009). The zero value has no history.
 type Usual struct {
 	Mean, Variance float64
 	Spans          int
 }
 
-// Add adds one span.
+// Add records the count of one interval.
 func (u *Usual) Add(n int) {
 	u.Spans++
-	weight := 1 / float64(min(u.Spans, daysSpans))
+	weight := 1 / float64(min(u.Spans, windowSpans))
 	d := float64(n) - u.Mean
 	u.Mean += weight * d
 	u.Variance = (1 - weight) * (u.Variance + weight*d*d)
 }
 
-// Most is how often it may happen in a span without being unusual: the upper limit of a control chart for counts
-// (W. A. Shewhart, 1931), whose variance is at least their mean.
+// Most returns the highest normal count per interval. It is the upper limit of a control chart for counts (W. A.
+// Shewhart, 1931), with the variance taken to be at least the mean.
 func (u *Usual) Most() int {
-	return max(fewest, int(u.Mean+widest*math.Sqrt(max(u.Mean, u.Variance))))
+	return max(minThreshold, int(u.Mean+maxSigmas*math.Sqrt(max(u.Mean, u.Variance))))
 }
 
-// Exceeded reports whether so many are unusual.
-func (u *Usual) Exceeded(n int) bool { return u.Spans >= enoughSpans && n > u.Most() }
+// Exceeded reports whether the count n is anomalous.
+func (u *Usual) Exceeded(n int) bool { return u.Spans >= minSpans && n > u.Most() }

@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// Validate refuses a command that can never be right, whatever the state: a
-// missing or malformed field, or a value out of bounds. It expects a
-// normalized command.
+// Validate rejects a command with a missing, malformed or out-of-range field. It does not depend on state. The
+// command must be normalized.
 func (c *Command) Validate() *Rejection {
 	if !c.Op.Valid() {
 		return invalid("operation", fmt.Sprint(uint8(c.Op)), "a known operation", "is unknown")
@@ -43,7 +42,7 @@ func (c *Command) Validate() *Rejection {
 	return c.validateOrder()
 }
 
-// idField names the field that carries a command's ID.
+// idField returns the name of the request field that carries a command's ID.
 func idField(op Op) string {
 	switch op {
 	case OpCommit:
@@ -69,10 +68,9 @@ func (c *Command) validateOrder() *Rejection {
 	case OpReserve, OpHold, OpCharge:
 		return c.validateOpening()
 	case OpRefund, OpReclaimCharge:
-		return c.withoutID(c.Op)
+		return c.checkNoID(c.Op)
 	case OpSettle:
-		// Nothing due is a release: a 0 that was meant so must never take all
-		// that is held, as it does in a Commit.
+		// A cost of zero must be sent as a release. Treating 0 as the whole hold, as Commit does, would overcharge.
 		return checkAmount("amount_minor", c.Amount)
 	case OpExtend:
 		return checkTTL(c.TTL)
@@ -96,7 +94,7 @@ func (c *Command) validateOrder() *Rejection {
 	return nil
 }
 
-// validateOpening checks a command that begins an attempt.
+// validateOpening checks a command that opens an attempt.
 func (c *Command) validateOpening() *Rejection {
 	if r := checkAmount("amount_minor", c.Amount); r != nil {
 		return r
@@ -107,7 +105,7 @@ func (c *Command) validateOpening() *Rejection {
 	if r := CheckAttributes(c.Attributes); r != nil {
 		return r
 	}
-	if r := c.withoutID(c.Op); r != nil || c.Op == OpCharge {
+	if r := c.checkNoID(c.Op); r != nil || c.Op == OpCharge {
 		return r
 	}
 	if c.Op == OpReserve && c.Quote != nil {
@@ -118,9 +116,8 @@ func (c *Command) validateOpening() *Rejection {
 	return checkTTL(c.TTL)
 }
 
-// withoutID refuses an id on a command that happens once an attempt: it would
-// make a second key of it.
-func (c *Command) withoutID(op Op) *Rejection {
+// checkNoID rejects an ID on a command that happens once per attempt, where it would create a second idempotency key.
+func (c *Command) checkNoID(op Op) *Rejection {
 	if c.ID == "" {
 		return nil
 	}
@@ -133,7 +130,7 @@ func (c *Command) validateResolve() *Rejection {
 	if c.Key.IsJob() {
 		limit = jobs
 	}
-	job, both := c.Target.forJobs()
+	job, both := c.Target.appliesToJobs()
 	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || (!both && job != c.Key.IsJob()) {
 		return invalid("operation", c.Target.String(), limit, "cannot be resolved")
 	}
@@ -141,7 +138,7 @@ func (c *Command) validateResolve() *Rejection {
 	case OpReverse, OpReinstate:
 		return checkID("id", c.ID)
 	case OpReserve, OpHold, OpCharge, OpRefund, OpReclaimCharge:
-		return c.withoutID(c.Target)
+		return c.checkNoID(c.Target)
 	default:
 		return nil
 	}
@@ -173,15 +170,15 @@ func (c *Command) validateBudget() *Rejection {
 		return c.validateMove()
 	case OpUpdate:
 		if c.Changes == 0 || c.Changes >= 1<<len(budgetFields) {
-			return invalid("update", "nothing", "one or more of "+strings.Join(changeable(), ", "), "is no change")
+			return invalid("update", "nothing", "one or more of "+strings.Join(budgetFieldNames(), ", "), "changes no field")
 		}
 		return c.validatePolicy(c.Changes)
 	}
 	return nil
 }
 
-// checkLimits checks the names of limits that a budget lists.
-func checkLimits(names []string) *Rejection {
+// checkLimitNames checks the names of limits that a budget lists.
+func checkLimitNames(names []string) *Rejection {
 	if len(names) > MaxLimits {
 		return invalid("limits", fmt.Sprint(len(names)), fmt.Sprint(MaxLimits), "are too many")
 	}
@@ -190,7 +187,7 @@ func checkLimits(names []string) *Rejection {
 			return r
 		}
 		if i > 0 && names[i-1] >= name {
-			return invalid("limits", clip(name), "each limit once, sorted", "comes twice, or too late")
+			return invalid("limits", clip(name), "each limit once, sorted", "is repeated or out of order")
 		}
 	}
 	return nil
@@ -210,7 +207,7 @@ func (c *Command) validateMove() *Rejection {
 	case c.To >= MaxBuckets:
 		return invalid("to", itoa(int64(c.To)), "0 to 255", "is out of range")
 	case c.From == c.To:
-		return invalid("to", itoa(int64(c.To)), "another bucket than from", "is the same bucket")
+		return invalid("to", itoa(int64(c.To)), "a bucket other than from", "is the same bucket")
 	}
 	return checkAmount("amount_minor", c.Amount)
 }
@@ -231,9 +228,9 @@ func (c *Command) validateCreate() *Rejection {
 	return c.validatePolicy(^Changes(0))
 }
 
-// validatePolicy checks what the command gives of a budget's policy and limits.
+// validatePolicy checks the command's policy and limits. given is the set of fields that it supplies.
 func (c *Command) validatePolicy(given Changes) *Rejection {
-	if r := checkLimits(c.Limits); r != nil {
+	if r := checkLimitNames(c.Limits); r != nil {
 		return r
 	}
 	p := &c.Policy
@@ -279,20 +276,20 @@ func (c *Command) validatePolicy(given Changes) *Rejection {
 	return p.checkTimes()
 }
 
-// validateKind checks what only a wallet has, and what it may not have.
+// validateKind checks the settings that depend on whether the budget is a wallet.
 func (c *Command) validateKind() *Rejection {
 	p := &c.Policy
 	switch {
 	case c.Kind > KindWallet:
 		return invalid("kind", fmt.Sprint(uint8(c.Kind)), "PROMOTION or WALLET", "is unknown")
 	case c.Kind == KindWallet && c.Buckets != 1:
-		return invalid("buckets", itoa(int64(c.Buckets)), "1", "is not what a wallet has")
+		return invalid("buckets", itoa(int64(c.Buckets)), "1", "is not valid for a wallet")
 	case c.Kind != KindWallet && p.RefundGrace != 0:
 		return invalid("policy.refund_grace", p.RefundGrace.String(), "0s", "is for wallets only")
 	case p.RefundGrace < 0 || p.RefundGrace > MaxLifetimeLimit:
 		return invalid("policy.refund_grace", p.RefundGrace.String(), "0s to "+MaxLifetimeLimit.String(), "is out of range")
 	case c.Kind == KindWallet && p.ReversalSink != (BudgetID{}):
-		return sinkOfWallet(p.ReversalSink)
+		return walletSinkRejection(p.ReversalSink)
 	}
 	for _, f := range [...]struct {
 		name string
@@ -308,8 +305,7 @@ func (c *Command) validateKind() *Rejection {
 	return nil
 }
 
-// checkTTL bounds a time to live from below; the budget bounds it from above.
-// Times are kept in milliseconds, so a shorter one would be none at all.
+// checkTTL rejects a TTL that would truncate to zero milliseconds. The budget sets the upper bound.
 func checkTTL(d time.Duration) *Rejection {
 	if d < time.Millisecond {
 		return invalid("ttl", d.String(), "1ms up to the budget's maximum lifetime", "must be positive")

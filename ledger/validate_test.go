@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// good are valid commands that the tests of validation spoil.
-func good(op Op) Command {
+// validCommand returns a valid command for validation tests to modify.
+func validCommand(op Op) Command {
 	c := Command{
 		Op: op, Key: OrderKey{Tenant: "t1", Order: "o", Benefit: "coupon"}, ID: "id", Amount: 10, Currency: "BRL", TTL: time.Minute,
 		Budget: BudgetID{Tenant: "t1", Key: "spring"}, Target: OpCommit, Buckets: 4,
@@ -16,29 +16,29 @@ func good(op Op) Command {
 	case OpReserve:
 		c.ID = ""
 	case OpFund:
-		c.TTL = 0 // else it makes a grant
+		c.TTL = 0 // a TTL would create a grant
 	}
 	return c.Normalize()
 }
 
 func TestGoodCommandsPass(t *testing.T) {
 	for op := OpReserve; op <= OpClose; op++ {
-		c := good(op)
+		c := validCommand(op)
 		if r := c.Validate(); r != nil {
 			t.Errorf("%s: %v", op, r)
 		}
 	}
-	for _, c := range []Command{{Op: OpCommit, Key: good(OpCommit).Key}, {Op: OpRelease, Key: good(OpCommit).Key}, {Op: OpResolve, Key: good(OpCommit).Key, Target: OpReserve}} {
+	for _, c := range []Command{{Op: OpCommit, Key: validCommand(OpCommit).Key}, {Op: OpRelease, Key: validCommand(OpCommit).Key}, {Op: OpResolve, Key: validCommand(OpCommit).Key, Target: OpReserve}} {
 		if r := c.Validate(); r != nil {
 			t.Errorf("%s with the least it needs: %v", c.Op, r)
 		}
 	}
 }
 
-// Nobody makes budgets for every tenant; one that is there already is not lost.
+// No budget can be created for the wildcard tenant, but an existing one stays accessible.
 func TestEveryTenantsBudgetIsReached(t *testing.T) {
 	for op := OpReserve; op <= OpClose; op++ {
-		c := good(op)
+		c := validCommand(op)
 		if op != OpCreate {
 			c.Key.Tenant, c.Budget.Tenant = EveryTenant, EveryTenant
 		}
@@ -119,7 +119,7 @@ func TestBadInput(t *testing.T) {
 		{"sink with a slash", OpCreate, func(c *Command) { c.Policy.ReversalSink = BudgetID{Tenant: "t1", Key: "a/b"} }, "policy.reversal_sink", "a/b", "at most one slash, between funder and key"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			c := good(tc.op)
+			c := validCommand(tc.op)
 			tc.edit(&c)
 			c = c.Normalize()
 			r := c.Validate()
@@ -138,9 +138,9 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
-// Another tenant's budget as a sink is answered as one that does not exist.
+// A sink that belongs to another tenant is reported as not found.
 func TestForeignSink(t *testing.T) {
-	c := good(OpCreate)
+	c := validCommand(OpCreate)
 	c.Policy.ReversalSink = BudgetID{Tenant: "t2", Key: "sink"}
 	r := c.Validate()
 	if r == nil || r.Code != BudgetNotFound || strings.Contains(r.Error(), "t2") {
@@ -157,10 +157,10 @@ func TestEdgesPass(t *testing.T) {
 		func(c *Command) { c.Currency = "CREDIT_2" },
 		func(c *Command) { c.Currency = "JPY" },
 		func(c *Command) { c.Currency = "XAF" },
-		func(c *Command) { c.Currency = "BGN" }, // withdrawn: a budget that has it goes on
+		func(c *Command) { c.Currency = "BGN" }, // withdrawn, but valid for existing budgets
 		func(c *Command) { c.Budget.Funder = "brand" },
 	} {
-		c := good(OpReserve)
+		c := validCommand(OpReserve)
 		edit(&c)
 		if r := c.Validate(); r != nil {
 			t.Error(r)
@@ -181,7 +181,7 @@ func TestNames(t *testing.T) {
 	if s := (BucketID{id, Unallocated}).String(); s != "f/k#unallocated" {
 		t.Error(s)
 	}
-	// By ISO 4217, which counts cents where people do not (COP, IDR).
+	// ISO 4217 has minor units even for currencies that do not use them in practice (COP, IDR).
 	for c, want := range map[string]int{"BRL": 2, "JPY": 0, "KWD": 3, "COP": 2, "IDR": 2, "IQD": 3, "MRU": 2, "CLF": 4, "BGN": 2, "CREDIT": 0, "": 0} {
 		if got := Digits(c); got != want {
 			t.Errorf("%q has %d digits, want %d", c, got, want)

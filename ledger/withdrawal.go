@@ -5,15 +5,16 @@ import (
 	"strings"
 )
 
-// withdrawalID is the id of the receipt that records a withdrawal. The receipt is a void release, a form that every
-// format can store, and its id leaves the caller's own key free, so that a repeat gets the same refusal.
+// withdrawalID is the ID of the receipt that records a withdrawal. The receipt is a void release, which every format
+// can store. Its separate ID leaves the caller's key unused, so a retry gets the same rejection.
 const withdrawalID = "$withdrawn"
 
 // IsWithdrawal reports whether the receipt records a withdrawal; see [Attempt.Withdrawal].
 func (r *Receipt) IsWithdrawal() bool { return r.Void && r.Op == OpRelease && r.ID == withdrawalID }
 
-// Withdrawal returns the record that the caller released the attempt after its hold had expired or a fact had
-// released it, or nil. That release is refused and moves no money, but it takes the benefit out of the cart.
+// Withdrawal returns the receipt recording that the caller released the attempt after its hold had expired or been
+// released by a fact, or nil. Such a release is rejected and moves no money, but it removes the benefit from the
+// cart.
 func (a *Attempt) Withdrawal() *Receipt {
 	if rc := a.receipt(OpRelease, withdrawalID); rc != nil && rc.Void {
 		return rc
@@ -21,12 +22,13 @@ func (a *Attempt) Withdrawal() *Receipt {
 	return nil
 }
 
-// recordWithdrawal adds the record of a withdrawal to the refusal of a release, if the hold ended without the caller's doing.
+// recordWithdrawal adds a withdrawal receipt to a rejected release if the hold had expired or been released by a
+// fact.
 func recordWithdrawal(v *View, c *Command, a *Attempt, refusal Decision) Decision {
 	byFact := func(id string) bool { return strings.HasPrefix(id, "fact:") }
 	releasedByFact := slices.ContainsFunc(a.Receipts, func(r Receipt) bool { return r.Op == OpRelease && !r.Void && byFact(r.ID) })
 	ended := a.State == StateExpired || a.State == StateReleased && releasedByFact
-	if !ended || c.Key.IsJob() || byFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || room(v.Row, c, a) != nil {
+	if !ended || c.Key.IsJob() || byFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
 		return refusal
 	}
 	n := *a
