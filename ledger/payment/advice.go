@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// EnoughPast is how many payments of the past a rate should rest on.
+// EnoughPast is the minimum sample size for a success rate.
 const EnoughPast = 20
 
-// Past is how a payment ended whose outcome had been unknown.
+// Past is a historical sample: the final outcome of a payment that had been unknown.
 type Past struct {
-	// Code is the reason that was given when it became unknown, Band the number of digits of its amount.
+	// Code is the reason code given when the payment became unknown. Band is the number of digits in its amount.
 	Code string
 	Band int
-	// Age is how long it was unknown.
+	// Age is how long the payment was unknown.
 	Age       time.Duration
 	Succeeded bool
 }
 
-// band tells amounts apart by their number of digits.
+// band returns the number of digits in amount.
 func band(amount int64) int {
 	n := 1
 	for ; amount >= 10; amount /= 10 {
@@ -27,7 +27,8 @@ func band(amount int64) int {
 	return n
 }
 
-// Past is the payment as history; false where its outcome never was unknown, or still is.
+// Past returns the payment as a historical sample. It returns false unless the payment was unknown and then succeeded
+// or failed.
 func (p *Payment) Past() (Past, bool) {
 	if p.Lost.IsZero() || p.Settled.IsZero() || p.State == Closed {
 		return Past{}, false
@@ -35,17 +36,17 @@ func (p *Payment) Past() (Past, bool) {
 	return Past{Code: p.Code, Band: band(p.Amount), Age: p.Settled.Sub(p.Lost), Succeeded: p.State == Succeeded}, true
 }
 
-// Advice says how often payments like an unknown one succeeded in the end. It decides nothing.
+// Advice estimates the probability that an unknown payment succeeded. It is informational only.
 type Advice struct {
-	// Rate is between Low and High with 95 % confidence. Count is how many payments it rests on.
+	// Rate is the success rate, Low and High bound its 95% confidence interval, and Count is the sample size.
 	Rate, Low, High float64
 	Count           int
-	// Like says what they have in common with this one.
+	// Like names the properties that the sample shares with the payment.
 	Like string
 }
 
-// Advise learns from the channel's past: from those that were unknown for at least as long, and of them from
-// those most like this one of which there are enough.
+// Advise estimates the success rate from past payments that were unknown for at least as long as like. It uses the
+// most specific group that has EnoughPast samples.
 func Advise(past []Past, like Past) Advice {
 	var a Advice
 	for _, l := range []struct {
@@ -65,7 +66,7 @@ func Advise(past []Past, like Past) Advice {
 				}
 			}
 		}
-		if a = interval(succeeded, n); n >= EnoughPast {
+		if a = wilsonInterval(succeeded, n); n >= EnoughPast {
 			a.Like = l.words
 			return a
 		}
@@ -74,9 +75,9 @@ func Advise(past []Past, like Past) Advice {
 	return a
 }
 
-// interval is Wilson's score interval (E. B. Wilson, Probable Inference, the Law of Succession, and
-// Statistical Inference, 1927) for 95 %.
-func interval(succeeded, count int) Advice {
+// wilsonInterval returns the 95% Wilson score interval (E. B. Wilson, Probable Inference, the Law of Succession, and
+// Statistical Inference, 1927).
+func wilsonInterval(succeeded, count int) Advice {
 	if count == 0 {
 		return Advice{High: 1}
 	}
@@ -86,28 +87,28 @@ func interval(succeeded, count int) Advice {
 	return Advice{Rate: p, Low: max(0, (mid-half)/(1+z*z/n)), High: min(1, (mid+half)/(1+z*z/n)), Count: count}
 }
 
-// Calibration compares the advice with what happened, for payments that it had not seen: each was
-// foretold from those before it.
+// Calibration measures the accuracy of Advise by predicting each past payment from the earlier ones.
 type Calibration struct {
-	// Count is how many were foretold.
+	// Count is the number of predictions.
 	Count int
-	// Brier is the mean of the squared errors (G. W. Brier, 1950), Plain that of the channel's plain rate.
+	// Brier is the mean squared error of the predictions (G. W. Brier, 1950). Plain is the same score for the
+	// channel's overall success rate.
 	Brier, Plain float64
 }
 
-// Calibrate foretells the past, the oldest first.
+// Calibrate backtests Advise on past, which must be ordered oldest first.
 func Calibrate(past []Past) Calibration {
 	var c Calibration
 	succeeded := 0
 	for i := range past {
 		if i >= EnoughPast {
 			like := past[i]
-			like.Age = 0 // it is foretold when it becomes unknown
-			wrong, plain := Advise(past[:i], like).Rate, float64(succeeded)/float64(i)
+			like.Age = 0 // predict at the moment it became unknown
+			miss, plain := Advise(past[:i], like).Rate, float64(succeeded)/float64(i)
 			if past[i].Succeeded {
-				wrong, plain = 1-wrong, 1-plain
+				miss, plain = 1-miss, 1-plain
 			}
-			c.Brier += wrong * wrong
+			c.Brier += miss * miss
 			c.Plain += plain * plain
 			c.Count++
 		}

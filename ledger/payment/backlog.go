@@ -9,27 +9,28 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 )
 
-// MaxNotices is the most notices that wait for one payment.
+// MaxNotices is the maximum number of notices in one payment's backlog.
 const MaxNotices = 32
 
-// Notice is a report, or a refund or chargeback, that arrived before it could be applied. Exactly one field is set.
+// Notice is a report, refund or chargeback that arrived before it could be applied. Exactly one field is set.
 type Notice struct {
 	Report *Report
 	Return *Return
 }
 
-// Backlog holds the notices that wait for one payment, which may not be registered yet, in the order of their arrival.
+// Backlog holds the deferred notices of one payment in arrival order. The payment may not be registered yet.
 type Backlog struct {
 	Tenant, Payment string
 	// Order and Currency are empty until the payment is registered.
 	Order, Currency string
 	Notices         []Notice
-	// Overflow reports that a notice arrived when the backlog was full. The case then stays until a person closes it.
+	// Overflow is set if a notice arrived when the backlog was full. The case then stays open until an operator
+	// closes it.
 	Overflow bool
 }
 
-// Early reports whether a refusal of the notice only means that it came too early. p is nil if the payment is not
-// registered. A refund of a payment that failed stays refused, since the shop must not send it.
+// Early reports whether rej only means that the notice arrived too early. p is nil if the payment is not registered.
+// A refund of a failed payment is never early, because the merchant must not send it.
 func (n Notice) Early(p *Payment, rej *ledger.Rejection) bool {
 	switch {
 	case n.Report != nil:
@@ -37,7 +38,7 @@ func (n Notice) Early(p *Payment, rej *ledger.Rejection) bool {
 	case n.Return == nil:
 		return false
 	}
-	return p == nil || rej.Code == ledger.PaymentIllegalState && (n.Return.Taken || p.counts())
+	return p == nil || rej.Code == ledger.PaymentIllegalState && (n.Return.Taken || p.active())
 }
 
 // Add stores a notice, and reports whether the backlog changed. p is nil if the payment is not registered.
@@ -70,7 +71,7 @@ func (l *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rejection
 	if p != nil {
 		l.Order, l.Currency = p.Order, p.Currency
 	}
-	if len(l.Notices) >= MaxNotices { // make room by dropping a report that says nothing final
+	if len(l.Notices) >= MaxNotices { // make room by dropping a report with a non-final result
 		i := slices.IndexFunc(l.Notices, func(o Notice) bool {
 			return o.Report != nil && o.Report.Result != SaysSucceeded && o.Report.Result != SaysFailed
 		})
@@ -84,7 +85,7 @@ func (l *Backlog) Add(p *Payment, n Notice) (changed bool, rej *ledger.Rejection
 	return true, nil
 }
 
-// Drain applies to a change all notices that fit now, and removes them from the backlog.
+// Drain applies to c all notices that can now be applied, and removes them from the backlog.
 func (b *Book) Drain(c *Change, l *Backlog) {
 	l.Order, l.Currency, l.Notices = c.Payment.Order, c.Payment.Currency, slices.Clone(l.Notices)
 	book := *b
@@ -99,15 +100,15 @@ func (b *Book) Drain(c *Change, l *Backlog) {
 		}
 		if rej == nil {
 			c.Payment, c.Why = next.Payment, cmp.Or(c.Why, next.Why)
-			l.Notices, i = slices.Delete(l.Notices, i, i+1), -1 // an earlier notice may fit now
+			l.Notices, i = slices.Delete(l.Notices, i, i+1), -1 // restart: an earlier notice may apply now
 		}
 	}
 }
 
-// Empty reports whether nothing waits.
+// Empty reports whether the backlog has no notices and has not overflowed.
 func (l *Backlog) Empty() bool { return len(l.Notices) == 0 && !l.Overflow }
 
-// Cases returns the case that is open while notices wait.
+// Cases returns the case for a non-empty backlog.
 func (l *Backlog) Cases() []casefile.Case {
 	if l.Empty() {
 		return nil

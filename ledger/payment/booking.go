@@ -10,20 +10,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Booking is what a channel's statement says of one payment: that its money came, or went back.
+// Booking is a line of a channel's statement: a credit or debit for one payment.
 type Booking struct {
-	// Payment is our own reference, Refund that of a refund where the statement has it.
+	// Payment is the merchant's payment ID. Refund is the refund ID, if the statement has one.
 	Payment, Refund string
-	// Back: the money went back to the customer.
+	// Back is set for a debit, which returns money to the customer.
 	Back     bool
 	Amount   int64
 	Currency string
 	// Ref is the channel's own reference.
 	Ref string
-	// Day on which it was booked.
+	// Day is the booking date.
 	Day time.Time
-	// Occurrence counts, from 1, the bookings of one statement that are the same in all of this. Identical
-	// bookings can be genuine: so two of them are two, in whatever statements they stand.
+	// Occurrence numbers otherwise identical bookings within a statement, from 1. Such bookings can be genuine, so
+	// they must stay distinct while overlapping statements are deduplicated.
 	Occurrence uint32
 }
 
@@ -31,16 +31,16 @@ func (k *Booking) id() uint64 {
 	return ledger.Hash64(uint64(max(k.Occurrence, 1)), k.Payment, k.Refund, k.Ref, strconv.FormatInt(k.Amount, 10), k.Currency, k.Day.Format(time.DateOnly), strconv.FormatBool(k.Back))
 }
 
-// Booked is a booking that was taken; below zero: the money went back. One that was not applied, such as one in another
-// currency, counts as 0.
+// Booked is a recorded booking. Amount is negative for a debit, and 0 for a booking that was not applied, such as one
+// in another currency.
 type Booked struct {
 	ID     uint64
 	Amount int64
 }
 
-// Bookings applies bookings of one payment as a unit, and returns the result of each and the change that they add up to.
-// A state that a later booking reverses has no effect: a dispute that was won opens no case, and a charge that was
-// reversed in full commits no benefits.
+// Bookings applies bookings of one payment as a unit, and returns the result of each and the combined change.
+// Intermediate states have no effect: a dispute that was won opens no case, and a charge that was reversed in full
+// commits no benefits.
 func (b *Book) Bookings(p *Payment, channel string, all []Booking) (each []Change, refused []*ledger.Rejection, total Change) {
 	each, refused = make([]Change, len(all)), make([]*ledger.Rejection, len(all))
 	total = Change{Payment: *p, Replayed: true}
@@ -53,7 +53,7 @@ func (b *Book) Bookings(p *Payment, channel string, all []Booking) (each []Chang
 	}
 	if next := &total.Payment; next.Told&^p.Told&ToldSucceeded != 0 && next.Rest() == 0 {
 		next.Told = p.Told
-		b.tell(next)
+		b.updateFacts(next)
 	}
 	agreed := b.standing(p, &total.Payment) != Contrary
 	for i := range each {
@@ -71,15 +71,15 @@ func (p *Payment) bookingOrder(all []Booking) []int {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(i, j int) int { return all[i].Day.Compare(all[j].Day) })
-	if n := slices.IndexFunc(order, func(i int) bool { return !all[i].Back && all[i].Amount == p.Amount }); n > 0 && p.times(p.Amount) == 0 {
+	if n := slices.IndexFunc(order, func(i int) bool { return !all[i].Back && all[i].Amount == p.Amount }); n > 0 && p.countBooked(p.Amount) == 0 {
 		charge := order[n]
 		order = slices.Insert(slices.Delete(order, n, n+1), 0, charge)
 	}
 	return order
 }
 
-// Booking takes a booking of a channel's statement. The same one again, also from a statement that overlaps,
-// changes nothing. What the bookings of a payment come to does not depend on their order.
+// Booking applies one statement booking. A duplicate, such as one from an overlapping statement, changes nothing. The
+// final result does not depend on the order of the bookings.
 func (b *Book) Booking(p *Payment, channel string, k Booking) (Change, *ledger.Rejection) {
 	if channel != p.Channel {
 		return Change{}, invalid("channel", clip(channel), clip(p.Channel), "is not the channel of payment "+clip(p.ID))
@@ -88,62 +88,63 @@ func (b *Book) Booking(p *Payment, channel string, k Booking) (Change, *ledger.R
 		return Change{Payment: *p, Replayed: true, Standing: Agrees}, nil
 	}
 	next, day := p.clone(), k.Day.Format(time.DateOnly)
-	said := Report{Refund: k.Refund, Result: SaysSucceeded, Source: ByStatement, Ref: k.Ref, Text: "booked on " + day}
+	report := Report{Refund: k.Refund, Result: SaysSucceeded, Source: ByStatement, Ref: k.Ref, Text: "booked on " + day}
 	booked := Booked{ID: k.id()}
-	switch i := p.unreferenced(k); {
+	switch i := p.findUnreferenced(k); {
 	case i >= 0:
-		next.Booked[i].ID, said.Standing = booked.ID, Agrees
+		next.Booked[i].ID, report.Standing = booked.ID, Agrees
 		if k.Back {
-			said.Refund = cmp.Or(k.Refund, fromStatement+day)
+			report.Refund = cmp.Or(k.Refund, placeholderPrefix+day)
 		}
-		next.note(b.Now, said)
+		next.recordReport(b.Now, report)
 	case len(p.Booked) >= MaxBooked:
-		said.Text += fmt.Sprintf(", and a payment holds up to %d bookings", MaxBooked)
-		next.setAside(b.Now, k.Amount, said)
+		report.Text += fmt.Sprintf(", and a payment holds up to %d bookings", MaxBooked)
+		next.setAside(b.Now, k.Amount, report)
 	case k.Currency != p.Currency:
 		next.Booked, next.Absent = append(next.Booked, booked), false
 		next.Doubt = Doubt{Result: SaysSucceeded, Amount: k.Amount, Currency: k.Currency, At: b.Now}
 	case k.Day.Before(Day(p.Started).Add(-b.Channel.maxLead())):
-		said.Text += ", long before the payment began on " + p.Started.UTC().Format(time.DateOnly)
+		report.Text += ", long before the payment began on " + p.Started.UTC().Format(time.DateOnly)
 		next.Booked = append(next.Booked, booked)
-		next.setAside(b.Now, k.Amount, said)
+		next.setAside(b.Now, k.Amount, report)
 	default:
 		if booked.Amount = k.Amount; k.Back {
 			booked.Amount = -k.Amount
 		}
-		b.post(&next, booked, &said)
+		b.post(&next, booked, &report)
 	}
 	next.Version++
 	return Change{Payment: next, Standing: b.standing(p, &next), Why: "the statement of " + day + " has it"}, nil
 }
 
 // post adds a booking to the payment's account, and updates the payment and its refunds.
-func (b *Book) post(p *Payment, k Booked, said *Report) {
+func (b *Book) post(p *Payment, k Booked, report *Report) {
 	p.Booked, p.Absent = append(p.Booked, k), false
 	if k.Amount == p.Amount {
-		own := *said
+		own := *report
 		own.Refund = ""
-		e := b.judge(p, nil, &own)
-		own.Standing = e.how
-		p.note(b.Now, own)
-		if p.times(p.Amount) > 1 {
+		e := b.evaluate(p, nil, &own)
+		own.Standing = e.standing
+		p.recordReport(b.Now, own)
+		if p.countBooked(p.Amount) > 1 {
 			own.Ref = "" // a reversal or a second charge does not replace the payment's reference
 		}
-		if e.how != Contrary { // the bookings themselves are a case
+		if e.standing != Contrary { // Cases reports a contradicting booking from p.Booked
 			b.apply(p, nil, e, &own)
 		}
 	}
 	if k.Amount < 0 {
-		b.reversedEarlier(p, -k.Amount, said)
+		b.reversedEarlier(p, -k.Amount, report)
 	}
-	b.reconcile(p, said)
-	if p.State != Succeeded && p.sum() == 0 && p.Doubt.Currency == "" {
-		p.Doubt = Doubt{} // what had come is gone again
+	b.reconcile(p, report)
+	if p.State != Succeeded && p.netBooked() == 0 && p.Doubt.Currency == "" {
+		p.Doubt = Doubt{} // the unexpected credit has been reversed
 	}
 }
 
-// maxLead is how long before a payment began its booking may be dated. An older booking is probably that of another
-// payment with the same id. A channel that is not set up for statements may be fed with history.
+// maxLead returns how long before a payment's start its booking may be dated. An older booking probably belongs to
+// another payment with the same ID. The bound is wider for a channel without regular statements, which may be given
+// historical data.
 func (c *Channel) maxLead() time.Duration {
 	if c.Statements {
 		return max(c.Within, DefaultWithin)
@@ -151,8 +152,8 @@ func (c *Channel) maxLead() time.Duration {
 	return 365 * daily
 }
 
-// identifies reports whether a reference tells the booking from others of the same day and amount. Some
-// statements have no references, or repeat that of the payment on its refunds.
+// identifies reports whether the booking's reference distinguishes it from others with the same day and amount. Some
+// statements have no references, or repeat the payment's reference on its refunds.
 func (p *Payment) identifies(k Booking) bool {
 	return k.Ref != "" && !(k.Back && p.ownReference(k.Ref))
 }
@@ -162,8 +163,8 @@ func (p *Payment) bookingIndex(k Booking) int {
 	return slices.IndexFunc(p.Booked, func(o Booked) bool { return o.ID == id })
 }
 
-// hasBooking reports whether the booking was taken before. Bookings with references stand for the first occurrences
-// of the same booking in a statement without references.
+// hasBooking reports whether the booking is already recorded. Recorded bookings with references match the first
+// occurrences of the same booking in a statement without references.
 func (p *Payment) hasBooking(k Booking) bool {
 	if taken := p.bookingIndex(k) >= 0; taken || p.identifies(k) {
 		return taken
@@ -177,8 +178,8 @@ func (p *Payment) hasBooking(k Booking) bool {
 	return int(max(k.Occurrence, 1)) <= len(referenced)
 }
 
-// unreferenced returns the index of the same booking from a statement that did not identify it, or -1.
-func (p *Payment) unreferenced(k Booking) int {
+// findUnreferenced returns the index of the same booking recorded without an identifying reference, or -1.
+func (p *Payment) findUnreferenced(k Booking) int {
 	if !p.identifies(k) {
 		return -1
 	}
@@ -197,15 +198,16 @@ func (p *Payment) unreferenced(k Booking) int {
 	return -1
 }
 
-// setAside records money that a channel reported and that cannot be applied. It stays a case until a person settles
-// the payment.
+// setAside records a reported amount that cannot be applied. Its case stays open until an operator settles the
+// payment.
 func (p *Payment) setAside(now time.Time, amount int64, r Report) {
 	r.Amount, r.Standing = amount, Contrary
-	p.note(now, r)
+	p.recordReport(now, r)
 	p.Doubt = Doubt{Result: SaysSucceeded, Amount: amount, Currency: p.Currency, At: now}
 }
 
-// standing is how a booking stands to what was known: it brought a case, it changed something, or it agrees.
+// standing classifies the effect of a booking: Contrary if it opens a case, Applied if it changes the payment, and
+// otherwise Agrees.
 func (b *Book) standing(old, next *Payment) Standing {
 	before := Cases(b.All)
 	for _, c := range Cases(b.With(next)) {
@@ -219,16 +221,16 @@ func (b *Book) standing(old, next *Payment) Standing {
 	return Agrees
 }
 
-// sum is what came by the statements, less what went back.
-func (p *Payment) sum() (sum int64) {
+// netBooked returns the booked credits less the booked debits.
+func (p *Payment) netBooked() (sum int64) {
 	for _, k := range p.Booked {
 		sum += k.Amount
 	}
 	return sum
 }
 
-// times is how often the statements have an amount; below zero, one that went back.
-func (p *Payment) times(amount int64) (n int) {
+// countBooked returns the number of bookings with the given amount, which is negative for debits.
+func (p *Payment) countBooked(amount int64) (n int) {
 	for _, k := range p.Booked {
 		if k.Amount == amount {
 			n++
@@ -237,17 +239,17 @@ func (p *Payment) times(amount int64) (n int) {
 	return n
 }
 
-// extra is how often an amount came beyond the payment itself.
-func (p *Payment) extra(amount int64) int {
-	n := p.times(amount)
+// extraCredits returns the number of credits of amount, not counting the payment itself.
+func (p *Payment) extraCredits(amount int64) int {
+	n := p.countBooked(amount)
 	if amount == p.Amount && p.State == Succeeded {
 		n--
 	}
 	return max(0, n)
 }
 
-// Missing takes that a payment is in none of the statements that cover its time: what was unknown has failed where the
-// channel is known to send statements, and what succeeded is a case, until a statement has it.
+// Missing records that a payment is absent from the statements that cover its booking window. An open payment fails
+// if the channel is configured to send statements. A succeeded payment has a case until a statement includes it.
 func (b *Book) Missing(p *Payment) Change {
 	switch {
 	case len(p.Booked) > 0 || p.Absent:

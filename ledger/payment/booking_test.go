@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// books books amounts of a payment in a statement; those below zero went back.
-func (b *till) books(id string, amounts ...int64) *Payment {
+// books applies statement bookings to a payment. Negative amounts are debits.
+func (b *fixture) books(id string, amounts ...int64) *Payment {
 	b.Helper()
 	b.Now = b.Now.Add(time.Second)
 	for _, a := range amounts {
@@ -20,7 +20,7 @@ func (b *till) books(id string, amounts ...int64) *Payment {
 	return b.Find(id)
 }
 
-// In whatever order the bookings of a payment come, they come to the same.
+// The result does not depend on the order of a payment's bookings.
 func TestBookingsInAnyOrder(t *testing.T) {
 	for _, tc := range []struct {
 		before         State
@@ -48,7 +48,7 @@ func TestBookingsInAnyOrder(t *testing.T) {
 		{Failed, true, []int64{10000, -3000}, Succeeded, 7000, "", "and refunded in part"},
 	} {
 		permute(tc.bookings, func(order []int64) {
-			b := newTill(t)
+			b := newFixture(t)
 			b.Channel.TakeLate = tc.takeLate
 			b.start(request("p"))
 			b.says("p", map[State]Result{Unknown: SaysUnknown, Succeeded: SaysSucceeded, Failed: SaysFailed}[tc.before])
@@ -64,7 +64,7 @@ func TestBookingsInAnyOrder(t *testing.T) {
 	}
 }
 
-// permute calls visit with each order of some amounts.
+// permute calls visit with each permutation of all.
 func permute(all []int64, visit func([]int64)) {
 	var next func(rest, chosen []int64)
 	next = func(rest, chosen []int64) {
@@ -78,10 +78,9 @@ func permute(all []int64, visit func([]int64)) {
 	next(all, nil)
 }
 
-// A booking is that of the refund which is most likely its own, and never that of one which is known to have failed
-// while another one is open.
+// A debit matches the most likely refund, and never a refund known to have failed while another is open.
 func TestBookingOfARefund(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysSucceeded)
 	b.gives("p", Return{ID: "failed", Amount: 3000})
@@ -91,16 +90,16 @@ func TestBookingOfARefund(t *testing.T) {
 	if p := b.books("p", -3000); p.refund("lost").State != Succeeded || p.refund("failed").State != Failed || p.Rest() != 7000 {
 		t.Errorf("%+v", p.Refunds)
 	}
-	b.says("p", SaysFailed, about("lost")) // days later the bank returns it, and says so in the next statement
+	b.says("p", SaysFailed, about("lost")) // days later the bank returns it, as the next statement shows
 	if p := b.books("p", 3000); p.Rest() != 10000 || p.Status() != Succeeded {
 		t.Errorf("%s with %d left: %+v", p.Status(), p.Rest(), p.Refunds)
 	}
 	b.has()
 }
 
-// Money that came in another currency is a case; the payment is not booked, and is not missing either.
+// A booking in another currency opens a case. The payment is neither booked nor missing.
 func TestOtherCurrency(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.Channel.Statements = true
 	b.start(request("p"))
 	k := Booking{Payment: "p", Amount: 10000, Currency: "EUR", Day: Day(t0)}
@@ -111,10 +110,9 @@ func TestOtherCurrency(t *testing.T) {
 	}
 }
 
-// What no statement has proves something only where the channel is known to send statements, and only of money
-// that did not go back meanwhile.
+// Absence from statements counts only for a channel that sends them, and only for unrefunded money.
 func TestMissingThere(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("lost"))
 	b.says("lost", SaysUnknown)
 	if c := b.Missing(b.Find("lost")); !c.Replayed {

@@ -2,8 +2,7 @@ package payment
 
 import "github.com/coffer-ledger/coffer/ledger/fact"
 
-// Summaries returns an order's payments as fact planning sees them. carts has their recorded
-// carts by payment id.
+// Summaries converts an order's payments for fact planning. carts holds their recorded carts by payment ID.
 func Summaries(all []Payment, carts map[string]fact.Cart) []fact.Payment {
 	out := make([]fact.Payment, len(all))
 	for i := range all {

@@ -9,10 +9,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// A payment begins when it is sent, however long it had waited for its customer: what a channel or its statement does not
-// know of it before says nothing.
+// A payment starts when it is sent, not while it waits for the customer. Earlier "not found" results and statements
+// are inconclusive.
 func TestBeginsWhenSent(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.Channel.Window, b.Channel.NotPaidAfter = time.Hour, time.Hour
 	r := request("p")
 	r.Waits = true
@@ -27,9 +27,9 @@ func TestBeginsWhenSent(t *testing.T) {
 	b.told()
 }
 
-// An order that was paid by its second attempt has its benefits once, also when the first one was paid after all.
+// An order paid by its second attempt gets its benefits once, even if the first payment later succeeds.
 func TestBenefitsOfOneAttempt(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.Channel.TakeLate = true
 	b.start(request("p-1"))
 	b.says("p-1", SaysFailed)
@@ -43,9 +43,9 @@ func TestBenefitsOfOneAttempt(t *testing.T) {
 	b.has("PART_PAID_TWICE/p-1")
 }
 
-// An order that was paid in parts and once more as a whole was paid twice.
+// An order paid both in parts and in full counts as paid twice.
 func TestPaidInPartsAndAsAWhole(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.Channel.TakeLate = true
 	b.start(request("whole"))
 	b.says("whole", SaysFailed)
@@ -61,9 +61,9 @@ func TestPaidInPartsAndAsAWhole(t *testing.T) {
 	b.told("PAYMENT_FAILED whole", "PAYMENT_SUCCEEDED balance")
 }
 
-// Benefits do not wait for parts of an order once none of them is paid any more.
+// Benefits stop waiting for the remaining parts once no part is paid.
 func TestNothingPaidAnyMore(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	for _, part := range []string{"card", "balance"} {
 		r := request(part)
 		r.Part, r.Parts = part, 2
@@ -77,9 +77,9 @@ func TestNothingPaidAnyMore(t *testing.T) {
 	b.told("PAYMENT_FAILED card")
 }
 
-// A person's word closes every case about a payment, until there is more money in it.
+// An operator's decision closes every case of a payment until the amount changes.
 func TestAcceptedByAPerson(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysSucceeded)
 	b.gives("p", Return{ID: "r-1"})
@@ -94,9 +94,9 @@ func TestAcceptedByAPerson(t *testing.T) {
 	b.has()
 }
 
-// A statement that has the payment settles what contradicts it.
+// A statement that includes the payment resolves a contradicting report.
 func TestStatementSettlesADoubt(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysSucceeded)
 	b.says("p", SaysFailed)
@@ -105,9 +105,9 @@ func TestStatementSettlesADoubt(t *testing.T) {
 	b.has()
 }
 
-// Another refund does not end the question what became of the one before.
+// A new refund does not clear the case of an earlier stuck refund.
 func TestStuckRefundStaysStuck(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysSucceeded)
 	b.gives("p", Return{ID: "r-1", Amount: 100})
@@ -125,9 +125,9 @@ func TestStuckRefundStaysStuck(t *testing.T) {
 	b.has()
 }
 
-// A chargeback that a statement told of first is the one that the shop hears of later, with its benefits.
+// A chargeback seen first in a statement is matched with the merchant's later report, including its benefits.
 func TestChargebackToldTwice(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysSucceeded)
 	b.told("PAYMENT_SUCCEEDED p")
@@ -145,7 +145,7 @@ func TestChargebackToldTwice(t *testing.T) {
 	}
 }
 
-// Cases have the names under which they are found again.
+// Case IDs are stable, so cases can be found again.
 func TestCaseNames(t *testing.T) {
 	for k := casefile.PaidAfterAll; k.Valid(); k++ {
 		if c := (casefile.Case{Kind: k, Subject: "p"}); k.String() == "UNKNOWN" || !strings.HasSuffix(c.ID(), "/p") {

@@ -13,45 +13,44 @@ const (
 	MaxRungs  = 16
 	MaxURL    = 2048
 	MaxSecret = 512
-	// DefaultRate is how many questions a channel is asked in a second.
+	// DefaultRate is the default number of status queries per second.
 	DefaultRate = 10
 	MaxRate     = 1000
-	// MaxWait is the longest of a channel's times.
+	// MaxWait is the upper bound of a channel's durations.
 	MaxWait = 400 * 24 * time.Hour
 	daily   = 24 * time.Hour
 )
 
-// DefaultLadder is when a channel is asked that says nothing else, from the time on at which the
-// payment was sent or its answer lost. After the last rung it is asked every day.
+// DefaultLadder returns the default schedule of status queries, as offsets from the time the payment was sent or
+// became unknown. After the last step (rung), the channel is queried daily.
 func DefaultLadder() []time.Duration {
 	return []time.Duration{30 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 4 * time.Hour}
 }
 
-// Channel is a way that money takes, and what it can. A channel that nobody has configured has the
-// defaults, and cannot be asked.
+// Channel holds the settings of a payment channel. An unconfigured channel has the defaults and cannot be queried.
 type Channel struct {
 	Tenant, Name string
-	// Idempotent: a payment that is sent again under the same id is charged once.
+	// Idempotent is set if the channel charges once for a payment resent with the same ID.
 	Idempotent bool
-	// Statements: it sends statements.
+	// Statements is set if the channel sends statements.
 	Statements bool
 	Ladder     []time.Duration
-	// Window is how long after a payment began "not found" says nothing yet; 0: it never does.
+	// Window is how long after a payment's start "not found" is inconclusive. With 0 it is always inconclusive.
 	Window time.Duration
-	// NotPaidAfter is when customers are told that an unknown payment is not paid; 0: never.
+	// NotPaidAfter is the age at which an unknown payment is shown to customers as not paid. Zero means never.
 	NotPaidAfter time.Duration
-	// Within is how long after a payment began it is in the channel's statements at the latest.
+	// Within is the maximum delay from a payment's start to its booking in a statement.
 	Within time.Duration
-	// TakeLate: a payment that had failed and succeeds after all counts, without a person.
+	// TakeLate accepts a success reported after a failure, without manual review.
 	TakeLate bool
-	// Paused: it is in maintenance, and asked nothing.
+	// Paused suspends status queries, such as during maintenance.
 	Paused bool
-	// URL is the endpoint that answers questions, signed with the key; Insecure allows http.
+	// URL is the endpoint for status queries, which are signed with KeyID and Secret. Insecure allows http.
 	URL, KeyID, Secret string
 	Insecure           bool
-	// Queue gets the questions as jobs, in place of a URL.
+	// Queue, an alternative to URL, receives status queries as tasks.
 	Queue string
-	// Rate is how many questions it is asked in a second.
+	// Rate is the maximum number of status queries per second.
 	Rate    uint32
 	Version uint32
 }
@@ -77,7 +76,7 @@ func (c *Channel) ladder() []time.Duration {
 	return c.Ladder
 }
 
-// due is the time of a rung, counted from 0, and of the daily questions after the last one.
+// due returns the time of the query with the given index, from 0. Queries past the end of the ladder are daily.
 func (c *Channel) due(since time.Time, rung uint32) time.Time {
 	l := c.ladder()
 	if int(rung) < len(l) {
@@ -86,7 +85,7 @@ func (c *Channel) due(since time.Time, rung uint32) time.Time {
 	return since.Add(l[len(l)-1] + time.Duration(int(rung)-len(l)+1)*daily)
 }
 
-// Validate refuses a channel that can never be right. It expects a normalized one.
+// Validate checks the settings of a normalized channel.
 func (c *Channel) Validate() *ledger.Rejection {
 	for _, f := range [][2]string{{"tenant", c.Tenant}, {"channel", c.Name}} {
 		if rej := ledger.CheckID(f[0], f[1]); rej != nil {
@@ -117,7 +116,7 @@ func (c *Channel) validateLadder() *ledger.Rejection {
 	last := time.Second - 1
 	for i, d := range c.Ladder {
 		if d <= last || d > MaxWait || i == MaxRungs {
-			return invalid("ladder", fmt.Sprint(c.Ladder), fmt.Sprintf("up to %d times from 1s to %s, each later than the one before", MaxRungs, MaxWait), "is no ladder")
+			return invalid("ladder", fmt.Sprint(c.Ladder), fmt.Sprintf("up to %d times from 1s to %s, each later than the one before", MaxRungs, MaxWait), "is not a valid query schedule")
 		}
 		last = d
 	}
@@ -127,17 +126,17 @@ func (c *Channel) validateLadder() *ledger.Rejection {
 func (c *Channel) validateEndpoint() *ledger.Rejection {
 	if c.URL == "" {
 		if c.KeyID != "" || c.Secret != "" {
-			return invalid("key_id", clip(c.KeyID), "a key with a url", "signs nothing")
+			return invalid("key_id", clip(c.KeyID), "a key with a url", "requires a url")
 		}
 		return nil
 	}
 	if c.Queue != "" {
-		return invalid("queue", clip(c.Queue), "a url or a queue", "gets the questions, and so does url")
+		return invalid("queue", clip(c.Queue), "a url or a queue", "cannot be combined with url")
 	}
 	u, err := url.Parse(c.URL)
 	switch {
 	case err != nil || u.Host == "" || len(c.URL) > MaxURL || u.Scheme != "https" && (u.Scheme != "http" || !c.Insecure):
-		return invalid("url", clip(c.URL), "https://…, or with insecure also http://…", "is no address that can be asked")
+		return invalid("url", clip(c.URL), "https://…, or with insecure also http://…", "is not a valid endpoint")
 	case c.KeyID == "" || c.Secret == "" || len(c.Secret) > MaxSecret:
 		return invalid("secret", "***", "a key_id and a secret, which sign the questions", "is missing or too long")
 	}

@@ -1,14 +1,13 @@
-// Package payment keeps the truth about payments until somebody who knows has spoken, pure. It
+// Package payment tracks the state of payments and refunds, including those with an unknown outcome. It is pure, and
 // imports ledger, ledger/casefile, ledger/fact and ledger/money.
 //
-// Coffer charges no card. A shop tells it which payment it sends to which channel, and what it
-// heard; the channel, its statement or a person tells the rest. What is settled becomes a fact,
-// and facts move the benefits of the order. Silence is never failure: it makes a payment UNKNOWN,
-// however long it lasts.
+// Coffer does not charge cards. A merchant registers each payment that it sends to a channel and reports the
+// response. Further reports come from status queries, statements and operators. A settled payment produces facts,
+// which commit or release the order's benefits. A timeout makes a payment UNKNOWN, never FAILED.
 //
-// This is the one table of what a report does to a payment, and to a refund, which is money on its
-// way back. A state is the new one; "=" agrees with what is known, "-" says nothing about the money,
-// "late" is kept and not applied, and "case" is that with a case for a person:
+// The tables show the effect of a report on a payment and on a refund. A state name is the new state. "=" agrees with
+// the current state, "-" is inconclusive, "late" is recorded but not applied, and "case" is like "late" but opens a
+// case:
 //
 //	payment     accepted    succeeded  failed  unknown  not_found  nothing  closed
 //	CREATED     PROCESSING  SUCCEEDED  FAILED  UNKNOWN  -          -        CLOSED
@@ -25,21 +24,21 @@
 //	FAILED      late        SUCCEEDED  =       late     =          -        =
 //	CLOSED      late        SUCCEEDED  =       late     =          -        =
 //
-//	not_found   says nothing before the window has passed that the channel states
-//	succeeded   of another amount is a case; of a payment that had failed it is applied where the
-//	            channel's late_success takes it, or a person does
+//	not_found   is inconclusive until the channel's not-found window has passed
+//	succeeded   opens a case if the amount differs; after a failure it is applied only if the
+//	            channel's late_success setting or an operator accepts it
 //
-// A refund that had succeeded and failed after all is undone with the benefits that it gave back, and
-// the money can be refunded under another id. A payment that succeeded shows its refunds as its state:
-// REFUNDING, REFUND_UNKNOWN, REFUNDED, or REVOKED, where the channel took the money back (a chargeback).
+// If a refund fails after it had succeeded, its benefit refunds are reinstated and the money can be refunded under a
+// new ID. The status of a succeeded payment reflects its refunds: REFUNDING, REFUND_UNKNOWN, REFUNDED, or REVOKED
+// after a chargeback.
 //
-// What statements say is no report but an account: the bookings of a payment that came and went back, whose sum does not
-// depend on their order ([Book.Booking]). A booking that went back is a refund, unless it undoes another one that came.
+// Statement bookings are kept as an account of credits and debits, whose sum does not depend on their order
+// ([Book.Booking]). A debit is a refund unless it reverses an extra credit.
 //
-// While a payment or a refund is on its way or unknown, it is looked at by the channel's ladder: when
-// nobody has said anything by the first rung it is unknown; at each rung the channel is asked; after the
-// last one there is a case, and a question every day.
+// While a payment or refund is in flight or unknown, the channel is queried on a schedule called the ladder. Without
+// a report by the first step (rung), the outcome becomes unknown. After the last step a case is opened, and queries
+// continue daily.
 //
-// Facts and cases are no steps that could be forgotten: [Payment.Facts] and [Cases] say what a payment, and
-// the payments of an order, come to. Who writes a payment writes what these say beyond what they said before.
+// Facts and cases are derived from state by [Payment.Facts] and [Cases], so no code path can forget one. Code that
+// writes a payment also writes the difference between their results before and after.
 package payment

@@ -9,11 +9,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// Facts are all that the ledger was told of a payment. Their names are the same whenever they are asked for.
+// Facts returns all facts that the payment has produced. Their IDs are deterministic.
 func (p *Payment) Facts() []fact.Fact {
 	var out []fact.Fact
 	add := func(kind fact.Kind, refund, end string, lines []fact.Line) {
-		name := sha256.Sum256(fmt.Appendf(nil, "%d/%s/%s", len(p.ID), p.ID, refund)) // two names may be longer than an identifier
+		name := sha256.Sum256(fmt.Appendf(nil, "%d/%s/%s", len(p.ID), p.ID, refund)) // the two IDs together may exceed MaxIDBytes
 		out = append(out, fact.Fact{
 			ID:   fact.ID{Tenant: p.Tenant, Source: fact.SourcePayment, Event: fmt.Sprintf("%x-%s", name[:16], end)},
 			Kind: kind, Order: p.Order, Ref: cmp.Or(refund, p.ID), Attempt: p.Attempt, Lines: lines, Correlation: p.Correlation,
@@ -34,7 +34,7 @@ func (p *Payment) Facts() []fact.Fact {
 		if r.Undone {
 			lines := slices.Clone(r.Lines)
 			for i := range lines {
-				lines[i].Amount = 0 // what is undone is all of it
+				lines[i].Amount = 0 // a cancellation always undoes the whole refund
 			}
 			add(fact.RefundCancelled, r.ID, "undone", lines)
 		}

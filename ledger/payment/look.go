@@ -6,23 +6,22 @@ import (
 	"time"
 )
 
-// Question asks a channel what became of a payment, or of a refund. In JSON it is what the channel's
-// endpoint and the jobs of its queue get.
+// Question is a status query for a payment or refund. Its JSON form is sent to the channel's endpoint or queue.
 type Question struct {
 	Payment string `json:"payment_id"`
 	Refund  string `json:"refund_id,omitempty"`
 	Order   string `json:"order_id"`
 	Channel string `json:"channel"`
-	// Reference is the channel's own, where it is known.
+	// Reference is the channel's reference, if known.
 	Reference string    `json:"channel_reference,omitempty"`
 	Amount    int64     `json:"amount_minor,string"`
 	Currency  string    `json:"currency"`
 	Started   time.Time `json:"start_time"`
-	// Number counts the questions since the outcome became unknown.
+	// Number counts the queries since the outcome became unknown.
 	Number uint32 `json:"number"`
 }
 
-// Answer is what a channel's endpoint says. Anything else that it answers says nothing about the money.
+// Answer is an endpoint's response to a Question. Any other response is inconclusive.
 type Answer struct {
 	// Result is accepted, succeeded, failed or not_found.
 	Result    string `json:"result"`
@@ -32,7 +31,7 @@ type Answer struct {
 	Amount    int64  `json:"amount_minor,string,omitempty"`
 }
 
-// Report is an answer as a report, which a payment takes.
+// Report converts the response to a report about the payment, or about the given refund.
 func (a *Answer) Report(refund string) (Report, error) {
 	for _, result := range []Result{SaysAccepted, SaysSucceeded, SaysFailed, SaysNotFound} {
 		if a.Result == result.String() {
@@ -46,26 +45,27 @@ func (a *Answer) Report(refund string) (Report, error) {
 	return Report{}, fmt.Errorf("the result is %.40q (allowed: accepted, succeeded, failed, not_found)", a.Result)
 }
 
-// schedule sets when the payment is looked at next. anew: something has just become open.
-func (p *Payment) schedule(b *Book, anew bool) {
+// schedule sets the time of the next status check. restart begins the ladder again, for a transfer that has just
+// opened.
+func (p *Payment) schedule(b *Book, restart bool) {
 	switch {
-	case !p.busy():
+	case !p.hasOpenTransfer():
 		p.Since, p.Due, p.Rung = time.Time{}, time.Time{}, 0
-	case anew:
+	case restart:
 		p.Since, p.Due, p.Rung = b.Now, b.Channel.due(b.Now, 0), 0
 	}
-	p.Stuck = p.Stuck && p.outlasts(b)
+	p.Stuck = p.Stuck && p.ladderExhausted(b)
 }
 
-// outlasts reports whether the payment, or one of its refunds, has been open for as long as questions are planned.
-func (p *Payment) outlasts(b *Book) bool {
+// ladderExhausted reports whether the payment or one of its refunds has been open for the whole ladder.
+func (p *Payment) ladderExhausted(b *Book) bool {
 	l := b.Channel.ladder()
 	long := func(t *Transfer) bool { return t.State.open() && !b.Now.Before(t.Started.Add(l[len(l)-1])) }
 	return long(&p.Transfer) || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return long(&r.Transfer) })
 }
 
-// Look does what is due for a payment. What nobody has said anything about is unknown from now on; the
-// channel is asked about all that is open. Rungs that passed while nobody looked are one question.
+// Look runs a payment's status check if it is due. It marks in-flight transfers as unknown and returns a query for
+// each open transfer. Missed steps of the ladder collapse into one query.
 func (b *Book) Look(p *Payment) Change {
 	if p.Due.IsZero() || b.Now.Before(p.Due) {
 		return Change{Payment: *p, Replayed: true}
@@ -75,19 +75,19 @@ func (b *Book) Look(p *Payment) Change {
 		next.Rung++
 		next.Due = b.Channel.due(next.Since, next.Rung)
 	}
-	next.Stuck = next.outlasts(b)
+	next.Stuck = next.ladderExhausted(b)
 	next.Version++
 	c := Change{Why: "there is an answer"}
 	if next.State.open() {
 		if next.State == Processing {
 			next.Lost, next.Code = b.Now, ""
 		}
-		next.silent(b.Now, "", &next.Transfer)
+		next.markTimedOut(b.Now, "", &next.Transfer)
 		c.Questions = append(c.Questions, next.question("", next.Amount, &next.Transfer))
 	}
 	for i := range next.Refunds {
 		if r := &next.Refunds[i]; r.State.open() {
-			next.silent(b.Now, r.ID, &r.Transfer)
+			next.markTimedOut(b.Now, r.ID, &r.Transfer)
 			c.Questions = append(c.Questions, next.question(r.ID, r.Amount, &r.Transfer))
 		}
 	}
@@ -95,11 +95,11 @@ func (b *Book) Look(p *Payment) Change {
 	return c
 }
 
-// silent makes what was on its way unknown.
-func (p *Payment) silent(now time.Time, refund string, t *Transfer) {
+// markTimedOut makes an in-flight transfer unknown.
+func (p *Payment) markTimedOut(now time.Time, refund string, t *Transfer) {
 	if t.State == Processing {
 		t.State = Unknown
-		p.note(now, Report{Refund: refund, Result: SaysUnknown, Source: BySilence, Text: "nobody has said what became of it", Standing: Applied})
+		p.recordReport(now, Report{Refund: refund, Result: SaysUnknown, Source: BySilence, Text: "nobody has said what became of it", Standing: Applied})
 	}
 }
 
@@ -109,7 +109,7 @@ func (p *Payment) question(refund string, amount int64, t *Transfer) Question {
 	}
 }
 
-// Postpone puts a question off that the channel cannot be asked now. It changes nothing else.
+// Postpone delays a due status check by d, for a channel that cannot be queried now.
 func (b *Book) Postpone(p *Payment, d time.Duration) Change {
 	if p.Due.IsZero() || b.Now.Before(p.Due) {
 		return Change{Payment: *p, Replayed: true}
@@ -120,8 +120,8 @@ func (b *Book) Postpone(p *Payment, d time.Duration) Change {
 	return Change{Payment: next}
 }
 
-// Recall brings a payment back that a clock far ahead has put off, also one that is due only by its ladder: a
-// question too many does no harm.
+// Recall makes a payment's status check due now, to recover from a clock that ran ahead. It also affects correctly
+// scheduled checks, since an extra query is harmless.
 func (b *Book) Recall(p *Payment) Change {
 	if p.Due.IsZero() || !p.Due.After(b.Now) {
 		return Change{Payment: *p, Replayed: true}

@@ -7,24 +7,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// This file matches debits in statements with the refunds and chargebacks that the shop reports, so that each counts
-// once. Refund ids and channel references decide. Without them, equal amounts are taken to be the same event: that
-// guess corrects itself when a statement books the second one, whereas counting one event twice would not.
+// This file matches statement debits with the refunds and chargebacks that the merchant reports, so that each counts
+// once. Refund IDs and channel references take precedence. Without them, equal amounts are assumed to be the same
+// event. A wrong match corrects itself when a statement books the second event, whereas double counting would not.
 
-// fromStatement begins the ids of placeholders: refunds that only a statement has reported.
-const fromStatement = "statement:"
+// placeholderPrefix starts the IDs of placeholders: refunds known only from a statement.
+const placeholderPrefix = "statement:"
 
-// placeholderID is the id of the placeholder at an index of Refunds, for a booking without a refund id.
+// placeholderID returns the ID of the placeholder at index i of Refunds, for a booking without a refund ID.
 func (p *Payment) placeholderID(i int) string {
-	return fmt.Sprintf("%s%016x", fromStatement, ledger.Hash64(uint64(i), p.ID)) //nolint:gosec // an index
+	return fmt.Sprintf("%s%016x", placeholderPrefix, ledger.Hash64(uint64(i), p.ID)) //nolint:gosec // an index
 }
 
-// namedPlaceholderID is the id of the placeholder for a booking that names a refund which is not registered yet.
+// namedPlaceholderID returns the ID of the placeholder for a booking that names an unregistered refund.
 func (p *Payment) namedPlaceholderID(refund string) string {
-	return fmt.Sprintf("%s%016x", fromStatement, ledger.Hash64(0, p.ID, refund))
+	return fmt.Sprintf("%s%016x", placeholderPrefix, ledger.Hash64(0, p.ID, refund))
 }
 
-// references returns the channel's references of the payment itself, either from statements or from all other sources.
+// references returns the channel references of the payment itself: from statements if booked is set, and otherwise
+// from all other sources.
 func (p *Payment) references(booked bool) (refs []string) {
 	for i := range p.Reports {
 		if r := &p.Reports[i]; r.Refund == "" && r.Ref != "" && (r.Source == ByStatement) == booked {
@@ -44,14 +45,14 @@ func (p *Payment) distinct(booked, reported string) bool {
 	if booked == "" || reported == "" || booked == reported || p.ownReference(booked) || p.ownReference(reported) {
 		return false
 	}
-	ofStatements, ofReports := p.references(true), p.references(false)
-	return len(ofStatements) == 0 || len(ofReports) == 0 || slices.ContainsFunc(ofStatements, func(ref string) bool { return slices.Contains(ofReports, ref) })
+	statementRefs, reportRefs := p.references(true), p.references(false)
+	return len(statementRefs) == 0 || len(reportRefs) == 0 || slices.ContainsFunc(statementRefs, func(ref string) bool { return slices.Contains(reportRefs, ref) })
 }
 
-// names reports whether a booking identifies the refund by its id or its reference.
-func (p *Payment) names(said *Report, r *Refund) bool {
-	return said.Refund != "" && (r.ID == said.Refund || r.ID == p.namedPlaceholderID(said.Refund)) ||
-		said.Ref != "" && r.Ref == said.Ref && !p.ownReference(said.Ref)
+// matchesRefund reports whether a booking identifies the refund by its ID or reference.
+func (p *Payment) matchesRefund(report *Report, r *Refund) bool {
+	return report.Refund != "" && (r.ID == report.Refund || r.ID == p.namedPlaceholderID(report.Refund)) ||
+		report.Ref != "" && r.Ref == report.Ref && !p.ownReference(report.Ref)
 }
 
 // bestRefund returns the first refund with the highest positive score, or nil.
@@ -65,16 +66,16 @@ func (p *Payment) bestRefund(score func(*Refund) int) (best *Refund) {
 	return best
 }
 
-// debited returns the refund that a debit most likely books, or nil.
-func (p *Payment) debited(amount int64, said *Report) *Refund {
+// refundForDebit returns the refund that most likely matches a debit, or nil.
+func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 	return p.bestRefund(func(r *Refund) int {
 		inStatement := slices.ContainsFunc(p.Reports, func(o Report) bool { return o.Refund == r.ID && o.Source == ByStatement })
 		switch {
 		case r.Booked || r.Amount != amount || r.Undone && inStatement:
 			return 0
-		case p.names(said, r):
+		case p.matchesRefund(report, r):
 			return 5
-		case said.Refund != "" || p.distinct(said.Ref, r.Ref):
+		case report.Refund != "" || p.distinct(report.Ref, r.Ref):
 			return 0
 		case r.Undone: // it was debited before it failed, and before any refund that replaced it
 			return 4
@@ -94,12 +95,12 @@ func (p *Payment) unreversed(amount int64) (debits, refunds int) {
 			refunds++
 		}
 	}
-	return max(0, p.times(-amount)-p.extra(amount)), refunds
+	return max(0, p.countBooked(-amount)-p.extraCredits(amount)), refunds
 }
 
 // reconcile books a refund for each debit, except for debits that a credit reverses: the customer was charged twice,
 // a refund bounced, or a dispute was won.
-func (b *Book) reconcile(p *Payment, said *Report) {
+func (b *Book) reconcile(p *Payment, report *Report) {
 	if p.State != Succeeded {
 		return
 	}
@@ -107,55 +108,55 @@ func (b *Book) reconcile(p *Payment, said *Report) {
 		amount := max(k.Amount, -k.Amount)
 		want, have := p.unreversed(amount)
 		for ; have < want; have++ {
-			b.debit(p, amount, said)
+			b.debit(p, amount, report)
 		}
 		for ; have > want; have-- {
-			b.credit(p, amount, said)
+			b.credit(p, amount, report)
 		}
 	}
 }
 
-// reversedEarlier handles a debit whose reversal was imported first. It books the chargeback that the shop reported,
-// which reconcile then reverses as it would in the right order.
-func (b *Book) reversedEarlier(p *Payment, amount int64, said *Report) {
+// reversedEarlier handles a debit whose reversal was imported first. It books the reported chargeback, which
+// reconcile then reverses as if the bookings had arrived in order.
+func (b *Book) reversedEarlier(p *Payment, amount int64, report *Report) {
 	if want, have := p.unreversed(amount); want == have {
-		if r := p.debited(amount, said); r != nil && r.Taken {
-			b.debit(p, amount, said)
+		if r := p.refundForDebit(amount, report); r != nil && r.Taken {
+			b.debit(p, amount, report)
 		}
 	}
 }
 
 // debit books the refund that a debit belongs to, or a placeholder.
-func (b *Book) debit(p *Payment, amount int64, said *Report) {
-	if r := p.debited(amount, said); r != nil {
+func (b *Book) debit(p *Payment, amount int64, report *Report) {
+	if r := p.refundForDebit(amount, report); r != nil {
 		r.Booked = true
-		b.booked(p, r, SaysSucceeded, said)
+		b.applyBookedResult(p, r, SaysSucceeded, report)
 	} else {
-		b.placeholder(p, amount, said)
+		b.addPlaceholder(p, amount, report)
 	}
 }
 
-// placeholder adds a refund for a debit that the shop has not reported.
-func (b *Book) placeholder(p *Payment, amount int64, said *Report) {
+// addPlaceholder adds a refund for a debit that the merchant has not reported.
+func (b *Book) addPlaceholder(p *Payment, amount int64, report *Report) {
 	if !p.hasRoom(0) {
-		p.setAside(b.Now, amount, Report{Refund: fromStatement + "excess", Result: SaysSucceeded, Source: ByStatement, Ref: said.Ref, Text: refundsFull})
+		p.setAside(b.Now, amount, Report{Refund: placeholderPrefix + "excess", Result: SaysSucceeded, Source: ByStatement, Ref: report.Ref, Text: refundsFull})
 		return
 	}
-	id := p.namedPlaceholderID(said.Refund)
-	if said.Refund == "" || p.refund(id) != nil {
+	id := p.namedPlaceholderID(report.Refund)
+	if report.Refund == "" || p.refund(id) != nil {
 		id = p.placeholderID(len(p.Refunds))
 	}
 	p.Refunds = append(p.Refunds, Refund{Transfer: Transfer{State: Processing, Started: b.Now}, ID: id, Amount: amount, Taken: true, Booked: true})
-	b.booked(p, &p.Refunds[len(p.Refunds)-1], SaysSucceeded, said)
+	b.applyBookedResult(p, &p.Refunds[len(p.Refunds)-1], SaysSucceeded, report)
 }
 
 // credit reverses the booked refund that a credit most likely belongs to.
-func (b *Book) credit(p *Payment, amount int64, said *Report) {
+func (b *Book) credit(p *Payment, amount int64, report *Report) {
 	r := p.bestRefund(func(r *Refund) int {
 		switch {
 		case !r.Booked || r.Amount != amount:
 			return 0
-		case p.names(said, r):
+		case p.matchesRefund(report, r):
 			return 4
 		case r.Undone:
 			return 3
@@ -165,25 +166,25 @@ func (b *Book) credit(p *Payment, amount int64, said *Report) {
 		return 1
 	})
 	r.Booked = false
-	b.booked(p, r, SaysFailed, said)
+	b.applyBookedResult(p, r, SaysFailed, report)
 }
 
-// booked records a statement's result for a refund, and applies it.
-func (b *Book) booked(p *Payment, refund *Refund, result Result, said *Report) {
+// applyBookedResult records and applies a statement's result for a refund.
+func (b *Book) applyBookedResult(p *Payment, refund *Refund, result Result, report *Report) {
 	e := to(map[Result]State{SaysSucceeded: Succeeded, SaysFailed: Failed}[result])
 	switch {
 	case refund.State == e.to:
 		e = agrees
 	case refund.Undone:
-		e = late // its failure is known already, and a later statement has the credit
+		e = late // the failure is already known; a later statement will have the credit
 	}
-	r := *said
-	r.Refund, r.Result, r.Standing = refund.ID, result, e.how
-	p.note(b.Now, r)
+	r := *report
+	r.Refund, r.Result, r.Standing = refund.ID, result, e.standing
+	p.recordReport(b.Now, r)
 	b.apply(p, refund, e, &r)
 }
 
-// placeholderFor returns the placeholder that a newly registered refund or chargeback stands for, or nil.
+// placeholderFor returns the placeholder that matches a newly registered refund or chargeback, or nil.
 func (p *Payment) placeholderFor(r *Return) *Refund {
 	anyAmount := r.Amount == 0 && (r.Taken || p.Rest() == 0)
 	if o := p.refund(p.namedPlaceholderID(r.ID)); o != nil && (r.Amount == 0 || r.Amount == o.Amount) {
@@ -208,7 +209,8 @@ func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 	if reported(func(o Report) bool { return o.Source == ByStatement && o.Ref == refund.Ref }) {
 		bookedRef = refund.Ref
 	}
-	// A refund that took over a placeholder and fails without ever being reported as done was a second refund.
+	// If a refund replaced a placeholder and then fails without a reported success, the placeholder was a different
+	// refund.
 	second := !refund.Taken && r.Result == SaysFailed &&
 		!reported(func(o Report) bool { return o.Refund == refund.ID && o.Result == SaysSucceeded })
 	if !second && !p.distinct(bookedRef, r.Ref) {
@@ -221,10 +223,10 @@ func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 		}
 	}
 	refund.Booked, refund.Ref = false, r.Ref
-	said := Report{Source: ByStatement, Ref: bookedRef, Text: "a statement has it"}
+	report := Report{Source: ByStatement, Ref: bookedRef, Text: "a statement has it"}
 	if second {
-		b.placeholder(p, refund.Amount, &said)
+		b.addPlaceholder(p, refund.Amount, &report)
 	} else {
-		b.debit(p, refund.Amount, &said)
+		b.debit(p, refund.Amount, &report)
 	}
 }

@@ -10,94 +10,91 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// Bounds of payments. With all of them, and names as long as names may be, a payment fits one value
-// of the store.
+// Bounds of a payment. They ensure that it fits in one store value even with IDs of maximum length.
 const (
-	// MaxPerOrder is the most payments that one order may have.
+	// MaxPerOrder is the maximum number of payments per order.
 	MaxPerOrder = 32
-	// MaxParts is the most parts in which an order may be paid.
+	// MaxParts is the maximum number of parts in a split payment.
 	MaxParts = 16
-	// MaxRefunds is the most refunds that a shop may register for one payment; chargebacks do not count.
-	// MaxRefundLines is the most benefits that one refund or chargeback may give back.
+	// MaxRefunds is the maximum number of refunds per payment, excluding chargebacks. MaxRefundLines is the maximum
+	// number of benefits per refund or chargeback.
 	MaxRefunds     = 16
 	MaxRefundLines = 16
-	// MaxReports is how many different reports of a payment are kept.
+	// MaxReports is the number of distinct reports kept per payment.
 	MaxReports = 32
-	// MaxText bounds what of a report's text is kept, in bytes.
+	// MaxText is the length in bytes to which a report's text is truncated.
 	MaxText = 256
 )
 
-// Request is what a payment begins with. All of it but Correlation is its identity: the same id with other
-// values is a conflict.
+// Request registers a payment. Reusing its ID with different values, other than Correlation, is a conflict.
 type Request struct {
 	Tenant string
-	// ID is the merchant's own reference. It goes to the channel with every try, and is what the channel is
-	// asked by.
+	// ID is the merchant's reference. It is sent to the channel with every try and used in status queries.
 	ID    string
 	Order string
-	// Attempt of the order's benefits that it pays for; 0 means 1.
+	// Attempt is the attempt of the order's benefits that the payment is for; 0 means 1.
 	Attempt uint32
-	// Part names what of the order it pays, such as "card", where the order is paid in several Parts; 0 parts
-	// means 1.
+	// Part names this part of a split payment, such as "card". Parts is the number of parts; 0 means 1.
 	Part  string
 	Parts uint32
-	// Amount in minor units of Currency.
+	// Amount is in minor units of Currency.
 	Amount   int64
 	Currency string
 	Channel  string
-	// Supersedes is an earlier payment of the same part whose outcome is not known.
+	// Supersedes is the ID of an earlier payment of the same part whose outcome is unknown.
 	Supersedes string
-	// Waits: it is not sent yet, since the customer has to act first.
+	// Waits is set if the payment has not been sent yet because it requires customer action.
 	Waits       bool
 	Correlation string
 }
 
-// Transfer is money on its way through a channel.
+// Transfer is the state common to payments and refunds.
 type Transfer struct {
 	State State
-	// Started is when it was sent, or made known before that. Settled is when it came to its end.
+	// Started is when the transfer was sent, or registered if not yet sent. Settled is when it reached a terminal
+	// state.
 	Started, Settled time.Time
 	// Ref is the channel's own reference.
 	Ref string
-	// Doubt is what contradicts the state, until somebody has settled it.
+	// Doubt is an unresolved report that contradicts State.
 	Doubt Doubt
 }
 
-// Doubt is a report that does not fit and that a person has to look at.
+// Doubt is a contradicting report that needs manual review.
 type Doubt struct {
 	Result Result
 	Amount int64
-	// Currency is set for money that was set aside: a booking in another currency, or, with the payment's own currency,
-	// a booking or chargeback that could not be applied.
+	// Currency is set for an amount that was set aside. It differs from the payment's for a booking in another
+	// currency, and equals it for a booking or chargeback that could not be applied.
 	Currency string
 	At       time.Time
 }
 
-// Refund is money that goes back to the customer.
+// Refund is a refund or chargeback of a payment.
 type Refund struct {
 	Transfer
 	ID     string
 	Amount int64
-	// Taken: the channel took it back by itself (a chargeback).
+	// Taken is set for a chargeback.
 	Taken bool
-	// Lines are the benefits that go back with it, each with its amount.
+	// Lines lists the benefit amounts that are refunded with it.
 	Lines []fact.Line
-	// Undone: it had succeeded, and failed after all.
+	// Undone is set if the refund failed after it had succeeded.
 	Undone bool
-	// Booked: a statement has it.
+	// Booked is set if a statement includes the refund.
 	Booked bool
 }
 
-// Source is who says something.
+// Source is the origin of a report.
 type Source uint8
 
-// The sources.
+// Sources of reports.
 const (
-	ByCaller    Source = iota + 1 // the shop, or a callback that it passes on
-	ByQuery                       // the channel, which was asked
+	ByCaller    Source = iota + 1 // the merchant, or a callback that it forwards
+	ByQuery                       // the channel's response to a status query
 	ByStatement                   // the channel's statement
-	BySilence                     // nobody said anything in time
-	ByPerson                      // somebody who has looked into it
+	BySilence                     // a timeout
+	ByPerson                      // an operator
 )
 
 var sourceNames = [...]string{"", "CALLER", "QUERY", "STATEMENT", "SILENCE", "PERSON"}
@@ -109,69 +106,70 @@ func (s Source) String() string {
 	return "INVALID"
 }
 
-// Valid reports whether the source is one of the above.
+// Valid reports whether s is a known source.
 func (s Source) Valid() bool { return s > 0 && int(s) < len(sourceNames) }
 
-// Report is what somebody said about a payment, or about one of its refunds.
+// Report is a reported result for a payment or one of its refunds.
 type Report struct {
-	// Refund is the one it is about; empty: it is about the payment.
+	// Refund is the refund ID, or empty for a report about the payment itself.
 	Refund string
 	Result Result
 	Source Source
-	// Ref is the channel's reference, Code its reason, Text what it said in words.
+	// Ref, Code and Text are the channel's reference, reason code and message.
 	Ref, Code, Text string
-	// Amount that was paid; 0: it was not said.
+	// Amount is the reported amount, or 0 if none was given.
 	Amount   int64
 	Standing Standing
-	// At and Last are when it came first and last, Count how often.
+	// At and Last are the first and last arrival times, and Count is the number of arrivals.
 	At, Last time.Time
 	Count    uint32
 }
 
-// same reports whether two reports say the same, and were taken in the same way.
+// same reports whether two reports are equal apart from their arrival times and counts.
 func (r *Report) same(o *Report) bool {
 	a, b := *r, *o
 	a.At, a.Last, a.Count = b.At, b.Last, b.Count
 	return a == b
 }
 
-// Payment is a payment as it is stored.
+// Payment is the stored state of a payment.
 type Payment struct {
 	Request
 	Transfer
-	// Version counts the changes.
+	// Version increases with each change.
 	Version uint32
-	// Lost is when its outcome became unknown, and Code the reason that was given; both stay.
+	// Lost is when the outcome became unknown, and Code is the reason given. Both are kept after settlement.
 	Lost time.Time
 	Code string
-	// Told says which facts were told of the payment itself.
+	// Told records which facts the payment itself has produced.
 	Told Told
-	// Since is when what is open became so, Rung the next question of the channel's ladder, Due its time; zero
-	// while nothing is open. Stuck: the last rung has passed.
+	// Since is the start of the query ladder, Rung is the index of the next query, and Due is its time. All are zero
+	// if no transfer is open. Stuck is set once the ladder is exhausted.
 	Since, Due time.Time
 	Rung       uint32
 	Stuck      bool
 	Refunds    []Refund
 	Reports    []Report
-	// Dropped counts reports that are no longer kept.
+	// Dropped counts the reports evicted from Reports.
 	Dropped uint32
-	// Booked are its bookings in the channel's statements. Absent: it succeeded, and is in none that cover its time.
+	// Booked lists the payment's statement bookings. Absent is set if the payment succeeded but is missing from the
+	// statements that cover its booking window.
 	Booked []Booked
 	Absent bool
-	// Accepted are cases that a person has looked at: they are none any more while the money at stake is the same.
+	// Accepted lists reviewed cases, which stay closed while their amount is unchanged.
 	Accepted []Accepted
 }
 
-// Accepted is a case about a payment that a person has looked at.
+// Accepted is a case that an operator has reviewed and accepted.
 type Accepted struct {
 	Kind   casefile.Kind
 	Amount int64
 }
 
-// Told says what the ledger was told of a payment: a sum of the following.
+// Told is a bit set of the facts that a payment has produced.
 type Told uint8
 
-// The facts of a payment itself.
+// Bits of Told.
 const (
 	ToldSucceeded Told = 1
 	ToldFailed    Told = 2
@@ -192,24 +190,24 @@ func (p *Payment) refund(id string) *Refund {
 	return nil
 }
 
-// Status is the payment's state as people see it, with that of its refunds.
+// Status returns the state to display, which takes refunds into account.
 func (p *Payment) Status() State {
 	if p.State != Succeeded {
 		return p.State
 	}
-	under, back, taken := false, int64(0), false
+	pending, back, taken := false, int64(0), false
 	for i := range p.Refunds {
 		switch r := &p.Refunds[i]; r.State {
 		case Unknown:
 			return RefundUnknown
 		case Processing:
-			under = true
+			pending = true
 		case Succeeded:
 			back, taken = back+r.Amount, taken || r.Taken
 		}
 	}
 	switch {
-	case under:
+	case pending:
 		return Refunding
 	case back < p.Amount:
 		return Succeeded
@@ -219,8 +217,7 @@ func (p *Payment) Status() State {
 	return Refunded
 }
 
-// Known tells what is known of the payment's money from what was known before. It stays the same while its channel is asked
-// and says nothing.
+// Known returns a fingerprint of the payment's monetary state. Inconclusive status queries do not change it.
 func (p *Payment) Known() uint64 {
 	states := make([]string, 0, len(p.Refunds))
 	for i := range p.Refunds {
@@ -229,7 +226,7 @@ func (p *Payment) Known() uint64 {
 	return ledger.Hash64(uint64(p.State), fmt.Sprint(p.Doubt, p.Booked, p.Absent), fmt.Sprint(states))
 }
 
-// Rest is what of the payment is neither refunded nor on its way back.
+// Rest returns the paid amount less completed and pending refunds.
 func (p *Payment) Rest() int64 {
 	if p.State != Succeeded {
 		return 0
@@ -243,7 +240,7 @@ func (p *Payment) Rest() int64 {
 	return max(0, rest)
 }
 
-// Back is what went back to the customer.
+// Back returns the total of completed refunds and chargebacks.
 func (p *Payment) Back() (sum int64) {
 	for i := range p.Refunds {
 		if p.Refunds[i].State == Succeeded {
@@ -253,21 +250,21 @@ func (p *Payment) Back() (sum int64) {
 	return sum
 }
 
-// Holds reports whether the order's holds must live as long as this payment is open.
+// Holds reports whether the payment is open, so that the order's holds must not expire.
 func (p *Payment) Holds() bool { return p.State.open() }
 
-// busy reports whether the payment, or one of its refunds, is open.
-func (p *Payment) busy() bool {
+// hasOpenTransfer reports whether the payment or one of its refunds is open.
+func (p *Payment) hasOpenTransfer() bool {
 	return p.State.open() || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return r.State.open() })
 }
 
-// counts reports whether the payment pays its part of the order, or may yet.
-func (p *Payment) counts() bool { return p.State == Created || p.State.open() || p.Rest() > 0 }
+// active reports whether the payment pays its part of the order, or still may.
+func (p *Payment) active() bool { return p.State == Created || p.State.open() || p.Rest() > 0 }
 
-// Shown is what a customer is told.
+// Shown is the payment status to display to a customer.
 type Shown uint8
 
-// What customers are told.
+// Customer-facing statuses.
 const (
 	ShownPending Shown = iota + 1
 	ShownPaid
@@ -283,8 +280,8 @@ func (s Shown) String() string {
 	return "INVALID"
 }
 
-// Shown is what the customer is told at a time: "not paid" of an unknown payment once the channel's
-// time for that has passed. A success that comes after that is a success all the same.
+// Shown returns the customer-facing status. An unsettled payment shows as not paid after c.NotPaidAfter, but can
+// still succeed later.
 func (p *Payment) Shown(now time.Time, c *Channel) Shown {
 	switch p.Status() {
 	case Created, Processing, Unknown:
@@ -298,13 +295,13 @@ func (p *Payment) Shown(now time.Time, c *Channel) Shown {
 	return ShownPaid
 }
 
-// Check returns what is wrong with a stored payment, or nil: figures that no reports lead to.
+// Check returns an error if the stored payment violates an invariant.
 func (p *Payment) Check() error {
 	if !p.State.stored() || p.Amount <= 0 {
 		return fmt.Errorf("it is %s, of %d", p.State, p.Amount)
 	}
-	if p.busy() == p.Due.IsZero() {
-		return fmt.Errorf("it is %s and looked at next at %v", p.Status(), p.Due.UTC())
+	if p.hasOpenTransfer() == p.Due.IsZero() {
+		return fmt.Errorf("it is %s and its next check is at %v", p.Status(), p.Due.UTC())
 	}
 	if (p.State == Created || p.State.open()) != p.Settled.IsZero() {
 		return fmt.Errorf("it is %s and was settled at %v", p.State, p.Settled.UTC())
@@ -324,7 +321,7 @@ func invalid(field, value, limit, msg string) *ledger.Rejection {
 
 func clip(s string) string { return fmt.Sprintf("%.40q", s) }
 
-// NotFound is the answer to a payment that is not there, and to one of another tenant.
+// NotFound returns the rejection for a payment that does not exist or belongs to another tenant.
 func NotFound(id string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.PaymentNotFound, Field: "payment_id", Value: clip(id), Message: "is no payment"}
+	return &ledger.Rejection{Code: ledger.PaymentNotFound, Field: "payment_id", Value: clip(id), Message: "does not exist"}
 }

@@ -14,7 +14,7 @@ import (
 
 var t0 = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// The table of doc.go is that of the code.
+// The tables in doc.go match the code.
 func TestTable(t *testing.T) {
 	page, err := os.ReadFile("doc.go")
 	if err != nil {
@@ -28,15 +28,15 @@ func TestTable(t *testing.T) {
 		switch {
 		case !strings.HasPrefix(line, "//\t") || len(cells) != int(SaysClosed)+1:
 		case cells[0] == "payment":
-			rules, results = &ofPayments, cells[1:]
+			rules, results = &paymentTransitions, cells[1:]
 		case cells[0] == "refund":
-			rules, results = &ofRefunds, cells[1:]
+			rules, results = &refundTransitions, cells[1:]
 		case slices.Contains(stateNames[:], cells[0]):
 			rows++
 			st := State(slices.Index(stateNames[:], cells[0]))
 			for i, want := range cells[1:] {
 				e := rules[st][slices.Index(resultNames[:], results[i])]
-				got := map[Standing]string{Applied: e.to.String(), Agrees: "=", Idle: "-", Late: "late", Contrary: "case"}[e.how]
+				got := map[Standing]string{Applied: e.to.String(), Agrees: "=", Idle: "-", Late: "late", Contrary: "case"}[e.standing]
 				if got != want {
 					t.Errorf("%s of what is %s is %q, doc.go has %q", results[i], st, got, want)
 				}
@@ -48,20 +48,20 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// till is an order's payments, as a store keeps them.
-type till struct {
+// fixture holds an order's payments and updates them as the store does.
+type fixture struct {
 	*testing.T
 	Book
 	facts []fact.Fact
-	cases []string // open ones
-	n     uint32   // bookings
+	cases []string // open cases
+	n     uint32   // number of bookings
 }
 
-func newTill(t *testing.T) *till {
-	return &till{T: t, Book: Book{Now: t0, Channel: Channel{Tenant: "t", Name: "acme"}.Normalize()}}
+func newFixture(t *testing.T) *fixture {
+	return &fixture{T: t, Book: Book{Now: t0, Channel: Channel{Tenant: "t", Name: "acme"}.Normalize()}}
 }
 
-func (b *till) keep(c Change, rej *ledger.Rejection) *Payment {
+func (b *fixture) keep(c Change, rej *ledger.Rejection) *Payment {
 	b.Helper()
 	if rej != nil {
 		b.Fatal(rej)
@@ -89,9 +89,9 @@ func request(id string) Request {
 	return Request{Tenant: "t", ID: id, Order: "o", Amount: 10000, Currency: "BRL", Channel: "acme"}.Normalize()
 }
 
-func (b *till) start(r Request) *Payment { b.Helper(); return b.keep(b.Start(r)) }
+func (b *fixture) start(r Request) *Payment { b.Helper(); return b.keep(b.Start(r)) }
 
-func (b *till) says(id string, result Result, more ...func(*Report)) *Payment {
+func (b *fixture) says(id string, result Result, more ...func(*Report)) *Payment {
 	b.Helper()
 	r := Report{Result: result, Source: ByCaller}
 	for _, m := range more {
@@ -101,7 +101,7 @@ func (b *till) says(id string, result Result, more ...func(*Report)) *Payment {
 	return b.keep(b.Report(b.Find(id), r))
 }
 
-func (b *till) gives(id string, r Return) *Payment {
+func (b *fixture) gives(id string, r Return) *Payment {
 	b.Helper()
 	b.Now = b.Now.Add(time.Second)
 	return b.keep(b.Refund(b.Find(id), r))
@@ -111,8 +111,8 @@ func about(refund string) func(*Report) { return func(r *Report) { r.Refund = re
 func byPerson(r *Report)                { r.Source, r.Text = ByPerson, "looked into it" }
 func of(amount int64) func(*Report)     { return func(r *Report) { r.Amount = amount } }
 
-// told checks which facts were told since the last look.
-func (b *till) told(want ...string) {
+// told checks the facts produced since the previous call.
+func (b *fixture) told(want ...string) {
 	b.Helper()
 	var got []string
 	for _, f := range b.facts {
@@ -123,7 +123,7 @@ func (b *till) told(want ...string) {
 	}
 }
 
-func (b *till) has(want ...string) {
+func (b *fixture) has(want ...string) {
 	b.Helper()
 	if !slices.Equal(b.cases, want) {
 		b.Errorf("cases are %q, want %q", b.cases, want)
@@ -137,9 +137,9 @@ func refused(t *testing.T, want ledger.Code, rej *ledger.Rejection) {
 	}
 }
 
-// An order is paid when each of its parts is, once.
+// An order is paid once each part is paid.
 func TestParts(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	card, balance := request("card-1"), request("balance-1")
 	card.Part, card.Parts, balance.Part, balance.Parts = "card", 2, "balance", 2
 	b.start(card)
@@ -171,9 +171,9 @@ func TestParts(t *testing.T) {
 	refused(t, ledger.PaymentIllegalState, rej)
 }
 
-// What comes late, twice or in the wrong order is kept and changes nothing.
+// Late, duplicate and reordered reports are recorded and change nothing.
 func TestLateReports(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysSucceeded)
 	b.told("PAYMENT_SUCCEEDED p")
@@ -196,9 +196,9 @@ func TestLateReports(t *testing.T) {
 	b.has()
 }
 
-// A payment that had failed and was paid is a case, until a person or the channel's policy takes it.
+// A success after a failure is a case until an operator or the channel's policy accepts it.
 func TestPaidAfterAll(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysFailed)
 	b.told("PAYMENT_FAILED p")
@@ -212,10 +212,10 @@ func TestPaidAfterAll(t *testing.T) {
 	b.told("PAYMENT_SUCCEEDED p")
 	b.gives("p", Return{ID: "all"})
 	b.says("p", SaysSucceeded, about("all"))
-	b.start(request("q")) // what was given back can be paid anew
+	b.start(request("q")) // a refunded part can be paid again
 	b.has()
 
-	b = newTill(t)
+	b = newFixture(t)
 	b.Channel.TakeLate = true
 	b.start(request("p"))
 	b.says("p", SaysFailed)
@@ -224,9 +224,9 @@ func TestPaidAfterAll(t *testing.T) {
 	b.has()
 }
 
-// Refunds go up to what was paid, also while their outcome is unknown; one that fails after all is undone.
+// Refunds, including those with an unknown outcome, cannot exceed the payment. A refund that later fails is undone.
 func TestRefunds(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	_, rej := b.Refund(b.Find("p"), Return{ID: "r0"})
 	refused(t, ledger.PaymentIllegalState, rej)
@@ -246,7 +246,7 @@ func TestRefunds(t *testing.T) {
 		t.Errorf("%s with %d left, due %v", p.Status(), p.Rest(), p.Due)
 	}
 	b.told("REFUND_CANCELLED r1")
-	b.says("p", SaysSucceeded, about("r1")) // its benefits went back once
+	b.says("p", SaysSucceeded, about("r1")) // its benefits were already refunded once
 	b.has("PAID_AFTER_ALL/p/r1")
 	if p := b.gives("p", Return{ID: "r2", Amount: 6000, Lines: lines}); p.Status() != Refunding {
 		t.Errorf("%s", p.Status())
@@ -261,9 +261,9 @@ func TestRefunds(t *testing.T) {
 	}
 }
 
-// S25: a chargeback of a part leaves the rest paid, and refundable.
+// A partial chargeback leaves the remainder paid and refundable.
 func TestChargeback(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysSucceeded)
 	p := b.gives("p", Return{ID: "dispute", Amount: 3000, Taken: true})
@@ -280,9 +280,9 @@ func TestChargeback(t *testing.T) {
 	b.has("OVER_REFUNDED/p")
 }
 
-// Silence makes a payment unknown and never more, however long it lasts: each question is asked at its time.
+// Timeouts make a payment unknown but never failed, and each query runs on schedule.
 func TestLadder(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	var asked []time.Duration
 	for range 370 {
@@ -303,7 +303,7 @@ func TestLadder(t *testing.T) {
 	}
 	b.has("STUCK_UNKNOWN/p")
 	b.told()
-	b.Now = b.Now.Add(30 * 24 * time.Hour) // nobody looked for a month: that is one question
+	b.Now = b.Now.Add(30 * 24 * time.Hour) // a month of missed checks yields one query
 	if c := b.Look(b.Find("p")); len(c.Questions) != 1 || !c.Payment.Due.After(b.Now) {
 		t.Errorf("%+v", c)
 	}
@@ -312,9 +312,9 @@ func TestLadder(t *testing.T) {
 	b.told("PAYMENT_SUCCEEDED p")
 }
 
-// "Not found" is final once the channel's window has passed; errors say nothing at all.
+// "Not found" is final after the channel's window. Errors are inconclusive.
 func TestNotFound(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.Channel.Window = time.Hour
 	b.start(request("p"))
 	b.says("p", SaysUnknown)
@@ -330,9 +330,9 @@ func TestNotFound(t *testing.T) {
 	b.told("PAYMENT_FAILED p")
 }
 
-// Another amount than that of the payment is never booked.
+// A success with a different amount is never applied.
 func TestOtherAmount(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	if p := b.says("p", SaysSucceeded, of(42956)); p.State != Processing {
 		t.Errorf("%s", p.State)
@@ -342,9 +342,9 @@ func TestOtherAmount(t *testing.T) {
 	b.has()
 }
 
-// What customers see of an unknown payment changes after the channel's time, and back when it was paid.
+// An unknown payment shows as not paid after NotPaidAfter, and as paid if it then succeeds.
 func TestShown(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.Channel.NotPaidAfter = 10 * time.Minute
 	p := b.start(request("p"))
 	if got := []Shown{p.Shown(t0, &b.Channel), p.Shown(t0.Add(10*time.Minute), &b.Channel)}; !slices.Equal(got, []Shown{ShownPending, ShownNotPaid}) {
@@ -355,9 +355,9 @@ func TestShown(t *testing.T) {
 	}
 }
 
-// Reports beyond the limit drop those that changed nothing.
+// When the report list is full, reports that changed nothing are evicted.
 func TestManyReports(t *testing.T) {
-	b := newTill(t)
+	b := newFixture(t)
 	b.start(request("p"))
 	b.says("p", SaysUnknown)
 	for i := range 2 * MaxReports {
@@ -369,7 +369,7 @@ func TestManyReports(t *testing.T) {
 	}
 }
 
-// The advice rests on what was most like it, and foretells better than the plain rate where codes differ.
+// Advice uses the most similar samples, and beats the overall rate when codes are informative.
 func TestAdvice(t *testing.T) {
 	var past []Past
 	for i := range 200 {

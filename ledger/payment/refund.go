@@ -9,14 +9,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// Return is money that goes back: a refund that the shop sends to the channel, or a chargeback.
+// Return is a request to register a refund or chargeback.
 type Return struct {
 	ID string
-	// Amount 0 is all that is paid and not yet refunded.
+	// Amount is in minor units; 0 means the whole unrefunded amount.
 	Amount int64
-	// Taken: the channel has taken it back already.
+	// Taken is set for a chargeback, which the channel has already executed.
 	Taken bool
-	// Lines are the benefits of the order that go back with it, each with its amount.
+	// Lines lists the benefit amounts to refund with it.
 	Lines []fact.Line
 }
 
@@ -36,15 +36,15 @@ func (r *Return) validate(attempt uint32) *ledger.Rejection {
 	if len(r.Lines) == 0 {
 		return nil
 	}
-	probe := fact.Fact{ // it becomes one
+	probe := fact.Fact{ // validate the fact that the refund will produce
 		ID: fact.ID{Tenant: "t", Source: "s", Event: "e"}, Kind: fact.RefundSucceeded, Order: "o", Ref: r.ID, Attempt: attempt, Lines: r.Lines,
 	}.Normalize()
 	r.Lines = probe.Lines
 	return probe.Validate()
 }
 
-// Refund begins a refund, or notes a chargeback. Its answer comes by Report, under the refund's id. While it
-// is not known, its money cannot be refunded under another one.
+// Refund starts a refund or records a chargeback. A refund's outcome arrives through Report. Until then, its amount
+// cannot be refunded under another ID.
 func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	if rej := r.validate(p.Attempt); rej != nil {
 		return Change{}, rej
@@ -57,7 +57,7 @@ func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	}
 	next := p.clone()
 	for i := range b.All {
-		if b.All[i].refund(r.ID) != nil { // benefits know refunds by their ids
+		if b.All[i].refund(r.ID) != nil { // the ledger keys benefit refunds by ID, across payments
 			return Change{}, Conflict(r.ID, "payment_id")
 		}
 	}
@@ -77,7 +77,7 @@ func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	if r.Amount == 0 {
 		r.Amount = p.Rest()
 	}
-	if rej := p.admit(&r); rej != nil {
+	if rej := p.checkRefund(&r); rej != nil {
 		return Change{}, rej
 	}
 	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Processing, Started: b.Now}, ID: r.ID, Amount: r.Amount, Lines: r.Lines})
@@ -85,8 +85,8 @@ func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	return Change{Payment: next, Why: "the money went back"}, nil
 }
 
-// admit refuses a refund that the shop must not send.
-func (p *Payment) admit(r *Return) *ledger.Rejection {
+// checkRefund rejects a refund that the merchant must not send.
+func (p *Payment) checkRefund(r *Return) *ledger.Rejection {
 	refunds := 0
 	for i := range p.Refunds {
 		if !p.Refunds[i].Taken {
@@ -95,7 +95,7 @@ func (p *Payment) admit(r *Return) *ledger.Rejection {
 	}
 	if refunds >= MaxRefunds || !p.hasRoom(len(r.Lines)) {
 		return &ledger.Rejection{
-			Code: ledger.PaymentLimit, Field: "payment_id", Value: clip(p.ID), Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has as many",
+			Code: ledger.PaymentLimit, Field: "payment_id", Value: clip(p.ID), Limit: fmt.Sprintf("%d refunds of a payment", MaxRefunds), Message: "has the maximum number of refunds",
 		}
 	}
 	if r.Amount == 0 || r.Amount > p.Rest() {
@@ -107,8 +107,8 @@ func (p *Payment) admit(r *Return) *ledger.Rejection {
 	return nil
 }
 
-// chargeback records money that the channel has taken back. It is never refused: more than was paid is a case, and so
-// is a chargeback for which the payment's row has no room. next is the next version of p.
+// chargeback records a chargeback in next, the next version of p. It never rejects one: a chargeback that exceeds the
+// payment or does not fit in the row opens a case.
 func (b *Book) chargeback(p *Payment, next Payment, r Return) Change {
 	r.Amount = cmp.Or(r.Amount, p.Rest(), max(0, p.Amount-p.Back()), p.Amount)
 	if !p.hasRoom(len(r.Lines)) {
@@ -119,13 +119,13 @@ func (b *Book) chargeback(p *Payment, next Payment, r Return) Change {
 		return Change{Payment: next, Standing: Contrary, Why: "a chargeback could not be applied"}
 	}
 	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Succeeded, Started: b.Now, Settled: b.Now}, ID: r.ID, Amount: r.Amount, Taken: true, Lines: r.Lines})
-	b.tell(&next)
+	b.updateFacts(&next)
 	next.schedule(b, false)
 	return Change{Payment: next, Why: "the money went back"}
 }
 
 const (
-	// maxLines bounds the lines of all refunds and chargebacks of a payment, so that it fits one value of the store.
+	// maxLines bounds the total lines of a payment's refunds and chargebacks, so that it fits in one store value.
 	maxLines    = (MaxRefunds + 4) * MaxRefundLines
 	refundsFull = "the payment has no room for another chargeback"
 )
@@ -137,7 +137,7 @@ func (p *Payment) lines() (n int) {
 	return n
 }
 
-// hasRoom reports whether the payment's row can hold another refund with a number of lines.
+// hasRoom reports whether the row can hold another refund with the given number of lines.
 func (p *Payment) hasRoom(lines int) bool {
 	return len(p.Refunds) < MaxRefunds+MaxBooked && p.lines()+lines <= maxLines
 }

@@ -9,29 +9,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Book is what a decision looks at: all payments of one order, as one transaction read them.
+// Book is the input of a decision: all payments of one order, read in one transaction.
 type Book struct {
 	Now time.Time
 	All []Payment
-	// Channel is that of the payment which the decision is about.
+	// Channel is the channel of the payment being decided.
 	Channel Channel
 }
 
-// Change is what a decision comes to.
+// Change is the result of a decision.
 type Change struct {
-	// Payment as it is then.
+	// Payment is the updated payment.
 	Payment Payment
-	// Replayed: nothing changes.
+	// Replayed is set if nothing changed.
 	Replayed bool
-	// Standing is how a report was taken.
+	// Standing classifies the effect of a report.
 	Standing Standing
-	// Questions are for the channel.
+	// Questions lists the status queries to send to the channel.
 	Questions []Question
-	// Why closes the cases that have gone.
+	// Why is the resolution text for cases that the change closes.
 	Why string
 }
 
-// Find gives a payment of the order, nil where there is none of that id.
+// Find returns the order's payment with the given ID, or nil.
 func (b *Book) Find(id string) *Payment {
 	for i := range b.All {
 		if b.All[i].ID == id {
@@ -41,7 +41,7 @@ func (b *Book) Find(id string) *Payment {
 	return nil
 }
 
-// With is all payments of the order, with one as it is now.
+// With returns the order's payments with p added or replaced.
 func (b *Book) With(p *Payment) []Payment {
 	all := slices.DeleteFunc(slices.Clone(b.All), func(o Payment) bool { return o.ID == p.ID })
 	return append(all, *p)
@@ -62,8 +62,8 @@ func (r *Report) validate() *ledger.Rejection {
 	return nil
 }
 
-// Report takes what somebody says about a payment, or about one of its refunds. It is kept in any case; a
-// person, who could act on a refusal, is refused what does not fit.
+// Report applies a report about a payment or one of its refunds. A report that does not fit the state is still
+// recorded, unless it comes from an operator, who gets a rejection instead.
 func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 	if rej := r.validate(); rej != nil {
 		return Change{}, rej
@@ -73,19 +73,19 @@ func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 	var refund *Refund
 	if r.Refund != "" {
 		if refund = next.refund(r.Refund); refund == nil {
-			return Change{}, &ledger.Rejection{Code: ledger.RefundNotFound, Field: "refund_id", Value: clip(r.Refund), Message: "is no refund of payment " + clip(p.ID)}
+			return Change{}, &ledger.Rejection{Code: ledger.RefundNotFound, Field: "refund_id", Value: clip(r.Refund), Message: "is not a refund of payment " + clip(p.ID)}
 		}
 		b.rematch(&next, refund, &r)
 		refund = next.refund(r.Refund)
 	}
-	e := b.judge(&next, refund, &r)
-	if r.Source == ByPerson && e.how != Applied && e.how != Agrees {
+	e := b.evaluate(&next, refund, &r)
+	if r.Source == ByPerson && e.standing != Applied && e.standing != Agrees {
 		return Change{}, &ledger.Rejection{
-			Code: ledger.PaymentIllegalState, Field: "result", Value: r.Result.String(), State: next.Status().String(), Message: "does not fit the state that it is in; money that went back is a refund, or a chargeback",
+			Code: ledger.PaymentIllegalState, Field: "result", Value: r.Result.String(), State: next.Status().String(), Message: "is not valid in the payment's state; register returned money as a refund or chargeback",
 		}
 	}
-	r.Standing = e.how
-	next.note(b.Now, r)
+	r.Standing = e.standing
+	next.recordReport(b.Now, r)
 	b.apply(&next, refund, e, &r)
 	next.Version++
 	why := "the payments agree again with what is said of them"
@@ -94,17 +94,18 @@ func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 		if why = r.Text; refund == nil {
 			next.accept(b)
 		}
-	case e.how == Contrary:
+	case e.standing == Contrary:
 		why = "something else is said of it now, which does not agree either"
 	}
-	return Change{Payment: next, Standing: e.how, Why: why}, nil
+	return Change{Payment: next, Standing: e.standing, Why: why}, nil
 }
 
-// judge finds the cell of the table, and where an amount, the channel's policy or a person makes another of it.
-func (b *Book) judge(p *Payment, refund *Refund, r *Report) effect {
-	t, amount, rules := &p.Transfer, p.Amount, &ofPayments
+// evaluate looks up a report's effect in the transition table, and adjusts it for the amount, the channel's policy
+// and the source.
+func (b *Book) evaluate(p *Payment, refund *Refund, r *Report) effect {
+	t, amount, rules := &p.Transfer, p.Amount, &paymentTransitions
 	if refund != nil {
-		t, amount, rules = &refund.Transfer, refund.Amount, &ofRefunds
+		t, amount, rules = &refund.Transfer, refund.Amount, &refundTransitions
 	}
 	if r.Result == SaysNotFound && (b.Channel.Window == 0 || b.Now.Before(t.Started.Add(b.Channel.Window))) {
 		return idle
@@ -114,79 +115,80 @@ func (b *Book) judge(p *Payment, refund *Refund, r *Report) effect {
 	case r.Result != SaysSucceeded:
 	case r.Amount != 0 && r.Amount != amount:
 		return contrary
-	case refund == nil && e.how == Contrary && (r.Source == ByPerson || b.Channel.TakeLate):
+	case refund == nil && e.standing == Contrary && (r.Source == ByPerson || b.Channel.TakeLate):
 		return to(Succeeded)
-	case refund != nil && e.how == Applied && !t.State.open() && (refund.Undone || p.Rest() < amount):
-		return contrary // the benefits went back once, or the money under another id
+	case refund != nil && e.standing == Applied && !t.State.open() && (refund.Undone || p.Rest() < amount):
+		return contrary // the benefits were already reinstated, or the amount was refunded under another ID
 	}
 	return e
 }
 
-// apply changes the payment, or its refund, by what a report comes to.
+// apply applies a report's effect to the payment, or to refund if that is not nil.
 func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	t := &p.Transfer
 	if refund != nil {
 		t = &refund.Transfer
 	}
-	if e.how == Applied || e.how == Agrees {
+	if e.standing == Applied || e.standing == Agrees {
 		t.Ref = cmp.Or(r.Ref, t.Ref)
 	}
 	aside := t.Doubt.Currency == p.Currency // see setAside
-	if proved := r.Source == ByStatement && t.Doubt.Currency == ""; e.how == Applied && !aside || e.how == Agrees && proved || r.Source == ByPerson {
+	if proved := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !aside || e.standing == Agrees && proved || r.Source == ByPerson {
 		t.Doubt = Doubt{}
 	}
-	if e.how == Contrary && !aside && (t.Doubt.Result != r.Result || t.Doubt.Amount != r.Amount) {
+	if e.standing == Contrary && !aside && (t.Doubt.Result != r.Result || t.Doubt.Amount != r.Amount) {
 		t.Doubt = Doubt{Result: r.Result, Amount: r.Amount, At: b.Now}
 	}
-	if e.how != Applied {
+	if e.standing != Applied {
 		return
 	}
-	was := t.State
+	prev := t.State
 	if t.State, t.Settled = e.to, b.Now; e.to.open() {
 		t.Settled = time.Time{}
 	}
 	switch {
 	case refund != nil:
-		refund.Undone = refund.Undone || was == Succeeded
+		refund.Undone = refund.Undone || prev == Succeeded
 	case e.to == Unknown:
 		p.Lost, p.Code = b.Now, r.Code
 	}
-	if refund == nil && was == Created {
+	if refund == nil && prev == Created {
 		t.Started = b.Now
 	}
-	b.tell(p)
+	b.updateFacts(p)
 	p.schedule(b, e.to.open())
 	if refund == nil && e.to == Succeeded {
 		b.reconcile(p, &Report{Source: ByStatement, Text: "a statement has it"})
 	}
 }
 
-// tell decides whether the ledger learns that the order is paid, or that it is not.
-func (b *Book) tell(p *Payment) {
-	all, paid, hope := b.With(p), map[string]bool{}, false
+// updateFacts sets the bits of p.Told that report the order as paid or failed.
+func (b *Book) updateFacts(p *Payment) {
+	all, paid, anyActive := b.With(p), map[string]bool{}, false
 	for i := range all {
 		o := &all[i]
 		switch {
 		case o.Told&ToldSucceeded == 0:
 		case o.ID == p.ID, o.Attempt >= p.Attempt && o.Rest() > 0:
-			return // the order is known to be paid; paying it twice is a case
+			return // the order is already reported as paid; a double payment opens a case
 		case p.State == Succeeded && p.Rest() == 0:
 			return // the refund of a part or of a duplicate is not a failure
 		}
-		if hope = hope || o.counts(); o.Rest() > 0 {
+		if anyActive = anyActive || o.active(); o.Rest() > 0 {
 			paid[o.Part] = true
 		}
 	}
 	switch {
 	case p.Rest() > 0 && len(paid) >= int(p.Parts):
 		p.Told |= ToldSucceeded
-	case !hope:
+	case !anyActive:
 		p.Told |= ToldFailed
 	}
 }
 
-// note keeps a report. The same one again is counted; of too many, the oldest goes that changed nothing.
-func (p *Payment) note(now time.Time, r Report) {
+// recordReport stores a report, or counts it if it is a duplicate. If the list is full, it evicts the oldest report
+// that changed nothing, or else the oldest.
+func (p *Payment) recordReport(now time.Time, r Report) {
 	r.At, r.Last, r.Count = now, now, 1
 	for i := range p.Reports {
 		if o := &p.Reports[i]; o.same(&r) {

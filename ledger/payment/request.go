@@ -12,7 +12,7 @@ func (r Request) Normalize() Request {
 	return r
 }
 
-// Validate refuses a request that can never be right. It expects a normalized one.
+// Validate checks the fields of a normalized request.
 func (r *Request) Validate() *ledger.Rejection {
 	for _, f := range [][2]string{{"tenant", r.Tenant}, {"payment_id", r.ID}, {"order_id", r.Order}, {"channel", r.Channel}} {
 		if rej := ledger.CheckID(f[0], f[1]); rej != nil {
@@ -35,8 +35,8 @@ func (r *Request) Validate() *ledger.Rejection {
 	return ledger.CheckUnit("currency", r.Currency)
 }
 
-// differing names the fields in which a request is not the first one.
-func differing(a, b *Request) []string {
+// diffFields returns the names of the fields in which two requests differ.
+func diffFields(a, b *Request) []string {
 	var out []string
 	for _, f := range []struct {
 		name string
@@ -59,25 +59,25 @@ func differing(a, b *Request) []string {
 	return out
 }
 
-// Conflict refuses an id that was used with other values.
+// Conflict returns the rejection for an ID that was first used with different values.
 func Conflict(id string, fields ...string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.IdempotencyConflict, Fields: fields, Message: fmt.Sprintf("%s was first sent with other values", clip(id))}
 }
 
-// Start takes a payment that the shop sends to its channel. The same one again gives it as it is now.
+// Start registers a payment. A duplicate request returns the payment's current state.
 func (b *Book) Start(r Request) (Change, *ledger.Rejection) {
 	if cur := b.Find(r.ID); cur != nil {
-		if fields := differing(&cur.Request, &r); fields != nil {
+		if fields := diffFields(&cur.Request, &r); fields != nil {
 			return Change{}, Conflict(r.ID, fields...)
 		}
 		return Change{Payment: *cur, Replayed: true}, nil
 	}
 	if len(b.All) >= MaxPerOrder {
 		return Change{}, &ledger.Rejection{
-			Code: ledger.PaymentLimit, Field: "order_id", Value: clip(r.Order), Limit: fmt.Sprintf("%d payments of an order", MaxPerOrder), Message: "has as many",
+			Code: ledger.PaymentLimit, Field: "order_id", Value: clip(r.Order), Limit: fmt.Sprintf("%d payments of an order", MaxPerOrder), Message: "has the maximum number of payments",
 		}
 	}
-	if rej := b.fits(&r); rej != nil {
+	if rej := b.checkPart(&r); rej != nil {
 		return Change{}, rej
 	}
 	p := Payment{Request: r, Transfer: Transfer{State: Created, Started: b.Now}, Version: 1}
@@ -88,8 +88,8 @@ func (b *Book) Start(r Request) (Change, *ledger.Rejection) {
 	return Change{Payment: p}, nil
 }
 
-// fits refuses a payment of a part that is paid, or may be.
-func (b *Book) fits(r *Request) *ledger.Rejection {
+// checkPart rejects a payment for a part that is already paid or may still be paid.
+func (b *Book) checkPart(r *Request) *ledger.Rejection {
 	if old := b.Find(r.Supersedes); r.Supersedes != "" && (old == nil || old.Part != r.Part) {
 		return invalid("supersedes", clip(r.Supersedes), "an earlier payment of the same part of the order", "is none")
 	}
@@ -100,7 +100,7 @@ func (b *Book) fits(r *Request) *ledger.Rejection {
 	parts := map[string]bool{r.Part: true}
 	for i := range b.All {
 		p := &b.All[i]
-		if !p.counts() {
+		if !p.active() {
 			continue
 		}
 		parts[p.Part] = true

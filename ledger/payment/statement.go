@@ -10,32 +10,32 @@ import (
 )
 
 const (
-	// MaxBooked is the most bookings that one payment may have.
+	// MaxBooked is the maximum number of bookings per payment.
 	MaxBooked = 48
-	// DefaultWithin is how long after a payment began it is in the channel's statements at the latest.
+	// DefaultWithin is the default of Channel.Within.
 	DefaultWithin = 7 * 24 * time.Hour
-	// MaxDays is the most days that one statement may cover.
+	// MaxDays is the maximum number of days that a statement may cover.
 	MaxDays = 400
 )
 
-// Statement is a statement of a channel that was taken.
+// Statement is the record of an imported channel statement.
 type Statement struct {
 	Tenant, Channel string
-	// ID is the fingerprint of its file.
+	// ID is the fingerprint of the statement file.
 	ID, Name string
-	// From and To are the first and the last day that it covers.
+	// From and To are the first and last day covered.
 	From, To time.Time
 	Bookings uint32
-	// Unknown bookings name no payment that is known here; UnknownAmount is what they add up to, without the sign.
+	// Unknown counts the bookings that match no payment, and UnknownAmount is the sum of their absolute amounts.
 	Unknown       uint32
 	UnknownAmount int64
 	Currency      string
 	Taken         time.Time
-	// Resolution says what became of the unknown ones.
+	// Resolution is an operator's explanation of the unmatched bookings.
 	Resolution string
 }
 
-// Validate refuses a statement that can never be right.
+// Validate checks the statement's IDs and date range.
 func (s *Statement) Validate() *ledger.Rejection {
 	for _, f := range [][2]string{{"tenant", s.Tenant}, {"channel", s.Channel}, {"statement_id", s.ID}} {
 		if rej := ledger.CheckID(f[0], f[1]); rej != nil {
@@ -43,12 +43,12 @@ func (s *Statement) Validate() *ledger.Rejection {
 		}
 	}
 	if s.To.Before(s.From) || s.To.Sub(s.From) > MaxDays*24*time.Hour {
-		return invalid("to_date", s.To.Format(time.DateOnly), fmt.Sprintf("%s and up to %d days later", s.From.Format(time.DateOnly), MaxDays), "is no end of these days")
+		return invalid("to_date", s.To.Format(time.DateOnly), fmt.Sprintf("%s and up to %d days later", s.From.Format(time.DateOnly), MaxDays), "is out of range")
 	}
 	return ledger.CheckOptionalID("name", s.Name)
 }
 
-// Cases are what a person has to look at in the statement.
+// Cases returns a case if the statement has unresolved unmatched bookings.
 func (s *Statement) Cases() []casefile.Case {
 	if s.Unknown == 0 || s.Resolution != "" {
 		return nil
@@ -59,12 +59,12 @@ func (s *Statement) Cases() []casefile.Case {
 	}}
 }
 
-// Day is the day of a time, at its beginning.
+// Day returns the start of t's day in UTC.
 func Day(t time.Time) time.Time { return t.UTC().Truncate(24 * time.Hour) }
 
-// Covered reports whether statements cover all days on which a payment may be booked that began at a time: from the
-// day before it, since a channel's day may begin later, to the channel's longest delay. A statement with bookings that
-// name no payment proves nothing, until somebody has said what they are: one of them may be the payment.
+// Covered reports whether statements cover a payment's whole booking window. The window runs from the day before
+// began, to allow for time zones, until began plus within. A statement with unresolved unmatched bookings does not
+// count, because one of them may be the payment.
 func Covered(all []Statement, began time.Time, within time.Duration) bool {
 	for d, last := Day(began).AddDate(0, 0, -1), Day(began.Add(within)); !d.After(last); d = d.AddDate(0, 0, 1) {
 		if !slices.ContainsFunc(all, func(s Statement) bool { return len(s.Cases()) == 0 && !d.Before(s.From) && !d.After(s.To) }) {

@@ -1,21 +1,21 @@
 package payment
 
-// State is the state of a payment, or of a refund.
+// State is the state of a payment or refund.
 type State uint8
 
-// States; doc.go has the table of how one leads to another.
+// States; doc.go has the transition table.
 const (
-	Created    State = iota + 1 // known, and not sent to the channel yet
-	Processing                  // sent, and not answered
-	Unknown                     // it may have been paid: no answer came, or none that says so
+	Created    State = iota + 1 // registered but not yet sent
+	Processing                  // sent, awaiting a result
+	Unknown                     // no conclusive result; may have been paid
 	Succeeded
 	Failed
-	Closed // given up by the shop or by a person, while nobody knew
-	// A payment that succeeded shows its refunds as its state; see Payment.Status.
+	Closed // abandoned by the merchant or an operator without a known outcome
+	// The remaining states are derived from refunds; see Payment.Status.
 	Refunding
 	RefundUnknown
 	Refunded
-	Revoked // taken back by the channel
+	Revoked // charged back
 )
 
 var stateNames = [...]string{
@@ -29,27 +29,27 @@ func (s State) String() string {
 	return "INVALID"
 }
 
-// Valid reports whether the state is one of the above.
+// Valid reports whether s is a known state.
 func (s State) Valid() bool { return s > 0 && int(s) < len(stateNames) }
 
-// stored reports whether payments and refunds have the state themselves.
+// stored reports whether the state is stored rather than derived.
 func (s State) stored() bool { return s > 0 && s <= Closed }
 
-// open reports whether the money is on its way, as far as anybody knows.
+// open reports whether the transfer was sent and has no outcome yet.
 func (s State) open() bool { return s == Processing || s == Unknown }
 
-// Result is what somebody says became of a payment or a refund.
+// Result is the reported outcome of a payment or refund.
 type Result uint8
 
-// The results.
+// Reported results.
 const (
-	SaysAccepted  Result = iota + 1 // the channel has it and works on it
+	SaysAccepted  Result = iota + 1 // the channel is processing it
 	SaysSucceeded                   // the money has moved
-	SaysFailed                      // it has not, and will not
-	SaysUnknown                     // the answer was lost
-	SaysNotFound                    // the channel does not know it
-	SaysNothing                     // the channel has a fault, or is in maintenance
-	SaysClosed                      // the shop gives it up
+	SaysFailed                      // the money did not move and never will
+	SaysUnknown                     // the response was lost
+	SaysNotFound                    // the channel has no record of it
+	SaysNothing                     // the channel returned an error or is in maintenance
+	SaysClosed                      // the merchant abandons it
 )
 
 var resultNames = [...]string{"", "accepted", "succeeded", "failed", "unknown", "not_found", "nothing", "closed"}
@@ -61,20 +61,20 @@ func (r Result) String() string {
 	return "invalid"
 }
 
-// Valid reports whether the result is one of the above.
+// Valid reports whether r is a known result.
 func (r Result) Valid() bool { return r > 0 && int(r) < len(resultNames) }
 
-// Standing is how a report stands to what is known.
+// Standing classifies a report relative to the current state.
 type Standing uint8
 
-// The standings.
+// Standings of a report.
 const (
-	Applied  Standing = iota + 1 // it changed the state
-	Agrees                       // it says what is known
-	Idle                         // it says nothing about the money
-	Late                         // it does not fit any more: kept, not applied
-	Contrary                     // it contradicts what is known: kept, not applied, and a person is told
-	// Deferred answers a notice that waits in a [Backlog]. No stored report has it.
+	Applied  Standing = iota + 1 // changed the state
+	Agrees                       // confirms the state
+	Idle                         // inconclusive
+	Late                         // stale: recorded but not applied
+	Contrary                     // contradicts the state: recorded, not applied, and opens a case
+	// Deferred is returned for a notice added to a [Backlog]. It is never stored in a report.
 	Deferred
 )
 
@@ -87,30 +87,30 @@ func (s Standing) String() string {
 	return "INVALID"
 }
 
-// Valid reports whether the standing is one of the above.
+// Valid reports whether s is a known standing.
 func (s Standing) Valid() bool { return s > 0 && int(s) < len(standingNames) }
 
-// effect is one cell of the table.
+// effect is a cell of a transition table.
 type effect struct {
-	to  State // where Applied: the new state
-	how Standing
+	to       State // the new state, if Applied
+	standing Standing
 }
 
 func to(s State) effect { return effect{s, Applied} }
 
 var (
-	agrees   = effect{how: Agrees}
-	idle     = effect{how: Idle}
-	late     = effect{how: Late}
-	contrary = effect{how: Contrary}
+	agrees   = effect{standing: Agrees}
+	idle     = effect{standing: Idle}
+	late     = effect{standing: Late}
+	contrary = effect{standing: Contrary}
 )
 
-// table has the effects of results by state. The one on "not found" holds once the channel's window has passed.
+// table maps a state and a result to an effect. The "not found" column applies only after Channel.Window.
 type table [Closed + 1][SaysClosed + 1]effect
 
-// ofPayments and ofRefunds are the table that doc.go shows. The columns are results in their order, from SaysAccepted on.
+// paymentTransitions and refundTransitions are the tables in doc.go. The columns are indexed by Result.
 var (
-	ofPayments = table{
+	paymentTransitions = table{
 		Created:    {{}, to(Processing), to(Succeeded), to(Failed), to(Unknown), idle, idle, to(Closed)},
 		Processing: {{}, agrees, to(Succeeded), to(Failed), to(Unknown), to(Failed), idle, late},
 		Unknown:    {{}, agrees, to(Succeeded), to(Failed), agrees, to(Failed), idle, to(Closed)},
@@ -118,7 +118,7 @@ var (
 		Failed:     {{}, late, contrary, agrees, late, agrees, idle, agrees},
 		Closed:     {{}, late, contrary, agrees, late, agrees, idle, agrees},
 	}
-	ofRefunds = table{
+	refundTransitions = table{
 		Processing: {{}, agrees, to(Succeeded), to(Failed), to(Unknown), to(Failed), idle, late},
 		Unknown:    {{}, agrees, to(Succeeded), to(Failed), agrees, to(Failed), idle, to(Closed)},
 		Succeeded:  {{}, late, agrees, to(Failed), late, late, idle, late},
