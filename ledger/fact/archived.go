@@ -6,25 +6,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// archived refuses a fact about something that has left for the archive, nil where it has not.
+// archived returns a rejection if the fact concerns an archived reservation, and nil otherwise.
 func (p *planner) archived(f *Row) *ledger.Rejection {
 	for i := range p.view.Reservations {
 		res := &p.view.Reservations[i]
 		about := len(f.Lines) == 0 || slices.ContainsFunc(f.Lines, func(l Line) bool { return l.Benefit == res.Key.Benefit })
-		if res.Archive != 0 && about && res.Key.IsJob() == f.Kind.job() {
+		if res.Archive != 0 && about && res.Key.IsJob() == f.Kind.isJob() {
 			return res.Archived()
 		}
 	}
 	return nil
 }
 
-// archivedStake is the money that a fact without amounts would have moved on archived benefits: for a success
-// what is not spent, otherwise what is.
+// archivedStake returns the amount that a fact without amounts would have moved on archived benefits: the unspent
+// amount for a success, and otherwise the spent amount.
 func (p *planner) archivedStake(f *Row) (stake Stake) {
 	old := p.archiveView()
 	for _, l := range old.Select(f).Lines {
 		a := old.reservation(l.Benefit).Attempt(l.Attempt)
-		if a == nil || l.Amount != 0 || !took(a) {
+		if a == nil || l.Amount != 0 || !tookEffect(a) {
 			continue
 		}
 		amount := a.Leg.Committed - a.Leg.Reversed
@@ -43,7 +43,7 @@ func (p *planner) archivedStake(f *Row) (stake Stake) {
 	return stake
 }
 
-// archiveView returns the order with its archived rows in place of its reservations.
+// archiveView returns a view of the order with the archived rows as its reservations.
 func (p *planner) archiveView() *View {
 	old := &View{Now: p.view.Now, Facts: p.view.Facts, Reservations: slices.Clone(p.view.Archived), Payments: p.view.Payments}
 	for i := range old.Reservations {
@@ -52,8 +52,8 @@ func (p *planner) archiveView() *View {
 	return old
 }
 
-// doneInArchive reports whether every archived row was read and already has the fact's own effect, as
-// for a duplicate that arrives after its order was archived.
+// doneInArchive reports whether all archived rows were read and already contain the fact's effect, as for a duplicate
+// that arrives after its order was archived.
 func (p *planner) doneInArchive(f *Row) bool {
 	old := p.archiveView()
 	if slices.ContainsFunc(p.view.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && old.reservation(r.Key.Benefit) == nil }) {

@@ -10,8 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// Cart lists the benefits in an order's price at one moment: one attempt of each, with the
-// amount that was reserved.
+// Cart lists the benefits included in an order's price at one time, each with its attempt and reserved amount.
 type Cart []Line
 
 // attempt returns the attempt of a benefit that is in the cart, or 0.
@@ -27,13 +26,13 @@ type Outcome uint8
 
 // Outcomes of payments.
 const (
-	MaySucceed Outcome = iota + 1 // not sent yet, under way or unknown
-	Paid                          // succeeded, and not all of the money went back
-	Refunded                      // succeeded, and all of the money went back
+	MaySucceed Outcome = iota + 1 // not yet sent, in flight or unknown
+	Paid                          // succeeded and not fully refunded
+	Refunded                      // succeeded and fully refunded
 	NotPaid                       // failed or closed
 )
 
-// Payment is what a plan knows of a registered payment.
+// Payment summarizes a registered payment for planning.
 type Payment struct {
 	ID, Part string
 	Outcome  Outcome
@@ -45,9 +44,9 @@ type Payment struct {
 	HasCart bool
 }
 
-// Cart returns the order's current cart. It includes holds that expired or that a failed
-// payment released, because the shopper still pays the same price. It excludes benefits that
-// the caller released, or whose latest reserve was refused.
+// Cart returns the order's current cart. It includes holds that expired or that a failed payment released, because
+// the customer still pays the same price. It excludes benefits that the caller released or whose latest reserve was
+// rejected.
 func (v *View) Cart() Cart {
 	var cart Cart
 	for res := range v.benefits {
@@ -58,8 +57,7 @@ func (v *View) Cart() Cart {
 	return cart
 }
 
-// RefundedInFull reports whether the order was paid by registered payments and all of their
-// money went back.
+// RefundedInFull reports whether the order was paid by registered payments and all of them were fully refunded.
 func (v *View) RefundedInFull() bool {
 	some := func(o Outcome) bool {
 		return slices.ContainsFunc(v.Payments, func(p Payment) bool { return p.Outcome == o })
@@ -82,7 +80,7 @@ func (v *View) CoveredBy(benefit string, a *ledger.Attempt, except string) strin
 	return ""
 }
 
-// benefits iterates over the order's reservations. A wallet's job of the same name is not one.
+// benefits iterates over the order's reservations, skipping a wallet charge with the same ID.
 func (v *View) benefits(yield func(*ledger.Reservation) bool) {
 	for i := range v.Reservations {
 		if res := &v.Reservations[i]; !res.Key.IsJob() && !yield(res) {
@@ -108,9 +106,9 @@ func (v *View) payment(f *Row) *Payment {
 	return &v.Payments[i]
 }
 
-// paidCart merges the carts of the payments that pay the order together with own: one for each
-// part, and a duplicate in place of own if own was refunded. Where they disagree on a benefit,
-// the earliest counts, so that a change between two parts is detected.
+// paidCart merges the carts of own and the payments of the order's other parts. If own was refunded, a duplicate
+// payment takes its place. If the carts disagree on a benefit, the earliest wins, so that a change between two parts
+// is detected.
 func (v *View) paidCart(own *Payment) Cart {
 	parts := map[string]*Payment{}
 	if own.Outcome != Refunded {
@@ -144,26 +142,26 @@ func (v *View) paidCart(own *Payment) Cart {
 // current returns the attempt of a benefit that is in the cart, or nil.
 func (v *View) current(res *ledger.Reservation) *ledger.Attempt {
 	a := latest(res, func(a *ledger.Attempt) bool { return a.State != ledger.StateNone })
-	if a != nil && (a.State.HoldsMoney() || (a.State == ledger.StateExpired || a.State == ledger.StateReleased) && !v.removed(a)) {
+	if a != nil && (a.State.HoldsMoney() || (a.State == ledger.StateExpired || a.State == ledger.StateReleased) && !v.removedByCaller(a)) {
 		return a
 	}
 	return nil
 }
 
-// removed reports whether the caller, and not a failed payment, released an attempt before any
-// of it was paid. A later reclaim does not change the answer.
-func (v *View) removed(a *ledger.Attempt) bool {
+// removedByCaller reports whether the caller, rather than a failed payment, released an attempt before any of it was
+// paid. A later reclaim does not change the result.
+func (v *View) removedByCaller(a *ledger.Attempt) bool {
 	if a.Withdrawal() != nil {
 		return true
 	}
-	rc := accepted(a, ledger.OpRelease)
+	rc := firstAccepted(a, ledger.OpRelease)
 	if rc == nil || rc.Outcome.Committed > 0 {
 		return false
 	}
 	return !slices.ContainsFunc(v.Facts, func(f Row) bool { return f.Kind == PaymentFailed && CommandID(f.ID) == rc.ID })
 }
 
-// latest returns the attempt that holds money, or else the highest one that matches, or nil.
+// latest returns the attempt that holds money, or else the highest-numbered matching attempt, or nil.
 func latest(res *ledger.Reservation, match func(*ledger.Attempt) bool) (last *ledger.Attempt) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
@@ -177,14 +175,13 @@ func latest(res *ledger.Reservation, match func(*ledger.Attempt) bool) (last *le
 	return last
 }
 
-// took reports whether an attempt was reserved or cancelled. If its reserve was refused or
-// never happened, the order went on without it.
-func took(a *ledger.Attempt) bool {
+// tookEffect reports whether an attempt was reserved or cancelled, as opposed to absent, rejected or voided.
+func tookEffect(a *ledger.Attempt) bool {
 	return a != nil && a.State != ledger.StateNone && a.State != ledger.StateRejected && a.State != ledger.StateVoid
 }
 
-// accepted returns an attempt's first accepted command of one of the given kinds, or nil.
-func accepted(a *ledger.Attempt, ops ...ledger.Op) *ledger.Receipt {
+// firstAccepted returns the receipt of the attempt's first accepted command among ops, or nil.
+func firstAccepted(a *ledger.Attempt, ops ...ledger.Op) *ledger.Receipt {
 	for i := range a.Receipts {
 		if rc := &a.Receipts[i]; !rc.Void && rc.Rejection == "" && slices.Contains(ops, rc.Op) {
 			return rc
@@ -193,7 +190,7 @@ func accepted(a *ledger.Attempt, ops ...ledger.Op) *ledger.Receipt {
 	return nil
 }
 
-// describe lists a cart for people.
+// describe formats a cart for messages.
 func (v *View) describe(c Cart) string {
 	if len(c) == 0 {
 		return "nothing"

@@ -1,39 +1,30 @@
-// Package fact is the domain of fact intake, pure: what other systems say
-// happened to an order, and what the ledger has to do about it. It imports
-// ledger, for commands and reservations, ledger/casefile, ledger/money, and ledger/work, for its backoff.
+// Package fact turns events that other systems report about an order into ledger commands. It is pure, and imports
+// ledger, ledger/casefile, ledger/money and ledger/work.
 //
-// A fact is named by (tenant, source, event id). It comes at least once, late,
-// and in any order. It is stored before anything is done about it, and never
-// dropped:
+// A fact is identified by (tenant, source, event ID). Facts arrive at least once, possibly late and in any order.
+// Each is stored before it is processed and is never dropped:
 //
 //	           the effect is in the ledger
 //	PENDING ─────────────────────────────────▶ APPLIED
-//	   │ deadline, or nothing legal can come         ▲
-//	   ▼                                             │ it became legal after all
+//	   │ deadline passed, or permanent failure       ▲
+//	   ▼                                             │ became applicable
 //	EXCEPTION ───────────────────────────────────────┘
-//	   │ Resolve(reason): a person settled it elsewhere
+//	   │ Resolve(reason): an operator settled it elsewhere
 //	   ▼
 //	RESOLVED
 //
-// [Plan] looks at an order as a whole: its facts and its reservations. It says
-// for each open fact which command is legal now, or that its effect is there
-// already, or what it waits for, or why nothing legal can come. It reads that
-// from the reservations and their receipts alone, never from what somebody
-// remembers having sent. So a crash between a command and the mark on its fact,
-// a lost answer, or a second planner at the same moment lead to the same
-// command under the same key, which the ledger answers with its first result;
-// then Plan finds the effect, and the mark is made.
+// [Plan] examines all facts and reservations of an order. For each open fact it returns a command to send, or reports
+// that the fact is applied, is waiting, or can never apply. It relies only on the reservations and their receipts,
+// not on a record of sent commands. After a crash, a lost response or a concurrent planner, it therefore produces the
+// same command with the same key. The ledger replays its first result, and the next plan marks the fact as applied.
 //
-// rules.go is the one table from kinds of facts to commands. refusals.go says
-// which refusals of a command are final. An order's facts are planned in the
-// order of their kinds' rank, then as they were received: a payment before its
-// refund, a refund before its cancellation.
+// rules.go maps kinds of facts to commands, and refusals.go classifies rejections as transient or permanent. An
+// order's facts are planned by the rank of their kind and then by arrival, so a payment precedes its refund and a
+// refund precedes its cancellation.
 //
-// The next table says what a fact comes to for a benefit of which 40 were
-// reserved, by what the ledger has of it. A command is sent, and the fact is
-// APPLIED once the ledger has accepted it. "-" is APPLIED with nothing to do, and
-// "waits" is PENDING until something changes. "paid 15" is a payment that names an
-// amount, "paid" one that names none:
+// The next table shows the effect of each fact on a benefit with 40 reserved. Where it names a command, the fact is
+// APPLIED once the ledger accepts that command. "-" means APPLIED with nothing to do, and "waits" means PENDING.
+// "paid 15" is a payment with an amount, and "paid" is one without. A test checks the code against this table.
 //
 //	the benefit is            paid       paid 15    failed   completed  cancelled       refunded 5  refund undone
 //	not reserved              waits      waits      release  waits      release         waits       waits
@@ -52,49 +43,41 @@
 //
 //	* where the budget's late_commit is RECLAIM, otherwise an exception
 //
-// So a payment that names no amount commits all that is held. One with an amount
-// commits that much, and the rest stays held for other payments until the order is
-// completed or cancelled, or the hold expires. A fact is only APPLIED when the
-// ledger agrees with what it says:
+// A payment without an amount commits the whole hold. A payment with an amount commits that amount, and the remainder
+// stays held until the order is completed or cancelled or the hold expires. A fact is APPLIED only if the ledger
+// agrees with it:
 //
-//	the same payment or refund again, in whatever event   -
-//	the same one with another amount                      exception
-//	a payment of more than there is                       commits what there is, exception
-//	a failure of a payment that is counted                exception
+//	the same payment or refund again, under any event ID  -
+//	the same payment or refund with a different amount    exception
+//	a payment above the reserved amount                   commits the remainder, exception
+//	a failure of a payment that was committed             exception
 //	a payment after the order's cancellation was applied  reclaim*, waits for its refund
-//	a payment of 40 after a commit that names no payment  -, and an exception for the next one
+//	a payment of 40 after a commit without a payment ID   -, and an exception for the next one
 //
-// A test reads the first table and holds the code to it.
+// A fact may list the benefits it concerns (lines). Only a line can leave a tombstone, which needs a benefit key.
+// Lines are applied independently, and the fact is applied once all of them are.
 //
-// A fact may name the benefits it is about (lines) or none. Only a line can leave a
-// tombstone: without one there is no key to put it at. A fact is applied when every
-// line is; until then each line that can be is.
+// Attempts are numbered per benefit, but a fact without lines has one attempt number for the whole order, and clients
+// send 1 by default. [View.Select] therefore chooses the attempt of each benefit:
 //
-// Attempts count per benefit, but a fact without lines has one attempt for the whole
-// order, and clients send 1 when the caller gave none. [View.Select] therefore chooses
-// the attempt of each benefit:
-//
-//   - The success of a registered payment applies to the [Cart] recorded at its start,
-//     and to holds that arrived later. If a covered hold was replaced by one of another
-//     amount or budget, or swapped for another benefit, only the holds in both carts are
-//     committed, and the fact is an exception that shows both carts.
-//   - Any other success applies to the current cart. A benefit that the caller released
-//     counts only if that release cancelled the whole order.
-//   - A failure releases only holds that existed when it was received, and that of a
-//     registered payment only its own cart. It does not wait for a slow reserve; a
-//     cancellation does. Neither releases a hold that an open or succeeded payment covers.
+//   - The success of a registered payment applies to the [Cart] recorded at its start, and to holds added later. If a
+//     covered hold was replaced by one with a different amount or budget, or swapped for another benefit, only the
+//     holds in both carts are committed, and the fact becomes an exception that shows both carts.
+//   - Any other success applies to the current cart. A benefit that the caller released counts only if that release
+//     cancelled the whole order.
+//   - A failure releases only holds that existed when it was received. The failure of a registered payment releases
+//     only that payment's cart. A cancellation waits for a delayed reserve, but a failure does not. Neither releases
+//     a hold that an open or succeeded payment covers.
 //   - A refund applies to the attempt that was paid.
-//   - An attempt above 1 selects that attempt of the benefits that have it.
-//   - A payment that was refunded in full spends nothing more.
+//   - An attempt number above 1 selects that attempt of the benefits that have it.
+//   - A fully refunded payment commits nothing further.
 //
-// Queues tell facts, too: how the work ended that a job of a wallet paid for ([OfWork]). So do payments that
-// were settled (package payment).
+// Facts also come from settled payments (package payment), and from finished queue tasks that a wallet charge paid
+// for ([OfWork]).
 //
-// A job is one subject: its facts have no lines, and facts of orders leave it
-// alone. A success is RECLAIM_CHARGE, a failure is REFUND, or RELEASE of what is
-// held. That work which was delivered is not refunded is the ledger's rule and
-// not one of this package's: a failure that comes after the success finds the
-// delivery among the receipts, or is refused (JOB_DELIVERED) and finds it at the
-// next look; either way it is applied and nothing moves. A success that the
-// wallet may not owe (DEBT_CAP) waits for its funding.
+// Facts about a charge have no lines, and facts about orders do not affect charges. A success sends RECLAIM_CHARGE. A
+// failure sends REFUND, or RELEASE for a hold. The ledger itself rejects refunds of delivered work, so a failure that
+// follows a success is applied without moving money: the planner finds the delivery in the receipts, either
+// immediately or after a JOB_DELIVERED rejection. A success that exceeds the wallet's debt cap (DEBT_CAP) waits until
+// the wallet is funded.
 package fact

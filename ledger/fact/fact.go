@@ -12,24 +12,21 @@ import (
 
 // Bounds of facts.
 const (
-	// MaxLines is the most benefits one fact may name, and the most
-	// reservations of an order that are looked at. A fact about others, or
-	// about all of an order that has more, is an exception. With names as long
-	// as names may be, a fact of so many with what it did fits one value of the
-	// store.
+	// MaxLines is the maximum number of lines per fact, and of reservations that a plan reads. A fact that concerns
+	// unread reservations becomes an exception. The bound ensures that a fact and its effects fit in one store value.
 	MaxLines = 128
-	// MaxPerOrder is the most facts one order may have.
+	// MaxPerOrder is the maximum number of facts per order.
 	MaxPerOrder = 256
-	// MaxBatch is the most facts one call may submit.
+	// MaxBatch is the maximum number of facts per call.
 	MaxBatch = 100
-	// MaxReason is the longest reason of a resolution, in bytes.
+	// MaxReason is the maximum length of a resolution in bytes.
 	MaxReason = 512
 )
 
-// Kind is what happened.
+// Kind is the type of event that a fact reports.
 type Kind uint8
 
-// The kinds.
+// Kinds of facts.
 const (
 	PaymentSucceeded Kind = iota + 1
 	PaymentFailed
@@ -53,20 +50,19 @@ func (k Kind) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the kind is one of the above.
+// Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return k > 0 && int(k) < len(kindNames) }
 
-// job: the fact is about a job, which is an order with the one benefit
-// ledger.JobBenefit.
-func (k Kind) job() bool { return k == JobSucceeded || k == JobFailed }
+// isJob reports whether facts of this kind concern a wallet charge.
+func (k Kind) isJob() bool { return k == JobSucceeded || k == JobFailed }
 
-// ID names a fact.
+// ID identifies a fact.
 type ID struct{ Tenant, Source, Event string }
 
-// String is "source/event", without the tenant.
+// String returns "source/event", without the tenant.
 func (id ID) String() string { return id.Source + "/" + id.Event }
 
-// Validate refuses a name with a malformed part.
+// Validate checks each part of the ID.
 func (id ID) Validate() *ledger.Rejection {
 	if r := ledger.CheckID("tenant", id.Tenant); r != nil {
 		return r
@@ -80,34 +76,32 @@ func (id ID) Validate() *ledger.Rejection {
 	return ledger.CheckID("event_id", id.Event)
 }
 
-// Line is one benefit a fact is about.
+// Line is a benefit that a fact concerns.
 type Line struct {
 	Benefit string
-	// Attempt 0 means 1, as in commands.
+	// Attempt defaults to the fact's attempt.
 	Attempt uint32
-	// Amount in minor units: required for a refund, optional for a payment (0
-	// is all that is held), not allowed otherwise.
+	// Amount is in minor units. It is required for a refund, optional for a payment (0 means the whole hold), and not
+	// allowed otherwise.
 	Amount int64
 }
 
-// Fact is what a source says. All of it but Correlation is its content.
+// Fact is an event reported by a source. A duplicate must match in all fields except Correlation and By.
 type Fact struct {
 	ID
 	Kind Kind
-	// Order is the order, or the job.
+	// Order is the order ID, or the job ID of a charge.
 	Order string
-	// Ref is the payment's or the refund's id; required for a refund.
+	// Ref is the payment or refund ID. It is required for a refund.
 	Ref string
-	// Attempt of the job, or of the benefits where no line names one. 0 means
-	// 1.
+	// Attempt is the attempt of the charge, or the default attempt of the benefits; 0 means 1.
 	Attempt uint32
-	// Lines are the benefits; none for a job, and for the others none means
-	// all the order has.
+	// Lines lists the benefits; empty means all of the order's. It must be empty for a charge.
 	Lines []Line
-	// Currency, if not empty, must be that of every reservation touched.
+	// Currency, if set, must match every affected reservation.
 	Currency    string
 	Correlation string
-	// By is the person who brought it, empty where nobody knows. It is no part of what the fact says.
+	// By is the user who submitted the fact, if known.
 	By string
 }
 
@@ -131,51 +125,48 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the state is one of the above.
+// Valid reports whether s is a known state.
 func (s State) Valid() bool { return s > 0 && int(s) < len(stateNames) }
 
 // Open reports whether the fact may still be applied.
 func (s State) Open() bool { return s == Pending || s == Exception }
 
-// Effect is one thing a fact did, or found done.
+// Effect is a ledger command that a fact caused or found already done.
 type Effect struct {
 	Op      ledger.Op
 	Benefit string
 	Attempt uint32
-	// Outcome is the command's answer, as its receipt has it.
+	// Outcome is copied from the command's receipt.
 	Outcome ledger.Outcome
 }
 
-// Row is a fact as it is stored.
+// Row is a stored fact with its processing state.
 type Row struct {
 	Fact
 	State State
-	// Version counts the row's changes.
+	// Version increases with each change.
 	Version uint32
-	// Reason says why the fact is not applied, or what applied it without a
-	// command. For an exception it is the evidence, with the code of the
-	// refusal where there was one.
+	// Reason explains why the fact is not applied, or why it needed no command. Code is the rejection code, if any.
 	Reason string
 	Code   ledger.Code
-	// Received, Settled: when it came, and when it left PENDING for good.
+	// Received is the arrival time. Settled is zero while the fact is PENDING.
 	Received, Settled time.Time
-	// Deadline is when a fact that still waits becomes an exception, and Due
-	// when it is looked at next; zero once it does not wait.
+	// Deadline is when a pending fact becomes an exception. Due is the time of the next retry, or zero if the fact is
+	// not pending.
 	Deadline, Due time.Time
-	// Tries is how often it was looked at in vain.
+	// Tries counts the plans that left the fact pending.
 	Tries   uint32
 	Effects []Effect
-	// Stake is the money at stake if the cart changed under the fact's payment, or its order is archived.
+	// Stake is the amount in question if the cart changed during the fact's payment or its order is archived.
 	Stake Stake
-	// Resolution is the reason a person gave.
+	// Resolution is the operator's reason for resolving the fact.
 	Resolution string
 }
 
-// FoundDone reports whether an effect was in the ledger before the fact came: the
-// fact had nothing to do for it.
+// FoundDone reports whether the effect was in the ledger before the fact arrived.
 func (r *Row) FoundDone(e *Effect) bool { return e.Outcome.At.Before(r.Received) }
 
-// Cases are what a person has to look at: a fact that fits no rule.
+// Cases returns a case if the fact is an exception.
 func (r *Row) Cases() []casefile.Case {
 	if r.State != Exception {
 		return nil
@@ -191,13 +182,12 @@ func (r *Row) Cases() []casefile.Case {
 	return []casefile.Case{c}
 }
 
-// Check returns what is wrong with a stored fact, or nil: figures that no
-// sequence of steps leads to.
+// Check returns an error if the stored fact violates an invariant.
 func (r *Row) Check() error {
 	waits := r.State == Pending
 	switch {
 	case waits == r.Due.IsZero():
-		return fmt.Errorf("it is %s and looked at next at %v", r.State, r.Due.UTC())
+		return fmt.Errorf("it is %s and its next check is at %v", r.State, r.Due.UTC())
 	case waits != r.Settled.IsZero():
 		return fmt.Errorf("it is %s and left PENDING at %v", r.State, r.Settled.UTC())
 	case r.State != Applied && r.Reason == "":
@@ -224,7 +214,7 @@ func (f Fact) Normalize() Fact {
 	return f
 }
 
-// Validate refuses a fact that can never be right. It expects a normalized one.
+// Validate checks the fields of a normalized fact.
 func (f *Fact) Validate() *ledger.Rejection {
 	if r := f.ID.Validate(); r != nil {
 		return r
@@ -264,7 +254,7 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 	switch n := len(f.Lines); {
 	case n > MaxLines:
 		return invalid("lines", fmt.Sprint(n), fmt.Sprintf("0 to %d", MaxLines), "are too many")
-	case n > 0 && f.Kind.job():
+	case n > 0 && f.Kind.isJob():
 		return invalid("lines", fmt.Sprint(n), "none for a job", "have no meaning for "+f.Kind.String())
 	case n == 0 && rule.amount == amountRequired:
 		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "are missing")
@@ -307,8 +297,7 @@ func invalid(field, value, limit, msg string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
 }
 
-// Differing names the fields in which two facts of one name say different
-// things.
+// Differing returns the names of the fields in which two facts with the same ID differ.
 func Differing(a, b *Fact) []string {
 	var out []string
 	add := func(name string, same bool) {

@@ -15,11 +15,11 @@ func says(k Kind, ref string, lines ...Line) Fact {
 	return Fact{ID: ID{Tenant: "t", Source: "shop", Event: k.String() + ref}, Kind: k, Order: "o", Ref: ref, Lines: lines}.Normalize()
 }
 
-// Every kind has a row, and every row an answer for every state.
+// Every kind has a rule, and every rule has an action for every state.
 func TestTableIsComplete(t *testing.T) {
 	for k := PaymentSucceeded; k.Valid(); k++ {
 		r, ok := rules[k]
-		if !ok || r.rank == 0 || r.did == nil {
+		if !ok || r.rank == 0 || r.findEffect == nil {
 			t.Errorf("%s has no complete row", k)
 		}
 		for st := ledger.StateNone; st.Valid(); st++ {
@@ -31,16 +31,15 @@ func TestTableIsComplete(t *testing.T) {
 	if len(rules) != len(kindNames)-1 {
 		t.Errorf("%d rows for %d kinds", len(rules), len(kindNames)-1)
 	}
-	for c := range passing {
+	for c := range transientCodes {
 		if c.Info().Next == "" {
 			t.Errorf("%s is no code", c)
 		}
 	}
 }
 
-// What the facts of jobs ask of the ledger in each state. r, f and d are commands
-// (release, refund, reclaim of a charge), a is applied with no command, w waits, x
-// is an exception.
+// The actions for facts about charges in each state: r, f and d are commands (release, refund, reclaim), a is applied
+// without a command, w waits, and x is an exception.
 func TestTableOfJobs(t *testing.T) {
 	states := []ledger.State{
 		ledger.StateNone, ledger.StateReserved, ledger.StateCommitted, ledger.StatePartlyReversed, ledger.StateReversed,
@@ -126,7 +125,7 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// The name of a fact's command fits a command, and no two facts share one.
+// A fact's command ID is valid and unique to the fact.
 func TestCommandID(t *testing.T) {
 	seen := map[string]ID{}
 	for _, id := range []ID{
@@ -147,7 +146,7 @@ func TestCommandID(t *testing.T) {
 	}
 }
 
-// Looks at a fact that waits come apart, and the last one is at the deadline.
+// Retries of a pending fact back off, and the last one is at the deadline.
 func TestSchedule(t *testing.T) {
 	s := Schedule{Deadline: time.Hour, Base: time.Second, Max: time.Minute}
 	row, replayed, rej := Submit(t0, nil, says(PaymentSucceeded, "p"), s)

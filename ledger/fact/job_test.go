@@ -8,8 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// jobView is a job with one fact of each kind, both of attempt 1 unless a test
-// changes that, and one attempt in the ledger.
+// jobView returns a view of a charge with one attempt and one fact of each kind, both for attempt 1.
 func jobView(st ledger.State, receipts ...ledger.Receipt) *View {
 	wallet := ledger.BudgetID{Tenant: "t", Key: "w"}
 	v := &View{Now: t0, Budgets: map[ledger.BudgetID]*ledger.Budget{wallet: {ID: wallet, Kind: ledger.KindWallet}}}
@@ -25,14 +24,14 @@ func jobView(st ledger.State, receipts ...ledger.Receipt) *View {
 	return v
 }
 
-// What a success and a failure of one job come to together, by the receipts.
+// The receipts determine the combined result of a charge's success and failure.
 func TestJobFactsTogether(t *testing.T) {
 	rc := func(op ledger.Op, id string) ledger.Receipt { return ledger.Receipt{Op: op, ID: id} }
 	void := ledger.Receipt{Op: ledger.OpReclaimCharge, Void: true}
 	for name, tc := range map[string]struct {
 		view             *View
 		change           func(*View)
-		succeeded, fails string // the command or the state, and the reason's words
+		succeeded, fails string // the expected command or state, and part of the reason
 	}{
 		"charged":            {jobView(ledger.StateCommitted), nil, "RECLAIM_CHARGE", "PENDING its delivery is not noted yet"},
 		"refunded":           {jobView(ledger.StateReversed, rc(ledger.OpRefund, "")), nil, "RECLAIM_CHARGE", "APPLIED"},
@@ -48,7 +47,7 @@ func TestJobFactsTogether(t *testing.T) {
 			jobView(ledger.StateReserved), func(v *View) { v.Facts[1].State = Resolved }, "", "RELEASE",
 		},
 		"success of attempt 2": {jobView(ledger.StateReserved), func(v *View) { v.Facts[1].Attempt = 2 }, "PENDING nothing is charged yet", "RELEASE"},
-		"raced with a delivery": { // refused, and the delivery not read yet
+		"raced with a delivery": { // rejected, and the delivery is not yet in the view
 			jobView(ledger.StateCommitted), func(v *View) {
 				v.Facts[1].State = Resolved
 				v.Refused = map[CommandKey]*ledger.Rejection{{Op: ledger.OpRefund, Benefit: ledger.JobBenefit, Attempt: 1}: {Code: ledger.JobDelivered}}
@@ -84,11 +83,11 @@ func TestJobFactsTogether(t *testing.T) {
 	}
 }
 
-// Facts of an order leave a job of the same name alone.
+// Facts about an order do not affect a charge with the same ID.
 func TestOrderFactsLeaveJobsAlone(t *testing.T) {
 	for k := PaymentSucceeded; k.Valid(); k++ {
-		if k.job() || k == RefundSucceeded {
-			continue // it is about the job; it has to name its benefits
+		if k.isJob() || k == RefundSucceeded {
+			continue // a charge fact, or one that requires lines
 		}
 		v := jobView(ledger.StateReserved)
 		v.Facts = []Row{{Fact: says(k, "r"), State: Pending, Version: 1, Deadline: t0.Add(time.Hour)}}
@@ -102,17 +101,17 @@ func TestOrderFactsLeaveJobsAlone(t *testing.T) {
 	}
 }
 
-// Every code is decided: it passes, or it is final.
+// Every code is classified as transient or permanent.
 func TestEveryCodePassesOrIsFinal(t *testing.T) {
 	final := map[ledger.Code]bool{}
 	for _, c := range []ledger.Code{
-		// The command can never be right, or a person has to change something.
+		// The command is invalid, or an operator must intervene.
 		ledger.InvalidArgument, ledger.CurrencyMismatch, ledger.TTLTooLong, ledger.AmountOverflow, ledger.DuplicateInBatch,
 		ledger.BudgetNotFound, ledger.BudgetMismatch, ledger.BudgetKindMismatch, ledger.BudgetClosedCode, ledger.BudgetEnded, ledger.BudgetIllegalState,
 		ledger.IdempotencyConflict, ledger.CancelledBeforeReserve, ledger.Voided, ledger.AttemptSuperseded, ledger.OverCommitRefused,
 		ledger.LateCommitRejected, ledger.LateCommitCase, ledger.QuoteMissing, ledger.QuoteLineNotFound, ledger.JobCharged,
 		ledger.OperationLimit, ledger.Gone, ledger.WrongRegion, ledger.GrantLimit, ledger.ApprovalRejected, ledger.Corrupt,
-		// No command is refused with these.
+		// No command is rejected with these.
 		ledger.BudgetChanged, ledger.CutoffInFuture, ledger.CutoffTooRecent, ledger.BadPageToken, ledger.JobNotFound, ledger.JobIllegalState, ledger.LeaseLost, ledger.LeaseLimit,
 		ledger.QueueFull, ledger.FactNotFound, ledger.FactIllegalState, ledger.FactLimit,
 		ledger.PaymentNotFound, ledger.PaymentUnknown, ledger.PaymentIllegalState, ledger.PaymentLimit, ledger.RefundExceedsPaid, ledger.ChannelNotFound, ledger.StatementNotFound,
@@ -122,8 +121,8 @@ func TestEveryCodePassesOrIsFinal(t *testing.T) {
 		final[c] = true
 	}
 	codes := ledger.Codes()
-	if len(final)+len(passing) != len(codes) {
-		t.Errorf("%d final and %d passing of %d codes", len(final), len(passing), len(codes))
+	if len(final)+len(transientCodes) != len(codes) {
+		t.Errorf("%d final and %d passing of %d codes", len(final), len(transientCodes), len(codes))
 	}
 	for _, info := range codes {
 		if Passing(info.Code) == final[info.Code] {

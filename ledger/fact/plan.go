@@ -10,29 +10,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// View is all a plan may look at: one order at one moment.
+// View is the input of Plan: a snapshot of one order.
 type View struct {
 	Now time.Time
-	// Facts are all facts of the order.
+	// Facts holds all facts of the order.
 	Facts []Row
-	// Reservations are all of the order, but at most MaxLines; More: the order
-	// has others.
+	// Reservations holds up to MaxLines of the order's reservations. More is set if there are others.
 	Reservations []ledger.Reservation
 	More         bool
-	// Archived are the archived rows of those that are stubs, as far as they were read. They give an
-	// exception its amount, and are not planned with.
+	// Archived holds the archived rows that were read for stubs in Reservations. They are used to detect duplicates
+	// and to compute an exception's amount, never to send commands.
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
 	Payments []Payment
-	// Budgets are the definitions of the budgets they are on.
+	// Budgets holds the budgets of the reservations.
 	Budgets map[ledger.BudgetID]*ledger.Budget
-	// Refused are commands of an earlier plan of the same pass that the ledger
-	// refused, by their key.
+	// Refused holds the rejections of commands from earlier plans in the same pass.
 	Refused map[CommandKey]*ledger.Rejection
 }
 
-// CommandKey tells the commands of one order apart, also those that two facts
-// ask for under one key with different amounts.
+// CommandKey identifies a command within an order. It includes the amount because two facts may use the same ID with
+// different amounts.
 type CommandKey struct {
 	Op      ledger.Op
 	Benefit string
@@ -41,30 +39,29 @@ type CommandKey struct {
 	Amount  int64
 }
 
-// KeyOf is the name of a command.
+// KeyOf returns the key of c.
 func KeyOf(c *ledger.Command) CommandKey {
 	return CommandKey{Op: c.Op, Benefit: c.Key.Benefit, Attempt: c.Attempt, ID: c.ID, Amount: c.Amount}
 }
 
-// Verdict is what a plan says about one fact.
+// Verdict is the result of planning one fact.
 type Verdict struct {
 	ID
-	// Version of the row it was made from.
+	// Version is the version of the row that was planned.
 	Version uint32
 	State   State
 	Reason  string
 	Code    ledger.Code
 	Effects []Effect
-	// Stake is the money at stake in an exception whose fact names no amounts.
+	// Stake is the amount in question for an exception whose fact has no amounts.
 	Stake Stake
-	// Send are the commands that are legal now. While there are any, State is
-	// not final: run them and plan again.
+	// Send lists the commands to run now. If it is not empty, State is provisional: run them and plan again.
 	Send []ledger.Command
-	// Blocked: a command of an earlier fact comes first. Plan again.
+	// Blocked is set if an earlier fact's command must run first. Plan again afterwards.
 	Blocked bool
 }
 
-// Plan says what to do about each open fact of an order.
+// Plan returns a verdict for each open fact of an order.
 func Plan(v *View) []Verdict {
 	rows := slices.Clone(v.Facts)
 	slices.SortStableFunc(rows, func(a, b Row) int {
@@ -83,7 +80,7 @@ func Plan(v *View) []Verdict {
 		}
 		verdict := p.plan(f)
 		if len(verdict.Send) == 0 && !verdict.Blocked {
-			f.State = verdict.State // the next ones are planned after it
+			f.State = verdict.State // later facts see the new state
 		}
 		out = append(out, verdict)
 	}
@@ -92,17 +89,17 @@ func Plan(v *View) []Verdict {
 
 type planner struct {
 	view      *View
-	facts     []Row // in the order in which they are planned, as they are by then
+	facts     []Row // in planning order, with updated states
 	benefits  map[string]*ledger.Reservation
 	busy      map[string]bool     // benefits with a command in this plan
-	succeeded map[uint32]bool     // attempts of the job that are known to have succeeded
-	cancelled map[refundLine]bool // refunds that are known to be cancelled
-	abandoned map[Line]bool       // lines of cancellations that were applied; without a benefit, all
+	succeeded map[uint32]bool     // charge attempts known to have succeeded
+	cancelled map[refundLine]bool // refunds known to be cancelled
+	abandoned map[Line]bool       // lines of applied cancellations; an empty benefit means all
 	// abandonedAt is when the last cancellation of the whole order was applied.
 	abandonedAt time.Time
 }
 
-// refundLine is a refund of one attempt of a benefit, or, without either, of all.
+// refundLine identifies a refund of one attempt of a benefit. If benefit is empty, it covers all benefits.
 type refundLine struct {
 	ref, benefit string
 	attempt      uint32
@@ -147,17 +144,17 @@ func (p *planner) plan(f *Row) Verdict {
 	sel := p.view.Select(f)
 	lines := sel.Lines
 	var wait, final, done []step
-	if r := p.archived(f); r != nil { // the order's other benefits go on
+	if r := p.archived(f); r != nil { // the order's other benefits are still planned
 		if p.doneInArchive(f) {
 			done = append(done, step{reason: "the order is archived, and agrees with this fact"})
 		} else {
-			final, v.Stake = append(final, step{final: true, reason: refusalText(r) + "; " + r.Next(), code: r.Code}), p.archivedStake(f)
+			final, v.Stake = append(final, step{final: true, reason: rejectionText(r) + "; " + r.Next(), code: r.Code}), p.archivedStake(f)
 		}
 		lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { res := p.benefits[l.Benefit]; return res != nil && res.Archive != 0 })
 	}
-	if p.view.More && (len(f.Lines) == 0 && !f.Kind.job() || !p.known(lines)) {
+	if p.view.More && (len(f.Lines) == 0 && !f.Kind.isJob() || !p.allLoaded(lines)) {
 		v.State, v.Reason = Exception, fmt.Sprintf(
-			"the order has more than %d benefits, and this fact is about some that were not looked at; settle it by commands", MaxLines)
+			"the order has more than %d benefits, and this fact concerns some that were not read; settle it by commands", MaxLines)
 		return v
 	}
 	switch {
@@ -170,7 +167,7 @@ func (p *planner) plan(f *Row) Verdict {
 	case f.Kind == PaymentFailed, !p.view.Now.Before(f.Deadline):
 		v.Reason = "the order has no benefits"
 		return v
-	default: // a slow reserve may still arrive
+	default: // a delayed reserve may still arrive
 		v.State, v.Reason = Pending, "the order has no reservation yet"
 		return v
 	}
@@ -194,45 +191,46 @@ func (p *planner) plan(f *Row) Verdict {
 	}
 	switch {
 	case len(final) > 0:
-		v.State, v.Reason, v.Code = Exception, reasons(final), final[0].code
+		v.State, v.Reason, v.Code = Exception, summarizeReasons(final), final[0].code
 	case len(wait) > 0:
-		v.State, v.Reason, v.Code = Pending, reasons(wait), wait[0].code
-		if !p.view.Now.Before(f.Deadline) && !slices.ContainsFunc(wait, outlastsDeadline) {
+		v.State, v.Reason, v.Code = Pending, summarizeReasons(wait), wait[0].code
+		if !p.view.Now.Before(f.Deadline) && !slices.ContainsFunc(wait, ignoresDeadline) {
 			v.State = Exception
 			v.Reason = fmt.Sprintf("waited until %s in vain: %s", f.Deadline.UTC().Format("2006-01-02T15:04:05.000Z"), v.Reason)
 		}
 	default:
-		v.Reason = reasons(done)
+		v.Reason = summarizeReasons(done)
 	}
 	v.Reason = ledger.Cut(v.Reason, maxReasonText)
 	return v
 }
 
-// outlastsDeadline reports whether a step waits for people or for the store. Neither is a fault of the fact.
-func outlastsDeadline(s step) bool {
+// ignoresDeadline reports whether a step waits for an approval or for the store. Such waits never make the fact an
+// exception.
+func ignoresDeadline(s step) bool {
 	return s.code == ledger.ApprovalRequired || s.code != "" && s.code.SendAgain()
 }
 
-// refundedInFull is the reason why a payment spends nothing.
+// refundedInFull is the reason given when a refunded payment commits nothing.
 const refundedInFull = "the payment was refunded in full, so nothing is spent"
 
-// refunded reports whether a fact is the success or a refund of a registered payment, and all
-// of the order's money went back.
+// refunded reports whether a fact is the success or a refund of a registered payment, and the order is fully
+// refunded.
 func (p *planner) refunded(f *Row) bool {
 	own := f.Kind == PaymentSucceeded && p.view.payment(f) != nil || f.Kind == RefundSucceeded && f.Source == SourcePayment
 	return own && p.view.RefundedInFull()
 }
 
-// known reports whether all lines are of reservations that were looked at.
-func (p *planner) known(lines []Line) bool {
+// allLoaded reports whether the view has the reservation of every line.
+func (p *planner) allLoaded(lines []Line) bool {
 	return !slices.ContainsFunc(lines, func(l Line) bool { return p.benefits[l.Benefit] == nil })
 }
 
-// maxReasonText bounds the reason that is stored.
+// maxReasonText is the maximum length of a stored reason in bytes.
 const maxReasonText = 1024
 
-// reasons is the first reason, and how many more there are.
-func reasons(steps []step) string {
+// summarizeReasons returns the first reason, followed by a count of the others.
+func summarizeReasons(steps []step) string {
 	var all []string
 	for _, s := range steps {
 		if s.reason != "" {

@@ -8,8 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// The largest order there may be: as many facts as one may have, about as many
-// benefits as one is looked at.
+// The largest possible order: the maximum number of facts and about the maximum number of benefits.
 func BenchmarkPlanOfLargestOrder(b *testing.B) {
 	v := View{Now: t0, Budgets: map[ledger.BudgetID]*ledger.Budget{}}
 	var lines []Line

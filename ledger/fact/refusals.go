@@ -9,28 +9,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// passing are the refusals of a command that may pass by themselves: the state
-// it needs may still come, money may come or come back, the store may answer
-// again. JOB_DELIVERED is one: the next plan sees the delivery that the last one
-// did not, and asks for no refund. All other refusals are final: what is sent
-// again is refused again, until a person changes something.
-var passing = map[ledger.Code]bool{
+// transientCodes are the rejections that may clear without intervention, because the state changes, funds arrive or
+// the store recovers. JOB_DELIVERED is included because the next plan sees the delivery and sends no refund. All
+// other rejections are permanent.
+var transientCodes = map[ledger.Code]bool{
 	ledger.IllegalState: true, ledger.ReservationNotFound: true, ledger.RefundNotFound: true, ledger.NotDue: true,
 	ledger.JobDelivered: true, ledger.DebtCapReached: true,
 	ledger.InsufficientBudget: true, ledger.LimitReachedCode: true, ledger.RefundExceedsCommit: true, ledger.AttemptHoldsMoney: true, ledger.BudgetFrozenCode: true, ledger.BudgetNotStarted: true,
-	ledger.ApprovalRequired: true, // however long people take, see Plan
-	ledger.Fenced:           true, // another node leads, and looks at the fact
+	ledger.ApprovalRequired: true, // waits without a deadline; see ignoresDeadline
+	ledger.Fenced:           true, // the new leader will process the fact
 	ledger.UpgradeRequired:  true, // until the store's format is raised
 	ledger.Overloaded:       true, ledger.Draining: true, ledger.Unavailable: true, ledger.OutcomeUnknown: true, ledger.Internal: true,
 }
 
-// Passing reports whether a command refused for this reason may be accepted
-// later, though nobody does anything about it.
-func Passing(c ledger.Code) bool { return passing[c] }
+// Passing reports whether a rejection is transient, so that a retry may succeed without intervention.
+func Passing(c ledger.Code) bool { return transientCodes[c] }
 
-// refusalText is a refusal without its advice, which is for callers of
-// commands.
-func refusalText(r *ledger.Rejection) string {
+// rejectionText formats a rejection without its advice, which is meant for direct callers.
+func rejectionText(r *ledger.Rejection) string {
 	s := string(r.Code) + ": " + r.Message
 	if r.Limit != "" {
 		s += fmt.Sprintf(" (allowed: %s)", r.Limit)
@@ -38,22 +34,20 @@ func refusalText(r *ledger.Rejection) string {
 	return s
 }
 
-// Schedule says when a fact that waits is looked at again, and when it has
-// waited for too long.
+// Schedule is the retry policy for pending facts.
 type Schedule struct {
-	// Deadline is how long after it was received.
+	// Deadline is how long after its arrival a pending fact becomes an exception.
 	Deadline time.Duration
-	// Base and Max shape the backoff between two looks, as a job's.
+	// Base and Max are the initial and maximum backoff; see [work.Backoff].
 	Base, Max time.Duration
 }
 
-// DefaultSchedule looks again after about 1 s, 2 s, … 5 min, for a day.
+// DefaultSchedule retries after about 1 s, 2 s, … 5 min, for one day.
 func DefaultSchedule() Schedule {
 	return Schedule{Deadline: 24 * time.Hour, Base: time.Second, Max: 5 * time.Minute}
 }
 
-// next is when to look again after so many looks in vain, at the deadline at
-// the latest.
+// next returns the time of the next retry, capped at the deadline if that is still ahead.
 func (s Schedule) next(now time.Time, r *Row) time.Time {
 	at := now.Add(work.Backoff(s.Base, s.Max, r.Tries, r.Tenant, r.Source, r.Event))
 	if r.Deadline.After(now) && at.After(r.Deadline) {
@@ -62,8 +56,8 @@ func (s Schedule) next(now time.Time, r *Row) time.Time {
 	return at
 }
 
-// Submit makes a row of a fact, or finds that it is there. cur is the row of
-// its name, nil for none.
+// Submit returns the row for a fact, and whether the fact is a duplicate. cur is the stored row with the same ID, or
+// nil.
 func Submit(now time.Time, cur *Row, f Fact, s Schedule) (Row, bool, *ledger.Rejection) {
 	if cur == nil {
 		r := Row{Fact: f, State: Pending, Version: 1, Reason: "not looked at yet", Received: now, Deadline: now.Add(s.Deadline)}
@@ -79,22 +73,20 @@ func Submit(now time.Time, cur *Row, f Fact, s Schedule) (Row, bool, *ledger.Rej
 	return *cur, true, nil
 }
 
-// Mark brings a row up to a verdict. It reports false when the row stays as it
-// is: it has changed since the verdict's plan was made, it is settled, or
-// nothing is new.
+// Mark applies a verdict to a row. It returns false if the verdict is stale, the fact is settled, or nothing changes.
 func Mark(now time.Time, r Row, v *Verdict, s Schedule) (Row, bool) {
 	if r.Version != v.Version || !r.State.Open() {
 		return r, false
 	}
 	if r.State == Exception && v.State == Pending {
-		return r, false // it waits again, but a person has been told of it
+		return r, false // an exception stays open, because an operator has been notified
 	}
 	old := r
 	r.State, r.Reason, r.Code, r.Effects, r.Stake = v.State, v.Reason, v.Code, v.Effects, v.Stake
 	switch v.State {
 	case Pending:
 		if old.Reason == r.Reason && len(old.Effects) == len(r.Effects) && old.Due.After(now) {
-			return old, false // looked at before its time
+			return old, false // planned before it was due
 		}
 		r.Tries++
 		r.Due = s.next(now, &r)
@@ -108,7 +100,7 @@ func Mark(now time.Time, r Row, v *Verdict, s Schedule) (Row, bool) {
 	return r, true
 }
 
-// Resolve closes an exception: a person has settled it, and says how.
+// Resolve closes an exception with an operator's reason. The bool result reports a duplicate request.
 func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection) {
 	if rej := work.CheckReason(reason); rej != nil {
 		return r, false, rej
@@ -133,8 +125,7 @@ func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection)
 	return r, false, nil
 }
 
-// Missing is the answer to a fact that is not there, and to one of another
-// tenant.
+// Missing returns the rejection for a fact that does not exist or belongs to another tenant.
 func Missing(id ID) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.FactNotFound, Field: "event_id", Value: clip(id.Event), Message: "never came from source " + clip(id.Source)}
 }

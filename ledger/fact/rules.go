@@ -15,31 +15,26 @@ const (
 	amountRequired
 )
 
-// rule is one kind's row: what its facts must carry, and what each asks of the
-// ledger in each state of the reservation it is about.
+// rule defines a kind of fact: its required fields, and its action in each state of the attempt.
 type rule struct {
 	// rank orders the facts of one order that are planned together.
 	rank int
-	// ref: a reference id is required.
+	// ref is set if a reference ID is required.
 	ref    bool
 	amount amountRule
-	// did looks for the fact's own effect among the receipts of the attempt,
-	// before the state is looked at.
-	did func(*subject) (step, bool)
-	// on is what to do in each state of the attempt; StateNone also stands for
-	// an attempt that is not there.
+	// findEffect looks for the fact's own effect in the attempt's receipts. It runs before the action.
+	findEffect func(*subject) (step, bool)
+	// on holds the action for each state. StateNone also covers a missing attempt.
 	on [ledger.StateVoid + 1]action
 }
 
-// action decides for one line of a fact.
+// action decides the step for one line of a fact.
 type action func(*subject) step
 
-// rules is the table. The rows of jobs speak of a charge or a hold of a wallet,
-// the others of a benefit; a job's PARTLY_REVERSED is there for completeness, no
-// command of jobs leads to it.
+// rules holds the rule for each kind. Charges never reach PARTLY_REVERSED, but have an action for completeness.
 var rules = map[Kind]rule{
 	PaymentSucceeded: {
-		rank: 1, amount: amountOptional, did: didPay,
+		rank: 1, amount: amountOptional, findEffect: findPayment,
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is reserved yet"),
 			ledger.StateReserved:       send(ledger.OpCommit),
@@ -48,58 +43,58 @@ var rules = map[Kind]rule{
 			ledger.StateReversed:       payRest,
 			ledger.StateReleased:       reclaim,
 			ledger.StateExpired:        send(ledger.OpCommit), // the budget's late_commit decides
-			ledger.StateRejected:       never("was paid for, but its reserve had been refused"),
-			ledger.StateCancelled:      never("was paid for, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           never("was paid for, but its reserve was settled as never happening"),
+			ledger.StateRejected:       fails("was paid for, but its reserve had been refused"),
+			ledger.StateCancelled:      fails("was paid for, but had been cancelled before it was reserved"),
+			ledger.StateVoid:           fails("was paid for, but its reserve was settled as never happening"),
 		},
 	},
 	PaymentFailed: {
-		rank: 2, did: didFailPayment,
+		rank: 2, findEffect: findPaymentFailure,
 		on: [...]action{
 			ledger.StateNone:           send(ledger.OpRelease), // a tombstone
 			ledger.StateReserved:       releaseUnpaid,
-			ledger.StateCommitted:      nothing,
-			ledger.StatePartlyReversed: nothing,
-			ledger.StateReversed:       nothing,
-			ledger.StateReleased:       nothing,
-			ledger.StateExpired:        nothing,
-			ledger.StateRejected:       nothing,
-			ledger.StateCancelled:      nothing,
-			ledger.StateVoid:           nothing,
+			ledger.StateCommitted:      noop,
+			ledger.StatePartlyReversed: noop,
+			ledger.StateReversed:       noop,
+			ledger.StateReleased:       noop,
+			ledger.StateExpired:        noop,
+			ledger.StateRejected:       noop,
+			ledger.StateCancelled:      noop,
+			ledger.StateVoid:           noop,
 		},
 	},
 	OrderCancelled: {
-		rank: 5, did: didCancel,
+		rank: 5, findEffect: findCancellation,
 		on: [...]action{
 			ledger.StateNone:           send(ledger.OpRelease), // a tombstone
 			ledger.StateReserved:       releaseCancelled,
 			ledger.StateCommitted:      waits(needsRefund),
 			ledger.StatePartlyReversed: waits(needsRefund),
-			ledger.StateReversed:       nothing,
-			ledger.StateReleased:       nothing,
-			ledger.StateExpired:        nothing,
-			ledger.StateRejected:       nothing,
-			ledger.StateCancelled:      nothing,
-			ledger.StateVoid:           nothing,
+			ledger.StateReversed:       noop,
+			ledger.StateReleased:       noop,
+			ledger.StateExpired:        noop,
+			ledger.StateRejected:       noop,
+			ledger.StateCancelled:      noop,
+			ledger.StateVoid:           noop,
 		},
 	},
 	OrderCompleted: {
-		rank: 6, did: didRelease,
+		rank: 6, findEffect: findRelease,
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is reserved yet"),
 			ledger.StateReserved:       releaseRest,
-			ledger.StateCommitted:      nothing,
-			ledger.StatePartlyReversed: nothing,
-			ledger.StateReversed:       nothing,
-			ledger.StateReleased:       nothing,
-			ledger.StateExpired:        nothing,
-			ledger.StateRejected:       nothing,
-			ledger.StateCancelled:      nothing,
-			ledger.StateVoid:           nothing,
+			ledger.StateCommitted:      noop,
+			ledger.StatePartlyReversed: noop,
+			ledger.StateReversed:       noop,
+			ledger.StateReleased:       noop,
+			ledger.StateExpired:        noop,
+			ledger.StateRejected:       noop,
+			ledger.StateCancelled:      noop,
+			ledger.StateVoid:           noop,
 		},
 	},
 	RefundSucceeded: {
-		rank: 3, ref: true, amount: amountRequired, did: didRefund,
+		rank: 3, ref: true, amount: amountRequired, findEffect: findRefund,
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is reserved yet"),
 			ledger.StateReserved:       waits("it is still held: a refund comes after the last payment, or after the rest went back"),
@@ -108,13 +103,13 @@ var rules = map[Kind]rule{
 			ledger.StateReversed:       refundedAlready,
 			ledger.StateReleased:       waits("it was released and is not paid for"),
 			ledger.StateExpired:        waits("it has expired and is not paid for"),
-			ledger.StateRejected:       never("was refunded, but its reserve had been refused"),
-			ledger.StateCancelled:      never("was refunded, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           never("was refunded, but its reserve was settled as never happening"),
+			ledger.StateRejected:       fails("was refunded, but its reserve had been refused"),
+			ledger.StateCancelled:      fails("was refunded, but had been cancelled before it was reserved"),
+			ledger.StateVoid:           fails("was refunded, but its reserve was settled as never happening"),
 		},
 	},
 	RefundCancelled: {
-		rank: 4, ref: true, did: didReinstate,
+		rank: 4, ref: true, findEffect: findReinstatement,
 		on: [...]action{
 			ledger.StateNone:           waits("the refund has not come yet"),
 			ledger.StateReserved:       waits("the refund has not come yet"),
@@ -123,47 +118,47 @@ var rules = map[Kind]rule{
 			ledger.StateReversed:       reinstate,
 			ledger.StateReleased:       waits("the refund has not come yet"),
 			ledger.StateExpired:        waits("the refund has not come yet"),
-			ledger.StateRejected:       never("has a cancelled refund, but its reserve had been refused"),
-			ledger.StateCancelled:      never("has a cancelled refund, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           never("has a cancelled refund, but its reserve was settled as never happening"),
+			ledger.StateRejected:       fails("has a cancelled refund, but its reserve had been refused"),
+			ledger.StateCancelled:      fails("has a cancelled refund, but had been cancelled before it was reserved"),
+			ledger.StateVoid:           fails("has a cancelled refund, but its reserve was settled as never happening"),
 		},
 	},
 	JobSucceeded: {
-		rank: 1, did: didDelivery,
+		rank: 1, findEffect: findDelivery,
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is charged yet"),
 			ledger.StateReserved:       waits("its hold is not settled yet"),
-			ledger.StateCommitted:      send(ledger.OpReclaimCharge), // notes the delivery
-			ledger.StatePartlyReversed: never("is refunded in part, which no job can be"),
+			ledger.StateCommitted:      send(ledger.OpReclaimCharge), // records the delivery
+			ledger.StatePartlyReversed: fails("is refunded in part, which no job can be"),
 			ledger.StateReversed:       send(ledger.OpReclaimCharge),
 			ledger.StateReleased:       send(ledger.OpReclaimCharge),
 			ledger.StateExpired:        send(ledger.OpReclaimCharge),
-			ledger.StateRejected:       never("was delivered, but its charge had been refused"),
-			ledger.StateCancelled:      never("was delivered, but its charge had been cancelled"),
-			ledger.StateVoid:           never("was delivered, but its charge was settled as never happening"),
+			ledger.StateRejected:       fails("was delivered, but its charge had been refused"),
+			ledger.StateCancelled:      fails("was delivered, but its charge had been cancelled"),
+			ledger.StateVoid:           fails("was delivered, but its charge was settled as never happening"),
 		},
 	},
 	JobFailed: {
-		rank: 2, did: didFailure,
+		rank: 2, findEffect: findJobFailure,
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is charged yet"),
 			ledger.StateReserved:       jobRelease,
 			ledger.StateCommitted:      jobRefund,
-			ledger.StatePartlyReversed: never("is refunded in part, which no job can be"),
-			ledger.StateReversed:       nothing,
-			ledger.StateReleased:       nothing,
-			ledger.StateExpired:        nothing,
-			ledger.StateRejected:       nothing,
-			ledger.StateCancelled:      nothing,
-			ledger.StateVoid:           nothing,
+			ledger.StatePartlyReversed: fails("is refunded in part, which no job can be"),
+			ledger.StateReversed:       noop,
+			ledger.StateReleased:       noop,
+			ledger.StateExpired:        noop,
+			ledger.StateRejected:       noop,
+			ledger.StateCancelled:      noop,
+			ledger.StateVoid:           noop,
 		},
 	},
 }
 
-// afterRefund replaces a fact's rule if all of its payment's money went back before the benefit was spent.
+// afterRefund replaces a fact's rule if its payment was fully refunded before the benefit was committed.
 var afterRefund = rule{
-	did: func(s *subject) (step, bool) {
-		st, released := didRelease(s)
+	findEffect: func(s *subject) (step, bool) {
+		st, released := findRelease(s)
 		st.reason = s.name() + ": " + refundedInFull
 		if s.fact.Kind != PaymentSucceeded || s.attempt == nil || released {
 			return st, true
@@ -178,38 +173,37 @@ var afterRefund = rule{
 		default:
 			return st, true
 		}
-		if rc, _ := s.receipt(spend, s.id(spend)); rc == nil { // it may still wait for an approval
+		if rc, _ := s.receipt(spend, s.id(spend)); rc == nil { // void the command, which may be awaiting approval
 			return step{send: s.void(spend)}, true
 		}
 		return st, true
 	},
 }
 
-// waits: something that is still to come may make it legal.
+// waits returns an action that leaves the fact pending.
 func waits(why string) action {
 	return func(s *subject) step { return step{wait: true, reason: s.name() + ": " + why} }
 }
 
-// never: nothing that can still come makes it legal.
-func never(why string) action {
+// fails returns an action that makes the fact an exception.
+func fails(why string) action {
 	return func(s *subject) step { return step{final: true, reason: s.name() + " " + why} }
 }
 
-// nothing: there is nothing to do.
-func nothing(*subject) step { return step{} }
+// noop is the action for a state that needs no command.
+func noop(*subject) step { return step{} }
 
-// send asks for a command under the fact's key.
+// send returns an action that sends op under the fact's key.
 func send(op ledger.Op) action {
 	return func(s *subject) step { return step{send: s.command(op)} }
 }
 
-// needsRefund is why a cancelled order waits while something of it is spent.
+// needsRefund is the reason why a cancellation waits while part of the order is spent.
 const needsRefund = "it is paid for: a cancelled order needs a refund of all that was paid"
 
-// payRest: nothing is held any more. A rest that went back unpaid is counted as
-// any late payment is. Otherwise the benefit is paid for, and a payment that names
-// no amount has nothing to add; one with an amount is counted only where a commit
-// that names no payment stands for it.
+// payRest handles a payment when nothing is held. An expired or released remainder is treated like any late payment.
+// Otherwise the benefit is fully paid: a payment without an amount is a no-op, and one with an amount must be covered
+// by commits that have no payment ID.
 func payRest(s *subject) step {
 	a := s.attempt
 	switch {
@@ -217,7 +211,7 @@ func payRest(s *subject) step {
 		return step{send: s.command(ledger.OpCommit)}
 	case a.Returned() > 0:
 		return reclaim(s)
-	case s.line.Amount <= s.unnamed:
+	case s.line.Amount <= s.unattributed:
 		return step{reason: fmt.Sprintf("%s: %s were committed before, nothing was left to commit", s.name(), s.money(a.Leg.Committed))}
 	}
 	return step{final: true, code: ledger.OverCommitRefused, reason: fmt.Sprintf(
@@ -225,8 +219,8 @@ func payRest(s *subject) step {
 		s.name(), s.money(s.line.Amount), s.money(a.Leg.Committed), s.money(a.Leg.Amount))}
 }
 
-// reclaim: the hold was given up before the payment was known. The budget's
-// late_commit says, as for one that expired, whether it is spent all the same.
+// reclaim handles a payment that arrives after the hold was released. The budget's late_commit policy decides, as for
+// an expired hold.
 func reclaim(s *subject) step {
 	if s.late == ledger.LateReclaim {
 		return step{send: s.command(ledger.OpReclaim)}
@@ -257,8 +251,8 @@ func releaseCancelled(s *subject) step {
 	return step{send: s.command(ledger.OpRelease)}
 }
 
-// releaseRest: no payment will follow. One that is still on its way keeps its
-// hold: while nothing is paid the fact waits, until the hold has ended.
+// releaseRest releases the remainder of a completed order. If nothing is paid yet, it waits, because the payment may
+// still be in flight.
 func releaseRest(s *subject) step {
 	if s.attempt.Leg.Committed == 0 {
 		return step{wait: true, reason: s.name() + ": nothing of it is paid yet"}
@@ -273,8 +267,8 @@ func reinstate(s *subject) step {
 	return step{wait: true, reason: fmt.Sprintf("%s: refund %.40q has not come yet", s.name(), s.fact.Ref)}
 }
 
-// refundedAlready: there is nothing left to refund. It may come back; unless the
-// refund is known to be cancelled, and then both come to nothing.
+// refundedAlready handles a refund of a fully refunded benefit. It waits for a possible reinstatement, or voids the
+// refund if that is known to be cancelled.
 func refundedAlready(s *subject) step {
 	if s.cancelled {
 		return step{send: s.void(ledger.OpReverse)}
@@ -282,10 +276,8 @@ func refundedAlready(s *subject) step {
 	return step{wait: true, reason: s.name() + ": all of it is refunded already"}
 }
 
-// jobRefund gives back what the job was charged, unless it was delivered. While
-// its success is known but not in the ledger, as when its command was lost, it
-// waits for that: a refund now would only be taken back, from a wallet that may
-// not be able to pay it any more.
+// jobRefund refunds a charge unless it was delivered. If a success is known but not yet in the ledger, it waits: the
+// refund would only be reclaimed, and the wallet might no longer be able to pay.
 func jobRefund(s *subject) step {
 	switch {
 	case s.attempt.Delivered():
@@ -296,7 +288,7 @@ func jobRefund(s *subject) step {
 	return step{send: s.command(ledger.OpRefund)}
 }
 
-// jobRelease gives up what is held. What was settled in part stays spent.
+// jobRelease releases the hold of a failed charge. Partial settlements stay spent.
 func jobRelease(s *subject) step {
 	if s.succeeded {
 		return step{wait: true, reason: s.name() + ": the job is known to have succeeded, its hold is not settled yet"}
@@ -304,13 +296,12 @@ func jobRelease(s *subject) step {
 	return step{send: s.command(ledger.OpRelease)}
 }
 
-// The effects a fact looks for.
+// The functions below implement rule.findEffect.
 
-// didPay finds what the payment was counted with. Another amount than it says is a
-// contradiction. One that was counted after its order had been cancelled waits for
-// its refund, as a cancellation does that comes after the payment.
-func didPay(s *subject) (step, bool) {
-	st, ok := s.counted()
+// findPayment finds the payment's commit or reclaim. A different amount is an exception. A payment committed after
+// its order was cancelled waits for a refund.
+func findPayment(s *subject) (step, bool) {
+	st, ok := s.findCommit()
 	if !ok {
 		return step{}, false
 	}
@@ -324,40 +315,42 @@ func didPay(s *subject) (step, bool) {
 	return st, true
 }
 
-// counted finds the commit or the reclaim of the fact's payment.
-func (s *subject) counted() (step, bool) {
+// findCommit finds the commit or reclaim of the fact's payment.
+func (s *subject) findCommit() (step, bool) {
 	id := s.id(ledger.OpCommit)
-	if st, ok := s.found(ledger.OpCommit, id); ok {
+	if st, ok := s.doneStep(ledger.OpCommit, id); ok {
 		return st, true
 	}
-	return s.found(ledger.OpReclaim, id)
+	return s.doneStep(ledger.OpReclaim, id)
 }
 
-// didFailPayment: a failure of the very payment that is counted is a contradiction;
-// that of another one is old news. A registered payment has its own case for the contradiction.
-func didFailPayment(s *subject) (step, bool) {
-	if _, paid := s.counted(); paid && s.fact.Ref != "" && s.fact.Source != SourcePayment {
+// findPaymentFailure finds the release. A failure of the payment that was committed is an exception, unless the
+// payment is registered and so raises its own case.
+func findPaymentFailure(s *subject) (step, bool) {
+	if _, paid := s.findCommit(); paid && s.fact.Ref != "" && s.fact.Source != SourcePayment {
 		return step{final: true, reason: fmt.Sprintf("%s was paid for by payment %.40q, which is now said to have failed", s.name(), s.fact.Ref)}, true
 	}
-	return didRelease(s)
+	return findRelease(s)
 }
 
-// didCancel finds the release. What was paid before it still needs a refund.
-func didCancel(s *subject) (step, bool) {
-	st, ok := didRelease(s)
+// findCancellation finds the release. Any amount paid before it still needs a refund.
+func findCancellation(s *subject) (step, bool) {
+	st, ok := findRelease(s)
 	if ok && s.attempt.State.HoldsMoney() {
 		st.wait, st.reason = true, s.name()+": "+needsRefund
 	}
 	return st, ok
 }
 
-func didRelease(s *subject) (step, bool) { return s.found(ledger.OpRelease, s.id(ledger.OpRelease)) }
+func findRelease(s *subject) (step, bool) {
+	return s.doneStep(ledger.OpRelease, s.id(ledger.OpRelease))
+}
 
-func didRefund(s *subject) (step, bool) {
+func findRefund(s *subject) (step, bool) {
 	if s.cancelled && s.voided(s.fact.Ref) {
 		return step{reason: fmt.Sprintf("%s: refund %.40q was cancelled before it could be made", s.name(), s.fact.Ref)}, true
 	}
-	st, ok := s.found(ledger.OpReverse, s.fact.Ref)
+	st, ok := s.doneStep(ledger.OpReverse, s.fact.Ref)
 	if ok && st.effects[0].Outcome.Amount != s.line.Amount {
 		return step{final: true, code: ledger.IdempotencyConflict, reason: fmt.Sprintf(
 			"%s: refund %.40q was made with %s and is now said to be %s", s.name(), s.fact.Ref, s.money(st.effects[0].Outcome.Amount), s.money(s.line.Amount))}, true
@@ -365,20 +358,19 @@ func didRefund(s *subject) (step, bool) {
 	return st, ok
 }
 
-func didReinstate(s *subject) (step, bool) {
+func findReinstatement(s *subject) (step, bool) {
 	if s.voided(s.fact.Ref) {
 		return step{reason: fmt.Sprintf("%s: refund %.40q was never made and never will be", s.name(), s.fact.Ref)}, true
 	}
 	if _, made := s.receipt(ledger.OpReverse, s.fact.Ref); s.skipped && !made {
 		return step{reason: fmt.Sprintf("%s: refund %.40q had nothing to give back", s.name(), s.fact.Ref)}, true
 	}
-	return s.found(ledger.OpReinstate, s.fact.Ref)
+	return s.doneStep(ledger.OpReinstate, s.fact.Ref)
 }
 
-// didDelivery finds the success, or a settlement once nothing is held any more:
-// a part of one leaves the rest to come.
-func didDelivery(s *subject) (step, bool) {
-	if st, ok := s.found(ledger.OpReclaimCharge, ""); ok {
+// findDelivery finds the charge's reclaim, or its last settlement once nothing is held.
+func findDelivery(s *subject) (step, bool) {
+	if st, ok := s.doneStep(ledger.OpReclaimCharge, ""); ok {
 		return st, true
 	}
 	if s.attempt == nil || s.attempt.State == ledger.StateReserved {
@@ -386,7 +378,7 @@ func didDelivery(s *subject) (step, bool) {
 	}
 	for i := len(s.attempt.Receipts) - 1; i >= 0; i-- {
 		if rc := &s.attempt.Receipts[i]; rc.Op == ledger.OpSettle {
-			if st, ok := s.found(rc.Op, rc.ID); ok {
+			if st, ok := s.doneStep(rc.Op, rc.ID); ok {
 				return st, true
 			}
 		}
@@ -394,12 +386,12 @@ func didDelivery(s *subject) (step, bool) {
 	return step{}, false
 }
 
-func didFailure(s *subject) (step, bool) {
-	if st, ok := s.found(ledger.OpRefund, ""); ok {
+func findJobFailure(s *subject) (step, bool) {
+	if st, ok := s.doneStep(ledger.OpRefund, ""); ok {
 		if st.reason != "" && s.attempt.Delivered() {
 			st.reason += "; the job was delivered since, and is charged again"
 		}
 		return st, true
 	}
-	return didRelease(s)
+	return findRelease(s)
 }

@@ -11,20 +11,20 @@ import (
 // Selection is the set of attempts that a fact applies to.
 type Selection struct {
 	Lines []Line
-	// Conflict shows both carts if the cart changed while the fact's payment was under way, and
-	// is empty otherwise. Lines then has only the holds that are in both.
+	// Conflict describes both carts if the cart changed while the fact's payment was in flight. Lines then has only
+	// the holds that are in both.
 	Conflict string
 	// Stake is the part of the paid cart that the conflict leaves unspent.
 	Stake Stake
 }
 
-// Stake is an amount in minor units that depends on a person's decision.
+// Stake is an amount in minor units that depends on an operator's decision.
 type Stake struct {
 	Amount   int64
 	Currency string
 }
 
-// add adds an amount, unless it is in another currency than the first.
+// add adds a positive amount, unless its currency differs from the first one added.
 func (s *Stake) add(amount int64, currency string) {
 	if amount > 0 && (s.Currency == "" || s.Currency == currency) {
 		s.Amount, s.Currency = s.Amount+amount, currency
@@ -44,7 +44,7 @@ func (s *Selection) add(res *ledger.Reservation, a *ledger.Attempt) {
 // Planning and reconciliation both use it, so they agree on what an order was paid for.
 func (v *View) Select(f *Row) Selection {
 	switch {
-	case f.Kind.job():
+	case f.Kind.isJob():
 		return Selection{Lines: []Line{{Benefit: ledger.JobBenefit, Attempt: f.Attempt}}}
 	case len(f.Lines) > 0 && rules[f.Kind].ref:
 		return Selection{Lines: v.refundLines(f)}
@@ -65,10 +65,10 @@ func (v *View) Select(f *Row) Selection {
 	return v.selectLatest(f)
 }
 
-// numbered returns the attempt that a fact asks for, or nil if the benefit does not have it.
-// Clients send attempt 1 when the caller gave none, so only a higher one counts.
-func numbered(f *Row, res *ledger.Reservation) *ledger.Attempt {
-	if a := res.Attempt(f.Attempt); f.Attempt > 1 && took(a) {
+// explicitAttempt returns the attempt that a fact names, or nil if the benefit does not have it. Clients send 1 by
+// default, so only a higher number is explicit.
+func explicitAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
+	if a := res.Attempt(f.Attempt); f.Attempt > 1 && tookEffect(a) {
 		return a
 	}
 	return nil
@@ -87,21 +87,21 @@ func withReceipt(f *Row, res *ledger.Reservation, ops ...ledger.Op) *ledger.Atte
 	return nil
 }
 
-// counted returns the attempt that was committed or reclaimed in the name of a payment, or nil.
-func counted(f *Row, res *ledger.Reservation) *ledger.Attempt {
+// committedAttempt returns the attempt that was committed or reclaimed under the fact's payment ID, or nil.
+func committedAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	if a := withReceipt(f, res, ledger.OpCommit, ledger.OpReclaim); a != nil && a.Leg.Committed > 0 {
 		return a
 	}
 	return nil
 }
 
-// spentBy is like counted, but also finds an attempt that was spent under another name and then
-// refunded. An attempt that was reserved after that success belongs to another purchase.
+// spentBy is like committedAttempt, but also finds an attempt that was committed under another ID and then refunded.
+// An attempt reserved after the fact arrived belongs to another purchase.
 func (v *View) spentBy(f *Row, res *ledger.Reservation) *ledger.Attempt {
-	if a := counted(f, res); a != nil {
+	if a := committedAttempt(f, res); a != nil {
 		return a
 	}
-	if now := v.current(res); now != nil && !now.Created.After(f.Received) {
+	if cur := v.current(res); cur != nil && !cur.Created.After(f.Received) {
 		return nil
 	}
 	for i := range slices.Backward(res.Attempts) {
@@ -117,24 +117,24 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 	var sel, removed, added Selection
 	replaced, undecided := false, false
 	for res := range v.benefits {
-		was, now := res.Attempt(cart.attempt(res.Key.Benefit)), v.current(res)
-		switch spent := counted(f, res); {
+		covered, cur := res.Attempt(cart.attempt(res.Key.Benefit)), v.current(res)
+		switch spent := committedAttempt(f, res); {
 		case spent != nil:
 			sel.add(res, spent)
-		case was != nil && was.State == ledger.StateReversed:
-			sel.add(res, was)
-		case was == nil:
-			added.add(res, now)
-			undecided = undecided || now != nil && now.Leg.Committed == 0
-		case now == nil || now == was:
-			if v.removed(was) || now == nil {
-				removed.add(res, was)
+		case covered != nil && covered.State == ledger.StateReversed:
+			sel.add(res, covered)
+		case covered == nil:
+			added.add(res, cur)
+			undecided = undecided || cur != nil && cur.Leg.Committed == 0
+		case cur == nil || cur == covered:
+			if v.removedByCaller(covered) || cur == nil {
+				removed.add(res, covered)
 			} else {
-				sel.add(res, was)
+				sel.add(res, covered)
 			}
-		case now.Leg.Committed > 0, now.Number == f.Attempt,
-			now.Leg.Amount == was.Leg.Amount && now.Leg.Bucket.Budget == was.Leg.Bucket.Budget:
-			sel.add(res, now) // already decided, asked for, or the same money
+		case cur.Leg.Committed > 0, cur.Number == f.Attempt,
+			cur.Leg.Amount == covered.Leg.Amount && cur.Leg.Bucket.Budget == covered.Leg.Bucket.Budget:
+			sel.add(res, cur) // already committed, named by the fact, or same amount and budget
 		default:
 			replaced = true
 		}
@@ -143,7 +143,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 	switch {
 	case replaced, swapped && undecided:
 		v.conflict(f, cart, &sel)
-	case swapped: // somebody has spent the new benefits in place of the old ones
+	case swapped: // the new benefits were already committed in place of the old ones
 		sel.Lines = append(sel.Lines, added.Lines...)
 	default:
 		sel.Lines = slices.Concat(sel.Lines, removed.Lines, added.Lines)
@@ -151,7 +151,7 @@ func (v *View) selectCart(f *Row, cart Cart) Selection {
 	return sel
 }
 
-// conflict records in sel that the cart changed under a payment.
+// conflict records in sel that the cart changed during a payment.
 func (v *View) conflict(f *Row, paid Cart, sel *Selection) {
 	sel.Conflict = fmt.Sprintf("the cart changed after payment %s started. It paid for %s; the order now has %s. "+
 		"Commit the new benefits if the customer received them, or release them if not", clip(f.Ref), v.describe(paid), v.describe(v.Cart()))
@@ -163,17 +163,17 @@ func (v *View) conflict(f *Row, paid Cart, sel *Selection) {
 	}
 }
 
-// selectPaid selects for a success without a recorded cart.
+// selectPaid selects the attempts for a success without a recorded cart.
 func (v *View) selectPaid(f *Row) (sel Selection) {
 	for res := range v.benefits {
 		a := v.spentBy(f, res)
 		if a == nil {
-			a = numbered(f, res)
+			a = explicitAttempt(f, res)
 		}
 		if a == nil {
 			a = v.current(res)
 		}
-		if last := latest(res, took); a == nil && last != nil && v.endedOrder(last) {
+		if last := latest(res, tookEffect); a == nil && last != nil && v.endedOrder(last) {
 			a = last
 		}
 		sel.add(res, a)
@@ -181,11 +181,11 @@ func (v *View) selectPaid(f *Row) (sel Selection) {
 	return sel
 }
 
-// endedOrder reports whether the release of an attempt was part of cancelling the whole order,
-// and not a change of its cart: no reserve came later, and no benefit outlived it except those
-// that the caller released too.
+// endedOrder reports whether an attempt's release was part of cancelling the whole order rather than a cart change.
+// That requires that no reserve came later, and that every benefit that outlived the release was also released by the
+// caller.
 func (v *View) endedOrder(a *ledger.Attempt) bool {
-	release := cmp.Or(a.Withdrawal(), accepted(a, ledger.OpRelease))
+	release := cmp.Or(a.Withdrawal(), firstAccepted(a, ledger.OpRelease))
 	if release == nil {
 		return false
 	}
@@ -199,13 +199,13 @@ func (v *View) endedOrder(a *ledger.Attempt) bool {
 			if slices.ContainsFunc(other.Receipts, func(rc ledger.Receipt) bool { return rc.Op == ledger.OpReserve && later(&rc) }) {
 				return false
 			}
-			if other == a || !took(other) || v.removed(other) {
+			if other == a || !tookEffect(other) || v.removedByCaller(other) {
 				continue
 			}
 			if release.Void && other == v.current(res) { // the caller withdrew one ended hold and kept another
 				return false
 			}
-			if end := accepted(other, ledger.OpRelease, ledger.OpExpire); end == nil || end.Outcome.Committed > 0 || later(end) {
+			if end := firstAccepted(other, ledger.OpRelease, ledger.OpExpire); end == nil || end.Outcome.Committed > 0 || later(end) {
 				return false
 			}
 		}
@@ -218,7 +218,7 @@ func (v *View) endedOrder(a *ledger.Attempt) bool {
 func (v *View) selectFailed(f *Row, own *Payment) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, withReceipt(f, res, ledger.OpRelease))
-		a := latest(res, took)
+		a := latest(res, tookEffect)
 		if a != nil && slices.ContainsFunc(v.Payments, func(p Payment) bool {
 			return (p.ID == own.ID || p.Outcome == NotPaid) && p.Cart.attempt(res.Key.Benefit) == a.Number
 		}) {
@@ -232,17 +232,17 @@ func (v *View) selectFailed(f *Row, own *Payment) (sel Selection) {
 func (v *View) selectLatest(f *Row) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, withReceipt(f, res, ledger.OpRelease))
-		a := numbered(f, res)
+		a := explicitAttempt(f, res)
 		if a == nil {
-			a = latest(res, took)
+			a = latest(res, tookEffect)
 		}
 		sel.add(res, a)
 	}
 	return sel
 }
 
-// refundLines points the lines of a refund, or of its cancellation, at the attempts that were
-// paid. A fact that names several attempts of one benefit means each exactly.
+// refundLines resolves the lines of a refund, or of its cancellation, to the attempts that were paid. Lines that name
+// several attempts of one benefit are left unchanged.
 func (v *View) refundLines(f *Row) []Line {
 	named := make(map[string]int, len(f.Lines))
 	for _, l := range f.Lines {
@@ -259,7 +259,7 @@ func (v *View) refundLines(f *Row) []Line {
 		}
 		a := withReceipt(f, res, ledger.OpReverse)
 		if a == nil {
-			a = latest(res, took)
+			a = latest(res, tookEffect)
 		}
 		if a != nil {
 			lines[i].Attempt = a.Number
@@ -268,8 +268,8 @@ func (v *View) refundLines(f *Row) []Line {
 	return lines
 }
 
-// selectRefund selects the benefits of the refund that a fact without lines cancels. While that
-// refund is unknown, it selects all of them.
+// selectRefund selects the benefits of the refund that a fact without lines cancels. If that refund has not arrived,
+// it selects all benefits.
 func (v *View) selectRefund(f *Row) (sel Selection) {
 	for res := range v.benefits {
 		sel.add(res, withReceipt(f, res, ledger.OpReverse))

@@ -11,28 +11,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// subject is one line of a fact and what the ledger has of it.
+// subject is one line of a fact together with the matching ledger state.
 type subject struct {
 	fact      *Row
 	line      Line
-	attempt   *ledger.Attempt // nil where there is none
+	attempt   *ledger.Attempt // nil if absent
 	late      ledger.LateCommit
-	succeeded bool // the attempt is of a job and known to have succeeded
+	succeeded bool // the charge is known to have succeeded
 	cancelled bool // the fact is a refund that is known to be cancelled
 	abandoned bool // a cancellation of the order was applied to the line
-	refunded  bool // all of the payment's money went back before anything was spent
+	refunded  bool // the payment was fully refunded before anything was committed
 	skipped   bool // the fact cancels a refund that was applied without a command
 	// coveredBy is another payment, open or succeeded, that covers the hold.
 	coveredBy string
-	// unnamed is what commits that name no payment have spent, less what other
-	// payments were counted with there.
-	unnamed int64
+	// unattributed is the amount committed without a payment ID, less the part already matched to other payments.
+	unattributed int64
 }
 
 func (p *planner) subject(f *Row, l Line) *subject {
 	s := &subject{
 		fact: f, line: l,
-		succeeded: f.Kind.job() && p.succeeded[l.Attempt],
+		succeeded: f.Kind.isJob() && p.succeeded[l.Attempt],
 		cancelled: f.Kind == RefundSucceeded && (p.cancelled[refundLine{f.Ref, l.Benefit, l.Attempt}] || p.cancelled[refundLine{ref: f.Ref}]),
 		abandoned: p.abandoned[Line{Benefit: l.Benefit, Attempt: l.Attempt}] || p.abandoned[Line{Attempt: l.Attempt}],
 		attempt:   p.benefits[l.Benefit].Attempt(l.Attempt),
@@ -42,7 +41,7 @@ func (p *planner) subject(f *Row, l Line) *subject {
 		return r.Kind == RefundSucceeded && r.Source == SourcePayment && r.Ref == f.Ref && r.State == Applied
 	})
 	if s.attempt != nil {
-		if end := accepted(s.attempt, ledger.OpRelease, ledger.OpExpire); end != nil && !end.Outcome.At.After(p.abandonedAt) {
+		if end := firstAccepted(s.attempt, ledger.OpRelease, ledger.OpExpire); end != nil && !end.Outcome.At.After(p.abandonedAt) {
 			s.abandoned = true
 		}
 		switch f.Kind {
@@ -55,16 +54,15 @@ func (p *planner) subject(f *Row, l Line) *subject {
 			s.late = b.Policy.LateCommit
 		}
 		if f.Kind == PaymentSucceeded && l.Amount > 0 {
-			s.unnamed = p.unnamed(s)
+			s.unattributed = p.unattributed(s)
 		}
 	}
 	return s
 }
 
-// unnamed adds up what commits and reclaims without an id have spent of a line,
-// and takes off what each other payment that was applied without a command of its
-// own says that it paid there.
-func (p *planner) unnamed(s *subject) int64 {
+// unattributed sums a line's commits and reclaims that have no ID, and subtracts the amounts of other payments that
+// were applied without their own command.
+func (p *planner) unattributed(s *subject) int64 {
 	sum := int64(0)
 	for i := range s.attempt.Receipts {
 		rc := &s.attempt.Receipts[i]
@@ -77,7 +75,7 @@ func (p *planner) unnamed(s *subject) int64 {
 		if f := &p.facts[i]; sum > 0 && f.Kind == PaymentSucceeded && f.State == Applied {
 			other := subject{fact: f, attempt: s.attempt}
 			id := other.id(ledger.OpCommit)
-			if _, counted := other.counted(); counted || seen[id] {
+			if _, counted := other.findCommit(); counted || seen[id] {
 				continue
 			}
 			seen[id] = true
@@ -91,8 +89,8 @@ func (p *planner) unnamed(s *subject) int64 {
 	return sum
 }
 
-// step is what one line comes to: a command, a wait, an end in vain, or (all
-// unset) done.
+// step is the decision for one line: send a command, wait, or fail permanently (final). If none of these is set, the
+// line is done.
 type step struct {
 	send        *ledger.Command
 	wait, final bool
@@ -101,13 +99,14 @@ type step struct {
 	effects     []Effect
 }
 
-// step decides one line: first whether the effect is there, then by the state.
+// step decides one line. It looks for an existing effect first, and otherwise runs the action for the attempt's
+// state.
 func (p *planner) step(s *subject, r *rule) step {
 	if s.refunded {
 		r = &afterRefund
 	}
-	st, did := r.did(s)
-	if !did {
+	st, found := r.findEffect(s)
+	if !found {
 		state := ledger.StateNone
 		if s.attempt != nil {
 			state = s.attempt.State
@@ -125,11 +124,10 @@ func (p *planner) step(s *subject, r *rule) step {
 	switch {
 	case rej == nil:
 	case rej.Code == ledger.RefundExceedsCommit && s.cancelled:
-		st.send = s.void(ledger.OpReverse) // it never fits, and is not wanted any more
+		st.send = s.void(ledger.OpReverse) // the refund is cancelled and would never fit
 		rej = p.view.Refused[KeyOf(st.send)]
 	case rej.Code == ledger.OverCommitRefused && s.fact.Kind == PaymentSucceeded:
-		// What there is of it counts. Then the ledger and the fact differ, and
-		// somebody is told.
+		// Commit as much as possible. The next plan sees the different amount and raises an exception.
 		if st.send.Amount = s.attempt.Leg.Held + s.attempt.Returned(); st.send.Amount > 0 {
 			rej = p.view.Refused[KeyOf(st.send)]
 		}
@@ -137,7 +135,7 @@ func (p *planner) step(s *subject, r *rule) step {
 	if rej != nil {
 		return step{
 			final: !Passing(rej.Code), wait: Passing(rej.Code), code: rej.Code,
-			reason: fmt.Sprintf("%s: %s was refused: %s", s.name(), st.send.Op, money.Reword(refusalText(rej), s.currency())),
+			reason: fmt.Sprintf("%s: %s was refused: %s", s.name(), st.send.Op, money.Reword(rejectionText(rej), s.currency())),
 		}
 	}
 	return st
@@ -147,7 +145,7 @@ func (s *subject) name() string {
 	return fmt.Sprintf("benefit %.40q attempt %d", s.line.Benefit, s.line.Attempt)
 }
 
-// currency is that of the attempt, or else the fact's.
+// currency returns the attempt's currency, or else the fact's.
 func (s *subject) currency() string {
 	if s.attempt == nil {
 		return s.fact.Currency
@@ -155,13 +153,11 @@ func (s *subject) currency() string {
 	return s.attempt.Leg.Currency
 }
 
-// money formats an amount of the line for people.
+// money formats an amount in the line's currency.
 func (s *subject) money(minor int64) string { return money.Text(minor, s.currency()) }
 
-// id is the id of the fact's command. Where the domain has a name for it
-// (payment, refund) that is the id, so that a caller's own command and the
-// fact's are one; what happens once an attempt of a job has none; elsewhere the
-// fact's name is.
+// id returns the ID for the fact's command. It is the payment or refund ID if there is one, so that the command
+// deduplicates with the caller's own. Refunds and reclaims of a charge have no ID. Other commands use CommandID.
 func (s *subject) id(op ledger.Op) string {
 	switch op {
 	case ledger.OpRefund, ledger.OpReclaimCharge:
@@ -176,7 +172,7 @@ func (s *subject) id(op ledger.Op) string {
 	return CommandID(s.fact.ID)
 }
 
-// CommandID is the operation id of a command that a fact stands behind.
+// CommandID returns the operation ID for commands sent on behalf of a fact.
 func CommandID(id ID) string {
 	name := "fact:" + id.String()
 	if len(name) > ledger.MaxIDBytes || strings.Contains(id.Source, "/") {
@@ -186,7 +182,7 @@ func CommandID(id ID) string {
 	return name
 }
 
-// command is the fact's command of this kind.
+// command builds the fact's command for op.
 func (s *subject) command(op ledger.Op) *ledger.Command {
 	c := &ledger.Command{
 		Op: op, Key: ledger.OrderKey{Tenant: s.fact.Tenant, Order: s.fact.Order, Benefit: s.line.Benefit}, Attempt: s.line.Attempt,
@@ -194,7 +190,7 @@ func (s *subject) command(op ledger.Op) *ledger.Command {
 	}
 	if op == ledger.OpReverse || op == ledger.OpCommit || op == ledger.OpReclaim {
 		c.Amount = s.line.Amount
-		c.Partial = op == ledger.OpCommit && c.Amount > 0 // the rest waits for further payments
+		c.Partial = op == ledger.OpCommit && c.Amount > 0 // keep the remainder for further payments
 	}
 	if s.attempt != nil {
 		c.Budget = s.attempt.Leg.Bucket.Budget
@@ -202,21 +198,20 @@ func (s *subject) command(op ledger.Op) *ledger.Command {
 	return c
 }
 
-// void returns the command that keeps the fact's command of a kind from ever taking effect.
+// void returns a Resolve that prevents the fact's op command from ever taking effect.
 func (s *subject) void(op ledger.Op) *ledger.Command {
 	c := s.command(op)
 	c.Op, c.Target, c.Amount, c.Partial = ledger.OpResolve, op, 0, false
 	return c
 }
 
-// voided reports whether a refund was settled as never happening.
+// voided reports whether the refund was voided.
 func (s *subject) voided(refund string) bool {
 	rc, _ := s.receipt(ledger.OpReverse, refund)
 	return rc != nil && rc.Void
 }
 
-// receipt finds a command among the attempt's receipts, and whether it was
-// accepted.
+// receipt returns a command's receipt, or nil, and whether the command was accepted.
 func (s *subject) receipt(op ledger.Op, id string) (*ledger.Receipt, bool) {
 	if s.attempt == nil {
 		return nil, false
@@ -229,8 +224,8 @@ func (s *subject) receipt(op ledger.Op, id string) (*ledger.Receipt, bool) {
 	return nil, false
 }
 
-// found makes the step of an effect that is there.
-func (s *subject) found(op ledger.Op, id string) (step, bool) {
+// doneStep returns the step for a command that was already accepted, or false if there is none.
+func (s *subject) doneStep(op ledger.Op, id string) (step, bool) {
 	rc, ok := s.receipt(op, id)
 	if !ok {
 		return step{}, false

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// order is an order with one benefit on a budget with one bucket. Its commands go
-// through the ledger's own decisions, so that it has the receipts of a real one.
+// order is a fixture with one benefit on a single-bucket budget. Its commands go through ledger.Decide, so its
+// receipts are real.
 type order struct {
 	t      *testing.T
 	now    time.Time
@@ -31,7 +31,7 @@ func newOrder(t *testing.T, late ledger.LateCommit) *order {
 	}
 }
 
-// do gives the refusal, nil when the command was accepted.
+// do runs a command and returns its rejection, or nil.
 func (o *order) do(c ledger.Command) *ledger.Rejection {
 	o.t.Helper()
 	c.Key = o.row.Key
@@ -55,9 +55,9 @@ func (o *order) do(c ledger.Command) *ledger.Rejection {
 	return d.Rejection
 }
 
-// tell plans a fact, runs its commands and plans again, until nothing is left to
-// send. It gives the commands and the state in the words of doc.go.
-func (o *order) tell(f Fact) (words string, last Verdict) {
+// submit plans a fact and runs its commands until none is left. It returns the commands and the state in the notation
+// of doc.go.
+func (o *order) submit(f Fact) (words string, last Verdict) {
 	o.t.Helper()
 	f.Event += " " + strings.Repeat("again", len(o.facts))
 	o.facts = append(o.facts, Row{Fact: f, State: Pending, Version: 1, Received: o.now, Deadline: o.now.Add(time.Hour)})
@@ -100,8 +100,7 @@ func (o *order) tell(f Fact) (words string, last Verdict) {
 
 func coupon(amount int64) Line { return Line{Benefit: "coupon", Amount: amount} }
 
-// table reads the rows of a table of doc.go from its head to the next empty line:
-// names, and cells by the names of their columns.
+// table parses the table of doc.go that starts with head, and returns its column names and rows.
 func table(t *testing.T, head string) (columns []string, rows [][]string) {
 	t.Helper()
 	src, err := os.ReadFile("doc.go")
@@ -120,8 +119,7 @@ func table(t *testing.T, head string) (columns []string, rows [][]string) {
 	return rows[0], rows[1:]
 }
 
-// The table in doc.go is what happens, for each late_commit, with the ledger's own
-// answers to the commands.
+// The table in doc.go matches the planner and the ledger, for each late_commit policy.
 func TestTableOfStatesAndFacts(t *testing.T) {
 	reserve, pay := ledger.Command{Op: ledger.OpReserve, Amount: 40}, ledger.Command{Op: ledger.OpCommit, ID: "p0"}
 	part, release, expire := ledger.Command{Op: ledger.OpCommit, ID: "p0", Amount: 10, Partial: true}, ledger.Command{Op: ledger.OpRelease}, ledger.Command{Op: ledger.OpExpire}
@@ -156,7 +154,7 @@ func TestTableOfStatesAndFacts(t *testing.T) {
 				if depends && late != ledger.LateReclaim {
 					want = "exception"
 				}
-				if got, v := o.tell(facts[name]); got != want {
+				if got, v := o.submit(facts[name]); got != want {
 					t.Errorf("late_commit %s, %s, then %s: %s (%s), want %s", late, row[0], name, got, v.Reason, want)
 				}
 			}
@@ -164,8 +162,7 @@ func TestTableOfStatesAndFacts(t *testing.T) {
 	}
 }
 
-// What the ledger has spent and holds after payments in parts, and what each of
-// them is told.
+// Partial payments leave the expected committed and held amounts, and get the expected verdicts.
 func TestPaymentsWithAmounts(t *testing.T) {
 	pay := func(id string, amount int64) Fact { return says(PaymentSucceeded, id, coupon(amount)) }
 	reserve := ledger.Command{Op: ledger.OpReserve, Amount: 40}
@@ -204,7 +201,7 @@ func TestPaymentsWithAmounts(t *testing.T) {
 			}
 			var got []string
 			for _, f := range tc.facts {
-				words, v := o.tell(f)
+				words, v := o.submit(f)
 				got = append(got, words)
 				t.Logf("%s %s: %s %s", f.Kind, f.Ref, words, v.Reason)
 			}

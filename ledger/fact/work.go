@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Sources of facts that the ledger's own parts tell: queues, and payments that were settled. Callers
-// may use SourceWork with event ids of any other form than workEvent, and SourcePayment never.
+// Sources of internal facts, from queues and from settled payments. Callers may not use SourcePayment, and may use
+// SourceWork only with event IDs that do not match workEvent.
 const (
 	SourceWork    = "$queue"
 	SourcePayment = "$payment"
@@ -19,12 +19,12 @@ const (
 // workEvent matches the event ids that OfWork makes.
 var workEvent = regexp.MustCompile(`^[0-9a-f]{32}-(done|dead)$`)
 
-// OfWork is what the end of a queue's job says about the job of a wallet that paid for it: it
-// succeeded, or it failed for good. It is false where the job has not ended, or names no charge. The
-// queue's job is the fact's reference.
+// OfWork returns the fact that a finished task reports about the charge that paid for it: success if the task is
+// done, failure if it is a dead letter. It returns false if the task is in another state or has no charge. The task
+// ID is the fact's reference.
 //
-// All that a charge paid for tells the same two facts of it, however many jobs that are, and however
-// often one is replayed, or forgotten and enqueued again: the second of a kind would change nothing.
+// The event ID depends only on the charge and the outcome. All tasks, replays and re-enqueues of one charge therefore
+// produce at most two distinct facts.
 func OfWork(j *work.Job) (Fact, bool) {
 	kind, end := JobSucceeded, "done"
 	switch j.State {
@@ -34,7 +34,7 @@ func OfWork(j *work.Job) (Fact, bool) {
 	default:
 		return Fact{}, false
 	}
-	// The name may be as long as an identifier.
+	// Hash the job ID, which may already have the maximum length.
 	name := sha256.Sum256(fmt.Appendf(nil, "%d/%s", j.Charge.Attempt, j.Charge.Job))
 	return Fact{
 		ID:   ID{Tenant: j.Key.Tenant, Source: SourceWork, Event: fmt.Sprintf("%x-%s", name[:16], end)},
@@ -42,7 +42,7 @@ func OfWork(j *work.Job) (Fact, bool) {
 	}.Normalize(), j.Charge.Job != ""
 }
 
-// checkSource refuses facts of others in the name of the queues and of payments.
+// checkSource rejects a caller's fact that impersonates a queue or a payment.
 func (f *Fact) checkSource() *ledger.Rejection {
 	switch f.Source {
 	case SourceWork:
@@ -50,7 +50,7 @@ func (f *Fact) checkSource() *ledger.Rejection {
 			return invalid("event_id", clip(f.Event), "another event id or source", "has the form of the queues' own facts")
 		}
 	case SourcePayment:
-		return invalid("source", clip(f.Source), "another source", "is that of payments")
+		return invalid("source", clip(f.Source), "another source", "is reserved for payments")
 	}
 	return nil
 }
