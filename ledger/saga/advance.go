@@ -9,13 +9,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// keep is how long the row of a saga stays once that is over, and with it the answer to a repeated
-// start.
-const keep = 30 * 24 * time.Hour
+// retention is how long a finished saga is kept, and so how long a duplicate Start is recognized.
+const retention = 30 * 24 * time.Hour
 
-// Advance goes on with a saga as far as it can without an answer, and gives the messages that have
-// to be sent now. They count as sent: whoever gets none has nothing to do, because somebody else
-// has.
+// Advance runs the saga until it has to wait for a response, and returns the calls to send now. It marks them as
+// sent, so a concurrent caller does not get them again.
 func (s *Saga) Advance(now time.Time) (calls []Call) {
 	if s.Over() {
 		return nil
@@ -24,30 +22,30 @@ func (s *Saga) Advance(now time.Time) (calls []Call) {
 		p := &s.Steps[i]
 		if d := &s.Definition.Steps[i]; p.Sent && d.Queue == "" && !p.Due.After(now) {
 			s.Answer(now, Reply{
-				Step: d.Name, Message: moves[p.State].message, Attempt: p.Tries, Answer: Silence, Text: "no answer within " + time.Duration(d.Timeout).String(),
+				Step: d.Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: Silence, Text: "no answer within " + time.Duration(d.Timeout).String(),
 			})
 		}
 	}
 	if !s.Stopped {
 		for moved := true; moved; {
-			moved = s.turn(now) || s.step(now)
+			moved = s.advancePhase(now) || s.advanceSteps(now)
 		}
 		calls = s.send(now)
 	}
-	s.Due = s.next()
+	s.Due = s.nextDue()
 	return calls
 }
 
-// turn begins the next phase, where this one is at its end.
-func (s *Saga) turn(now time.Time) bool {
+// advancePhase starts the next phase if the current one is over, and reports whether it did.
+func (s *Saga) advancePhase(now time.Time) bool {
 	failed := slices.IndexFunc(s.Steps, func(p Progress) bool { return p.State == Refused || p.State == Uncertain })
 	switch {
 	case s.Over():
 		return false
 	case s.Phase == Forward && failed >= 0:
-		s.back(now, "step "+s.Definition.Steps[failed].Name+" failed", "")
+		s.startCompensation(now, "step "+s.Definition.Steps[failed].Name+" failed", "")
 	case s.Phase == Forward && s.Definition.Timeout > 0 && !now.Before(s.deadline()):
-		s.back(now, fmt.Sprintf("it was not done within %s", time.Duration(s.Definition.Timeout)), "")
+		s.startCompensation(now, fmt.Sprintf("it was not done within %s", time.Duration(s.Definition.Timeout)), "")
 	case s.Phase == Forward && s.all(func(i int) bool { return s.Steps[i].State == Done }):
 		s.Phase = Settling
 	case s.Phase == Settling && s.all(func(i int) bool { return s.Steps[i].State == Confirmed || !s.Definition.Steps[i].Confirm }):
@@ -60,9 +58,9 @@ func (s *Saga) turn(now time.Time) bool {
 	return true
 }
 
-func (s *Saga) back(now time.Time, reason, by string) {
+func (s *Saga) startCompensation(now time.Time, reason, by string) {
 	s.Phase, s.Reason, s.By = Back, reason, by
-	s.tell(now, Line{Status: Compensating, Text: reason})
+	s.appendHistory(now, Line{Status: Compensating, Text: reason})
 }
 
 func (s *Saga) end(now time.Time) {
@@ -77,7 +75,7 @@ func (s *Saga) end(now time.Time) {
 	if kept != nil {
 		line.Text = ledger.Cut("except for final steps ("+strings.Join(kept, ", ")+")", maxText)
 	}
-	s.tell(now, line)
+	s.appendHistory(now, line)
 }
 
 func (s *Saga) deadline() time.Time { return s.Created.Add(time.Duration(s.Definition.Timeout)) }
@@ -91,19 +89,19 @@ func (s *Saga) all(is func(i int) bool) bool {
 	return true
 }
 
-// step moves the steps that the phase gives something to do, or nothing any more.
-func (s *Saga) step(now time.Time) (moved bool) {
+// advanceSteps applies the transitions that need no response, and reports whether there were any.
+func (s *Saga) advanceSteps(now time.Time) (moved bool) {
 	for i := range s.Steps {
-		if to := s.wants(i); to != s.Steps[i].State {
-			s.move(now, i, to)
+		if to := s.nextState(i); to != s.Steps[i].State {
+			s.setState(now, i, to)
 			moved = true
 		}
 	}
 	return moved
 }
 
-// wants is the state that a step goes to by itself.
-func (s *Saga) wants(i int) State {
+// nextState returns the state that a step moves to without a response.
+func (s *Saga) nextState(i int) State {
 	p, d := &s.Steps[i], &s.Definition.Steps[i]
 	ready := func(name string) bool { return s.Steps[s.Definition.Index(name)].State == Done }
 	switch {
@@ -119,17 +117,17 @@ func (s *Saga) wants(i int) State {
 		return Uncertain
 	case p.State == Trying && !p.Sent:
 		return Refused
-	case p.State == Uncertain && d.Final: // it cannot be cancelled, so a person must find out what happened
+	case p.State == Uncertain && d.Final: // cannot be cancelled, so an operator must check the outcome
 		return Stuck
 	case (p.State == Done || p.State == Uncertain) && !d.Final && s.all(func(j int) bool {
-		return s.undone(j) || !slices.Contains(s.Definition.before(&s.Definition.Steps[j]), d.Name)
+		return s.undone(j) || !slices.Contains(s.Definition.predecessors(&s.Definition.Steps[j]), d.Name)
 	}):
 		return Cancelling
 	}
 	return p.State
 }
 
-// undone reports whether the way back is through with a step, or has given it up.
+// undone reports whether compensation has finished with a step or given up on it.
 func (s *Saga) undone(i int) bool {
 	switch s.Steps[i].State {
 	case Refused, Cancelled, Skipped, Stuck:
@@ -141,21 +139,21 @@ func (s *Saga) undone(i int) bool {
 	}
 }
 
-// send makes the messages that are due.
+// send returns the calls that are due and marks them as sent.
 func (s *Saga) send(now time.Time) (calls []Call) {
 	for i := range s.Steps {
 		p, d := &s.Steps[i], &s.Definition.Steps[i]
-		m, awaits := moves[p.State]
+		m, awaits := transitions[p.State]
 		if !awaits || p.Sent || p.Due.After(now) {
 			continue
 		}
 		p.Sent, p.Tries = true, p.Tries+1
 		p.Due = now.Add(time.Duration(d.Timeout) + grace)
 		if d.Queue != "" && m.message != Try {
-			p.Due = time.Time{} // the job says when it is over
+			p.Due = time.Time{} // the task's own retry policy applies
 		}
-		with, err := s.fill(d.With)
-		if err != nil { // a result is not what the definition expects of it
+		with, err := s.expand(d.With)
+		if err != nil { // an earlier result does not match the definition
 			s.Answer(now, Reply{Step: d.Name, Message: m.message, Answer: No, Text: err.Error()})
 			return append(calls, s.Advance(now)...)
 		}
@@ -167,10 +165,10 @@ func (s *Saga) send(now time.Time) (calls []Call) {
 	return calls
 }
 
-// next is when the saga has to be looked at again.
-func (s *Saga) next() (due time.Time) {
+// nextDue returns when the saga next needs processing.
+func (s *Saga) nextDue() (due time.Time) {
 	if s.Over() {
-		return s.Ended.Add(keep)
+		return s.Ended.Add(retention)
 	}
 	sooner := func(t time.Time) {
 		if !t.IsZero() && (due.IsZero() || t.Before(due)) {
@@ -188,12 +186,11 @@ func (s *Saga) next() (due time.Time) {
 	return due
 }
 
-// Recall brings back what a clock far ahead has put off: no answer is awaited, and no try put off,
-// for longer than from now on.
+// Recall caps each step's due time at its longest regular wait from now, to recover from a clock that ran ahead.
 func (s *Saga) Recall(now time.Time) {
 	for i := range s.Steps {
 		p, d := &s.Steps[i], &s.Definition.Steps[i]
-		longest := d.policy(moves[p.State].message).Max
+		longest := d.policy(transitions[p.State].message).Max
 		if p.Sent {
 			longest = time.Duration(d.Timeout) + grace
 		}

@@ -13,21 +13,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Bounds of a saga. Together they keep its row within one value of the store.
+// Bounds of a saga. Together they ensure that its row fits in one store value.
 const (
 	MaxDefinition = 16 << 10
 	MaxSteps      = 16
-	// MaxID is the longest id of a saga: the names of its jobs have it with the step's and the
-	// message's.
+	// MaxID is the maximum length of a saga ID. It leaves room for the step and message in task IDs.
 	MaxID    = 80
 	MaxInput = 4 << 10
-	// MaxWith is the longest with of a message, with all its values.
+	// MaxWith is the maximum size of a message's "with" object after substitution.
 	MaxWith = 32 << 10
-	// MaxResult is the longest answer of a participant that is kept for later steps.
+	// MaxResult is the maximum size of a response that is kept for later steps.
 	MaxResult = 2 << 10
-	// MaxStory is how many lines a story has.
+	// MaxStory is the maximum number of history lines.
 	MaxStory = 120
-	// maxText bounds what is kept of an error.
+	// maxText is the length to which stored errors are truncated.
 	maxText = 200
 )
 
@@ -39,13 +38,13 @@ const (
 
 var stepName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,31}$`)
 
-// check refuses a definition that could not run, and says where it is wrong.
+// check validates the definition. A rejection names the offending field.
 func (d *Definition) check() *ledger.Rejection {
 	if r := ledger.CheckID("definition.name", d.Name); r != nil {
 		return r
 	}
 	if len(d.Steps) == 0 || len(d.Steps) > MaxSteps {
-		return invalid("definition.steps", fmt.Sprint(len(d.Steps)), fmt.Sprintf("1 to %d", MaxSteps), "is not how many steps a saga may have")
+		return invalid("definition.steps", fmt.Sprint(len(d.Steps)), fmt.Sprintf("1 to %d", MaxSteps), "is not a valid number of steps")
 	}
 	if d.Timeout < 0 || time.Duration(d.Timeout) > maxQueueTimeout {
 		return invalid("definition.timeout", time.Duration(d.Timeout).String(), "up to "+maxQueueTimeout.String(), "is out of range")
@@ -63,7 +62,7 @@ func (d *Definition) checkStep(i int) *ledger.Rejection {
 	s := &d.Steps[i]
 	switch {
 	case !stepName.MatchString(s.Name) || s.Name == "id" || s.Name == "input":
-		return invalid("name", quote(s.Name), "up to 32 small letters, digits, - and _, beginning with a letter; not id, and not input", "is no name for a step")
+		return invalid("name", quote(s.Name), "up to 32 lower-case letters, digits, - and _, beginning with a letter; not id, and not input", "is not a valid step name")
 	case d.Index(s.Name) != i:
 		return invalid("name", quote(s.Name), "each name once", "comes twice")
 	}
@@ -81,7 +80,7 @@ func (d *Definition) checkStep(i int) *ledger.Rejection {
 	return d.checkWith(s)
 }
 
-// checkKind wants exactly one participant, and of that what it needs.
+// checkKind requires exactly one of Command, URL and Queue, and validates it.
 func (s *Step) checkKind() *ledger.Rejection {
 	kinds := 0
 	for _, name := range []string{s.Command, s.URL, s.Queue} {
@@ -111,12 +110,12 @@ func (s *Step) checkKind() *ledger.Rejection {
 }
 
 func (s *Step) checkTimes() *ledger.Rejection {
-	most, d := maxTimeout, time.Duration(s.Timeout)
+	limit, d := maxTimeout, time.Duration(s.Timeout)
 	if s.Queue != "" {
-		most = maxQueueTimeout
+		limit = maxQueueTimeout
 	}
-	if d < minTimeout || d > most {
-		return invalid("timeout", d.String(), minTimeout.String()+" to "+most.String(), "is out of range")
+	if d < minTimeout || d > limit {
+		return invalid("timeout", d.String(), minTimeout.String()+" to "+limit.String(), "is out of range")
 	}
 	p := s.policy(Try)
 	switch {
@@ -128,15 +127,14 @@ func (s *Step) checkTimes() *ledger.Rejection {
 	return nil
 }
 
-// checkWith looks at what a step refers to. The values themselves are known when the saga starts,
-// or later.
+// checkWith checks that a step's references name known sources. Their values are checked later.
 func (d *Definition) checkWith(s *Step) *ledger.Rejection {
 	if len(s.With) > 0 && json.Unmarshal(s.With, &map[string]any{}) != nil {
 		return invalid("with", "given", "an object", "is none")
 	}
-	known := d.before(s)
+	earlier := d.predecessors(s)
 	for _, ref := range references(s.With) {
-		if name, field, _ := strings.Cut(ref, "."); ref != "id" && (name != "input" || field == "") && !slices.Contains(known, name) {
+		if name, field, _ := strings.Cut(ref, "."); ref != "id" && (name != "input" || field == "") && !slices.Contains(earlier, name) {
 			return invalid("with", quote("${"+ref+"}"), "id, input.NAME, or STEP.FIELD of a step that is done before", "refers to what step "+s.Name+" does not know")
 		}
 	}
@@ -147,8 +145,8 @@ func invalid(field, value, limit, msg string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
 }
 
-func tooLarge(field string, has, most int) *ledger.Rejection {
-	return invalid(field, fmt.Sprintf("%d bytes", has), fmt.Sprintf("%d bytes", most), "is too large")
+func tooLarge(field string, size, limit int) *ledger.Rejection {
+	return invalid(field, fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes", limit), "is too large")
 }
 
 func quote(s string) string { return fmt.Sprintf("%.80q", s) }

@@ -10,10 +10,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// command is what the ledger does for each message to a step.
+// command maps each message of a step to a ledger operation.
 type command struct{ try, confirm, cancel ledger.Op }
 
-// commands are those that a step may name.
+// commands holds the valid values of Step.Command.
 var commands = map[string]command{
 	"reserve": {ledger.OpReserve, ledger.OpCommit, ledger.OpRelease},
 	"commit":  {ledger.OpCommit, 0, ledger.OpReverse},
@@ -22,7 +22,7 @@ var commands = map[string]command{
 
 func commandNames() string { return strings.Join(slices.Sorted(maps.Keys(commands)), ", ") }
 
-// request is what a command is told, by the names that the API has.
+// request is the "with" object of a ledger step. It uses the API's field names.
 type request struct {
 	OrderID     string            `json:"order_id"`
 	BenefitKey  string            `json:"benefit_key"`
@@ -36,10 +36,10 @@ type request struct {
 	Attributes  map[string]string `json:"attributes"`
 }
 
-// amount is a number of minor units, which may be written as a text, as the API does.
+// amount is a number of minor units, written as a JSON number or string.
 type amount int64
 
-// UnmarshalJSON reads 1250 and "1250".
+// UnmarshalJSON accepts 1250 and "1250".
 func (a *amount) UnmarshalJSON(b []byte) error {
 	if len(b) > 1 && b[0] == '"' {
 		b = b[1 : len(b)-1]
@@ -47,16 +47,16 @@ func (a *amount) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*int64)(a))
 }
 
-// Command is what the ledger has to do for a message. Its key follows from the saga and the step alone.
+// Command returns the ledger command for the call. Its idempotency key depends only on the saga and the step.
 func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	var r request
-	if err := strict(c.With, &r); err != nil {
+	if err := decodeStrict(c.With, &r); err != nil {
 		return ledger.Command{}, invalid("with", "given", "the fields of "+c.Step.Command+", such as amount_minor", "cannot be read: "+err.Error())
 	}
-	of := commands[c.Step.Command]
-	cmd := ledger.Command{Op: of.try, Key: ledger.OrderKey{Tenant: c.Tenant, Order: r.OrderID, Benefit: r.BenefitKey}, Attempt: r.Attempt, Correlation: c.ID, By: ledger.Caller{Person: c.By}}
+	ops := commands[c.Step.Command]
+	cmd := ledger.Command{Op: ops.try, Key: ledger.OrderKey{Tenant: c.Tenant, Order: r.OrderID, Benefit: r.BenefitKey}, Attempt: r.Attempt, Correlation: c.ID, By: ledger.Caller{Person: c.By}}
 	budget := r.Budget
-	if of.try == ledger.OpCharge {
+	if ops.try == ledger.OpCharge {
 		cmd.Key, budget = ledger.JobKey(c.Tenant, r.JobID), r.Wallet
 	}
 	if cmd.Key.Order == "" {
@@ -67,9 +67,9 @@ func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	}
 	switch c.Message {
 	case Confirm:
-		cmd.Op = of.confirm
+		cmd.Op = ops.confirm
 	case Cancel:
-		cmd.Op = of.cancel
+		cmd.Op = ops.cancel
 	case Try:
 		cmd.Amount, cmd.Currency, cmd.TTL = int64(r.AmountMinor), r.Currency, time.Duration(r.TTL)
 		for _, name := range slices.Sorted(maps.Keys(r.Attributes)) {
@@ -82,12 +82,12 @@ func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	return cmd.Normalize(), nil
 }
 
-// Settle asks what became of the step's own command, and keeps it from landing later where it has
-// not. The answer decides what there is to give back.
+// Settle returns a Resolve for the step's original command, which reports its outcome or voids it. The result
+// determines whether cancel needs to run.
 func (c *Call) Settle(cancel ledger.Command) ledger.Command {
-	of := commands[c.Step.Command]
-	r := ledger.Command{Op: ledger.OpResolve, Key: cancel.Key, Attempt: cancel.Attempt, Target: of.try, Correlation: c.ID}
-	if of.try == ledger.OpCommit {
+	ops := commands[c.Step.Command]
+	r := ledger.Command{Op: ledger.OpResolve, Key: cancel.Key, Attempt: cancel.Attempt, Target: ops.try, Correlation: c.ID}
+	if ops.try == ledger.OpCommit {
 		r.ID = c.StepKey()
 	}
 	return r

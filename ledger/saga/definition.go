@@ -15,19 +15,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// Definition says what a saga does. It is data: people write it as YAML or JSON, and schema.json
-// describes it to their editors.
+// Definition describes the steps of a saga. Users write it as YAML or JSON; see [Schema].
 type Definition struct {
-	// Name is for people: sagas of one kind have the same.
+	// Name is a label shared by sagas of the same kind.
 	Name string `json:"name"`
-	// Timeout is how long the steps may take together. What is not done by then is undone; 0: no limit.
+	// Timeout limits the total time of the steps, after which the saga is compensated. Zero means no limit.
 	Timeout Duration `json:"timeout,omitzero"`
 	Steps   []Step   `json:"steps"`
 
-	text string // with all defaults, as JSON
+	text string // JSON with defaults filled in
 }
 
-// Text is the definition with all its defaults, as JSON.
+// Text returns the definition as JSON, with defaults filled in.
 func (d *Definition) Text() string { return d.text }
 
 // RedactedText is Text without the query values of the steps' URLs.
@@ -37,50 +36,50 @@ func (d *Definition) RedactedText() string {
 	for i := range shown.Steps {
 		shown.Steps[i].URL = redact.URL(shown.Steps[i].URL)
 	}
-	text, _ := json.Marshal(&shown) // it was read from JSON
+	text, _ := json.Marshal(&shown) // cannot fail: it was decoded from JSON
 	return string(text)
 }
 
-// Step is one participant's part. It names one of Command, URL and Queue.
+// Step is one participant's part of a saga. Exactly one of Command, URL and Queue is set.
 type Step struct {
-	// Name is the step's, in references and in the story: small letters, digits, - and _.
+	// Name identifies the step in references and the history. It consists of lower-case letters, digits, - and _.
 	Name string `json:"name"`
-	// After are the steps that must be done before. Nil stands for the step before it in the list,
-	// so that a plain list is done in its order; an empty list is for a step that begins at once.
+	// After lists the steps that must be done first. Nil means the previous step, so steps run in order by default.
+	// An empty list starts the step immediately.
 	After []string `json:"after,omitzero"`
-	// Command is done by the ledger: one of the names in commands.
+	// Command is a ledger command: "reserve", "commit" or "charge".
 	Command string `json:"command,omitempty"`
-	// URL is sent signed messages by HTTP; Insecure allows http://.
+	// URL receives signed messages over HTTP. Insecure allows http://.
 	URL      string `json:"url,omitempty"`
 	Insecure bool   `json:"insecure,omitempty"`
-	// Queue is where a worker finds the messages as jobs.
+	// Queue receives the messages as tasks.
 	Queue string `json:"queue,omitempty"`
-	// With is what the participant is told: an object, whose texts may refer to the saga's id, to its
-	// input, and to results of steps that come before.
+	// With is the JSON object sent to the participant. Its strings may refer to the saga's ID, its input, and results
+	// of earlier steps.
 	With json.RawMessage `json:"with,omitempty"`
-	// Confirm has the participant told once all steps are done.
+	// Confirm requests a confirm message once all steps are done.
 	Confirm bool `json:"confirm,omitempty"`
-	// Final steps have no way back: they are never cancelled.
+	// Final marks a step that cannot be cancelled.
 	Final bool `json:"final,omitempty"`
-	// Timeout is how long an answer may take; for a queue, how long a worker has until the job is done.
+	// Timeout is the time allowed for a response, or for completing a queue task.
 	Timeout Duration `json:"timeout,omitzero"`
 	Retry   Retry    `json:"retry,omitzero"`
 }
 
-// Retry says how often a try that had no answer is sent again, and how soon.
+// Retry is the retry policy for a try message that gets no response.
 type Retry struct {
 	Attempts uint32   `json:"attempts,omitzero"`
 	First    Duration `json:"first,omitzero"`
 	Longest  Duration `json:"longest,omitzero"`
 }
 
-// Duration is a time.Duration that is text in JSON, such as "15m".
+// Duration is a time.Duration that is encoded as a string, such as "15m".
 type Duration time.Duration
 
-// MarshalText writes 15m0s.
+// MarshalText implements encoding.TextMarshaler.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
 
-// UnmarshalText reads 15m.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (d *Duration) UnmarshalText(b []byte) error {
 	v, err := bounds.ParseDuration(string(b))
 	*d = Duration(v.Truncate(time.Millisecond))
@@ -96,17 +95,16 @@ const (
 	defaultLongest      = time.Minute
 )
 
-// Parse reads a definition in JSON, fills in its defaults, and refuses one that could not run.
-// Nobody may change what it gives.
+// Parse decodes a JSON definition, fills in defaults and validates it. The result is shared and must not be modified.
 func Parse(text string) (*Definition, *ledger.Rejection) {
-	if d := known.get(text); d != nil {
+	if d := cache.get(text); d != nil {
 		return d, nil
 	}
 	d := &Definition{}
 	if len(text) > MaxDefinition {
 		return nil, tooLarge("definition", len(text), MaxDefinition)
 	}
-	if err := strict([]byte(text), d); err != nil {
+	if err := decodeStrict([]byte(text), d); err != nil {
 		return nil, invalid("definition", "given", "an object as its schema describes it (coffer saga schema)", "cannot be read: "+err.Error())
 	}
 	for i := range d.Steps {
@@ -119,55 +117,54 @@ func Parse(text string) (*Definition, *ledger.Rejection) {
 	if err != nil {
 		return nil, invalid("definition", "given", "JSON", "cannot be written: "+err.Error())
 	}
-	if len(whole) > MaxDefinition { // its defaults, and characters that are escaped
+	if len(whole) > MaxDefinition { // defaults and escaping add bytes
 		return nil, tooLarge("definition", len(whole), MaxDefinition)
 	}
 	if d, err = Stored(string(whole)); err != nil {
 		return nil, invalid("definition", "given", "JSON", "cannot be read again: "+err.Error())
 	}
-	known.put(text, d)
+	cache.put(text, d)
 	return d, nil
 }
 
-// Stored reads the Text of a definition that was accepted once. It is not checked again, since its
-// sagas must end.
+// Stored decodes the Text of a previously accepted definition. It skips validation, so that running sagas can finish
+// even if the rules change.
 func Stored(text string) (*Definition, error) {
-	if d := known.get(text); d != nil {
+	if d := cache.get(text); d != nil {
 		return d, nil
 	}
 	d := &Definition{text: text}
 	if err := json.Unmarshal([]byte(text), d); err != nil {
 		return nil, err
 	}
-	known.put(text, d)
+	cache.put(text, d)
 	return d, nil
 }
 
-// known are definitions that were read not long ago, by their texts: most sagas of a shop have one
-// of a few.
-var known definitions
+// cache holds recently parsed definitions by text. Most sagas share a few definitions.
+var cache definitionCache
 
-type definitions struct {
-	mu sync.RWMutex
-	by map[string]*Definition
+type definitionCache struct {
+	mu     sync.RWMutex
+	byText map[string]*Definition
 }
 
-// maxKnown bounds them; then all are forgotten.
-const maxKnown = 256
+// maxCached is the size at which the cache is cleared.
+const maxCached = 256
 
-func (k *definitions) get(text string) *Definition {
+func (k *definitionCache) get(text string) *Definition {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	return k.by[text]
+	return k.byText[text]
 }
 
-func (k *definitions) put(text string, d *Definition) {
+func (k *definitionCache) put(text string, d *Definition) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.by == nil || len(k.by) >= maxKnown {
-		k.by = map[string]*Definition{}
+	if k.byText == nil || len(k.byText) >= maxCached {
+		k.byText = map[string]*Definition{}
 	}
-	k.by[strings.Clone(text)] = d
+	k.byText[strings.Clone(text)] = d
 }
 
 func (s *Step) normalize(before []Step) {
@@ -191,8 +188,8 @@ func (s *Step) normalize(before []Step) {
 	if s.Retry.Attempts == 0 {
 		s.Retry.Attempts = defaultAttempts
 	}
-	if v, err := decode(s.With); err == nil { // so that no reference hides behind an escape
-		if with, ok := v.(map[string]any); ok && s.Command != "" { // nodes of 0.2.0 read no days
+	if v, err := decode(s.With); err == nil { // re-encode, so that escapes cannot hide a reference
+		if with, ok := v.(map[string]any); ok && s.Command != "" { // release 0.2.0 cannot parse the unit "d"
 			ttl, _ := with["ttl"].(string)
 			if d, err := bounds.ParseDuration(ttl); err == nil && strings.Contains(ttl, "d") {
 				with["ttl"] = d.String()
@@ -202,8 +199,8 @@ func (s *Step) normalize(before []Step) {
 	}
 }
 
-// strict reads one JSON value without members that nobody knows.
-func strict(b []byte, v any) error {
+// decodeStrict decodes a single JSON value and rejects unknown fields.
+func decodeStrict(b []byte, v any) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	if err := d.Decode(v); err != nil {
@@ -215,9 +212,8 @@ func strict(b []byte, v any) error {
 	return nil
 }
 
-// before are the names of all steps that are done before a step begins. Each of them stands before
-// it in the list.
-func (d *Definition) before(s *Step) []string {
+// predecessors returns the names of the steps that s depends on, directly or transitively.
+func (d *Definition) predecessors(s *Step) []string {
 	names := slices.Clone(s.After)
 	for i := d.Index(s.Name) - 1; i >= 0; i-- {
 		if !slices.Contains(names, d.Steps[i].Name) {
@@ -232,7 +228,7 @@ func (d *Definition) before(s *Step) []string {
 	return names
 }
 
-// Index is the place of a step in the list, -1 for a name that is none.
+// Index returns the index of the named step, or -1.
 func (d *Definition) Index(step string) int {
 	return slices.IndexFunc(d.Steps, func(s Step) bool { return s.Name == step })
 }

@@ -11,7 +11,7 @@ import (
 // first result whatever happened since, so the runner checks the Effect before it trusts a replay.
 type Effect struct {
 	Attempt *ledger.Attempt
-	// Opener is the saga that reserved or charged the attempt; nil if no stored saga did.
+	// Opener is the stored saga that reserved or charged the attempt, or nil.
 	Opener *Saga
 }
 

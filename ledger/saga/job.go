@@ -7,37 +7,37 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// jobKey is where a worker finds a message: always the same job, however often it is sent.
+// jobKey returns the key of the task that carries a message. Resends use the same key.
 func jobKey(k Key, s *Step, m Message) work.Key {
 	return work.Key{Tenant: k.Tenant, Queue: s.Queue, ID: work.SagaPrefix + k.ID + "/" + s.Name + "/" + string(m)}
 }
 
-// OfJob is the saga that a job belongs to; false: to none.
+// OfJob returns the saga that a task belongs to, or false if there is none.
 func OfJob(k work.Key) (Key, bool) {
 	rest, ok := strings.CutPrefix(k.ID, work.SagaPrefix)
-	for range 2 { // the step and the message, which have no slash
+	for range 2 { // strip the message and the step, which contain no slash
 		rest = rest[:max(strings.LastIndexByte(rest, '/'), 0)]
 	}
 	return Key{Tenant: k.Tenant, ID: rest}, ok && rest != ""
 }
 
-// Job is the call as a job for a worker.
+// Job returns the call as a queue task.
 func (c *Call) Job() work.Request {
 	p := c.Step.policy(c.Message)
 	return work.Request{Key: jobKey(c.Key, c.Step, c.Message), Payload: c.Body(), Policy: p, Correlation: c.ID}.Normalize()
 }
 
-// AwaitedJob is the job whose end a step waits for; false: for none.
+// AwaitedJob returns the task that step i is waiting for, or false if there is none.
 func (s *Saga) AwaitedJob(i int) (work.Key, bool) {
 	d, p := &s.Definition.Steps[i], &s.Steps[i]
-	return jobKey(s.Key, d, moves[p.State].message), p.Sent && d.Queue != ""
+	return jobKey(s.Key, d, transitions[p.State].message), p.Sent && d.Queue != ""
 }
 
-// SeeJob takes what has become of a step's job, nil for one that is gone. It reports whether the
-// job has to be taken out of its queue: nobody is at it, and it is too late for it.
+// SeeJob updates step i from the state of its task j, which is nil if the task no longer exists. It reports whether
+// the caller must remove the task from its queue so that it cannot run late.
 func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (withdraw bool) {
 	p := &s.Steps[i]
-	r := Reply{Step: s.Definition.Steps[i].Name, Message: moves[p.State].message, Attempt: p.Tries, Answer: Silence, Last: true}
+	r := Reply{Step: s.Definition.Steps[i].Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: Silence, Last: true}
 	late := !p.Due.IsZero() && !p.Due.After(now) || s.Phase == Back && r.Message == Try
 	switch {
 	case j == nil:
@@ -45,13 +45,13 @@ func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (withdraw bool) {
 	case j.State == work.Done:
 		r.Answer = Yes
 	case j.State == work.Dead:
-		// Whoever retried a try that was given up would do what has been undone.
+		// Replaying a dead try would redo work that has been compensated.
 		withdraw, r.Text = r.Message == Try, j.LastError
 	case j.State == work.Discarded:
 		r.Text = "its job was discarded: " + j.Reason
 	case !late:
 		return false
-	case j.State == work.Leased: // somebody is at it
+	case j.State == work.Leased: // wait for the current worker
 		p.Due = j.Due.Add(time.Second)
 		return false
 	default:

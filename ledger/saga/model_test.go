@@ -10,23 +10,22 @@ import (
 	"pgregory.net/rapid"
 )
 
-// play is a saga between participants that keep their promises, a network that does not, and people
-// who change their minds.
-type play struct {
+// simulation runs a saga with correct participants, an unreliable network and random operator actions.
+type simulation struct {
 	*rapid.T
 	saga *Saga
 	now  time.Time
-	// stand is the message that counts for each step; "no" for a try that was refused.
+	// stand is the message in effect for each step, or "no" for a rejected try.
 	stand   map[string]Message
-	flight  []Call // sent, and not there yet, or to come again
+	flight  []Call // sent but not delivered, or due to be duplicated
 	arrived map[string]bool
-	replies []Reply // on their way back
+	replies []Reply // responses in flight
 }
 
 const refusedTry Message = "no"
 
-// take is what a participant does with a message.
-func (p *play) take(c Call) Reply {
+// take simulates a participant handling a message.
+func (p *simulation) take(c Call) Reply {
 	r := Reply{Step: c.Step.Name, Message: c.Message, Attempt: c.Attempt, Answer: Yes}
 	was := p.stand[c.Step.Name]
 	switch {
@@ -42,16 +41,16 @@ func (p *play) take(c Call) Reply {
 	return r
 }
 
-// advance goes on with the saga, which must be one that answers can have made.
-func (p *play) advance() {
+// advance advances the saga and checks its invariants.
+func (p *simulation) advance() {
 	p.flight = append(p.flight, p.saga.Advance(p.now)...)
 	if err := p.saga.Check(); err != nil {
 		p.Fatalf("%v\n%+v", err, p.saga)
 	}
 }
 
-// act is one thing that happens.
-func (p *play) act() {
+// act performs one random event.
+func (p *simulation) act() {
 	pick := func(n int, what string) int { return rapid.IntRange(0, n-1).Draw(p.T, what) }
 	switch what := rapid.SampledFrom([]string{"arrives", "arrives", "arrives", "arrives twice", "is not sent", "is answered", "is answered", "time", "stop", "resume", "compensate", "retry"}).Draw(p.T, "act"); what {
 	case "arrives", "arrives twice", "is not sent":
@@ -99,8 +98,8 @@ func (p *play) act() {
 	p.advance()
 }
 
-// Whatever gets lost, comes twice or too late, and whoever stops the saga or changes his mind: it ends,
-// and then either everything stands or nothing does, also when the last message has arrived.
+// Despite lost, duplicated and delayed messages and operator actions, a saga ends with all or none of its steps in
+// effect, even after the last message arrives.
 func TestRandomPlay(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := Definition{Name: "x"}
@@ -118,7 +117,7 @@ func TestRandomPlay(t *testing.T) {
 		if r != nil {
 			t.Fatal(r)
 		}
-		p := &play{T: t, now: t0, stand: map[string]Message{}, arrived: map[string]bool{}}
+		p := &simulation{T: t, now: t0, stand: map[string]Message{}, arrived: map[string]bool{}}
 		if p.saga, _, r = Start(t0, nil, Request{Key: Key{"t", "o"}, Definition: parsed, Signer: Signer{"k", "s"}}); r != nil {
 			t.Fatal(r)
 		}
@@ -126,7 +125,7 @@ func TestRandomPlay(t *testing.T) {
 		for range rapid.IntRange(0, 60).Draw(t, "acts") {
 			p.act()
 		}
-		_ = p.saga.Resume(p.now) // and from here on all goes well
+		_ = p.saga.Resume(p.now) // no more faults from here on
 		for range 1000 {
 			if p.advance(); p.saga.Over() {
 				break
@@ -139,7 +138,7 @@ func TestRandomPlay(t *testing.T) {
 			p.flight = p.flight[1:]
 			p.saga.Answer(p.now, p.take(c))
 		}
-		for _, c := range p.flight { // what was late comes after the end
+		for _, c := range p.flight { // deliver delayed messages after the end
 			p.take(c)
 		}
 		for i := range parsed.Steps {

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Request is what a start asks for. All of it but Signer is the request's identity.
+// Request starts a saga. A duplicate must match in all fields except Signer.
 type Request struct {
 	Key
 	Definition *Definition
@@ -18,11 +18,11 @@ type Request struct {
 	Signer     Signer
 }
 
-// Start makes a saga, or finds that it is there. cur is the row of its name, nil for none.
-// Everything that can be known by now is checked.
+// Start validates r as far as its values are known, and returns a new saga. cur is the stored saga with the same key,
+// or nil. The bool result reports that the saga already exists.
 func Start(now time.Time, cur *Saga, r Request) (*Saga, bool, *ledger.Rejection) {
 	if cur != nil {
-		return cur, true, r.differs(cur)
+		return cur, true, r.checkDuplicate(cur)
 	}
 	s := &Saga{Key: r.Key, Definition: r.Definition, Input: r.Input, Signer: r.Signer, Created: now, Steps: make([]Progress, len(r.Definition.Steps))}
 	size := 0
@@ -37,31 +37,30 @@ func Start(now time.Time, cur *Saga, r Request) (*Saga, bool, *ledger.Rejection)
 			return nil, false, rej
 		}
 	}
-	s.tell(now, Line{Status: Running})
+	s.appendHistory(now, Line{Status: Running})
 	return s, false, nil
 }
 
-// checkStart fills in a step's values, as far as they are known, and has the ledger's commands
-// check theirs.
+// checkStart validates a step with the values known at the start, including its ledger command.
 func (s *Saga) checkStart(d *Step) *ledger.Rejection {
 	if d.URL != "" && s.Signer.Secret == "" {
-		return invalid("signing_key", "missing", "the id and the secret of a key that the participants know", "is needed: step "+d.Name+" has a url")
+		return invalid("signing_key", "missing", "the id and the secret of a key that the participants know", "is required: step "+d.Name+" has a url")
 	}
 	if redact.Redacted(d.URL) {
 		return invalid("definition.step "+d.Name+".url", "given", redact.Advice, "is redacted")
 	}
-	later := false
+	needsResults := false
 	for _, ref := range references(d.With) {
 		name, field, _ := strings.Cut(ref, ".")
 		if _, ok := s.Input[field]; name == "input" && !ok {
 			return invalid("input", "given", "a value for each name that the definition has", fmt.Sprintf("has no %.40q, which step %s refers to", field, d.Name))
 		}
-		later = later || name != "input" && name != "id"
+		needsResults = needsResults || name != "input" && name != "id"
 	}
-	if later {
+	if needsResults {
 		return nil
 	}
-	with, err := s.fill(d.With)
+	with, err := s.expand(d.With)
 	if err != nil {
 		return invalid("definition.step "+d.Name+".with", "given", "what can be sent", "cannot be filled in: "+err.Error())
 	}
@@ -82,8 +81,8 @@ func (s *Saga) checkStart(d *Step) *ledger.Rejection {
 	return r
 }
 
-// differs names what a second start has that the first had not.
-func (r *Request) differs(s *Saga) *ledger.Rejection {
+// checkDuplicate returns a conflict if r differs from the request that started s.
+func (r *Request) checkDuplicate(s *Saga) *ledger.Rejection {
 	var fields []string
 	if s.Definition.text != r.Definition.text && s.Definition.RedactedText() != r.Definition.text {
 		fields = append(fields, "definition")
@@ -100,41 +99,40 @@ func (r *Request) differs(s *Saga) *ledger.Rejection {
 	}
 }
 
-// Compensate has a saga undone, one that is stopped once it goes on. A person, or a program whose
-// customer gives up, says why.
+// Compensate starts undoing the saga at a caller's request. A stopped saga is undone once it is resumed.
 func (s *Saga) Compensate(now time.Time, reason, by string) *ledger.Rejection {
 	switch s.Phase {
 	case Settling:
-		return s.illegal("be undone: all its steps are done")
+		return s.illegalState("be undone: all its steps are done")
 	case Forward:
-		s.back(now, ledger.Cut(reason, maxText), by)
-	case Back: // it is undone already
+		s.startCompensation(now, ledger.Cut(reason, maxText), by)
+	case Back: // already compensating
 	}
 	return nil
 }
 
-// Retry has what gave up, and what waits for its next try, tried now. A final step with an unknown outcome
-// is not sent again, because the steps before it are undone; it needs Settle.
+// Retry makes stuck steps and steps in backoff due now. A final step with an unknown outcome is not resent, because
+// the steps before it are undone; it requires Settle.
 func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 	if s.Over() {
-		return s.illegal("be tried again: it is over")
+		return s.illegalState("be tried again: it is over")
 	}
 	var refusal *ledger.Rejection
 	retried := false
 	for i := range s.Steps {
 		p := &s.Steps[i]
-		switch _, awaits := moves[p.State]; {
-		case s.unknown(i):
-			refusal = s.illegal("be tried again: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
+		switch _, awaits := transitions[p.State]; {
+		case s.outcomeUnknown(i):
+			refusal = s.illegalState("be tried again: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
 			refusal.Instead = "check whether the step took effect, then settle it (coffer saga settle)"
 		case p.State == Stuck && s.Phase == Back:
-			s.move(now, i, Cancelling)
+			s.setState(now, i, Cancelling)
 		case p.State == Stuck:
-			s.move(now, i, Confirming)
+			s.setState(now, i, Confirming)
 		case awaits && !p.Sent:
 			p.Due = now
 		}
-		if _, awaits := moves[p.State]; awaits {
+		if _, awaits := transitions[p.State]; awaits {
 			retried = true
 		}
 	}
@@ -144,8 +142,7 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 	return refusal
 }
 
-// Settle ends a step that gave up: a person has done by hand what its participant would not, and
-// says so.
+// Settle ends a stuck step that an operator has completed manually.
 func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 	i := s.Definition.Index(step)
 	if i < 0 {
@@ -159,40 +156,40 @@ func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 		return nil
 	}
 	if p.State != Stuck {
-		return s.illegal(fmt.Sprintf("have step %s settled by hand: it is %s, and did not give up", step, p.State))
+		return s.illegalState(fmt.Sprintf("have step %s settled by hand: it is %s, and did not give up", step, p.State))
 	}
 	p.Error = ledger.Cut(reason, maxText)
-	s.move(now, i, to)
+	s.setState(now, i, to)
 	return nil
 }
 
-// Stop has nothing sent any more until Resume. Answers that are under way are taken.
+// Stop suspends sending until Resume. Responses to in-flight calls are still applied.
 func (s *Saga) Stop(now time.Time, reason string) *ledger.Rejection {
 	if s.Over() {
-		return s.illegal("be stopped: it is over")
+		return s.illegalState("be stopped: it is over")
 	}
 	if !s.Stopped {
 		s.Stopped = true
-		s.tell(now, Line{Status: Stopped, Text: ledger.Cut(reason, maxText)})
+		s.appendHistory(now, Line{Status: Stopped, Text: ledger.Cut(reason, maxText)})
 	}
 	return nil
 }
 
-// Resume goes on with a saga that was stopped.
+// Resume continues a stopped saga.
 func (s *Saga) Resume(now time.Time) *ledger.Rejection {
 	if s.Stopped {
 		s.Stopped = false
-		s.tell(now, Line{Text: "the saga goes on"})
+		s.appendHistory(now, Line{Text: "the saga goes on"})
 	}
 	return nil
 }
 
-// Missing is the answer to a saga that is not there, and to one of another tenant.
+// Missing returns the rejection for a saga that does not exist or belongs to another tenant.
 func Missing(k Key) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.SagaNotFound, Field: "saga_id", Value: fmt.Sprintf("%.40q", k.ID), Message: "was never started"}
 }
 
-func (s *Saga) illegal(what string) *ledger.Rejection {
+func (s *Saga) illegalState(what string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.SagaIllegalState, State: s.Status().String(), Message: fmt.Sprintf("saga %.40q cannot %s", s.ID, what),
 	}

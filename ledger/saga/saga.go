@@ -9,10 +9,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Key names a saga.
+// Key identifies a saga.
 type Key struct{ Tenant, ID string }
 
-// Validate refuses a key with a malformed part.
+// Validate checks each part of the key.
 func (k Key) Validate() *ledger.Rejection {
 	if len(k.ID) > MaxID {
 		return invalid("saga_id", fmt.Sprintf("%.32q… (%d bytes)", k.ID, len(k.ID)), fmt.Sprintf("%d bytes", MaxID), "is too long")
@@ -20,62 +20,62 @@ func (k Key) Validate() *ledger.Rejection {
 	return ledger.CheckID("saga_id", k.ID)
 }
 
-// Saga is the row of one saga.
+// Saga is the stored state of a saga.
 type Saga struct {
 	Key
 	Definition *Definition
 	Input      map[string]string
-	// Signer signs what is sent by HTTP. It is forgotten when the saga is over.
+	// Signer signs HTTP messages. It is erased when the saga ends.
 	Signer Signer
-	// By is the person who had the saga undone; empty where it failed, which anybody may have caused.
+	// By is the user who requested compensation. It is empty after a failure, which anyone may have caused.
 	By    string
 	Phase Phase
-	// Reason is why the saga is undone.
+	// Reason is why the saga is compensated.
 	Reason string
-	// Stopped: a person wants nothing to be sent.
+	// Stopped is set while an operator has suspended the saga.
 	Stopped bool
 	Steps   []Progress
 	Created time.Time
 	Ended   time.Time
-	// Due is when somebody has to look at the saga; zero: not before something happens to it. Once
-	// it is over, its row goes then.
+	// Due is when the saga next needs processing, or zero if it waits for an event. For a finished saga it is the
+	// deletion time.
 	Due   time.Time
 	Story []Line
 }
 
-// Signer is a key of webhook signatures.
+// Signer is a webhook signing key.
 type Signer struct {
 	ID     string
 	Secret string
 }
 
-// Progress is how far a step is.
+// Progress is the runtime state of a step.
 type Progress struct {
 	State State
-	// Sent: the answer to the message of this state is awaited, until Due. Otherwise Due is when
-	// the message is sent next.
+	// Sent is set while a response is awaited, and Due is then its deadline. Otherwise Due is the time of the next
+	// send.
 	Sent bool
 	Due  time.Time
-	// Tries is how often that message was sent.
+	// Tries counts the sends of the current message.
 	Tries uint32
-	// Doubt: a try was sent and had no answer, so that nobody can say that it did not take effect.
+	// Doubt is set if a try got no response, and so may have taken effect.
 	Doubt bool
 	Error string
-	// Result is what the participant answered to the try.
+	// Result is the participant's response to the try.
 	Result json.RawMessage
 }
 
-// Phase is what a saga is about.
+// Phase is the stage of a saga.
 type Phase uint8
 
 // Phases. Their numbers are stored.
 const (
-	Forward  Phase = iota // the steps are tried
-	Settling              // all are done, and are confirmed where they want to be
-	Back                  // what was done is undone
+	Forward  Phase = iota // trying the steps
+	Settling              // all steps are done; sending confirmations
+	Back                  // compensating
 )
 
-// Status is a saga's state as people see it. It follows from the row.
+// Status is the user-facing state of a saga, derived from its row.
 type Status uint8
 
 // Statuses. Their numbers are stored.
@@ -97,10 +97,10 @@ func (s Status) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the status is one of the above.
+// Valid reports whether s is a known status.
 func (s Status) Valid() bool { return s > 0 && int(s) < len(statusNames) }
 
-// Status says how the saga is.
+// Status returns the saga's current status.
 func (s *Saga) Status() Status {
 	switch {
 	case s.Over() && s.Phase == Back:
@@ -117,7 +117,7 @@ func (s *Saga) Status() Status {
 	return Running
 }
 
-// Over reports whether nothing will happen to the saga any more.
+// Over reports whether the saga has reached a terminal state.
 func (s *Saga) Over() bool { return !s.Ended.IsZero() }
 
 // State is the state of a step; doc.go has the diagram.
@@ -128,14 +128,14 @@ const (
 	Waiting State = iota
 	Trying
 	Done
-	Refused   // it has no effect
-	Uncertain // nobody knows whether it took effect
+	Refused   // had no effect
+	Uncertain // outcome unknown
 	Confirming
 	Confirmed
 	Cancelling
 	Cancelled
-	Skipped // it was never sent
-	Stuck   // its confirmation or cancellation was given up, or it is final and its outcome is unknown
+	Skipped // never sent
+	Stuck   // confirm or cancel failed, or a final step has an unknown outcome
 )
 
 var stateNames = [...]string{
@@ -149,17 +149,17 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the state is one of the above.
+// Valid reports whether s is a known state.
 func (s State) Valid() bool { return int(s) < len(stateNames) }
 
-// Check returns what is wrong with a stored saga, or nil: what no sequence of answers leads to.
+// Check returns an error if the stored saga violates an invariant.
 func (s *Saga) Check() error {
 	if len(s.Steps) != len(s.Definition.Steps) {
 		return fmt.Errorf("it has %d steps, and its definition %d", len(s.Steps), len(s.Definition.Steps))
 	}
 	for i := range s.Steps {
 		p, name := &s.Steps[i], s.Definition.Steps[i].Name
-		_, awaits := moves[p.State]
+		_, awaits := transitions[p.State]
 		switch {
 		case !p.State.Valid():
 			return fmt.Errorf("step %s has the state %d", name, p.State)

@@ -40,8 +40,7 @@ func names(calls []Call) (out string) {
 	return strings.TrimSpace(out)
 }
 
-// Steps are cancelled in the order opposite to that in which they were done, and their
-// cancellations carry what the tries carried.
+// Steps are cancelled in reverse order, with the same payload as their tries.
 func TestWayBack(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example","with":{"of":"${a.id}","for":"order ${id}, ${input.who}"}},{"name":"c","url":"https://a.example"}]}`,
 		map[string]string{"who": "anna"})
@@ -67,7 +66,7 @@ func TestWayBack(t *testing.T) {
 	}
 }
 
-// What certainly never happened is not cancelled; what may have happened is.
+// A step is cancelled only if it may have taken effect.
 func TestOnlyWhatMayHaveHappenedIsCancelled(t *testing.T) {
 	for _, tc := range []struct {
 		answers []Answer
@@ -77,7 +76,7 @@ func TestOnlyWhatMayHaveHappenedIsCancelled(t *testing.T) {
 		{[]Answer{NotSent, NotSent}, Refused},
 		{[]Answer{NotSent, Silence}, Cancelling},
 		{[]Answer{Silence, NotSent}, Cancelling},
-		{[]Answer{Silence, No}, Cancelling}, // the answer to a try does not tell of the one before
+		{[]Answer{Silence, No}, Cancelling}, // a rejected retry says nothing about the earlier try
 		{[]Answer{Silence, Yes}, Done},
 	} {
 		s, now := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example","retry":{"attempts":2}},{"name":"b","queue":"q"}]}`, nil), t0
@@ -96,7 +95,7 @@ func TestOnlyWhatMayHaveHappenedIsCancelled(t *testing.T) {
 	}
 }
 
-// A stopped saga takes answers and sends nothing; it goes on where it was.
+// A stopped saga applies replies but sends nothing, and resumes where it stopped.
 func TestStopAndResume(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example"}]}`, nil)
 	calls := s.Advance(t0)
@@ -114,14 +113,14 @@ func TestStopAndResume(t *testing.T) {
 	}
 }
 
-// A definition that could not run is refused with its place.
+// An invalid definition is rejected with the path of the field.
 func TestDefinitionsThatCannotRun(t *testing.T) {
 	step := func(rest string) string { return `{"name":"x","steps":[{"name":"a","queue":"q"},{` + rest + `}]}` }
 	for _, tc := range []struct{ definition, field, words string }{
 		{`{`, "definition", "cannot be read"},
 		{`{"name":"x","stepz":[]}`, "definition", `unknown field "stepz"`},
 		{`{"name":"x","steps":[]}`, "definition.steps", "1 to 16"},
-		{step(`"name":"A","queue":"q"`), "definition.steps[1].name", "small letters"},
+		{step(`"name":"A","queue":"q"`), "definition.steps[1].name", "lower-case letters"},
 		{step(`"name":"a","queue":"q"`), "definition.steps[1].name", "comes twice"},
 		{step(`"name":"b","queue":"q","after":["c"]`), "definition.steps[1].after", "does not stand before"},
 		{step(`"name":"b"`), "definition.steps[1].command", "who does the step"},
@@ -155,7 +154,7 @@ func TestDefinitionsThatCannotRun(t *testing.T) {
 	}
 }
 
-// The schema takes what Parse takes, and knows every field.
+// The schema accepts the same definitions as Parse and covers every field.
 func TestSchema(t *testing.T) {
 	doc, err := jsonschema.UnmarshalJSON(strings.NewReader(string(Schema)))
 	if err != nil {
@@ -190,7 +189,7 @@ func TestSchema(t *testing.T) {
 	}
 }
 
-// The same start again finds the saga; another one is refused, and told what differs.
+// A duplicate start returns the saga. A conflicting start is rejected with the differing fields.
 func TestStartAgain(t *testing.T) {
 	const definition = `{"name":"x","steps":[{"name":"a","url":"https://a.example"}]}`
 	s := started(t, definition, map[string]string{"k": "v"})
@@ -207,9 +206,9 @@ func TestStartAgain(t *testing.T) {
 	}
 }
 
-// A definition may not make its saga's row, or a message to a participant, larger than what holds it.
+// A definition cannot make the saga's row or a message exceed its size limit.
 func TestSizesAreBounded(t *testing.T) {
-	text := strings.Repeat("<", MaxDefinition-200) // JSON for web pages writes each in six bytes
+	text := strings.Repeat("<", MaxDefinition-200) // HTML escaping makes each one six bytes
 	if _, r := Parse(`{"name":"x","steps":[{"name":"a","queue":"q","with":{"t":"` + text + `"}}]}`); r == nil || r.Field != "definition" || !strings.Contains(r.InWords(), "too large") {
 		t.Errorf("a definition that grows: %v", r)
 	}
@@ -217,7 +216,7 @@ func TestSizesAreBounded(t *testing.T) {
 	if answered(s, t0, s.Advance(t0)[0], Yes, `"`+strings.Repeat("r", 1000)+`"`); s.Steps[1].State != Refused || !strings.Contains(s.Steps[1].Error, "allowed: 32768 bytes") {
 		t.Errorf("a message that grows: %+v", s.Steps[1])
 	}
-	var steps []string // each after all before it: the definition says how they hang together in one way of very many
+	var steps []string // each step depends on all earlier ones, which gives exponentially many paths
 	for i := range MaxSteps {
 		after := make([]string, i)
 		for j := range after {
@@ -229,12 +228,12 @@ func TestSizesAreBounded(t *testing.T) {
 	if r != nil {
 		t.Fatal(r)
 	}
-	if got := d.before(&d.Steps[MaxSteps-1]); len(got) != MaxSteps-1 {
+	if got := d.predecessors(&d.Steps[MaxSteps-1]); len(got) != MaxSteps-1 {
 		t.Errorf("%d steps are done before the last, want %d", len(got), MaxSteps-1)
 	}
 }
 
-// Values come into messages as they are, also where a text holds one that is no text.
+// Values keep their type in messages, and non-string values can be embedded in strings.
 func TestValuesInMessages(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example","with":{"whole":"${a}","in":"of ${a.of} for ${a.n}"}}]}`, nil)
 	calls := answered(s, t0, s.Advance(t0)[0], Yes, `{"n":9007199254740993,"of":{"x":[1]}}`)
@@ -254,7 +253,7 @@ func TestValuesInMessages(t *testing.T) {
 	}
 }
 
-// A step is undone after all that came after it, also where a step between them has no way back.
+// A step is cancelled after all of its successors, even across a final step.
 func TestWayBackPastFinalSteps(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"mail","url":"https://a.example","final":true},{"name":"c","url":"https://a.example"},{"name":"d","url":"https://a.example"}]}`, nil)
 	calls := s.Advance(t0)
@@ -269,7 +268,7 @@ func TestWayBackPastFinalSteps(t *testing.T) {
 	}
 }
 
-// Whoever stops a saga has nothing sent until he resumes it, also where it is to be undone meanwhile.
+// A stopped saga sends nothing until it is resumed, even if compensation is requested.
 func TestStoppedSagaIsUndoneOnceItGoesOn(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example"}]}`, nil)
 	calls := s.Advance(t0)
@@ -283,7 +282,7 @@ func TestStoppedSagaIsUndoneOnceItGoesOn(t *testing.T) {
 	}
 }
 
-// What a participant will not do, a person does by hand, and says so. Then the saga ends.
+// An operator can settle a stuck step manually, which lets the saga end.
 func TestSettledByHand(t *testing.T) {
 	s := started(t, `{"name":"x","steps":[{"name":"a","url":"https://a.example"},{"name":"b","url":"https://a.example"}]}`, nil)
 	calls := answered(s, t0, s.Advance(t0)[0], Yes, "")
@@ -297,7 +296,7 @@ func TestSettledByHand(t *testing.T) {
 	if r := s.Settle(t0, "c", "by hand"); r == nil || r.Field != "step" {
 		t.Errorf("a step that is not there: %v", r)
 	}
-	for range 2 { // the same call again is no fault
+	for range 2 { // a duplicate call is not an error
 		if r := s.Settle(t0, "a", "paid back by hand"); r != nil {
 			t.Fatal(r)
 		}

@@ -9,40 +9,39 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Message is what a participant is sent.
+// Message is the type of a message to a participant.
 type Message string
 
-// The messages.
+// Message types.
 const (
 	Try     Message = "try"
 	Confirm Message = "confirm"
 	Cancel  Message = "cancel"
 )
 
-// move is what the answer to a message makes of a step.
-type move struct {
-	message         Message
-	yes, no, silent State
+// transition holds a state's outgoing message and the next state for each response.
+type transition struct {
+	message            Message
+	yes, no, exhausted State
 }
 
-// moves is the state machine of a step: its states in which an answer is awaited. silent is where
-// it goes once its tries are used up.
-var moves = map[State]move{
+// transitions covers the states in which a step awaits a response. exhausted is the next state once retries run out.
+var transitions = map[State]transition{
 	Trying:     {Try, Done, Refused, Uncertain},
 	Confirming: {Confirm, Confirmed, Stuck, Stuck},
 	Cancelling: {Cancel, Cancelled, Stuck, Stuck},
 }
 
-// Answer is what became of a message.
+// Answer is the outcome of sending a message.
 type Answer uint8
 
 // Answers.
 const (
-	Yes     Answer = iota + 1 // it took effect
-	No                        // it has no effect, and never will have
-	NotSent                   // it has not arrived: certainly no effect yet
-	Waits                     // people have to agree to it first, however long that takes
-	Silence                   // nobody knows
+	Yes     Answer = iota + 1 // took effect
+	No                        // permanently rejected
+	NotSent                   // definitely not delivered
+	Waits                     // awaiting approval, with no time limit
+	Silence                   // outcome unknown
 )
 
 var answerNames = [...]string{Yes: "yes", No: "no", NotSent: "not_sent", Waits: "waits", Silence: "silence"}
@@ -54,57 +53,56 @@ func (a Answer) String() string {
 	return "unknown"
 }
 
-// Reply is the answer to one message to one step.
+// Reply is the response to one call.
 type Reply struct {
 	Step    string
 	Message Message
-	// Attempt is that of the call. A later one makes a reply without an answer stale.
+	// Attempt is copied from the call. A reply other than Yes or No is ignored after a later attempt.
 	Attempt uint32
 	Answer  Answer
-	// Last: sending it again is pointless, or somebody else has done that already.
+	// Last is set if the message must not be retried, because that is pointless or a queue has already done so.
 	Last bool
 	// After is how long the participant asked to wait.
 	After  time.Duration
 	Result json.RawMessage
-	Text   string // why it is not Yes
+	Text   string // the error, unless Answer is Yes
 }
 
-// Call is a message that is to be sent now.
+// Call is a message that is due to be sent.
 type Call struct {
 	Key
 	Step    *Step
 	Message Message
 	Attempt uint32
 	Signer  Signer
-	By      string // the person on whose behalf it is sent
+	By      string // the user on whose behalf it is sent
 	// With is Step.With with all values filled in.
 	With json.RawMessage
 }
 
-// StepKey is the step's idempotency key: the same for all its messages, however often they are sent.
+// StepKey returns the idempotency key shared by all messages of the step.
 func (c *Call) StepKey() string { return c.ID + "/" + c.Step.Name }
 
-// Body is the message as participants get it, by HTTP and in a job.
+// Body returns the JSON payload for an HTTP request or a task.
 func (c *Call) Body() []byte {
-	b, _ := json.Marshal(Body{Message: c.Message, Key: c.StepKey(), Saga: c.ID, Step: c.Step.Name, With: c.With}) // texts, and JSON that was read
+	b, _ := json.Marshal(Body{Message: c.Message, Key: c.StepKey(), Saga: c.ID, Step: c.Step.Name, With: c.With}) // cannot fail: strings and valid JSON
 	return b
 }
 
-// Body is what a participant reads.
+// Body is the payload that a participant receives.
 type Body struct {
 	Message Message `json:"message"`
-	// Key names the step of this saga: a cancel has that of the try that it undoes.
+	// Key is the step's idempotency key. A cancel has the same key as the try that it undoes.
 	Key  string          `json:"key"`
 	Saga string          `json:"saga"`
 	Step string          `json:"step"`
 	With json.RawMessage `json:"with,omitempty"`
 }
 
-// grace is how long an answer may be under way beyond its timeout, before somebody else asks again.
+// grace is how long past its timeout a call may stay in flight before another node resends it.
 const grace = 5 * time.Second
 
-// policy says how often a message is sent, and how soon again. What is owed, a confirmation or a
-// cancellation, is tried for about a day.
+// policy returns the retry policy for a message. Confirm and cancel are retried for about a day.
 func (s *Step) policy(m Message) work.Policy {
 	if m == Try {
 		return work.Policy{MaxAttempts: s.Retry.Attempts, Base: time.Duration(s.Retry.First), Max: time.Duration(s.Retry.Longest)}
@@ -112,14 +110,14 @@ func (s *Step) policy(m Message) work.Policy {
 	return work.Policy{MaxAttempts: 300, Base: time.Second, Max: 5 * time.Minute}
 }
 
-// Answer takes the answer to a message. One that comes too late, or a second time, changes nothing.
+// Answer applies a reply. Stale and duplicate replies change nothing.
 func (s *Saga) Answer(now time.Time, r Reply) {
 	i := s.Definition.Index(r.Step)
 	if i < 0 {
 		return
 	}
 	p := &s.Steps[i]
-	m, awaits := moves[p.State]
+	m, awaits := transitions[p.State]
 	if !awaits || m.message != r.Message || (r.Answer > No && r.Attempt != p.Tries) {
 		return
 	}
@@ -134,9 +132,9 @@ func (s *Saga) Answer(now time.Time, r Reply) {
 		} else if r.Message == Try {
 			p.Error = fmt.Sprintf("its answer was longer than %d bytes and is not kept", MaxResult)
 		}
-		s.move(now, i, m.yes)
+		s.setState(now, i, m.yes)
 	case r.Answer == No && !(p.Doubt && r.Message == Try):
-		s.move(now, i, m.no)
+		s.setState(now, i, m.no)
 	case r.Answer != Waits && (r.Answer == No || r.Last || p.Tries >= policy.MaxAttempts):
 		s.giveUp(now, i)
 	default:
@@ -145,24 +143,23 @@ func (s *Saga) Answer(now time.Time, r Reply) {
 	}
 }
 
-// giveUp ends a message that had no answer. A try that certainly never arrived was no more than
-// refused.
+// giveUp stops retrying a message. A try that was definitely never delivered counts as rejected.
 func (s *Saga) giveUp(now time.Time, i int) {
 	p := &s.Steps[i]
-	m := moves[p.State]
+	m := transitions[p.State]
 	if p.State == Trying && !p.Doubt {
-		s.move(now, i, m.no)
+		s.setState(now, i, m.no)
 		return
 	}
-	s.move(now, i, m.silent)
+	s.setState(now, i, m.exhausted)
 }
 
-// move brings a step into another state. A state with a message has it sent at once.
-func (s *Saga) move(now time.Time, i int, to State) {
+// setState moves a step to a new state. If that state has a message, it is due immediately.
+func (s *Saga) setState(now time.Time, i int, to State) {
 	p := &s.Steps[i]
 	p.State, p.Sent, p.Tries, p.Due = to, false, 0, time.Time{}
-	if _, awaits := moves[to]; awaits {
+	if _, awaits := transitions[to]; awaits {
 		p.Due, p.Error = now, ""
 	}
-	s.tell(now, Line{Step: s.Definition.Steps[i].Name, State: to, Text: p.Error})
+	s.appendHistory(now, Line{Step: s.Definition.Steps[i].Name, State: to, Text: p.Error})
 }

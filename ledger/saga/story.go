@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 )
 
-// Line is a line of a saga's story: a step that came into a state, or the saga itself.
+// Line is an entry in a saga's history: a state change of a step or of the saga.
 type Line struct {
 	At     time.Time
 	Step   string
@@ -18,8 +18,8 @@ type Line struct {
 	Text   string
 }
 
-// tell adds a line. Of a story that grows too long the oldest lines behind the first go.
-func (s *Saga) tell(now time.Time, l Line) {
+// appendHistory adds a line. If the history is full, it drops the oldest line after the first.
+func (s *Saga) appendHistory(now time.Time, l Line) {
 	l.At = now
 	if len(s.Story) >= MaxStory {
 		s.Story = slices.Delete(s.Story, 1, 2)
@@ -27,7 +27,7 @@ func (s *Saga) tell(now time.Time, l Line) {
 	s.Story = append(s.Story, l)
 }
 
-// LastStep says what happened last to a step.
+// LastStep describes the most recent state change of any step.
 func (s *Saga) LastStep() string {
 	for _, l := range slices.Backward(s.Story) {
 		if l.Step != "" {
@@ -37,12 +37,12 @@ func (s *Saga) LastStep() string {
 	return ""
 }
 
-// Cases are what a person has to see to: the steps that gave up.
+// Cases returns a case for each stuck step.
 func (s *Saga) Cases() (all []casefile.Case) {
 	for i := range s.Steps {
 		if p := &s.Steps[i]; p.State == Stuck {
-			what := fmt.Sprintf("the %s was given up", s.gaveUp())
-			if s.unknown(i) {
+			what := fmt.Sprintf("the %s was given up", s.stuckMessage())
+			if s.outcomeUnknown(i) {
 				what = "the final step may have taken effect and cannot be undone; check it, then run coffer saga settle"
 			}
 			all = append(all, casefile.Case{
@@ -54,13 +54,13 @@ func (s *Saga) Cases() (all []casefile.Case) {
 	return all
 }
 
-// unknown reports whether a step is stuck because it is final and its try has no known outcome.
-func (s *Saga) unknown(i int) bool {
+// outcomeUnknown reports whether a step is stuck because it is final and its try has no known outcome.
+func (s *Saga) outcomeUnknown(i int) bool {
 	return s.Phase == Back && s.Steps[i].State == Stuck && s.Definition.Steps[i].Final
 }
 
-// gaveUp is the message that a stuck step would not take.
-func (s *Saga) gaveUp() Message {
+// stuckMessage returns the message on which steps get stuck in the current phase.
+func (s *Saga) stuckMessage() Message {
 	if s.Phase == Back {
 		return Cancel
 	}
@@ -70,14 +70,14 @@ func (s *Saga) gaveUp() Message {
 var stepWords = [...]string{
 	Trying: " begins", Done: " is done", Refused: " has no effect", Uncertain: " gave no answer, and may have taken effect",
 	Confirming: " is being confirmed", Confirmed: " is confirmed", Cancelling: " is being undone", Cancelled: " is undone",
-	Skipped: " had not begun, and leaves nothing to undo", Stuck: " was given up: a person has to see to it",
+	Skipped: " had not begun, and leaves nothing to undo", Stuck: " is stuck and needs manual review",
 }
 
 var statusWords = [...]string{
-	Running: "the saga begins", Compensating: "the way back begins", Stopped: "the saga was stopped", Completed: "all is done", Compensated: "all is undone",
+	Running: "the saga begins", Compensating: "compensation begins", Stopped: "the saga was stopped", Completed: "all is done", Compensated: "all is undone",
 }
 
-// Words say what happened.
+// Words returns a human-readable description of the line.
 func (l *Line) Words() string {
 	if l.Step == "" && l.Status == 0 {
 		return l.Text

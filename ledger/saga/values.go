@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// reference is a value that is filled in when a message is sent: ${id}, ${input.NAME} or ${STEP.FIELD}.
+// reference matches a placeholder that is substituted at send time: ${id}, ${input.NAME} or ${STEP.FIELD}.
 var reference = regexp.MustCompile(`\$\{([^{}]*)\}`)
 
 func references(with []byte) (refs []string) {
@@ -20,9 +20,9 @@ func references(with []byte) (refs []string) {
 	return refs
 }
 
-// fill puts values in the place of references. A text that is one reference and nothing else
-// becomes the value itself, with its type and all its digits.
-func (s *Saga) fill(with json.RawMessage) (json.RawMessage, error) {
+// expand substitutes the references in with. A string that consists of a single reference is replaced by the value
+// itself, keeping its JSON type and precision.
+func (s *Saga) expand(with json.RawMessage) (json.RawMessage, error) {
 	if !bytes.Contains(with, []byte("${")) {
 		return with, nil
 	}
@@ -30,7 +30,7 @@ func (s *Saga) fill(with json.RawMessage) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if v, err = (&filling{s, MaxWith}).all(v); err != nil {
+	if v, err = (&expander{s, MaxWith}).all(v); err != nil {
 		return nil, err
 	}
 	out, err := json.Marshal(v)
@@ -42,21 +42,21 @@ func (s *Saga) fill(with json.RawMessage) (json.RawMessage, error) {
 
 var errTooLong = fmt.Errorf("with all its values the message is too long (allowed: %d bytes)", MaxWith)
 
-// decode reads JSON whose numbers keep all their digits.
+// decode decodes JSON without rounding numbers.
 func decode(raw []byte) (v any, err error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
 	return v, d.Decode(&v)
 }
 
-// filling fills in the values of one message. room is how many bytes they may still have: a short
-// definition can refer to a long value very often.
-type filling struct {
+// expander substitutes the references of one message. remaining is the number of bytes that values may still add; a
+// short definition could otherwise repeat a long value many times.
+type expander struct {
 	*Saga
-	room int
+	remaining int
 }
 
-func (f *filling) all(v any) (_ any, err error) {
+func (f *expander) all(v any) (_ any, err error) {
 	switch v := v.(type) {
 	case map[string]any:
 		for k := range v {
@@ -76,7 +76,7 @@ func (f *filling) all(v any) (_ any, err error) {
 	return v, nil
 }
 
-func (f *filling) text(t string) (any, error) {
+func (f *expander) text(t string) (any, error) {
 	if m := reference.FindStringSubmatch(t); m != nil && m[0] == t {
 		v, isJSON, err := f.value(m[1])
 		if isJSON {
@@ -84,37 +84,37 @@ func (f *filling) text(t string) (any, error) {
 		}
 		return v, err
 	}
-	var fault error
+	var firstErr error
 	out := reference.ReplaceAllStringFunc(t, func(ref string) string {
 		v, _, err := f.value(ref[2 : len(ref)-1])
-		if fault == nil {
-			fault = err
+		if firstErr == nil {
+			firstErr = err
 		}
 		return v
 	})
-	return out, fault
+	return out, firstErr
 }
 
-// value is what a reference stands for: a text, or the JSON of anything else.
-func (f *filling) value(ref string) (text string, isJSON bool, err error) {
+// value resolves a reference to a string, or to the JSON encoding of any other type.
+func (f *expander) value(ref string) (text string, isJSON bool, err error) {
 	name, field, _ := strings.Cut(ref, ".")
 	switch name {
 	case "id":
 		text = f.ID
 	case "input":
-		text = f.Input[field] // it was there when the saga was started
+		text = f.Input[field] // Start checked that it exists
 	default:
 		if text, isJSON, err = f.result(name, field); err != nil {
 			return "", false, err
 		}
 	}
-	if f.room -= len(text); f.room < 0 {
+	if f.remaining -= len(text); f.remaining < 0 {
 		return "", false, errTooLong
 	}
 	return text, isJSON, nil
 }
 
-// result is a field of what a step answered, or all of it.
+// result returns a field of a step's response, or the whole response if field is empty.
 func (s *Saga) result(step, field string) (text string, isJSON bool, err error) {
 	p := &s.Steps[s.Definition.Index(step)]
 	if len(p.Result) == 0 {
