@@ -14,32 +14,32 @@ import (
 
 var t0 = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// refund is what would be done if somebody refunded an amount, with a reservation in a version.
+// refund returns a request to refund amount from a reservation at version subject.
 func refund(person string, amount int64, subject uint64) Request {
 	c := ledger.Command{Op: ledger.OpReverse, Key: ledger.OrderKey{Tenant: "t", Order: "o", Benefit: "c"}, Attempt: 1, ID: "r", Amount: amount, By: ledger.Caller{Person: person}}
 	return Request{Tenant: "t", ID: IDOf(&c), Command: c, Subject: subject, Amount: amount, Total: amount, Currency: "BRL"}
 }
 
-// said is what somebody has agreed to.
-type said struct {
+// consent records the request that a user approved.
+type consent struct {
 	person  string
 	amount  int64
 	subject uint64
 	at      time.Time
 }
 
-// Whatever people do, a refund takes effect only when as many others as the rule asks for have agreed to just that
-// refund of just that reservation, in time, and none of them has made it what it is.
+// A refund takes effect only after enough users approved exactly that refund and reservation in time, none of whom
+// created or changed the request.
 func TestNothingWithoutOthers(t *testing.T) {
 	names := []string{"", "ana", "ben", "carla", "dora"}
 	rapid.Check(t, func(t *rapid.T) {
 		p := Policy{Rules: []Rule{{Op: ledger.OpReverse, Above: 10, People: rapid.IntRange(1, 2).Draw(t, "people")}}}.Normalize()
 		now, subject := t0, uint64(1)
 		var cur *Request
-		var agreed []said
-		makers := map[string]bool{}   // of what is asked for now, as far as anybody knows them
-		known := false                // who has made it what it is
-		shown := map[uint64]Request{} // what people have seen, by its version
+		var agreed []consent
+		makers := map[string]bool{}   // known authors of the current version
+		known := false                // whether the last author is known
+		shown := map[uint64]Request{} // requests shown to users, by version
 		for range 40 {
 			now = now.Add(rapid.SampledFrom([]time.Duration{0, time.Minute, time.Hour, 40 * time.Hour}).Draw(t, "later"))
 			who := rapid.SampledFrom(names).Draw(t, "who")
@@ -50,7 +50,7 @@ func TestNothingWithoutOthers(t *testing.T) {
 				v := Vote{Person: who, Roles: approvers, Version: cur.Version - uint64(rapid.IntRange(0, 1).Draw(t, "has seen the one before")), Rejects: rapid.IntRange(0, 9).Draw(t, "no") == 0, Reason: "so"}
 				next, r := cur.Vote(now, &v)
 				if r == nil && next != nil && !v.Rejects {
-					agreed = append(agreed, said{who, shown[v.Version].Amount, shown[v.Version].Subject, now})
+					agreed = append(agreed, consent{who, shown[v.Version].Amount, shown[v.Version].Subject, now})
 				}
 				if next != nil {
 					cur = next
@@ -87,7 +87,7 @@ func TestNothingWithoutOthers(t *testing.T) {
 	})
 }
 
-// The strictest of the rules that are for a command counts; amounts count as the rule's currency says.
+// The strictest matching rule applies, and a rule with a currency matches only that currency.
 func TestRules(t *testing.T) {
 	p := Policy{Rules: []Rule{
 		{Op: ledger.OpReverse, Above: 100, Currency: "BRL", People: 1}, {Op: ledger.OpReverse, Above: 1000, Currency: "BRL", People: 2}, {Op: ledger.OpClose, People: 3},
@@ -118,7 +118,7 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// Where several rules are for one thing, it meets each of them, whatever their order; so does a new policy.
+// A command or a new policy must satisfy every matching rule, regardless of their order.
 func TestRulesTogether(t *testing.T) {
 	rules := []Rule{
 		{Op: ledger.OpReverse, People: 2, Valid: time.Hour},
@@ -140,7 +140,7 @@ func TestRulesTogether(t *testing.T) {
 	}
 }
 
-// However many movements there are, none is forgotten before its time.
+// No movement is dropped early, however many there are.
 func TestRecentForgetsNothing(t *testing.T) {
 	var r Recent
 	for i := range 5 * MaxRecent {
@@ -155,7 +155,7 @@ func TestRecentForgetsNothing(t *testing.T) {
 	}
 }
 
-// A rule that can never be right is refused with its field.
+// An invalid rule is rejected with the name of the field.
 func TestFaultsOfPolicies(t *testing.T) {
 	for want, r := range map[string]Rule{
 		"rules[0].operation RESERVE":      {Op: ledger.OpReserve},
@@ -181,7 +181,7 @@ func TestFaultsOfPolicies(t *testing.T) {
 	}
 }
 
-// Who takes back what he has asked for keeps nobody else from it; what was rejected stays so for as long as it was good.
+// A withdrawn request does not block other users. A rejected one stays rejected until it expires.
 func TestRejections(t *testing.T) {
 	p := Policy{Rules: []Rule{{Op: ledger.OpReverse}}}.Normalize()
 	for person, want := range map[string]ledger.Code{"ana": ledger.ApprovalRequired, "ben": ledger.ApprovalRejected} {
@@ -200,7 +200,7 @@ func TestRejections(t *testing.T) {
 	}
 }
 
-// Whoever may only propose ends his own requests and nobody else's.
+// A propose-only user can end only their own requests.
 func TestProposersRejectNothingOfOthers(t *testing.T) {
 	p := Policy{Rules: []Rule{{Op: ledger.OpReverse}}}.Normalize()
 	q, _ := Admit(t0, &p, nil, refund("ana", 20, 1))
@@ -215,7 +215,7 @@ func TestProposersRejectNothingOfOthers(t *testing.T) {
 	}
 }
 
-// A story keeps its latest lines, and a request does not grow with the people who change it.
+// The history keeps only its latest lines, and the number of proposers is bounded.
 func TestRequestsAreBounded(t *testing.T) {
 	p := Policy{Rules: []Rule{{Op: ledger.OpReverse}}}.Normalize()
 	var q *Request

@@ -10,36 +10,36 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Admit says whether something may take effect now, or why it has to wait. want is what would be done, by whom
-// and on which version of what it is about; cur the request of its name, nil where there is none. next, if it
-// is not nil, replaces cur. Sending the same again while it waits changes nothing.
+// Admit decides whether want may take effect now, and returns a rejection if not. want describes the action, its
+// sender and the version of its subject. cur is the stored request with the same ID, or nil. next, if not nil,
+// replaces cur. Repeating a pending request changes nothing.
 func Admit(now time.Time, p *Policy, cur *Request, want Request) (next *Request, refusal *ledger.Rejection) {
 	rule := p.ruleFor(&want)
 	if rule == nil {
 		if cur == nil || cur.State != Open {
 			return nil, nil
 		}
-		return cur.perform(now, want.Command.By.Person), nil // somebody who needs no approval was faster
+		return cur.markDone(now, want.Command.By.Person), nil // a user who needs no approval did it first
 	}
 	want.Rule = *rule
 	want.Digest = want.digest()
 	if cur != nil && cur.Digest == want.Digest {
 		switch cur.Status(now) {
 		case Approved:
-			return cur.perform(now, ""), nil
+			return cur.markDone(now, ""), nil
 		case Open:
-			return nil, cur.waits()
+			return nil, cur.approvalRequired()
 		case Rejected:
 			if cur.Expires.After(now) {
 				return nil, cur.rejected()
 			}
 		}
 	}
-	return want.ask(now, cur)
+	return want.submit(now, cur)
 }
 
-// ask makes a request of what is wanted, or changes the one that is there.
-func (r *Request) ask(now time.Time, cur *Request) (*Request, *ledger.Rejection) {
+// submit opens r as a new request, or as a new version of cur.
+func (r *Request) submit(now time.Time, cur *Request) (*Request, *ledger.Rejection) {
 	r.State, r.Version, r.Expires = Open, 1, now.Add(r.Rule.Valid)
 	act, person := Asked, r.Command.By.Person
 	if cur != nil {
@@ -57,22 +57,22 @@ func (r *Request) ask(now time.Time, cur *Request) (*Request, *ledger.Rejection)
 		}
 		r.Proposers = append(r.Proposers, person)
 	}
-	r.tell(now, act, person, "")
-	return r, r.waits()
+	r.appendHistory(now, act, person, "")
+	return r, r.approvalRequired()
 }
 
-// perform notes that the request has taken effect: by its approvals, or through a person who needs none.
-func (r *Request) perform(now time.Time, person string) *Request {
+// markDone returns the request after it took effect, through its approvals or through a user who needs none.
+func (r *Request) markDone(now time.Time, person string) *Request {
 	next := *r
 	next.State = Done
-	next.tell(now, Performed, person, "")
+	next.appendHistory(now, Performed, person, "")
 	return &next
 }
 
 // Voided is the reason of a request that ended because Resolve voided its command.
 const Voided = "the command was voided, and can never take effect"
 
-// Final returns why a command with this refusal can never take effect, or "" if it still can.
+// Final returns why a command with this rejection can never take effect, or "" if it still can.
 func Final(r *ledger.Rejection) string {
 	switch {
 	case r.Code == ledger.Voided:
@@ -87,16 +87,16 @@ func Final(r *ledger.Rejection) string {
 	return ""
 }
 
-// End returns the request after the ledger has ended it. It is stored as a rejection without a person.
+// End returns the request after the ledger has ended it. It is stored as rejected, with no user.
 func (r *Request) End(now time.Time, why string) *Request {
 	next := *r
 	next.State, next.Expires = Rejected, now
-	next.tell(now, Refused, "", why)
+	next.appendHistory(now, Refused, "", why)
 	return &next
 }
 
-// waits refuses what needs more approvals than it has.
-func (r *Request) waits() *ledger.Rejection {
+// approvalRequired returns the rejection for a request that still needs approvals.
+func (r *Request) approvalRequired() *ledger.Rejection {
 	people := "another person"
 	if more := r.Needs() - len(r.Approvers()); more > 1 {
 		people = fmt.Sprintf("%d other people", more)
@@ -116,25 +116,26 @@ func (r *Request) rejected() *ledger.Rejection {
 	}
 }
 
-// Moved tells whoever has approved a request that what it is about was changed meanwhile: it waits anew.
+// Moved returns the rejection that tells an approver that the request's subject has changed, which voids its
+// approvals.
 func Moved(r *Request) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.ApprovalChanged, Approval: r.ID, Message: fmt.Sprintf("what request %s is about has changed since it was asked for, and all approvals are void", r.ID),
 	}
 }
 
-// Vote is what a person says of a request.
+// Vote is a user's approval or rejection of a request.
 type Vote struct {
 	Person string
 	Roles  []string
-	// Version is that of the request which the person has seen.
+	// Version is the version of the request that the user reviewed.
 	Version uint64
 	Rejects bool
 	Reason  string
 }
 
-// Vote takes what a person says. next is nil where that changes nothing: he has said so before, or enough
-// others have.
+// Vote applies a vote. next is nil if nothing changes, because the vote is a duplicate or the request already has
+// enough approvals.
 func (r *Request) Vote(now time.Time, v *Vote) (next *Request, refusal *ledger.Rejection) {
 	own, status := slices.Contains(r.Proposers, v.Person), r.Status(now)
 	switch {
@@ -145,7 +146,7 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, refusal *ledger.R
 	case status == Rejected && v.Rejects && v.Version == r.Version:
 		return nil, nil
 	case status != Open && status != Approved:
-		return nil, &ledger.Rejection{Code: ledger.ApprovalIllegalState, State: status.String(), Approval: r.ID, Message: fmt.Sprintf("request %s is %s", r.ID, r.ended(status))}
+		return nil, &ledger.Rejection{Code: ledger.ApprovalIllegalState, State: status.String(), Approval: r.ID, Message: fmt.Sprintf("request %s is %s", r.ID, r.describeEnd(status))}
 	case v.Version != r.Version:
 		return nil, &ledger.Rejection{
 			Code: ledger.ApprovalChanged, Field: "version", Value: fmt.Sprint(v.Version), Limit: fmt.Sprint(r.Version), Approval: r.ID,
@@ -164,14 +165,14 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, refusal *ledger.R
 		act, n.State = Refused, Rejected
 	}
 	if own {
-		n.Expires = now // taken back, which binds nobody else who wants the same
+		n.Expires = now // a withdrawal does not block others from requesting the same
 	}
-	n.tell(now, act, v.Person, v.Reason)
+	n.appendHistory(now, act, v.Person, v.Reason)
 	return &n, nil
 }
 
-// ended says since when and by whom a request has its state.
-func (r *Request) ended(s State) string {
+// describeEnd describes when and by whom the request was ended.
+func (r *Request) describeEnd(s State) string {
 	if s == Expired {
 		return "EXPIRED since " + r.Expires.UTC().Format(time.RFC3339)
 	}
@@ -187,7 +188,7 @@ func denied(v *Vote, limit, message string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "person", Value: v.Person, Limit: limit, Message: message}
 }
 
-// Unknown refuses what takes a known person, on a server that asks for no tokens.
+// Unknown returns the rejection for an action that requires an identified user on a server without authentication.
 func Unknown() *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.PermissionDenied, Field: "person", Value: `""`, Limit: "a server with tokens, which name their people",
@@ -195,8 +196,8 @@ func Unknown() *ledger.Rejection {
 	}
 }
 
-// SetPolicy says what becomes of a new policy: it counts at once where none is in force, and needs approval
-// where one is. next and request, if they are not nil, replace what there is.
+// SetPolicy decides a policy change. It applies immediately if no policy is in force, and otherwise requires
+// approval. next and request, if not nil, replace the stored values.
 func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Caller) (next *Policy, request *Request, refusal *ledger.Rejection) {
 	if by.Person == "" {
 		return nil, nil, Unknown()
@@ -205,7 +206,7 @@ func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Cal
 	if r := p.Check(); r != nil {
 		return nil, nil, r
 	}
-	if p.text() == cur.text() {
+	if p.canonical() == cur.canonical() {
 		return nil, nil, nil
 	}
 	p.Version = cur.Version + 1

@@ -11,43 +11,43 @@ import (
 
 // Bounds of a policy.
 const (
-	// MaxRules is how many rules a policy may have.
+	// MaxRules is the maximum number of rules in a policy.
 	MaxRules = 64
-	// MaxPeople is how many people a rule may ask for.
+	// MaxPeople is the maximum number of approvals that a rule may require.
 	MaxPeople = 8
-	// MaxValid is how long a request may be good, DefaultValid how long it is where nobody says.
+	// MaxValid and DefaultValid are the maximum and default validity period of a request.
 	MaxValid     = 90 * 24 * time.Hour
 	DefaultValid = 3 * 24 * time.Hour
 )
 
-// approvers are the roles whose holders may approve. A rule may name fewer.
+// approvers lists the roles that may approve. A rule may narrow it.
 var approvers = []string{"approver", "operator"}
 
-// Policy says which commands of a tenant need approval. One without rules asks for none.
+// Policy selects the commands of a tenant that require approval. An empty policy requires none.
 type Policy struct {
 	Tenant string
 	Rules  []Rule
-	// Version counts its changes.
+	// Version increases with each change.
 	Version uint64
 }
 
-// Rule says when a kind of command needs approval, and whose.
+// Rule specifies when an operation requires approval, and by whom.
 type Rule struct {
 	Op ledger.Op
-	// Above is the largest amount that needs none, in minor units, and Currency the one that the rule is
-	// for; empty: any.
+	// Above is the largest amount, in minor units, that needs no approval. Currency, if set, restricts the rule to
+	// that currency.
 	Above    int64
 	Currency string
-	// People is how many have to approve.
+	// People is the number of approvals required.
 	People int
-	// Valid is how long a request is good, with its approvals.
+	// Valid is how long a request and its approvals remain valid.
 	Valid time.Duration
-	// Roles are those of which an approver needs one; none: any that may approve at all.
+	// Roles lists the roles that may approve. Empty means all approver roles.
 	Roles []string
 }
 
-// usual is for what somebody asks for who may only propose, where no rule says more.
-var usual = Rule{People: 1, Valid: DefaultValid}
+// defaultRule applies to propose-only callers if no other rule matches.
+var defaultRule = Rule{People: 1, Valid: DefaultValid}
 
 // hasAmount reports whether a kind of command moves money.
 func hasAmount(op ledger.Op) bool {
@@ -65,17 +65,17 @@ func (p Policy) Normalize() Policy {
 	for i := range p.Rules {
 		r := &p.Rules[i]
 		if r.People == 0 {
-			r.People = usual.People
+			r.People = defaultRule.People
 		}
 		if r.Valid = r.Valid.Truncate(time.Millisecond); r.Valid == 0 {
-			r.Valid = usual.Valid
+			r.Valid = defaultRule.Valid
 		}
 		r.Roles = slices.Compact(slices.Sorted(slices.Values(r.Roles)))
 	}
 	return p
 }
 
-// Check refuses a policy with a rule that can never be right.
+// Check validates the policy's rules.
 func (p *Policy) Check() *ledger.Rejection {
 	if len(p.Rules) > MaxRules {
 		return invalid("rules", len(p.Rules), fmt.Sprint(MaxRules), "are too many")
@@ -92,7 +92,7 @@ func (p *Policy) Check() *ledger.Rejection {
 func (r *Rule) check() *ledger.Rejection {
 	switch {
 	case !r.Op.Approvable():
-		return invalid("operation", r.Op, "refunds, reclaims, and what changes a budget or its rules", "can need no approval")
+		return invalid("operation", r.Op, "refunds, reclaims, and what changes a budget or its rules", "cannot require approval")
 	case r.Above < 0:
 		return invalid("above_minor", r.Above, "0 or more", "is negative")
 	case r.Above > 0 && !hasAmount(r.Op):
@@ -113,34 +113,35 @@ func (r *Rule) check() *ledger.Rejection {
 	return ledger.CheckUnit("currency", r.Currency)
 }
 
-// covers reports whether a rule asks for the approval of something.
+// covers reports whether the rule requires approval for want.
 func (r *Rule) covers(want *Request) bool {
 	return want.Policy != nil ||
 		r.Op == want.Command.Op && (r.Currency == "" || r.Currency == want.Currency) && (want.Total > r.Above || !hasAmount(r.Op))
 }
 
-// ruleFor is what all rules for something ask of its approval together, nil where it needs none.
+// ruleFor returns the combination of all rules that cover want, or nil if it needs no approval.
 func (p *Policy) ruleFor(want *Request) (found *Rule) {
 	for i := range p.Rules {
 		if r := &p.Rules[i]; r.covers(want) {
-			found = r.with(found)
+			found = r.merge(found)
 		}
 	}
 	if found == nil && want.Command.By.Proposes {
-		return &usual
+		return &defaultRule
 	}
 	return found
 }
 
-// Strictest is what it takes to change the policy, which is as much as any of its rules asks for; nil where it has none.
+// Strictest returns the combination of all rules, which governs changes to the policy. It returns nil for an empty
+// policy.
 func (p *Policy) Strictest() *Rule { return p.ruleFor(&Request{Policy: p}) }
 
-// May reports whether somebody with these roles may approve what the rule is for, or reject it.
+// May reports whether a user with these roles may approve or reject under the rule.
 func (r *Rule) May(roles []string) bool {
 	return slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(r.Approvers(), role) })
 }
 
-// Approvers are the roles of which whoever approves needs one.
+// Approvers returns the roles that may approve under the rule.
 func (r *Rule) Approvers() []string {
 	if len(r.Roles) == 0 {
 		return approvers
@@ -148,9 +149,9 @@ func (r *Rule) Approvers() []string {
 	return r.Roles
 }
 
-// with is a rule that asks for as much as two; other may be nil. Where one asks for approvers and one for operators, it is
-// operators, who may do more.
-func (r *Rule) with(other *Rule) *Rule {
+// merge returns a rule at least as strict as r and other, which may be nil. If one requires approvers and the other
+// operators, the result requires operators, the more privileged role.
+func (r *Rule) merge(other *Rule) *Rule {
 	if other == nil {
 		return r
 	}
@@ -162,8 +163,8 @@ func (r *Rule) with(other *Rule) *Rule {
 	return &both
 }
 
-// text is all that a policy says, in one form.
-func (p *Policy) text() string {
+// canonical returns a canonical encoding of the rules.
+func (p *Policy) canonical() string {
 	var b strings.Builder
 	for _, r := range p.Rules {
 		fmt.Fprintf(&b, "%s above %d %s: %d of %q, %d ms\n", r.Op, r.Above, r.Currency, r.People, r.Roles, r.Valid.Milliseconds())

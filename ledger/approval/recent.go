@@ -7,20 +7,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// MaxRecent is how many movements are remembered one by one.
+// MaxRecent is the number of movements that are tracked individually.
 const MaxRecent = 32
 
-// Recent is what one person has moved into or out of a budget lately, the oldest first: who divides a sum into small parts
-// gains nothing.
+// Recent lists one user's recent funding or defunding of a budget, oldest first. It prevents evading a rule by
+// splitting an amount.
 type Recent []Movement
 
-// Movement is money that was moved, or several such that count as of the time of the last.
+// Movement is an amount moved at a time. Merged movements have the time of the latest.
 type Movement struct {
 	At     time.Time
 	Amount int64
 }
 
-// Since is the sum of what was moved after a time.
+// Since returns the total moved after t.
 func (r Recent) Since(t time.Time) (sum int64) {
 	for _, m := range r {
 		if m.At.After(t) {
@@ -30,8 +30,8 @@ func (r Recent) Since(t time.Time) (sum int64) {
 	return sum
 }
 
-// With adds a movement, and forgets what was moved up to a time. Of too many the oldest two count as one, for longer than
-// the first of them had to.
+// With returns r with m added and movements up to forget removed. If the list is too long, the oldest two are merged,
+// which errs on the side of requiring approval.
 func (r Recent) With(m Movement, forget time.Time) Recent {
 	var next Recent
 	for _, old := range append(r[:len(r):len(r)], m) {
@@ -46,8 +46,8 @@ func (r Recent) With(m Movement, forget time.Time) Recent {
 	return next
 }
 
-// Window is how long movements of a kind count together, which is as long as a request for them is good; 0 where no rule
-// is for their amount.
+// Window returns the period over which amounts of op accumulate: the longest validity of the rules that have a
+// threshold for it, or 0.
 func (p *Policy) Window(op ledger.Op, currency string) (window time.Duration) {
 	if op != ledger.OpFund && op != ledger.OpDefund {
 		return 0

@@ -15,9 +15,9 @@ import (
 
 // Bounds of a request.
 const (
-	// MaxProposers is how many people may change one request.
+	// MaxProposers is the maximum number of users who may create or change one request.
 	MaxProposers = 32
-	// MaxStory is how much of its story a request keeps; the oldest goes first.
+	// MaxStory is the number of most recent history lines that a request keeps.
 	MaxStory = 64
 	// MaxReason bounds the reason of an approval or a rejection, in bytes.
 	MaxReason = 200
@@ -29,12 +29,12 @@ const PolicyID = "policy"
 // State is the state of a request.
 type State uint8
 
-// States. Their numbers are stored; Approved and Expired follow from the others, from votes and time.
+// States. Their numbers are stored, except that Approved and Expired are derived from the votes and the time.
 const (
 	Open State = iota + 1
 	Rejected
 	Done
-	Approved // enough people have approved, and it has not taken effect yet
+	Approved // has enough approvals but has not taken effect yet
 	Expired
 )
 
@@ -47,36 +47,36 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Request is something that other people have to agree to, and what they have said.
+// Request is an action that requires approval, together with its votes.
 type Request struct {
 	Tenant, ID string
-	// Command is what is asked for, as it was asked for last, and by whom. Where Policy is not nil, it is a
-	// new policy, and Command says by whom alone. Where it is no command of the ledger, Change is the stored form of what
-	// shall be, nil for nothing.
+	// Command is the latest version of the requested command. For a policy change, Policy is the new policy and only
+	// Command.By is set. For an administrative operation, Change is the stored form of the new value, or nil to
+	// remove it.
 	Command ledger.Command
 	Policy  *Policy
 	Change  []byte
-	// Subject is the version of what it is about, which rises with each change of that.
+	// Subject is the version of the object that the request affects.
 	Subject uint64
-	// Budget is the one whose ledger is told of the request; none for a policy.
+	// Budget is the budget whose ledger gets notes about the request. It is zero for a policy change.
 	Budget ledger.BudgetID
-	// Amount is what it moves, in minor units of Currency. Total is what counts against the rule: for refunds and
-	// reclaims all of the benefit, with those before.
+	// Amount is the amount moved, in minor units of Currency. Total is the cumulative amount compared with the rule,
+	// which includes the benefit's earlier refunds or reclaims.
 	Amount, Total int64
 	Currency      string
-	// Rule is the one that asks for the approval.
+	// Rule is the rule that requires the approval.
 	Rule Rule
-	// Digest covers all of the above that people agree to. Version counts how often that changed.
+	// Digest covers everything that approvers agree to. Version increases whenever it changes.
 	Digest  [sha256.Size]byte
 	Version uint64
-	// Proposers are those who asked for it and changed it: none of them may approve.
+	// Proposers lists the users who created or changed the request. They may not approve it.
 	Proposers []string
 	State     State
 	Expires   time.Time
 	Story     []Line
 }
 
-// Act is what somebody did to a request.
+// Act is an action on a request.
 type Act uint8
 
 // Acts. Their numbers are stored.
@@ -85,27 +85,28 @@ const (
 	Changed
 	Agreed
 	Refused
-	Performed // it took effect
+	Performed // the request took effect
 )
 
-// Line is something that happened to a request.
+// Line is an entry in a request's history.
 type Line struct {
 	At     time.Time
 	Act    Act
-	Person string // empty: nobody knows, or the approvals have done it
-	Amount int64  // of the request, as it was then
+	Person string // empty if unknown or automatic
+	Amount int64  // the request's amount at that time
 	Text   string // the reason
 }
 
-// Beside makes the request for something that is no command of the ledger: of its kind, about what has an id and a version.
+// Beside returns the request for an administrative operation (see [ledger.Op.Beside]) on the object with the given
+// ID. subject is the object's version.
 func Beside(op ledger.Op, tenant, order, id string, by ledger.Caller, subject uint64, change []byte) *Request {
 	r := &Request{Tenant: tenant, Subject: subject, Change: change, Command: ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: tenant, Order: order}, ID: id, By: by}}
 	r.ID = IDOf(&r.Command)
 	return r
 }
 
-// IDOf is the id of the request that a command may need: it follows from the command's key, so that the same
-// command with another amount has the same request.
+// IDOf returns the ID of a command's approval request. It depends only on the command's key, so a different amount
+// maps to the same request.
 func IDOf(c *ledger.Command) string {
 	sum := sha256.Sum256(appendKey(nil, c))
 	return hex.EncodeToString(sum[:8])
@@ -113,32 +114,32 @@ func IDOf(c *ledger.Command) string {
 
 func appendKey(b []byte, c *ledger.Command) []byte {
 	if c.Op.OnBudget() {
-		return appendTexts(b, "budget", c.ID)
+		return appendStrings(b, "budget", c.ID)
 	}
-	return appendTexts(b, c.Op.String(), c.Key.Order, c.Key.Benefit, strconv.Itoa(int(max(c.Attempt, 1))), c.ID)
+	return appendStrings(b, c.Op.String(), c.Key.Order, c.Key.Benefit, strconv.Itoa(int(max(c.Attempt, 1))), c.ID)
 }
 
-func appendTexts(b []byte, texts ...string) []byte {
+func appendStrings(b []byte, texts ...string) []byte {
 	for _, s := range texts {
 		b = fmt.Appendf(b, "%d:%s", len(s), s)
 	}
 	return b
 }
 
-// digest is a fingerprint of what people agree to. It is stored: what it gives for a request must never change.
+// digest returns the fingerprint that approvals cover. It is stored, so its encoding must never change.
 func (r *Request) digest() [sha256.Size]byte {
 	b := appendKey(nil, &r.Command)
-	b = appendTexts(b, string(r.Command.Canonical()))
+	b = appendStrings(b, string(r.Command.Canonical()))
 	if r.Policy != nil {
-		b = appendTexts(b, r.Policy.text())
+		b = appendStrings(b, r.Policy.canonical())
 	}
 	if r.Command.Op.Beside() {
-		b = appendTexts(b, string(r.Change))
+		b = appendStrings(b, string(r.Change))
 	}
 	return sha256.Sum256(fmt.Appendf(b, "%d %d %q", r.Subject, r.Rule.People, r.Rule.Roles))
 }
 
-// Status says how a request is at a time.
+// Status returns the request's state at the given time.
 func (r *Request) Status(now time.Time) State {
 	switch {
 	case r.State != Open:
@@ -151,15 +152,15 @@ func (r *Request) Status(now time.Time) State {
 	return Open
 }
 
-// Needs is how many people have to approve.
+// Needs returns the number of approvals required.
 func (r *Request) Needs() int {
 	if r.Command.By.Person == "" {
-		return r.Rule.People + 1 // anybody may have asked for it as it is now, also one of those who approve
+		return r.Rule.People + 1 // the unknown sender could be one of the approvers
 	}
 	return r.Rule.People
 }
 
-// Approvers are those who have approved the request as it is.
+// Approvers returns the users who have approved the current version.
 func (r *Request) Approvers() (people []string) {
 	for _, l := range slices.Backward(r.Story) {
 		switch l.Act {
@@ -173,8 +174,7 @@ func (r *Request) Approvers() (people []string) {
 	return nil
 }
 
-// Cases are what a person has to look at: a request that nobody has rejected and that has not taken effect. Once it has
-// expired, nobody has to.
+// Cases returns a case if the request's stored state is Open.
 func (r *Request) Cases() []casefile.Case {
 	if r == nil || r.State != Open {
 		return nil
@@ -195,21 +195,21 @@ func (r *Request) Cases() []casefile.Case {
 	}}
 }
 
-// tell adds to the story of a request that is no longer shared.
-func (r *Request) tell(now time.Time, act Act, person, text string) {
+// appendHistory adds a line to the history. r must be the caller's own copy.
+func (r *Request) appendHistory(now time.Time, act Act, person, text string) {
 	r.Story = append(slices.Clone(r.Story), Line{At: now, Act: act, Person: person, Amount: r.Amount, Text: ledger.Cut(text, MaxReason)})
 	r.Story = r.Story[max(0, len(r.Story)-MaxStory):]
 }
 
-// Check returns what is wrong with a stored request, or nil.
+// Check returns an error if the stored request violates an invariant.
 func (r *Request) Check() error {
 	switch {
 	case r.Policy == nil && r.ID != IDOf(&r.Command), r.Policy != nil && r.ID != PolicyID:
-		return fmt.Errorf("it has not the id of what it asks for")
+		return fmt.Errorf("its id does not match its command")
 	case r.Digest != r.digest():
 		return fmt.Errorf("what it asks for is not what people were shown")
 	case slices.ContainsFunc(r.Approvers(), func(p string) bool { return slices.Contains(r.Proposers, p) }):
-		return fmt.Errorf("one of %s has approved what he asked for himself", strings.Join(r.Proposers, ", "))
+		return fmt.Errorf("one of %s has approved their own request", strings.Join(r.Proposers, ", "))
 	}
 	return nil
 }
