@@ -12,22 +12,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Header says what a file is. It is all that a reader needs to find the right file.
+// Header describes an archive file. It has everything that a reader needs to pick the right file.
 type Header struct {
 	Budget ledger.BudgetID
-	// Number counts the files of a store from 1, whatever their budgets. Incarnation is the store's: one that was restored
-	// from a backup counts on from there, and has another one.
+	// Number counts a store's files from 1, across all budgets. Incarnation is the store's incarnation, which
+	// distinguishes the files of a store restored from a backup.
 	Number, Incarnation uint64
-	// Currency is that of all amounts, which are in minor units.
+	// Currency is the currency of all amounts, which are in minor units.
 	Currency string
-	// Planned is when it was decided what the file has. All entries are from before Until, and the budget has no older ones
-	// that are neither here nor in an earlier file.
+	// Planned is when the file's contents were chosen. All entries predate Until, and all of the budget's entries
+	// before Until are in this or an earlier file.
 	Planned, Until time.Time
-	// Cuts are the ranges of entries, a bucket's each, by the buckets' indexes. A bucket without one has no entry here.
+	// Cuts holds one range of entries per bucket, sorted by bucket index. Buckets without entries in the file are
+	// omitted.
 	Cuts []Cut
 }
 
-// Entries is how many entries a file has.
+// Entries returns the number of entries in the file.
 func (h *Header) Entries() (n uint64) {
 	for i := range h.Cuts {
 		n += h.Cuts[i].To - h.Cuts[i].From + 1
@@ -35,41 +36,41 @@ func (h *Header) Entries() (n uint64) {
 	return n
 }
 
-// Cut is the range of a bucket's entries that a file has.
+// Cut is the range of one bucket's entries in a file.
 type Cut struct {
 	// Bucket is the index of the bucket.
 	Bucket uint16
-	// From and To are the first and the last entry. Entries of a bucket count from 1, without gaps.
+	// From and To are the sequence numbers of the first and last entry.
 	From, To uint64
-	// Before is the bucket as entry From found it, and After as entry To left it.
+	// Before is the bucket's state before entry From, and After its state after entry To.
 	Before, After Point
 }
 
-// Point is what a bucket's chain has come to at an entry that ends a block. It is all zero before the first.
+// Point is the state of a bucket's hash chain at the end of a block. It is zero before the first block.
 type Point struct {
-	// Hash is that of the block, and Time when it was written.
+	// Hash and Time are the block's hash and timestamp.
 	Hash     [32]byte
 	Time     time.Time
 	Balances ledger.Balances
 }
 
-// Row is a row as the store has it. Its key is without the store's prefix, as hashes are of it.
+// Row is a raw key and value from the store. The key omits the store's prefix, as it does in hashes.
 type Row struct{ Key, Value []byte }
 
-// Block is a block of a bucket's ledger. Its hash is ledger.Block's.
+// Block is a stored block of a bucket's ledger.
 type Block struct {
 	Row
-	// Block is what the row says, for columns that people can read. It is nil in what a File gives.
+	// Block is the decoded row, used to write human-readable columns. It is nil when read from a File.
 	Block *ledger.Block
 }
 
-// Order is one benefit of an order.
+// Order holds the rows of one benefit of an order.
 type Order struct {
 	// Row is the reservation.
 	Row
-	// More are the other rows that leave with it: who paid how much of which line, and what other systems said of the order.
+	// More holds the related rows that are archived with it, such as allocations and facts.
 	More []Row
-	// Reservation is what Row says, for columns that people can read. It is nil in what a File gives.
+	// Reservation is the decoded Row, used to write human-readable columns. It is nil when read from a File.
 	Reservation *ledger.Reservation
 }
 
@@ -80,7 +81,7 @@ func (o *Order) Equal(other *Order) bool {
 
 func (r Row) equal(o Row) bool { return bytes.Equal(r.Key, o.Key) && bytes.Equal(r.Value, o.Value) }
 
-// Clone gives the rows of an order to keep.
+// Clone returns a deep copy of the order's rows.
 func (o *Order) Clone() *Order {
 	c := &Order{Row: o.Row.Clone(), More: make([]Row, len(o.More))}
 	for i := range o.More {
@@ -89,58 +90,60 @@ func (o *Order) Clone() *Order {
 	return c
 }
 
-// Clone gives a row to keep.
+// Clone returns a deep copy of the row.
 func (r Row) Clone() Row { return Row{bytes.Clone(r.Key), bytes.Clone(r.Value)} }
 
-// Source is what a file shall have. What it gives is valid until the next one, and must not be changed. An error ends it.
-// It may be asked more than once, and gives the same blocks each time; an order is left out once something happens to it.
+// Source supplies the contents of a file. A yielded value is valid until the next one and must not be modified, and
+// an error ends the iteration. Repeated iterations yield the same blocks, but omit orders that have changed in the
+// meantime.
 type Source interface {
 	Header() *Header
-	// Blocks gives the blocks of all cuts, one cut after the other, each by its entries.
+	// Blocks iterates over the blocks of each cut, in entry order.
 	Blocks(ctx context.Context) iter.Seq2[*Block, error]
-	// Orders gives the orders by their keys, bytewise.
+	// Orders iterates over the orders in bytewise key order.
 	Orders(ctx context.Context) iter.Seq2[*Order, error]
 }
 
-// Sealed says which bytes a file has.
+// Sealed is the digest and size of a written file.
 type Sealed struct {
 	Digest [32]byte // SHA-256
 	Size   int64
 }
 
-// Files are where files go, and come from. They are safe for concurrent use.
+// Files stores archive files. Implementations are safe for concurrent use.
 type Files interface {
-	// Write writes a file, all of it or nothing. A file that is there is never replaced: to write the same bytes again does
-	// no harm, and for others the error wraps fs.ErrExist.
+	// Write writes a file atomically and never replaces one. Writing identical bytes again succeeds; different bytes
+	// cause an error that wraps fs.ErrExist.
 	Write(ctx context.Context, name string, content Source) (Sealed, error)
-	// Open opens a file. The error wraps fs.ErrNotExist where there is none, and no other error does.
+	// Open opens a file. The error wraps fs.ErrNotExist if and only if the file does not exist.
 	Open(ctx context.Context, name string) (File, error)
-	// Sum reads all of a file, and tells which bytes it has now. Its errors are those of Open.
+	// Sum reads a whole file and returns its digest and size. It returns the same errors as Open.
 	Sum(ctx context.Context, name string) (Sealed, error)
 }
 
-// File is an open file. What it gives is valid until the next one.
+// File is an open archive file. A yielded value is valid until the next one.
 type File interface {
 	Header() *Header
-	// Blocks gives the blocks of a bucket from the one on that has an entry, which is one of its cut's.
+	// Blocks iterates over a bucket's blocks, starting with the block that contains entry. entry must be within the
+	// bucket's cut.
 	Blocks(ctx context.Context, bucket uint16, entry uint64) iter.Seq2[*Block, error]
-	// Orders gives the orders whose keys begin with a prefix, as Source gave them; all of them where it is empty.
+	// Orders iterates over the orders whose keys start with prefix, in key order.
 	Orders(ctx context.Context, prefix []byte) iter.Seq2[*Order, error]
 	Close() error
 }
 
-// Name is the name of the file, with slashes between its folders and without an ending: its tenant, its budget and its
-// number. What is no plain letter in them is a dash here; the header has all of it.
+// Name returns the file's slash-separated path without an extension, built from the tenant, budget, number and
+// incarnation. Special characters become dashes; the header has the exact names.
 func (h *Header) Name() string {
-	budget := plain(h.Budget.Key)
+	budget := sanitize(h.Budget.Key)
 	if h.Budget.Funder != "" {
-		budget = plain(h.Budget.Funder) + "." + budget
+		budget = sanitize(h.Budget.Funder) + "." + budget
 	}
-	return fmt.Sprintf("%s/%s/%08d-%d", plain(h.Budget.Tenant), budget, h.Number, h.Incarnation)
+	return fmt.Sprintf("%s/%s/%08d-%d", sanitize(h.Budget.Tenant), budget, h.Number, h.Incarnation)
 }
 
-// plain has only what every file system and every web address takes as it is.
-func plain(s string) string {
+// sanitize replaces characters that are not safe in every file system and URL with dashes.
+func sanitize(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '_' {
 			return r
@@ -149,7 +152,7 @@ func plain(s string) string {
 	}, s)
 }
 
-// Equal reports whether two headers are of one file.
+// Equal reports whether two headers describe the same file.
 func (h *Header) Equal(o *Header) bool {
 	return h.Budget == o.Budget && h.Number == o.Number && h.Incarnation == o.Incarnation && h.Currency == o.Currency &&
 		h.Planned.Equal(o.Planned) && h.Until.Equal(o.Until) && slices.EqualFunc(h.Cuts, o.Cuts, func(a, b Cut) bool {
@@ -162,7 +165,7 @@ func (p *Point) Equal(o *Point) bool {
 	return p.Hash == o.Hash && p.Time.Equal(o.Time) && p.Balances == o.Balances
 }
 
-// CutOf finds the cut of a bucket, nil for none.
+// CutOf returns the cut of a bucket, or nil.
 func (h *Header) CutOf(bucket uint16) *Cut {
 	for i := range h.Cuts {
 		if h.Cuts[i].Bucket == bucket {

@@ -1,16 +1,16 @@
-// Package archive is what leaves a ledger for files, pure: what one file has, and the two sides that meet there. It
-// imports ledger.
+// Package archive defines the contents of archive files and the interfaces between the store and file storage. It is
+// pure and imports only ledger.
 //
 //	the store ──▶ Source ──▶ Files.Write ──▶ a file in a folder or a bucket
 //	    ▲                                        │
 //	    └───────────── File ◀── Files.Open ◀─────┘
 //
-// A file has entries of one budget that are older than its retention: of each of its buckets a range of whole blocks, as
-// they were stored, byte by byte. So the chain of hashes goes on through the file, and what is left in the store begins
-// where the file ends ([Cut]). With them go the orders whose last entry is among these, or in an earlier file.
+// A file holds entries of one budget that are older than its retention period: a range of whole blocks per bucket,
+// byte for byte as stored. The hash chain therefore runs through the file and continues in the store ([Cut]). The
+// file also holds the orders whose last entry is in this or an earlier file.
 //
-// A file is written once. Who writes it again, after a crash or at the same time, finds it there and takes it as it is: its
-// blocks can be no others, and an order to which something happened meanwhile stays in the store. The store takes nothing
-// away before a CHECKPOINT entry in the budget's own ledger names the file with its digest, and nothing that it has not
-// read again in the file.
+// A file is written once. A writer that repeats the work, after a crash or concurrently, uses the existing file: its
+// blocks cannot differ, and an order that changed in the meantime stays in the store. The store deletes rows only
+// after a CHECKPOINT entry in the budget's ledger has recorded the file's digest, and only rows that it has read back
+// from the file.
 package archive

@@ -1,6 +1,5 @@
-// Package bounds checks the values of a configuration. A fault names the field, its
-// value and what is allowed; errors.Join makes one error of a configuration's faults. It
-// imports nothing of ours, so every package may use it.
+// Package bounds validates configuration values. Each error names the field, its value and the allowed values;
+// combine errors with errors.Join. The package imports no other Coffer package.
 package bounds
 
 import (
@@ -8,14 +7,14 @@ import (
 	"fmt"
 )
 
-// Check returns a fault unless v is from low to high.
+// Check returns an error unless low ≤ v ≤ high.
 func Check[T cmp.Ordered](field string, v, low, high T) error {
 	return Must(low <= v && v <= high, field, v, fmt.Sprintf("%v to %v", low, high))
 }
 
-// Must returns a fault unless v is right. It is for rules that are no plain range.
-func Must(right bool, field string, v any, allowed string) error {
-	if right {
+// Must returns an error unless ok is true. Use it for rules that are not a simple range.
+func Must(ok bool, field string, v any, allowed string) error {
+	if ok {
 		return nil
 	}
 	return fmt.Errorf("%s is %v (allowed: %s)", field, v, allowed)

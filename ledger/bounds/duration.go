@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ParseDuration is time.ParseDuration with the further unit d, 24 hours, which comes first: 500d, 1.5d, 1d12h.
+// ParseDuration is like time.ParseDuration, but also accepts a leading number of 24-hour days: 500d, 1.5d, 1d12h.
 func ParseDuration(s string) (time.Duration, error) {
 	days, rest, hasDays := strings.Cut(s, "d")
 	if !hasDays {

@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// SubjectOf names an attempt of a benefit of an order as cases do: ORDER/BENEFIT, or JOB, and with /NUMBER behind it
-// those after the first.
+// SubjectOf returns the case subject for an attempt: ORDER/BENEFIT, or JOB for a charge, followed by /NUMBER for
+// attempts after the first.
 func SubjectOf(k ledger.OrderKey, attempt uint32) string {
 	s := k.String()
 	if k.IsJob() {
@@ -20,8 +20,7 @@ func SubjectOf(k ledger.OrderKey, attempt uint32) string {
 	return s
 }
 
-// OfAttempt are the cases that an attempt calls for: money that was refused to somebody who had a right to it, and
-// has not been taken since.
+// OfAttempt returns the case for an attempt whose late commit or delivered charge was rejected and is still unpaid.
 func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if a == nil || !a.CaseOpened {
 		return nil
@@ -30,9 +29,9 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 		Tenant: k.Tenant, Kind: LateCommit, Subject: SubjectOf(k, a.Number), Order: k.Order,
 		Budget: a.Leg.Bucket.Budget, Amount: a.Leg.Lapsed, Currency: a.Leg.Currency,
 	}
-	words := "the order was paid after its hold of %s had expired, and the budget leaves that to a person"
+	text := "the order was paid after its hold of %s had expired, and the budget requires manual review"
 	if k.IsJob() {
-		c.Kind, words = UnpaidWork, "work was delivered, and its cost of %s is more than the wallet may owe"
+		c.Kind, text = UnpaidWork, "work was delivered, and its cost of %s is more than the wallet may owe"
 		switch a.State {
 		case ledger.StateReversed:
 			c.Amount = a.Leg.Reversed
@@ -43,6 +42,6 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if c.Amount == 0 {
 		return nil
 	}
-	c.Evidence = fmt.Sprintf(words, money.Text(c.Amount, c.Currency))
+	c.Evidence = fmt.Sprintf(text, money.Text(c.Amount, c.Currency))
 	return []Case{c}
 }

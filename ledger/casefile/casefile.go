@@ -1,15 +1,14 @@
-// Package casefile is the domain of what waits for a person, pure: a difference between what
-// was done and what is said of it, with the money at stake and the evidence. It imports ledger,
-// for its bounds.
+// Package casefile defines cases: discrepancies and failures that need manual review, each with its evidence and the
+// amount at stake. It is pure, and imports ledger and ledger/money.
 //
-//	           the difference is there
+//	           discrepancy found
 //	(none) ─────────────────────────────▶ OPEN ──────▶ CLOSED
-//	                                       ▲   it has gone, or a person settled it
-//	                                       └──────────┘ it is there again
+//	                                       ▲   discrepancy gone, or settled by an operator
+//	                                       └──────────┘ found again
 //
-// The same difference is the same case, however often it is found: its kind and its subject are
-// its name. What calls for cases says so by a pure function, such as [OfAttempt]; the store opens and
-// closes them by what such a function said before a change, and says after it.
+// A case is identified by its kind and subject, so finding the same discrepancy again yields the same case. Cases are
+// derived from state by pure functions such as [OfAttempt]. The store opens and closes them by comparing the results
+// before and after a change.
 package casefile
 
 import (
@@ -26,79 +25,78 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// MaxText bounds the evidence, and what closed a case, in bytes.
+// MaxText is the maximum length of the evidence and the resolution, in bytes.
 const MaxText = 1024
 
-// What the ledger of a case's budget is told.
+// Types of the notes that a case writes to its budget's ledger.
 const (
 	NoteOpened = "case.opened"
 	NoteClosed = "case.closed"
 )
 
-// Kind is what does not agree. Its number is stored.
+// Kind is the type of a case. Its number is stored.
 type Kind uint8
 
-// The kinds that payments and statements call for.
+// Kinds raised by payments and statements.
 const (
-	PaidAfterAll    Kind = iota + 1 // a payment that had failed, or was given up, was paid
+	PaidAfterAll    Kind = iota + 1 // a failed or closed payment later succeeded
 	PartPaidTwice                   // two payments of the same part of an order succeeded
-	StateDiffers                    // the channel denies what it had said before
-	AmountDiffers                   // the channel names another amount
-	StuckUnknown                    // nobody could tell what became of it, up to the last question that was planned
-	OverRefunded                    // more went back than was paid
-	BookedTwice                     // the channel's statements have the payment more than once
-	MissingThere                    // a payment that succeeded is in none of the statements that cover its time
-	MissingHere                     // a statement has bookings of payments that are not known here
+	StateDiffers                    // the channel contradicts its earlier report
+	AmountDiffers                   // the channel reports a different amount
+	StuckUnknown                    // the outcome is still unknown after the last scheduled query
+	OverRefunded                    // refunds exceed the payment
+	BookedTwice                     // statements contain the payment more than once
+	MissingThere                    // a succeeded payment is missing from the statements
+	MissingHere                     // a statement has bookings that match no payment
 	UnappliedReport                 // a report, refund or chargeback waits for its payment or refund; requires format 3
 )
 
-// The kinds that reconciliation finds, between the ledger and itself and between the ledger and orders,
-// payments and refunds.
+// Kinds raised by reconciling the ledger with itself and with orders, payments and refunds.
 const (
-	ChainBreak          Kind = iota + 32 // the entries of a bucket are not those that were written
-	BalanceDrift                         // the balances of a bucket are not what its entries add up to
+	ChainBreak          Kind = iota + 32 // a bucket's entries were altered or lost
+	BalanceDrift                         // a bucket's balances differ from the sum of its entries
 	EventGap                             // entries have no event
 	PaidNotCommitted                     // the order was paid, and its benefit is not spent
 	CommittedNotPaid                     // the benefit is spent, and the order was not paid
 	HeldTwice                            // one benefit of an order is held or spent twice
 	OrphanHold                           // a benefit is held for an order that has ended
-	RefundNotReversed                    // the customer got money back, and the benefit is still spent
-	ReversedNotRefunded                  // the benefit was given back, and the customer got nothing
-	SagaStuck                            // a step of a saga, or its way back, was given up
-	LateCommit                           // a commit came when the money had returned, and was left to a person
-	PaymentDiffers                       // an order file and the registered payments disagree on the money (format 3)
+	RefundNotReversed                    // the customer was refunded, but the benefit is still spent
+	ReversedNotRefunded                  // the benefit was reversed, but the customer was not refunded
+	SagaStuck                            // a saga step is stuck
+	LateCommit                           // a commit arrived after the hold expired and needs review
+	PaymentDiffers                       // an order file and the registered payments disagree on the amount (format 3)
 )
 
-// The kinds of what waits for a person in the other parts of the ledger.
+// Kinds raised by other components.
 const (
-	UnpaidWork    Kind = iota + 64 // work was delivered, and its wallet may not owe its cost
-	FactException                  // a message of another system fits no rule
-	DeadLetters                    // a queue has jobs that failed for good
-	EventsParked                   // the receiver of a sink refuses events
-	ApprovalAsked                  // something waits for the approval of other people
-	TransferLate                   // money that was sent to another region has not arrived there
+	UnpaidWork    Kind = iota + 64 // the cost of delivered work exceeds the wallet's debt cap
+	FactException                  // a fact could not be applied
+	DeadLetters                    // a queue has tasks that failed permanently
+	EventsParked                   // a sink's receiver rejects events
+	ApprovalAsked                  // a request awaits approval
+	TransferLate                   // a transfer to another region is overdue
 )
 
-// RegionOverspent is money that a region spent although another region had taken it over. It requires store format 3.
+// RegionOverspent means that a region spent funds that another region had taken over. It requires store format 3.
 const RegionOverspent Kind = 96
 
-// Severity says how soon somebody has to look.
+// Severity is the urgency of a case.
 type Severity uint8
 
 // Severities.
 const (
-	Notice   Severity = iota + 1 // worth knowing
-	Warning                      // money may be wrong, and nothing gets worse by waiting a day
-	Critical                     // money is wrong, or the ledger is
+	Notice   Severity = iota + 1 // informational
+	Warning                      // amounts may be wrong, but it can wait a day
+	Critical                     // amounts are wrong or the ledger is corrupt
 )
 
 func (s Severity) String() string { return [...]string{"", "NOTICE", "WARNING", "CRITICAL"}[s] }
 
-// kinds has a row for each kind.
+// kinds describes each kind.
 var kinds = map[Kind]struct {
 	name string
 	Severity
-	// settle is the command by which a person settles what the case follows; empty where it is the case that he closes.
+	// settle is the result of Kind.Settle.
 	settle string
 }{
 	PaidAfterAll:  {"PAID_AFTER_ALL", Critical, "coffer payment settle"},
@@ -136,14 +134,14 @@ var kinds = map[Kind]struct {
 	RegionOverspent: {"REGION_OVERSPENT", Critical, ""},
 }
 
-// Kinds are all of them, the most severe first.
+// Kinds lists all kinds, most severe first.
 var Kinds = func() []Kind {
 	all := slices.Collect(maps.Keys(kinds))
 	slices.SortFunc(all, func(a, b Kind) int { return cmp.Or(cmp.Compare(b.Severity(), a.Severity()), cmp.Compare(a, b)) })
 	return all
 }()
 
-// KindNames are the names of all kinds, for errors and help.
+// KindNames returns the comma-separated names of all kinds, for errors and help.
 func KindNames() string {
 	names := make([]string, len(Kinds))
 	for i, k := range Kinds {
@@ -159,23 +157,23 @@ func (k Kind) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the kind is one of the above.
+// Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return kinds[k].name != "" }
 
-// Severity is that of all cases of the kind.
+// Severity returns the severity of cases of this kind.
 func (k Kind) Severity() Severity { return kinds[k].Severity }
 
-// Settle is the command by which a person settles what cases of the kind follow: they close themselves then.
-// It is empty where the person closes the case itself.
+// Settle returns the CLI command that fixes the cause of such a case, which then closes automatically. It returns ""
+// if the operator closes the case directly.
 func (k Kind) Settle() string { return kinds[k].settle }
 
-// Freezes reports whether a case of the kind freezes a budget of a risk class when it opens. A budget whose ledger does
-// not agree with itself is frozen, whatever its class, by who finds that.
+// Freezes reports whether opening a case of this kind freezes a budget with risk class r. An inconsistent ledger is
+// handled separately: the code that detects it always freezes the budget.
 func (k Kind) Freezes(r ledger.Risk) bool {
 	return r == ledger.RiskStrict && (k == HeldTwice || k == PaidNotCommitted)
 }
 
-// KindOf is the kind with a name, 0 for none.
+// KindOf returns the kind with the given name, or 0.
 func KindOf(name string) Kind {
 	for k := range kinds {
 		if kinds[k].name == name {
@@ -203,36 +201,37 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the state is one of the above.
+// Valid reports whether s is a known state.
 func (s State) Valid() bool { return s > 0 && int(s) < len(stateNames) }
 
-// Case is a difference that somebody has to look at.
+// Case is a problem that needs manual review.
 type Case struct {
 	Tenant string
 	Kind   Kind
-	// Subject is what it is about: a payment, PAYMENT/REFUND, CHANNEL/STATEMENT, a bucket, a benefit (see
-	// [SubjectOf]), or the name of what waits. Order is the one that it concerns, empty for none.
+	// Subject identifies the affected object, such as a payment, PAYMENT/REFUND, CHANNEL/STATEMENT, a bucket or a
+	// benefit (see [SubjectOf]). Order is the affected order, if any.
 	Subject, Order string
-	// Budget is the one whose money it is about, if any: its ledger is told of the case.
+	// Budget is the affected budget, if any. Its ledger gets notes about the case.
 	Budget ledger.BudgetID
 	// Amount is the money at stake, in minor units.
 	Amount   int64
 	Currency string
-	// Evidence says in words what does not agree.
+	// Evidence describes the problem.
 	Evidence string
 	State    State
-	// Opened and Closed: when it was found first, and when it was closed.
+	// Opened is when the case was first found, and Closed is when it was closed.
 	Opened, Closed time.Time
-	// Resolution is what closed it. Dismissed: a person did, and the same difference does not open it again.
+	// Resolution is why the case was closed. Dismissed is set if an operator closed it, in which case the same
+	// finding does not reopen it.
 	Resolution string
 	Dismissed  bool
 }
 
-// ID is the name of the case: the same difference found again has the same one.
+// ID returns "KIND/SUBJECT", which is the same each time the problem is found.
 func (c *Case) ID() string { return c.Kind.String() + "/" + c.Subject }
 
-// Find is what becomes of a difference that was found at a time: the case as it is to be stored, where cur is
-// what was known of it. changed is false where nothing is new about it, opened true where nobody waited for it.
+// Find merges the finding c with the stored case cur, which may be nil, and returns the case to store. changed
+// reports whether it differs from cur, and opened whether it is new or reopened.
 func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	c.State, c.Opened, c.Closed, c.Resolution, c.Dismissed = Open, now, time.Time{}, "", false
 	c.Evidence = ledger.Cut(c.Evidence, MaxText)
@@ -246,31 +245,32 @@ func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	return c, c != *cur, cur.State == Closed
 }
 
-// Settled reports whether a person has closed the case of the very difference: of its name cur is what is known. An entry
-// that was changed differs from another one by what is said of it, not by its money.
+// Settled reports whether an operator dismissed the stored case cur with the same amount as c. For ChainBreak the
+// evidence must match too, because the amount does not identify the altered entry.
 func (c *Case) Settled(cur *Case) bool {
 	return cur != nil && cur.Dismissed && cur.Amount == c.Amount && (c.Kind != ChainBreak || cur.Evidence == ledger.Cut(c.Evidence, MaxText))
 }
 
-// Acknowledge is the command that has the ledger say that a person knows of the case, before he closes it or has its events
-// made again. Only a ledger that was tampered with needs one. Others who approve it agree to what the case says now.
+// Acknowledge returns the command that records in the ledger that an operator has reviewed the case. It is needed
+// only for a tampered ledger, before the case is closed or events are restored. Approvals of the command cover the
+// case's current digest.
 func (c *Case) Acknowledge() (cmd ledger.Command, needed bool) {
-	if c.State != Open || !slices.Contains(tampered, c.Kind) || c.Budget.IsZero() {
+	if c.State != Open || !slices.Contains(tamperKinds, c.Kind) || c.Budget.IsZero() {
 		return cmd, false
 	}
 	return ledger.Acknowledge(c.Budget, c.ID(), c.Digest()), true
 }
 
-var tampered = []Kind{ChainBreak, BalanceDrift, EventGap}
+var tamperKinds = []Kind{ChainBreak, BalanceDrift, EventGap}
 
-// Digest tells what the case says now from what it said before.
+// Digest returns a fingerprint of the case's ID, amount and evidence.
 func (c *Case) Digest() string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %d %s %q", c.ID(), c.Amount, c.Currency, c.Evidence))
 	return hex.EncodeToString(sum[:16])
 }
 
-// Seen refuses the word of somebody who has seen something else than the case says now. Where a ledger was tampered with, he
-// has to name what he has seen.
+// Seen checks that digest, the version that an operator reviewed, is current. The digest may be empty unless the case
+// concerns a tampered ledger.
 func (c *Case) Seen(digest string) *ledger.Rejection {
 	r := &ledger.Rejection{
 		Code: ledger.CaseIllegalState, Field: "digest", Value: fmt.Sprintf("%.40q", digest), Limit: c.Digest(), State: c.State.String(),
@@ -288,13 +288,13 @@ func (c *Case) Seen(digest string) *ledger.Rejection {
 	return r
 }
 
-// Close ends the case, and says why.
+// Close returns the case closed with the given resolution.
 func (c Case) Close(now time.Time, why string) Case {
 	c.State, c.Closed, c.Resolution, c.Dismissed = Closed, now, ledger.Cut(why, MaxText), false
 	return c
 }
 
-// Check returns what is wrong with a stored case, or nil.
+// Check returns an error if the stored case violates an invariant.
 func (c *Case) Check() error {
 	closed := c.State == Closed
 	switch {

@@ -9,13 +9,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// maxRepairID leaves room in an identifier for the number of a repair.
+// maxRepairID leaves room in an identifier for a repair's sequence number.
 const maxRepairID = ledger.MaxIDBytes - 8
 
-// Repair is the command that mends a case, and what it does in words: one that anybody may send who may send such
-// commands, and that other people may have to approve. It only ever adds entries. reservations are those of the case's
-// order. ok is false where no command of the ledger mends it, and where there is nothing left to mend.
-func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, words string, ok bool) {
+// Repair returns the command that fixes a case, and a description of it. It is an ordinary ledger command: it only
+// appends entries and is subject to the usual permissions and approvals. reservations are those of the case's order.
+// ok is false if no command applies or nothing is left to fix.
+func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, text string, ok bool) {
 	key, a := c.attempt(reservations)
 	archived := slices.ContainsFunc(reservations, func(r ledger.Reservation) bool { return r.Key == key && r.Archive != 0 })
 	if a == nil || c.State != Open || archived {
@@ -30,9 +30,9 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, wo
 	switch c.Kind {
 	case HeldTwice, OrphanHold:
 		if a.Leg.Held > 0 {
-			cmd, words, ok = do(ledger.OpRelease, a.Leg.Held, "give back the hold of")
-			cmd.Amount = 0 // a release is of all
-			return cmd, words, ok
+			cmd, text, ok = do(ledger.OpRelease, a.Leg.Held, "give back the hold of")
+			cmd.Amount = 0 // a release takes no amount
+			return cmd, text, ok
 		}
 		return do(ledger.OpReverse, spent, "refund")
 	case CommittedNotPaid, RefundNotReversed:
@@ -47,9 +47,9 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, wo
 		return do(ledger.OpReclaim, min(c.Amount, a.Returned()), "take again, and spend,")
 	case ReversedNotRefunded:
 		if r := lastRefund(a); r != nil {
-			cmd, words, ok = do(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
-			cmd.ID, cmd.Amount = r.ID, 0 // a refund is undone by its own id, and as a whole
-			return cmd, words, ok
+			cmd, text, ok = do(ledger.OpReinstate, r.Outcome.Amount, "undo the refund of")
+			cmd.ID, cmd.Amount = r.ID, 0 // a reinstatement takes the refund's ID and no amount
+			return cmd, text, ok
 		}
 	case UnpaidWork:
 		cmd.Op, cmd.ID = ledger.OpReclaimCharge, ""
@@ -58,8 +58,8 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, wo
 	return cmd, "", false
 }
 
-// Ending says how the difference of an order ended: by the last command that took effect on its benefit since the case was
-// opened, or by what others say of the order now.
+// Ending returns the resolution for an order's case that no longer applies. It names the last command accepted on the
+// benefit since the case opened, if any.
 func (c *Case) Ending(reservations []ledger.Reservation) string {
 	if _, a := c.attempt(reservations); a != nil {
 		for i := range slices.Backward(a.Receipts) {
@@ -71,7 +71,7 @@ func (c *Case) Ending(reservations []ledger.Reservation) string {
 	return "the difference has gone"
 }
 
-// attempt finds the one that the case is about.
+// attempt returns the attempt that the case concerns, or nil.
 func (c *Case) attempt(reservations []ledger.Reservation) (ledger.OrderKey, *ledger.Attempt) {
 	for i := range reservations {
 		r := &reservations[i]
@@ -84,30 +84,30 @@ func (c *Case) attempt(reservations []ledger.Reservation) (ledger.OrderKey, *led
 	return ledger.OrderKey{}, nil
 }
 
-// repairID names the case in the entry that mends it. It stays the same until the attempt has a receipt of it, so that a
-// repair whose answer was lost, or that waits for an approval, can be sent again.
+// repairID returns the command ID for a repair. It changes only once the attempt has a receipt for it, so a repair
+// can be retried after a lost response or while it awaits approval.
 func (c *Case) repairID(a *ledger.Attempt) string {
 	id := RepairPrefix + c.ID()
 	if len(id) > maxRepairID {
 		id = fmt.Sprintf("%s %016x", ledger.Cut(id, maxRepairID-17), ledger.Hash64(0, id))
 	}
-	before := 0
+	earlier := 0
 	for i := range a.Receipts {
 		if a.Receipts[i].ID == id || strings.HasPrefix(a.Receipts[i].ID, id+"#") {
-			before++
+			earlier++
 		}
 	}
-	if before > 0 {
-		id += fmt.Sprintf("#%d", before+1)
+	if earlier > 0 {
+		id += fmt.Sprintf("#%d", earlier+1)
 	}
 	return id
 }
 
-// RepairPrefix begins the ids of commands that mend cases.
+// RepairPrefix starts the IDs of repair commands.
 const RepairPrefix = "case:"
 
-// IsRepair reports whether [Case.Repair] made a command: its correlation id is that of a case, and
-// so is its own id, unless the kind of command prescribes another.
+// IsRepair reports whether [Case.Repair] made a command. Its correlation ID is then a case ID, and its own ID starts
+// with RepairPrefix unless the operation prescribes another.
 func IsRepair(c *ledger.Command) bool {
 	if c.Op != ledger.OpReinstate && c.Op != ledger.OpReclaimCharge && !strings.HasPrefix(c.ID, RepairPrefix) {
 		return false
@@ -116,7 +116,7 @@ func IsRepair(c *ledger.Command) bool {
 	return ok && KindOf(kind) != 0
 }
 
-// lastRefund is the latest one that was not undone, nil for none.
+// lastRefund returns the latest refund that was not reinstated, or nil.
 func lastRefund(a *ledger.Attempt) *ledger.Receipt {
 	undone := map[string]bool{}
 	for i := range slices.Backward(a.Receipts) {

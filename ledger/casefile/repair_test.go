@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Each repair is a command that the ledger's own rules accept, once, and that leaves nothing to mend.
+// The ledger accepts each repair once, and afterwards nothing is left to repair.
 func TestRepairs(t *testing.T) {
 	const hold, commit, release, expire, refund = ledger.OpReserve, ledger.OpCommit, ledger.OpRelease, ledger.OpExpire, ledger.OpReverse
 	for _, tc := range []struct {
@@ -41,9 +41,9 @@ func TestRepairs(t *testing.T) {
 			o.do(c)
 		}
 		c := Case{Tenant: "t", Kind: tc.kind, Subject: "o/a", Order: "o", Amount: tc.amount, State: Open}
-		cmd, words, ok := c.Repair([]ledger.Reservation{o.row})
-		if !ok || words != tc.want || cmd.Correlation != c.ID() || tc.kind != ReversedNotRefunded && cmd.ID != "case:"+c.ID() {
-			t.Errorf("%s of %v: %+v, %q", tc.kind, tc.steps, cmd, words)
+		cmd, text, ok := c.Repair([]ledger.Reservation{o.row})
+		if !ok || text != tc.want || cmd.Correlation != c.ID() || tc.kind != ReversedNotRefunded && cmd.ID != "case:"+c.ID() {
+			t.Errorf("%s of %v: %+v, %q", tc.kind, tc.steps, cmd, text)
 			continue
 		}
 		o.do(cmd)
@@ -52,8 +52,8 @@ func TestRepairs(t *testing.T) {
 			t.Errorf("%s of %v leaves %+v, want %+v", tc.kind, tc.steps, got, tc.left)
 		}
 		if c.Amount == 30 {
-			if again, words, ok := c.Repair([]ledger.Reservation{o.row}); ok {
-				t.Errorf("%s of %v: there is more to mend: %+v, %s", tc.kind, tc.steps, again, words)
+			if again, text, ok := c.Repair([]ledger.Reservation{o.row}); ok {
+				t.Errorf("%s of %v: there is more to mend: %+v, %s", tc.kind, tc.steps, again, text)
 			}
 		} else if again, _, ok := c.Repair([]ledger.Reservation{o.row}); ok && again.ID != "case:"+c.ID()+"#2" {
 			t.Errorf("%s of %v: the next repair has the id %s", tc.kind, tc.steps, again.ID)
@@ -67,7 +67,7 @@ func TestRepairs(t *testing.T) {
 
 var budget = ledger.BudgetID{Tenant: "t", Key: "SPRING"}
 
-// order is one benefit of an order on a budget that has enough.
+// order is a fixture with one benefit on a sufficiently funded budget.
 type order struct {
 	t   *testing.T
 	row ledger.Reservation

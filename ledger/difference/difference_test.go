@@ -14,17 +14,17 @@ import (
 
 var t0 = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// minute is a time of the story.
+// minute returns the time n minutes into a scenario.
 func minute(n int) time.Time { return t0.Add(time.Duration(n) * time.Minute) }
 
-// story makes an order, a step each minute.
-type story struct {
+// scenario builds an order, one step per minute.
+type scenario struct {
 	Order
 	now int
 }
 
-func tell(steps ...func(*story)) *Order {
-	s := &story{Order: Order{Tenant: "t", ID: "o"}}
+func tell(steps ...func(*scenario)) *Order {
+	s := &scenario{Order: Order{Tenant: "t", ID: "o"}}
 	for _, step := range steps {
 		s.now++
 		step(s)
@@ -32,9 +32,9 @@ func tell(steps ...func(*story)) *Order {
 	return &s.Order
 }
 
-// does sends a command to the ledger's own rules. The amount of a reserve is 3000.
-func does(op ledger.Op, benefit, id string, amount int64, more ...func(*ledger.Command)) func(*story) {
-	return func(s *story) {
+// does returns a step that runs a command through ledger.Decide. Reserves are for 3000.
+func does(op ledger.Op, benefit, id string, amount int64, more ...func(*ledger.Command)) func(*scenario) {
+	return func(s *scenario) {
 		budget := ledger.BudgetID{Tenant: "t", Key: "SPRING"}
 		c := ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: "t", Order: "o", Benefit: benefit}, Budget: budget, ID: id, Amount: amount}
 		if op == ledger.OpReserve {
@@ -65,7 +65,7 @@ func does(op ledger.Op, benefit, id string, amount int64, more ...func(*ledger.C
 	}
 }
 
-func holds(benefit string, more ...func(*ledger.Command)) func(*story) {
+func holds(benefit string, more ...func(*ledger.Command)) func(*scenario) {
 	return does(ledger.OpReserve, benefit, "", 3000, more...)
 }
 
@@ -75,9 +75,9 @@ func quoted(id string) func(*ledger.Command) {
 	}
 }
 
-// pays starts a payment and reports what became of it, refunds and what became of these.
-func pays(id string, results ...payment.Result) func(*story) {
-	return func(s *story) {
+// pays returns a step that starts a payment and reports results for it and its refunds.
+func pays(id string, results ...payment.Result) func(*scenario) {
+	return func(s *scenario) {
 		b := payment.Book{Now: minute(s.now), All: s.Payments}
 		c, rej := b.Start(payment.Request{Tenant: "t", ID: id, Order: "o", Amount: 9000, Currency: "BRL", Channel: "acme"}.Normalize())
 		if rej != nil {
@@ -90,8 +90,8 @@ func pays(id string, results ...payment.Result) func(*story) {
 	}
 }
 
-func ends(id string, result payment.Result) func(*story) {
-	return func(s *story) {
+func ends(id string, result payment.Result) func(*scenario) {
+	return func(s *scenario) {
 		b := payment.Book{Now: minute(s.now), All: s.Payments}
 		c, rej := b.Report(b.Find(id), payment.Report{Result: result, Source: payment.ByCaller})
 		if rej != nil {
@@ -101,8 +101,8 @@ func ends(id string, result payment.Result) func(*story) {
 	}
 }
 
-func refunds(payID, id string, amount int64, result payment.Result, lines ...fact.Line) func(*story) {
-	return func(s *story) {
+func refunds(payID, id string, amount int64, result payment.Result, lines ...fact.Line) func(*scenario) {
+	return func(s *scenario) {
 		b := payment.Book{Now: minute(s.now), All: s.Payments}
 		c, rej := b.Refund(b.Find(payID), payment.Return{ID: id, Amount: amount, Lines: lines})
 		b.All = b.With(&c.Payment)
@@ -116,15 +116,15 @@ func refunds(payID, id string, amount int64, result payment.Result, lines ...fac
 	}
 }
 
-func hears(kind fact.Kind, state fact.State, ref string, lines ...fact.Line) func(*story) {
-	return func(s *story) {
+func hears(kind fact.Kind, state fact.State, ref string, lines ...fact.Line) func(*scenario) {
+	return func(s *scenario) {
 		f := fact.Fact{ID: fact.ID{Tenant: "t", Source: "shop", Event: fmt.Sprint("e", s.now)}, Kind: kind, Order: "o", Ref: ref, Lines: lines, Currency: "BRL"}.Normalize()
 		s.Facts = append(s.Facts, fact.Row{Fact: f, State: state, Received: minute(s.now)})
 	}
 }
 
-func file(l Line) func(*story) {
-	return func(s *story) { l.Currency = "BRL"; s.File = &l }
+func file(l Line) func(*scenario) {
+	return func(s *scenario) { l.Currency = "BRL"; s.File = &l }
 }
 
 const (
@@ -138,7 +138,7 @@ const (
 
 func line(benefit string, amount int64) fact.Line { return fact.Line{Benefit: benefit, Amount: amount} }
 
-// Each row is the story of an order, and the differences that it leaves: kind, subject and amount.
+// Each row is a scenario and its expected cases: kind, subject and amount.
 func TestOf(t *testing.T) {
 	for name, c := range map[string]struct {
 		order *Order
@@ -198,7 +198,7 @@ func TestOf(t *testing.T) {
 		"file: a sum of one, spent twice":            {tell(holds("a"), holds("b"), does(commits, "a", "p", 0), does(commits, "b", "p", 0), file(Line{State: Paid, Benefits: []fact.Line{line("", 3000)}})), "HELD_TWICE o/b 3000"},
 		"file: a sum above what is spent":            {tell(holds("a"), file(Line{State: Paid, Benefits: []fact.Line{line("", 3500)}})), "PAID_NOT_COMMITTED o 500, PAID_NOT_COMMITTED o/a 3000"},
 		"file: a sum below what is spent":            {tell(holds("a"), does(commits, "a", "p", 0), file(Line{State: Paid, Benefits: []fact.Line{line("", 1000)}})), "COMMITTED_NOT_PAID o 2000"},
-		"a job of a wallet is none of its parts":     {tell(holds("a"), func(s *story) { s.Reservations[0].Key.Benefit = ledger.JobBenefit }, pays("p", ok)), ""},
+		"a job of a wallet is none of its parts":     {tell(holds("a"), func(s *scenario) { s.Reservations[0].Key.Benefit = ledger.JobBenefit }, pays("p", ok)), ""},
 	} {
 		var got []string
 		for _, c := range Of(c.order) {
@@ -214,9 +214,9 @@ func TestOf(t *testing.T) {
 	}
 }
 
-// An order as it was at a time is what it would have been had nothing followed.
+// At(t) equals the order that results if nothing happens after t.
 func TestAt(t *testing.T) {
-	steps := []func(*story){
+	steps := []func(*scenario){
 		holds("a"), pays("p", ok), does(commits, "a", "p", 1000, func(c *ledger.Command) { c.Partial = true }), does(expires, "a", "", 0),
 		refunds("p", "r", 9000, ok), does(reverses, "a", "r", 1000), hears(fact.OrderCancelled, fact.Applied, ""),
 	}

@@ -11,73 +11,74 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// Kinds are the kinds of all cases that [Of] gives.
+// Kinds lists the kinds of cases that [Of] can return.
 var Kinds = []casefile.Kind{
 	casefile.PaidNotCommitted, casefile.CommittedNotPaid, casefile.HeldTwice, casefile.OrphanHold, casefile.RefundNotReversed, casefile.ReversedNotRefunded,
 	casefile.PaymentDiffers,
 }
 
-// Of gives the differences of an order as it stands.
+// Of returns a case for each discrepancy in the order.
 func Of(o *Order) []casefile.Case {
 	f := finder{Order: o, view: o.view()}
-	f.said = f.messages()
-	if len(f.said) == 0 && len(o.Payments) == 0 && o.File == nil && len(o.Reservations) < 2 {
-		return nil // nobody speaks of it
+	f.claims = f.collectClaims()
+	if len(f.claims) == 0 && len(o.Payments) == 0 && o.File == nil && len(o.Reservations) < 2 {
+		return nil // nothing to compare with
 	}
 	f.collect()
 	for _, b := range f.benefits {
-		b.twice = f.twin(b)
+		b.duplicate = f.duplicateReason(b)
 	}
-	f.sums()
-	f.payments()
+	f.checkTotal()
+	f.checkPayments()
 	for _, b := range f.benefits {
 		switch {
-		case b.twice == "":
-			f.spending(b)
-			f.refunds(b)
-		case b.money() > 0: // otherwise it was given back, and nobody waits for a refund
-			f.add(casefile.HeldTwice, b, b.money(), "%s", b.twice)
+		case b.duplicate == "":
+			f.checkSpending(b)
+			f.checkRefunds(b)
+		case b.money() > 0: // otherwise the duplicate was already returned
+			f.add(casefile.HeldTwice, b, b.money(), "%s", b.duplicate)
 		}
 	}
 	return f.out
 }
 
-// finder finds the differences of one order.
+// finder collects the discrepancies of one order.
 type finder struct {
 	*Order
 	view     *fact.View
-	said     []said
+	claims   []claim
 	benefits []*benefit
 	out      []casefile.Case
 }
 
-// benefit is an attempt of a benefit, also of one that only others speak of.
+// benefit is an attempt of a benefit. It may be a stand-in for a benefit that only external records mention.
 type benefit struct {
 	key string
 	*ledger.Attempt
-	// counts: of all attempts it is the one that holds money, or else the last one. replaced: another one holds money.
-	counts, replaced bool
-	// twice says why it is there beside the one that the order has, empty where it is not.
-	twice string
-	// missing is what of it an order file has that names no benefits, and is not spent.
+	// current is set for the attempt that holds money, or else the last one. replaced is set if another attempt holds
+	// money.
+	current, replaced bool
+	// duplicate explains why the benefit is a duplicate, or is empty.
+	duplicate string
+	// missing is this benefit's unspent share of an order file's benefit total.
 	missing int64
 }
 
-// spent is what is spent and not refunded, money what it takes from its budget.
+// spent returns the committed amount less refunds.
 func (b *benefit) spent() int64 { return b.Leg.Committed - b.Leg.Reversed }
 func (b *benefit) money() int64 { return b.Leg.Held + b.spent() }
 
-// gaveBack is when its hold ended unspent, and whether somebody gave it up; zero where it did not.
-func (b *benefit) gaveBack() (at time.Time, released bool) {
+// holdEnded returns when the hold was released or expired, or zero, and whether it was released.
+func (b *benefit) holdEnded() (at time.Time, released bool) {
 	for i := range b.Receipts {
-		if r := &b.Receipts[i]; took(r) && (r.Op == ledger.OpExpire || r.Op == ledger.OpRelease) {
+		if r := &b.Receipts[i]; tookEffect(r) && (r.Op == ledger.OpExpire || r.Op == ledger.OpRelease) {
 			at, released = r.Outcome.At, r.Op == ledger.OpRelease
 		}
 	}
 	return at, released
 }
 
-// collect lists the benefits that the ledger has, and those that only others speak of.
+// collect lists the benefits in the ledger and those that only external records mention.
 func (f *finder) collect() {
 	known := map[string]bool{}
 	for i := range f.Reservations {
@@ -88,17 +89,17 @@ func (f *finder) collect() {
 		}
 		holder := slices.IndexFunc(res.Attempts, func(a ledger.Attempt) bool { return a.State.HoldsMoney() })
 		for j := range res.Attempts {
-			b := &benefit{key: res.Key.Benefit, Attempt: &res.Attempts[j], counts: j == holder || holder < 0 && j == len(res.Attempts)-1}
-			b.replaced = holder >= 0 && !b.counts
+			b := &benefit{key: res.Key.Benefit, Attempt: &res.Attempts[j], current: j == holder || holder < 0 && j == len(res.Attempts)-1}
+			b.replaced = holder >= 0 && !b.current
 			f.benefits = append(f.benefits, b)
 		}
 	}
-	for i := range f.said {
-		for _, l := range f.said[i].Lines {
+	for i := range f.claims {
+		for _, l := range f.claims[i].Lines {
 			if !known[l.Benefit] && l.Amount > 0 {
 				known[l.Benefit] = true
-				unknown := &ledger.Attempt{Number: max(1, l.Attempt), Leg: ledger.Leg{Currency: f.said[i].Currency}}
-				f.benefits = append(f.benefits, &benefit{key: l.Benefit, Attempt: unknown, counts: true})
+				unknown := &ledger.Attempt{Number: max(1, l.Attempt), Leg: ledger.Leg{Currency: f.claims[i].Currency}}
+				f.benefits = append(f.benefits, &benefit{key: l.Benefit, Attempt: unknown, current: true})
 			}
 		}
 	}
@@ -116,22 +117,22 @@ func (f *finder) add(kind casefile.Kind, b *benefit, amount int64, format string
 	})
 }
 
-// now says what the ledger has of a benefit.
-func (b *benefit) now() string {
+// describe describes the benefit's state in the ledger.
+func (b *benefit) describe() string {
 	cur := b.Leg.Currency
-	switch at, _ := b.gaveBack(); {
+	switch at, _ := b.holdEnded(); {
 	case b.Leg.Bucket.Budget.IsZero():
 		return "the ledger has nothing of it"
 	case b.Leg.Held > 0:
-		return fmt.Sprintf("%s of budget %s is held since %s", money.Text(b.Leg.Held, cur), b.Leg.Bucket.Budget, moment(b.Created))
+		return fmt.Sprintf("%s of budget %s is held since %s", money.Text(b.Leg.Held, cur), b.Leg.Bucket.Budget, formatTime(b.Created))
 	case b.spent() > 0:
 		return fmt.Sprintf("%s of budget %s is spent", money.Text(b.spent(), cur), b.Leg.Bucket.Budget)
 	case b.Leg.Reversed > 0:
 		return fmt.Sprintf("%s went back to budget %s", money.Text(b.Leg.Reversed, cur), b.Leg.Bucket.Budget)
 	case !at.IsZero():
-		return fmt.Sprintf("its hold on budget %s ended unspent on %s", b.Leg.Bucket.Budget, moment(at))
+		return fmt.Sprintf("its hold on budget %s ended unspent on %s", b.Leg.Bucket.Budget, formatTime(at))
 	}
 	return "it is " + b.State.String()
 }
 
-func moment(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// Order is all that is known of an order at one moment.
+// Order is a snapshot of all records of an order.
 type Order struct {
 	Tenant, ID   string
 	Reservations []ledger.Reservation
@@ -17,10 +17,9 @@ type Order struct {
 	Facts        []fact.Row
 	// Carts are the recorded carts of the payments, by payment id.
 	Carts map[string]fact.Cart
-	// RegistersPayments says that the tenant registers its payments, so that the money in File
-	// must agree with them.
+	// RegistersPayments is set if the tenant registers its payments, so that the amounts in File must match them.
 	RegistersPayments bool
-	// File is what an order file says of it, nil where there is none.
+	// File is the order's line in an order file, or nil.
 	File *Line
 }
 
@@ -29,13 +28,12 @@ func (o *Order) view() *fact.View {
 	return &fact.View{Facts: o.Facts, Reservations: o.Reservations, Payments: payment.Summaries(o.Payments, o.Carts)}
 }
 
-// RefundedInFull reports whether the order was paid by registered payments and all of their
-// money went back.
+// RefundedInFull reports whether the order was paid by registered payments and all of them were fully refunded.
 func (o *Order) RefundedInFull() bool { return o.view().RefundedInFull() }
 
-// Changed is when something of the order changed last, zero where there is nothing.
+// Changed returns the time of the order's last change, or zero if it is empty.
 func (o *Order) Changed() (last time.Time) {
-	see := func(times ...time.Time) {
+	observe := func(times ...time.Time) {
 		for _, t := range times {
 			if t.After(last) {
 				last = t
@@ -45,28 +43,28 @@ func (o *Order) Changed() (last time.Time) {
 	for i := range o.Reservations {
 		for j := range o.Reservations[i].Attempts {
 			a := &o.Reservations[i].Attempts[j]
-			see(a.Created)
+			observe(a.Created)
 			for k := range a.Receipts {
-				see(a.Receipts[k].Outcome.At)
+				observe(a.Receipts[k].Outcome.At)
 			}
 		}
 	}
 	for i := range o.Payments {
 		p := &o.Payments[i]
-		see(p.Started, p.Settled)
+		observe(p.Started, p.Settled)
 		for j := range p.Refunds {
-			see(p.Refunds[j].Started, p.Refunds[j].Settled)
+			observe(p.Refunds[j].Started, p.Refunds[j].Settled)
 		}
 	}
 	for i := range o.Facts {
-		see(o.Facts[i].Received)
+		observe(o.Facts[i].Received)
 	}
 	return last
 }
 
-// At gives the order as it was at a time: what came later is left out. What an order file says of it stays.
+// At returns the order as of time t. File is kept unchanged.
 func (o *Order) At(t time.Time) *Order {
-	was := &Order{Tenant: o.Tenant, ID: o.ID, File: o.File, Carts: o.Carts, RegistersPayments: o.RegistersPayments}
+	past := &Order{Tenant: o.Tenant, ID: o.ID, File: o.File, Carts: o.Carts, RegistersPayments: o.RegistersPayments}
 	for i := range o.Reservations {
 		res := ledger.Reservation{Key: o.Reservations[i].Key}
 		for j := range o.Reservations[i].Attempts {
@@ -75,58 +73,58 @@ func (o *Order) At(t time.Time) *Order {
 			}
 		}
 		if len(res.Attempts) > 0 {
-			was.Reservations = append(was.Reservations, res)
+			past.Reservations = append(past.Reservations, res)
 		}
 	}
 	for i := range o.Payments {
 		if p := &o.Payments[i]; !p.Started.After(t) {
-			was.Payments = append(was.Payments, paymentAt(p, t))
+			past.Payments = append(past.Payments, paymentAt(p, t))
 		}
 	}
 	for i := range o.Facts {
 		if f := &o.Facts[i]; !f.Received.After(t) {
-			was.Facts = append(was.Facts, *f)
+			past.Facts = append(past.Facts, *f)
 		}
 	}
-	return was
+	return past
 }
 
-// attemptAt makes an attempt of its receipts up to a time. It is false where there were none yet.
+// attemptAt rebuilds an attempt from its receipts up to time t. It returns false if the attempt did not exist yet.
 func attemptAt(a *ledger.Attempt, t time.Time) (ledger.Attempt, bool) {
 	later := func(r ledger.Receipt) bool { return r.Outcome.At.After(t) }
 	if !slices.ContainsFunc(a.Receipts, later) {
 		return *a, !a.Created.After(t)
 	}
-	was := *a
-	was.Receipts = slices.DeleteFunc(slices.Clone(a.Receipts), later)
-	was.State, was.Leg.Held, was.Leg.Lapsed, was.Leg.Committed, was.Leg.Reversed = ledger.StateNone, 0, 0, 0, 0
-	for i := range was.Receipts {
-		r := &was.Receipts[i]
-		if !took(r) {
+	past := *a
+	past.Receipts = slices.DeleteFunc(slices.Clone(a.Receipts), later)
+	past.State, past.Leg.Held, past.Leg.Lapsed, past.Leg.Committed, past.Leg.Reversed = ledger.StateNone, 0, 0, 0, 0
+	for i := range past.Receipts {
+		r := &past.Receipts[i]
+		if !tookEffect(r) {
 			continue
 		}
-		was.State, was.Leg.Held, was.Leg.Committed, was.Leg.Reversed = r.Outcome.State, r.Outcome.Held, r.Outcome.Committed, r.Outcome.Reversed
+		past.State, past.Leg.Held, past.Leg.Committed, past.Leg.Reversed = r.Outcome.State, r.Outcome.Held, r.Outcome.Committed, r.Outcome.Reversed
 		switch {
 		case r.Op == ledger.OpExpire:
-			was.Leg.Lapsed = r.Outcome.Amount
+			past.Leg.Lapsed = r.Outcome.Amount
 		case r.Outcome.Late, r.Op == ledger.OpReclaim:
-			was.Leg.Lapsed = max(0, was.Leg.Lapsed-r.Outcome.Amount)
+			past.Leg.Lapsed = max(0, past.Leg.Lapsed-r.Outcome.Amount)
 		}
 	}
-	return was, was.State != ledger.StateNone
+	return past, past.State != ledger.StateNone
 }
 
-// took reports whether a receipt is of a command that took effect.
-func took(r *ledger.Receipt) bool { return !r.Void && r.Rejection == "" }
+// tookEffect reports whether the receipt's command was accepted.
+func tookEffect(r *ledger.Receipt) bool { return !r.Void && r.Rejection == "" }
 
-// paymentAt takes back what became of a payment and its refunds after a time.
+// paymentAt returns a payment and its refunds as of time t.
 func paymentAt(p *payment.Payment, t time.Time) payment.Payment {
-	was := *p
+	past := *p
 	if p.Settled.After(t) {
-		was.State, was.Settled, was.Told, was.Refunds = payment.Processing, time.Time{}, 0, nil
-		return was
+		past.State, past.Settled, past.Told, past.Refunds = payment.Processing, time.Time{}, 0, nil
+		return past
 	}
-	was.Refunds = nil
+	past.Refunds = nil
 	for _, r := range p.Refunds {
 		if r.Started.After(t) {
 			continue
@@ -134,7 +132,7 @@ func paymentAt(p *payment.Payment, t time.Time) payment.Payment {
 		if r.Settled.After(t) {
 			r.State, r.Settled, r.Undone = payment.Processing, time.Time{}, false
 		}
-		was.Refunds = append(was.Refunds, r)
+		past.Refunds = append(past.Refunds, r)
 	}
-	return was
+	return past
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// payments compares the money in an order file with the order's registered payments. It
-// compares what was kept, so that a duplicate payment and its refund cancel out.
-func (f *finder) payments() {
+// checkPayments compares the amounts in an order file with the registered payments. It compares net amounts, so a
+// duplicate payment and its refund cancel out.
+func (f *finder) checkPayments() {
 	l := f.File
-	if l == nil || !l.Money || !f.RegistersPayments || f.paying() {
+	if l == nil || !l.Money || !f.RegistersPayments || f.paymentPending() {
 		return
 	}
 	kept, currency := int64(0), l.Currency
 	for i := range f.Payments {
 		p := &f.Payments[i]
-		if refunding(p) {
+		if refundPending(p) {
 			return
 		}
 		if p.State == payment.Succeeded {
@@ -45,13 +45,13 @@ func (f *finder) payments() {
 		money.Text(want, fileCurrency), money.Text(kept, currency))
 }
 
-// paying reports whether a payment of the order may still succeed.
-func (f *finder) paying() bool {
+// paymentPending reports whether a payment of the order may still succeed.
+func (f *finder) paymentPending() bool {
 	return slices.ContainsFunc(f.view.Payments, func(p fact.Payment) bool { return p.Outcome == fact.MaySucceed })
 }
 
-// refunding reports whether a refund of a payment is under way or unknown.
-func refunding(p *payment.Payment) bool {
+// refundPending reports whether a refund of p is in flight or unknown.
+func refundPending(p *payment.Payment) bool {
 	st := p.Status()
 	return st == payment.Refunding || st == payment.RefundUnknown
 }

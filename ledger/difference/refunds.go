@@ -10,33 +10,33 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// refunds holds what went back to the customer against what went back to the budget.
-func (f *finder) refunds(b *benefit) {
+// checkRefunds compares the customer's refunds with the benefit's reversals.
+func (f *finder) checkRefunds(b *benefit) {
 	back, by := f.refunded(b)
-	all, none := f.moneyBack(b)
+	all, none := f.refundStatus(b)
 	spent, cur := b.spent(), b.Leg.Currency
 	switch {
 	case back > b.Leg.Reversed && spent > 0:
-		f.add(casefile.RefundNotReversed, b, min(back-b.Leg.Reversed, spent), "%s gave %s of it back to the customer, and %s", by, money.Text(back, cur), b.now())
+		f.add(casefile.RefundNotReversed, b, min(back-b.Leg.Reversed, spent), "%s gave %s of it back to the customer, and %s", by, money.Text(back, cur), b.describe())
 	case all && spent > 0:
-		f.add(casefile.RefundNotReversed, b, spent, "the customer got all money of the order back, and %s", b.now())
+		f.add(casefile.RefundNotReversed, b, spent, "the customer got all money of the order back, and %s", b.describe())
 	case none && back == 0 && b.Leg.Reversed > 0:
 		f.add(casefile.ReversedNotRefunded, b, b.Leg.Reversed, "%s went back to budget %s, and the customer got no money back",
 			money.Text(b.Leg.Reversed, cur), b.Leg.Bucket.Budget)
 	}
 }
 
-// refunded is what refunds gave back for a benefit, and the last of them.
+// refunded returns the total refunded for a benefit, and the source of the last refund.
 func (f *finder) refunded(b *benefit) (sum int64, by string) {
 	refunds := map[string]int64{}
-	for i := range f.said {
-		s := &f.said[i]
+	for i := range f.claims {
+		s := &f.claims[i]
 		if amount, about := s.about(b); about && s.Kind == fact.RefundSucceeded {
 			refunds[s.Ref], by = amount, s.by
 		}
 	}
-	for i := range f.said {
-		s := &f.said[i]
+	for i := range f.claims {
+		s := &f.claims[i]
 		if _, about := s.about(b); about && s.Kind == fact.RefundCancelled {
 			delete(refunds, s.Ref)
 		}
@@ -47,10 +47,10 @@ func (f *finder) refunded(b *benefit) (sum int64, by string) {
 	return sum, by
 }
 
-// moneyBack says whether all money that was paid for an attempt went back, or none of it. Both are false where nobody
-// knows, and while a refund is on its way.
-func (f *finder) moneyBack(b *benefit) (all, none bool) {
-	if l := f.File; l != nil && l.Money && b.counts {
+// refundStatus reports whether all or none of the payments for an attempt were refunded. Both are false if that is
+// unknown or a refund is pending.
+func (f *finder) refundStatus(b *benefit) (all, none bool) {
+	if l := f.File; l != nil && l.Money && b.current {
 		return l.Paid > 0 && l.Refunded >= l.Paid, l.Paid > 0 && l.Refunded == 0
 	}
 	paid := false
@@ -61,7 +61,7 @@ func (f *finder) moneyBack(b *benefit) (all, none bool) {
 			continue
 		}
 		paid = true
-		if refunding(p) {
+		if refundPending(p) {
 			return false, false
 		}
 		all, none = all && p.Back() >= p.Amount, none && p.Back() == 0

@@ -7,20 +7,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// Line is what an order file says of an order.
+// Line is an order's record in an order file.
 type Line struct {
-	// State of the order; zero: the file does not say.
+	// State is zero if the file does not give one.
 	State State
-	// Paid is what the customer paid, Refunded what of it went back. Money is false where the file has no such
-	// columns.
+	// Paid and Refunded are the customer's payments and refunds. Money reports whether the file has these columns.
 	Money          bool
 	Paid, Refunded int64
 	Currency       string
-	// Benefits that the order has, each with its amount. One without a name is the sum of all.
+	// Benefits lists the order's benefits with their amounts. A single unnamed element is the total of all benefits.
 	Benefits []fact.Line
 }
 
-// State is how an order ended, as an order file says.
+// State is the final state of an order in an order file.
 type State uint8
 
 // States of orders.
@@ -38,48 +37,48 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the state is one of the above, or none.
+// Valid reports whether s is zero or a known state.
 func (s State) Valid() bool { return int(s) < len(stateNames) }
 
-// sum is what the file says that all benefits come to, where it names none of them.
-func (l *Line) sum() (sum int64, ok bool) {
+// benefitTotal returns the total of all benefits, if the file gives only that.
+func (l *Line) benefitTotal() (sum int64, ok bool) {
 	if l == nil || len(l.Benefits) != 1 || l.Benefits[0].Benefit != "" {
 		return 0, false
 	}
 	return l.Benefits[0].Amount, true
 }
 
-// said is a message about the order.
-type said struct {
+// claim is a statement about the order from a fact, a payment or an order file.
+type claim struct {
 	fact.Fact
-	// by names who said it, for people.
+	// by describes the source, for messages.
 	by string
-	// at is when it was true, where that is known.
+	// at is when the claim was true, or zero if unknown.
 	at time.Time
-	// selected are the attempts that it applies to.
+	// selected lists the attempts that the claim applies to.
 	selected []fact.Line
-	// file: an order file says it, which is the last word.
-	file bool
+	// fromFile is set for a claim from an order file, which overrides other sources.
+	fromFile bool
 }
 
-// about reports whether the message is about an attempt of a benefit, and which amount it names there. A
-// file knows nothing of attempts: it is about the one that counts.
-func (s *said) about(b *benefit) (amount int64, ok bool) {
-	if s.file && len(s.Lines) == 0 {
-		return 0, b.counts
+// about reports whether the claim applies to b, and the amount it gives. An order file has no attempts, so it applies
+// to the current one.
+func (s *claim) about(b *benefit) (amount int64, ok bool) {
+	if s.fromFile && len(s.Lines) == 0 {
+		return 0, b.current
 	}
 	for _, l := range s.selected {
-		if l.Benefit == b.key && (s.file && b.counts || l.Attempt == b.Number) {
+		if l.Benefit == b.key && (s.fromFile && b.current || l.Attempt == b.Number) {
 			return l.Amount, true
 		}
 	}
 	return 0, false
 }
 
-// messages returns everything that is said of the order and was not settled by a person.
-func (f *finder) messages() (all []said) {
-	say := func(m fact.Fact, by string, at time.Time) {
-		all = append(all, said{Fact: m, by: by, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
+// collectClaims returns all claims about the order, except facts that an operator resolved.
+func (f *finder) collectClaims() (all []claim) {
+	add := func(m fact.Fact, by string, at time.Time) {
+		all = append(all, claim{Fact: m, by: by, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
 	}
 	settled := map[fact.ID]bool{}
 	for i := range f.Facts {
@@ -87,7 +86,7 @@ func (f *finder) messages() (all []said) {
 		case row.State == fact.Resolved:
 			settled[row.ID] = true
 		case row.Source != fact.SourcePayment:
-			say(row.Fact, "fact "+clip(row.ID.String()), row.Received)
+			add(row.Fact, "fact "+clip(row.ID.String()), row.Received)
 		}
 	}
 	for i := range f.Payments {
@@ -100,30 +99,30 @@ func (f *finder) messages() (all []said) {
 				}
 			}
 			if !settled[m.ID] {
-				say(m, by, at)
+				add(m, by, at)
 			}
 		}
 	}
-	return append(all, f.File.messages()...)
+	return append(all, f.File.collectClaims()...)
 }
 
-func (l *Line) messages() []said {
+func (l *Line) collectClaims() []claim {
 	if l == nil || l.State == 0 {
 		return nil
 	}
-	s := said{by: "the order file", file: true}
+	s := claim{by: "the order file", fromFile: true}
 	s.Currency = l.Currency
 	if l.State == Cancelled {
 		s.Kind = fact.OrderCancelled
-		return []said{s}
+		return []claim{s}
 	}
 	ended := s
 	s.Kind, ended.Kind = fact.PaymentSucceeded, fact.OrderCompleted
-	if _, unnamed := l.sum(); unnamed {
-		return []said{ended} // finder.sums holds the sum against the ledger
+	if _, unnamed := l.benefitTotal(); unnamed {
+		return []claim{ended} // checkTotal compares the total with the ledger
 	}
 	s.Lines, s.selected = l.Benefits, l.Benefits
-	return []said{s, ended}
+	return []claim{s, ended}
 }
 
 func clip(s string) string { return fmt.Sprintf("%.60q", s) }

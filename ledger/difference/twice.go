@@ -10,23 +10,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// alike reports whether b took the same amount of the same budget as a, which has it still. That alone means nothing: an
-// order may have several vouchers of one amount.
+// alike reports whether a still has money, and b is another benefit with the same amount and budget. That alone does
+// not prove a duplicate, since an order may have several equal vouchers.
 func alike(a, b *benefit) bool {
 	return a.key != b.key && a.Leg.Bucket.Budget == b.Leg.Bucket.Budget && a.Leg.Amount == b.Leg.Amount && a.money() > 0
 }
 
-// before reports whether a is the one that the order has, of two that are one: the one of which more is spent, or else
-// the older one.
-func before(a, b *benefit) bool {
+// isOriginal reports whether a, rather than b, is the original of two duplicates: the one with more spent, or else
+// the older.
+func isOriginal(a, b *benefit) bool {
 	return cmp.Or(cmp.Compare(b.spent(), a.spent()), a.Created.Compare(b.Created), cmp.Compare(a.key, b.key)) < 0
 }
 
-// twin says of which benefit this one is another copy, and why that is known; empty where it is none.
-func (f *finder) twin(b *benefit) string {
-	named := false // somebody names the benefits of the order
-	for i := range f.said {
-		s := &f.said[i]
+// duplicateReason explains which benefit b duplicates, or returns "" if it is not a duplicate.
+func (f *finder) duplicateReason(b *benefit) string {
+	named := false // some claim lists the order's benefits
+	for i := range f.claims {
+		s := &f.claims[i]
 		if s.Kind != fact.PaymentSucceeded || len(s.Lines) == 0 {
 			continue
 		}
@@ -39,41 +39,41 @@ func (f *finder) twin(b *benefit) string {
 		if !alike(o, b) {
 			continue
 		}
-		for i := range f.said {
-			s := &f.said[i]
+		for i := range f.claims {
+			s := &f.claims[i]
 			if _, about := s.about(o); about && s.Kind == fact.PaymentSucceeded && len(s.Lines) > 0 {
-				return fmt.Sprintf("%s, beside %s, and %s names only the latter", b.now(), clip(o.key), s.by)
+				return fmt.Sprintf("%s, beside %s, and %s names only the latter", b.describe(), clip(o.key), s.by)
 			}
 		}
-		if !named && before(o, b) && ledger.SameQuote(o.Attempt, b.Attempt) {
-			return fmt.Sprintf("%s, beside %s, and both have one and the same quote", b.now(), clip(o.key))
+		if !named && isOriginal(o, b) && ledger.SameQuote(o.Attempt, b.Attempt) {
+			return fmt.Sprintf("%s, beside %s, and both have one and the same quote", b.describe(), clip(o.key))
 		}
 	}
 	return ""
 }
 
-// sums holds the benefits against an order file that has only their sum.
-func (f *finder) sums() {
-	want, ok := f.File.sum()
+// checkTotal compares the benefits with an order file that gives only their total.
+func (f *finder) checkTotal() {
+	want, ok := f.File.benefitTotal()
 	if !ok || f.File.State != Paid {
 		return
 	}
 	spent, taken := int64(0), int64(0)
 	for _, b := range f.benefits {
-		if b.twice == "" {
+		if b.duplicate == "" {
 			spent, taken = spent+b.Leg.Committed, taken+b.Leg.Committed+b.Leg.Held
 		}
 	}
-	for _, b := range f.benefits { // what is too much may be there twice
+	for _, b := range f.benefits { // an excess may be a duplicate
 		for _, o := range f.benefits {
-			if b.twice == "" && o.twice == "" && alike(o, b) && before(o, b) && b.money() <= taken-want {
-				b.twice = fmt.Sprintf("%s, beside %s, and the order file has benefits of %s in all", b.now(), clip(o.key), money.Text(want, b.Leg.Currency))
+			if b.duplicate == "" && o.duplicate == "" && alike(o, b) && isOriginal(o, b) && b.money() <= taken-want {
+				b.duplicate = fmt.Sprintf("%s, beside %s, and the order file has benefits of %s in all", b.describe(), clip(o.key), money.Text(want, b.Leg.Currency))
 				spent, taken = spent-b.Leg.Committed, taken-b.Leg.Committed-b.Leg.Held
 			}
 		}
 	}
-	for _, b := range f.benefits { // what is missing may be held, or have expired
-		if at, released := b.gaveBack(); b.twice == "" && !b.replaced && spent < want {
+	for _, b := range f.benefits { // a shortfall may be held or expired
+		if at, released := b.holdEnded(); b.duplicate == "" && !b.replaced && spent < want {
 			b.missing = b.Leg.Held
 			if !at.IsZero() && !released {
 				b.missing += b.Returned()

@@ -19,7 +19,7 @@ type schema struct {
 	OneOf                         []schema `yaml:"oneOf"`
 }
 
-// UnmarshalYAML reads $ref, which is no name for a field.
+// UnmarshalYAML also reads $ref, which cannot be a Go field name.
 func (s *schema) UnmarshalYAML(n *yaml.Node) error {
 	type plain schema
 	if err := n.Decode((*plain)(s)); err != nil {
@@ -33,8 +33,7 @@ func (s *schema) UnmarshalYAML(n *yaml.Node) error {
 	return err
 }
 
-// The published description of events says what the code does: every type, every
-// field, its kind, and whether it is always there.
+// The AsyncAPI document matches the code: every event type, and each field's type and whether it is required.
 func TestAsyncAPI(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join("..", "..", "proto", "events.asyncapi.yaml"))
 	if err != nil {
@@ -107,7 +106,7 @@ func checkSchema(t *testing.T, name string, s schema, typ reflect.Type) {
 	}
 }
 
-// checkRefs looks up what every $ref names.
+// checkRefs checks that every $ref resolves.
 func checkRefs(t *testing.T, b []byte) {
 	t.Helper()
 	var root map[string]any

@@ -1,10 +1,9 @@
 package event
 
-// Attribute is one of a CloudEvent's, for transports that carry them in headers.
+// Attribute is a CloudEvents attribute, for transports that carry attributes in headers.
 type Attribute struct{ Name, Value string }
 
-// attributes lists the envelope's members that are attributes, but for
-// datacontenttype, which each transport has a header of its own for.
+// attributes lists the envelope's attributes, except datacontenttype, for which each transport has its own header.
 func (v *envelope) attributes() []struct {
 	name string
 	at   *string
@@ -26,8 +25,7 @@ func (v *envelope) attributes() []struct {
 	}
 }
 
-// Attributes is the event in two parts: its attributes, always in the same order
-// and without those that are empty, and its data, of DataContentType.
+// Attributes returns the event's non-empty attributes, in a fixed order, and its data, which has DataContentType.
 func (e *Event) Attributes() ([]Attribute, []byte, error) {
 	v, err := e.envelope()
 	if err != nil {
@@ -42,8 +40,8 @@ func (e *Event) Attributes() ([]Attribute, []byte, error) {
 	return out, v.Data, nil
 }
 
-// FromAttributes reads what Attributes gave; get returns the value of an
-// attribute, "" where there is none. Its errors are those of Parse.
+// FromAttributes is the inverse of [Event.Attributes]. get returns an attribute's value, or "" if it is absent. The
+// errors are those of Parse.
 func FromAttributes(get func(name string) string, data []byte) (*Event, error) {
 	v := envelope{Data: data}
 	for _, a := range v.attributes() {

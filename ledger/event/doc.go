@@ -1,49 +1,40 @@
-// Package event is a ledger entry as other systems see it: its name, its order
-// and its JSON. It is pure and imports ledger alone.
+// Package event defines how ledger entries are published to other systems: their identity, ordering and JSON
+// encoding. It is pure and imports only ledger.
 //
 // # Identity and order
 //
-// Every entry is one event. Its [Position] says where it stands in the outbox:
-// the store's incarnation, the partition, the commit stamp of its block and its
-// place in the block. The position is the event's id, the same however often it
-// is delivered, and the cursor to go on from. A store that was restored from an
-// older copy writes under a new incarnation, so no id is ever given twice by one
-// installation. Another one may give the same: a consumer of several tells them
-// apart by [Event.Source], which their operators set.
+// Every entry is one event. Its [Position] in the outbox consists of the store's incarnation, the partition, the
+// commit stamp of its block and its index in the block. The position is both the event's ID, which is stable across
+// redeliveries, and the cursor for resuming. A store restored from a backup uses a new incarnation, so an
+// installation never reuses an ID. Different installations may, so a consumer of several must also compare
+// [Event.Source].
 //
-// Positions have an order within one partition of one incarnation only. What
-// consumers go by is the key and the sequence:
+// Positions are ordered only within one partition and incarnation. Consumers should order events by key and sequence:
 //
-//	of an entry of     key                                         sequence             dense
-//	a reservation      tenant, order and benefit, all attempts     its event number     yes
-//	a job              tenant and job, all attempts                its event number     yes
-//	a budget           tenant, budget and bucket                   the entry's number   no
-//	the control plane  tenant, budget and bucket                   the entry's number   no
+//	entry of           key                                         sequence      dense
+//	a reservation      tenant, order and benefit, all attempts     event number  yes
+//	a charge           tenant and job ID, all attempts             event number  yes
+//	a budget           tenant, budget and bucket                   entry number  no
+//	the control plane  tenant, budget and bucket                   entry number  no
 //
-// Dense means: the first event has sequence 1, and [Event.Next] of each is the
-// sequence of the one after it, so a consumer sees at once that one is missing.
-// That is sequence + 1, but for a refund whose money went to another budget (its
-// peer): the entry in that other bucket takes the number in between, and is an
-// internal event there. Numbers of a bucket are shared by all that happens in
-// it, so they rise with gaps. A command on a budget may write to many buckets
-// (FUND gives each its share); each is an event of its own.
+// In a dense sequence, the first event has sequence 1 and [Event.Next] gives the sequence of the following event, so
+// a consumer can detect gaps. Next is sequence + 1, except after a refund that moved money to another bucket (its
+// peer): the internal entry in that bucket takes the number in between. Entry numbers are shared by everything in a
+// bucket, so they increase with gaps. A budget command may write to many buckets, as FUND does, and each entry is a
+// separate event.
 //
-// A reservation stays in one bucket, hence in one partition, and its events come
-// in order. An attempt that is made against another budget than the one before it
-// is in another partition: its events may overtake, which the sequence shows.
+// A reservation stays in one bucket and therefore one partition, so its events arrive in order. A later attempt on a
+// different budget is in another partition. Its events may overtake earlier ones, which the sequence reveals.
 //
 // # Types
 //
-// A type is "coffer.SUBJECT.WHAT.vN", such as coffer.reservation.committed.v1;
-// [Types] lists all. A field may be added to a version; a field that changes its
-// meaning or goes makes a new one. What is internal (coffer.internal.…) is for
-// those who ask for it: it moves money between buckets of which a consumer need
-// not know.
+// A type has the form "coffer.SUBJECT.ACTION.vN", such as coffer.reservation.committed.v1; [Types] lists them all.
+// Fields may be added within a version, but changing or removing one requires a new version. Internal events
+// (coffer.internal.…) record moves between buckets and are delivered only on request.
 //
 // # JSON
 //
-// [Event.MarshalJSON] writes a CloudEvents 1.0 event in the JSON format, whose
-// data is [Data]; [Parse] reads it back. Transports that carry the attributes in
-// headers use [Event.Attributes] and [FromAttributes]. Amounts are integers in
-// minor units of the currency and may exceed 2^53: read them as 64-bit integers.
+// [Event.MarshalJSON] writes a CloudEvents 1.0 event in the JSON format with [Data] as its payload, and [Parse] reads
+// it. Transports that carry attributes in headers use [Event.Attributes] and [FromAttributes]. Amounts are in minor
+// units and may exceed 2^53, so read them as 64-bit integers.
 package event

@@ -10,30 +10,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Event is one entry, with what its block and budget say about it. Its methods
-// do not change it.
+// Event is a ledger entry with metadata from its block and budget. Its accessors do not modify it.
 type Event struct {
-	// Source names the installation that the event is of, as CheckSource allows;
-	// empty for DefaultSource.
+	// Source identifies the installation; see CheckSource. Empty means DefaultSource.
 	Source string
 	At     Position
 	Bucket ledger.BucketID
-	// Currency is the budget's.
+	// Currency is the budget's currency.
 	Currency string
-	// Time is the block's, in milliseconds, and Writer the node that wrote it.
+	// Time is the block's timestamp, with millisecond precision. Writer is the node that wrote the block.
 	Time   time.Time
 	Writer string
 	Entry  ledger.Entry
 }
 
-// DefaultSource is the Source of an installation that was given none.
+// DefaultSource is the Source of an installation that has none configured.
 const DefaultSource = "/coffer"
 
-// maxSource bounds a Source in bytes.
+// maxSource is the maximum length of a Source in bytes.
 const maxSource = 256
 
-// CheckSource says whether a text can be a Source: a URI reference to which
-// "/TENANT" is added to give the event's source. It names what is allowed.
+// CheckSource returns an error unless s is a valid Source: a URI reference to which "/TENANT" can be appended.
 func CheckSource(s string) error {
 	u, err := url.Parse(s)
 	plain := strings.IndexFunc(s, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("\"<>\\^`{|}?#", r) }) < 0
@@ -44,7 +41,7 @@ func CheckSource(s string) error {
 	return nil
 }
 
-// source is the CloudEvent's: that of the installation, and the tenant.
+// source returns the CloudEvents source: the installation's source followed by the tenant.
 func (e *Event) source() string {
 	base := e.Source
 	if base == "" {
@@ -53,11 +50,10 @@ func (e *Event) source() string {
 	return base + "/" + url.PathEscape(e.Bucket.Budget.Tenant)
 }
 
-// ID is the event's id: the same on every delivery, never given twice by one
-// installation.
+// ID returns the event's ID, which is stable across deliveries and unique within an installation.
 func (e *Event) ID() string { return e.At.String() }
 
-// Type is the event's type, "" for an entry type that this version does not know.
+// Type returns the event's type, or "" for an unknown entry type.
 func (e *Event) Type() string {
 	if name, ok := jobTypes[e.Entry.Type]; ok && e.order().IsJob() {
 		return name
@@ -65,22 +61,22 @@ func (e *Event) Type() string {
 	return types[e.Entry.Type]
 }
 
-// Internal reports whether the event is of the control plane.
+// Internal reports whether this is a control plane event.
 func (e *Event) Internal() bool { return InternalType(types[e.Entry.Type]) }
 
-// ofOrder reports whether the event is one in the life of a reservation or job.
-func (e *Event) ofOrder() bool { return e.Entry.Order != "" && !e.Internal() }
+// isOrderEvent reports whether the event belongs to a reservation or charge.
+func (e *Event) isOrderEvent() bool { return e.Entry.Order != "" && !e.Internal() }
 
 func (e *Event) order() ledger.OrderKey {
 	return ledger.OrderKey{Tenant: e.Bucket.Budget.Tenant, Order: e.Entry.Order, Benefit: e.Entry.Benefit}
 }
 
-// Subject names what the event is about, within its tenant, as a path of escaped
-// segments: reservations/ORDER/BENEFIT, jobs/JOB or budgets/[FUNDER/]KEY/BUCKET.
+// Subject returns the event's subject within its tenant, as a path of escaped segments: reservations/ORDER/BENEFIT,
+// jobs/JOB or budgets/[FUNDER/]KEY/BUCKET.
 func (e *Event) Subject() string {
 	k := e.order()
 	switch {
-	case !e.ofOrder():
+	case !e.isOrderEvent():
 		s := "budgets/"
 		if f := e.Bucket.Budget.Funder; f != "" {
 			s += url.PathEscape(f) + "/"
@@ -93,24 +89,21 @@ func (e *Event) Subject() string {
 	}
 }
 
-// Key is what events are ordered by: tenant and subject. Events of one key are
-// delivered one after the other.
+// Key returns the ordering key: the tenant and the subject. Events with the same key are delivered sequentially.
 func (e *Event) Key() string { return url.PathEscape(e.Bucket.Budget.Tenant) + "/" + e.Subject() }
 
-// Sequence rises with each event of a key. Whether it does so without gaps, Next
-// says.
+// Sequence returns the event's number, which increases within a key. Use Next to detect gaps.
 func (e *Event) Sequence() uint64 {
-	if e.ofOrder() {
+	if e.isOrderEvent() {
 		return uint64(e.Entry.EventSeq)
 	}
 	return e.Entry.Seq
 }
 
-// Next is the sequence that the key's next event will have, or 0 where that
-// cannot be said; doc.go has the rule.
+// Next returns the sequence of the key's next event, or 0 if the key's sequence is not dense.
 func (e *Event) Next() uint64 {
 	switch {
-	case !e.ofOrder():
+	case !e.isOrderEvent():
 		return 0
 	case e.Entry.Peer != nil:
 		return e.Sequence() + 2

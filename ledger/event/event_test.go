@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// reserved is an event with something in every field it may have.
+// reserved returns an event with every applicable field set.
 func reserved() *Event {
 	return &Event{
 		At:     Position{Incarnation: 1, Partition: 3, Stamp: [StampSize]byte{7: 7, 11: 2}, Index: 4},
@@ -186,8 +186,7 @@ func mustPosition(t *testing.T, s string) Position {
 	return p
 }
 
-// The form that consumers rely on. A change of this file is a change of the
-// schema: fields may be added, and that is all.
+// Consumers rely on this encoding. The golden file may gain fields, but must not change otherwise.
 func TestGolden(t *testing.T) {
 	b, err := json.MarshalIndent(reserved(), "", "  ")
 	if err != nil {
@@ -239,22 +238,21 @@ func TestRoundTrip(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		e.Writer = "" // not told
+		e.Writer = "" // not published
 		if !reflect.DeepEqual(&back, e) || !reflect.DeepEqual(second, e) {
 			t.Errorf("%s came back as\n%+v\n%+v\nwant\n%+v", name, back, second, e)
 		}
 	}
 }
 
-// Events that were sent when numbers were no texts yet, and without a digest, are read
-// as they were.
+// Older events with unquoted integers and no digest still parse.
 func TestParseEventWithNumbers(t *testing.T) {
 	raw, err := os.ReadFile(filepath.Join("testdata", "reserved-numbers.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := reserved()
-	want.Writer = "" // not told
+	want.Writer = "" // not published
 	if e, err := Parse(raw); err != nil || !reflect.DeepEqual(e, want) {
 		t.Errorf("read\n%+v (%v), want\n%+v", e, err, want)
 	}
@@ -280,7 +278,7 @@ func TestParseRefuses(t *testing.T) {
 		{`"sequence":"3"`, `"sequence":"4"`, ErrMalformed},
 		{`"next_sequence":"5"`, `"next_sequence":"4"`, ErrMalformed},
 		{`"entry_seq":"9"`, `"entry_seq":"0"`, ErrMalformed},
-		{`"committed_minor":"800"`, `"committed_minor":"801"`, ErrMalformed}, // against the digest
+		{`"committed_minor":"800"`, `"committed_minor":"801"`, ErrMalformed}, // contradicts the digest
 		{`"currency":"BRL"`, `"currency":""`, ErrMalformed},
 		{`"bucket":8`, `"bucket":80000`, ErrMalformed},
 	} {
@@ -313,8 +311,7 @@ func TestTraceParent(t *testing.T) {
 	}
 }
 
-// An installation with a source of its own: its events say so, and come back with
-// it; the default is not told apart from none.
+// A custom source survives a round trip. The default source is equivalent to none.
 func TestSource(t *testing.T) {
 	for source, want := range map[string]string{
 		"": "/coffer/t%201", DefaultSource: "/coffer/t%201", "https://ledger.example.com/eu": "https://ledger.example.com/eu/t%201",

@@ -14,19 +14,17 @@ const (
 	MaxFilterTypes   = 64
 )
 
-// Filter says which events a reader wants: those of one tenant, and of it those
-// that every list which is not empty has.
+// Filter selects events of one tenant. An event must match each non-empty list.
 type Filter struct {
 	Tenant  string
 	Budgets []ledger.BudgetID
-	// Types are types, or beginnings of types that end in ".*", such as
-	// coffer.reservation.*.
+	// Types holds event types, or prefixes that end in ".*", such as coffer.reservation.*.
 	Types []string
-	// Internal asks for events of the control plane, too.
+	// Internal includes control plane events.
 	Internal bool
 }
 
-// Validate checks the filter as a caller gave it.
+// Validate checks a caller-supplied filter.
 func (f *Filter) Validate() *ledger.Rejection {
 	bad := func(field, value, limit, msg string) *ledger.Rejection {
 		return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
@@ -47,9 +45,9 @@ func (f *Filter) Validate() *ledger.Rejection {
 		}
 	}
 	for i, t := range f.Types {
-		prefix, open := strings.CutSuffix(t, "*")
+		prefix, wildcard := strings.CutSuffix(t, "*")
 		known := KnownType(t)
-		if open && strings.HasSuffix(prefix, ".") {
+		if wildcard && strings.HasSuffix(prefix, ".") {
 			known = slices.ContainsFunc(Types(), func(name string) bool { return strings.HasPrefix(name, prefix) })
 		}
 		if !known {
@@ -59,12 +57,12 @@ func (f *Filter) Validate() *ledger.Rejection {
 	return nil
 }
 
-// WantsBucket reports whether events of a bucket can pass at all.
+// WantsBucket reports whether any event of the bucket can match the filter.
 func (f *Filter) WantsBucket(b ledger.BucketID) bool {
 	return b.Budget.Tenant == f.Tenant && (len(f.Budgets) == 0 || slices.Contains(f.Budgets, b.Budget))
 }
 
-// Wants reports whether an event passes.
+// Wants reports whether an event matches the filter.
 func (f *Filter) Wants(e *Event) bool {
 	if !f.WantsBucket(e.Bucket) || e.Internal() && !f.Internal {
 		return false
@@ -74,7 +72,7 @@ func (f *Filter) Wants(e *Event) bool {
 	}
 	name := e.Type()
 	return slices.ContainsFunc(f.Types, func(t string) bool {
-		prefix, open := strings.CutSuffix(t, "*")
-		return t == name || open && strings.HasPrefix(name, prefix)
+		prefix, wildcard := strings.CutSuffix(t, "*")
+		return t == name || wildcard && strings.HasPrefix(name, prefix)
 	})
 }

@@ -21,61 +21,54 @@ const (
 	timeLayout      = "2006-01-02T15:04:05.000Z07:00"
 )
 
-// What Parse refuses an event for.
+// Errors returned by Parse.
 var (
-	// ErrMalformed: it is not an event of Coffer's.
+	// ErrMalformed means that the input is not a valid Coffer event.
 	ErrMalformed = errors.New("malformed event")
-	// ErrUnknownType: it is of a type or a version that this reader does not
-	// know. A consumer that has no use for new types may acknowledge it.
+	// ErrUnknownType means that the event's type or version is unknown. A consumer that does not need new types may
+	// acknowledge the event.
 	ErrUnknownType = errors.New("unknown event type")
 )
 
-// Data is the payload of an event, version 1. As in the API, numbers of 64 bits are texts:
-// many languages would round them.
+// Data is version 1 of an event's payload. As in the API, 64-bit integers are encoded as strings, because many
+// languages would round them.
 type Data struct {
 	Tenant string `json:"tenant"`
-	// Budget is "key" or "funder/key"; Bucket its slice that the entry is of.
+	// Budget is "key" or "funder/key". Bucket is the index of the entry's bucket.
 	Budget   string `json:"budget"`
 	Bucket   uint16 `json:"bucket"`
 	Currency string `json:"currency"`
-	// OrderID and BenefitKey name a reservation, JobID a job; none of the three
-	// is there for an event of the budget itself.
+	// OrderID and BenefitKey identify a reservation, and JobID a charge. All are absent for budget events.
 	OrderID    string `json:"order_id,omitempty"`
 	BenefitKey string `json:"benefit_key,omitempty"`
 	JobID      string `json:"job_id,omitempty"`
 	Attempt    uint32 `json:"attempt,omitempty"`
-	// Sequence rises with the events of one key. NextSequence is what the key's
-	// next event will have, absent where that cannot be said.
+	// Sequence increases within a key. NextSequence is the sequence of the key's next event, absent if unknown.
 	Sequence     uint64 `json:"sequence,string"`
 	NextSequence uint64 `json:"next_sequence,omitempty,string"`
-	// EntrySeq counts the bucket's entries, EventSeq the reservation's or job's.
+	// EntrySeq numbers the bucket's entries, and EventSeq those of the reservation or charge.
 	EntrySeq uint64 `json:"entry_seq,string"`
 	EventSeq uint32 `json:"event_seq,omitempty"`
-	// Delta is the whole change of the bucket, After its balances once it was
-	// made, in minor units.
+	// Delta is the change in the bucket's balances, and After is the result, in minor units.
 	Delta Balances `json:"delta"`
 	After Balances `json:"after"`
-	// RefersTo is the entry_seq of the entry that this one undoes; of a grant's money, that of
-	// the entry that gave it.
+	// RefersTo is the entry_seq of the entry that this entry undoes, or of the entry that created the affected grant.
 	RefersTo uint64 `json:"refers_to,omitempty,string"`
-	// Cause is the payment, refund or idempotency key that the command came
-	// with, or why an internal one was made.
+	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause         string `json:"cause,omitempty"`
 	CorrelationID string `json:"correlation_id,omitempty"`
-	// Peer is the other bucket of a move between two; of a reshard, the last
-	// bucket that is used from now on.
+	// Peer is the other bucket of a move, or the last active bucket after a reshard.
 	Peer *Peer `json:"peer,omitempty"`
-	// Threshold is what a budget has reached: "spent:80", that percentage of its funds, or
-	// "dry:2h0m0s", so long until it runs dry as fast as it was spent then. It comes from Cause.
+	// Threshold is the alert threshold reached, derived from Cause. "spent:80" means 80% of the funds are spent, and
+	// "dry:2h0m0s" that the budget will be exhausted within two hours at the current rate.
 	Threshold string `json:"threshold,omitempty"`
-	// Note is what happened, such as "case.opened": something that concerns the budget and moves
-	// no money. What it happened to is in correlation_id. It comes from Cause.
+	// Note is the type of a note, such as "case.opened", derived from Cause. Its subject is in correlation_id.
 	Note string `json:"note,omitempty"`
-	// Digest is the entry's fingerprint, which the API gives with the entry, too.
+	// Digest is the entry's fingerprint, which the API also returns with the entry.
 	Digest string `json:"digest"`
 }
 
-// Balances are ledger.Balances in JSON, in minor units.
+// Balances is the JSON form of ledger.Balances, in minor units.
 type Balances struct {
 	Funded    int64 `json:"funded_minor,string"`
 	Available int64 `json:"available_minor,string"`
@@ -90,8 +83,7 @@ type Peer struct {
 	Bucket uint16 `json:"bucket"`
 }
 
-// Data is the event's payload. The name of the node that wrote the entry is not
-// part of it.
+// Data returns the event's payload, which omits Writer.
 func (e *Event) Data() *Data {
 	en := &e.Entry
 	d := &Data{
@@ -141,7 +133,7 @@ func (e *Event) envelope() (*envelope, error) {
 	v := &envelope{
 		SpecVersion: specVersion, ID: e.ID(), Source: e.source(), Type: e.Type(), Subject: e.Subject(),
 		Time: e.Time.UTC().Format(timeLayout), DataContentType: DataContentType, PartitionKey: e.Key(),
-		// Padded, so that the order of the texts is that of the numbers.
+		// Zero-padded, so that string order matches numeric order.
 		Sequence: fmt.Sprintf("%020d", e.Sequence()), CorrelationID: e.Entry.Correlation, Data: data,
 	}
 	if isTraceParent(v.CorrelationID) {
@@ -169,7 +161,7 @@ func (e *Event) MarshalJSON() ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// UnmarshalJSON is Parse.
+// UnmarshalJSON decodes an event with Parse.
 func (e *Event) UnmarshalJSON(b []byte) error {
 	p, err := Parse(b)
 	if err == nil {
@@ -178,9 +170,8 @@ func (e *Event) UnmarshalJSON(b []byte) error {
 	return err
 }
 
-// Parse reads a CloudEvent in the JSON format. Members and attributes that it
-// does not know are left out, so that a version may grow. Its errors are
-// ErrMalformed and ErrUnknownType.
+// Parse decodes a CloudEvent in the JSON format. It ignores unknown fields and attributes, for forward compatibility.
+// Errors wrap ErrMalformed or ErrUnknownType.
 func Parse(b []byte) (*Event, error) {
 	var v envelope
 	if err := json.Unmarshal(b, &v); err != nil {
@@ -189,8 +180,7 @@ func Parse(b []byte) (*Event, error) {
 	return v.event()
 }
 
-// plainNumbers are the numbers that events had before they were texts. Such events may
-// wait for long where they were sent.
+// plainNumbers matches the unquoted integers of older events, which may remain in external queues for a long time.
 var plainNumbers = regexp.MustCompile(`"(sequence|next_sequence|entry_seq|refers_to|[a-z]+_minor)":\s*(-?[0-9]+)`)
 
 func (v *envelope) event() (*Event, error) {
@@ -222,8 +212,8 @@ func (v *envelope) event() (*Event, error) {
 	if base, ok := strings.CutSuffix(v.Source, "/"+url.PathEscape(d.Tenant)); ok && base != DefaultSource {
 		e.Source = base
 	}
-	// The rest says what the data says; an event that contradicts itself is none.
-	for _, c := range []struct{ name, is, want string }{
+	// Reject an event whose attributes or derived fields contradict its data.
+	for _, c := range []struct{ name, got, want string }{
 		{"type", v.Type, e.Type()},
 		{"source", v.Source, e.source()},
 		{"subject", v.Subject, e.Subject()},
@@ -232,8 +222,8 @@ func (v *envelope) event() (*Event, error) {
 		{"data.next_sequence", fmt.Sprint(d.NextSequence), fmt.Sprint(e.Next())},
 		{"data.digest", cmp.Or(d.Digest, digest), digest},
 	} {
-		if c.is != c.want {
-			return nil, fmt.Errorf("%w %s: %s is %.80q, and the rest of it says %.80q", ErrMalformed, at, c.name, c.is, c.want)
+		if c.got != c.want {
+			return nil, fmt.Errorf("%w %s: %s is %.80q, and the rest of it says %.80q", ErrMalformed, at, c.name, c.got, c.want)
 		}
 	}
 	if d.Tenant == "" || d.Budget == "" || d.Currency == "" || d.EntrySeq == 0 || d.Sequence == 0 {

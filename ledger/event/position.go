@@ -14,19 +14,19 @@ import (
 // versionstamp and two that order the pointers of one transaction.
 const StampSize = 12
 
-// ErrPosition is the identity of all that ParsePosition refuses.
+// ErrPosition is wrapped by all errors of ParsePosition.
 var ErrPosition = errors.New("malformed position")
 
-// Position is where an event stands in the outbox. It is comparable.
+// Position is the location of an event in the outbox. It is comparable.
 type Position struct {
 	Incarnation, Partition uint64
 	Stamp                  [StampSize]byte
-	// Index is the entry's place in its block, from 0.
+	// Index is the entry's index in its block, from 0.
 	Index uint32
 }
 
-// Compare is negative when p is before q. It sorts by incarnation and partition
-// first; only within one of each does the order say which was first.
+// Compare returns a negative number if p sorts before q. It sorts by incarnation and partition first, and reflects
+// commit order only if both are equal.
 func (p Position) Compare(q Position) int {
 	return cmp.Or(
 		cmp.Compare(p.Incarnation, q.Incarnation),
@@ -39,11 +39,11 @@ func (p Position) Compare(q Position) int {
 // Before reports whether p comes before q in the order of Compare.
 func (p Position) Before(q Position) bool { return p.Compare(q) < 0 }
 
-// IsZero reports whether this is no position.
+// IsZero reports whether p is the zero position.
 func (p Position) IsZero() bool { return p == Position{} }
 
-// String is the textual form, such as "1-03-000000000000000700000000-2":
-// incarnation, partition of at least two digits, stamp in hexadecimal, index.
+// String returns a form such as "1-03-000000000000000700000000-2": incarnation, partition (at least two digits),
+// stamp in hexadecimal, and index.
 func (p Position) String() string {
 	b := make([]byte, 0, 40)
 	b = strconv.AppendUint(b, p.Incarnation, 10)
@@ -58,8 +58,8 @@ func (p Position) String() string {
 	return string(strconv.AppendUint(b, uint64(p.Index), 10))
 }
 
-// ParsePosition reads what String wrote, and nothing else: one position has one
-// text. Its errors are ErrPosition.
+// ParsePosition accepts exactly the output of String, so each position has a single text form. Errors wrap
+// ErrPosition.
 func ParsePosition(s string) (Position, error) {
 	p, ok := parsePosition(s)
 	if !ok || p.String() != s {
@@ -82,10 +82,10 @@ func parsePosition(s string) (p Position, ok bool) {
 	return p, err == [4]error{}
 }
 
-// MarshalText is String.
+// MarshalText implements encoding.TextMarshaler.
 func (p Position) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
-// UnmarshalText is ParsePosition.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (p *Position) UnmarshalText(b []byte) (err error) {
 	*p, err = ParsePosition(string(b))
 	return err

@@ -10,9 +10,8 @@ import (
 
 const prefix = "coffer."
 
-// types is the type of each entry's event, and jobTypes that of the entries that
-// reservations and jobs share where it is a job's. A test proves that every entry
-// type has one.
+// types maps each entry type to its event type; a test checks that it is complete. jobTypes overrides it for charges,
+// where they share an entry type with reservations.
 var (
 	types = map[ledger.EntryType]string{
 		ledger.EntryReserve:    prefix + "reservation.reserved.v1",
@@ -34,8 +33,8 @@ var (
 		ledger.EntryFreeze:     prefix + "budget.frozen.v1",
 		ledger.EntryUnfreeze:   prefix + "budget.unfrozen.v1",
 		ledger.EntryClose:      prefix + "budget.closed.v1",
-		ledger.EntryMoveOut:    internal + "moved_out.v1",
-		ledger.EntryMoveIn:     internal + "moved_in.v1",
+		ledger.EntryMoveOut:    internalPrefix + "moved_out.v1",
+		ledger.EntryMoveIn:     internalPrefix + "moved_in.v1",
 		ledger.EntryReshard:    prefix + "budget.resharded.v1",
 		ledger.EntryUpdate:     prefix + "budget.updated.v1",
 		ledger.EntryThreshold:  prefix + "budget.threshold_reached.v1",
@@ -59,8 +58,8 @@ var (
 	}()
 )
 
-// internal begins the types of the control plane.
-const internal = prefix + "internal."
+// internalPrefix starts the types of control plane events.
+const internalPrefix = prefix + "internal."
 
 // Types lists all event types, sorted.
 func Types() []string { return slices.Sorted(maps.Keys(entryOf)) }
@@ -68,5 +67,5 @@ func Types() []string { return slices.Sorted(maps.Keys(entryOf)) }
 // KnownType reports whether s is one of Types.
 func KnownType(s string) bool { return entryOf[s] != 0 }
 
-// InternalType reports whether a type is one of the control plane.
-func InternalType(s string) bool { return strings.HasPrefix(s, internal) }
+// InternalType reports whether s is a control plane event type.
+func InternalType(s string) bool { return strings.HasPrefix(s, internalPrefix) }

@@ -46,7 +46,7 @@ func TestLocked(t *testing.T) {
 	}
 }
 
-// A build without checks pays nothing for them: no argument reaches the heap.
+// Disabled checks do not allocate: no argument escapes to the heap.
 func TestDisabledChecksAllocateNothing(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("this build checks invariants")

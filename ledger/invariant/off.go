@@ -2,8 +2,8 @@
 
 package invariant
 
-// Enabled reports whether this build checks invariants. Code that only computes
-// what a check needs belongs inside an "if invariant.Enabled".
+// Enabled reports whether this build checks invariants. Guard code that only prepares a check with "if
+// invariant.Enabled".
 const Enabled = false
 
 // Check does nothing in this build. Its arguments are still evaluated.

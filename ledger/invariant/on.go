@@ -4,20 +4,19 @@ package invariant
 
 import "fmt"
 
-// Enabled reports whether this build checks invariants. Code that only computes
-// what a check needs belongs inside an "if invariant.Enabled".
+// Enabled reports whether this build checks invariants. Guard code that only prepares a check with "if
+// invariant.Enabled".
 const Enabled = true
 
-// Check panics with the message when holds is false. The message says what was
-// expected and the values that were found.
+// Check panics if holds is false. The message should give the expected and actual values.
 func Check(holds bool, format string, args ...any) {
 	if !holds {
 		panic("invariant broken: " + fmt.Sprintf(format, args...))
 	}
 }
 
-// Locked panics when nobody holds l; what names the function that needs it. It cannot
-// tell who holds the lock, nor a shared hold from an exclusive one.
+// Locked panics if l is not locked. The string names the function that requires the lock. Locked cannot tell which
+// goroutine holds the lock, or a read lock from a write lock.
 func Locked(l Locker, what string) {
 	if l.TryLock() {
 		l.Unlock()

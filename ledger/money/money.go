@@ -1,6 +1,5 @@
-// Package money writes amounts for people and reads what they type: minor units in the
-// ledger, major units for people, and never a floating-point number between them. It
-// imports package ledger alone, for the digits of currencies.
+// Package money converts between the ledger's minor units and human-readable major units, without floating point. It
+// imports only ledger, for the decimal places of currencies.
 package money
 
 import (
@@ -12,28 +11,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Parse reads an amount in major units, such as 12.34, as exact minor
-// units of the currency. It takes digits and at most one point; no sign, no
-// grouping, no exponent. Whether it may be 0 is the caller's to say; field
-// is what the error calls it.
+// Parse converts an amount in major units, such as 12.34, to minor units exactly. It accepts digits and at most one
+// decimal point, but no sign, grouping or exponent. It accepts zero. field is the name to use in errors.
 func Parse(field, s, currency string) (int64, error) {
 	digits := ledger.Digits(currency)
-	fault := func(why string) (int64, error) {
+	fail := func(why string) (int64, error) {
 		return 0, fmt.Errorf("%s %.40q %s (allowed: %s)", field, s, why, majorForm(currency, digits))
 	}
 	whole, frac, point := strings.Cut(s, ".")
 	if whole == "" || (point && frac == "") || !allDigits(whole) || !allDigits(frac) {
-		return fault("is not an amount")
+		return fail("is not an amount")
 	}
 	if len(frac) > digits {
 		if len(frac) == 1 {
-			return fault("has 1 decimal")
+			return fail("has 1 decimal")
 		}
-		return fault(fmt.Sprintf("has %d decimals", len(frac)))
+		return fail(fmt.Sprintf("has %d decimals", len(frac)))
 	}
 	v, err := strconv.ParseInt(whole+frac+strings.Repeat("0", digits-len(frac)), 10, 64)
 	if err != nil {
-		return fault(fmt.Sprintf("is more than %s", Major(math.MaxInt64, currency)))
+		return fail(fmt.Sprintf("is more than %s", Major(math.MaxInt64, currency)))
 	}
 	return v, nil
 }
@@ -54,8 +51,7 @@ func allDigits(s string) bool {
 	return true
 }
 
-// Major writes minor units as major ones, grouped by thousands:
-// 37943687 BRL is 379,436.87.
+// Major formats minor units as major units with thousands separators: 37943687 BRL is 379,436.87.
 func Major(v int64, currency string) string {
 	digits := ledger.Digits(currency)
 	sign := ""
@@ -83,8 +79,8 @@ func Major(v int64, currency string) string {
 	return b.String()
 }
 
-// Text is an amount with its currency: 379,436.87 BRL. Without a currency the decimals are unknown, so it names
-// the unit instead: 1500 minor units.
+// Text formats an amount with its currency, such as "379,436.87 BRL". If the currency is empty, it returns a form
+// such as "1500 minor units".
 func Text(v int64, currency string) string {
 	if currency == "" && v != 0 {
 		return fmt.Sprintf("%d minor units", v)

@@ -6,41 +6,41 @@ import (
 	"strings"
 )
 
-// The forms in which the ledger's refusals name amounts.
+// Patterns of the amounts in the ledger's rejection messages.
 var (
-	ofLimit  = regexp.MustCompile(`(\d+) of (\d+) minor units of (\w+)`)
-	ofField  = regexp.MustCompile(`(\w)_minor (-?\d+) `)
-	inMinor  = regexp.MustCompile(`(\bto )?(\d+) minor units`)
-	ofAllows = regexp.MustCompile(`\(allowed: ([a-z ]*(?:\d+ to )?-?\d+)\)`)
-	number   = regexp.MustCompile(`-?\d+`)
+	limitPattern      = regexp.MustCompile(`(\d+) of (\d+) minor units of (\w+)`)
+	fieldPattern      = regexp.MustCompile(`(\w)_minor (-?\d+) `)
+	minorUnitsPattern = regexp.MustCompile(`(\bto )?(\d+) minor units`)
+	allowedPattern    = regexp.MustCompile(`\(allowed: ([a-z ]*(?:\d+ to )?-?\d+)\)`)
+	numberPattern     = regexp.MustCompile(`-?\d+`)
 )
 
-// Reword rewrites the amounts in the text of a refusal from minor units to major units with their currency:
-// "amount_minor 1500 is too much (allowed: 750)" becomes "amount 15.00 BRL is too much (allowed: 7.50 BRL)". With an
-// empty currency it rewrites only the amounts that name their own. The range of a field's type stays in minor units.
+// Reword converts the amounts in a rejection message to major units: "amount_minor 1500 is too much (allowed: 750)"
+// becomes "amount 15.00 BRL is too much (allowed: 7.50 BRL)". If currency is empty, it converts only amounts that
+// name their own currency. A field's valid range stays in minor units.
 func Reword(text, currency string) string {
-	text = replace(ofLimit, text, func(m []string) string { return major(m[1], m[3]) + " of " + major(m[2], m[3]) + " " + m[3] })
+	text = replace(limitPattern, text, func(m []string) string { return major(m[1], m[3]) + " of " + major(m[2], m[3]) + " " + m[3] })
 	if currency == "" {
 		return text
 	}
-	was := text
-	text = replace(ofField, text, func(m []string) string { return m[1] + " " + major(m[2], currency) + " " + currency + " " })
-	text = replace(inMinor, text, func(m []string) string {
+	original := text
+	text = replace(fieldPattern, text, func(m []string) string { return m[1] + " " + major(m[2], currency) + " " + currency + " " })
+	text = replace(minorUnitsPattern, text, func(m []string) string {
 		if m[1] != "" {
 			return m[0]
 		}
 		return major(m[2], currency) + " " + currency
 	})
-	if text == was { // the refusal is not about an amount, so neither is its bound
+	if text == original { // the message has no amount, so its bound is not one either
 		return text
 	}
-	return replace(ofAllows, text, func(m []string) string {
-		return "(allowed: " + number.ReplaceAllStringFunc(m[1], func(n string) string { return major(n, currency) }) + " " + currency + ")"
+	return replace(allowedPattern, text, func(m []string) string {
+		return "(allowed: " + numberPattern.ReplaceAllStringFunc(m[1], func(n string) string { return major(n, currency) }) + " " + currency + ")"
 	})
 }
 
-// Field returns a field of a request for people to read. A field named max, or ending in
-// _minor, is an amount if there is a currency; other fields are returned unchanged.
+// Field formats a request field for display. If currency is set, a field named max or ending in _minor is formatted
+// as an amount. Other fields are returned unchanged.
 func Field(name, value, currency string) (label, text string) {
 	label, amount := strings.CutSuffix(name, "_minor")
 	v, err := strconv.ParseInt(value, 10, 64)

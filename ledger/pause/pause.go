@@ -1,5 +1,4 @@
-// Package pause waits, and says how long to wait before what failed is tried again. It
-// imports nothing of ours, so every package may use it.
+// Package pause provides a cancellable sleep and exponential backoff. It imports no other Coffer package.
 package pause
 
 import (
@@ -8,7 +7,7 @@ import (
 	"time"
 )
 
-// For waits for d, or until ctx ends. It reports whether ctx still lasts.
+// For sleeps for d or until ctx is done. It reports whether ctx is still active.
 func For(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -19,14 +18,14 @@ func For(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// Backoff is how long to wait after failure n, counted from 0: at random between half
-// of the ceiling and all of it, so that callers who failed together come back apart.
+// Backoff returns the delay after failure n, counted from 0. The delay is random between half of [Ceiling] and all of
+// it, so that callers who failed together do not retry together.
 func Backoff(first, limit time.Duration, n int) time.Duration {
 	c := Ceiling(first, limit, n)
 	return c/2 + rand.N(c/2+1)
 }
 
-// Ceiling is min(first·2ⁿ, limit), without overflow.
+// Ceiling returns min(first·2ⁿ, limit), without overflow.
 func Ceiling(first, limit time.Duration, n int) time.Duration {
 	for range n {
 		if first >= limit-first { // doubling reaches the limit

@@ -41,7 +41,7 @@ func TestCeiling(t *testing.T) {
 	}
 }
 
-// The waits lie in the upper half of the ceiling, and in all of it.
+// Delays stay within the upper half of the ceiling and spread across that half.
 func TestBackoffSpreads(t *testing.T) {
 	const draws, parts = 4000, 4
 	var hits [parts]int

@@ -1,25 +1,23 @@
-// Package region is the domain of budgets that several regions share, pure. Each region has a cluster of its own, and
-// a budget of the same name with money of its own: its share. Money moves between shares by transfers. It imports
-// ledger, ledger/casefile and ledger/money.
+// Package region defines budgets that are shared by several regions. Each region has its own cluster and a budget of
+// the same name with separate funds, called its share. Transfers move funds between shares. The package is pure.
 //
 //	region eu                                                   region us
 //	share 700 ── DEFUND transfer:eu>us:k, and a row ──▶ FUND transfer:eu>us:k ──▶ share 300
 //	                                       │                     │
-//	                        on its way: the row is sent again    │
-//	                        until the answer has come  ◀─────────┘
+//	                        in transit: the row is resent        │
+//	                        until it is confirmed  ◀─────────────┘
 //
-// Decisions of weight:
+// # Design decisions
 //
-//   - A region spends what is in its own store and asks nobody. So no budget is oversold, whatever is cut off, late or
-//     lost, and orders are as fast as in one region.
-//   - A transfer is the two commands that move money in and out of any budget, under one key that names the regions.
-//     The row that has it sent is written in the transaction of the DEFUND. The receipt of the FUND makes it arrive once.
-//   - No two regions can be read at one moment. Each says what it has sent to each other one in all, and what has come.
-//     [Add] brings what was read at different moments into agreement by these sums: the shares and what is on its way
-//     always come to what the budget was funded with.
-//   - The state of a budget and the changes to its limits are last-writer-wins registers ([Settings]). Each region
-//     fetches them with the shares of the others, so it trusts only the addresses that it was given.
-//   - An order belongs to one region, its home, which it names itself. What a customer may take counts there. Who should
-//     serve a customer is known to those who route his requests, and a ledger that guessed could guess differently in
-//     two regions.
+//   - A region spends only its own share, without coordination. A budget is therefore never oversold during a
+//     partition or outage, and orders are as fast as in a single region.
+//   - A transfer is an ordinary DEFUND and FUND with one key that names both regions. The pending row is written in
+//     the DEFUND's transaction, and the FUND's receipt prevents double delivery.
+//   - Regions cannot be read atomically. Each reports its cumulative totals sent to and received from every other
+//     region. [Add] uses these totals to reconcile snapshots from different times, so that the shares and the funds
+//     in transit always add up to the funded total.
+//   - A budget's state and the changes to its limits are last-writer-wins registers ([Settings]). Each region pulls
+//     them along with the other shares, so it trusts only configured addresses.
+//   - Each order names its home region, where the customer's limits are counted. The caller chooses it because the
+//     caller routes the requests, whereas two regions could guess differently.
 package region

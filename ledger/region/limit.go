@@ -23,21 +23,21 @@ func LimitChanges(old, next *ledger.Limit) (changes Settings) {
 	add(!old.Starts.Equal(next.Starts), SettingStarts, next.Starts.UnixMilli())
 	add(!old.Ends.Equal(next.Ends), SettingEnds, next.Ends.UnixMilli())
 	for _, e := range next.Exceptions {
-		i := exception(old, e.Subject)
+		i := exceptionIndex(old, e.Subject)
 		add(i < 0 || old.Exceptions[i].Max != e.Max, SettingException, e.Max, e.Subject...)
 	}
 	for _, e := range old.Exceptions {
-		add(exception(next, e.Subject) < 0, SettingException, -1, e.Subject...)
+		add(exceptionIndex(next, e.Subject) < 0, SettingException, -1, e.Subject...)
 	}
 	return changes
 }
 
-func exception(l *ledger.Limit, subject []ledger.Attribute) int {
+func exceptionIndex(l *ledger.Limit, subject []ledger.Attribute) int {
 	return slices.IndexFunc(l.Exceptions, func(e ledger.Exception) bool { return slices.Equal(e.Subject, subject) })
 }
 
-// Apply changes a limit to the given settings, and returns a rejection if the result is invalid. The maximum of a
-// limit without attributes is this region's part of the total; [Resize] changes that.
+// Apply changes a limit to the given settings, and returns a rejection if the result is invalid. It keeps the maximum
+// of a limit without attributes, which is this region's part of the total; see [Resize].
 func (all Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	part := l.Max
 	for _, s := range all {
@@ -54,7 +54,7 @@ func (all Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 			if r := l.CheckSubject(s.Subject); r != nil {
 				return r
 			}
-			if i := exception(l, s.Subject); i >= 0 {
+			if i := exceptionIndex(l, s.Subject); i >= 0 {
 				l.Exceptions = slices.Delete(l.Exceptions, i, i+1)
 			}
 			if s.Value >= 0 {
@@ -69,11 +69,12 @@ func (all Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	return r
 }
 
-// Resize returns how much the first region adds to its part of a limit, so that all parts come to total. parts is
-// the result of [Limit].
+// Resize returns the change to the first region's part of a limit that makes all parts add up to total. parts is the
+// result of [Limit].
 //
-// Every region reduces its part at once: first by what it has not used, then by what the others cannot give up
-// unused. Only one region may add to its part, or the total would be exceeded; raise says whether this is the one.
+// All regions reduce their parts concurrently: first by their unused allowance, then by any excess that the others'
+// unused allowance cannot cover. Only one region may increase its part, or the total would be exceeded; raise reports
+// whether this is that region.
 func Resize(parts []Share, total int64, raise bool) int64 {
 	excess := Add(parts).Funded - total
 	if excess <= 0 {

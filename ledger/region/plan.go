@@ -7,79 +7,77 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// Sizing says how large the shares of a budget should be, and when money moves.
+// Sizing is the policy for rebalancing a budget's shares.
 type Sizing struct {
-	// Floor is the percentage of what the budget has left that is divided evenly. The rest is divided by how fast
-	// each region spends.
+	// Floor is the percentage of the remaining funds that is divided evenly. The rest is divided by spending rate.
 	Floor int
-	// Slack is how far below its part a region's share may be, in percent of that part, before money is sent: so it
-	// does not go back and forth.
+	// Slack is how many percent a share may fall below its target before funds are sent. It prevents oscillation.
 	Slack int
 }
 
-// DefaultSizing leaves a region that spends nothing enough to begin with.
+// DefaultSizing returns the default policy, which leaves an idle region some funds.
 func DefaultSizing() Sizing { return Sizing{Floor: 20, Slack: 30} }
 
-// Validate names every field that is out of range.
+// Validate returns an error that names every out-of-range field.
 func (z Sizing) Validate() error {
 	return errors.Join(bounds.Check("floor", z.Floor, 1, 100), bounds.Check("slack", z.Slack, 1, 99))
 }
 
-// Part is what a plan looks at of a region: what it has left, with what is on its way there, and how much it spends in
-// an hour.
+// Part is a region's input to rebalancing. Left is its available balance including inbound transfers, and Rate is its
+// spending per hour.
 type Part struct {
 	Region string
 	Left   int64
 	Rate   int64
-	// Drained: it is to have nothing. Away: it does not answer, so nothing is sent there.
+	// Drained is set if the region's target is zero. Away is set if it is unreachable, so nothing is sent to it.
 	Drained, Away bool
 }
 
-// Give says what a region sends to which others now; nothing for most budgets at most times. It is a pure function.
-// Each region plans what it gives itself: of what others lack it gives as much as its own part of what is too much.
-// What regions have that do not answer is theirs, and counts for nobody.
-func (z Sizing) Give(from string, parts []Part) (ways []Move) {
-	var left, spare, own, rate, living float64
+// Give returns the transfers that region from should send now, usually none. Each region plans only its own
+// transfers, and covers the others' shortfalls in proportion to its part of the total surplus. Unreachable regions
+// and their funds are ignored. Give is a pure function.
+func (z Sizing) Give(from string, parts []Part) (moves []Move) {
+	var left, totalSurplus, ownSurplus, rate, active float64
 	for i := range parts {
 		if p := &parts[i]; !p.Away {
 			left += float64(p.Left)
 			if !p.Drained {
 				rate += float64(p.Rate)
-				living++
+				active++
 			}
 		}
 	}
-	due := func(p *Part) float64 {
+	target := func(p *Part) float64 {
 		switch {
-		case p.Drained || living == 0:
+		case p.Drained || active == 0:
 			return 0
 		case rate == 0:
-			return left / living
+			return left / active
 		}
 		even := float64(z.Floor) / 100
-		return left * (even/living + (1-even)*float64(p.Rate)/rate)
+		return left * (even/active + (1-even)*float64(p.Rate)/rate)
 	}
 	for i := range parts {
 		if p := &parts[i]; !p.Away {
-			more := max(0, float64(p.Left)-due(p))
-			spare += more
+			surplus := max(0, float64(p.Left)-target(p))
+			totalSurplus += surplus
 			if p.Region == from {
-				own = more
+				ownSurplus = surplus
 			}
 		}
 	}
-	if own == 0 {
+	if ownSurplus == 0 {
 		return nil
 	}
 	for i := range parts {
 		p := &parts[i]
-		part := due(p)
+		part := target(p)
 		if p.Region == from || p.Away || p.Drained || float64(p.Left) >= part*float64(100-z.Slack)/100 {
 			continue
 		}
-		if amount := int64(math.Floor((part - float64(p.Left)) * own / spare)); amount > 0 {
-			ways = append(ways, Move{From: from, To: p.Region, Amount: amount})
+		if amount := int64(math.Floor((part - float64(p.Left)) * ownSurplus / totalSurplus)); amount > 0 {
+			moves = append(moves, Move{From: from, To: p.Region, Amount: amount})
 		}
 	}
-	return ways
+	return moves
 }

@@ -11,25 +11,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// MaxRegions is how many other regions a region may know, and MaxMoved with how many it may ever have moved money.
+// MaxRegions is the maximum number of registered peer regions. MaxMoved is the maximum number of regions that funds
+// were ever exchanged with.
 const (
 	MaxRegions = 32
 	MaxMoved   = 1024
 )
 
-// Region is another region, as this one knows it.
+// Region is this region's record of a peer region.
 type Region struct {
 	Name string
-	// Address is the base URL of its nodes.
+	// Address is the base URL of the region's nodes.
 	Address string
-	// Drained: it gets no more money of shared budgets.
+	// Drained is set if the region must receive no more funds.
 	Drained bool
-	// Seen is when it answered last; zero: never. Error is why it does not now.
+	// Seen is the time of the last successful contact, or zero. Error is the current connection error, if any.
 	Seen  time.Time
 	Error string
 }
 
-// Check refuses a region that can never be right.
+// Check validates the region's name and address.
 func (r *Region) Check() *ledger.Rejection {
 	if rej := ledger.CheckRegion("region", r.Name); rej != nil {
 		return rej
@@ -38,35 +39,36 @@ func (r *Region) Check() *ledger.Rejection {
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || len(r.Address) > 256 {
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "address", Value: fmt.Sprintf("%.80q", r.Address),
-			Limit: "up to 256 bytes such as https://eu.ledger.example:7420", Message: "is no base URL",
+			Limit: "up to 256 bytes such as https://eu.ledger.example:7420", Message: "is not a base URL",
 		}
 	}
 	return nil
 }
 
-// How often a transfer is sent again, and how long it may take before a person is to look.
+// Backoff for resending a transfer, and the delay after which it opens a case.
 const (
 	firstWait   = time.Second
 	longestWait = time.Minute
 	LateAfter   = 10 * time.Minute
 )
 
-// Pending is money that has left this region's share, and whose arrival the other region has not confirmed.
+// Pending is an outgoing transfer that the destination has not confirmed.
 type Pending struct {
 	Budget ledger.BudgetID
 	ledger.Transfer
 	Amount   int64
 	Currency string
-	// Sent is when it left, Due when it is sent again. Tries were made before, the last of which ended with Error.
+	// Sent is when the funds left, and Due is the time of the next try. Tries counts the failed tries, and Error is
+	// the last error.
 	Sent, Due time.Time
 	Tries     uint32
 	Error     string
 }
 
-// MaxError bounds what is kept of an error, in bytes.
+// MaxError is the length in bytes to which a stored error is truncated.
 const MaxError = 256
 
-// Failed is the transfer after a try that brought no confirmation.
+// Failed returns the transfer updated after a failed try.
 func (s Pending) Failed(now time.Time, why string) Pending {
 	s.Due = now.Add(pause.Ceiling(firstWait, longestWait, int(s.Tries)))
 	s.Tries++
@@ -74,7 +76,7 @@ func (s Pending) Failed(now time.Time, why string) Pending {
 	return s
 }
 
-// Cases are what a person has to look at: money that is on its way for too long.
+// Cases returns a case if the transfer is overdue.
 func (s *Pending) Cases(now time.Time) []casefile.Case {
 	if now.Sub(s.Sent) < LateAfter || s.Tries == 0 {
 		return nil

@@ -9,13 +9,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// world is what regions really have, with all that each of them ever said.
+// world holds the true state of all regions and every snapshot that they reported.
 type world struct {
 	now  []Share
 	said [][]Share
 }
 
-// move takes money from a region and, later, gives it to another one.
+// send takes funds from a region, to be delivered to another later.
 func (w *world) send(from, to int, amount int64) {
 	w.now[from].Balances.Funded -= amount
 	w.now[from].Balances.Available -= amount
@@ -40,7 +40,7 @@ func (w *world) say(i int) {
 	w.said[i] = append(w.said[i], s)
 }
 
-// Whatever moments the regions are read at, the shares and what is on its way come to what the budget was funded with.
+// For snapshots from any times, the shares and the funds in transit add up to the funded total.
 func TestAdd(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	r := rand.New(rand.NewPCG(seed, 0))
@@ -115,7 +115,7 @@ func TestGive(t *testing.T) {
 	}
 }
 
-// Money that has moved as planned does not move again.
+// After a plan is carried out, the next plan moves nothing.
 func TestPlansEnd(t *testing.T) {
 	parts := []Part{{Region: "a", Left: 10_000, Rate: 1}, {Region: "b", Left: 10, Rate: 7}, {Region: "c", Rate: 2}}
 	for round := range 3 {

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// SettingName identifies a setting that all regions of a budget have in common. The names are stored.
+// SettingName identifies a setting that all regions of a budget share. The names are stored.
 type SettingName string
 
 // The state belongs to a budget, the other settings to one of its limits.
@@ -37,7 +37,7 @@ type Setting struct {
 	// Subject is set for an exception.
 	Subject []ledger.Attribute
 	Value   int64
-	// At and Region say when and where it was set.
+	// At and Region are when and where the value was set.
 	At     time.Time
 	Region string
 }

@@ -9,45 +9,46 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Share is what a region has of a budget, as it said last.
+// Share is the last known state of a budget in one region.
 type Share struct {
 	Region   string
 	Currency string
 	State    ledger.BudgetState
-	// At is when this region heard of it.
+	// At is when this region received the snapshot.
 	At       time.Time
 	Balances ledger.Balances
-	// Sent and Received are what has gone to each other region since the beginning, and what has come from it.
+	// Sent and Received are the cumulative transfers to and from each other region.
 	Sent, Received map[string]int64
-	// Rate is what it spends in an hour, in minor units, as it says itself: so all regions plan by the same figures.
+	// Rate is the region's spending in minor units per hour. It is self-reported, so all regions plan with the same
+	// figure.
 	Rate int64
-	// Drained are the regions that it sends nothing to.
+	// Drained lists the regions that this share's region sends nothing to.
 	Drained []string
-	// Limits are what it has of everybody's limits that count what the budget pays, by name. They are divided like
-	// money: Funded is the maximum here, and Available what is left of it now.
+	// Limits holds the region's parts of the budget's global limits, by name. They are divided like funds: Funded is
+	// the local maximum, and Available the remaining allowance.
 	Limits map[string]Share
-	// Settings are those of the budget and its limits that apply to all regions. They are not stored with the
-	// share of another region.
+	// Settings holds the cross-region settings of the budget and its limits. It is not stored with another region's
+	// share.
 	Settings Settings
 }
 
-// Move is money that goes from one region to another: it is on its way, or planned.
+// Move is a planned or in-transit transfer between regions.
 type Move struct {
 	From, To string
 	Amount   int64
 }
 
-// Sum is a shared budget over all regions. The funds of all shares and what is on its way come to Funded.
+// Sum is the total of a shared budget over all regions.
 type Sum struct {
-	// Funded is what the budget was funded with, in whichever region.
+	// Funded is the funds of all shares plus the funds in transit.
 	Funded int64
-	// Shares are by region. What one is known to have sent since it was heard of has left it.
+	// Shares is sorted by region. Each is reduced by transfers known to have left it since its snapshot.
 	Shares []Share
-	// InTransit have what is on its way.
+	// InTransit lists the funds sent but not yet received.
 	InTransit []Move
 }
 
-// Limit are the shares of a limit, in the regions that have it.
+// Limit returns the shares of the named limit in the regions that have it.
 func Limit(shares []Share, name string) (all []Share) {
 	for i := range shares {
 		s := shares[i]
@@ -59,12 +60,12 @@ func Limit(shares []Share, name string) (all []Share) {
 	return all
 }
 
-// Add sums the shares of a budget up. They may have been read at different moments: where one region has received
-// more from another than that one had sent when it was heard of last, it has sent it since.
+// Add totals the shares of a budget, which may have been read at different times. If one region has received more
+// from another than the sender's snapshot shows, the difference is deducted from the sender.
 func Add(shares []Share) Sum {
 	sum := Sum{Shares: slices.Clone(shares)}
 	slices.SortFunc(sum.Shares, func(a, b Share) int { return cmp.Compare(a.Region, b.Region) })
-	left := make([]int64, len(shares)) // has left each region since it was heard of
+	sentSince := make([]int64, len(shares)) // sent by each region since its snapshot
 	for i := range sum.Shares {
 		from := &sum.Shares[i]
 		for _, to := range slices.Sorted(maps.Keys(from.Sent)) {
@@ -77,20 +78,20 @@ func Add(shares []Share) Sum {
 			if later := shares[j].Received[from.Region] - from.Sent[shares[j].Region]; later > 0 {
 				from.Balances.Funded -= later
 				from.Balances.Available -= later
-				left[i] += later
+				sentSince[i] += later
 			}
 		}
 		sum.Funded += from.Balances.Funded
 	}
 	for i := range sum.Shares {
-		sum.offset(&sum.Shares[i], left[i])
+		sum.settleInTransit(&sum.Shares[i], sentSince[i])
 	}
 	return sum
 }
 
-// offset counts money in transit to a region as arrived, as far as more has left that region than it had. A
-// takeover includes such money, so it is not in transit any longer.
-func (s *Sum) offset(to *Share, left int64) {
+// settleInTransit counts funds in transit to a region as arrived, to the extent that more has left that region than
+// it had. A takeover includes such funds, so they are no longer in transit.
+func (s *Sum) settleInTransit(to *Share, left int64) {
 	short := min(left, -to.Balances.Available)
 	for i := range s.InTransit {
 		if w := &s.InTransit[i]; w.To == to.Region && short > 0 {
@@ -103,7 +104,7 @@ func (s *Sum) offset(to *Share, left int64) {
 	s.InTransit = slices.DeleteFunc(s.InTransit, func(w Move) bool { return w.Amount == 0 })
 }
 
-// Left is what a region has available, with what is on its way there.
+// Left returns a region's available balance, including inbound transfers.
 func (s Sum) Left(name string) (left int64) {
 	for i := range s.Shares {
 		if s.Shares[i].Region == name {
@@ -118,8 +119,8 @@ func (s Sum) Left(name string) (left int64) {
 	return left
 }
 
-// Drained reports whether a region is to have nothing: this one says so, the first, or another one that it has not drained
-// itself. What a lost region had said does not count.
+// Drained reports whether the named region is drained according to the local region, shares[0], or to any region that
+// the local one has not drained. The settings of a lost region are thus ignored.
 func Drained(shares []Share, name string) bool {
 	own := shares[0].Drained
 	return slices.Contains(own, name) || slices.ContainsFunc(shares[1:], func(s Share) bool {
@@ -127,8 +128,8 @@ func Drained(shares []Share, name string) bool {
 	})
 }
 
-// Heir is the region that takes over what lost ones had, empty for none: the first by name that is not drained. If two
-// regions did, neither of which has heard of the other's, the money would be there twice.
+// Heir returns the region that takes over the funds of lost regions: the first by name that is not drained, or "". A
+// single heir ensures that funds are not taken over twice.
 func Heir(shares []Share) (name string) {
 	for i := range shares {
 		if r := shares[i].Region; !Drained(shares, r) && (name == "" || r < name) {
@@ -138,7 +139,7 @@ func Heir(shares []Share) (name string) {
 	return name
 }
 
-// received is what a region has had from another one when it was heard of last.
+// received returns the total that region to had received from region from at its snapshot.
 func received(shares []Share, from, to string) int64 {
 	if i := slices.IndexFunc(shares, func(s Share) bool { return s.Region == to }); i >= 0 {
 		return shares[i].Received[from]

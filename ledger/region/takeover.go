@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// TakenOver returns how much other regions have taken over from the first one, which has yet to give it up.
+// TakenOver returns the amount that other regions have taken over from shares[0] and that it has not yet given up.
 func TakenOver(shares []Share) (amount int64) {
 	own := &shares[0]
 	for i := range shares[1:] {
@@ -19,8 +19,8 @@ func TakenOver(shares []Share) (amount int64) {
 	return amount
 }
 
-// Overspent returns the case for money that a region spent although another had taken it over, or nil. The
-// region that spent it and the one that took it over both see it.
+// Overspent returns the case for funds that a region spent after another took them over, or nil. Both regions raise
+// the case.
 func Overspent(id ledger.BudgetID, shares []Share) []casefile.Case {
 	own, sum := &shares[0], Add(shares)
 	c := casefile.Case{Tenant: id.Tenant, Kind: casefile.RegionOverspent, Subject: id.String(), Budget: id, Currency: own.Currency}

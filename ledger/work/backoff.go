@@ -7,19 +7,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// Backoff is how long to wait after attempt n (counted from 0) of what name
-// says: between half of the ceiling and all of it, always the same for the
-// same arguments, in whole milliseconds, and at least one.
+// Backoff returns the delay after attempt n, counted from 0. It lies between half of [pause.Ceiling] and all of it,
+// with deterministic jitter derived from name and n. It is a whole number of milliseconds, at least one.
 func Backoff(base, limit time.Duration, n uint32, name ...string) time.Duration {
 	c := pause.Ceiling(base, limit, int(min(n, 64))) // more doublings change nothing
 	half := c / 2
-	d := half + time.Duration(spread(n, name)%uint64(c-half+1))
+	d := half + time.Duration(jitterHash(n, name)%uint64(c-half+1))
 	return max(d.Truncate(time.Millisecond), time.Millisecond)
 }
 
-// spread is a hash of a name and an attempt whose bits are all good to use:
-// FNV-1a with MurmurHash3's finalizer.
-func spread(n uint32, name []string) uint64 {
+// jitterHash hashes a name and an attempt number with FNV-1a and the MurmurHash3 finalizer.
+func jitterHash(n uint32, name []string) uint64 {
 	f := fnv.New64a()
 	for _, s := range name {
 		_, _ = f.Write([]byte(s))
@@ -34,10 +32,8 @@ func spread(n uint32, name []string) uint64 {
 	return h ^ h>>33
 }
 
-// Share divides n among owners who want so much each: equal parts, and what
-// one does not need goes to the others, in equal parts again. What is left over
-// of a part goes to the owners from first on, so that a caller that moves first
-// on favours none.
+// Share divides n among owners with the given demands by max-min fairness: equal parts, with unused capacity
+// redistributed. Remainders go to the owners starting at index first, which callers should rotate.
 func Share(want []int, n, first int) []int {
 	got := make([]int, len(want))
 	for n > 0 {

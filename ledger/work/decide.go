@@ -10,23 +10,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Decision is what a command does to a job.
+// Decision is the effect of a command on a task.
 type Decision struct {
 	Job Job
-	// Replayed: it had been done before; nothing changes.
+	// Replayed is set if the command was a duplicate and changes nothing.
 	Replayed bool
 }
 
-// Changed reports whether there is something to write.
+// Changed reports whether the task must be written.
 func (d *Decision) Changed() bool { return !d.Replayed }
 
-// Enqueue makes a job of a normalized, valid request. cur is the row that is
-// there, nil for none.
+// Enqueue creates a task from a normalized, valid request. cur is the stored task with the same key, or nil.
 func Enqueue(now time.Time, cur *Job, r Request) (Decision, *ledger.Rejection) {
 	if cur == nil {
 		return Decision{Job: Job{Request: r, State: Ready, Due: now.Add(r.Delay), Created: now}}, nil
 	}
-	if fields := differing(&cur.Request, &r); fields != nil {
+	if fields := diffFields(&cur.Request, &r); fields != nil {
 		return Decision{}, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: fields, State: cur.State.String(),
 			Message: fmt.Sprintf("job %s was first enqueued with other values of %s", clip(r.Key.ID), strings.Join(fields, ", ")),
@@ -35,8 +34,8 @@ func Enqueue(now time.Time, cur *Job, r Request) (Decision, *ledger.Rejection) {
 	return Decision{Job: *cur, Replayed: true}, nil
 }
 
-// differing names the fields in which a request is not the first one.
-func differing(a, b *Request) []string {
+// diffFields returns the names of the fields in which two requests differ.
+func diffFields(a, b *Request) []string {
 	var out []string
 	for _, f := range []struct {
 		name string
@@ -58,9 +57,8 @@ func differing(a, b *Request) []string {
 	return out
 }
 
-// Grant leases a job that is due. A token must never be used for two leases of
-// one job. It reports false for a job that is not ready or not due: there is
-// nothing to lease, which is no error.
+// Grant leases a task. It returns false if the task is not ready or not due. A token must never be reused for the
+// same task.
 func Grant(now time.Time, j Job, worker, token string, d time.Duration) (Job, bool) {
 	if j.State != Ready || j.Due.After(now) {
 		return j, false
@@ -70,20 +68,20 @@ func Grant(now time.Time, j Job, worker, token string, d time.Duration) (Job, bo
 	return j, true
 }
 
-// Lapse ends a lease that ran out: one more attempt without success, and due at
-// once. It reports false where there is no such lease.
+// Lapse ends an expired lease. It counts a failed attempt and makes the task due immediately. It returns false if
+// there is no expired lease.
 func Lapse(now time.Time, j Job) (Job, bool) {
 	if j.State != Leased || j.Due.After(now) {
 		return j, false
 	}
 	j.LastError = fmt.Sprintf("the lease of worker %s ran out at %s", clip(j.Worker), j.Due.UTC().Format("2006-01-02T15:04:05.000Z"))
-	return unsuccessful(now, end(j, Lapsed), now, false), true
+	return countFailure(now, endLease(j, Lapsed), now, false), true
 }
 
-// Extend gives a lease more time, counted from now; never less.
+// Extend prolongs a lease to d from now. It never shortens a lease.
 func Extend(now time.Time, j Job, token string, d time.Duration) (Decision, *ledger.Rejection) {
 	if j.State != Leased || j.Token != token {
-		return Decision{}, lost(&j, token)
+		return Decision{}, leaseLost(&j, token)
 	}
 	if until := now.Add(d); until.After(j.Due) {
 		j.Due = until
@@ -91,55 +89,53 @@ func Extend(now time.Time, j Job, token string, d time.Duration) (Decision, *led
 	return Decision{Job: j}, nil
 }
 
-// Complete ends a job for good.
+// Complete marks a leased task as done.
 func Complete(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
-	if d, r, over := ended(&j, token, Completed); over {
+	if d, r, over := checkToken(&j, token, Completed); over {
 		return d, r
 	}
-	j = end(j, Completed)
+	j = endLease(j, Completed)
 	j.State, j.Ended, j.Due = Done, now, now.Add(j.Policy.Keep)
 	return Decision{Job: j}, nil
 }
 
-// Fail counts an attempt and sets the job's next one, or makes it a dead letter:
-// after the last attempt, or at once when trying again is pointless
-// (permanent).
+// Fail counts a failed attempt and schedules a retry. After the last attempt, or if permanent is set, the task
+// becomes a dead letter.
 func Fail(now time.Time, j Job, token, reason string, permanent bool) (Decision, *ledger.Rejection) {
-	if d, r, over := ended(&j, token, Failed); over {
+	if d, r, over := checkToken(&j, token, Failed); over {
 		return d, r
 	}
-	j = end(j, Failed)
+	j = endLease(j, Failed)
 	j.LastError = ledger.Cut(reason, MaxError)
 	wait := Backoff(j.Policy.Base, j.Policy.Max, j.Attempt, j.Key.Tenant, j.Key.Queue, j.Key.ID)
-	return Decision{Job: unsuccessful(now, j, now.Add(wait), permanent)}, nil
+	return Decision{Job: countFailure(now, j, now.Add(wait), permanent)}, nil
 }
 
-// Return gives a job back as it was: no attempt is counted, it is due at once.
+// Return releases a lease without counting an attempt. The task is due immediately.
 func Return(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
-	if d, r, over := ended(&j, token, Returned); over {
+	if d, r, over := checkToken(&j, token, Returned); over {
 		return d, r
 	}
-	j = end(j, Returned)
+	j = endLease(j, Returned)
 	j.State, j.Due = Ready, now
 	return Decision{Job: j}, nil
 }
 
-// Replay makes a dead letter a job again, with all its attempts, under the same
-// key. Replaying one again that is no longer dead for that reason does nothing.
+// Replay requeues a dead letter under the same key and resets its attempts. A duplicate Replay changes nothing.
 func Replay(now time.Time, j Job) (Decision, *ledger.Rejection) {
 	switch {
 	case j.State == Dead:
 	case j.Replays > 0 && j.Replays == j.Deaths:
 		return Decision{Job: j, Replayed: true}, nil
 	default:
-		return Decision{}, illegal(&j, "replayed")
+		return Decision{}, illegalState(&j, "replayed")
 	}
 	j.State, j.Due, j.Attempt, j.Ended = Ready, now, 0, time.Time{}
 	j.Replays++
 	return Decision{Job: j}, nil
 }
 
-// Discard gives a dead letter up, and says why.
+// Discard abandons a dead letter and records the reason.
 func Discard(now time.Time, j Job, reason string) (Decision, *ledger.Rejection) {
 	if r := CheckReason(reason); r != nil {
 		return Decision{}, r
@@ -154,13 +150,13 @@ func Discard(now time.Time, j Job, reason string) (Decision, *ledger.Rejection) 
 			Message: fmt.Sprintf("job %s was discarded for another reason", clip(j.Key.ID)),
 		}
 	default:
-		return Decision{}, illegal(&j, "discarded")
+		return Decision{}, illegalState(&j, "discarded")
 	}
 	j.State, j.Reason, j.Ended, j.Due = Discarded, reason, now, now.Add(j.Policy.Keep)
 	return Decision{Job: j}, nil
 }
 
-// CheckReason refuses a reason that says nothing, or too much.
+// CheckReason rejects a reason that is blank, too long or not valid UTF-8.
 func CheckReason(s string) *ledger.Rejection {
 	switch {
 	case strings.TrimSpace(s) == "":
@@ -173,8 +169,8 @@ func CheckReason(s string) *ledger.Rejection {
 	return nil
 }
 
-// unsuccessful counts an attempt.
-func unsuccessful(now time.Time, j Job, next time.Time, last bool) Job {
+// countFailure counts a failed attempt, and schedules the task for next or makes it a dead letter.
+func countFailure(now time.Time, j Job, next time.Time, last bool) Job {
 	j.Attempt++
 	if !last && j.Attempt < j.Policy.MaxAttempts {
 		j.State, j.Due = Ready, next
@@ -185,26 +181,25 @@ func unsuccessful(now time.Time, j Job, next time.Time, last bool) Job {
 	return j
 }
 
-func end(j Job, how End) Job {
+func endLease(j Job, how End) Job {
 	j.LastToken, j.LastEnd = j.Token, how
 	j.Token, j.Worker = "", ""
 	return j
 }
 
-// ended answers a token that does not hold the lease: its first answer if it
-// ended the lease in the same way, else a refusal. over is false while it holds
-// the lease.
-func ended(j *Job, token string, how End) (d Decision, r *ledger.Rejection, over bool) {
+// checkToken returns over == false if token holds the lease. Otherwise it returns a replay if token already ended its
+// lease in the same way, or else a rejection.
+func checkToken(j *Job, token string, how End) (d Decision, r *ledger.Rejection, over bool) {
 	switch {
 	case j.State == Leased && j.Token == token:
 		return d, nil, false
 	case token != "" && j.LastToken == token && j.LastEnd == how:
 		return Decision{Job: *j, Replayed: true}, nil, true
 	}
-	return d, lost(j, token), true
+	return d, leaseLost(j, token), true
 }
 
-func lost(j *Job, token string) *ledger.Rejection {
+func leaseLost(j *Job, token string) *ledger.Rejection {
 	msg := "is not the lease that holds the job"
 	if token != "" && token == j.LastToken {
 		msg = "names a lease that is over: it " + j.LastEnd.String()
@@ -212,15 +207,14 @@ func lost(j *Job, token string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.LeaseLost, Field: "lease_token", Value: clip(token), State: j.State.String(), Message: msg}
 }
 
-func illegal(j *Job, what string) *ledger.Rejection {
+func illegalState(j *Job, what string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.JobIllegalState, State: j.State.String(),
 		Message: fmt.Sprintf("only a dead letter can be %s; job %s is %s", what, clip(j.Key.ID), j.State),
 	}
 }
 
-// Missing is the answer to a job that is not there, and to one of another
-// tenant.
+// Missing returns the rejection for a task that does not exist or belongs to another tenant.
 func Missing(k Key) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.JobNotFound, Field: "job_id", Value: clip(k.ID), Message: "is not in queue " + clip(k.Queue)}
 }

@@ -1,7 +1,5 @@
-// Package work is the domain of the retry queue, pure: jobs (not those that are charged
-// to wallets), their policy, and the functions that decide what becomes of one. It
-// imports ledger, for rejections and the rule of names, and has no clock, no I/O and no
-// randomness.
+// Package work defines the retry queue: tasks, their retry policy and their state transitions. The API calls a task a
+// job; it is unrelated to a wallet charge, which has the same name. The package has no clock, I/O or randomness.
 //
 //	           Enqueue            Grant              Complete
 //	(none) ───────────▶ READY ───────────▶ LEASED ───────────▶ DONE ──┐
@@ -11,33 +9,24 @@
 //	                     └────── Replay ───── DEAD ───▶ DISCARDED ────┘
 //	                                              Discard(reason)
 //
-// What counts as an attempt: a lease that ended without success. Fail counts
-// one and sets the backoff. A lease that runs out counts one too, so that a job
-// that kills its workers ends among the dead letters, but the job is due again
-// at once: the lease was delay enough. Return counts none: a worker that stops
-// in good order takes nothing from the job. After policy.max_attempts of them
-// the job is a dead letter, which nobody but a person consumes.
+// An attempt is a lease that ended without success. Fail counts one and sets the backoff. An expired lease also
+// counts, so that a task that crashes its workers ends up as a dead letter, but the task is due again immediately.
+// Return does not count, so a graceful shutdown costs nothing. After policy.max_attempts attempts the task is a dead
+// letter, which only an operator can replay or discard.
 //
-// The backoff after attempt n (counted from 0) is min(base·2ⁿ, max), of which
-// the upper half is jittered by a hash of the job's name and n: the same job
-// always waits the same, and jobs that failed together do not come back
-// together. It is never above max. ("Equal jitter", as in Marc Brooker,
-// Exponential Backoff and Jitter, AWS Architecture Blog, 2015.)
+// The backoff after attempt n, counted from 0, is at most min(base·2ⁿ, max). Its upper half is jittered by a hash
+// of the task's key and n, so the delay is deterministic and tasks that failed together are retried at different
+// times ("equal jitter" in Marc Brooker, Exponential Backoff and Jitter, AWS Architecture Blog, 2015).
 //
-// The state decides, not the clock, as with reservations: a lease whose time
-// has passed and that nobody noticed yet may still be extended, completed and
-// failed. A lease is named by a token that is never given twice. What a token
-// ended it may say again and gets its first answer; with any other token the
-// answer is LEASE_LOST.
+// As with reservations, the state decides rather than the clock: an overdue lease can be extended, completed or
+// failed until Lapse runs. Each lease has a unique token. Repeating the call that ended a lease returns the original
+// result, and any other token gets LEASE_LOST.
 //
-// A job may name the job of a wallet that paid for it ([Charge]). Its end tells the ledger: done,
-// the cost stays or is reclaimed; a dead letter, it is refunded, or its hold released. An
-// attempt that fails in between tells nothing, since the work is still under way and is paid
-// once however often it is tried. A dead letter that a person replays is refunded by then, and
-// its success reclaims that. So a worker that dies leaves nobody paying for nothing.
+// A task may name the wallet charge that paid for it ([Charge]). When the task is done, the charge is kept or
+// reclaimed. When it becomes a dead letter, the charge is refunded or its hold released. Intermediate failures do not
+// affect the charge, so the work is paid once however often it is retried. If a replayed dead letter succeeds, the
+// refund is reclaimed.
 //
-// Fairness: a queue belongs to one tenant, and its jobs are leased by the time
-// they are due. Whoever works for several tenants at once (the sweeps of a node)
-// divides what it takes by [Share]: no tenant gets more than another while the
-// other still wants something. So a flood of one delays its own jobs alone.
+// A queue belongs to one tenant, and its tasks are leased in order of due time. Code that serves several tenants,
+// such as a node's sweeps, divides its capacity with [Share], so one tenant's backlog delays only its own tasks.
 package work

@@ -10,17 +10,16 @@ import (
 
 // Bounds of the queue.
 const (
-	// MaxPayload is the largest payload of a job, in bytes.
+	// MaxPayload is the maximum payload size of a task in bytes.
 	MaxPayload = 64 << 10
-	// MaxBatch is the most jobs one call may enqueue or lease, and
-	// MaxBatchBytes the most bytes of payload it may enqueue.
+	// MaxBatch is the maximum number of tasks that one call may enqueue or lease, and MaxBatchBytes the maximum total
+	// payload that it may enqueue.
 	MaxBatch      = 100
 	MaxBatchBytes = 512 << 10
-	// MaxError and MaxReason are the longest texts kept, in bytes; a longer
-	// error is cut, a longer reason refused.
+	// MaxError and MaxReason are in bytes. A longer error is truncated, and a longer reason is rejected.
 	MaxError  = 1024
 	MaxReason = 512
-	// MaxToken is the longest lease token.
+	// MaxToken is the maximum length of a lease token.
 	MaxToken = 64
 )
 
@@ -41,25 +40,23 @@ const (
 	LimitLease         = time.Hour
 )
 
-// SagaPrefix begins the ids of the jobs that sagas put into queues. Nobody else may enqueue such.
+// SagaPrefix starts the IDs of tasks that sagas enqueue. Other callers may not use it.
 const SagaPrefix = "$saga/"
 
-// Key names a job.
+// Key identifies a task.
 type Key struct{ Tenant, Queue, ID string }
 
-// String is "queue/id", without the tenant.
+// String returns "queue/id", without the tenant.
 func (k Key) String() string { return k.Queue + "/" + k.ID }
 
-// Policy says how often and how fast a job is tried again.
+// Policy is the retry and retention policy of a task.
 type Policy struct {
-	// MaxAttempts is how many attempts may end without success before the
-	// job is a dead letter. 0 means DefaultMaxAttempts.
+	// MaxAttempts is the number of failed attempts after which the task is a dead letter. 0 means DefaultMaxAttempts.
 	MaxAttempts uint32
-	// Base and Max shape the backoff, in whole milliseconds. 0 means
-	// DefaultBase and DefaultMax.
+	// Base and Max are the initial and maximum backoff, in whole milliseconds. 0 means DefaultBase and DefaultMax.
 	Base, Max time.Duration
-	// Keep is how long a finished job's row stays, and with it the answer to
-	// a repeated Enqueue. 0 means DefaultKeep.
+	// Keep is how long a finished task is retained, and so how long a duplicate Enqueue is recognized. 0 means
+	// DefaultKeep.
 	Keep time.Duration
 }
 
@@ -80,16 +77,16 @@ func (p Policy) normalize() Policy {
 	return p
 }
 
-// State is the state of a job.
+// State is the state of a task.
 type State uint8
 
-// Job states; doc.go has the diagram.
+// Task states; doc.go has the diagram.
 const (
-	Ready     State = iota + 1 // due at Due
-	Leased                     // a worker has it until Due
-	Done                       // completed; the row goes at Due
-	Dead                       // a dead letter: waits for a person
-	Discarded                  // given up by a person; the row goes at Due
+	Ready     State = iota + 1 // can be leased from Due on
+	Leased                     // leased until Due
+	Done                       // completed; deleted at Due
+	Dead                       // a dead letter, awaiting an operator
+	Discarded                  // abandoned by an operator; deleted at Due
 )
 
 var stateNames = [...]string{"", "READY", "LEASED", "DONE", "DEAD", "DISCARDED"}
@@ -101,22 +98,22 @@ func (s State) String() string {
 	return "UNKNOWN"
 }
 
-// Valid reports whether the state is one of the above.
+// Valid reports whether s is a known state.
 func (s State) Valid() bool { return s > 0 && int(s) < len(stateNames) }
 
-// Open reports whether the job still counts against the tenant's queue length.
+// Open reports whether the task counts against the tenant's queue length.
 func (s State) Open() bool { return s == Ready || s == Leased || s == Dead }
 
 // End is how a lease ended.
 type End uint8
 
-// Ends of a lease.
+// Ways in which a lease ends.
 const (
 	NotEnded End = iota
 	Completed
 	Failed
 	Returned
-	Lapsed // it ran out
+	Lapsed // the lease expired
 )
 
 var endNames = [...]string{"", "was completed", "failed", "was returned", "ran out"}
@@ -128,54 +125,51 @@ func (e End) String() string {
 	return "unknown"
 }
 
-// Valid reports whether the end is one of the above.
+// Valid reports whether e is a known value.
 func (e End) Valid() bool { return int(e) < len(endNames) }
 
-// Request is what Enqueue asks for. All of it but Correlation is the request's
-// identity: the same key with other values is a conflict.
+// Request describes a task to enqueue. Reusing its key with different values, other than Correlation, is a conflict.
 type Request struct {
 	Key     Key
 	Payload []byte
 	Policy  Policy
-	// Delay is how long the job is not due after it was enqueued.
+	// Delay postpones the first attempt.
 	Delay time.Duration
-	// Charge is the job of a wallet that paid for this work; none: nobody did.
+	// Charge is the wallet charge that paid for the task, if any.
 	Charge      Charge
 	Correlation string
 }
 
-// Charge names an attempt at a job of a wallet. Attempt 0 means 1.
+// Charge identifies an attempt of a wallet charge. Attempt 0 means 1.
 type Charge struct {
 	Job     string
 	Attempt uint32
 }
 
-// Job is the row of one job.
+// Job is the stored state of a task.
 type Job struct {
 	Request
 	State State
-	// Attempt is how many attempts ended without success, since the job was
-	// enqueued or replayed last.
+	// Attempt counts the failed attempts since the task was enqueued or last replayed.
 	Attempt uint32
-	// Due depends on the state: not before, lease until, removed at. Zero for
-	// a dead letter.
+	// Due is the earliest start, the lease expiry or the deletion time, depending on State. It is zero for a dead
+	// letter.
 	Due time.Time
-	// Created and Ended: when it was enqueued, and when it became done, dead
-	// or discarded.
+	// Created is when the task was enqueued. Ended is when it became done, dead or discarded.
 	Created, Ended time.Time
-	// Token and Worker of the lease that holds it.
+	// Token and Worker identify the current lease.
 	Token, Worker string
-	// LastToken is the lease that ended last, and LastEnd how.
+	// LastToken and LastEnd are the token and outcome of the previous lease.
 	LastToken string
 	LastEnd   End
 	LastError string
-	// Reason of a discard.
+	// Reason is why the task was discarded.
 	Reason string
-	// Leases, Deaths and Replays count over the job's life.
+	// Leases, Deaths and Replays count how often the task was leased, dead-lettered and replayed.
 	Leases, Deaths, Replays uint32
 }
 
-// Normalize fills in defaults and cuts times to the ledger's resolution.
+// Normalize fills in defaults and truncates durations to milliseconds.
 func (r Request) Normalize() Request {
 	r.Policy = r.Policy.normalize()
 	r.Delay = r.Delay.Truncate(time.Millisecond)
@@ -185,8 +179,7 @@ func (r Request) Normalize() Request {
 	return r
 }
 
-// Validate refuses a request that can never be right. It expects a normalized
-// one.
+// Validate checks the fields of a normalized request.
 func (r *Request) Validate() *ledger.Rejection {
 	if rej := r.Key.Validate(); rej != nil {
 		return rej
@@ -208,13 +201,13 @@ func (r *Request) Validate() *ledger.Rejection {
 	case p.MaxAttempts > LimitMaxAttempts:
 		return invalid("policy.max_attempts", fmt.Sprint(p.MaxAttempts), fmt.Sprintf("1 to %d", LimitMaxAttempts), "is out of range")
 	case p.Base < MinBackoff || p.Base > LimitBackoff:
-		return between("policy.backoff_base", p.Base, MinBackoff, LimitBackoff)
+		return outOfRange("policy.backoff_base", p.Base, MinBackoff, LimitBackoff)
 	case p.Max < p.Base || p.Max > LimitBackoff:
-		return between("policy.backoff_max", p.Max, p.Base, LimitBackoff)
+		return outOfRange("policy.backoff_max", p.Max, p.Base, LimitBackoff)
 	case p.Keep < MinKeep || p.Keep > LimitKeep:
-		return between("policy.keep", p.Keep, MinKeep, LimitKeep)
+		return outOfRange("policy.keep", p.Keep, MinKeep, LimitKeep)
 	case r.Delay < 0 || r.Delay > LimitDelay:
-		return between("delay", r.Delay, 0, LimitDelay)
+		return outOfRange("delay", r.Delay, 0, LimitDelay)
 	}
 	return nil
 }
@@ -229,7 +222,7 @@ func (c *Charge) validate() *ledger.Rejection {
 	return ledger.CheckOptionalID("charge_job_id", c.Job)
 }
 
-// Validate refuses a key with a malformed part.
+// Validate checks each part of the key.
 func (k Key) Validate() *ledger.Rejection {
 	if r := k.Place().Validate(); r != nil {
 		return r
@@ -237,13 +230,13 @@ func (k Key) Validate() *ledger.Rejection {
 	return ledger.CheckID("job_id", k.ID)
 }
 
-// Place is the queue the job is in.
+// Place returns the task's queue.
 func (k Key) Place() Place { return Place{Tenant: k.Tenant, Queue: k.Queue} }
 
-// Place names a queue of a tenant.
+// Place identifies a tenant's queue.
 type Place struct{ Tenant, Queue string }
 
-// Validate refuses a queue's name with a malformed part.
+// Validate checks the tenant and the queue name.
 func (p Place) Validate() *ledger.Rejection {
 	if r := ledger.CheckID("tenant", p.Tenant); r != nil {
 		return r
@@ -251,16 +244,15 @@ func (p Place) Validate() *ledger.Rejection {
 	return ledger.CheckID("queue", p.Queue)
 }
 
-// CheckLease refuses the length of a lease that is out of bounds.
+// CheckLease rejects a lease duration that is out of range.
 func CheckLease(d time.Duration) *ledger.Rejection {
 	if d < MinLease || d > LimitLease {
-		return between("lease", d, MinLease, LimitLease)
+		return outOfRange("lease", d, MinLease, LimitLease)
 	}
 	return nil
 }
 
-// Check returns what is wrong with a stored job, or nil: figures that no
-// sequence of commands leads to.
+// Check returns an error if the stored task violates an invariant.
 func (j *Job) Check() error {
 	holds, settled := j.State == Leased, j.State == Done || j.State == Dead || j.State == Discarded
 	dead := uint32(0)
@@ -292,6 +284,6 @@ func invalid(field, value, limit, msg string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
 }
 
-func between(field string, d, low, high time.Duration) *ledger.Rejection {
+func outOfRange(field string, d, low, high time.Duration) *ledger.Rejection {
 	return invalid(field, d.String(), low.String()+" to "+high.String(), "is out of range")
 }

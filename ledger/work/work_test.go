@@ -45,9 +45,8 @@ func leased(t *testing.T, j Job, at time.Time, token string) Job {
 	return j
 }
 
-// The backoff doubles from base to max, and waits between half of that and all
-// of it. The values are part of the contract: a job waits the same on every
-// node, and again after an upgrade.
+// The backoff doubles from base to max, with jitter in its upper half. The exact values are part of the contract:
+// they must be the same on every node and after an upgrade.
 func TestBackoffValues(t *testing.T) {
 	var got []time.Duration
 	for n := range uint32(12) {
@@ -68,7 +67,7 @@ func TestBackoffValues(t *testing.T) {
 	}
 }
 
-// Jobs that failed together come back apart.
+// Tasks that failed together are retried at different times.
 func TestBackoffSpreads(t *testing.T) {
 	const jobs, parts = 4000, 8
 	var hits [parts]int
@@ -138,8 +137,8 @@ func TestPermanentFailure(t *testing.T) {
 	}
 }
 
-// A lease that runs out counts as an attempt and is due at once; until somebody
-// notices, its holder may still end it.
+// An expired lease counts as an attempt, and the task is due immediately. Until Lapse runs, the holder may still end
+// the lease.
 func TestLapse(t *testing.T) {
 	j := leased(t, enqueued(t), t0, "a")
 	late := j.Due.Add(time.Second)
@@ -170,8 +169,7 @@ func TestLapse(t *testing.T) {
 
 func second(_ Decision, r *ledger.Rejection) *ledger.Rejection { return r }
 
-// What a token ended it may say again; any other token, and any other word, is
-// refused.
+// Repeating the call that ended a lease is a replay. Any other token or call is rejected.
 func TestRepeats(t *testing.T) {
 	for name, tc := range map[string]struct {
 		do    func(Job, string) (Decision, *ledger.Rejection)
@@ -307,7 +305,7 @@ func TestRequestBounds(t *testing.T) {
 	}
 }
 
-// A part of the whole is never smaller because somebody else wants more.
+// An owner's fair share does not shrink because another owner wants more.
 func TestShare(t *testing.T) {
 	for _, tc := range []struct {
 		want  []int
