@@ -9,14 +9,13 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// check looks at a line that the parser can read: whether it has all that its command
-// needs, and whether that has the values that it may have.
+// check validates a parsed command line: required arguments and flags, allowed values, and flag combinations.
 func (l *line) check(k *kong.Context) {
 	l.node = selected(k)
 	for _, p := range k.Path {
 		switch {
 		case p.Flag == k.Model.HelpFlag && p.Flag != nil:
-			return // who asks for help need not know what is missing
+			return // --help skips validation
 		case p.Flag != nil && !p.Resolved:
 			l.given[p.Flag.Name] = true
 		case p.Positional != nil:
@@ -24,18 +23,18 @@ func (l *line) check(k *kong.Context) {
 		}
 	}
 	if len(l.node.Children) > 0 {
-		l.mistake("%s needs a command%s", l.full(l.node), commands(l.node))
+		l.mistake("%s needs a command%s", l.fullName(l.node), describeCommands(l.node))
 		return
 	}
-	l.missing(k)
+	l.checkRequired(k)
 	for _, p := range k.Path {
 		if v := p.Positional; v != nil {
-			l.value(v)
+			l.checkValue(v)
 		} else if p.Flag != nil && !p.Resolved {
-			l.value(p.Flag.Value)
+			l.checkValue(p.Flag.Value)
 		}
 	}
-	l.together(k)
+	l.checkExclusive(k)
 	if c, ok := l.node.Target.Addr().Interface().(Checked); ok {
 		if err := c.Check(l.given); err != nil {
 			for m := range strings.SplitSeq(err.Error(), "\n") {
@@ -45,8 +44,8 @@ func (l *line) check(k *kong.Context) {
 	}
 }
 
-// missing notes which arguments and flags the command needs and does not have.
-func (l *line) missing(k *kong.Context) {
+// checkRequired records the required arguments and flags that are missing.
+func (l *line) checkRequired(k *kong.Context) {
 	var args, flags []string
 	for _, p := range l.node.Positional {
 		if p.Required && !l.given[nameOf(p)] {
@@ -66,29 +65,29 @@ func (l *line) missing(k *kong.Context) {
 	}
 }
 
-// value notes a value that a flag or an argument may not have.
-func (l *line) value(v *kong.Value) {
+// checkValue records a mistake if a flag or argument has an invalid value.
+func (l *line) checkValue(v *kong.Value) {
 	name := nameOf(v)
 	if v.Flag != nil && v.Target.Kind() == reflect.String && v.Target.String() == "" {
-		// Such as from a variable of a script that is not set: it must never mean the
-		// default, which may be another server, tenant or key than the caller believes.
+		// An empty value often comes from an unset shell variable. Falling back to the default could silently select
+		// the wrong server, tenant or key.
 		if !v.Tag.Has(mayBeEmptyTag) {
 			l.mistake("%s is empty; %s", name, emptyHint(v))
 		}
 		return
 	}
-	for _, one := range each(v.Target) {
+	for _, elem := range flagValues(v.Target) {
 		switch {
-		case v.Enum != "" && !slices.Contains(v.EnumSlice(), one.String()):
-			l.mistake("%s is %.40q%s", name, one.String(), allowed(v))
-		case v.Tag.Has(RangeTag) && !Within(one, v.Tag.Get(RangeTag)):
-			l.mistake("%s is %.40s%s", name, fmt.Sprint(one), allowed(v))
+		case v.Enum != "" && !slices.Contains(v.EnumSlice(), elem.String()):
+			l.mistake("%s is %.40q%s", name, elem.String(), allowed(v))
+		case v.Tag.Has(RangeTag) && !Within(elem, v.Tag.Get(RangeTag)):
+			l.mistake("%s is %.40s%s", name, fmt.Sprint(elem), allowed(v))
 		}
 	}
 }
 
-// together notes flags of which a line may have one alone.
-func (l *line) together(k *kong.Context) {
+// checkExclusive records mutually exclusive flags that are used together.
+func (l *line) checkExclusive(k *kong.Context) {
 	first := map[string]string{}
 	for _, f := range k.Flags() {
 		for _, group := range f.Xor {

@@ -7,44 +7,43 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Candidate is a word that may come next on a command line.
+// Candidate is a shell completion with its help text.
 type Candidate struct{ Word, Help string }
 
-// Next are the candidates for the last of words, which may be begun or empty: commands,
-// flags that the line does not have yet, and the values of flags and arguments that take
-// some words alone. There are none where another text is expected, such as a file's name.
+// Next returns the completions for the last of words, which may be partial or empty: commands, unused flags and enum
+// values. It returns nil where free text, such as a file name, is expected.
 func Next(parser *kong.Kong, words []string) (next []Candidate) {
 	if len(words) == 0 {
 		words = []string{""}
 	}
-	words, begun := joinNegative(words[:len(words)-1]), words[len(words)-1]
+	words, partial := joinNegative(words[:len(words)-1]), words[len(words)-1]
 	k := trace(parser, words)
-	for _, c := range expected(k, words, begun) {
-		if strings.HasPrefix(c.Word, begun) {
+	for _, c := range candidates(k, words, partial) {
+		if strings.HasPrefix(c.Word, partial) {
 			next = append(next, c)
 		}
 	}
 	return next
 }
 
-// expected is what a line may go on with, whatever its last word begins with.
-func expected(k *kong.Context, words []string, begun string) (all []Candidate) {
+// candidates returns all completions for the current position, before filtering by prefix.
+func candidates(k *kong.Context, words []string, partial string) (all []Candidate) {
 	node := selected(k)
 	flags := flagsOf(node)
 	if k.Error != nil {
-		// The only line that may go on is one whose last flag waits for its value.
+		// After a parse error, only the missing value of a trailing flag can be completed.
 		if f := flagNamed(flags, words[len(words)-1]); f != nil && len(k.Path[len(k.Path)-1].Remainder()) == 1 {
-			return values(f.Value, "")
+			return enumValues(f.Value, "")
 		}
 		return nil
 	}
-	if name, _, valued := strings.Cut(begun, "="); valued {
+	if name, _, hasValue := strings.Cut(partial, "="); hasValue {
 		if f := flagNamed(flags, name); f != nil {
-			return values(f.Value, name+"=")
+			return enumValues(f.Value, name+"=")
 		}
 		return nil
 	}
-	if isFlag(begun) || begun == "-" {
+	if isFlag(partial) || partial == "-" {
 		given := map[*kong.Flag]bool{}
 		for _, p := range k.Path {
 			given[p.Flag] = true
@@ -56,8 +55,8 @@ func expected(k *kong.Context, words []string, begun string) (all []Candidate) {
 		}
 		return all
 	}
-	if n := arguments(k); n < len(node.Positional) {
-		return values(node.Positional[n], "")
+	if n := countPositionals(k); n < len(node.Positional) {
+		return enumValues(node.Positional[n], "")
 	}
 	for _, child := range node.Children {
 		if !child.Hidden {
@@ -67,18 +66,18 @@ func expected(k *kong.Context, words []string, begun string) (all []Candidate) {
 	return all
 }
 
-// values are the words that a flag or an argument takes, if it takes no others.
-func values(v *kong.Value, before string) (all []Candidate) {
+// enumValues returns the allowed values of an enum flag or argument, each with prefix prepended.
+func enumValues(v *kong.Value, prefix string) (all []Candidate) {
 	if v.Enum == "" {
 		return nil
 	}
 	for _, word := range v.EnumSlice() {
-		all = append(all, Candidate{Word: before + word})
+		all = append(all, Candidate{Word: prefix + word})
 	}
 	return all
 }
 
-// The scripts that make a shell ask "coffer completion SHELL -- WORDS" what may come next.
+// The completion scripts call "coffer completion SHELL -- WORDS" to get candidates.
 var (
 	//go:embed completion.bash
 	bash string
@@ -88,15 +87,15 @@ var (
 	fish string
 )
 
-// Shell is one that completes command lines.
+// Shell describes completion support for one shell.
 type Shell struct {
-	// Script makes the shell do so.
+	// Script installs the completion in the shell.
 	Script string
-	// Line is a candidate as the script reads it.
+	// Line formats a candidate for the script.
 	Line func(Candidate) string
 }
 
-// Shells are those that there are scripts for.
+// Shells lists the supported shells by name.
 var Shells = map[string]Shell{
 	"bash": {bash, func(c Candidate) string { return c.Word }},
 	"zsh":  {zsh, func(c Candidate) string { return strings.ReplaceAll(c.Word, ":", `\:`) + ":" + c.Help }},

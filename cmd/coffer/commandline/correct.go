@@ -8,44 +8,42 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// correct puts the words right that the parser stops at, or takes them out, until it
-// can read the rest, and notes what was wrong with each. It returns nil where it
-// cannot tell which command is meant.
+// correct fixes or removes each word that the parser fails on, and records a mistake for it, until the remaining
+// words parse. It returns nil if it cannot determine the intended command.
 func (l *line) correct() *kong.Context {
 	for {
 		k := trace(l.Parser, l.args)
 		l.node = selected(k)
 		if k.Error == nil {
 			if err := errors.Join(k.Reset(), k.Resolve()); err != nil {
-				return nil // of defaults and variables: Parse has said so
+				return nil // a default or environment variable is invalid; Parse has reported it
 			}
-			_, _ = k.Apply() // gives the command its values, which are checked next
+			_, _ = k.Apply() // populates the command's fields for check
 			return k
 		}
-		// The parser has taken all words before the one that it stopped at.
+		// The remainder starts with the word that the parser failed on.
 		at := len(l.args) - len(k.Path[len(k.Path)-1].Remainder())
-		ended := slices.Index(l.args, "--")
-		if at == ended {
+		terminator := slices.Index(l.args, "--")
+		if at == terminator {
 			at++
 		}
-		if isFlag(l.args[at]) && (ended < 0 || at < ended) {
-			l.flag(k, at)
-		} else if !l.word(k, at) {
+		if isFlag(l.args[at]) && (terminator < 0 || at < terminator) {
+			l.correctFlag(k, at)
+		} else if !l.correctWord(k, at) {
 			return nil
 		}
 	}
 }
 
-// trace follows a line through the grammar, as far as that goes: the error is in the
-// context.
+// trace parses as much of args as possible. Any error is stored in the returned context.
 func trace(parser *kong.Kong, args []string) *kong.Context {
-	forget(parser)
+	resetParser(parser)
 	k, _ := kong.Trace(parser, args)
 	return k
 }
 
-// forget makes a parser forget which flags the line before had.
-func forget(parser *kong.Kong) {
+// resetParser clears the flags set by the previous parse.
+func resetParser(parser *kong.Kong) {
 	_ = kong.Visit(parser.Model, func(v kong.Visitable, next kong.Next) error {
 		if v, ok := v.(*kong.Value); ok {
 			v.Set = false
@@ -54,7 +52,7 @@ func forget(parser *kong.Kong) {
 	})
 }
 
-// selected is the command that a line is for, or the group of commands.
+// selected returns the selected command or command group, or the root if there is none.
 func selected(k *kong.Context) *kong.Node {
 	if n := k.Selected(); n != nil {
 		return n
@@ -64,104 +62,104 @@ func selected(k *kong.Context) *kong.Node {
 
 func isFlag(word string) bool { return len(word) > 1 && word[0] == '-' }
 
-// flag notes what is wrong with the flag at a place of the line.
-func (l *line) flag(k *kong.Context, at int) {
-	name, value, valued := strings.Cut(l.args[at], "=")
-	followed := !valued && at+1 < len(l.args) && !isFlag(l.args[at+1])
+// correctFlag records the mistake in the flag at index at, and fixes or removes the flag.
+func (l *line) correctFlag(k *kong.Context, at int) {
+	name, value, hasValue := strings.Cut(l.args[at], "=")
+	valueFollows := !hasValue && at+1 < len(l.args) && !isFlag(l.args[at+1])
 	flags := flagsOf(l.node)
 	if f := flagNamed(flags, name); f != nil {
 		l.given[f.Name] = true
-		if valued || followed {
-			l.unread(k.Error)
+		if hasValue || valueFollows {
+			l.reportParseError(k.Error)
 		} else {
 			l.mistake("--%s has no value%s", f.Name, allowed(f.Value))
 		}
-		l.remove(at, followed && !f.IsBool())
+		l.remove(at, valueFollows && !f.IsBool())
 		return
 	}
-	if meant := l.meantFlag(flags, name); meant != "" {
-		l.mistake("unknown flag %s; did you mean %s?", name, meant)
-		if l.righted++; valued {
-			meant += "=" + value
+	if suggested := l.suggestFlag(flags, name); suggested != "" {
+		l.mistake("unknown flag %s; did you mean %s?", name, suggested)
+		if l.corrected++; hasValue {
+			suggested += "=" + value
 		}
-		l.args[at] = meant
+		l.args[at] = suggested
 		return
 	}
 	if f := flagNamed(flagsBelow(l.node), name); f != nil {
-		early := l.remove(at, followed && !f.IsBool())
-		if !l.moved[f.Name] { // else no command follows
+		misplaced := l.remove(at, valueFollows && !f.IsBool())
+		if !l.moved[f.Name] { // a flag that was already moved has no command to follow
 			l.moved[f.Name] = true
-			l.mistake("unknown flag %s; a command's flags stand after it", name)
-			l.righted++
-			l.args = append(l.args, early...)
+			l.mistake("unknown flag %s; put flags after the command", name)
+			l.corrected++
+			l.args = append(l.args, misplaced...)
 		}
 		return
 	}
 	l.mistake("unknown flag %s", name)
 	l.remove(at, false)
-	if followed {
-		l.spare++
+	if valueFollows {
+		l.strayValues++
 	}
 }
 
-// word notes what is wrong with an argument or the name of a command. It returns
-// false where the rest of the line means nothing without it.
-func (l *line) word(k *kong.Context, at int) bool {
+// correctWord records the mistake in the argument or command name at index at, and fixes or removes it. It reports
+// whether parsing can continue.
+func (l *line) correctWord(k *kong.Context, at int) bool {
 	word := l.args[at]
-	if n := arguments(k); n < len(l.node.Positional) {
+	if n := countPositionals(k); n < len(l.node.Positional) {
 		l.given[nameOf(l.node.Positional[n])] = true
-		l.unread(k.Error)
+		l.reportParseError(k.Error)
 		l.remove(at, false)
 		return true
 	}
-	if l.spare > 0 {
-		l.spare--
+	if l.strayValues > 0 {
+		l.strayValues--
 		l.remove(at, false)
 		return true
 	}
 	if f := flagNamed(flagsOf(l.node), l.args[max(at, 1)-1]); f != nil && f.Tag.Has(aloneTag) {
 		l.args[at-1] += "=" + word
-		l.mistake("%s has its value after an equals sign: %s", nameOf(f.Value), Quote(l.args[at-1]))
-		l.righted++
+		l.mistake("%s requires an equals sign before its value: %s", nameOf(f.Value), Quote(l.args[at-1]))
+		l.corrected++
 		l.remove(at, false)
 		return true
 	}
 	if len(l.node.Children) == 0 {
-		l.mistake("unexpected argument %s; %s takes %s", Quote(word), l.full(l.node), takes(l.node))
+		l.mistake("unexpected argument %s; %s takes %s", Quote(word), l.fullName(l.node), describeArgs(l.node))
 		l.remove(at, false)
 		return true
 	}
-	meant := l.meantCommands(word)
-	if len(meant) == 0 {
-		l.mistake("%s is no command of %s%s", Quote(word), l.full(l.node), commands(l.node))
+	suggested := l.suggestCommands(word)
+	if len(suggested) == 0 {
+		l.mistake("%s is not a command of %s%s", Quote(word), l.fullName(l.node), describeCommands(l.node))
 		return false
 	}
-	for i, command := range meant {
-		meant[i] = l.Parser.Model.Name + " " + command
+	for i, command := range suggested {
+		suggested[i] = l.Parser.Model.Name + " " + command
 	}
-	l.mistake("%s is no command of %s; did you mean %s?", Quote(word), l.full(l.node), strings.Join(meant, " or "))
-	below, here := strings.CutPrefix(meant[0], l.full(l.node)+" ")
-	if len(meant) > 1 || !here {
+	l.mistake("%s is not a command of %s; did you mean %s?", Quote(word), l.fullName(l.node), strings.Join(suggested, " or "))
+	below, here := strings.CutPrefix(suggested[0], l.fullName(l.node)+" ")
+	if len(suggested) > 1 || !here {
 		return false
 	}
-	l.righted++
+	l.corrected++
 	l.args = slices.Replace(l.args, at, at+1, strings.Fields(below)...)
 	return true
 }
 
-// unread notes a value that could not be read.
-func (l *line) unread(err error) {
-	var u unreadable
+// reportParseError records a value that could not be parsed.
+func (l *line) reportParseError(err error) {
+	var u parseError
 	if errors.As(err, &u) {
 		err = u
 	}
 	l.mistake("%v", err)
 }
 
-// remove takes a word out of the line, with the one after it if that is its value.
-func (l *line) remove(at int, valued bool) (removed []string) {
+// remove deletes and returns the word at index at, and also the next word if hasValue is set.
+func (l *line) remove(at int, hasValue bool) (removed []string) {
 	end := at + 1
-	if valued {
+	if hasValue {
 		end++
 	}
 	removed = slices.Clone(l.args[at:end])
@@ -169,8 +167,8 @@ func (l *line) remove(at int, valued bool) (removed []string) {
 	return removed
 }
 
-// arguments is how many arguments the command of a line has.
-func arguments(k *kong.Context) (n int) {
+// countPositionals returns the number of positional arguments parsed so far.
+func countPositionals(k *kong.Context) (n int) {
 	for _, p := range k.Path {
 		if p.Positional != nil {
 			n++
@@ -179,7 +177,7 @@ func arguments(k *kong.Context) (n int) {
 	return n
 }
 
-// flagsOf are the flags that may follow a command.
+// flagsOf returns the flags that a command accepts.
 func flagsOf(n *kong.Node) []*kong.Flag {
 	if n.DefaultCmd != nil {
 		n = n.DefaultCmd
@@ -187,7 +185,7 @@ func flagsOf(n *kong.Node) []*kong.Flag {
 	return slices.Concat(n.AllFlags(true)...)
 }
 
-// flagsBelow are the flags of the commands of a group.
+// flagsBelow returns the flags of all commands in a group.
 func flagsBelow(n *kong.Node) (flags []*kong.Flag) {
 	for _, leaf := range n.Leaves(true) {
 		flags = append(flags, flagsOf(leaf)...)
@@ -195,7 +193,7 @@ func flagsBelow(n *kong.Node) (flags []*kong.Flag) {
 	return flags
 }
 
-// flagNamed finds a flag by its name as it is typed.
+// flagNamed returns the flag that matches typed, such as "--name" or "-n", or nil.
 func flagNamed(flags []*kong.Flag, typed string) *kong.Flag {
 	for _, f := range flags {
 		if name, long := strings.CutPrefix(typed, "--"); long && (name == f.Name || slices.Contains(f.Aliases, name)) || f.Short != 0 && typed == "-"+string(f.Short) {
@@ -205,8 +203,8 @@ func flagNamed(flags []*kong.Flag, typed string) *kong.Flag {
 	return nil
 }
 
-// takes are the arguments of a command, for people.
-func takes(n *kong.Node) string {
+// describeArgs lists a command's positional arguments for an error message.
+func describeArgs(n *kong.Node) string {
 	if len(n.Positional) == 0 {
 		return "no arguments"
 	}
@@ -217,8 +215,8 @@ func takes(n *kong.Node) string {
 	return strings.Join(names, " ")
 }
 
-// commands are the commands of a group, for people.
-func commands(n *kong.Node) string {
+// describeCommands lists a group's commands for an error message.
+func describeCommands(n *kong.Node) string {
 	var names []string
 	for _, child := range n.Children {
 		if !child.Hidden {

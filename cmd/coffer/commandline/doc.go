@@ -1,13 +1,7 @@
-// Package commandline reads command lines by kong, and helps where they are wrong:
-// a Reader names everything that is wrong at once, each with what was probably
-// meant, and Next completes a line for a shell.
+// Package commandline parses command lines with kong and adds error reporting and shell completion. A Reader reports
+// all mistakes at once, each with a suggested fix. Next returns completions.
 //
-//	args ─▶ Reader.Read ─▶ kong parses ─▶ the values of flags are checked ─▶ command
-//	                            │ no                  │ no
-//	                            ▼                     ▼
-//	                        one word after the other is put right or taken out,
-//	                        until the rest can be read and checked ─▶ Mistakes
-//
-// Nothing here reads kong's messages: what is wrong follows from the word that kong
-// stopped at and from the grammar. The package knows no command of its own.
+// If kong fails to parse a line, the Reader fixes or removes one word at a time until the rest parses, and then
+// validates the flag values. Mistakes are derived from the grammar and the position of the failure, never from kong's
+// error messages. The package defines no commands.
 package commandline

@@ -7,14 +7,13 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Rename makes the help of a program show its command lines as its user types them:
-// ./coffer in place of coffer. It returns what does the same to other texts, nil where
-// both names are one.
+// Rename rewrites the command lines in app's help to use the program name as the user typed it, such as ./coffer for
+// coffer. It returns a replacer that does the same for other strings, or nil if the names are equal.
 func Rename(app *kong.Application, name, typed string) *strings.Replacer {
 	if name == typed {
 		return nil
 	}
-	pairs := []string{typed, typed, name + " --", typed + " --"} // the first leaves what is right
+	pairs := []string{typed, typed, name + " --", typed + " --"} // the first pair protects names that are already correct
 	for _, child := range app.Children {
 		pairs = append(pairs, name+" "+child.Name, typed+" "+child.Name)
 	}
@@ -33,7 +32,7 @@ func Rename(app *kong.Application, name, typed string) *strings.Replacer {
 	return names
 }
 
-// Glossary lists synonyms for help.
+// Glossary formats synonyms for help output.
 func Glossary(synonyms []Synonym) string {
 	var b strings.Builder
 	for _, s := range synonyms {

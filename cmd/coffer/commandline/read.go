@@ -8,43 +8,39 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Reader reads command lines.
+// Reader parses and validates command lines.
 type Reader struct {
 	Parser *kong.Kong
-	// Synonyms are words for commands that people know from elsewhere.
+	// Synonyms are used to suggest commands for words that users know from other tools.
 	Synonyms []Synonym
-	// Flags leads from names that flags have elsewhere, with underscores, to names
-	// that they may have here.
+	// Flags maps flag names from other tools, written with underscores, to the flags to suggest instead.
 	Flags map[string][]string
 }
 
-// Synonym leads from words that people use elsewhere to the commands here, with
-// their groups: from "cancel" to "order release".
+// Synonym maps alternative words to full command paths, such as "cancel" to "order release".
 type Synonym struct{ Words, Commands []string }
 
-// Mistakes is all that is wrong with a command line.
+// Mistakes is an error that lists every problem in a command line.
 type Mistakes struct {
 	All []string
-	// Next is what to type next: the command line as it was probably meant, or what
-	// prints help.
+	// Next is the suggested command: the corrected command line, or the command that prints help.
 	Next string
 }
 
-// Error gives each mistake a line.
+// Error returns one line per mistake.
 func (m *Mistakes) Error() string { return strings.Join(m.All, "\n") }
 
-// Checked is a command with flags that depend on each other. Check gets the names of
-// the flags that the command line has; it is also asked about a line with other
-// mistakes, whose flags may lack their values.
+// Checked is implemented by commands whose flags depend on each other. Check receives the names of the flags that
+// were given. It is also called for lines with other mistakes, so a given flag may have no value.
 type Checked interface {
 	Check(given map[string]bool) error
 }
 
-// Read reads a command line. Its error is *Mistakes. Where the line asks for help,
-// the parser prints it and calls its Exit.
+// Read parses a command line. Any error is a *Mistakes. If the line requests help, the parser prints it and calls its
+// Exit function.
 func (r *Reader) Read(args []string) (*kong.Context, error) {
 	l := &line{Reader: r, args: joinNegative(args), given: map[string]bool{}, moved: map[string]bool{}}
-	forget(r.Parser)
+	resetParser(r.Parser)
 	k, err := r.Parser.Parse(l.args)
 	if err != nil {
 		k = l.correct()
@@ -54,45 +50,45 @@ func (r *Reader) Read(args []string) (*kong.Context, error) {
 	}
 	switch {
 	case len(l.mistakes) > 0:
-		return nil, &Mistakes{l.mistakes, l.next()}
-	case err != nil: // only kong knows why
-		return nil, &Mistakes{[]string{err.Error()}, l.next()}
+		return nil, &Mistakes{l.mistakes, l.nextCommand()}
+	case err != nil: // no mistake was identified, so use kong's error
+		return nil, &Mistakes{[]string{err.Error()}, l.nextCommand()}
 	}
 	return k, nil
 }
 
-// line is a command line while its mistakes are looked for.
+// line is the state of a command line during validation.
 type line struct {
 	*Reader
-	args     []string
-	mistakes []string
-	righted  int             // mistakes that args has no more
-	given    map[string]bool // flags by name, arguments as <name>
-	moved    map[string]bool // flags that stood before their command
-	spare    int             // words that may be the values of flags that nobody knows
-	node     *kong.Node      // the command that the line is for, as far as that is known
+	args        []string
+	mistakes    []string
+	corrected   int             // number of mistakes that were corrected in args
+	given       map[string]bool // keyed by flag name, or by <name> for arguments
+	moved       map[string]bool // flags that preceded their command and were moved to the end
+	strayValues int             // number of words that may be values of unknown flags
+	node        *kong.Node      // the command selected so far
 }
 
 func (l *line) mistake(format string, args ...any) {
-	if m := fmt.Sprintf(format, args...); !slices.Contains(l.mistakes, m) { // of a flag that is given twice
+	if m := fmt.Sprintf(format, args...); !slices.Contains(l.mistakes, m) { // a repeated flag would be reported twice
 		l.mistakes = append(l.mistakes, m)
 	}
 }
 
-// next is what to type next.
-func (l *line) next() string {
-	if l.righted > 0 && l.righted == len(l.mistakes) {
+// nextCommand returns the corrected command line if every mistake was fixed, and the help command otherwise.
+func (l *line) nextCommand() string {
+	if l.corrected > 0 && l.corrected == len(l.mistakes) {
 		return l.Parser.Model.Name + " " + Quote(l.args...)
 	}
-	return l.full(l.node) + " --help"
+	return l.fullName(l.node) + " --help"
 }
 
-// full is a command with the program before it.
-func (l *line) full(n *kong.Node) string {
+// fullName returns a command's path prefixed with the program name.
+func (l *line) fullName(n *kong.Node) string {
 	return strings.TrimSpace(l.Parser.Model.Name + " " + path(n))
 }
 
-// path is a command with its groups.
+// path returns a command's name prefixed with its groups.
 func path(n *kong.Node) string {
 	if n == nil || n.Parent == nil {
 		return ""
@@ -100,7 +96,7 @@ func path(n *kong.Node) string {
 	return strings.TrimSpace(path(n.Parent) + " " + n.Name)
 }
 
-// Quote writes arguments as they are typed into a shell.
+// Quote joins args into a shell command line, quoting them as needed.
 func Quote(args ...string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_.,:/=@%+", r)

@@ -64,13 +64,12 @@ func newReader(t *testing.T) (*Reader, *grammar) {
 	}, &g
 }
 
-// Everything that is wrong is named at once, with what was probably meant, and where that
-// is all, with the whole line to type.
+// All mistakes are reported at once with suggestions, and with the corrected line if every mistake could be fixed.
 func TestMistakes(t *testing.T) {
 	r, _ := newReader(t)
 	for _, tc := range []struct {
-		line, next string
-		all        []string
+		line, nextCommand string
+		all               []string
 	}{
 		{"order reserve --ttl x --amount 0", "order reserve --help", []string{
 			`--ttl is "x" (allowed: 1ms to 24h, in numbers with units, such as 500ms, 15m, 24h or 7d)`,
@@ -85,18 +84,18 @@ func TestMistakes(t *testing.T) {
 		{"order reserve o --budget B --minor -5", "order reserve --help", []string{"--minor is -5 (allowed: 1 or more)"}},
 		{"order reserve o --buget B --price-minor=7", "order reserve o --budget B --minor=7", []string{"unknown flag --buget; did you mean --budget?", "unknown flag --price-minor; did you mean --minor?"}},
 		{"order reserve o --colour red --budget B --minor 7", "order reserve --help", []string{"unknown flag --colour"}},
-		{"order reserve o --budget B --minor 7 --watch 5s", "order reserve o --budget B --minor 7 --watch=5s", []string{"--watch has its value after an equals sign: --watch=5s"}},
-		{"--server http://x order release o", "order release o --server http://x", []string{"unknown flag --server; a command's flags stand after it"}},
+		{"order reserve o --budget B --minor 7 --watch 5s", "order reserve o --budget B --minor 7 --watch=5s", []string{"--watch requires an equals sign before its value: --watch=5s"}},
+		{"--server http://x order release o", "order release o --server http://x", []string{"unknown flag --server; put flags after the command"}},
 		{"--server http://x --amount 5", "--help", []string{
-			"unknown flag --server; a command's flags stand after it", "unknown flag --amount; a command's flags stand after it", "./coffer needs a command (allowed: order, fund)",
+			"unknown flag --server; put flags after the command", "unknown flag --amount; put flags after the command", "./coffer needs a command (allowed: order, fund)",
 		}},
 		{"order release o -- --json", "order release --help", []string{"unexpected argument --json; ./coffer order release takes <order>"}},
-		{"order cancel o", "order release o", []string{"cancel is no command of ./coffer order; did you mean ./coffer order release?"}},
-		{"cancel", "order release --help", []string{"cancel is no command of ./coffer; did you mean ./coffer order release?", "missing arguments: <order>"}},
-		{"order void o", "order --help", []string{"void is no command of ./coffer order; did you mean ./coffer order release or ./coffer order resolve?"}},
-		{"order top-up 5", "order --help", []string{"top-up is no command of ./coffer order; did you mean ./coffer fund?"}},
-		{"order relaese o", "order release o", []string{"relaese is no command of ./coffer order; did you mean ./coffer order release?"}},
-		{"order frobnicate o", "order --help", []string{"frobnicate is no command of ./coffer order (allowed: reserve, release, resolve)"}},
+		{"order cancel o", "order release o", []string{"cancel is not a command of ./coffer order; did you mean ./coffer order release?"}},
+		{"cancel", "order release --help", []string{"cancel is not a command of ./coffer; did you mean ./coffer order release?", "missing arguments: <order>"}},
+		{"order void o", "order --help", []string{"void is not a command of ./coffer order; did you mean ./coffer order release or ./coffer order resolve?"}},
+		{"order top-up 5", "order --help", []string{"top-up is not a command of ./coffer order; did you mean ./coffer fund?"}},
+		{"order relaese o", "order release o", []string{"relaese is not a command of ./coffer order; did you mean ./coffer order release?"}},
+		{"order frobnicate o", "order --help", []string{"frobnicate is not a command of ./coffer order (allowed: reserve, release, resolve)"}},
 		{"order", "order --help", []string{"./coffer order needs a command (allowed: reserve, release, resolve)"}},
 		{"fund many", "fund --help", []string{`<buckets> is "many" (allowed: 1 to 256)`}},
 		{"fund 0", "fund --help", []string{"<buckets> is 0 (allowed: 1 to 256)"}},
@@ -107,13 +106,13 @@ func TestMistakes(t *testing.T) {
 			t.Errorf("%s: %v", tc.line, err)
 			continue
 		}
-		if !slices.Equal(m.All, tc.all) || m.Next != "./coffer "+tc.next {
-			t.Errorf("%s:\ngot  %q, next %s\nwant %q, next ./coffer %s", tc.line, m.All, m.Next, tc.all, tc.next)
+		if !slices.Equal(m.All, tc.all) || m.Next != "./coffer "+tc.nextCommand {
+			t.Errorf("%s:\ngot  %q, next %s\nwant %q, next ./coffer %s", tc.line, m.All, m.Next, tc.all, tc.nextCommand)
 		}
 	}
 }
 
-// No line is too strange to be read to its end.
+// Read terminates without panicking on any input.
 func TestAnyLine(t *testing.T) {
 	r, _ := newReader(t)
 	words := []string{

@@ -14,24 +14,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// Tags of flags and arguments.
+// Struct tags for flags and arguments.
 const (
-	// RangeTag says what numbers or times one takes: "1 to 16", "0 or more", "more than
-	// 0". It is checked, and is what refusals say. A flag without it is checked by its
-	// command.
+	// RangeTag declares the allowed range of a number or duration: "1 to 16", "0 or more" or "more than 0". The
+	// Reader enforces it and quotes it in errors. Commands validate flags without this tag themselves.
 	RangeTag = "range"
-	// emptyTag says what to do where a text is empty.
+	// emptyTag holds the hint to show when a string flag is empty.
 	emptyTag = "empty"
-	// aloneTag is what a flag of the type "interval" means without a value.
+	// aloneTag holds the value of an "interval" flag that is given without one.
 	aloneTag = "alone"
-	// mayBeEmptyTag is on texts whose empty value means nothing but "none".
+	// mayBeEmptyTag marks string flags for which an empty value means "none".
 	mayBeEmptyTag = "may-be-empty"
 )
 
-// rangeForm is how a range is written.
-var rangeForm = regexp.MustCompile(`^(more than )?(\S+?)( or more)?(?: to (\S+))?$`)
+// rangePattern matches the value of a RangeTag.
+var rangePattern = regexp.MustCompile(`^(more than )?(\S+?)( or more)?(?: to (\S+))?$`)
 
-// nameOf is a flag or an argument as help shows it.
+// nameOf returns the name of a flag or argument as shown in help.
 func nameOf(v *kong.Value) string {
 	if v.Flag != nil {
 		return "--" + v.Name
@@ -39,7 +38,7 @@ func nameOf(v *kong.Value) string {
 	return "<" + v.Name + ">"
 }
 
-// allowed says what a flag or an argument takes, where its tags do.
+// allowed returns an " (allowed: ...)" suffix for a value with an enum or range tag, or "".
 func allowed(v *kong.Value) string {
 	if what := cmp.Or(strings.Join(strings.Split(v.Enum, ","), ", "), v.Tag.Get(RangeTag)); what != "" {
 		return " (allowed: " + what + ")"
@@ -47,13 +46,13 @@ func allowed(v *kong.Value) string {
 	return ""
 }
 
-// emptyHint says what to do about an empty text.
+// emptyHint returns the hint for a flag whose value is empty.
 func emptyHint(v *kong.Value) string {
 	return cmp.Or(v.Tag.Get(emptyTag), "give it a value, or leave the flag out")
 }
 
-// joinNegative makes "--flag -5" what "--flag=-5" is. Else -5 would be an unknown
-// flag, and the refusal could not say what --flag takes.
+// joinNegative rewrites "--flag -5" as "--flag=-5". Otherwise -5 would be reported as an unknown flag instead of an
+// out-of-range value.
 func joinNegative(args []string) []string {
 	out := make([]string, 0, len(args))
 	for i, a := range args {
@@ -74,14 +73,14 @@ var (
 	longFlag = regexp.MustCompile(`^--[a-z][a-z-]*$`)
 )
 
-// each gives the values of a flag: several where it may be given several times.
-func each(v reflect.Value) (out []reflect.Value) {
+// flagValues returns the elements of a repeatable flag, or the single value of any other.
+func flagValues(v reflect.Value) (out []reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		if v.IsNil() {
 			return nil
 		}
-		return each(v.Elem())
+		return flagValues(v.Elem())
 	case reflect.Slice:
 		for i := range v.Len() {
 			out = append(out, v.Index(i))
@@ -92,12 +91,12 @@ func each(v reflect.Value) (out []reflect.Value) {
 	}
 }
 
-// Within says whether a value is in a range. A text that is no number is for its
-// reader to refuse, which knows more.
+// Within reports whether v is in the range allowed, which has the syntax of RangeTag. A non-numeric string is
+// accepted, so that its parser can report a better error.
 func Within(v reflect.Value, allowed string) bool {
-	m := rangeForm.FindStringSubmatch(allowed)
+	m := rangePattern.FindStringSubmatch(allowed)
 	if m == nil {
-		panic(fmt.Sprintf("range %q is malformed", allowed)) // a fault of the program: a flag's tag
+		panic(fmt.Sprintf("range %q is malformed", allowed)) // programming error in a struct tag
 	}
 	if v.Kind() == reflect.String {
 		n, err := strconv.ParseFloat(v.String(), 64)
@@ -113,7 +112,7 @@ func Within(v reflect.Value, allowed string) bool {
 	return (low > 0 || (low == 0 && m[1] == "")) && high <= 0
 }
 
-// compare is the order of a number or a time and a bound.
+// compare returns -1, 0 or +1 as the number or duration v is less than, equal to or greater than bound.
 func compare(v reflect.Value, bound string) int {
 	var order int
 	var err error
@@ -138,7 +137,7 @@ func compare(v reflect.Value, bound string) int {
 		err = fmt.Errorf("a %s has no order", v.Type())
 	}
 	if err != nil {
-		panic(err) // a fault of the program: a flag's tag
+		panic(err) // programming error in a struct tag
 	}
 	return order
 }
@@ -153,40 +152,40 @@ func sign(above, below bool) int {
 	return 0
 }
 
-// unreadable is a value that is no number, time or amount.
-type unreadable struct{ name, value, allowed string }
+// parseError reports a value that is not a valid number, time or amount.
+type parseError struct{ name, value, allowed string }
 
-// Error names the flag, the value and what is allowed.
-func (u unreadable) Error() string {
+// Error names the flag, its value and the allowed values.
+func (u parseError) Error() string {
 	return fmt.Sprintf("%s is %.80s (allowed: %s)", u.name, u.value, u.allowed)
 }
 
-// refuse is the refusal of a value that cannot be read.
-func refuse(v *kong.Value, value, allowed string) error {
+// newParseError returns the error for a value that cannot be parsed.
+func newParseError(v *kong.Value, value, allowed string) error {
 	if value == "" {
 		value = "empty"
 	} else if strings.Trim(value, "-.0123456789") != "" {
 		value = strconv.Quote(value)
 	}
-	return unreadable{nameOf(v), value, allowed}
+	return parseError{nameOf(v), value, allowed}
 }
 
-// Values makes a parser read numbers, times and amounts here: kong's own readers refuse a
-// number with the size of its type in Go, and not with its range. An amount is a text
-// with the type "decimal", and a whole day a time with the type "day".
+// Values returns an option that installs this package's mappers for numbers, times and amounts. Kong's own mappers
+// report the size of the Go type instead of the allowed range. Use the type tag "decimal" on a string for an amount,
+// and "day" on a time for a date.
 func Values() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		for _, kind := range []reflect.Kind{reflect.Int, reflect.Int32, reflect.Int64, reflect.Uint32, reflect.Uint64, reflect.Float64} {
-			if err := kong.KindMapper(kind, kong.MapperFunc(readNumber)).Apply(k); err != nil {
+			if err := kong.KindMapper(kind, kong.MapperFunc(decodeNumber)).Apply(k); err != nil {
 				return err
 			}
 		}
 		for _, o := range []kong.Option{
 			kong.TypeMapper(reflect.TypeFor[time.Duration](), durations),
-			kong.TypeMapper(reflect.TypeFor[time.Time](), read(moment, "RFC 3339, such as 2026-05-01T00:00:00Z")),
-			kong.NamedMapper("day", read(day, "a day, such as 2026-05-01")),
+			kong.TypeMapper(reflect.TypeFor[time.Time](), newMapper(parseTimestamp, "RFC 3339, such as 2026-05-01T00:00:00Z")),
+			kong.NamedMapper("day", newMapper(parseDate, "a day, such as 2026-05-01")),
 			kong.NamedMapper("interval", interval{}),
-			kong.NamedMapper("decimal", read(decimal, "in digits with at most one point, such as 12.34")),
+			kong.NamedMapper("decimal", newMapper(parseDecimal, "in digits with at most one point, such as 12.34")),
 		} {
 			if err := o.Apply(k); err != nil {
 				return err
@@ -196,8 +195,8 @@ func Values() kong.Option {
 	})
 }
 
-// read makes a reader of values out of a function that reads a text.
-func read[T any](parse func(string) (T, error), form string) kong.Mapper {
+// newMapper adapts a parse function to a kong.Mapper. form describes the expected format in errors.
+func newMapper[T any](parse func(string) (T, error), form string) kong.Mapper {
 	return kong.MapperFunc(func(k *kong.DecodeContext, target reflect.Value) error {
 		t, err := k.Scan.PopValue("text")
 		if err != nil {
@@ -209,22 +208,22 @@ func read[T any](parse func(string) (T, error), form string) kong.Mapper {
 			if within := k.Value.Tag.Get(RangeTag); within != "" {
 				allowed = within + ", " + form
 			}
-			return refuse(k.Value, t.String(), allowed)
+			return newParseError(k.Value, t.String(), allowed)
 		}
 		target.Set(reflect.ValueOf(v))
 		return nil
 	})
 }
 
-var durations = read(bounds.ParseDuration, "in numbers with units, such as 500ms, 15m, 24h or 7d")
+var durations = newMapper(bounds.ParseDuration, "in numbers with units, such as 500ms, 15m, 24h or 7d")
 
-// interval reads a time that may be left out: --watch, or --watch=5s.
+// interval is the mapper for an optional duration, as in --watch or --watch=5s.
 type interval struct{}
 
-// IsBool tells kong that the next word is no value of the flag.
+// IsBool stops kong from consuming the next word as the flag's value.
 func (interval) IsBool() bool { return true }
 
-// Decode reads the time.
+// Decode parses the duration, which defaults to the flag's aloneTag.
 func (interval) Decode(k *kong.DecodeContext, target reflect.Value) error {
 	if k.Scan.Peek().Type != kong.FlagValueToken {
 		k.Scan.PushTyped(k.Value.Tag.Get(aloneTag), kong.FlagValueToken)
@@ -232,24 +231,25 @@ func (interval) Decode(k *kong.DecodeContext, target reflect.Value) error {
 	return durations.Decode(k, target)
 }
 
-func moment(s string) (time.Time, error) { return time.Parse(time.RFC3339Nano, s) }
+func parseTimestamp(s string) (time.Time, error) { return time.Parse(time.RFC3339Nano, s) }
 
-func day(s string) (time.Time, error) { return time.Parse(time.DateOnly, s) }
+func parseDate(s string) (time.Time, error) { return time.Parse(time.DateOnly, s) }
 
-// decimal takes what may be an amount, negative ones too: those are out of its range.
-// How many decimals it may have depends on the currency, which is not known here.
-func decimal(s string) (string, error) {
+// parseDecimal validates the syntax of an amount. Negative amounts are left to the range check. The number of
+// decimals is not checked, because it depends on the currency.
+func parseDecimal(s string) (string, error) {
 	if digits := strings.Replace(strings.TrimPrefix(s, "-"), ".", "", 1); digits == "" || strings.Trim(digits, "0123456789") != "" {
 		return "", strconv.ErrSyntax
 	}
 	return s, nil
 }
 
-// decimalNumber matches a number in base 10, whose digits underscores may group. Leading zeros mean nothing.
+// decimalNumber matches a base-10 number with optional underscores between digits. A leading zero does not mean
+// octal.
 var decimalNumber = regexp.MustCompile(`^[-+]?(\d+(_\d+)*\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 
-// readNumber reads a flag or an argument that is a number.
-func readNumber(k *kong.DecodeContext, target reflect.Value) error {
+// decodeNumber is the mapper for numeric flags and arguments.
+func decodeNumber(k *kong.DecodeContext, target reflect.Value) error {
 	t, err := k.Scan.PopValue("number")
 	if err != nil {
 		return err
@@ -272,7 +272,7 @@ func readNumber(k *kong.DecodeContext, target reflect.Value) error {
 		form = "a number"
 	}
 	if err != nil {
-		return refuse(k.Value, s, cmp.Or(k.Value.Tag.Get(RangeTag), form))
+		return newParseError(k.Value, s, cmp.Or(k.Value.Tag.Get(RangeTag), form))
 	}
 	return nil
 }

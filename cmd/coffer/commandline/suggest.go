@@ -8,17 +8,17 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// mistyped is how many letters of a word may be wrong, or missing, or too many.
-const mistyped = 2
+// maxEditDistance is the largest edit distance at which a word counts as a typo.
+const maxEditDistance = 2
 
-// mostElsewhere is how many commands of other groups a word may mean. One that means
-// more of them, such as get, says nothing.
-const mostElsewhere = 2
+// maxForeignMatches limits the suggestions from other command groups. A word with more matches, such as "get", is too
+// ambiguous to be useful.
+const maxForeignMatches = 2
 
-// nearest are those of some names that a mistyped word is closest to, and those that
-// it is the beginning of.
+// nearest returns the names with the smallest edit distance to word. A name that starts with word has a distance of
+// at most 1.
 func nearest(word string, names []string) (near []string) {
-	closest := min(mistyped, len(word)/2)
+	closest := min(maxEditDistance, len(word)/2)
 	for _, name := range names {
 		d := levenshtein.ComputeDistance(word, name)
 		if strings.HasPrefix(name, word) {
@@ -35,9 +35,8 @@ func nearest(word string, names []string) (near []string) {
 	return near
 }
 
-// meantFlag is the flag that is probably meant by one that there is not, as it is
-// typed, or nothing.
-func (l *line) meantFlag(flags []*kong.Flag, typed string) string {
+// suggestFlag returns the most likely replacement for an unknown flag, including its dashes, or "".
+func (l *line) suggestFlag(flags []*kong.Flag, typed string) string {
 	word := strings.TrimLeft(typed, "-")
 	for _, name := range l.Flags[strings.ReplaceAll(word, "-", "_")] {
 		if f := flagNamed(flags, "--"+name); f != nil {
@@ -54,10 +53,9 @@ func (l *line) meantFlag(flags []*kong.Flag, typed string) string {
 	return ""
 }
 
-// meantCommands are the commands that are probably meant by a word that the group of
-// the line does not have, with their groups: those of this group that go by the word
-// elsewhere, else those of other groups, else those here that are spelled nearly so.
-func (l *line) meantCommands(word string) []string {
+// suggestCommands returns the full paths of the commands that an unknown word probably refers to. It prefers exact or
+// synonym matches in the current group, then those in other groups, then similar spellings in the current group.
+func (l *line) suggestCommands(word string) []string {
 	var here, elsewhere []string
 	add := func(command string) {
 		list := &elsewhere
@@ -83,7 +81,7 @@ func (l *line) meantCommands(word string) []string {
 	if len(here) > 0 {
 		return here
 	}
-	if n := len(elsewhere); n > 0 && n <= mostElsewhere {
+	if n := len(elsewhere); n > 0 && n <= maxForeignMatches {
 		return elsewhere
 	}
 	var names []string
