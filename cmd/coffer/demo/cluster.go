@@ -21,17 +21,16 @@ import (
 	"github.com/coffer-ledger/coffer/node/election"
 )
 
-// nodeCount is how many nodes the demo runs.
+// nodeCount is the number of nodes in the demo cluster.
 const nodeCount = 3
 
-// cluster is nodes in this process, over one store. Their ways to the store,
-// to each other and to the callers can be held or cut, which for the others is
-// as if the node were paused or dead.
+// cluster is a set of in-process nodes that share one store. A node's connections to the store, its peers and clients
+// can be blocked or cut to simulate a pause or crash.
 type cluster struct {
 	opt    Options
 	engine kv.Store
 	nodes  []*member
-	// byHost finds a node by the address in a URL.
+	// byHost maps a host:port to its *member.
 	byHost sync.Map
 	turn   atomic.Uint64
 }
@@ -43,15 +42,14 @@ type member struct {
 	stop    context.CancelFunc
 	done    chan error
 
-	dead context.Context // ends when the node is killed
-	kill context.CancelFunc
-	mu   sync.Mutex
-	held chan struct{} // not nil while the node is paused: closed when it goes on
+	dead    context.Context // cancelled when the node is killed
+	kill    context.CancelFunc
+	mu      sync.Mutex
+	resumed chan struct{} // non-nil while the node is paused; closed on resume
 }
 
-// start opens the store and starts the nodes. A node that ends by itself
-// ends the run.
-func start(ctx context.Context, opt Options, end context.CancelCauseFunc) (*cluster, error) {
+// start opens the store and starts the nodes. It calls abort if a node exits without having been killed.
+func start(ctx context.Context, opt Options, abort context.CancelCauseFunc) (*cluster, error) {
 	engine, err := opt.Store.Open(ctx, false)
 	if err != nil {
 		return nil, err
@@ -64,7 +62,7 @@ func start(ctx context.Context, opt Options, end context.CancelCauseFunc) (*clus
 		d.link(n, true)
 	}
 	for _, n := range d.nodes {
-		if err := d.start(ctx, n, end); err != nil {
+		if err := d.start(ctx, n, abort); err != nil {
 			return nil, errors.Join(err, d.close())
 		}
 	}
@@ -73,15 +71,15 @@ func start(ctx context.Context, opt Options, end context.CancelCauseFunc) (*clus
 
 func newMember(id string) *member {
 	n := &member{id: id, data: raft.NewInmemStore(), done: make(chan error, 1)}
-	_, n.trans = raft.NewInmemTransportWithTimeout(raft.ServerAddress(n.raft()), 100*time.Millisecond)
+	_, n.trans = raft.NewInmemTransportWithTimeout(raft.ServerAddress(n.raftAddr()), 100*time.Millisecond)
 	n.dead, n.kill = context.WithCancel(context.Background())
 	return n
 }
 
-// raft is the name of a node's Raft. It is no address that anybody dials.
-func (n *member) raft() string { return n.id + ":1" }
+// raftAddr returns the node's in-memory Raft address, which is never dialed.
+func (n *member) raftAddr() string { return n.id + ":1" }
 
-// link joins a node's Raft with the others, or takes it away from them.
+// link connects or disconnects a node's Raft transport and those of its peers.
 func (d *cluster) link(n *member, on bool) {
 	for _, o := range d.nodes {
 		switch {
@@ -96,7 +94,7 @@ func (d *cluster) link(n *member, on bool) {
 	}
 }
 
-func (d *cluster) start(ctx context.Context, n *member, end context.CancelCauseFunc) error {
+func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCauseFunc) error {
 	cfg := node.DefaultConfig()
 	cfg.Listen, cfg.Store, cfg.NodeID = "127.0.0.1:0", d.opt.Store.String(), n.id
 	cfg.Expiry.Interval = 100 * time.Millisecond
@@ -105,9 +103,9 @@ func (d *cluster) start(ctx context.Context, n *member, end context.CancelCauseF
 	cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter, cfg.Cluster.ForwardTimeout = 100*time.Millisecond, time.Second, 500*time.Millisecond
 	var peers []string
 	for _, o := range d.nodes {
-		peers = append(peers, o.id+"="+o.raft())
+		peers = append(peers, o.id+"="+o.raftAddr())
 	}
-	// The peers do not listen: Raft's messages stay in the process.
+	// Nothing listens on the peer addresses, because Raft uses an in-memory transport.
 	cfg.Cluster.Peers, cfg.Cluster.RaftListen = strings.Join(peers, ","), "127.0.0.1:0"
 	ready := make(chan string, 1)
 	run, err := node.New(cfg, node.Deps{
@@ -118,7 +116,7 @@ func (d *cluster) start(ctx context.Context, n *member, end context.CancelCauseF
 		Raft: func() (election.Parts, error) {
 			return election.Parts{Transport: n.trans, Logs: n.data, Stable: n.data}, nil
 		},
-		PeerTransport: &peerWire{d: d, from: n, next: &http.Transport{MaxIdleConnsPerHost: 4}},
+		PeerTransport: &peerTransport{d: d, from: n, next: &http.Transport{MaxIdleConnsPerHost: 4}},
 	})
 	if err != nil {
 		return err
@@ -127,9 +125,9 @@ func (d *cluster) start(ctx context.Context, n *member, end context.CancelCauseF
 	go func() {
 		err := run.Run(ctx)
 		if n.dead.Err() == nil {
-			end(err)
+			abort(err)
 		} else {
-			err = nil // it was killed; how it ends concerns nobody
+			err = nil // errors of a killed node are expected
 		}
 		n.done <- err
 	}()
@@ -145,11 +143,11 @@ func (d *cluster) start(ctx context.Context, n *member, end context.CancelCauseF
 	}
 }
 
-// close ends all nodes and the store.
+// close stops all nodes and closes the store.
 func (d *cluster) close() error {
 	var errs []error
 	for _, n := range d.nodes {
-		d.link(n, false) // nobody is left to hand a lead over to
+		d.link(n, false) // prevents a leadership transfer during shutdown
 	}
 	for _, n := range d.nodes {
 		if n.stop != nil {
@@ -167,31 +165,31 @@ func (d *cluster) close() error {
 	return errors.Join(append(errs, d.engine.Close())...)
 }
 
-// pause holds all that a node does from now on.
+// pause blocks the node's transactions and peer calls until resume is called.
 func (n *member) pause() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.held = make(chan struct{})
+	n.resumed = make(chan struct{})
 }
 
 func (n *member) resume() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.held != nil {
-		close(n.held)
-		n.held = nil
+	if n.resumed != nil {
+		close(n.resumed)
+		n.resumed = nil
 	}
 }
 
 var errKilled = errors.New("the node is dead (the demo killed it)")
 
-// pass waits while the node is paused, and fails once it is dead.
-func (n *member) pass() error {
+// gate blocks while the node is paused, and returns errKilled if it was killed.
+func (n *member) gate() error {
 	n.mu.Lock()
-	held := n.held
+	resumed := n.resumed
 	n.mu.Unlock()
-	if held != nil {
-		<-held
+	if resumed != nil {
+		<-resumed
 	}
 	if n.dead.Err() != nil {
 		return errKilled
@@ -199,7 +197,7 @@ func (n *member) pass() error {
 	return nil
 }
 
-// memberStore is a node's way to the store that all share.
+// memberStore wraps the shared store so that a node's access can be paused or cut.
 type memberStore struct {
 	kv.Store
 	n *member
@@ -207,7 +205,7 @@ type memberStore struct {
 
 // Begin starts a transaction.
 func (s memberStore) Begin(ctx context.Context) (kv.Tx, error) {
-	if s.n.pass() != nil {
+	if s.n.gate() != nil {
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin", Cause: errKilled}
 	}
 	tx, err := s.Store.Begin(ctx)
@@ -225,15 +223,15 @@ type memberTx struct {
 	n *member
 }
 
-// Commit commits, unless the node is dead by then.
+// Commit commits the transaction unless the node has been killed.
 func (t memberTx) Commit(ctx context.Context) (kv.Stamp, error) {
-	if t.n.pass() != nil {
+	if t.n.gate() != nil {
 		return kv.Stamp{}, &kv.Error{Code: kv.CodeClosed, Op: "commit", Cause: errKilled}
 	}
 	return t.Tx.Commit(ctx)
 }
 
-// send makes a request of a node; it fails when the node dies meanwhile.
+// send sends a request to the node. The request is cancelled if the node is killed.
 func (n *member) send(next http.RoundTripper, r *http.Request) (*http.Response, error) {
 	if n.dead.Err() != nil {
 		return nil, errKilled
@@ -246,32 +244,32 @@ func (n *member) send(next http.RoundTripper, r *http.Request) (*http.Response, 
 		cancel(nil)
 		return nil, err
 	}
-	res.Body = &endingBody{res.Body, func() { stop(); cancel(nil) }}
+	res.Body = &cleanupBody{res.Body, func() { stop(); cancel(nil) }}
 	return res, nil
 }
 
-// endingBody frees what a request held when its answer has been read.
-type endingBody struct {
+// cleanupBody is a response body that releases the request's context on Close.
+type cleanupBody struct {
 	io.ReadCloser
-	end func()
+	cleanup func()
 }
 
-// Close closes the body.
-func (b *endingBody) Close() error {
-	defer b.end()
+// Close closes the body and runs the cleanup function.
+func (b *cleanupBody) Close() error {
+	defer b.cleanup()
 	return b.ReadCloser.Close()
 }
 
-// peerWire carries one node's calls to the others.
-type peerWire struct {
+// peerTransport carries one node's requests to its peers.
+type peerTransport struct {
 	d    *cluster
 	from *member
 	next *http.Transport
 }
 
-// RoundTrip makes one call.
-func (w *peerWire) RoundTrip(r *http.Request) (*http.Response, error) {
-	if err := w.from.pass(); err != nil {
+// RoundTrip implements http.RoundTripper.
+func (w *peerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if err := w.from.gate(); err != nil {
 		return nil, err
 	}
 	if to, ok := w.d.byHost.Load(r.URL.Host); ok {
@@ -280,18 +278,17 @@ func (w *peerWire) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.next.RoundTrip(r)
 }
 
-// CloseIdleConnections closes what the transport keeps open.
-func (w *peerWire) CloseIdleConnections() { w.next.CloseIdleConnections() }
+// CloseIdleConnections closes the idle connections of the underlying transport.
+func (w *peerTransport) CloseIdleConnections() { w.next.CloseIdleConnections() }
 
-// balancer is what callers reach the nodes by, as through a load balancer: each
-// request goes to the next node, and to another one where that does not answer.
-// All commands have keys, so sending one twice does no harm.
+// balancer is a round-robin load balancer that fails over to another node on error. Resending is safe because all
+// commands are idempotent.
 type balancer struct {
 	d    *cluster
 	next *http.Transport
 }
 
-// RoundTrip sends a request to a node that answers.
+// RoundTrip tries the live nodes in turn until one responds.
 func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if r.Body != nil {
@@ -313,11 +310,10 @@ func (b *balancer) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 		last = err
 	}
-	return nil, fmt.Errorf("no node answers: %w", last)
+	return nil, fmt.Errorf("no node responded: %w", last)
 }
 
-// try sends a request to one node. A short answer is read to its end here, so
-// that one that breaks off is no answer.
+// try sends a request to one node. It buffers a unary response, so that a truncated body counts as a failure.
 func (b *balancer) try(n *member, r *http.Request, body []byte) (*http.Response, error) {
 	u, err := url.Parse(n.url)
 	if err != nil {
@@ -330,7 +326,7 @@ func (b *balancer) try(n *member, r *http.Request, body []byte) (*http.Response,
 	}
 	res, err := n.send(b.next, out)
 	if err != nil || strings.HasPrefix(res.Header.Get("Content-Type"), "application/connect+") {
-		return res, err // or a stream, such as an audit's
+		return res, err // streams, such as Audit, are not buffered
 	}
 	raw, err := io.ReadAll(res.Body)
 	_ = res.Body.Close()
@@ -338,11 +334,11 @@ func (b *balancer) try(n *member, r *http.Request, body []byte) (*http.Response,
 		return nil, err
 	}
 	if n.dead.Err() != nil {
-		return nil, errKilled // what a dying node answers, it does not answer
+		return nil, errKilled // discard the response of a node that was killed meanwhile
 	}
 	res.Body = io.NopCloser(bytes.NewReader(raw))
 	return res, nil
 }
 
-// CloseIdleConnections closes what the transport keeps open.
+// CloseIdleConnections closes the idle connections of the underlying transport.
 func (b *balancer) CloseIdleConnections() { b.next.CloseIdleConnections() }

@@ -16,18 +16,17 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// visitPace is the time between two orders while somebody looks at the console.
-const visitPace = 150 * time.Millisecond
+// visitInterval is the time between orders while the demo serves the console.
+const visitInterval = 150 * time.Millisecond
 
-// visit keeps the nodes running for somebody who looks at them in the console, until ctx
-// ends. Beside the orders of the story there are then a wallet, a queue and a sink, and
-// orders that go on coming.
-func (d *story) visit(ctx context.Context, r *Report) error {
-	for _, furnish := range []func(context.Context) error{
-		d.sendEvents, d.planTheYear, d.sellByLine, d.sellCredits, d.leaveDeadLetters, d.payInDollars, d.checkouts, d.payOnline,
+// serveConsole keeps the nodes running until ctx is cancelled, so that the user can explore the console. It adds
+// sample data, such as a wallet, a queue and a sink, and keeps sending orders.
+func (d *runner) serveConsole(ctx context.Context, r *Report) error {
+	for _, populate := range []func(context.Context) error{
+		d.sendEvents, d.updateBudget, d.sellWithQuote, d.sellCredits, d.createDeadLetters, d.payInWrongCurrency, d.checkouts, d.payOnline,
 	} {
-		if err := furnish(ctx); err != nil {
-			return fmt.Errorf("make something to look at: %w", err)
+		if err := populate(ctx); err != nil {
+			return fmt.Errorf("create sample data: %w", err)
 		}
 	}
 	for _, n := range d.nodes.nodes {
@@ -36,13 +35,13 @@ func (d *story) visit(ctx context.Context, r *Report) error {
 			break
 		}
 	}
-	tick := time.NewTicker(visitPace)
+	tick := time.NewTicker(visitInterval)
 	defer tick.Stop()
 	for i := 1; ; i++ {
 		select {
 		case <-tick.C:
-			_ = d.visitors(ctx, i) // a budget may be frozen or dry by now, as the visitor likes
-			if i == morning {
+			_ = d.sendSampleOrder(ctx, i) // the budget may be exhausted, or the user may have frozen it
+			if i == statementAfterOrders {
 				_ = d.sendStatement(ctx)
 			}
 		case <-ctx.Done():
@@ -51,8 +50,8 @@ func (d *story) visit(ctx context.Context, r *Report) error {
 	}
 }
 
-// visitors sends one more order, which is paid, given up, left open, or refunded in part.
-func (d *story) visitors(ctx context.Context, i int) error {
+// sendSampleOrder sends one order, which is paid, cancelled, left open or partly refunded.
+func (d *runner) sendSampleOrder(ctx context.Context, i int) error {
 	o := &order{id: fmt.Sprintf("visit-%06d", i), benefit: "coupon:SPRING", budget: flashBudget, amount: 100 + rand.Int64N(4900)}
 	switch {
 	case i%3 == 0:
@@ -76,9 +75,9 @@ func (d *story) visitors(ctx context.Context, i int) error {
 	return err
 }
 
-// openShop opens the shop until ctx ends, and gives its address. It takes part in sagas, answers for a payment
-// channel, and gets events, though it does not know all of the orders.
-func openShop(ctx context.Context) (address string, err error) {
+// startShop runs a mock shop until ctx is cancelled and returns its address. The shop is a saga participant, a
+// payment channel endpoint, and a webhook receiver that rejects one order's events.
+func startShop(ctx context.Context) (address string, err error) {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", fmt.Errorf("open the shop: %w", err)
@@ -86,10 +85,10 @@ func openShop(ctx context.Context) (address string, err error) {
 	s := &http.Server{Addr: ln.Addr().String(), ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case sagaPath:
-			takePart(w, r)
+			handleSagaMessage(w, r)
 			return
-		case askPath:
-			answerFor(w, r)
+		case queryPath:
+			handleStatusQuery(w, r)
 			return
 		}
 		body, _ := io.ReadAll(io.LimitReader(r.Body, 1<<20))
@@ -102,7 +101,7 @@ func openShop(ctx context.Context) (address string, err error) {
 	return s.Addr, nil
 }
 
-func (d *story) sendEvents(ctx context.Context) error {
+func (d *runner) sendEvents(ctx context.Context) error {
 	_, err := d.client.CreateSink(ctx, &cofferv1.CreateSinkRequest{Name: "shop", Config: &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{
 		Webhook: &cofferv1.WebhookSink{
 			Url: "http://" + d.shop + "/hooks/coffer", Insecure: true, Keys: []*cofferv1.WebhookKey{{Id: "demo", Secret: receiver.NewSecret()}},
@@ -111,8 +110,8 @@ func (d *story) sendEvents(ctx context.Context) error {
 	return err
 }
 
-// planTheYear changes a budget that is in use.
-func (d *story) planTheYear(ctx context.Context) error {
+// updateBudget changes the settings of a live budget.
+func (d *runner) updateBudget(ctx context.Context) error {
 	if _, err := d.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "first-5000", Max: 5000}); err != nil {
 		return err
 	}
@@ -124,8 +123,8 @@ func (d *story) planTheYear(ctx context.Context) error {
 	return err
 }
 
-// sellByLine sells an order whose benefit is known line by line, of which something comes back.
-func (d *story) sellByLine(ctx context.Context) error {
+// sellWithQuote commits an order with a quote and refunds one unit of a line.
+func (d *runner) sellWithQuote(ctx context.Context) error {
 	o := &order{id: "basket-1", benefit: "coupon:SPRING", budget: flashBudget, amount: 2490}
 	req := o.reserve(1, longTTL)
 	req.Attributes = map[string]string{"customer": "c-17"}
@@ -139,14 +138,14 @@ func (d *story) sellByLine(ctx context.Context) error {
 	if _, err := d.client.Commit(ctx, o.commit(1)); err != nil {
 		return err
 	}
-	back := o.reverse("return-1", 0)
-	back.Lines = []*cofferv1.RefundLine{{LineId: "umbrella", Quantity: 1}}
-	_, err := d.client.Reverse(ctx, back)
+	refund := o.reverse("return-1", 0)
+	refund.Lines = []*cofferv1.RefundLine{{LineId: "umbrella", Quantity: 1}}
+	_, err := d.client.Reverse(ctx, refund)
 	return err
 }
 
-// payInDollars tells of a payment in another currency than the order's, which a person has to look at.
-func (d *story) payInDollars(ctx context.Context) error {
+// payInWrongCurrency submits a payment fact whose currency differs from the order's, which creates an exception.
+func (d *runner) payInWrongCurrency(ctx context.Context) error {
 	o := &order{id: "basket-2", benefit: "coupon:SPRING", budget: flashBudget, amount: 1800}
 	if _, err := d.client.Reserve(ctx, o.reserve(1, longTTL)); err != nil {
 		return err
@@ -157,8 +156,8 @@ func (d *story) payInDollars(ctx context.Context) error {
 	return err
 }
 
-// sellCredits makes a wallet with a month's account.
-func (d *story) sellCredits(ctx context.Context) error {
+// sellCredits creates a wallet with grants, charges, refunds and a hold.
+func (d *runner) sellCredits(ctx context.Context) error {
 	const wallet, unit = "studio", "CREDIT"
 	if _, err := d.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: wallet, Currency: unit, Policy: &cofferv1.WalletPolicy{OverdraftMinor: 500, DebtCapMinor: 1000}}); err != nil {
 		return err
@@ -183,8 +182,8 @@ func (d *story) sellCredits(ctx context.Context) error {
 	return err
 }
 
-// leaveDeadLetters makes a queue whose worker could not do everything.
-func (d *story) leaveDeadLetters(ctx context.Context) error {
+// createDeadLetters creates a queue with ready, completed and dead tasks.
+func (d *runner) createDeadLetters(ctx context.Context) error {
 	const queue = "mail"
 	var jobs []*cofferv1.NewJob
 	for i := range 9 {

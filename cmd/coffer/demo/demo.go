@@ -19,48 +19,45 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// story is one run.
-type story struct {
-	opt    Options
-	tenant string
-	nodes  *cluster
-	wire   *lossy
-	tally  *tally
-	// client batches the calls of many callers and sends again until it has
-	// an answer. single does not batch, so that a loss hits one call and
-	// duplicates meet at the server. once also sends once only: its caller
-	// resolves what is unknown.
-	client, single, once caller
-	commands             atomic.Int64
-	shop                 string // address of the shop, which takes part in sagas and gets events
-	polls                int64  // HTTP calls that only looked whether holds have expired
-	done                 atomic.Int64
-	// before is what the store held already; nil for a temporary one.
-	before *cofferv1.AuditReport
-	// screen is held to write to the terminal, whose last line may be a bar.
-	screen sync.Mutex
-	bar    *progressbar.ProgressBar // nil where there is none
+// runner holds the state of one demo run.
+type runner struct {
+	opt       Options
+	tenant    string
+	nodes     *cluster
+	transport *lossyTransport
+	tally     *tally
+	// client batches calls and retries until it gets a response. unbatched sends each call separately, so that a loss
+	// affects one call and duplicates race on the server. noRetry also never retries; its callers resolve unknown
+	// outcomes themselves.
+	client, unbatched, noRetry countingClient
+	commands                   atomic.Int64
+	shop                       string // address of the mock shop
+	polls                      int64  // HTTP calls made only to poll for expiry
+	done                       atomic.Int64
+	// baseline is the audit of the store before the run, or nil for a temporary store.
+	baseline *cofferv1.AuditReport
+	// screenMu serializes terminal output, whose last line may be a progress bar.
+	screenMu sync.Mutex
+	bar      *progressbar.ProgressBar // nil if no bar is shown
 }
 
-// Options are what a run is told.
+// Options configures a run.
 type Options struct {
 	Orders  int
-	Seed    uint64 // the same seed makes the same orders
-	Callers int    // how many orders are in work at once
+	Seed    uint64 // the same seed generates the same orders
+	Callers int    // number of orders processed concurrently
 	Store   storage.Location
-	// Kept is a store that has other orders and stays. There the demo is a new
-	// tenant, which nobody else's orders can meet.
+	// Kept is true for a persistent store that may hold other data. The demo then isolates itself in a new tenant.
 	Kept    bool
-	Version string // of this binary, for the nodes
+	Version string // version that the nodes report
 	Screen  *terminal.Screen
-	// Visit keeps the nodes running after the audit, until the context ends. It is given the
-	// report and the address of the console. Nil: the demo ends with its audit.
+	// Visit, if not nil, keeps the nodes running after the audit until the context is cancelled. It is called with
+	// the report and the console's URL.
 	Visit func(r *Report, url string)
 }
 
-// Run starts the nodes, sends them the traffic, and reports what came of it. An
-// error means that the story could not be told to its end; what was wrong with
-// the ledger is in the report.
+// Run starts the nodes, sends the demo traffic and returns a report. An error means that the run could not finish.
+// Ledger discrepancies are returned in the report instead.
 func Run(ctx context.Context, opt Options) (*Report, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -68,15 +65,15 @@ func Run(ctx context.Context, opt Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := newStory(opt, nodes)
+	d := newRunner(opt, nodes)
 	report, err := d.play(ctx)
 	if err == nil && opt.Visit != nil {
-		err = d.visit(ctx, report)
+		err = d.serveConsole(ctx, report)
 	}
 	if err != nil && ctx.Err() != nil {
-		err = context.Cause(ctx) // why the node ended, or that it was told to
+		err = context.Cause(ctx) // a node's error, or the caller's cancellation
 	}
-	d.client.Close() // all three share their connections
+	d.client.Close() // the three clients share their connections
 	if serr := nodes.close(); err == nil {
 		err = serr
 	}
@@ -86,22 +83,22 @@ func Run(ctx context.Context, opt Options) (*Report, error) {
 	return report, nil
 }
 
-// newStory makes the clients.
-func newStory(opt Options, nodes *cluster) *story {
+// newRunner creates a runner and its clients.
+func newRunner(opt Options, nodes *cluster) *runner {
 	tenant := "demo"
 	if opt.Kept {
 		tenant += "-" + rand.Text()
 	}
-	wire := &lossy{next: &balancer{nodes, &http.Transport{MaxIdleConnsPerHost: opt.Callers * 2, MaxConnsPerHost: opt.Callers * 2}}}
-	run := &story{opt: opt, tenant: tenant, nodes: nodes, wire: wire, tally: newTally()}
-	with := func(opts ...client.Option) caller {
-		return caller{client.New(nodes.nodes[0].url, append(opts, client.WithTenant(tenant), client.WithHTTPClient(&http.Client{Transport: wire}))...), &run.commands}
+	transport := &lossyTransport{next: &balancer{nodes, &http.Transport{MaxIdleConnsPerHost: opt.Callers * 2, MaxConnsPerHost: opt.Callers * 2}}}
+	run := &runner{opt: opt, tenant: tenant, nodes: nodes, transport: transport, tally: newTally()}
+	with := func(opts ...client.Option) countingClient {
+		return countingClient{client.New(nodes.nodes[0].url, append(opts, client.WithTenant(tenant), client.WithHTTPClient(&http.Client{Transport: transport}))...), &run.commands}
 	}
-	run.client, run.single, run.once = with(), with(client.WithoutBatching()), with(client.WithoutBatching(), client.WithMaxAttempts(1))
+	run.client, run.unbatched, run.noRetry = with(), with(client.WithoutBatching()), with(client.WithoutBatching(), client.WithMaxAttempts(1))
 	return run
 }
 
-// Report is what a run found.
+// Report is the result of a run.
 type Report struct {
 	Orders   int            `json:"orders"`
 	Seed     uint64         `json:"seed"`
@@ -119,12 +116,12 @@ type Report struct {
 	Entries  uint64         `json:"entries"`
 	Events   uint64         `json:"events"`
 	Cluster  *Trouble       `json:"cluster"`
-	// Proof is the audit, and Server what the server says of the budgets.
+	// Proof is the final audit report, and Server holds the budgets as the server returned them.
 	Proof  *cofferv1.AuditReport `json:"-"`
 	Server []*cofferv1.Budget    `json:"-"`
 }
 
-// Budget is what a budget has in the end.
+// Budget holds the final balances of a budget.
 type Budget struct {
 	Budget    string `json:"budget"`
 	Currency  string `json:"currency"`
@@ -135,7 +132,7 @@ type Budget struct {
 	Reversed  int64  `json:"reversed_minor,string"`
 }
 
-// Check compares what the callers expect with what the server has.
+// Check compares a value that the client expects with the server's value.
 type Check struct {
 	What string `json:"what"`
 	Want string `json:"want"`
@@ -143,12 +140,12 @@ type Check struct {
 	OK   bool   `json:"ok"`
 }
 
-// play sends the traffic and collects what came of it.
-func (d *story) play(ctx context.Context) (*Report, error) {
-	d.say("%d nodes serve; %d orders, seed %d\n", nodeCount, d.opt.Orders, d.opt.Seed)
+// play sends the demo traffic and builds the report.
+func (d *runner) play(ctx context.Context) (*Report, error) {
+	d.logf("%d nodes serve; %d orders, seed %d\n", nodeCount, d.opt.Orders, d.opt.Seed)
 	if d.opt.Kept {
 		var err error
-		if d.before, err = d.client.Audit(ctx, nil); err != nil {
+		if d.baseline, err = d.client.Audit(ctx, nil); err != nil {
 			return nil, err
 		}
 	}
@@ -160,12 +157,12 @@ func (d *story) play(ctx context.Context) (*Report, error) {
 	var trouble *Trouble
 	var g errgroup.Group
 	g.Go(func() (err error) {
-		trouble, err = d.trouble(ctx)
+		trouble, err = d.injectFaults(ctx)
 		return err
 	})
-	if err := d.orders(ctx, "orders", plan, func(o *order) error {
+	if err := d.forEachOrder(ctx, "orders", plan, func(o *order) error {
 		defer d.done.Add(1)
-		return o.scene.run(d, ctx, o)
+		return o.scenario.run(d, ctx, o)
 	}); err != nil {
 		return nil, errors.Join(err, g.Wait())
 	}
@@ -173,7 +170,7 @@ func (d *story) play(ctx context.Context) (*Report, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	if err := d.sagasEnd(ctx); err != nil {
+	if err := d.awaitSagas(ctx); err != nil {
 		return nil, err
 	}
 	var due []*order
@@ -182,24 +179,23 @@ func (d *story) play(ctx context.Context) (*Report, error) {
 			due = append(due, o)
 		}
 	}
-	d.say("waiting for the expiry scanner to return %d holds\n", len(due))
-	due, err := d.expired(ctx, due)
+	d.logf("waiting for the expiry scanner to return %d holds\n", len(due))
+	due, err := d.awaitExpiries(ctx, due)
 	if err != nil {
 		return nil, err
 	}
 	start = time.Now()
-	if err := d.orders(ctx, "late commits", due, func(o *order) error { return o.scene.after(d, ctx, o) }); err != nil {
+	if err := d.forEachOrder(ctx, "late commits", due, func(o *order) error { return o.scenario.after(d, ctx, o) }); err != nil {
 		return nil, err
 	}
 	took += time.Since(start)
-	d.say("auditing\n")
+	d.logf("auditing\n")
 	return d.collect(ctx, plan, took, trouble)
 }
 
-// orders works through a list of orders, several at once. What goes wrong with
-// an order is a fault of the run and not the end of it, unless the context
-// ends.
-func (d *story) orders(ctx context.Context, what string, list []*order, work func(*order) error) error {
+// forEachOrder runs work on the orders concurrently and shows progress. A failed order is recorded in the tally; only
+// cancellation of ctx stops the run.
+func (d *runner) forEachOrder(ctx context.Context, what string, list []*order, work func(*order) error) error {
 	bar := d.opt.Screen.CountBar(len(list), what)
 	d.onScreen(func() { d.bar = bar })
 	var g errgroup.Group
@@ -210,7 +206,7 @@ func (d *story) orders(ctx context.Context, what string, list []*order, work fun
 		}
 		g.Go(func() error {
 			if err := work(o); err != nil {
-				d.tally.fault(fmt.Sprintf("%s %s (%s): %v", o.id, o.benefit, o.scene.name, err))
+				d.tally.fail(fmt.Sprintf("%s %s (%s): %v", o.id, o.benefit, o.scenario.name, err))
 			}
 			d.onScreen(func() { _ = bar.Add(1) })
 			return nil
@@ -224,15 +220,15 @@ func (d *story) orders(ctx context.Context, what string, list []*order, work fun
 	return ctx.Err()
 }
 
-func (d *story) onScreen(write func()) {
-	d.screen.Lock()
-	defer d.screen.Unlock()
+func (d *runner) onScreen(write func()) {
+	d.screenMu.Lock()
+	defer d.screenMu.Unlock()
 	write()
 }
 
-// say tells how far the run is, unless the output is for programs. A bar gives
-// its line to the text, and is drawn again below it.
-func (d *story) say(format string, args ...any) {
+// logf prints a progress message unless the screen is quiet. It clears the progress bar, which is redrawn below the
+// message.
+func (d *runner) logf(format string, args ...any) {
 	if d.opt.Screen.Quiet {
 		return
 	}

@@ -18,16 +18,16 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// A command that took effect in a try whose answer was lost is answered as a
-// repeat to all who send it again. That is no fault: the ledger has it once.
+// If the original response is lost, every retry gets a replay. That is not a failure, because the ledger has the
+// command once.
 func TestDuplicatesOfLostAnswer(t *testing.T) {
 	d := started(t)
 	if err := d.setUp(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	o := &order{id: "o-1", benefit: "coupon:SPRING", budget: flashBudget, amount: 500}
-	lossy, _ := losing(t.Context(), false)
-	if _, err := d.once.Reserve(lossy, o.reserve(1, longTTL)); !errors.Is(err, client.ErrOutcomeUnknown) {
+	lossyTransport, _ := withLoss(t.Context(), false)
+	if _, err := d.noRetry.Reserve(lossyTransport, o.reserve(1, longTTL)); !errors.Is(err, client.ErrOutcomeUnknown) {
 		t.Fatalf("the answer was to be lost, got %v", err)
 	}
 	if err := d.duplicates(t.Context(), o); err != nil {
@@ -36,10 +36,10 @@ func TestDuplicatesOfLostAnswer(t *testing.T) {
 	if once, err := d.reservedAndPaidOnce(t.Context(), []*order{o}); err != nil || once != 1 {
 		t.Errorf("%d of 1 order is in the ledger once, %v", once, err)
 	}
-	// An order with a second entry RESERVE does not count.
+	// An order with a second RESERVE entry is not counted.
 	twice := &order{id: "o-2", benefit: "coupon:SPRING", budget: flashBudget, amount: 500}
 	for attempt := range uint32(2) {
-		if err := d.take(t.Context(), twice, attempt+1, longTTL); err != nil {
+		if err := d.reserve(t.Context(), twice, attempt+1, longTTL); err != nil {
 			t.Fatal(err)
 		}
 		if attempt == 0 {
@@ -56,18 +56,18 @@ func TestDuplicatesOfLostAnswer(t *testing.T) {
 	}
 }
 
-// A fault that has nothing to do with the expiry does not end the wait for it,
-// and what the scanner returned is what is reported.
+// An unrelated failure does not cut the wait for expiry short, and the report counts the holds that the scanner
+// expired.
 func TestWaitsInSpiteOfFault(t *testing.T) {
 	d := started(t)
-	d.tally.fault("a fault of an order")
+	d.tally.fail("a fault of an order")
 	r, err := d.play(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	due := 0
 	for _, o := range d.plan() {
-		if o.scene.after != nil {
+		if o.scenario.after != nil {
 			due++
 		}
 	}
@@ -81,7 +81,7 @@ func TestWaitsInSpiteOfFault(t *testing.T) {
 	}
 }
 
-// Who looks at the demo in the console finds something on each page, until he has seen enough.
+// With Visit set, every console page has data, and the nodes run until the context is cancelled.
 func TestVisit(t *testing.T) {
 	ctx, leave := context.WithCancel(t.Context())
 	var out bytes.Buffer
@@ -94,17 +94,17 @@ func TestVisit(t *testing.T) {
 				"cases?": "event-118", "cluster?": "leads", "wallet?id=studio&": "sorry for the outage", "queue?id=mail&": "no such user", "sink?id=shop&": "webhook",
 				"sagas?state=stuck&": "checkout-08", "payment?id=payment-2&": "ch-payment-2", "payment?id=payment-5&": "in maintenance",
 			} {
-				said, deadline := "", time.Now().Add(time.Minute) // sagas take their time
-				for ; !strings.Contains(said, words) && time.Now().Before(deadline); pause.For(ctx, 50*time.Millisecond) {
+				output, deadline := "", time.Now().Add(time.Minute) // sagas finish asynchronously
+				for ; !strings.Contains(output, words) && time.Now().Before(deadline); pause.For(ctx, 50*time.Millisecond) {
 					res, err := http.Get(strings.Replace(url, "?", page, 1))
 					if err != nil {
 						t.Fatal(err)
 					}
 					raw, _ := io.ReadAll(res.Body)
 					_ = res.Body.Close()
-					said = string(raw)
+					output = string(raw)
 				}
-				if !strings.Contains(said, words) {
+				if !strings.Contains(output, words) {
 					t.Errorf("%s does not say %q", page, words)
 				}
 			}
@@ -115,7 +115,7 @@ func TestVisit(t *testing.T) {
 	}
 }
 
-// The channel's statement settles the payment that nobody could tell of, and finds the one that it had denied.
+// The channel's statement settles the unknown payment and reveals the one that was wrongly declined.
 func TestStatementOfTheNextMorning(t *testing.T) {
 	d := started(t)
 	for _, do := range []func(context.Context) error{d.setUp, d.payOnline, d.sendStatement} {
@@ -134,8 +134,8 @@ func TestStatementOfTheNextMorning(t *testing.T) {
 	}
 }
 
-// started is a demo whose nodes run, and which has sent nothing yet.
-func started(t *testing.T) *story {
+// started returns a runner whose nodes are up but have received no traffic.
+func started(t *testing.T) *runner {
 	t.Helper()
 	ctx, cancel := context.WithCancelCause(context.Background())
 	var out bytes.Buffer
@@ -147,7 +147,7 @@ func started(t *testing.T) *story {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := newStory(opt, nodes)
+	d := newRunner(opt, nodes)
 	t.Cleanup(func() {
 		d.client.Close()
 		if err := nodes.close(); err != nil {

@@ -1,10 +1,9 @@
-// Package demo tells the story of "coffer demo" and checks it: three nodes over
-// one store take the traffic of a promotion, one is paused and one killed.
+// Package demo implements "coffer demo". Three nodes that share one store serve the traffic of a promotion while one
+// is paused and one is killed, and the results are verified.
 //
-//	plan ─▶ scenes ─▶ client ─▶ lossy (loses answers) ─▶ balancer ─▶ 3 nodes ─▶ one store
-//	          └─▶ tally: what the callers know must be true ─▶ report ◀─ balances, entries and audit
+//	plan ─▶ scenarios ─▶ client ─▶ lossyTransport ─▶ balancer ─▶ 3 nodes ─▶ one store
+//	          └─▶ tally of expected results ─▶ report ◀─ balances, entries and audit
 //
-// A scene is one kind of thing that happens to an order. What it claims is either
-// a promise of the API to a caller, or is read from the ledger: who was told first
-// that a command took effect depends on which answers were lost on the way.
+// A scenario is one possible life cycle of an order. Scenarios assert only API guarantees and ledger contents,
+// because which caller sees the original response depends on which responses were lost.
 package demo

@@ -11,13 +11,13 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// The budget that each customer may use once, and the wallet of an AI platform's customer.
+// onceBudget can be used once per customer. aiWallet belongs to a customer of an AI platform.
 const (
 	onceBudget = "WELCOME"
 	aiWallet   = "acme"
 )
 
-// limits are those that the budget and the wallet list.
+// limits holds the limits of each budget or wallet.
 var limits = map[string][]*cofferv1.Limit{
 	onceBudget: {{Limit: "once", By: []string{"customer"}, Max: 1}},
 	aiWallet: {
@@ -27,8 +27,8 @@ var limits = map[string][]*cofferv1.Limit{
 	},
 }
 
-// limitsOf makes the limits of a budget or wallet, and names them.
-func (d *story) limitsOf(ctx context.Context, name string) (names []string, err error) {
+// createLimits creates the limits of a budget or wallet and returns their names.
+func (d *runner) createLimits(ctx context.Context, name string) (names []string, err error) {
 	for _, l := range limits[name] {
 		if _, err := d.client.CreateLimit(ctx, l); err != nil {
 			return nil, fmt.Errorf("create limit %s: %w", l.Limit, err)
@@ -38,16 +38,16 @@ func (d *story) limitsOf(ctx context.Context, name string) (names []string, err 
 	return names, nil
 }
 
-// setUpLimited makes what has limits.
-func (d *story) setUpLimited(ctx context.Context) error {
-	names, err := d.limitsOf(ctx, onceBudget)
+// setUpLimited creates and funds the budget and the wallet that have limits.
+func (d *runner) setUpLimited(ctx context.Context) error {
+	names, err := d.createLimits(ctx, onceBudget)
 	if err != nil {
 		return err
 	}
 	if err := d.newBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: onceBudget, Limits: names}, int64(d.opt.Orders)*60_00); err != nil {
 		return err
 	}
-	if names, err = d.limitsOf(ctx, aiWallet); err != nil {
+	if names, err = d.createLimits(ctx, aiWallet); err != nil {
 		return err
 	}
 	if _, err := d.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: aiWallet, Currency: currency, Limits: names}); err != nil {
@@ -61,41 +61,40 @@ func (d *story) setUpLimited(ctx context.Context) error {
 	return nil
 }
 
-// twoPhones is a customer who orders from two phones at the same moment, with a code that each
-// customer may use once: one of the orders gets it.
-func (d *story) twoPhones(ctx context.Context, o *order) error {
+// twoPhones places two concurrent orders for one customer with a once-per-customer code. Exactly one must succeed.
+func (d *runner) twoPhones(ctx context.Context, o *order) error {
 	phones := [2]order{*o, *o}
 	phones[1].id += "-b"
 	errs := [2]error{}
 	var wg sync.WaitGroup
 	for i := range phones {
-		d.tally.row()
+		d.tally.expectRow()
 		wg.Go(func() {
 			r := phones[i].reserve(1, longTTL)
 			r.Attributes = map[string]string{"customer": o.id}
-			_, errs[i] = d.single.Reserve(ctx, r)
+			_, errs[i] = d.unbatched.Reserve(ctx, r)
 		})
 	}
 	wg.Wait()
-	got := 0
+	winner := 0
 	if errs[0] != nil {
-		got = 1
+		winner = 1
 	}
-	if errs[got] != nil {
-		return errs[got]
+	if errs[winner] != nil {
+		return errs[winner]
 	}
-	if err := refused(errs[1-got], ledger.LimitReachedCode); err != nil {
+	if err := expectRejection(errs[1-winner], ledger.LimitReachedCode); err != nil {
 		return err
 	}
 	d.tally.move(o.budget, o.amount, 0, 0)
-	d.tally.did("one_code_two_phones")
-	return d.pay(ctx, &phones[got], 1)
+	d.tally.inc("one_code_two_phones")
+	return d.pay(ctx, &phones[winner], 1)
 }
 
-// metered is a request to an AI model: its estimate is held against what the team, the user and
-// the key may spend, and what it has cost is settled.
-func (d *story) metered(ctx context.Context, o *order) error {
-	d.tally.row()
+// metered bills an AI request: it holds an estimate against the team, user and key limits, then settles the actual
+// cost.
+func (d *runner) metered(ctx context.Context, o *order) error {
+	d.tally.expectRow()
 	if _, err := d.client.Hold(ctx, &cofferv1.HoldRequest{
 		JobId: o.id, Wallet: aiWallet, AmountMinor: o.amount, Currency: currency, Ttl: durationpb.New(longTTL),
 		Attributes: map[string]string{"team": fmt.Sprint("t-", o.amount%3), "user": fmt.Sprint("u-", o.amount%40), "key": fmt.Sprint("k-", o.amount%100)},
@@ -108,6 +107,6 @@ func (d *story) metered(ctx context.Context, o *order) error {
 		return err
 	}
 	d.tally.move(aiWallet, -o.amount, cost, 0)
-	d.tally.did("metered")
+	d.tally.inc("metered")
 	return nil
 }

@@ -13,61 +13,60 @@ import (
 // The demo's budgets.
 const (
 	currency     = "BRL"
-	flashBudget  = "FLASH"    // hot: 16 buckets, late commits are taken back
+	flashBudget  = "FLASH"    // hot: 16 buckets, late commits are reclaimed
 	couponBudget = "COUPON"   // hot: one bucket, late commits open a case
-	dryBudget    = "FIRST100" // small: runs dry
+	smallBudget  = "FIRST100" // small enough to be exhausted
 
-	dryAmount  = 777
-	dryBuckets = 4
+	smallAmount  = 777
+	smallBuckets = 4
 
 	longTTL  = 15 * time.Minute
 	shortTTL = time.Second
 )
 
-// order is one order of the plan.
+// order is a planned order.
 type order struct {
 	id, benefit string
 	budget      string
 	amount      int64
-	scene       *scene
-	held        bool // its hold was left to expire
+	scenario    *scenario
+	held        bool // the hold was left to expire
 	rnd         *rand.Rand
 }
 
-// scene is one kind of thing that happens to orders.
-type scene struct {
+// scenario is one possible life cycle of an order.
+type scenario struct {
 	name   string
 	weight int
-	run    func(*story, context.Context, *order) error
-	// duplicated: many callers send its commands at once.
+	run    func(*runner, context.Context, *order) error
+	// duplicated is true if several callers send the same commands concurrently.
 	duplicated bool
-	// after runs once every hold that was left to expire has expired.
-	after func(*story, context.Context, *order) error
+	// after runs once all abandoned holds have expired.
+	after func(*runner, context.Context, *order) error
 }
 
-// scenes are what happens in the demo, by weight.
-var scenes = []*scene{
-	{name: "plain", weight: 42, run: (*story).plain},
-	{name: "saga", weight: 4, run: (*story).bySaga},
-	{name: "partial", weight: 6, run: (*story).partial},
-	{name: "duplicates", weight: 6, run: (*story).duplicates, duplicated: true},
-	{name: "lost answer", weight: 8, run: (*story).lost},
-	{name: "cancelled", weight: 6, run: (*story).cancelled},
-	{name: "cancelled first", weight: 4, run: (*story).cancelledFirst},
-	{name: "expired", weight: 4, run: (*story).hold, after: (*story).staysExpired},
-	{name: "late commit", weight: 5, run: (*story).hold, after: (*story).lateCommit},
-	{name: "refund", weight: 6, run: (*story).refund},
-	{name: "refund undone", weight: 4, run: (*story).refundUndone},
-	{name: "dry", weight: 5, run: (*story).dry},
-	{name: "two phones", weight: 3, run: (*story).twoPhones},
-	{name: "metered", weight: 4, run: (*story).metered},
+// scenarios lists the scenarios with their relative frequencies.
+var scenarios = []*scenario{
+	{name: "plain", weight: 42, run: (*runner).plain},
+	{name: "saga", weight: 4, run: (*runner).bySaga},
+	{name: "partial", weight: 6, run: (*runner).partial},
+	{name: "duplicates", weight: 6, run: (*runner).duplicates, duplicated: true},
+	{name: "lost answer", weight: 8, run: (*runner).lost},
+	{name: "cancelled", weight: 6, run: (*runner).cancelled},
+	{name: "cancelled first", weight: 4, run: (*runner).cancelledFirst},
+	{name: "expired", weight: 4, run: (*runner).hold, after: (*runner).staysExpired},
+	{name: "late commit", weight: 5, run: (*runner).hold, after: (*runner).lateCommit},
+	{name: "refund", weight: 6, run: (*runner).refund},
+	{name: "refund undone", weight: 4, run: (*runner).refundUndone},
+	{name: "dry", weight: 5, run: (*runner).exhausted},
+	{name: "two phones", weight: 3, run: (*runner).twoPhones},
+	{name: "metered", weight: 4, run: (*runner).metered},
 }
 
-// plan makes the orders of a seed. What happens to an order, and with which
-// amounts, depends on the seed and its number alone.
-func (d *story) plan() []*order {
+// plan generates the orders. An order's scenario and amounts depend only on the seed and the order's number.
+func (d *runner) plan() []*order {
 	total := 0
-	for _, s := range scenes {
+	for _, s := range scenarios {
 		total += s.weight
 	}
 	out := make([]*order, d.opt.Orders)
@@ -79,15 +78,15 @@ func (d *story) plan() []*order {
 			o.budget = couponBudget
 		}
 		pick := rnd.IntN(total)
-		for _, s := range scenes {
+		for _, s := range scenarios {
 			if pick -= s.weight; pick < 0 {
-				o.scene = s
+				o.scenario = s
 				break
 			}
 		}
-		switch o.scene.name {
+		switch o.scenario.name {
 		case "dry":
-			o.budget, o.benefit, o.amount = dryBudget, "first100", dryAmount
+			o.budget, o.benefit, o.amount = smallBudget, "first100", smallAmount
 		case "two phones":
 			o.budget, o.benefit = onceBudget, "coupon:WELCOME"
 		}
@@ -96,19 +95,19 @@ func (d *story) plan() []*order {
 	return out
 }
 
-// dryPlaces is how many benefits the small budget pays: half of those who want one.
-func (d *story) dryPlaces() int {
+// smallBudgetCapacity returns the number of benefits that the small budget can pay: half of those requested.
+func (d *runner) smallBudgetCapacity() int {
 	wanted := 0
 	for _, o := range d.plan() {
-		if o.budget == dryBudget {
+		if o.budget == smallBudget {
 			wanted++
 		}
 	}
 	return max(2, wanted/2)
 }
 
-// setUp makes and funds the budgets.
-func (d *story) setUp(ctx context.Context) error {
+// setUp creates and funds the budgets and starts the shop.
+func (d *runner) setUp(ctx context.Context) error {
 	hot := int64(d.opt.Orders) * 60_00
 	for _, b := range []struct {
 		req   *cofferv1.CreateBudgetRequest
@@ -116,24 +115,24 @@ func (d *story) setUp(ctx context.Context) error {
 	}{
 		{&cofferv1.CreateBudgetRequest{Budget: flashBudget, Buckets: 16, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}}, hot},
 		{&cofferv1.CreateBudgetRequest{Budget: couponBudget, Buckets: 1, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_CASE}}, hot},
-		{&cofferv1.CreateBudgetRequest{Budget: dryBudget, Buckets: dryBuckets, Policy: &cofferv1.BudgetPolicy{Exhaustion: cofferv1.Exhaustion_EXHAUSTION_EXACT}}, int64(d.dryPlaces()) * dryAmount},
+		{&cofferv1.CreateBudgetRequest{Budget: smallBudget, Buckets: smallBuckets, Policy: &cofferv1.BudgetPolicy{Exhaustion: cofferv1.Exhaustion_EXHAUSTION_EXACT}}, int64(d.smallBudgetCapacity()) * smallAmount},
 	} {
 		if err := d.newBudget(ctx, b.req, b.funds); err != nil {
 			return err
 		}
 	}
-	shop, err := openShop(ctx)
+	shop, err := startShop(ctx)
 	d.shop = shop
 	return errors.Join(err, d.setUpLimited(ctx))
 }
 
-// newBudget makes and funds a budget.
-func (d *story) newBudget(ctx context.Context, req *cofferv1.CreateBudgetRequest, funds int64) error {
+// newBudget creates and funds a budget.
+func (d *runner) newBudget(ctx context.Context, req *cofferv1.CreateBudgetRequest, funds int64) error {
 	req.Currency = currency
 	if _, err := d.client.CreateBudget(ctx, req); err != nil {
 		return fmt.Errorf("create budget %s: %w", req.Budget, err)
 	}
-	// Sent twice on purpose: the key moves money once.
+	// The duplicate is deliberate: the idempotency key must prevent double funding.
 	for range 2 {
 		if _, err := d.client.FundBudget(ctx, &cofferv1.FundBudgetRequest{
 			Budget: req.Budget, AmountMinor: funds, Currency: currency, IdempotencyKey: "fund-" + req.Budget,

@@ -13,42 +13,42 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// expiryPatience is how long the scanner may take to return all short holds.
-const expiryPatience = 30 * time.Second
+// expiryTimeout is how long the scanner may take to expire all short holds.
+const expiryTimeout = 30 * time.Second
 
-// hold reserves for a moment and forgets about it.
-func (d *story) hold(ctx context.Context, o *order) error {
-	d.tally.row()
-	if err := d.take(ctx, o, 1, shortTTL); err != nil {
+// hold reserves with a short TTL and leaves the hold to expire.
+func (d *runner) hold(ctx context.Context, o *order) error {
+	d.tally.expectRow()
+	if err := d.reserve(ctx, o, 1, shortTTL); err != nil {
 		return err
 	}
 	o.held = true
 	return nil
 }
 
-// expired waits until the scanner has returned the money of the short holds,
-// and gives the orders whose money it did return. Another one is a fault.
-func (d *story) expired(ctx context.Context, due []*order) (gone []*order, err error) {
-	deadline := time.Now().Add(expiryPatience)
-	before := d.wire.calls.Load()
+// awaitExpiries waits for the scanner to expire the short holds and returns the orders whose holds expired. The
+// others are recorded as failures.
+func (d *runner) awaitExpiries(ctx context.Context, due []*order) (expired []*order, err error) {
+	deadline := time.Now().Add(expiryTimeout)
+	before := d.transport.calls.Load()
 	var mu sync.Mutex
-	err = d.orders(ctx, "expiries", due, func(o *order) error {
+	err = d.forEachOrder(ctx, "expiries", due, func(o *order) error {
 		if err := d.untilExpired(ctx, o, deadline); err != nil {
 			return err
 		}
 		d.tally.move(o.budget, -o.amount, 0, 0)
-		d.tally.did("expired")
+		d.tally.inc("expired")
 		mu.Lock()
 		defer mu.Unlock()
-		gone = append(gone, o)
+		expired = append(expired, o)
 		return nil
 	})
-	d.polls = d.wire.calls.Load() - before
-	return gone, err
+	d.polls = d.transport.calls.Load() - before
+	return expired, err
 }
 
-// untilExpired looks at one hold until it has expired.
-func (d *story) untilExpired(ctx context.Context, o *order, deadline time.Time) error {
+// untilExpired polls one hold until it has expired.
+func (d *runner) untilExpired(ctx context.Context, o *order, deadline time.Time) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -62,7 +62,7 @@ func (d *story) untilExpired(ctx context.Context, o *order, deadline time.Time) 
 		case s != cofferv1.ReservationState_RESERVATION_STATE_RESERVED:
 			return fmt.Errorf("is %s, must be EXPIRED", stateName(s))
 		case time.Now().After(deadline):
-			return fmt.Errorf("%s of budget %s are still held %s after the last order", terminal.Money(o.amount, currency), o.budget, expiryPatience)
+			return fmt.Errorf("%s of budget %s are still held %s after the last order", terminal.Money(o.amount, currency), o.budget, expiryTimeout)
 		}
 		select {
 		case <-tick.C:
@@ -72,9 +72,8 @@ func (d *story) untilExpired(ctx context.Context, o *order, deadline time.Time) 
 	}
 }
 
-// staysExpired sees that the hold has expired, and that a duplicate of its
-// reserve does not bring it back.
-func (d *story) staysExpired(ctx context.Context, o *order) error {
+// staysExpired checks that a duplicate Reserve does not revive an expired hold.
+func (d *runner) staysExpired(ctx context.Context, o *order) error {
 	out, err := d.client.Reserve(ctx, o.reserve(1, shortTTL))
 	if err != nil {
 		return err
@@ -92,14 +91,14 @@ func (d *story) staysExpired(ctx context.Context, o *order) error {
 	return nil
 }
 
-// lateCommit commits after the expiry: the budget's policy decides.
-func (d *story) lateCommit(ctx context.Context, o *order) error {
+// lateCommit commits an expired hold and checks that the budget's policy applies.
+func (d *runner) lateCommit(ctx context.Context, o *order) error {
 	out, err := d.client.Commit(ctx, o.commit(1))
 	if o.budget == couponBudget {
-		if err := refused(err, ledger.LateCommitCase); err != nil {
+		if err := expectRejection(err, ledger.LateCommitCase); err != nil {
 			return err
 		}
-		d.tally.did("late_commit_case")
+		d.tally.inc("late_commit_case")
 		return nil
 	}
 	if err != nil {
@@ -109,13 +108,12 @@ func (d *story) lateCommit(ctx context.Context, o *order) error {
 		return fmt.Errorf("a commit after the expiry must say that it is late")
 	}
 	d.tally.move(o.budget, 0, o.amount, 0)
-	d.tally.did("late_commit_reclaimed")
+	d.tally.inc("late_commit_reclaimed")
 	return nil
 }
 
-// refund pays, refunds a part twice with the same id, and then tries two
-// refunds at once of which only one fits.
-func (d *story) refund(ctx context.Context, o *order) error {
+// refund pays, sends a partial refund twice with the same id, then races two refunds of which only one can succeed.
+func (d *runner) refund(ctx context.Context, o *order) error {
 	if err := d.plain(ctx, o); err != nil {
 		return err
 	}
@@ -130,13 +128,13 @@ func (d *story) refund(ctx context.Context, o *order) error {
 		}
 	}
 	d.tally.move(o.budget, 0, 0, part)
-	d.tally.did("refunds")
-	d.tally.did("refund_repeats_answered")
+	d.tally.inc("refunds")
+	d.tally.inc("refund_repeats_answered")
 	big := (o.amount-part)/2 + 1
 	var wg sync.WaitGroup
 	errs := make([]error, 2)
 	for i, id := range []string{"r-2", "r-3"} {
-		wg.Go(func() { _, errs[i] = d.single.Reverse(ctx, o.reverse(id, big)) })
+		wg.Go(func() { _, errs[i] = d.unbatched.Reverse(ctx, o.reverse(id, big)) })
 	}
 	wg.Wait()
 	taken := 0
@@ -152,13 +150,13 @@ func (d *story) refund(ctx context.Context, o *order) error {
 		return fmt.Errorf("%d of two refunds that exceed the payment together were taken, must be 1", taken)
 	}
 	d.tally.move(o.budget, 0, 0, big)
-	d.tally.did("refunds")
-	d.tally.did("refunds_above_payment_refused")
+	d.tally.inc("refunds")
+	d.tally.inc("refunds_above_payment_refused")
 	return nil
 }
 
-// refundUndone refunds in two parts, and the second refund is then cancelled.
-func (d *story) refundUndone(ctx context.Context, o *order) error {
+// refundUndone refunds in two parts and then cancels the second refund.
+func (d *runner) refundUndone(ctx context.Context, o *order) error {
 	if err := d.plain(ctx, o); err != nil {
 		return err
 	}
@@ -176,7 +174,7 @@ func (d *story) refundUndone(ctx context.Context, o *order) error {
 		return err
 	}
 	d.tally.move(o.budget, 0, 0, -(o.amount - part))
-	d.tally.did("refunds_reinstated")
+	d.tally.inc("refunds_reinstated")
 	return nil
 }
 

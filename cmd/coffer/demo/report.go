@@ -9,15 +9,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// collect audits the store and compares what it holds with the tally.
-func (d *story) collect(ctx context.Context, plan []*order, took time.Duration, trouble *Trouble) (*Report, error) {
+// collect audits the store and compares its contents with the tally.
+func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration, trouble *Trouble) (*Report, error) {
 	t := d.tally
 	r := &Report{
-		Orders: d.opt.Orders, Seed: d.opt.Seed, Seconds: took.Seconds(), Calls: d.wire.calls.Load() - d.polls,
-		PerSec: float64(d.opt.Orders) / took.Seconds(), Commands: d.commands.Load(), CmdsSec: float64(d.commands.Load()) / took.Seconds(), Happened: t.happened, Faults: t.faults, Cluster: trouble,
+		Orders: d.opt.Orders, Seed: d.opt.Seed, Seconds: took.Seconds(), Calls: d.transport.calls.Load() - d.polls,
+		PerSec: float64(d.opt.Orders) / took.Seconds(), Commands: d.commands.Load(), CmdsSec: float64(d.commands.Load()) / took.Seconds(), Happened: t.counts, Faults: t.failures, Cluster: trouble,
 	}
-	r.check("orders that went as they must", d.opt.Orders, d.opt.Orders-t.nfaults)
-	for _, name := range []string{flashBudget, couponBudget, dryBudget, onceBudget, aiWallet} {
+	r.check("orders that behaved as expected", d.opt.Orders, d.opt.Orders-t.failureCount)
+	for _, name := range []string{flashBudget, couponBudget, smallBudget, onceBudget, aiWallet} {
 		res, err := d.client.GetBudget(ctx, name)
 		if err != nil {
 			return nil, err
@@ -31,7 +31,7 @@ func (d *story) collect(ctx context.Context, plan []*order, took time.Duration, 
 		r.Server = append(r.Server, res.GetBudget())
 		r.Budgets = append(r.Budgets, Budget{name, currency, got.Funded, got.Available, got.Reserved, got.Committed, got.Reversed})
 	}
-	r.check("benefits paid by "+dryBudget+" to its last cent", min(d.dryPlaces(), t.count("dry_budget_paid")+t.count("dry_budget_refused")), t.count("dry_budget_paid"))
+	r.check("benefits paid by "+smallBudget+" to its last cent", min(d.smallBudgetCapacity(), t.count("dry_budget_paid")+t.count("dry_budget_refused")), t.count("dry_budget_paid"))
 	r.check("another node led while the leader was paused", true, trouble.Next != trouble.Paused && trouble.Term > 1)
 	var err error
 	if r.Proof, err = d.client.Audit(ctx, nil); err != nil {
@@ -39,7 +39,7 @@ func (d *story) collect(ctx context.Context, plan []*order, took time.Duration, 
 	}
 	var duplicated []*order
 	for _, o := range plan {
-		if o.scene.duplicated {
+		if o.scenario.duplicated {
 			duplicated = append(duplicated, o)
 		}
 	}
@@ -47,9 +47,9 @@ func (d *story) collect(ctx context.Context, plan []*order, took time.Duration, 
 	if err != nil {
 		return nil, err
 	}
-	r.check(fmt.Sprintf("orders that %d callers sent at once, in the ledger once", equalCallers), len(duplicated), once)
-	r.check("reservations in the store", t.keys, int(r.Proof.Reservations-d.before.GetReservations()))
-	r.check("cases of late commits", t.count("late_commit_case"), int(r.Proof.Cases-d.before.GetCases()))
+	r.check(fmt.Sprintf("orders that %d callers sent at once, in the ledger once", duplicateCallers), len(duplicated), once)
+	r.check("reservations in the store", t.expectedRows, int(r.Proof.Reservations-d.baseline.GetReservations()))
+	r.check("cases of late commits", t.count("late_commit_case"), int(r.Proof.Cases-d.baseline.GetCases()))
 	r.check("events are the ledger's entries", r.Proof.Entries, r.Proof.Events)
 	r.Entries, r.Events, r.Audit = r.Proof.Entries, r.Proof.Events, terminal.Verdict(r.Proof.Ok)
 	r.OK = r.Proof.Ok
@@ -69,41 +69,41 @@ func balanceText(b ledger.Balances) string {
 		terminal.Major(b.Reserved, currency), terminal.Major(b.Committed, currency), terminal.Major(b.Reversed, currency))
 }
 
-// lines put what happened into words, in the order of a promotion.
-var lines = []struct{ key, text string }{
+// summaryLines describes each tally counter, in report order.
+var summaryLines = []struct{ key, text string }{
 	{"paid", "orders paid at once"},
 	{"saga_good", "orders paid through a saga, which holds, pays and commits"},
 	{"saga_refused", "sagas undone, since the card was refused"},
 	{"paid_in_parts", "orders paid in two parts, the rest returned"},
-	{"duplicates_answered", "duplicates at the same moment, answered with the first answer"},
-	{"lost_then_sent_again", "answers lost, the client sent the same command again"},
-	{"lost_then_resolved_applied", "answers lost, resolve found the command applied"},
+	{"duplicates_answered", "concurrent duplicates that got the original response"},
+	{"lost_then_sent_again", "responses lost, the client retried"},
+	{"lost_then_resolved_applied", "responses lost, resolve found the command applied"},
 	{"lost_then_resolved_void", "commands lost, resolve voided them, the next attempt paid"},
 	{"cancelled_after_reserve", "orders cancelled after the reserve"},
 	{"cancelled_before_reserve", "orders cancelled before the reserve arrived, which was refused"},
 	{"expired", "holds returned by the expiry scanner"},
-	{"late_commit_reclaimed", "late commits taken back from the budget (RECLAIM)"},
+	{"late_commit_reclaimed", "late commits reclaimed from the budget (RECLAIM)"},
 	{"late_commit_case", "late commits refused, a case opened (CASE)"},
 	{"refunds", "refunds"},
 	{"refund_repeats_answered", "refunds sent twice, done once"},
 	{"refunds_above_payment_refused", "refunds above the payment, refused"},
 	{"refunds_reinstated", "refunds cancelled and reinstated"},
-	{"dry_budget_paid", "benefits paid by the small budget until it was dry"},
-	{"dry_budget_refused", "benefits the dry budget refused"},
+	{"dry_budget_paid", "benefits paid by the small budget until it was exhausted"},
+	{"dry_budget_refused", "benefits rejected by the exhausted budget"},
 	{"one_code_two_phones", "customers who tried one code from two phones at once, and got it once"},
 	{"metered", "AI requests held against team, user and key, settled at their cost"},
 }
 
-// Line is one kind of thing that happened, in words, and how often.
+// Line is the description and count of one kind of event.
 type Line struct {
 	Text  string
 	Count int
 }
 
-// Lines tell what happened, in the order of a promotion.
+// Lines returns the run's event counts in report order.
 func (r *Report) Lines() []Line {
-	out := make([]Line, len(lines))
-	for i, l := range lines {
+	out := make([]Line, len(summaryLines))
+	for i, l := range summaryLines {
 		out[i] = Line{l.text, r.Happened[l.key]}
 	}
 	return out

@@ -6,22 +6,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// maxFaults bounds the faults that are kept; all are counted.
-const maxFaults = 20
+// maxFailures limits the failure messages that are kept. All failures are counted.
+const maxFailures = 20
 
-// tally is what the demo, as a client, knows must be true: it adds up what it
-// sent and was promised, and never looks at the server's sums.
+// tally tracks the expected state from the client's side. It is computed from requests and responses only, never from
+// the server's balances.
 type tally struct {
-	mu       sync.Mutex
-	budgets  map[string]*ledger.Balances
-	happened map[string]int
-	keys     int // reservations that must have a row
-	faults   []string
-	nfaults  int
+	mu           sync.Mutex
+	budgets      map[string]*ledger.Balances
+	counts       map[string]int
+	expectedRows int // number of reservation rows expected in the store
+	failures     []string
+	failureCount int
 }
 
 func newTally() *tally {
-	return &tally{budgets: map[string]*ledger.Balances{}, happened: map[string]int{}}
+	return &tally{budgets: map[string]*ledger.Balances{}, counts: map[string]int{}}
 }
 
 func (t *tally) fund(budget string, v int64) {
@@ -30,7 +30,7 @@ func (t *tally) fund(budget string, v int64) {
 	t.budgets[budget] = &ledger.Balances{Funded: v, Available: v}
 }
 
-// move adds a change to a budget's sums.
+// move applies deltas to a budget's expected balances.
 func (t *tally) move(budget string, reserved, committed, reversed int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -41,33 +41,33 @@ func (t *tally) move(budget string, reserved, committed, reversed int64) {
 	b.Available -= reserved + committed - reversed
 }
 
-// did counts something that happened.
-func (t *tally) did(what string) { t.add(what, 1) }
+// inc counts one occurrence of an event.
+func (t *tally) inc(what string) { t.add(what, 1) }
 
 func (t *tally) add(what string, n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.happened[what] += n
+	t.counts[what] += n
 }
 
-// row counts a reservation that must have a row in the store.
-func (t *tally) row() {
+// expectRow counts a reservation that must have a row in the store.
+func (t *tally) expectRow() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.keys++
+	t.expectedRows++
 }
 
-func (t *tally) fault(text string) {
+func (t *tally) fail(text string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.nfaults++
-	if len(t.faults) < maxFaults {
-		t.faults = append(t.faults, text)
+	t.failureCount++
+	if len(t.failures) < maxFailures {
+		t.failures = append(t.failures, text)
 	}
 }
 
 func (t *tally) count(what string) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.happened[what]
+	return t.counts[what]
 }

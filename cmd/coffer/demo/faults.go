@@ -1,0 +1,117 @@
+package demo
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+const (
+	// minPause is the minimum time for which the leader is paused.
+	minPause = time.Second
+	// leaderTimeout limits the wait for a leader.
+	leaderTimeout = 30 * time.Second
+)
+
+// Trouble describes the faults injected into the cluster and the resulting failover.
+type Trouble struct {
+	Nodes  int    `json:"nodes"`
+	Paused string `json:"paused"`
+	// Next became the leader in Term, Without seconds after the previous leader was paused.
+	Next    string  `json:"next_leader"`
+	Term    uint64  `json:"term"`
+	Without float64 `json:"seconds_without_leader"`
+	Killed  string  `json:"killed"`
+}
+
+// injectFaults pauses the leader after a third of the orders until another node takes over, and kills a node after
+// two thirds.
+func (d *runner) injectFaults(ctx context.Context) (*Trouble, error) {
+	st, err := store.Open(ctx, d.nodes.engine, store.Options{Prefix: d.opt.Store.KeyPrefix()})
+	if err != nil {
+		return nil, err
+	}
+	t := &Trouble{Nodes: nodeCount}
+	if err := d.awaitProgress(ctx, 1); err != nil {
+		return nil, err
+	}
+	prev, err := d.awaitLeader(ctx, st, 0)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range d.nodes.nodes {
+		if n.id == prev.Node {
+			t.Paused = n.id
+			next, took, err := d.pauseLeader(ctx, st, n, prev.Term)
+			if err != nil {
+				return nil, err
+			}
+			t.Next, t.Term, t.Without = next.Node, next.Term, took.Seconds()
+		}
+	}
+	if err := d.awaitProgress(ctx, 2); err != nil {
+		return nil, err
+	}
+	dead := d.nodes.nodes[d.opt.Seed%nodeCount]
+	t.Killed = dead.id
+	d.logf("killing node %s\n", dead.id)
+	dead.kill()
+	d.nodes.link(dead, false)
+	dead.stop()
+	return t, nil
+}
+
+// pauseLeader pauses n until another node is the leader, and for at least minPause.
+func (d *runner) pauseLeader(ctx context.Context, st *store.Store, n *member, term uint64) (next schema.Leader, took time.Duration, err error) {
+	d.logf("pausing node %s, which leads in term %d\n", n.id, term)
+	start := time.Now()
+	n.pause()
+	d.nodes.link(n, false)
+	defer d.nodes.link(n, true)
+	defer n.resume()
+	if next, err = d.awaitLeader(ctx, st, term); err != nil {
+		return next, 0, err
+	}
+	took = time.Since(start)
+	d.logf("node %s leads in term %d, %.1fs later\n", next.Node, next.Term, took.Seconds())
+	pause.For(ctx, minPause-took)
+	return next, took, ctx.Err()
+}
+
+// awaitProgress waits until the given number of thirds of the orders is done.
+func (d *runner) awaitProgress(ctx context.Context, thirds int64) error {
+	return d.pollUntil(ctx, func() bool { return d.done.Load() >= thirds*int64(d.opt.Orders)/3 })
+}
+
+// awaitLeader waits for a leader whose term is greater than above.
+func (d *runner) awaitLeader(ctx context.Context, st *store.Store, above uint64) (l schema.Leader, err error) {
+	waitCtx, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	err = d.pollUntil(waitCtx, func() bool {
+		var lerr error
+		l, lerr = st.Cluster.Leader(waitCtx)
+		return lerr == nil && l.Term > above
+	})
+	if err != nil && ctx.Err() == nil {
+		err = fmt.Errorf("no node led above term %d within %s", above, leaderTimeout)
+	}
+	return l, err
+}
+
+// pollUntil polls until ok returns true or ctx is cancelled.
+func (d *runner) pollUntil(ctx context.Context, ok func() bool) error {
+	tick := time.NewTicker(5 * time.Millisecond)
+	defer tick.Stop()
+	for !ok() {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}

@@ -1,0 +1,115 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync/atomic"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// countingClient is a client that counts the commands sent through it.
+type countingClient struct {
+	*client.Client
+	commands *atomic.Int64
+}
+
+// Reserve counts the command and sends it.
+func (c countingClient) Reserve(ctx context.Context, m *cofferv1.ReserveRequest) (*cofferv1.Outcome, error) {
+	c.commands.Add(1)
+	return c.Client.Reserve(ctx, m)
+}
+
+// Commit counts the command and sends it.
+func (c countingClient) Commit(ctx context.Context, m *cofferv1.CommitRequest) (*cofferv1.Outcome, error) {
+	c.commands.Add(1)
+	return c.Client.Commit(ctx, m)
+}
+
+// Release counts the command and sends it.
+func (c countingClient) Release(ctx context.Context, m *cofferv1.ReleaseRequest) (*cofferv1.Outcome, error) {
+	c.commands.Add(1)
+	return c.Client.Release(ctx, m)
+}
+
+// Reverse counts the command and sends it.
+func (c countingClient) Reverse(ctx context.Context, m *cofferv1.ReverseRequest) (*cofferv1.Outcome, error) {
+	c.commands.Add(1)
+	return c.Client.Reverse(ctx, m)
+}
+
+// Reinstate counts the command and sends it.
+func (c countingClient) Reinstate(ctx context.Context, m *cofferv1.ReinstateRequest) (*cofferv1.Outcome, error) {
+	c.commands.Add(1)
+	return c.Client.Reinstate(ctx, m)
+}
+
+// Resolve counts the command and sends it.
+func (c countingClient) Resolve(ctx context.Context, m *cofferv1.ResolveRequest) (*cofferv1.ResolveResponse, error) {
+	c.commands.Add(1)
+	return c.Client.Resolve(ctx, m)
+}
+
+// Hold counts the command and sends it.
+func (c countingClient) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cofferv1.Outcome, error) {
+	c.commands.Add(1)
+	return c.Client.Hold(ctx, m)
+}
+
+// Settle counts the command and sends it.
+func (c countingClient) Settle(ctx context.Context, m *cofferv1.SettleRequest) (*cofferv1.Outcome, error) {
+	c.commands.Add(1)
+	return c.Client.Settle(ctx, m)
+}
+
+// lossyTransport drops the first request or response of a call whose context comes from withLoss.
+type lossyTransport struct {
+	next  http.RoundTripper
+	calls atomic.Int64
+}
+
+// loss describes the failure to inject into the first attempt of a call.
+type loss struct {
+	request  bool // drop the request instead of the response
+	done     atomic.Bool
+	accepted atomic.Bool // the dropped response was a success
+}
+
+type lossKey struct{}
+
+// withLoss returns a context that makes the first attempt of a call lose its request or its response.
+func withLoss(ctx context.Context, request bool) (context.Context, *loss) {
+	l := &loss{request: request}
+	return context.WithValue(ctx, lossKey{}, l), l
+}
+
+var errLost = errors.New("connection lost (the demo cut it)")
+
+// RoundTrip sends the request and injects the loss requested by its context, if any.
+func (l *lossyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	lost, _ := r.Context().Value(lossKey{}).(*loss)
+	lose := lost != nil && lost.done.CompareAndSwap(false, true)
+	if lose && lost.request {
+		if r.Body != nil {
+			_ = r.Body.Close()
+		}
+		return nil, errLost
+	}
+	l.calls.Add(1)
+	res, err := l.next.RoundTrip(r)
+	if err == nil && lose {
+		_ = res.Body.Close()
+		lost.accepted.Store(res.StatusCode == http.StatusOK)
+		return nil, errLost
+	}
+	return res, err
+}
+
+// CloseIdleConnections closes the idle connections of the underlying transport.
+func (l *lossyTransport) CloseIdleConnections() {
+	if t, ok := l.next.(interface{ CloseIdleConnections() }); ok {
+		t.CloseIdleConnections()
+	}
+}
