@@ -1,11 +1,11 @@
-// Package evidence keeps what a case rests on in a folder, and proves it there without a server. It imports ledger,
+// Package evidence exports the evidence for a case to a directory and verifies it offline. It imports ledger,
 // ledger/store/audit, schema and views, proto/gen, rpc/client and rpc/convert.
 //
-//	case.json         the case with its order's reservations, story and payments, as GetCase has them
-//	ledger-1.jsonl    the first ledger that the case rests on: its bucket's row, and then its blocks, a row on each line
-//	SHA256SUMS        what each file was, in the form that sha256sum -c reads
+//	case.json         the GetCase response: the case and its order's reservations, timeline and payments
+//	ledger-1.jsonl    the first ledger involved: the bucket's row, then its blocks, one row per line
+//	SHA256SUMS        the checksums of the other files, in the format of sha256sum -c
 //
-// A block's hash covers the one of the block before it, so nobody can change an entry without changing all blocks that
-// follow. Whoever may change the whole folder can make another one: write down the fingerprint of SHA256SUMS elsewhere,
-// or compare the hash of the last block with that of the live ledger.
+// Each block's hash covers the previous block's hash, so changing an entry changes all later blocks. Anyone who can
+// rewrite the whole directory can still forge it. To detect that, record the fingerprint of SHA256SUMS elsewhere, or
+// compare the last block's hash with the live ledger.
 package evidence

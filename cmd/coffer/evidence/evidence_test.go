@@ -15,15 +15,15 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// export writes the evidence of order o2, in a bucket whose ledger had entries before and has some after.
+// export exports the evidence for order o2, whose bucket has both earlier and later entries.
 func export(t *testing.T, s *storetest.Store) (folder, fingerprint string) {
 	t.Helper()
 	ctx := context.Background()
-	told, err := s.Explain(ctx, "t1", "o2", "")
+	expected, err := s.Explain(ctx, "t1", "o2", "")
 	if err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	story := convert.ExplanationOf(s.Now(), told)
+	story := convert.ExplanationOf(s.Now(), expected)
 	folder = filepath.Join(t.TempDir(), "evidence")
 	w, err := Create(folder)
 	if err != nil {
@@ -34,7 +34,7 @@ func export(t *testing.T, s *storetest.Store) (folder, fingerprint string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := told.Timeline[0].Entry
+	first := expected.Timeline[0].Entry
 	err = s.Auditor().Evidence(ctx, first.Bucket, first.Seq, func(rows []audit.Row) error {
 		part := &cofferv1.ExportCaseResponse{}
 		for _, r := range rows {
@@ -74,7 +74,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// One changed byte is found, wherever it is, and its file is named.
+// Verify detects any single changed byte and names its file.
 func TestChangedFolders(t *testing.T) {
 	folder, _ := export(t, book(t))
 	for _, name := range []string{caseFile, "ledger-1.jsonl", sumsFile} {
@@ -99,7 +99,7 @@ func TestChangedFolders(t *testing.T) {
 	}
 }
 
-// Whoever writes the sums again as well is found by the chain, and by the entries.
+// A forgery with updated checksums is detected by the hash chain or by comparing entries.
 func TestForgedFolders(t *testing.T) {
 	s := book(t)
 	for _, tc := range []struct{ file, old, forged, want string }{
@@ -128,7 +128,7 @@ func TestForgedFolders(t *testing.T) {
 	}
 }
 
-// forge changes a file, and writes the sums as if it had always been so.
+// forge replaces a file and updates its checksum to match.
 func forge(t *testing.T, folder, name string, content []byte) {
 	t.Helper()
 	path := filepath.Join(folder, name)
@@ -139,7 +139,7 @@ func forge(t *testing.T, folder, name string, content []byte) {
 	if err == nil {
 		var sums []byte
 		if sums, err = os.ReadFile(filepath.Join(folder, sumsFile)); err == nil {
-			err = os.WriteFile(filepath.Join(folder, sumsFile), bytes.Replace(sums, []byte(hexOf(was)), []byte(hexOf(content)), 1), 0o600)
+			err = os.WriteFile(filepath.Join(folder, sumsFile), bytes.Replace(sums, []byte(sha256Hex(was)), []byte(sha256Hex(content)), 1), 0o600)
 		}
 	}
 	if err != nil {

@@ -21,23 +21,24 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Report is what a folder proves.
+// Report is the result of verifying an export.
 type Report struct {
 	Case        *cofferv1.GetCaseResponse
 	Fingerprint string
-	// Ledgers are those that the case rests on, each with its file.
+	// Ledgers lists the ledgers involved in the case.
 	Ledgers []Ledger
-	// Entries of the order's story stand in them, as the story has them.
+	// Entries is the number of entries in the order's timeline that were matched against the ledgers.
 	Entries int
 }
 
-// Ledger is a bucket's ledger, as a file has it.
+// Ledger is the result of replaying one bucket's ledger from a file.
 type Ledger struct {
 	File string
 	audit.BucketReplay
 }
 
-// Problem is what does not agree in the ledgers, empty where all does. It is no fault of the folder.
+// Problem returns the first inconsistency in the ledgers, or "". An inconsistency does not mean that the export is
+// damaged.
 func (r *Report) Problem() string {
 	for i := range r.Ledgers {
 		if l := &r.Ledgers[i]; l.Problem != "" {
@@ -47,31 +48,30 @@ func (r *Report) Problem() string {
 	return ""
 }
 
-// maxWholeBytes limits the files of a folder that are read into memory.
-const maxWholeBytes = 64 << 20
+// maxFileBytes limits the size of files that are read into memory.
+const maxFileBytes = 64 << 20
 
-func readWhole(path string) ([]byte, error) {
+func readFile(path string) ([]byte, error) {
 	f, err := os.Open(path) //nolint:gosec // the caller names the folder
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close() //nolint:errcheck // read only
-	raw, err := io.ReadAll(io.LimitReader(f, maxWholeBytes+1))
-	if len(raw) > maxWholeBytes {
-		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxWholeBytes>>20)
+	raw, err := io.ReadAll(io.LimitReader(f, maxFileBytes+1))
+	if len(raw) > maxFileBytes {
+		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxFileBytes>>20)
 	}
 	return raw, err
 }
 
-// Verify proves a folder: that each file is as it was written, that the blocks of each ledger are chained up to its
-// bucket's row and their entries add up to its balances, and that what the case tells of them is what they say. An error
-// names the file that was changed.
+// Verify checks an export: the file checksums, each ledger's hash chain and balances, and that the entries in the
+// case's timeline match the ledgers. An error names the file that was changed.
 func Verify(folder string) (*Report, error) {
-	sums, err := readWhole(filepath.Join(folder, sumsFile))
+	sums, err := readFile(filepath.Join(folder, sumsFile))
 	if err != nil {
 		return nil, fmt.Errorf("read evidence: %w", err)
 	}
-	r := &Report{Case: &cofferv1.GetCaseResponse{}, Fingerprint: hexOf(sums)}
+	r := &Report{Case: &cofferv1.GetCaseResponse{}, Fingerprint: sha256Hex(sums)}
 	if !strings.Contains(string(sums), "  "+caseFile+"\n") {
 		return nil, fmt.Errorf("%s was changed: it does not name %s", sumsFile, caseFile)
 	}
@@ -80,14 +80,14 @@ func Verify(folder string) (*Report, error) {
 		if !ok || name != filepath.Base(name) {
 			return nil, fmt.Errorf("%s was changed: it has the line %.80q", sumsFile, line)
 		}
-		if err := same(filepath.Join(folder, name), sum); err != nil {
+		if err := verifyChecksum(filepath.Join(folder, name), sum); err != nil {
 			return nil, err
 		}
 		if name != caseFile {
 			r.Ledgers = append(r.Ledgers, Ledger{File: name})
 		}
 	}
-	raw, err := readWhole(filepath.Join(folder, caseFile))
+	raw, err := readFile(filepath.Join(folder, caseFile))
 	if err == nil {
 		err = protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(raw, r.Case)
 	}
@@ -97,8 +97,8 @@ func Verify(folder string) (*Report, error) {
 	return r, r.replay(folder)
 }
 
-// same reports a file that is not as it was written.
-func same(path, sum string) error {
+// verifyChecksum returns an error if the file's SHA-256 differs from sum.
+func verifyChecksum(path, sum string) error {
 	f, err := os.Open(path) //nolint:gosec // the caller names the folder
 	if err != nil {
 		return fmt.Errorf("read evidence: %w", err)
@@ -114,56 +114,56 @@ func same(path, sum string) error {
 	return nil
 }
 
-// place names an entry.
-type place struct {
+// entryID identifies a ledger entry.
+type entryID struct {
 	budget string
 	bucket uint32
 	seq    uint64
 }
 
-func placeOf(e *cofferv1.Entry) place { return place{e.GetBudget(), e.GetBucket(), e.GetSeq()} }
+func entryIDOf(e *cofferv1.Entry) entryID { return entryID{e.GetBudget(), e.GetBucket(), e.GetSeq()} }
 
-// replay goes through the ledgers, and compares the story's entries with theirs.
+// replay replays the ledgers and compares their entries with those in the timeline.
 func (r *Report) replay(folder string) error {
-	told := map[place]*cofferv1.Entry{}
+	expected := map[entryID]*cofferv1.Entry{}
 	for _, e := range r.Case.GetTimeline() {
 		if e.GetEntry() != nil {
-			told[placeOf(e.GetEntry())] = e.GetEntry()
+			expected[entryIDOf(e.GetEntry())] = e.GetEntry()
 		}
 	}
-	r.Entries = len(told)
+	r.Entries = len(expected)
 	for i := range r.Ledgers {
 		l := &r.Ledgers[i]
-		var differs, err error
-		l.BucketReplay, err = audit.Prove(rowsOf(filepath.Join(folder, l.File)), func(b *ledger.Block) {
+		var mismatch, err error
+		l.BucketReplay, err = audit.Prove(readRows(filepath.Join(folder, l.File)), func(b *ledger.Block) {
 			for j := range b.Entries {
 				e := &b.Entries[j]
-				at := place{b.Bucket.Budget.String(), uint32(b.Bucket.Index), e.Seq}
-				want := told[at]
+				id := entryID{b.Bucket.Budget.String(), uint32(b.Bucket.Index), e.Seq}
+				want := expected[id]
 				if want == nil {
 					continue
 				}
-				delete(told, at)
+				delete(expected, id)
 				if !proto.Equal(want, convert.EntryOf(&views.Entry{Bucket: b.Bucket, Entry: *e, Time: b.Time})) {
-					differs = fmt.Errorf("%s was changed: entry %d of bucket %s is another one in %s", caseFile, e.Seq, b.Bucket, l.File)
+					mismatch = fmt.Errorf("%s was changed: entry %d of bucket %s differs in %s", caseFile, e.Seq, b.Bucket, l.File)
 				}
 			}
 		})
 		if err != nil {
 			return fmt.Errorf("read evidence: %s: %w", l.File, err)
 		}
-		if differs != nil {
-			return differs
+		if mismatch != nil {
+			return mismatch
 		}
 	}
-	for at := range told {
-		return fmt.Errorf("%s names entry %d of bucket %s#%d, which none of the ledgers has", caseFile, at.seq, at.budget, at.bucket)
+	for id := range expected {
+		return fmt.Errorf("%s names entry %d of bucket %s#%d, which none of the ledgers has", caseFile, id.seq, id.budget, id.bucket)
 	}
 	return nil
 }
 
-// rowsOf reads a file of rows.
-func rowsOf(path string) iter.Seq2[audit.Row, error] {
+// readRows iterates over the rows of a ledger file.
+func readRows(path string) iter.Seq2[audit.Row, error] {
 	return func(yield func(audit.Row, error) bool) {
 		f, err := os.Open(path) //nolint:gosec // the caller names the folder
 		if err != nil {

@@ -23,52 +23,53 @@ const (
 	sumsFile = "SHA256SUMS"
 )
 
-// row is a stored row, on a line of a file.
+// row is the JSON form of a stored row, written one per line.
 type row struct {
 	Key   []byte `json:"key"`
 	Value []byte `json:"value"`
 }
 
-// Writer writes a folder. Make it with Create, hand it all parts of an export, and Close it.
+// Writer writes an export to a directory. Call Create, then Add for each message of the stream, then Close.
 type Writer struct {
 	folder  string
 	ledgers int
-	file    *os.File // the one that is being written
-	to      *bufio.Writer
+	file    *os.File // the file being written
+	buf     *bufio.Writer
 	sum     hash.Hash
 	sums    strings.Builder
 }
 
-// Create makes the folder. It must not be there yet, so that evidence is never mixed.
+// Create creates the directory and returns a Writer for it. The directory must not exist, so that exports are never
+// mixed.
 func Create(folder string) (*Writer, error) {
 	if err := os.Mkdir(folder, 0o750); err != nil {
-		return nil, fmt.Errorf("make a folder for the evidence: %w", err)
+		return nil, fmt.Errorf("create evidence directory: %w", err)
 	}
 	return &Writer{folder: folder}, nil
 }
 
-// Add writes a part of an export.
+// Add writes one message of an ExportCase stream.
 func (w *Writer) Add(part *cofferv1.ExportCaseResponse) error {
 	if c := part.GetCase(); c != nil {
-		form := client.JSON()
-		form.Multiline = true
-		raw, err := form.Marshal(c)
-		if err := errors.Join(err, w.begin(caseFile)); err != nil {
+		marshaler := client.JSON()
+		marshaler.Multiline = true
+		raw, err := marshaler.Marshal(c)
+		if err := errors.Join(err, w.startFile(caseFile)); err != nil {
 			return err
 		}
-		_, _ = w.to.Write(append(raw, '\n')) // end tells
+		_, _ = w.buf.Write(append(raw, '\n')) // finishFile reports any write error
 	}
 	for _, r := range part.GetRows() {
-		if isBucket(r.GetKey()) { // with it begins another ledger
+		if isBucket(r.GetKey()) { // a bucket row starts a new ledger
 			w.ledgers++
-			if err := w.begin(fmt.Sprintf("ledger-%d.jsonl", w.ledgers)); err != nil {
+			if err := w.startFile(fmt.Sprintf("ledger-%d.jsonl", w.ledgers)); err != nil {
 				return err
 			}
 		}
-		if w.to == nil {
+		if w.buf == nil {
 			return errors.New("write evidence: the server has sent a row that belongs to no ledger")
 		}
-		if err := json.NewEncoder(w.to).Encode(row{r.GetKey(), r.GetValue()}); err != nil {
+		if err := json.NewEncoder(w.buf).Encode(row{r.GetKey(), r.GetValue()}); err != nil {
 			return fmt.Errorf("write evidence: %w", err)
 		}
 	}
@@ -80,43 +81,44 @@ func isBucket(key []byte) bool {
 	return k.Err == nil
 }
 
-// begin ends the file that is being written, and makes the next one.
-func (w *Writer) begin(name string) (err error) {
-	if err := w.end(); err != nil {
+// startFile finishes the current file and creates the next one.
+func (w *Writer) startFile(name string) (err error) {
+	if err := w.finishFile(); err != nil {
 		return err
 	}
 	if w.file, err = os.OpenFile(filepath.Join(w.folder, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return fmt.Errorf("write evidence: %w", err)
 	}
 	w.sum = sha256.New()
-	w.to = bufio.NewWriter(io.MultiWriter(w.file, w.sum))
+	w.buf = bufio.NewWriter(io.MultiWriter(w.file, w.sum))
 	return nil
 }
 
-func (w *Writer) end() error {
+func (w *Writer) finishFile() error {
 	if w.file == nil {
 		return nil
 	}
-	if err := errors.Join(w.to.Flush(), w.file.Close()); err != nil {
+	if err := errors.Join(w.buf.Flush(), w.file.Close()); err != nil {
 		return fmt.Errorf("write evidence: %w", err)
 	}
 	fmt.Fprintf(&w.sums, "%x  %s\n", w.sum.Sum(nil), filepath.Base(w.file.Name()))
 	return nil
 }
 
-// Close ends the folder and gives its fingerprint: whoever keeps that elsewhere knows this folder from any other.
+// Close writes the checksum file and returns its SHA-256. Storing this fingerprint elsewhere makes any later change
+// to the export detectable.
 func (w *Writer) Close() (fingerprint string, err error) {
-	if err := w.end(); err != nil {
+	if err := w.finishFile(); err != nil {
 		return "", err
 	}
 	sums := []byte(w.sums.String())
 	if err := os.WriteFile(filepath.Join(w.folder, sumsFile), sums, 0o600); err != nil {
 		return "", fmt.Errorf("write evidence: %w", err)
 	}
-	return hexOf(sums), nil
+	return sha256Hex(sums), nil
 }
 
-func hexOf(b []byte) string {
+func sha256Hex(b []byte) string {
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:])
 }
