@@ -13,43 +13,43 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Limits of a camt file. Entries and their transactions are streamed; every other element is read whole.
+// Limits for camt files. Entries and their transactions are streamed; all other elements are read into memory.
 const (
 	maxElementBytes = table.MaxLineBytes
-	maxDepth        = 32 // of the elements around a statement
+	maxDepth        = 32 // nesting depth outside a statement
 	maxPages        = 99_999
 )
 
-// camt reads a BankToCustomerStatement (ISO 20022, camt.053) as a stream: an entry may hold as many
-// transactions as the file has.
+// camt is a streaming parser for BankToCustomerStatement (ISO 20022, camt.053). It streams because a single entry may
+// contain any number of transactions.
 type camt struct {
-	d       *xml.Decoder
-	in      *allowance
-	sum     *StatementSum
-	take    func(booking) error
-	checks  bool         // the first reading: nothing is taken of entries that are unclear
-	unclear map[int]bool // by the number of the entry
-	entries int
-	dates   table.Dates
-	// moved is what the booked entries of the statement add up to, and balances are what it says itself.
-	moved    int64
+	d         *xml.Decoder
+	in        *limitReader
+	sum       *StatementSum
+	emit      func(booking) error
+	firstPass bool         // the first pass only identifies unclear entries
+	unclear   map[int]bool // keyed by entry number
+	entries   int
+	dates     table.Dates
+	// net is the sum of the current statement's booked entries. balances holds its stated balances by code.
+	net      int64
 	balances map[string]int64
-	// stated are the days that the statements say they cover, carried those since the previous statement was closed,
-	// and closed those of their closing balances.
+	// stated is the period that the statements declare. carried starts the day after the previous statement closed,
+	// and closed spans the dates of the closing balances.
 	stated, carried, closed period
-	unstated                bool // a statement does not say which days it covers
+	unstated                bool // some statement declares no period
 	messagePages, pages     pagination
 }
 
-// allowance is a reader that fails once more than left bytes were read.
-type allowance struct {
+// limitReader fails once more than left bytes have been read.
+type limitReader struct {
 	r    io.Reader
 	left int
 }
 
 var errLongElement = fmt.Errorf("an element is longer than %d bytes", maxElementBytes)
 
-func (a *allowance) Read(p []byte) (int, error) {
+func (a *limitReader) Read(p []byte) (int, error) {
 	if a.left < 0 {
 		return 0, errLongElement
 	}
@@ -58,11 +58,11 @@ func (a *allowance) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// pagination follows the page numbers of a file, which may hold several messages one after the other.
+// pagination tracks the page numbers in a file, which may contain several consecutive messages.
 type pagination struct {
-	last    int  // the latest page of a statement that goes on
-	missing bool // a page was left out
-	split   bool // the current statement is one page of several
+	last    int  // last page seen of an unfinished statement, or 0
+	missing bool // a page was skipped
+	split   bool // the current statement spans several pages
 }
 
 func (p *pagination) read(d *xml.Decoder, e *xml.StartElement) error {
@@ -89,7 +89,7 @@ type camtAmount struct {
 	Currency string `xml:"Ccy,attr"`
 }
 
-// minor reads the amount, an xs:decimal. Zeros behind the currency's decimals mean nothing.
+// minor converts the xs:decimal amount to minor units. Zeros beyond the currency's precision are ignored.
 func (a *camtAmount) minor() (int64, error) {
 	if rej := ledger.CheckUnit("currency", a.Currency); rej != nil {
 		return 0, fmt.Errorf("currency %.40q is not a currency code (allowed: ISO 4217, such as EUR)", a.Currency)
@@ -112,12 +112,13 @@ func (a *camtAmount) minor() (int64, error) {
 // camtDate is a date, or a date with a time.
 type camtDate struct{ Dt, DtTm string }
 
-// readCAMT reads the file. unclear is nil the first time, and what the first reading has found after that.
-func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, take func(booking) error) (map[int]bool, error) {
-	c := &camt{in: &allowance{r: text}, sum: sum, take: take, checks: unclear == nil, unclear: unclear}
+// readCAMT parses a camt.053 file and returns its unclear entries. Pass nil for unclear on the first pass, and the
+// first pass's result on later passes.
+func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func(booking) error) (map[int]bool, error) {
+	c := &camt{in: &limitReader{r: text}, sum: sum, emit: emit, firstPass: unclear == nil, unclear: unclear}
 	c.d = xml.NewDecoder(c.in)
-	c.d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the text is decoded already
-	if c.checks {
+	c.d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // the input is already UTF-8
+	if c.firstPass {
 		c.unclear = map[int]bool{}
 	}
 	switch err := c.document(); {
@@ -129,13 +130,13 @@ func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, take func
 		return nil, err
 	}
 	switch {
-	case !c.unstated: // a booking with an earlier date does not make the statement cover that day
+	case !c.unstated: // a booking with an earlier date does not extend the declared period
 		sum.From, sum.To = c.stated.from, c.stated.to
 	case sum.To.IsZero():
-		sum.covers(c.closed.from, c.closed.to)
+		sum.extendPeriod(c.closed.from, c.closed.to)
 	}
-	sum.covers(c.stated.from, c.stated.to)
-	sum.covers(c.carried.from, time.Time{})
+	sum.extendPeriod(c.stated.from, c.stated.to)
+	sum.extendPeriod(c.carried.from, time.Time{})
 	sum.Partial = c.messagePages.partial() || c.pages.partial()
 	return c.unclear, nil
 }
@@ -182,7 +183,7 @@ func (c *camt) token() (xml.Token, error) {
 	return c.d.Token()
 }
 
-// children calls visit for each element inside the current one, which has to read it to its end.
+// children calls visit for each child of the current element. visit must consume the whole child.
 func (c *camt) children(visit func(e xml.StartElement) error) error {
 	for {
 		t, err := c.token()
@@ -201,7 +202,7 @@ func (c *camt) children(visit func(e xml.StartElement) error) error {
 }
 
 func (c *camt) statement() error {
-	c.moved, c.balances, c.pages.split = 0, map[string]int64{}, false
+	c.net, c.balances, c.pages.split = 0, map[string]int64{}, false
 	stated := false
 	err := c.children(func(e xml.StartElement) error {
 		switch e.Name.Local {
@@ -218,16 +219,16 @@ func (c *camt) statement() error {
 		return c.d.Skip()
 	})
 	c.unstated = c.unstated || !stated
-	if err != nil || c.pages.split || c.messagePages.split { // the balances of a page may be those of the whole statement
+	if err != nil || c.pages.split || c.messagePages.split { // a page may carry the balances of the whole statement
 		return err
 	}
-	opened, first := c.balances["OPBD"]
-	if !first {
-		opened, first = c.balances["PRCD"]
+	opened, hasOpening := c.balances["OPBD"]
+	if !hasOpening {
+		opened, hasOpening = c.balances["PRCD"]
 	}
-	if closed, last := c.balances["CLBD"]; first && last && opened+c.moved != closed {
+	if closed, hasClosing := c.balances["CLBD"]; hasOpening && hasClosing && opened+c.net != closed {
 		return fmt.Errorf("a statement that ends at line %d opens with %d and closes with %d minor units, and its entries add up to %d: some are missing",
-			c.line(), opened, closed, c.moved)
+			c.line(), opened, closed, c.net)
 	}
 	return nil
 }
@@ -245,7 +246,7 @@ func (c *camt) day(s string) (time.Time, error) {
 	return day, nil
 }
 
-// period takes the days that the statement says it covers. A last day that ends as it begins is not one of them.
+// period records the period that the statement declares. An end time of midnight excludes that day.
 func (c *camt) period(e *xml.StartElement) error {
 	var p struct{ FrDtTm, ToDtTm string }
 	if err := c.d.DecodeElement(&p, e); err != nil {
@@ -266,8 +267,8 @@ func (c *camt) period(e *xml.StartElement) error {
 	return nil
 }
 
-// balance takes a balance. That of the statement before says when it was closed: nothing was booked on the days since then,
-// such as a weekend, and this statement covers them.
+// balance records a balance. The previous closing balance (PRCD) extends the statement back to the day after its
+// date, because nothing was booked in between, for example over a weekend.
 func (c *camt) balance(e *xml.StartElement) error {
 	var b struct {
 		Code   string     `xml:"Tp>CdOrPrtry>Cd"`

@@ -11,45 +11,46 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// notProvided stands in a message where there is no reference.
+// notProvided is the placeholder for a missing reference.
 const notProvided = "NOTPROVIDED"
 
-// bankEntries are the ISO 20022 bank transaction sub-families of the bank's own entries.
+// bankEntries maps the ISO 20022 sub-family codes of bank-initiated entries to descriptions.
 var bankEntries = map[string]string{"CHRG": "bank charge", "FEES": "bank charge", "COMM": "bank charge", "INTR": "interest", "TAXE": "tax"}
 
-// camtPart is one transaction of an entry. Versions differ in where its amount is.
-type camtPart struct {
+// camtTx is one transaction of an entry. The location of its amount depends on the schema version.
+type camtTx struct {
 	EndToEnd string     `xml:"Refs>EndToEndId"`
-	Side     string     `xml:"CdtDbtInd"` // that of its entry where it has none
+	Side     string     `xml:"CdtDbtInd"` // defaults to the entry's side
 	Servicer string     `xml:"Refs>AcctSvcrRef"`
 	Amount   camtAmount `xml:"Amt"`
 	Older    camtAmount `xml:"AmtDtls>TxAmt>Amt"`
-	// Creditor holds the structured references, which the payee gave to the payer.
+	// Creditor holds the structured references that the payee gave to the payer.
 	Creditor []string  `xml:"RmtInf>Strd>CdtrRefInf>Ref"`
 	Return   *struct{} `xml:"RtrInf"`
 	line     int
 }
 
-// camtEntry is an entry while it is read.
+// camtEntry is the state of the entry being parsed.
 type camtEntry struct {
 	number, line int
 	ref          string
 	amount       camtAmount
 	minor        int64
 	returned     bool
-	sided        bool // it says whether it is a credit or a debit
+	hasSide      bool // the entry has a valid credit/debit indicator
 	reversal     bool
 	servicer     string // the bank's reference (AcctSvcrRef)
-	status       string // empty: booked
-	family       string // what the bank's transaction code says, if it is of no payment
+	status       string // empty if the entry is booked
+	family       string // description from bankEntries, if any
 	day          time.Time
-	first        *camtPart // waits: a single one may leave its amount to the entry
-	parts        int
+	first        *camtTx // deferred, because a sole transaction uses the entry's amount
+	txCount      int
 	sum          int64
 	problem      string
 }
 
-// bankReference identifies the entry across statements, or is empty. A plain entry number does not: it restarts with each.
+// bankReference returns an id for the entry that is unique across statements, or "". Purely numeric entry references
+// are not used, because they restart in each statement.
 func (e *camtEntry) bankReference() string {
 	if e.servicer == "" && strings.Trim(e.ref, "0123456789 ") != "" {
 		return strings.TrimSpace(e.ref)
@@ -68,14 +69,14 @@ func (c *camt) entry() error {
 		return nil
 	}
 	if e.returned {
-		c.moved -= e.minor
+		c.net -= e.minor
 	} else {
-		c.moved += e.minor
+		c.net += e.minor
 	}
 	return c.finish(e)
 }
 
-// field reads one element of an entry.
+// field parses one child element of an entry.
 func (c *camt) field(e *camtEntry, x xml.StartElement) error {
 	text := func(into *string) error { return c.d.DecodeElement(into, &x) }
 	switch x.Name.Local {
@@ -98,7 +99,7 @@ func (c *camt) field(e *camtEntry, x xml.StartElement) error {
 		var side string
 		err := text(&side)
 		side = strings.TrimSpace(side)
-		e.returned, e.sided = side == "DBIT", side == "DBIT" || side == "CRDT"
+		e.returned, e.hasSide = side == "DBIT", side == "DBIT" || side == "CRDT"
 		return err
 	case "RvslInd":
 		return c.d.DecodeElement(&e.reversal, &x)
@@ -111,7 +112,7 @@ func (c *camt) field(e *camtEntry, x xml.StartElement) error {
 		return err
 	case "Sts":
 		return c.status(e, &x)
-	case "BookgDt", "ValDt": // the first one counts
+	case "BookgDt", "ValDt": // the first date wins
 		if !e.day.IsZero() {
 			return c.d.Skip()
 		}
@@ -128,7 +129,7 @@ func (c *camt) field(e *camtEntry, x xml.StartElement) error {
 	return c.d.Skip()
 }
 
-// status reads a code, or in later versions an element with one.
+// status parses the entry's status, which later schema versions wrap in a child element.
 func (c *camt) status(e *camtEntry, x *xml.StartElement) error {
 	var s struct {
 		Text      string `xml:",chardata"`
@@ -152,30 +153,30 @@ func (c *camt) details(e *camtEntry) error {
 		if x.Name.Local != "TxDtls" {
 			return c.d.Skip()
 		}
-		p := &camtPart{line: c.line()}
+		p := &camtTx{line: c.line()}
 		if err := c.d.DecodeElement(p, &x); err != nil {
 			return err
 		}
-		return c.part(e, p)
+		return c.addTx(e, p)
 	})
 }
 
-// part takes a transaction of an entry, once it is known whether it is the only one.
-func (c *camt) part(e *camtEntry, p *camtPart) error {
-	if e.parts++; e.parts == 1 {
+// addTx adds a transaction to an entry. The first one is deferred until it is known whether others follow.
+func (c *camt) addTx(e *camtEntry, p *camtTx) error {
+	if e.txCount++; e.txCount == 1 {
 		e.first = p
 		return nil
 	}
 	if first := e.first; first != nil {
 		e.first = nil
-		if err := c.partOf(e, first); err != nil {
+		if err := c.bookTx(e, first); err != nil {
 			return err
 		}
 	}
-	return c.partOf(e, p)
+	return c.bookTx(e, p)
 }
 
-func (c *camt) partOf(e *camtEntry, p *camtPart) error {
+func (c *camt) bookTx(e *camtEntry, p *camtTx) error {
 	a := p.Amount
 	if a.Text == "" {
 		a = p.Older
@@ -200,17 +201,17 @@ func (c *camt) partOf(e *camtEntry, p *camtPart) error {
 	return c.book(e, p, minor)
 }
 
-// returned reports whether a transaction went back: an entry may net payments with refunds.
-func (p *camtPart) returned(e *camtEntry) bool {
+// returned reports whether the transaction is a debit. An entry may net payments against refunds.
+func (p *camtTx) returned(e *camtEntry) bool {
 	if side := strings.TrimSpace(p.Side); side != "" {
 		return side == "DBIT"
 	}
 	return e.returned
 }
 
-// references returns what may be the payment's id, and a second candidate. The creditor's reference on an ordinary
-// debit is a supplier's, and so is none.
-func (p *camtPart) references(e *camtEntry) (id, other string) {
+// references returns up to two candidates for the payment id. The creditor reference of an ordinary debit belongs to
+// a supplier and is ignored.
+func (p *camtTx) references(e *camtEntry) (id, other string) {
 	if id = strings.TrimSpace(p.EndToEnd); strings.EqualFold(id, notProvided) {
 		id = ""
 	}
@@ -223,12 +224,12 @@ func (p *camtPart) references(e *camtEntry) (id, other string) {
 	return id, other
 }
 
-// finish takes the only transaction of an entry, and sees that several add up to it.
+// finish books an entry's sole transaction, or checks that its transactions add up to its amount.
 func (c *camt) finish(e *camtEntry) error {
-	if e.parts <= 1 {
+	if e.txCount <= 1 {
 		p := e.first
 		if p == nil {
-			p = &camtPart{line: e.line}
+			p = &camtTx{line: e.line}
 		}
 		return c.book(e, p, e.minor)
 	}
@@ -236,7 +237,7 @@ func (c *camt) finish(e *camtEntry) error {
 		e.problem = fmt.Sprintf("its transactions add up to %s", terminal.Money(e.sum, e.amount.Currency))
 	}
 	if e.problem != "" {
-		if c.checks {
+		if c.firstPass {
 			c.unclear[e.number] = true
 		}
 		c.sum.unclear(Reject{
@@ -246,22 +247,22 @@ func (c *camt) finish(e *camtEntry) error {
 	return nil
 }
 
-// book hands a transaction on, unless its entry is unclear, which the first reading cannot know yet.
-func (c *camt) book(e *camtEntry, p *camtPart, minor int64) error {
+// book emits a transaction as a booking, unless the first pass found its entry to be unclear.
+func (c *camt) book(e *camtEntry, p *camtTx, minor int64) error {
 	id, other := p.references(e)
 	switch {
 	case c.unclear[e.number] || e.status != "":
 		return nil
 	case e.day.IsZero():
 		return fmt.Errorf("line %d: entry %.40q has no date on which it was booked", e.line, e.ref)
-	case !e.sided || e.amount.Currency == "":
+	case !e.hasSide || e.amount.Currency == "":
 		return fmt.Errorf("line %d: entry %.40q needs an amount (Amt) and CRDT or DBIT (CdtDbtInd)", e.line, e.ref)
 	case minor == 0, id == "" && e.family != "":
 		c.sum.ignore(cmp.Or(e.family, "zero amount"))
-		c.sum.covers(e.day, e.day)
+		c.sum.extendPeriod(e.day, e.day)
 		return nil
 	}
-	return c.take(booking{
+	return c.emit(booking{
 		StatementBooking: &cofferv1.StatementBooking{
 			PaymentId: id, ChannelReference: cmp.Or(p.Servicer, e.bankReference()), AmountMinor: minor, Currency: e.amount.Currency, Returned: p.returned(e),
 		},

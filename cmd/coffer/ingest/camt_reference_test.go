@@ -10,7 +10,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// The bank's reference of an entry tells two equal bookings in different statements apart.
+// The bank's entry reference distinguishes identical bookings in different statements.
 func TestCAMTEntryReference(t *testing.T) {
 	t.Parallel()
 	text := "<Document><BkToCstmrStmt><Stmt>"

@@ -16,10 +16,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// columnKinds are what a statement's column may hold.
+// columnKinds lists the column keys of a statement layout.
 var columnKinds = []string{"payment", "refund", "reference", "modification", "amount", "credit", "debit", "currency", "date", "type", "status"}
 
-// rowClass is what a row's type or status means. The order is that of precedence.
+// rowClass classifies a row's type or status. Lower values take precedence.
 type rowClass int
 
 const (
@@ -31,7 +31,7 @@ const (
 	rowIgnored
 )
 
-// Complete reports whether the layout names all columns that a statement needs.
+// Complete reports whether the layout names all required columns.
 func (l *Layout) Complete() bool { return l.check() == nil }
 
 func (l *Layout) check() error {
@@ -41,12 +41,12 @@ func (l *Layout) check() error {
 	has := func(kind string) bool { return l.Columns[kind] != "" }
 	for _, kind := range []string{"payment", "date"} {
 		if !has(kind) {
-			return fmt.Errorf("no column is named that has the %s; name it with --column %s=NAME, or use --layout", kind, kind)
+			return fmt.Errorf("no %s column is configured; name it with --column %s=NAME, or use --layout", kind, kind)
 		}
 	}
 	switch {
 	case !has("currency") && l.Currency == "":
-		return errors.New("no column is named that has the currency; name it with --column currency=NAME, or pass --currency")
+		return errors.New("no currency column is configured; name it with --column currency=NAME, or pass --currency")
 	case has("amount") == (has("credit") && has("debit")):
 		return errors.New("the amount is in one column (--column amount=NAME) or in two (credit and debit)")
 	}
@@ -55,7 +55,7 @@ func (l *Layout) check() error {
 
 func (l *Layout) options() table.Options {
 	opt := table.Options{BareQuotes: true, MaxLines: maxLines}
-	opt.IsData = func(r *table.Row) bool { // a summary may have its count of rows under the date
+	opt.IsData = func(r *table.Row) bool { // a summary row may have a row count in the date column
 		return len(r.Get("date")) >= len("4.3.26") && strings.ContainsFunc(r.Get("date"), unicode.IsDigit)
 	}
 	for _, kind := range columnKinds {
@@ -66,26 +66,27 @@ func (l *Layout) options() table.Options {
 	return opt
 }
 
-// notation is what is known of how a file writes amounts and dates.
+// notation holds the amount and date formats inferred for a file.
 type notation struct {
 	numbers table.Numbers
 	dates   table.Dates
 }
 
-// bookingRows reads the rows of a statement in CSV form.
+// bookingRows converts the rows of a CSV statement to bookings.
 type bookingRows struct {
 	*Layout
 	*notation
 	table           *table.Reader
 	sum             *StatementSum
 	types, statuses map[string]rowClass
-	unknown         map[string]tally // by column
-	shortest        map[string]int   // by column: the fewest characters of an id, or decimals of an amount
-	otherDays       period           // of rows that are not booked
+	unknown         map[string]tally // unrecognized values, by column
+	shortest        map[string]int   // shortest id or decimal part seen so far, by column
+	skippedDays     period           // period spanned by skipped rows
 }
 
-// readColumns reads a statement in CSV form. It reads on after an ambiguous value, so that n learns from all rows.
-func readColumns(text io.Reader, l *Layout, n *notation, sum *StatementSum, take func(booking) error) error {
+// readColumns parses a CSV statement. It continues after an ambiguous value so that n can infer the formats from all
+// rows.
+func readColumns(text io.Reader, l *Layout, n *notation, sum *StatementSum, emit func(booking) error) error {
 	t, err := table.NewReader(text, l.options())
 	if err != nil {
 		return err
@@ -107,7 +108,7 @@ func readColumns(text io.Reader, l *Layout, n *notation, sum *StatementSum, take
 			r.skip(row, "zero amount")
 			return nil
 		}
-		return take(b)
+		return emit(b)
 	})
 	switch {
 	case err != nil && !errors.Is(err, table.ErrAmbiguous):
@@ -119,13 +120,13 @@ func readColumns(text io.Reader, l *Layout, n *notation, sum *StatementSum, take
 	}
 	maps.Copy(sum.Skipped, t.Skipped)
 	if sum.Bookings == 0 {
-		sum.covers(r.otherDays.from, r.otherDays.to)
+		sum.extendPeriod(r.skippedDays.from, r.skippedDays.to)
 	}
 	return err
 }
 
-// eachRow visits all rows. It stops at a malformed row and at the visitor's errors, except that it returns the first
-// ambiguous value only at the end.
+// eachRow calls visit for each row. It stops at a malformed row or an error from visit, except that the first
+// ErrAmbiguous is returned only after the last row.
 func eachRow(t *table.Reader, visit func(*table.Row) error) (ambiguous error) {
 	for {
 		row, err := t.Next()
@@ -145,7 +146,8 @@ func eachRow(t *table.Reader, visit func(*table.Row) error) (ambiguous error) {
 	}
 }
 
-// booked reports whether a row's type and status make it a booking, and counts the row if they do not.
+// booked reports whether a row's type and status make it a booking. Other rows are counted as unknown, unclear or
+// skipped.
 func (r *bookingRows) booked(row *table.Row) bool {
 	for _, column := range [...]string{"type", "status"} {
 		if !r.table.Has(column) {
@@ -173,7 +175,7 @@ func (r *bookingRows) booked(row *table.Row) bool {
 func (r *bookingRows) skip(row *table.Row, name string) {
 	r.sum.ignore(name)
 	if day, err := r.dates.Day(row.Get("date")); err == nil {
-		r.otherDays.add(day, day)
+		r.skippedDays.add(day, day)
 	}
 }
 
@@ -183,7 +185,7 @@ func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 			return b, row.At(kind, err)
 		}
 	}
-	if err := r.checkEnd(row); err != nil {
+	if err := r.checkTruncation(row); err != nil {
 		return b, err
 	}
 	class := rowUnknown
@@ -193,7 +195,7 @@ func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 	reference, refund := row.Get("reference"), row.Get("refund")
 	if class != rowPaid {
 		reference = cmp.Or(row.Get("modification"), reference)
-	} else if refund == "0" { // a placeholder
+	} else if refund == "0" { // placeholder for "no refund"
 		refund = ""
 	}
 	b.line, b.StatementBooking = row.Line, &cofferv1.StatementBooking{
@@ -209,14 +211,14 @@ func (r *bookingRows) booking(row *table.Row) (b booking, err error) {
 	return b, cmp.Or(err, amountErr)
 }
 
-// currencyOf returns a row's currency in capitals.
-func currencyOf(row *table.Row, otherwise string) string {
-	return strings.Clone(strings.ToUpper(norm.NFKC.String(cmp.Or(row.Get("currency"), otherwise))))
+// currencyOf returns a row's currency, or fallback, in upper case.
+func currencyOf(row *table.Row, fallback string) string {
+	return strings.Clone(strings.ToUpper(norm.NFKC.String(cmp.Or(row.Get("currency"), fallback))))
 }
 
-// amount returns a row's amount and direction. Of the columns for credit and debit one is empty or zero, unless the
-// row's type says that it is returned.
-func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (minor int64, back bool, err error) {
+// amount returns a row's amount and direction. Either the credit or the debit column must be empty or zero, unless
+// the row's type marks it as returned.
+func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (minor int64, isReturn bool, err error) {
 	kinds := []string{"amount"}
 	if !r.table.Has("amount") {
 		kinds = []string{"credit", "debit"}
@@ -231,17 +233,17 @@ func (r *bookingRows) amount(row *table.Row, currency string, returned bool) (mi
 		case err != nil:
 			return 0, false, row.At(kind, err)
 		case n != 0 && minor != 0 && !returned:
-			return 0, false, row.At(kind, fmt.Errorf("amount %.40q stands beside %.40q in the other column; one of them has to be empty or zero", row.Get("debit"), row.Get("credit")))
+			return 0, false, row.At(kind, fmt.Errorf("amount %.40q conflicts with %.40q in the other column; one of them must be empty or zero", row.Get("debit"), row.Get("credit")))
 		case n != 0:
-			minor, back = n, returned || (kind == "debit") != negative
+			minor, isReturn = n, returned || (kind == "debit") != negative
 		}
 	}
-	return minor, back, nil
+	return minor, isReturn, nil
 }
 
-// checkEnd refuses a file without a final line break whose last cell is shorter than all above it. Any other cell
-// that is cut off cannot be read.
-func (r *bookingRows) checkEnd(row *table.Row) error {
+// checkTruncation rejects a file that has no final line break and whose last cell is shorter than all others in its
+// column. Truncated cells of other columns fail to parse anyway.
+func (r *bookingRows) checkTruncation(row *table.Row) error {
 	for i, kind := range [...]string{"payment", "amount", "credit", "debit"} {
 		text := row.Get(kind)
 		if text == "" {
@@ -254,7 +256,7 @@ func (r *bookingRows) checkEnd(row *table.Row) error {
 		n := utf8.RuneCountInString(text)
 		if shortest, ok := r.shortest[kind]; !ok || n < shortest {
 			if r.shortest[kind] = n; ok && row.EndsFile(kind) {
-				return row.At(kind, fmt.Errorf("its last line has no end, and %.40q may be cut off; if the file is complete, end it with a line break", row.Get(kind)))
+				return row.At(kind, fmt.Errorf("its last line is unterminated, and %.40q may be cut off; if the file is complete, end it with a line break", row.Get(kind)))
 			}
 		}
 	}

@@ -1,10 +1,10 @@
-// Package ingest reads the files that commands take: benefits to import, statements of payment channels, and order
-// files. README.md describes them for users; the table reader that they share is in internal/table.
+// Package ingest reads the input files of the CLI: benefit imports, payment channel statements and order files.
+// README.md describes the formats for users. The shared table reader is in internal/table.
 //
 //	file ─ Open ─▶ File ─▶ Importer ─ Execute ─▶ server
-//	                 └──────────┴─▶ Rejects: rows that are broken, or were refused ─▶ Summary
+//	                 └──────────┴─▶ Rejects: malformed or rejected rows ─▶ Summary
 //
-// In an import, a row that cannot be taken costs itself alone, and an import that stopped is run again: what was
-// taken before is a replay. A Statement and an Orders file are checked whole first, since a row that is missing from
-// them changes what the others prove.
+// In an import, a bad row does not affect other rows, and an interrupted import can be rerun because accepted rows
+// are replayed. Statement and Orders files are validated completely before use, because a missing row would change
+// the conclusions drawn from the others.
 package ingest

@@ -13,14 +13,14 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
 )
 
-// importColumns are the columns of a file to import, in any order. It has one of the two amounts; other columns are
-// ignored.
+// importColumns lists the columns of an import file, which may appear in any order. Only one of the two amount
+// columns is required. Other columns are ignored.
 var importColumns = []string{"order_id", "benefit_key", "amount_minor", "currency", "amount"}
 
-// attributePrefix begins the key, and the usual heading, of a column that holds an attribute.
+// attributePrefix starts the key and the default heading of an attribute column.
 const attributePrefix = "attribute."
 
-// row is one record of the file, as far as it can be told without the server.
+// row is a parsed record that the server has not yet validated.
 type row struct {
 	line           int
 	order, benefit string
@@ -31,7 +31,7 @@ type row struct {
 	raw            string
 }
 
-// Reject is one row that was not taken and why.
+// Reject describes a rejected row and the reason.
 type Reject struct {
 	Line   int    `json:"line"`
 	Field  string `json:"field,omitempty"`
@@ -40,39 +40,40 @@ type Reject struct {
 	Order  string `json:"order_id,omitempty"`
 	Key    string `json:"benefit_key,omitempty"`
 
-	record []string // all cells; nil where they cannot be told apart
-	raw    string   // its first line
+	record []string // all cells; nil if the row could not be split
+	raw    string   // the row's first line
 }
 
-// codeBrokenRow is the code of a row that is not CSV, or not of this file.
+// codeBrokenRow is the code for a row that is not valid CSV or does not match the header.
 const codeBrokenRow = "BROKEN_ROW"
 
-// FileLayout describes a file to import. The zero value suits a file with the usual headings.
+// FileLayout describes an import file. The zero value expects the default headings.
 type FileLayout struct {
-	// Columns are headings by what they hold: order_id, benefit_key, amount_minor, amount, currency, attribute.NAME.
+	// Columns maps column keys to headings. The keys are order_id, benefit_key, amount_minor, amount, currency and
+	// attribute.NAME.
 	Columns map[string]string
-	// Currency applies where the file has none.
+	// Currency is the default for rows without a currency.
 	Currency string
-	// DecimalComma: 1.355,90 is what 1355.90 is elsewhere.
+	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool
 	Dialect
 }
 
-// File reads a file record by record.
+// File reads an import file row by row.
 type File struct {
-	Head []string // the headings
+	Head []string // column headings
 
 	layout     FileLayout
 	table      *table.Reader
 	numbers    table.Numbers
-	attributes map[string]int // column by name
+	attributes map[string]int // column index by attribute name
 }
 
-// Open is FileLayout.Open for a file with the usual headings.
+// Open calls FileLayout.Open with the default layout.
 func Open(r io.Reader) (*File, error) { return FileLayout{}.Open(r) }
 
-// Open reads the header. Its errors say what is wrong with the file as a whole: empty, of another format, or with a
-// column missing or there twice.
+// Open reads the header. It returns an error if the file is empty, has an unsupported format, or has a missing or
+// duplicate column.
 func (l FileLayout) Open(r io.Reader) (*File, error) {
 	opt, err := l.options()
 	if err != nil {
@@ -115,7 +116,7 @@ func (l FileLayout) options() (table.Options, error) {
 		return opt, errors.New("--column names both amount and amount_minor; keep one")
 	case l.Columns["amount"] != "":
 		amount = table.Column{Key: "amount", Names: heading("amount")}
-	case l.Columns["amount_minor"] == "": // either will do, and minor units win
+	case l.Columns["amount_minor"] == "": // either column is accepted; amount_minor takes precedence
 		opt.Columns = []table.Column{{Key: "amount_minor", Names: amount.Names, Optional: true}}
 		amount = table.Column{Key: "amount", Names: []string{"amount_minor", "amount"}}
 	}
@@ -125,21 +126,21 @@ func (l FileLayout) options() (table.Options, error) {
 		if strings.HasPrefix(key, attributePrefix) {
 			opt.Columns = append(opt.Columns, table.Column{Key: key, Names: heading(key)})
 		} else if !slices.Contains(importColumns, key) {
-			return opt, fmt.Errorf("a column has %.40q (allowed: %s, %sNAME)", key, strings.Join(importColumns, ", "), attributePrefix)
+			return opt, fmt.Errorf("unknown column key %.40q (allowed: %s, %sNAME)", key, strings.Join(importColumns, ", "), attributePrefix)
 		}
 	}
 	return opt, nil
 }
 
-// next gives the next row, or the reason why it is broken, or io.EOF. Any
-// other error means that the file cannot be read further.
+// next returns the next row, a Reject if the row is invalid, or io.EOF. After any other error the file cannot be read
+// further.
 func (f *File) next() (row, *Reject, error) {
 	in, err := f.table.Next()
 	if err != nil {
 		return row{}, nil, err
 	}
 	if in.Fault != nil {
-		return row{}, &Reject{Line: in.Line, Code: codeBrokenRow, Reason: in.Fault.Error(), raw: in.Text}, nil //nolint:nilerr // the fault rejects this row only
+		return row{}, &Reject{Line: in.Line, Code: codeBrokenRow, Reason: in.Fault.Error(), raw: in.Text}, nil //nolint:nilerr // the error rejects only this row
 	}
 	out := row{line: in.Line, order: in.Get("order_id"), benefit: in.Get("benefit_key"), currency: currencyOf(in, f.layout.Currency), record: in.Cells, raw: in.Text}
 	field, err := f.fill(&out, in)
@@ -153,7 +154,7 @@ func (f *File) next() (row, *Reject, error) {
 	return row{}, rej, nil
 }
 
-// fill checks a row's ids, and reads its attributes and its amount. field is what an error is about.
+// fill validates a row's ids and parses its attributes and amount. On error, it also returns the offending field.
 func (f *File) fill(out *row, in *table.Row) (field string, err error) {
 	for _, field := range [...]string{"order_id", "benefit_key", "currency"} {
 		if err := table.CheckID(field, in.Get(field), f.layout.KeepIDs); err != nil {
@@ -174,7 +175,7 @@ func (f *File) fill(out *row, in *table.Row) (field string, err error) {
 	if !f.table.Has("amount_minor") {
 		var negative bool
 		if out.amount, negative, err = f.numbers.Amount("amount", in.Get("amount"), out.currency); negative {
-			out.amount = -out.amount // the server refuses it
+			out.amount = -out.amount // the server rejects negative amounts
 		}
 		return "amount", err
 	}

@@ -10,8 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
 )
 
-// readAll reads a file's rows into one line each: "line order benefit amount
-// currency", or "line code field: reason".
+// readAll returns one string per row: "line order benefit amount currency" or "line code field: reason".
 func readAll(t *testing.T, text string) ([]string, error) {
 	t.Helper()
 	src, err := Open(strings.NewReader(text))
@@ -51,7 +50,7 @@ func TestRows(t *testing.T) {
 		"broken rows": {header + "o1,b1,5\no2,b2,6,BRL,x\no3,b\"3,7,BRL\n\"o4\"x,b4,8,BRL\no5,b5,9,BRL\n", []string{
 			"2 BROKEN_ROW : row has 3 fields (allowed: 4, as the header)",
 			"3 BROKEN_ROW : row has 5 fields (allowed: 4, as the header)",
-			"4 BROKEN_ROW : a quote stands inside an unquoted field; quote the field and double the quote",
+			"4 BROKEN_ROW : an unquoted field contains a quote; quote the field and double the quote",
 			"5 BROKEN_ROW : text follows a closing quote; double quotes inside a quoted field",
 			"6 o5 b5 9 BRL",
 		}},
@@ -63,7 +62,7 @@ func TestRows(t *testing.T) {
 			`3 INVALID_ARGUMENT amount_minor: amount_minor "" is not a whole number of minor units (allowed: 1 to 9223372036854775807)`,
 			`4 INVALID_ARGUMENT amount_minor: amount_minor "99999999999999999999" is out of range (allowed: 1 to 9223372036854775807)`,
 			"5 o4 b4 0 BRL",
-		}}, // the server refuses it
+		}}, // the server rejects negative amounts
 		"not utf-8":       {header + "o\xff,b1,5,BRL\n", []string{`2 INVALID_ARGUMENT order_id: order_id "o\xff" is not valid UTF-8; ` + table.EncodingAdvice}},
 		"semicolons":      {"order_id;benefit_key;amount_minor;currency\no1; b1 ;1,250;brl\nTotal;;1,250;\n", []string{"2 o1 b1 1250 BRL"}},
 		"zero decimal":    {header + "o1,b1,1250.0,BRL\n", []string{"2 o1 b1 1250 BRL"}},
@@ -83,7 +82,7 @@ func TestBadFiles(t *testing.T) {
 		"blank":          {"\n\n", "file is empty"},
 		"missing column": {"order_id,amount_minor,currency\no1,5,BRL\n", `line 1: column benefit_key is missing (found: "order_id,amount_minor,currency"); nothing was sent`},
 		"no header":      {"o1,b1,5,BRL\n", "line 1: column order_id, benefit_key, amount_minor, currency is missing"},
-		"twice":          {"order_id,benefit_key,amount_minor,currency,order_id\n", "line 1: column order_id is there twice"},
+		"twice":          {"order_id,benefit_key,amount_minor,currency,order_id\n", "line 1: column order_id appears twice"},
 		"bad header":     {"order_id,\"benefit_key,amount_minor,currency\n", "line 1: header cannot be read: a quoted field does not end"},
 		"utf-16":         {"\xff\xfeo\x00r\x00", `is missing (found: "or")`},
 		"long line":      {"order_id,benefit_key,amount_minor,currency\n" + strings.Repeat("x", 2<<20), "line 2 is longer than 1048576 bytes"},

@@ -18,39 +18,41 @@ import (
 	"github.com/coffer-ledger/coffer/internal/paste"
 )
 
-// Dialect holds what a file does not say about itself. The zero value suits most files.
+// Dialect holds format options that cannot always be detected from a file. The zero value suits most files.
 type Dialect struct {
 	// Encoding names the character set, such as windows-1252. UTF-8 and UTF-16 are recognized without it.
 	Encoding string
-	// DecimalPoint declares that 1.250 has decimals and 1,250 has none.
+	// DecimalPoint declares that amounts use a decimal point, so 1.250 has decimals and 1,250 has none.
 	DecimalPoint bool
-	// KeepIDs accepts ids that look damaged, such as 1.23457E+17.
+	// KeepIDs accepts ids that look corrupted, such as 1.23457E+17.
 	KeepIDs bool
 
-	usualEncoding, zipSkip string // from a layout file
+	defaultEncoding, zipSkip string // set by a layout file
 }
 
 func (d Dialect) format() table.Format {
-	return table.Format{Encoding: d.Encoding, UsualEncoding: d.usualEncoding, ZipSkip: d.zipSkip}
+	return table.Format{Encoding: d.Encoding, UsualEncoding: d.defaultEncoding, ZipSkip: d.zipSkip}
 }
 
-// Layout describes the columns and row types of a statement in CSV form.
+// Layout describes the columns and row types of a CSV statement.
 type Layout struct {
-	// Columns are headings by what they hold: payment, refund, reference, modification, amount, credit, debit, currency,
-	// date, type, status. The amount is in one column, negative for what went back, or in those for credit and debit.
+	// Columns maps column keys to headings. The keys are payment, refund, reference, modification, amount, credit,
+	// debit, currency, date, type and status. The amount is either in one column, negative for refunds, or in
+	// separate credit and debit columns.
 	Columns map[string]string
-	// Paid and Returned are values of the type column. Without that column the sign gives the direction.
+	// Paid and Returned list the values of the type column for payments and refunds. Without a type column, the
+	// amount's sign determines the direction.
 	Paid, Returned []string
-	// Reversed types undo a returned one, such as a dispute that was won.
+	// Reversed lists the types that undo a refund or chargeback, such as a won dispute.
 	Reversed []string
-	// Ignored types are counted and not booked. So are Review types, but such a row is unclear if it names a payment.
-	// A type in none of the lists is an error.
+	// Ignored and Review list types that are counted but not booked. A Review row that names a payment is reported as
+	// unclear. A type that is in none of the lists is an error.
 	Ignored, Review []string
-	// DecimalComma: 1.355,90 is what 1355.90 is elsewhere.
+	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool
-	// Currency applies where the file has none.
+	// Currency is the default for rows without a currency.
 	Currency string
-	// DateOrder is dmy, mdy or ymd; if empty, it follows from the file's dates.
+	// DateOrder is dmy, mdy or ymd. If empty, it is inferred from the file's dates.
 	DateOrder string
 	Dialect
 
@@ -58,16 +60,17 @@ type Layout struct {
 	statuses statuses
 }
 
-// statuses are the values of the status column, which decides whether a row of a booked type counts.
+// statuses classifies the values of the status column, which can exclude a row whose type would be booked.
 type statuses struct{ Booked, Review, Ignored list }
 
-// headings are the columns of a layout file, with their alternative names.
+// headings holds the alternative names of each column in a layout file.
 type headings struct {
 	names    map[string]list
 	optional []string
 }
 
-// column describes the column for key. A name other than the layout file's own replaces all of those.
+// column returns the table column for key. A name that differs from the layout file's preferred name replaces all of
+// its alternatives.
 func (h headings) column(key, name string) table.Column {
 	if names := h.names[key]; len(names) > 0 && names[0] == name {
 		return table.Column{Key: key, Names: names, Optional: slices.Contains(h.optional, key)}
@@ -75,7 +78,7 @@ func (h headings) column(key, name string) table.Column {
 	return table.Column{Key: key, Names: []string{name}}
 }
 
-// list is a YAML sequence of strings, or a single one.
+// list is a YAML sequence of strings, or a single string.
 type list []string
 
 // UnmarshalYAML implements yaml.Unmarshaler.
@@ -107,11 +110,11 @@ const maxLayoutBytes = 1 << 20
 //go:embed layouts
 var builtIn embed.FS
 
-// Layouts are the built-in layouts of statements.
+// Layouts holds the built-in statement layouts by name.
 var Layouts = func() map[string]Layout {
 	all := map[string]Layout{}
 	for _, name := range LayoutNames() {
-		if l, err := LoadLayout(name); err == nil { // the others are for order files
+		if l, err := LoadLayout(name); err == nil { // order file layouts fail to load here
 			all[name] = l
 		}
 	}
@@ -197,10 +200,10 @@ func (f *layoutFile) columns() map[string]string {
 }
 
 func (f *layoutFile) dialect() Dialect {
-	return Dialect{DecimalPoint: f.Decimal == "point", usualEncoding: f.Encoding, zipSkip: f.ZipSkip}
+	return Dialect{DecimalPoint: f.Decimal == "point", defaultEncoding: f.Encoding, zipSkip: f.ZipSkip}
 }
 
-// LoadLayout returns a built-in layout of a statement by its name, or reads one from a YAML file.
+// LoadLayout returns the built-in statement layout with the given name, or reads the YAML file at that path.
 func LoadLayout(name string) (Layout, error) {
 	f, err := loadLayoutFile(name, "statement")
 	if err != nil {
@@ -225,17 +228,17 @@ func LoadOrdersLayout(name string) (Orders, error) {
 	}, nil
 }
 
-// checkKeys refuses a column key that is not one of allowed.
+// checkKeys returns an error if a column key is not in allowed.
 func checkKeys(columns map[string]string, allowed []string) error {
 	for _, key := range slices.Sorted(maps.Keys(columns)) {
 		if !slices.Contains(allowed, key) {
-			return fmt.Errorf("a column has %.40q (allowed: %s)", key, strings.Join(allowed, ", "))
+			return fmt.Errorf("unknown column key %.40q (allowed: %s)", key, strings.Join(allowed, ", "))
 		}
 	}
 	return nil
 }
 
-// classify maps the folded values of each list to the list's number, counted from 1. The first list with a value wins.
+// classify maps each folded value to the 1-based index of the first list that contains it.
 func classify[T ~int](lists ...[]string) map[string]T {
 	classes := map[string]T{}
 	for i, values := range slices.Backward(lists) {
@@ -246,7 +249,7 @@ func classify[T ~int](lists ...[]string) map[string]T {
 	return classes
 }
 
-// tally counts rows by a value from the file. Values beyond the first MaxShown share one entry.
+// tally counts rows by value. After MaxShown distinct values, further values share one entry.
 type tally map[string]int
 
 func (t tally) add(value string) {

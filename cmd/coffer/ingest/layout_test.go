@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
 )
 
-// Every built-in layout loads, and gives each type one meaning.
+// Every built-in layout loads and classifies each type only once.
 func TestBuiltInLayouts(t *testing.T) {
 	t.Parallel()
 	if _, err := LoadOrdersLayout("shopify"); err != nil || len(Layouts) != 5 || len(LayoutNames()) != 6 {
@@ -59,7 +59,7 @@ func TestPayPal(t *testing.T) {
 	}
 }
 
-// A spreadsheet pads the summary of a bill to the width of the table.
+// Summary rows are recognized when a spreadsheet has padded them to the table's width.
 func TestPaddedSummary(t *testing.T) {
 	t.Parallel()
 	sum, got, err := read(t, "day,ref,cur,amount\n2026-03-01,p1,CNY,5.00\n总交易单数,订单总金额,,\n`1,`5.00,,\n", plain)
@@ -98,7 +98,7 @@ func camtPage(number int, last bool, parts string) string {
 	return head + entry("e", "5.00", "CRDT", "<Sts>BOOK</Sts>", parts) + camtTail + "\n"
 }
 
-// Only all pages together cover a statement's days.
+// A statement covers its period only if all pages are present.
 func TestPages(t *testing.T) {
 	t.Parallel()
 	one, two, three := camtPage(1, false, ""), camtPage(2, false, ""), camtPage(3, true, "")
@@ -134,7 +134,7 @@ func TestCAMTEntries(t *testing.T) {
 	}
 }
 
-// A damaged statement is refused, or gives bookings that have an amount and add up to its sums.
+// A corrupted statement is either rejected or yields nonzero bookings that add up to its totals.
 func FuzzCAMT(f *testing.F) {
 	const part = `<TxDtls><Refs><EndToEndId>p1</EndToEndId></Refs><Amt Ccy="EUR">2.50</Amt></TxDtls>`
 	tags := strings.SplitAfter(camtPage(1, true, part+part), ">")
@@ -148,7 +148,7 @@ func FuzzCAMT(f *testing.F) {
 		sum := &StatementSum{Came: map[string]int64{}, WentBack: map[string]int64{}, Skipped: map[string]int{}}
 		seen, came := map[uint64]uint32{}, int64(0)
 		_, err := readCAMT(strings.NewReader(content), nil, sum, func(b booking) error {
-			return sum.take(b, seen, func(b Booking) error {
+			return sum.add(b, seen, func(b Booking) error {
 				if b.AmountMinor <= 0 || b.Date < "1970" || b.Currency == "" {
 					t.Errorf("booking %v", b)
 				}

@@ -14,42 +14,41 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// maxBenefits is the most benefits that the server compares for one order.
+// maxBenefits is the server's limit on benefits per reconciled order.
 const maxBenefits = 128
 
-// Orders is a regular file of another system with its orders: CSV with a line for each, or for each of its benefits
-// or items.
+// Orders reads an order export from another system: a regular CSV file with one row per order, benefit or item.
 type Orders struct {
 	Path string
-	// Columns are names of columns by what they have. Those that are left out have their usual names.
+	// Columns maps column keys to headings. Omitted keys use their default headings.
 	Columns map[string]string
-	// Paid and Cancelled are values of the column for the state, in any case.
+	// Paid and Cancelled list values of the state column, compared case-insensitively.
 	Paid, Cancelled []string
-	// Refunded orders were paid, and all their money went back.
+	// Refunded lists the states of orders that were paid and refunded in full.
 	Refunded []string
-	// Open orders are not compared. If Open is nil, so are those in any state that no list has; otherwise such a
-	// state is an error.
+	// Open lists the states of orders that are not compared. If Open is nil, unlisted states count as open; otherwise
+	// they are an error.
 	Open []string
-	// Currency of all amounts, where the file has no column for it.
+	// Currency applies if the file has no currency column.
 	Currency string
-	// DecimalComma: 1.355,90 is what 1355.90 is elsewhere.
+	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool
 	Dialect
 
 	headings headings
-	numbers  *table.Numbers // set once the whole file has been checked
+	numbers  *table.Numbers // set once the whole file has been validated
 }
 
-// OrdersSum is what a whole order file comes to.
+// OrdersSum summarizes an order file.
 type OrdersSum struct {
 	Orders int
-	// Open ones are not compared.
+	// Open is the number of open orders, which are not compared.
 	Open int
 
 	skipped *tally // a pointer keeps the type comparable
 }
 
-// Skipped counts the open orders by state, and the rows that are not data by kind.
+// Skipped returns the counts of open orders by state and of non-data rows by kind.
 func (s *OrdersSum) Skipped() map[string]int {
 	if s.skipped == nil {
 		return nil
@@ -57,7 +56,7 @@ func (s *OrdersSum) Skipped() map[string]int {
 	return *s.skipped
 }
 
-// orderState is what a value of the state column means. The order is that of precedence.
+// orderState classifies a value of the state column. Lower values take precedence.
 type orderState int
 
 const (
@@ -68,10 +67,10 @@ const (
 	orderOpen
 )
 
-// usualOpen are states that are known to be open where the caller lists none.
-var usualOpen = []string{"new", "open", "created", "draft", "pending", "pending payment", "awaiting payment", "unpaid", "authorized", "processing", "on hold"}
+// defaultOpenStates applies if Orders.Open is nil.
+var defaultOpenStates = []string{"new", "open", "created", "draft", "pending", "pending payment", "awaiting payment", "unpaid", "authorized", "processing", "on hold"}
 
-// orderColumns are what a column may have, with its usual name; the first two must be there.
+// orderColumns lists each column key with its default heading. The first two are required.
 var orderColumns = [...][2]string{
 	{"order", "order_id"}, {"state", "state"}, {"paid", "paid"}, {"refunded", "refunded"}, {"benefit", "benefit_key"}, {"amount", "benefit"}, {"currency", "currency"},
 }
@@ -95,7 +94,7 @@ func (f *Orders) open(in io.Reader) (*table.Reader, error) {
 	case err != nil:
 		return nil, err
 	case t.Has("paid") != t.Has("refunded"):
-		return nil, errors.New("the file has one of the columns paid and refunded, which mean something together only; name the other one with --column")
+		return nil, errors.New("the file has one of the columns paid and refunded, which must be used together; name the other one with --column")
 	case t.Has("benefit") && !t.Has("amount"):
 		return nil, errors.New("the file has a column for the keys of benefits and none for their amounts; name it with --column amount=NAME")
 	case (t.Has("paid") || t.Has("amount")) && !t.Has("currency") && f.Currency == "":
@@ -104,14 +103,14 @@ func (f *Orders) open(in io.Reader) (*table.Reader, error) {
 	return t, nil
 }
 
-// Read reads the whole file, shows progress, and hands each order to visit, which may be nil. The file is checked
-// before the first order is handed on.
+// Read validates the whole file and then calls visit, which may be nil, for each order. It copies the bytes it reads
+// to progress.
 func (f *Orders) Read(progress io.Writer, visit func(*cofferv1.OrderLine) error) (*OrdersSum, error) {
 	if f.numbers == nil || visit == nil {
 		numbers := table.NewNumbers(f.DecimalComma, f.DecimalPoint)
 		none := func(*cofferv1.OrderLine) error { return nil }
 		sum, err := f.read(progress, &numbers, none)
-		if errors.Is(err, table.ErrAmbiguous) { // again, with what the first reading has learned
+		if errors.Is(err, table.ErrAmbiguous) { // retry with the formats inferred by the first pass
 			sum, err = f.read(progress, &numbers, none)
 		}
 		if err != nil {
@@ -124,7 +123,7 @@ func (f *Orders) Read(progress io.Writer, visit func(*cofferv1.OrderLine) error)
 	return f.read(progress, f.numbers, visit)
 }
 
-// orderRows joins the rows of an order file into orders.
+// orderRows groups the rows of an order file into orders.
 type orderRows struct {
 	*Orders
 	table   *table.Reader
@@ -133,7 +132,7 @@ type orderRows struct {
 	visit   func(*cofferv1.OrderLine) error
 	sum     OrdersSum
 	unknown tally
-	known   int // orders in a known state
+	known   int // number of orders with a recognized state
 	seen    map[uint64]struct{}
 	current *cofferv1.OrderLine
 }
@@ -150,13 +149,13 @@ func (f *Orders) read(progress io.Writer, numbers *table.Numbers, visit func(*co
 	}
 	open := f.Open
 	if open == nil {
-		open = usualOpen
+		open = defaultOpenStates
 	}
 	r := &orderRows{
 		Orders: f, table: t, numbers: numbers, states: classify[orderState](f.Paid, f.Cancelled, f.Refunded, open), visit: visit,
 		sum: OrdersSum{skipped: &tally{}}, unknown: tally{}, seen: map[uint64]struct{}{},
 	}
-	switch err = eachRow(t, r.take); {
+	switch err = eachRow(t, r.add); {
 	case err != nil:
 	case r.current == nil:
 		err = errors.New("it has no orders")
@@ -169,10 +168,10 @@ func (f *Orders) read(progress io.Writer, numbers *table.Numbers, visit func(*co
 	return &r.sum, err
 }
 
-// take adds a row to the current order, or begins the next one.
-func (r *orderRows) take(row *table.Row) error {
+// add adds a row to the current order or starts a new order.
+func (r *orderRows) add(row *table.Row) error {
 	id, state, cur := row.Get("order"), row.Get("state"), r.current
-	if cur != nil && id == cur.OrderId && state+row.Get("paid")+row.Get("refunded") == "" { // a further item
+	if cur != nil && id == cur.OrderId && state+row.Get("paid")+row.Get("refunded") == "" { // another item of the same order
 		if row.Get("amount") == "" {
 			return nil
 		}
@@ -185,13 +184,13 @@ func (r *orderRows) take(row *table.Row) error {
 		return err
 	case cur != nil && id == cur.OrderId:
 		if cur.State != line.State || cur.GetPaidMinor() != line.GetPaidMinor() || cur.GetRefundedMinor() != line.GetRefundedMinor() {
-			return row.At("order", fmt.Errorf("order %.60q has another state or other money than in the line before", id))
+			return row.At("order", fmt.Errorf("order %.60q has a different state or amounts than on the previous line", id))
 		}
 		return r.join(row, line.Benefits)
 	}
 	hash := ledger.Hash64(0, id)
-	if _, before := r.seen[hash]; before {
-		return row.At("order", fmt.Errorf("order %.60q was there before; sort the file by order", id))
+	if _, duplicate := r.seen[hash]; duplicate {
+		return row.At("order", fmt.Errorf("order %.60q appears on non-adjacent lines; sort the file by order", id))
 	}
 	r.seen[hash], r.current = struct{}{}, line
 	if r.sum.Orders++; r.states[table.Fold(state)] == orderUnknown {
@@ -216,7 +215,7 @@ func (r *orderRows) join(row *table.Row, benefits []*cofferv1.OrderBenefit) erro
 	return nil
 }
 
-// line reads a row as an order of its own.
+// line parses a row as a complete order.
 func (r *orderRows) line(row *table.Row) (l *cofferv1.OrderLine, err error) {
 	l = &cofferv1.OrderLine{OrderId: strings.Clone(row.Get("order")), Currency: currencyOf(row, r.Currency)}
 	if err := table.CheckID("order", l.OrderId, r.KeepIDs); err != nil {
@@ -226,13 +225,13 @@ func (r *orderRows) line(row *table.Row) (l *cofferv1.OrderLine, err error) {
 		return nil, row.At("order", rej)
 	}
 	paid, paidErr := r.amount(row, "paid", l.Currency)
-	back, backErr := r.amount(row, "refunded", l.Currency)
+	refunded, refundedErr := r.amount(row, "refunded", l.Currency)
 	l.Benefits, err = r.benefits(row, l.Currency)
 	state := r.states[table.Fold(row.Get("state"))]
 	switch state {
-	case orderRefunded: // the server asks only whether all money went back, so any amount stands in for one that is not given
-		paid = max(paid, back, 1)
-		back = cmp.Or(back, paid)
+	case orderRefunded: // the server only checks for a full refund, so a missing amount can be any placeholder
+		paid = max(paid, refunded, 1)
+		refunded = cmp.Or(refunded, paid)
 		fallthrough
 	case orderPaid:
 		l.State = cofferv1.OrderState_ORDER_STATE_PAID
@@ -240,12 +239,12 @@ func (r *orderRows) line(row *table.Row) (l *cofferv1.OrderLine, err error) {
 		l.State = cofferv1.OrderState_ORDER_STATE_CANCELLED
 	}
 	if r.table.Has("paid") || state == orderRefunded {
-		l.PaidMinor, l.RefundedMinor = &paid, &back
+		l.PaidMinor, l.RefundedMinor = &paid, &refunded
 	}
-	return l, cmp.Or(paidErr, backErr, err)
+	return l, cmp.Or(paidErr, refundedErr, err)
 }
 
-// benefits returns a row's benefit. One without a key is the sum of all, also of none.
+// benefits returns a row's benefit. A benefit without a key is the order's total, which may be zero.
 func (r *orderRows) benefits(row *table.Row, currency string) ([]*cofferv1.OrderBenefit, error) {
 	if !r.table.Has("amount") {
 		return nil, nil
@@ -257,7 +256,7 @@ func (r *orderRows) benefits(row *table.Row, currency string) ([]*cofferv1.Order
 	return []*cofferv1.OrderBenefit{{BenefitKey: strings.Clone(row.Get("benefit")), AmountMinor: minor}}, err
 }
 
-// amount reads a cell without its sign: some files write refunds and discounts as negative.
+// amount returns the absolute value of a cell, because some files write refunds and discounts as negative.
 func (r *orderRows) amount(row *table.Row, column, currency string) (int64, error) {
 	if row.Get(column) == "" {
 		return 0, nil

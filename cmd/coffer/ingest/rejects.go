@@ -15,44 +15,41 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
 )
 
-// rejectColumns stand after a row's own columns in the file of rejected rows.
+// rejectColumns are appended to the original columns in the rejects file.
 var rejectColumns = []string{"line", "code", "reason"}
 
-// The rejected rows are held in memory until they are sorted and written.
+// Rejected rows are held in memory until they are sorted and written.
 const (
 	maxRejectBytes = 512 << 20
 	rejectOverhead = 256
 )
 
-// Reason counts the rows that were rejected for one reason: a code and the
-// field that it speaks of.
+// Reason counts the rows that were rejected with the same code and field.
 type Reason struct {
 	Rows    int    `json:"rows"`
 	Code    string `json:"code"`
 	Field   string `json:"field,omitempty"`
-	Example Reject `json:"example"` // the first such row of the file
+	Example Reject `json:"example"` // the earliest such row in the file
 }
 
-// Rejects collects the rejected rows: all of them for the file, else those
-// shown, and how many each reason has. Answers come in any order; what it
-// writes is sorted by line.
+// Rejects collects rejected rows and counts them by reason. It keeps all rows if it writes a rejects file, and
+// otherwise only those to display. Rows may be added in any order; the output is sorted by line.
 type Rejects struct {
-	n     int
-	bytes int                   // that all rejected rows take, roughly
-	by    map[[2]string]*Reason // by code and field
-	all   []Reject
-	keep  int // columns of the imported file that the file of rejects has
-	head  []string
-	file  *os.File
+	n            int
+	bytes        int                   // approximate memory used by the rejected rows
+	byReason     map[[2]string]*Reason // keyed by code and field
+	all          []Reject
+	inputColumns int // number of input columns copied to the rejects file
+	head         []string
+	file         *os.File
 }
 
-// NewRejects makes the file at once, so that a path that cannot be written
-// stops the import before anything is sent. Importing a file of rejects again
-// replaces its last columns.
+// NewRejects creates the rejects file immediately, so that an unwritable path stops the import before anything is
+// sent. If the input is itself a rejects file, its trailing rejectColumns are replaced.
 func NewRejects(path string, head []string) (*Rejects, error) {
-	l := &Rejects{head: head, keep: len(head), by: map[[2]string]*Reason{}}
+	l := &Rejects{head: head, inputColumns: len(head), byReason: map[[2]string]*Reason{}}
 	if n := len(head) - len(rejectColumns); n > 0 && slices.Equal(head[n:], rejectColumns) {
-		l.keep = n
+		l.inputColumns = n
 	}
 	if path == "" {
 		return l, nil
@@ -68,32 +65,32 @@ func NewRejects(path string, head []string) (*Rejects, error) {
 func (l *Rejects) add(r Reject) {
 	l.n++
 	l.bytes += len(r.raw) + len(r.Reason) + rejectOverhead
-	why := [2]string{r.Code, r.Field}
-	f := l.by[why]
+	key := [2]string{r.Code, r.Field}
+	f := l.byReason[key]
 	if f == nil {
 		f = &Reason{Code: r.Code, Field: r.Field, Example: r}
-		l.by[why] = f
+		l.byReason[key] = f
 	}
 	f.Rows++
 	if r.Line < f.Example.Line {
 		f.Example = r
 	}
 	l.all = append(l.all, r)
-	if l.file == nil && len(l.all) >= 2*MaxShown { // the first ones are enough
+	if l.file == nil && len(l.all) >= 2*MaxShown { // only the first rows are displayed
 		l.all = l.first()
 	}
 }
 
-// first are the rejected rows to show.
+// first returns the rejected rows to display.
 func (l *Rejects) first() []Reject {
 	l.sort()
 	return l.all[:min(len(l.all), MaxShown)]
 }
 
-// reasons are the reasons of all rejected rows, the one of most rows first.
+// reasons returns the rejection reasons, most frequent first.
 func (l *Rejects) reasons() []Reason {
 	var out []Reason
-	for _, f := range l.by {
+	for _, f := range l.byReason {
 		out = append(out, *f)
 	}
 	slices.SortFunc(out, func(a, b Reason) int {
@@ -106,7 +103,7 @@ func (l *Rejects) sort() {
 	slices.SortStableFunc(l.all, func(a, b Reject) int { return a.Line - b.Line })
 }
 
-// Close writes the file. No cell of it is a formula for a spreadsheet.
+// Close writes the rejects file. Cells are escaped so that spreadsheets do not run them as formulas.
 func (l *Rejects) Close() error {
 	if l.file == nil {
 		return nil
@@ -114,7 +111,7 @@ func (l *Rejects) Close() error {
 	l.sort()
 	out := bufio.NewWriter(l.file)
 	if l.needsBOM() {
-		_, _ = out.WriteString("\ufeff") // Error gives what fails
+		_, _ = out.WriteString("\ufeff") // Flush reports any write error
 	}
 	w := csv.NewWriter(out)
 	write := func(cells []string) {
@@ -123,7 +120,7 @@ func (l *Rejects) Close() error {
 		}
 		_ = w.Write(cells)
 	}
-	write(slices.Concat(l.head[:l.keep], rejectColumns))
+	write(slices.Concat(l.head[:l.inputColumns], rejectColumns))
 	for _, r := range l.all {
 		write(l.fields(r))
 	}
@@ -134,35 +131,34 @@ func (l *Rejects) Close() error {
 	return nil
 }
 
-// needsBOM reports whether the cells are UTF-8 beyond ASCII. A byte order mark then tells so to a spreadsheet, and
-// overrides the --encoding of the next import.
+// needsBOM reports whether the cells are valid UTF-8 with non-ASCII characters. A byte order mark then identifies the
+// encoding to spreadsheets and overrides --encoding when the file is imported again.
 func (l *Rejects) needsBOM() bool {
-	wide, valid := false, true
-	look := func(cells []string) {
+	nonASCII, valid := false, true
+	scan := func(cells []string) {
 		for _, c := range cells {
-			wide, valid = wide || utf8.RuneCountInString(c) < len(c), valid && utf8.ValidString(c)
+			nonASCII, valid = nonASCII || utf8.RuneCountInString(c) < len(c), valid && utf8.ValidString(c)
 		}
 	}
-	look(l.head)
+	scan(l.head)
 	for _, r := range l.all {
-		look(r.record)
+		scan(r.record)
 	}
-	return wide && valid
+	return nonASCII && valid
 }
 
-// full returns an error once the rows for the file take too much memory.
-func (l *Rejects) full() error {
+// checkMemory returns an error once the rows kept for the rejects file exceed maxRejectBytes.
+func (l *Rejects) checkMemory() error {
 	if l.file != nil && l.bytes > maxRejectBytes {
 		return fmt.Errorf("the rejected rows take more than %d MiB; correct them, or split the file", maxRejectBytes>>20)
 	}
 	return nil
 }
 
-// fields is a rejected row with line, code and reason. The columns of a row
-// whose fields cannot be told apart stay empty, and the row stands in the
-// reason.
+// fields returns a rejected row's cells followed by its line, code and reason. If the row could not be split, its
+// cells are empty and its raw text is appended to the reason.
 func (l *Rejects) fields(r Reject) []string {
-	out := make([]string, l.keep, l.keep+len(rejectColumns))
+	out := make([]string, l.inputColumns, l.inputColumns+len(rejectColumns))
 	copy(out, r.record)
 	reason := r.Reason
 	if r.record == nil {

@@ -17,31 +17,30 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// maxWaiting bounds the rows that wait because their key is in flight.
+// maxWaiting limits the rows that are deferred because their key is in flight.
 const maxWaiting = 10_000
 
-// maxKeys bounds the keys that a wave remembers.
+// maxKeys limits the keys that a wave tracks.
 const maxKeys = 1 << 20
 
-// Options are how rows become commands.
+// Options configures how rows are converted to commands and sent.
 type Options struct {
-	Budget  string // pays all of them
+	Budget  string // budget for all rows
 	Attempt uint32
-	TTL     time.Duration // of the holds
-	Commit  bool          // what was reserved, at once
-	Batch   int           // rows in one call
-	// Concurrency is how many calls are in flight at once.
+	TTL     time.Duration // TTL of the holds
+	Commit  bool          // commit each hold immediately
+	Batch   int           // rows per call
+	// Concurrency is the maximum number of calls in flight.
 	Concurrency int
-	// Execute sends commands and returns an answer to each. Its error ends the import.
+	// Execute sends commands and returns one result per command. An error aborts the import.
 	Execute func(context.Context, []*cofferv1.Command) ([]*cofferv1.CommandResult, error)
 }
 
-// Importer sends rows in batches, several at once.
+// Importer sends rows in concurrent batches. It reserves each batch and then, if configured, commits the accepted
+// rows.
 //
-//	file ─▶ key new? ─yes─▶ batch ─▶ Execute(reserves) ─▶ Execute(commits of what was taken)
-//	            └─no: waits until everything before it is answered
-//
-// So the first row of a key always wins, and a batch never holds a key twice.
+// A row whose key has already occurred is deferred until all earlier rows have a response. The first row for a key
+// therefore always wins, and a batch never contains a key twice.
 type Importer struct {
 	opt   Options
 	start time.Time
@@ -50,25 +49,23 @@ type Importer struct {
 	mu      sync.Mutex
 	sum     Summary
 	rejects *Rejects
-	// sent and answered count rows that went to the server, and taken those
-	// that it took.
-	sent, answered, taken int
-	// paid are the keys of those, by hash: some ten bytes each. Two keys of one
-	// hash, of which even a billion rows hardly have any, would cost the total one
-	// of them and the ledger nothing.
-	paid map[uint64]struct{}
+	// sent, answered and accepted count the rows that were sent, got a response and were accepted.
+	sent, answered, accepted int
+	// acceptedKeys holds the key hashes of accepted rows, at about ten bytes each. A collision is unlikely even in a
+	// billion rows, and would affect only the reported total, not the ledger.
+	acceptedKeys map[uint64]struct{}
 }
 
-// New makes an importer, whose rejected rows go to rejects.
+// New returns an importer that records rejected rows in rejects.
 func New(opt Options, rejects *Rejects) *Importer {
 	return &Importer{
 		opt: opt, start: time.Now(), seed: maphash.MakeSeed(), rejects: rejects,
-		sum: Summary{Totals: map[string]int64{}}, paid: map[uint64]struct{}{},
+		sum: Summary{Totals: map[string]int64{}}, acceptedKeys: map[uint64]struct{}{},
 	}
 }
 
-// Summary is what has become of the rows. Of an import that stopped early it says
-// how many have no answer, and how many were not sent.
+// Summary returns the results so far. If stopped is set, it also counts the rows that have no response or were not
+// sent.
 func (imp *Importer) Summary(stopped bool) Summary {
 	imp.mu.Lock()
 	defer imp.mu.Unlock()
@@ -76,14 +73,14 @@ func (imp *Importer) Summary(stopped bool) Summary {
 	sum.Seconds = time.Since(imp.start).Seconds()
 	if stopped {
 		sum.Unanswered = imp.sent - imp.answered
-		sum.Unsent = sum.Rows - sum.Rejected - imp.taken - sum.Skipped - sum.Unanswered
+		sum.Unsent = sum.Rows - sum.Rejected - imp.accepted - sum.Skipped - sum.Unanswered
 	}
 	sum.Reasons = imp.rejects.reasons()
 	sum.Rejects, sum.Truncated = imp.rejects.first(), imp.rejects.n > MaxShown
 	return sum
 }
 
-// Sent says whether any row has gone to the server.
+// Sent reports whether any row has been sent to the server.
 func (imp *Importer) Sent() bool {
 	imp.mu.Lock()
 	defer imp.mu.Unlock()
@@ -101,7 +98,7 @@ func (imp *Importer) Run(ctx context.Context, src *File) error {
 			break
 		}
 		if err == nil {
-			imp.count(func(*Summary) { err = imp.rejects.full() })
+			imp.count(func(*Summary) { err = imp.rejects.checkMemory() })
 		}
 		if err != nil {
 			return errors.Join(err, w.wait())
@@ -118,32 +115,32 @@ func (imp *Importer) Run(ctx context.Context, src *File) error {
 			if err := w.wait(); err != nil {
 				return err
 			}
-			if waiting, err = imp.again(ctx, waiting); err != nil {
+			if waiting, err = imp.sendDeferred(ctx, waiting); err != nil {
 				return err
 			}
 			w = imp.wave(ctx)
-			w.seenBefore(waiting)
+			w.blockKeys(waiting)
 		}
 		if w.failed() {
 			break
 		}
-		if len(w.keys) >= maxKeys { // begin to remember anew
+		if len(w.keys) >= maxKeys { // start a new wave to bound memory
 			if err := w.wait(); err != nil {
 				return err
 			}
 			w = imp.wave(ctx)
-			w.seenBefore(waiting)
+			w.blockKeys(waiting)
 		}
 	}
 	err := w.wait()
 	for err == nil && len(waiting) > 0 {
-		waiting, err = imp.again(ctx, waiting)
+		waiting, err = imp.sendDeferred(ctx, waiting)
 	}
 	return err
 }
 
-// SkipRest counts the rows that an import which stopped early has not sent.
-// What is broken in them is for the next run to say.
+// SkipRest counts the remaining rows of an import that stopped early. Invalid rows among them are left for the next
+// run to report.
 func (imp *Importer) SkipRest(src *File) {
 	for {
 		if _, _, err := src.next(); err != nil {
@@ -153,9 +150,8 @@ func (imp *Importer) SkipRest(src *File) {
 	}
 }
 
-// again sends rows whose key was in the file before, and returns those whose
-// key is among them twice.
-func (imp *Importer) again(ctx context.Context, rows []row) (waiting []row, err error) {
+// sendDeferred sends deferred rows in a new wave and returns those that must be deferred again.
+func (imp *Importer) sendDeferred(ctx context.Context, rows []row) (waiting []row, err error) {
 	w := imp.wave(ctx)
 	for _, r := range rows {
 		if !w.add(r) {
@@ -165,7 +161,7 @@ func (imp *Importer) again(ctx context.Context, rows []row) (waiting []row, err 
 	return waiting, w.wait()
 }
 
-// wave is a run of rows with different keys.
+// wave is a group of rows with distinct keys, which can be sent concurrently.
 type wave struct {
 	imp   *Importer
 	ctx   context.Context
@@ -180,8 +176,7 @@ func (imp *Importer) wave(ctx context.Context) *wave {
 	return &wave{imp: imp, ctx: ctx, group: g, keys: map[uint64]struct{}{}}
 }
 
-// add takes a row unless its key is in the wave already. A hash that collides
-// only makes a row wait.
+// add adds a row and returns true, unless its key is already in the wave. A hash collision only defers the row.
 func (w *wave) add(r row) bool {
 	k := w.imp.key(r)
 	if _, ok := w.keys[k]; ok {
@@ -197,9 +192,9 @@ func (w *wave) add(r row) bool {
 
 func (imp *Importer) key(r row) uint64 { return maphash.String(imp.seed, r.order+"\x00"+r.benefit) }
 
-// seenBefore keeps the keys of rows that still wait out of the wave, so that
-// a row never overtakes one of the same key.
-func (w *wave) seenBefore(rows []row) {
+// blockKeys excludes the keys of deferred rows from the wave, so that no row overtakes an earlier row with the same
+// key.
+func (w *wave) blockKeys(rows []row) {
 	for _, r := range rows {
 		w.keys[w.imp.key(r)] = struct{}{}
 	}
@@ -213,7 +208,7 @@ func (w *wave) flush() {
 	w.group.Go(func() error { return w.imp.send(w.ctx, batch) })
 }
 
-// wait sends what is left and returns when everything is answered.
+// wait flushes the last batch and waits for all responses.
 func (w *wave) wait() error {
 	if len(w.batch) > 0 {
 		w.flush()
@@ -221,7 +216,7 @@ func (w *wave) wait() error {
 	return w.group.Wait()
 }
 
-// send reserves a batch and commits what was taken.
+// send reserves a batch and, if configured, commits the accepted rows.
 func (imp *Importer) send(ctx context.Context, batch []row) error {
 	cmds := make([]*cofferv1.Command, len(batch))
 	for i, r := range batch {
@@ -235,53 +230,52 @@ func (imp *Importer) send(ctx context.Context, batch []row) error {
 	if err != nil {
 		return fmt.Errorf("rows from line %d: %w", batch[0].line, err)
 	}
-	var taken []row
+	var accepted []row
 	var replayed []bool
 	for i, r := range batch {
 		o := res[i].GetOutcome()
 		switch {
 		case o == nil:
-			imp.refused(r, res[i].GetError())
+			imp.recordRejected(r, res[i].GetError())
 		case o.GetSkipped():
 			imp.count(func(s *Summary) { s.Skipped++; imp.answered++ })
 		default:
-			taken = append(taken, r)
+			accepted = append(accepted, r)
 			replayed = append(replayed, o.GetReplayed())
 		}
 	}
 	if !imp.opt.Commit {
-		for i, r := range taken {
-			imp.took(r, !replayed[i], false)
+		for i, r := range accepted {
+			imp.recordAccepted(r, !replayed[i], false)
 		}
 		return nil
 	}
-	return imp.commit(ctx, taken, replayed)
+	return imp.commit(ctx, accepted, replayed)
 }
 
-// commit commits rows that are reserved. Only rows whose reserve was taken get
-// here: a commit is of the order, and would spend whatever was reserved for it
-// before.
-func (imp *Importer) commit(ctx context.Context, taken []row, replayed []bool) error {
-	if len(taken) == 0 {
+// commit commits rows whose Reserve was accepted. Other rows must not be committed, because a commit would spend any
+// earlier hold for the same order and benefit.
+func (imp *Importer) commit(ctx context.Context, accepted []row, replayed []bool) error {
+	if len(accepted) == 0 {
 		return nil
 	}
-	cmds := make([]*cofferv1.Command, len(taken))
-	for i, r := range taken {
+	cmds := make([]*cofferv1.Command, len(accepted))
+	for i, r := range accepted {
 		cmds[i] = &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{
 			OrderId: r.order, BenefitKey: r.benefit, Attempt: imp.opt.Attempt, Budget: imp.opt.Budget,
 		}}}
 	}
 	res, err := imp.opt.Execute(ctx, cmds)
 	if err != nil {
-		return fmt.Errorf("rows from line %d: %w", taken[0].line, err)
+		return fmt.Errorf("rows from line %d: %w", accepted[0].line, err)
 	}
-	for i, r := range taken {
+	for i, r := range accepted {
 		o := res[i].GetOutcome()
 		if o == nil {
-			imp.refused(r, res[i].GetError())
+			imp.recordRejected(r, res[i].GetError())
 			continue
 		}
-		imp.took(r, !replayed[i], !o.GetReplayed())
+		imp.recordAccepted(r, !replayed[i], !o.GetReplayed())
 	}
 	return nil
 }
@@ -294,18 +288,18 @@ func (imp *Importer) count(fn func(*Summary)) {
 
 func (imp *Importer) seen() { imp.count(func(s *Summary) { s.Rows++ }) }
 
-// took counts a row that the server took: what of it was new.
-func (imp *Importer) took(r row, reserved, committed bool) {
+// recordAccepted counts an accepted row. reserved and committed are true if that command was not a replay.
+func (imp *Importer) recordAccepted(r row, reserved, committed bool) {
 	key := imp.key(r)
 	imp.count(func(s *Summary) {
-		if _, twice := imp.paid[key]; twice {
+		if _, twice := imp.acceptedKeys[key]; twice {
 			s.Doubles++
 		} else {
-			imp.paid[key] = struct{}{}
+			imp.acceptedKeys[key] = struct{}{}
 			s.Totals[r.currency] += r.amount
 		}
 		imp.answered++
-		imp.taken++
+		imp.accepted++
 		if reserved {
 			s.Reserved++
 		}
@@ -325,14 +319,14 @@ func (imp *Importer) reject(r Reject) {
 	imp.rejects.add(r)
 }
 
-// refused counts a row that the server refused.
-func (imp *Importer) refused(r row, e *cofferv1.CommandError) {
+// recordRejected counts a row that the server rejected.
+func (imp *Importer) recordRejected(r row, e *cofferv1.CommandError) {
 	d := e.GetDetail()
 	field := d.GetField()
 	if i := strings.Index(field, "attributes."); i >= 0 {
 		field = field[i:]
 	} else if i := strings.LastIndexByte(field, '.'); i >= 0 && strings.HasPrefix(field, "commands[") {
-		field = field[i+1:] // the row is named by its line
+		field = field[i+1:] // the line number already identifies the command
 	}
 	imp.count(func(*Summary) { imp.answered++ })
 	imp.reject(Reject{Line: r.line, Field: field, Code: d.GetReason(), Reason: terminal.Refusal(d, field), Order: r.order, Key: r.benefit, record: r.record, raw: r.raw})

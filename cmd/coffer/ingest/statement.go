@@ -19,51 +19,53 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// maxLines limits the lines of a statement or an order file, and the bookings of a statement: each takes some memory.
+// maxLines bounds memory use by limiting the lines of a statement or order file, and the bookings of a statement.
 const maxLines = 10_000_000
 
-// Statement is a payment channel's statement in a regular file: ISO 20022 camt.053 or CSV, plain or in a gzip or zip
-// file. All of it is checked before the first booking is handed on, so that a faulty file books nothing.
+// Statement reads a payment channel's statement from a regular file: ISO 20022 camt.053 or CSV, optionally in a gzip
+// or zip file. The whole file is validated before the first booking is emitted, so an invalid file books nothing.
 type Statement struct {
 	Path string
-	// Layout says which columns a CSV file has.
+	// Layout describes the columns of a CSV file.
 	Layout Layout
-	// From and To, where they are set, replace the days that the file gives.
+	// From and To, if set, override the period in the file.
 	From, To time.Time
 
 	checked  bool
 	notation notation
-	unclear  map[int]bool // entries, by their number, whose parts do not add up to them
+	unclear  map[int]bool // numbers of the entries whose transactions do not add up
 }
 
-// StatementSum is what a whole statement comes to.
+// StatementSum summarizes a statement.
 type StatementSum struct {
 	// ID is the fingerprint of the file's content.
 	ID string
-	// From and To are the days that it covers: what it says of itself, or the first and the last day of a booking.
+	// From and To are the declared period, or else the dates of the first and last booking.
 	From, To time.Time
-	// Bookings were read, and Ignored lines and entries that are of another kind.
+	// Bookings counts the bookings, and Ignored counts the rows and entries of other types.
 	Bookings, Ignored int
-	// Skipped counts the Ignored ones by type, and also title, comment and summary rows.
+	// Skipped counts the ignored rows by type, as well as title, comment and summary rows.
 	Skipped map[string]int
-	// Came and WentBack are sums by currency.
+	// Came and WentBack are the totals received and returned, by currency.
 	Came, WentBack map[string]int64
-	// Unclear entries cannot be booked. Problems says why, of the first ones.
+	// Unclear counts the entries that cannot be booked. Problems describes the first MaxShown of them.
 	Unclear  int
 	Problems []Reject
-	// Partial is set if the file lacks pages of its statement. It then proves no payment absent.
+	// Partial is set if pages of the statement are missing. A partial statement cannot prove that a payment is
+	// missing.
 	Partial bool
 }
 
-// Booking is a booking and its place in the file.
+// Booking is a statement booking with its line number.
 type Booking struct {
 	*cofferv1.StatementBooking
 	Line int
-	// Otherwise is the same booking under a second reference, to be tried if the first names no payment. It may be nil.
+	// Otherwise, if not nil, is the same booking with an alternative payment id, to be tried if the first matches no
+	// payment.
 	Otherwise *cofferv1.StatementBooking
 }
 
-// booking is a Booking before it is counted.
+// booking is a parsed booking that has no occurrence number yet.
 type booking struct {
 	*cofferv1.StatementBooking
 	line    int
@@ -74,7 +76,8 @@ type booking struct {
 // codeUnclear is the code of an entry or a row that may concern a payment and cannot be booked.
 const codeUnclear = "UNCLEAR_ENTRY"
 
-// Read reads the whole file, shows progress, and hands each booking to visit, which may be nil.
+// Read validates the whole file and then calls visit, which may be nil, for each booking. It copies the bytes it
+// reads to progress.
 func (f *Statement) Read(progress io.Writer, visit func(line int, b *cofferv1.StatementBooking) error) (*StatementSum, error) {
 	if !f.checked || visit == nil {
 		if sum, err := f.Check(progress, nil); err != nil || visit == nil {
@@ -84,7 +87,7 @@ func (f *Statement) Read(progress io.Writer, visit func(line int, b *cofferv1.St
 	return f.read(progress, func(b Booking) error { return visit(b.Line, b.StatementBooking) })
 }
 
-// Each hands each booking to visit. It is Read for a caller that uses Booking.Otherwise.
+// Each calls visit for each booking. Unlike Read, it provides Booking.Otherwise.
 func (f *Statement) Each(visit func(Booking) error) (err error) {
 	if !f.checked {
 		_, err = f.Check(io.Discard, nil)
@@ -95,8 +98,8 @@ func (f *Statement) Each(visit func(Booking) error) (err error) {
 	return err
 }
 
-// Check reads the whole file and returns its sum. If payments is not nil, Check fills it with the number of bookings
-// by PaymentHash.
+// Check validates the whole file and returns its summary. If payments is not nil, Check fills it with the number of
+// bookings by PaymentHash.
 func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*StatementSum, error) {
 	dates, err := table.NewDates(f.Layout.DateOrder)
 	if err != nil {
@@ -110,7 +113,7 @@ func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*Stat
 		return nil
 	}
 	sum, err := f.read(progress, count)
-	if errors.Is(err, table.ErrAmbiguous) || err == nil && len(f.unclear) > 0 { // again, with what the first reading has learned
+	if errors.Is(err, table.ErrAmbiguous) || err == nil && len(f.unclear) > 0 { // repeat with the formats and unclear entries found by the first pass
 		clear(payments)
 		sum, err = f.read(progress, count)
 	}
@@ -118,12 +121,12 @@ func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*Stat
 	return sum, err
 }
 
-// PaymentHash is the key under which Check counts a payment's bookings.
+// PaymentHash returns the key under which Check counts a payment's bookings.
 func PaymentHash(id string) uint64 { return ledger.Hash64(0, id) }
 
-// Recognize returns the name of the built-in layout whose columns the file has, or else of one of which it lacks a
-// single column, or "".
-func (f *Statement) Recognize() (nearly string) {
+// Recognize returns the name of the built-in layout that matches the file's columns. Failing that, it returns a
+// layout with only one missing column, or "".
+func (f *Statement) Recognize() (closest string) {
 	for _, name := range slices.Sorted(maps.Keys(Layouts)) {
 		l := Layouts[name]
 		l.Encoding = f.Layout.Encoding
@@ -136,10 +139,10 @@ func (f *Statement) Recognize() (nearly string) {
 			return name
 		}
 		if missing := new(table.MissingError); errors.As(err, &missing) && len(missing.Missing) == 1 {
-			nearly = name
+			closest = name
 		}
 	}
-	return nearly
+	return closest
 }
 
 func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*StatementSum, error) {
@@ -159,7 +162,7 @@ func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*Statem
 	}
 	sum := &StatementSum{Came: map[string]int64{}, WentBack: map[string]int64{}, Skipped: map[string]int{}}
 	seen := map[uint64]uint32{}
-	err = f.parse(text, sum, func(b booking) error { return sum.take(b, seen, visit) })
+	err = f.parse(text, sum, func(b booking) error { return sum.add(b, seen, visit) })
 	if !f.From.IsZero() {
 		sum.From = f.From
 	}
@@ -178,12 +181,12 @@ func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*Statem
 	return sum, nil
 }
 
-// parse reads the text to its end, as XML or as a table.
-func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, take func(booking) error) (err error) {
-	head, _ := text.Peek(4 << 10) // an error comes again
+// parse parses the whole input as XML or as a table.
+func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, emit func(booking) error) (err error) {
+	head, _ := text.Peek(4 << 10) // the next read returns the same error
 	start := bytes.TrimSpace(head)
 	if bytes.HasPrefix(start, []byte("<")) {
-		f.unclear, err = readCAMT(text, f.unclear, sum, take)
+		f.unclear, err = readCAMT(text, f.unclear, sum, emit)
 		return err
 	}
 	if err := f.Layout.check(); err != nil {
@@ -195,15 +198,15 @@ func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, take func(booki
 		}
 		return err
 	}
-	return readColumns(text, &f.Layout, &f.notation, sum, take)
+	return readColumns(text, &f.Layout, &f.notation, sum, emit)
 }
 
-// take counts a booking, and which one it is of those that are the same.
-func (s *StatementSum) take(b booking, seen map[uint64]uint32, visit func(Booking) error) error {
-	back := "came"
+// add adds a booking to the totals, assigns its occurrence number and passes it to visit.
+func (s *StatementSum) add(b booking, seen map[uint64]uint32, visit func(Booking) error) error {
+	direction := "came"
 	sums := s.Came
 	if b.Returned {
-		back, sums = "back", s.WentBack
+		direction, sums = "back", s.WentBack
 	}
 	total := sums[b.Currency] + b.AmountMinor
 	if total < 0 {
@@ -213,12 +216,12 @@ func (s *StatementSum) take(b booking, seen map[uint64]uint32, visit func(Bookin
 		return fmt.Errorf("it has more than %d bookings; split it", maxLines)
 	}
 	sums[b.Currency] = total
-	s.covers(b.day, b.day)
+	s.extendPeriod(b.day, b.day)
 	b.Date = b.day.Format(time.DateOnly)
 	occurrence := func(id string) uint32 {
-		same := ledger.Hash64(uint64(b.AmountMinor), back, id, b.RefundId, b.ChannelReference, b.Currency, b.Date) //nolint:gosec // a hash
-		seen[same]++
-		return seen[same]
+		key := ledger.Hash64(uint64(b.AmountMinor), direction, id, b.RefundId, b.ChannelReference, b.Currency, b.Date) //nolint:gosec // a hash
+		seen[key]++
+		return seen[key]
 	}
 	b.Occurrence = occurrence(b.PaymentId)
 	out := Booking{StatementBooking: b.StatementBooking, Line: b.line}
@@ -244,13 +247,13 @@ func (s *StatementSum) unclear(problem Reject) {
 	}
 }
 
-func (s *StatementSum) covers(from, to time.Time) {
+func (s *StatementSum) extendPeriod(from, to time.Time) {
 	p := period{s.From, s.To}
 	p.add(from, to)
 	s.From, s.To = p.from, p.to
 }
 
-// period is a range of days. A zero time is not known.
+// period is a range of days. A zero time means that the bound is unknown.
 type period struct{ from, to time.Time }
 
 func (p *period) add(from, to time.Time) {

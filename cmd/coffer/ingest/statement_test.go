@@ -17,7 +17,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// read reads a statement twice, as an import does, and gives its bookings of the second time.
+// read reads a statement twice, as an import does, and returns the bookings of the second pass.
 func read(t *testing.T, content string, l Layout) (*StatementSum, []string, error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "statement")
@@ -43,7 +43,7 @@ func read(t *testing.T, content string, l Layout) (*StatementSum, []string, erro
 
 var plain = Layout{Columns: map[string]string{"payment": "ref", "amount": "amount", "currency": "cur", "date": "day"}}
 
-// S23: decimal commas are read where they are declared; what could be read in two ways is refused with its place.
+// S23: declared decimal commas are parsed, and an ambiguous amount is rejected with its position.
 func TestDecimalCommas(t *testing.T) {
 	comma := plain
 	comma.DecimalComma = true
@@ -58,12 +58,12 @@ func TestDecimalCommas(t *testing.T) {
 			t.Errorf("%q: %v, want %s", amount, err, words)
 		}
 	}
-	if _, _, err := read(t, "ref;amount;cur;day\np1;13.55,90;BRL;2026-03-01\n", comma); err == nil || !strings.Contains(err.Error(), "no thousands") {
+	if _, _, err := read(t, "ref;amount;cur;day\np1;13.55,90;BRL;2026-03-01\n", comma); err == nil || !strings.Contains(err.Error(), "invalid digit grouping") {
 		t.Errorf("%v", err)
 	}
 }
 
-// Identical bookings are counted, in whatever order they come.
+// Identical bookings get occurrence numbers regardless of their order.
 func TestIdenticalBookings(t *testing.T) {
 	_, got, err := read(t, "day,ref,cur,amount\n2026-03-01,p1,BRL,5.00\n2026-03-01,p1,BRL,5.00\n2026-03-01,p1,BRL,-5.00\n2026-03-02,p1,BRL,5.00\n", plain)
 	if want := []string{"2 p1 500 BRL 2026-03-01 1", "3 p1 500 BRL 2026-03-01 2", "4 p1 -500 BRL 2026-03-01 1", "5 p1 500 BRL 2026-03-02 1"}; err != nil || !slices.Equal(got, want) {
@@ -71,7 +71,7 @@ func TestIdenticalBookings(t *testing.T) {
 	}
 }
 
-// The layouts of channels, with lines of theirs that are no payments.
+// The channels' layouts handle rows that are not payments.
 func TestLayouts(t *testing.T) {
 	for name, tc := range map[string]struct{ content, want string }{
 		"adyen": {
@@ -105,17 +105,17 @@ func entry(ref, amount, side, status, parts string) string {
 `, ref, amount, side, status, parts)
 }
 
-// S22: one entry with two payments has two bookings; parts that do not add up are reported, and none is booked.
+// S22: an entry with two payments yields two bookings. Transactions that do not add up are reported and not booked.
 func TestEntriesWithSeveralPayments(t *testing.T) {
 	older := `<TxDtls><Refs><EndToEndId>p1</EndToEndId></Refs><AmtDtls><TxAmt><Amt Ccy="EUR">329.56</Amt></TxAmt></AmtDtls></TxDtls>` +
 		`<TxDtls><Refs><EndToEndId>p2</EndToEndId></Refs><AmtDtls><TxAmt><Amt Ccy="EUR">100.00</Amt></TxAmt></AmtDtls></TxDtls>`
 	newer := `<TxDtls><Refs><EndToEndId>p1</EndToEndId></Refs><Amt Ccy="EUR">329.56</Amt></TxDtls><TxDtls><Refs><EndToEndId>p2</EndToEndId></Refs><Amt Ccy="EUR">100.00000</Amt></TxDtls>`
 	single := `<TxDtls><Refs><EndToEndId>p3</EndToEndId></Refs></TxDtls>`
-	for version, tc := range map[string]struct{ parts, booked, pending string }{
+	for version, tc := range map[string]struct{ txCount, booked, pending string }{
 		"02": {older, "<Sts>BOOK</Sts>", "<Sts>PDNG</Sts>"}, "08": {newer, "<Sts><Cd>BOOK</Cd></Sts>", "<Sts><Cd>PDNG</Cd></Sts>"},
 	} {
-		content := fmt.Sprintf(camtHead, version, "929.12") + entry("e1", "429.56", "CRDT", tc.booked, tc.parts) + entry("e2", "30.00", "DBIT", tc.booked, single) +
-			entry("e3", "429.56", "CRDT", tc.pending, tc.parts) + entry("e4", "429.56", "CRDT", tc.booked, strings.Replace(tc.parts, "100.00", "90.00", 1)) + camtTail
+		content := fmt.Sprintf(camtHead, version, "929.12") + entry("e1", "429.56", "CRDT", tc.booked, tc.txCount) + entry("e2", "30.00", "DBIT", tc.booked, single) +
+			entry("e3", "429.56", "CRDT", tc.pending, tc.txCount) + entry("e4", "429.56", "CRDT", tc.booked, strings.Replace(tc.txCount, "100.00", "90.00", 1)) + camtTail
 		sum, got, err := read(t, content, Layout{})
 		if err != nil {
 			t.Errorf("%s: %v", version, err)
@@ -133,7 +133,7 @@ func TestEntriesWithSeveralPayments(t *testing.T) {
 	}
 }
 
-// An entry may net payments with refunds; parts in other currencies do not add up to it.
+// An entry may net payments against refunds. Transactions in another currency make it unclear.
 func TestEntriesWithRefunds(t *testing.T) {
 	part := func(id, amount, currency, side string) string {
 		return fmt.Sprintf(`<TxDtls><Refs><EndToEndId>%s</EndToEndId></Refs><Amt Ccy="%s">%s</Amt><CdtDbtInd>%s</CdtDbtInd></TxDtls>`, id, currency, amount, side)
@@ -150,7 +150,7 @@ func TestEntriesWithRefunds(t *testing.T) {
 	}
 }
 
-// A statement that says when the one before was closed covers the days between them: a bank books nothing on a weekend.
+// A statement with a previous closing balance covers the days since then, such as a weekend without bookings.
 func TestDaysSinceTheLastStatement(t *testing.T) {
 	content := fmt.Sprintf(strings.Replace(camtHead, "<Cd>OPBD</Cd></CdOrPrtry></Tp>", "<Cd>PRCD</Cd></CdOrPrtry></Tp><Dt><Dt>2026-02-26</Dt></Dt>", 1), "08", "130.00") +
 		entry("p1", "30.00", "CRDT", "<Sts>BOOK</Sts>", "") + camtTail
@@ -167,7 +167,7 @@ func TestDaysSinceTheLastStatement(t *testing.T) {
 	}
 }
 
-// Of the columns for credit and debit the other one may be empty, or have a zero.
+// The unused credit or debit column may be empty or zero.
 func TestCreditAndDebit(t *testing.T) {
 	two := Layout{Columns: map[string]string{"payment": "ref", "credit": "in", "debit": "out", "currency": "cur", "date": "day"}}
 	_, got, err := read(t, "ref,in,out,cur,day\np1,5.00,0.00,BRL,2026-03-01\np2,0.00,3.00,BRL,2026-03-01\np3,,4.00,BRL,2026-03-01\n", two)
@@ -179,7 +179,7 @@ func TestCreditAndDebit(t *testing.T) {
 	}
 }
 
-// A file that is cut off anywhere, or lacks entries, is refused whole.
+// A file that is truncated or lacks entries is rejected entirely.
 func TestCutOff(t *testing.T) {
 	single := `<TxDtls><Refs><EndToEndId>p3</EndToEndId></Refs></TxDtls>`
 	whole := fmt.Sprintf(camtHead, "08", "130.00") + entry("e1", "30.00", "CRDT", "<Sts><Cd>BOOK</Cd></Sts>", single) + camtTail
@@ -203,7 +203,7 @@ func TestCutOff(t *testing.T) {
 	}
 	for content, words := range map[string]string{
 		"ref,amount,cur,day\np1,5.00,BRL,2026-03-01\np2,5.0":              "line 3: row has 2 fields",
-		"day,ref,cur,amount\n2026-03-01,p1,BRL,5.00\n2026-03-01,p2,BRL,5": "last line has no end",
+		"day,ref,cur,amount\n2026-03-01,p1,BRL,5.00\n2026-03-01,p2,BRL,5": "last line is unterminated",
 		"ref,amount,day\np1,5.00,2026-03-01\n":                            `no column "cur"`,
 		"ref,amount,cur,day\np1,5.00,BRL,01/03/2026\n":                    "line 2, column 13: date",
 		"<Document xmlns=\"urn:x\"><BkToCstmrStmt/></Document>\n":         "allowed: camt.053",
@@ -214,7 +214,7 @@ func TestCutOff(t *testing.T) {
 	}
 }
 
-// A long file needs little memory, whatever its form. COFFER_TEST_BOOKINGS says how long.
+// A long file of any format needs little memory. COFFER_TEST_BOOKINGS sets its length.
 func TestLongStatement(t *testing.T) {
 	n := 10_000
 	if s := os.Getenv("COFFER_TEST_BOOKINGS"); s != "" {
@@ -254,7 +254,7 @@ func TestLongStatement(t *testing.T) {
 			runtime.ReadMemStats(&before)
 			f := Statement{Path: path, Layout: plain}
 			most, came := uint64(0), 0
-			look := func(int, *cofferv1.StatementBooking) error {
+			scan := func(int, *cofferv1.StatementBooking) error {
 				if came++; came%(n/2) == 0 {
 					runtime.GC()
 					runtime.ReadMemStats(&now)
@@ -262,11 +262,11 @@ func TestLongStatement(t *testing.T) {
 				}
 				return nil
 			}
-			sum, err := f.Read(io.Discard, look)
+			sum, err := f.Read(io.Discard, scan)
 			if err != nil || sum.Bookings+sum.Unclear != n || sum.Came["EUR"] != int64(sum.Bookings)*100 {
 				t.Fatalf("%+v %v", sum, err)
 			}
-			_ = look(0, nil)
+			_ = scan(0, nil)
 			if grown := int64(most) - int64(before.HeapAlloc); grown > 8<<20+int64(n)*100 {
 				t.Errorf("%d bookings took %d bytes", n, grown)
 			}
