@@ -13,18 +13,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// ErrAmbiguous is wrapped by the error for a value with two readings. Later rows of the file may settle it.
+// ErrAmbiguous is wrapped by errors for values with two interpretations. Later rows of the file may resolve the
+// ambiguity.
 var ErrAmbiguous = errors.New("can be read in two ways")
 
-// Numbers reads the amounts of one file. The zero value learns the decimal mark from amounts that have only one
-// reading, and refuses a file that uses both marks.
+// Numbers parses the amounts of one file. The zero value infers the decimal mark from unambiguous amounts and rejects
+// a file that uses both marks.
 type Numbers struct {
-	mark byte // '.' or ',', once it is known
+	mark byte // '.' or ','; 0 until known
 	// threeDecimals is set once three digits after the mark are known to be decimals.
 	threeDecimals bool
 }
 
-// NewNumbers returns a reader for a declared decimal mark, or for any if neither is set.
+// NewNumbers returns a parser for the declared decimal mark. If neither is set, the mark is inferred.
 func NewNumbers(comma, point bool) Numbers {
 	switch {
 	case comma:
@@ -35,18 +36,18 @@ func NewNumbers(comma, point bool) Numbers {
 	return Numbers{}
 }
 
-// symbols lists the currencies that a sign beside an amount may stand for.
+// symbols maps each currency symbol to the currencies it may denote.
 var symbols = map[string][]string{
 	"€": {"EUR"}, "£": {"GBP"}, "¥": {"CNY", "JPY"}, "元": {"CNY"}, "円": {"JPY"}, "₹": {"INR"}, "₩": {"KRW"}, "R$": {"BRL"}, "US$": {"USD"},
 	"$": {"USD", "CAD", "AUD", "NZD", "SGD", "HKD", "MXN", "ARS", "CLP", "COP"}, "kr": {"SEK", "NOK", "DKK"}, "zł": {"PLN"},
 }
 
 var (
-	grouped  = regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+$|^[1-9]\d?(,\d\d)+,\d{3}$`) // in thousands, or in lakhs
+	grouped  = regexp.MustCompile(`^[1-9]\d{0,2}(,\d{3})+$|^[1-9]\d?(,\d\d)+,\d{3}$`) // thousands or lakhs
 	exponent = regexp.MustCompile(`^[-+]?\d+([.,]\d+)?[eE][-+]?\d+$`)
 )
 
-// Amount reads an amount in major units and returns its magnitude in minor units. field names it in errors.
+// Amount parses an amount in major units and returns its magnitude in minor units. Errors refer to it as field.
 func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool, err error) {
 	if rej := ledger.CheckUnit("currency", currency); rej != nil {
 		return 0, false, fmt.Errorf("currency %.40q is not a currency code (allowed: ISO 4217, such as EUR)", currency)
@@ -66,11 +67,12 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 	return minor, negative, err
 }
 
-// Minor reads an amount in minor units, which may be grouped in thousands. 1250.0 is accepted, but not 5.00 in a
-// currency with two decimals, which is probably in major units. Its errors complete a sentence about s.
+// Minor parses an amount in minor units, which may have thousands separators. It accepts 1250.0 but rejects 5.00 in a
+// currency with two decimals, because that is probably in major units. Error messages omit the subject, for the
+// caller to prepend.
 func (n *Numbers) Minor(s, currency string) (int64, error) {
-	alone := *n // a misplaced amount in major units says nothing about the file
-	whole, decimals, negative, err := alone.parts(s, "", 0)
+	scratch := *n // a stray amount in major units must not set the file's decimal mark
+	whole, decimals, negative, err := scratch.parts(s, "", 0)
 	switch {
 	case errors.Is(err, ErrAmbiguous), errors.Is(err, errExponent):
 		return 0, err
@@ -88,7 +90,7 @@ func (n *Numbers) Minor(s, currency string) (int64, error) {
 
 // parts returns the digits before and after the decimal mark.
 func (n *Numbers) parts(s, currency string, digits int) (whole, decimals string, negative bool, err error) {
-	text, negative, err := bare(narrow(s), currency)
+	text, negative, err := stripAffixes(normalizeWidth(s), currency)
 	if err != nil {
 		return "", "", false, err
 	}
@@ -98,12 +100,12 @@ func (n *Numbers) parts(s, currency string, digits int) (whole, decimals string,
 	}
 	whole, decimals, _ = strings.Cut(text, string(mark))
 	if !allDigits(decimals) {
-		return "", "", false, errNoAmount
+		return "", "", false, errNotAmount
 	}
 	if !allDigits(whole) {
 		separator := strings.TrimLeft(whole, "0123456789")[:1]
 		if separator != "," && strings.Contains(whole, ",") || !grouped.MatchString(strings.ReplaceAll(whole, separator, ",")) {
-			return "", "", false, errors.New("has groups that are no thousands (allowed: 1,355.90 or 1.355,90)")
+			return "", "", false, errors.New("has invalid digit grouping (allowed: 1,355.90 or 1.355,90)")
 		}
 		whole = strings.ReplaceAll(whole, separator, "")
 	}
@@ -114,39 +116,39 @@ func (n *Numbers) parts(s, currency string, digits int) (whole, decimals string,
 }
 
 var (
-	errNoAmount = errors.New("is not an amount (allowed: digits with a decimal point or comma, such as 12.34)")
-	errExponent = errors.New("is in exponent notation, which a spreadsheet may have rounded; export the column with fixed decimals")
+	errNotAmount = errors.New("is not an amount (allowed: digits with a decimal point or comma, such as 12.34)")
+	errExponent  = errors.New("is in exponent notation, which a spreadsheet may have rounded; export the column with fixed decimals")
 )
 
-// bare removes the sign and the currency from an amount.
-func bare(s, currency string) (text string, negative bool, err error) {
+// stripAffixes removes the sign and the currency from an amount.
+func stripAffixes(s, currency string) (text string, negative bool, err error) {
 	from, to := strings.IndexAny(s, "0123456789"), strings.LastIndexAny(s, "0123456789")+1
 	if from < 0 {
-		return "", false, errNoAmount
+		return "", false, errNotAmount
 	}
 	if from > 0 && (s[from-1] == '.' || s[from-1] == ',') {
 		from--
 	}
-	text, around := strings.ReplaceAll(s[from:to], "’", "'"), strings.ReplaceAll(s[:from]+strings.TrimPrefix(s[to:], "."), " ", "")
+	text, affixes := strings.ReplaceAll(s[from:to], "’", "'"), strings.ReplaceAll(s[:from]+strings.TrimPrefix(s[to:], "."), " ", "")
 	if strings.Trim(text, "0123456789.,' ") != "" {
 		if exponent.MatchString(s) {
 			return "", false, errExponent
 		}
-		return "", false, errNoAmount
+		return "", false, errNotAmount
 	}
 	for _, sign := range [][2]string{{"-", ""}, {"", "-"}, {"\u2212", ""}, {"(", ")"}, {"+", ""}, {"", "+"}} {
-		if around != "" && strings.HasPrefix(around, sign[0]) && strings.HasSuffix(around, sign[1]) {
-			negative, around = sign[0]+sign[1] != "+", around[len(sign[0]):len(around)-len(sign[1])]
+		if affixes != "" && strings.HasPrefix(affixes, sign[0]) && strings.HasSuffix(affixes, sign[1]) {
+			negative, affixes = sign[0]+sign[1] != "+", affixes[len(sign[0]):len(affixes)-len(sign[1])]
 			break
 		}
 	}
 	switch {
-	case around == "", strings.EqualFold(around, currency), slices.Contains(symbols[around], currency):
+	case affixes == "", strings.EqualFold(affixes, currency), slices.Contains(symbols[affixes], currency):
 		return text, negative, nil
-	case currency != "" && symbols[around] != nil:
-		return "", false, fmt.Errorf("has the sign %s, but the currency is %s", around, currency)
+	case currency != "" && symbols[affixes] != nil:
+		return "", false, fmt.Errorf("has the sign %s, but the currency is %s", affixes, currency)
 	}
-	return "", false, errNoAmount
+	return "", false, errNotAmount
 }
 
 // markOf returns the decimal mark that applies to text, whether or not text contains it.
@@ -158,10 +160,10 @@ func (n *Numbers) markOf(text string, digits int) (byte, error) {
 	mark := text[last]
 	other := '.' + ',' - mark
 	switch {
-	case strings.IndexByte(text, mark) < last: // a decimal mark occurs once
+	case strings.IndexByte(text, mark) < last: // a repeated separator cannot be the decimal mark
 		mark = other
 	case len(text)-last != 4 || last == 0 || last > 3 || text[0] == '0' || !allDigits(text[:last]):
-	// The rest are like 1.250, where the separator may be either.
+	// The remaining cases look like 1.250, where the separator is ambiguous.
 	case n.mark == other, n.mark == 0 && mark == ',' && digits == 0:
 		mark = other
 	case n.mark == mark && n.threeDecimals, digits >= 3 && (mark == '.' || n.mark == mark):

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// clean removes the padding of a cell, and the guard that keeps a spreadsheet from reading it as a number or a
-// formula: a leading backtick, a leading apostrophe, or ="…".
+// clean trims a cell and removes the guard that stops spreadsheets from parsing it as a number or formula: a leading
+// backtick, a leading apostrophe, or ="…".
 func clean(s string) string {
 	s = trim(s)
 	switch {
@@ -27,7 +27,7 @@ func trim(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
 }
 
-// formulaStarts begin a formula in a spreadsheet, or a guard in clean.
+// formulaStarts lists the characters that start a spreadsheet formula or a guard that clean removes.
 const formulaStarts = "=+-@`"
 
 func needsGuard(s string) bool {
@@ -35,7 +35,7 @@ func needsGuard(s string) bool {
 	return s != "" && (strings.Contains(formulaStarts, s[:1]) || allDigits(s))
 }
 
-// Escape returns a cell that no spreadsheet runs as a formula, and that a Reader reads as s without its padding.
+// Escape guards s so that spreadsheets do not run it as a formula. A Reader reads the result as s, trimmed.
 func Escape(s string) string {
 	if s = trim(s); needsGuard(s) && !allDigits(s) {
 		return "'" + s
@@ -47,24 +47,24 @@ func allDigits(s string) bool { return strings.Trim(s, "0123456789") == "" }
 
 func hasDigit(s string) bool { return strings.ContainsFunc(s, unicode.IsDigit) }
 
-// narrow maps full-width characters and no-break spaces to their ASCII forms.
-func narrow(s string) string { return norm.NFKC.String(s) }
+// normalizeWidth maps full-width characters and no-break spaces to their ASCII forms.
+func normalizeWidth(s string) string { return norm.NFKC.String(s) }
 
-// Fold returns the form in which column names and keywords are compared: letter case, character width, and spaces,
-// hyphens and underscores do not count.
+// Fold normalizes a column name or keyword for comparison. It ignores case, character width, spaces, hyphens and
+// underscores.
 func Fold(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || r == '_' || r == '-' {
 			return -1
 		}
 		return unicode.ToLower(r)
-	}, narrow(s))
+	}, normalizeWidth(s))
 }
 
 var roundedID = regexp.MustCompile(`^\d([.,]\d+)?[eE]\+\d\d$`)
 
-// CheckID refuses an identifier that was damaged on its way: by a wrong encoding or, unless keep is set, by a
-// spreadsheet that took it for a number.
+// CheckID rejects an identifier that is not valid UTF-8. Unless keep is set, it also rejects one that was corrupted
+// by an encoding conversion or rounded by a spreadsheet.
 func CheckID(field, s string, keep bool) error {
 	switch {
 	case !utf8.ValidString(s):

@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// dateOrders are the orders in which day, month and year may be written.
+// dateOrders lists the supported orders of day, month and year.
 var dateOrders = [...]string{"dmy", "mdy", "ymd"}
 
-// Dates reads the dates of one file. The zero value learns the order of day and month from dates that have only one
-// reading, and refuses a file that uses two orders.
+// Dates parses the dates of one file. The zero value infers the order of day and month from unambiguous dates and
+// rejects a file that uses two orders.
 type Dates struct {
 	excluded [len(dateOrders)]bool
 	declared bool
 }
 
-// NewDates returns a reader for dates in the order dmy, mdy or ymd, or in any if order is empty.
+// NewDates returns a parser for dates in the order dmy, mdy or ymd. If order is empty, it is inferred.
 func NewDates(order string) (Dates, error) {
 	d := Dates{declared: order != ""}
 	if d.declared && !slices.Contains(dateOrders[:], order) {
@@ -31,7 +31,7 @@ func NewDates(order string) (Dates, error) {
 	return d, nil
 }
 
-// timeOfDay matches what may follow a date: a time, a zone, or both.
+// timeOfDay matches an optional time and zone after a date.
 const timeOfDay = `(?:(?:T|,? +)\d\d?[:.]\d\d.*|Z|[+-]\d\d:\d\d)?$`
 
 var (
@@ -41,9 +41,10 @@ var (
 	serial    = regexp.MustCompile(`^\d{5}([.,]\d+)?$`)
 )
 
-// Day returns the calendar day that s names, at midnight UTC. A time and a zone are ignored: the day is the writer's own.
+// Day returns the calendar day in s, at midnight UTC. Any time and zone are ignored, so the day is local to the
+// file's author.
 func (d *Dates) Day(s string) (time.Time, error) {
-	text := narrow(strings.TrimSpace(s))
+	text := normalizeWidth(strings.TrimSpace(s))
 	var day time.Time
 	if m := yearFirst.FindStringSubmatch(text); m != nil {
 		day = date(m[1]+m[4]+m[7], m[2]+m[5]+m[8], m[3]+m[6]+m[9])
@@ -58,24 +59,24 @@ func (d *Dates) Day(s string) (time.Time, error) {
 	case serial.MatchString(text):
 		return day, fmt.Errorf("date %q is a spreadsheet's serial number; format the column as a date and export it again", s)
 	}
-	return day, noDay(s)
+	return day, invalidDate(s)
 }
 
-func noDay(s string) error {
+func invalidDate(s string) error {
 	return fmt.Errorf("date %.40q is not a date (allowed: forms such as 2026-03-13, 13.03.2026, 3/13/2026 or 13 Mar 2026, also with a time)", s)
 }
 
-// choose picks among the readings of a date, one for each of dateOrders.
-func (d *Dates) choose(s, separator string, readings [len(dateOrders)]time.Time) (time.Time, error) {
-	if separator == "." && !d.declared { // points are used with the day first
-		readings[1], readings[2] = time.Time{}, time.Time{}
+// choose selects among the interpretations of a date, one for each of dateOrders.
+func (d *Dates) choose(s, separator string, candidates [len(dateOrders)]time.Time) (time.Time, error) {
+	if separator == "." && !d.declared { // dotted dates have the day first
+		candidates[1], candidates[2] = time.Time{}, time.Time{}
 	}
-	if !slices.ContainsFunc(readings[:], func(t time.Time) bool { return !t.IsZero() }) {
-		return time.Time{}, noDay(s)
+	if !slices.ContainsFunc(candidates[:], func(t time.Time) bool { return !t.IsZero() }) {
+		return time.Time{}, invalidDate(s)
 	}
 	var days []time.Time
 	excluded := d.excluded
-	for i, day := range readings {
+	for i, day := range candidates {
 		if excluded[i] = excluded[i] || day.IsZero(); !excluded[i] && !slices.Contains(days, day) {
 			days = append(days, day)
 		}
@@ -89,7 +90,7 @@ func (d *Dates) choose(s, separator string, readings [len(dateOrders)]time.Time)
 	return days[0], nil
 }
 
-// date returns the zero time for a day that does not exist. A year of two digits is in this century.
+// date returns the given day, or the zero time if it is invalid. A two-digit year is in the 2000s.
 func date(year, month, day string) time.Time {
 	y, _ := strconv.Atoi(year)
 	m, _ := strconv.Atoi(month)

@@ -1,12 +1,12 @@
-// Package table reads tabular files as banks, payment providers, shops and spreadsheets write them.
+// Package table reads tabular files exported by banks, payment providers, shops and spreadsheets.
 //
 //	Spool ─▶ Unpack ─▶ Decode ─▶ Reader ─▶ Row ─▶ Numbers, Dates, CheckID
-//	pipes    gzip, zip  encodings  header, separators, rows that are not data
+//	pipes    gzip, zip encodings header, separators, non-data rows
 //
-// An ordinary file gives the result of the clean one. Where a value has two readings and the file does not settle
-// which one is meant, the error names the value and the command-line flag that does. Rows that are not data are
+// A file with common formatting quirks yields the same result as a clean one. If a value is ambiguous and the rest of
+// the file does not resolve it, the error names the value and the command-line flag to use. Non-data rows are
 // counted, and every read has a size limit.
 //
-// The record parser is our own because encoding/csv has no limit on a line, does not end lines at a lone CR, and
-// cannot resume after an unclosed quote.
+// The package has its own record parser because encoding/csv does not limit line length, does not end lines at a lone
+// CR, and cannot resume after an unclosed quote.
 package table

@@ -10,24 +10,24 @@ import (
 	"unicode/utf8"
 )
 
-// The header is looked for in the first headerLines lines, as far as they fit in MaxLineBytes.
+// headerLines limits the search for the header, which also stops after MaxLineBytes.
 const headerLines = 100
 
-// ErrEmpty is the error for a file without any text.
+// ErrEmpty is returned for a file without any text.
 var ErrEmpty = errors.New("it is empty")
 
 // Column describes a column that the caller wants to read.
 type Column struct {
-	// Key is the caller's name for it.
+	// Key is the caller's name for the column.
 	Key string
-	// Names are the headings that it may have, the preferred one first.
+	// Names lists the accepted headings, the preferred one first.
 	Names    []string
 	Optional bool
 }
 
-// MissingError is the error for a file in which no line names all required columns.
+// MissingError is returned if no line of the file names all required columns.
 type MissingError struct {
-	// Line comes closest to being the header, and Found are its cells.
+	// Line is the number of the best header candidate, and Found holds its cells.
 	Line    int
 	Found   []string
 	Missing []Column
@@ -38,7 +38,7 @@ func (e *MissingError) Error() string {
 	return fmt.Sprintf("line %d: there is no column %q, which should have the %s (found: %.300q); %s", e.Line, c.Names[0], c.Key, strings.Join(e.Found, ", "), e.Advice())
 }
 
-// Advice says how to make the columns known.
+// Advice returns a hint on how to fix the error.
 func (e *MissingError) Advice() string {
 	if !utf8.ValidString(strings.Join(e.Found, "")) {
 		return "the file is not UTF-8: " + EncodingAdvice
@@ -48,8 +48,8 @@ func (e *MissingError) Advice() string {
 
 // otherFormats recognizes text files that are not tables.
 var otherFormats = []struct {
-	form *regexp.Regexp
-	name string
+	pattern *regexp.Regexp
+	name    string
 }{
 	{regexp.MustCompile(`(?m)^:20:.*\n(?s:.*)^:(25|60[FM]):`), "a SWIFT MT940 statement, which is not read; ask the bank for camt.053 or CSV"},
 	{regexp.MustCompile(`^\s*OFXHEADER`), "an OFX statement, which is not read; ask the bank for camt.053 or CSV"},
@@ -58,10 +58,10 @@ var otherFormats = []struct {
 	{regexp.MustCompile(`^\s*(\[\s*)?\{\s*"`), "JSON, not a table; export it as CSV"},
 }
 
-// Identify returns an error that names the format of a text that is known not to be a table, and nil for any other.
+// Identify returns an error that names the format if head starts a known non-tabular format, and nil otherwise.
 func Identify(head string) error {
 	for _, f := range otherFormats {
-		if f.form.MatchString(head) {
+		if f.pattern.MatchString(head) {
 			return errors.New("it is " + f.name)
 		}
 	}
@@ -72,8 +72,8 @@ func Identify(head string) error {
 type candidate struct {
 	record
 	syntax
-	titles  int    // lines with text above it
-	rest    []line // lines below it
+	titles  int    // number of non-blank lines above the candidate
+	rest    []line // lines below the candidate
 	missing []Column
 }
 
@@ -107,8 +107,8 @@ func (r *Reader) readHeader() error {
 	if err := Identify(text.String()); err != nil {
 		return err
 	}
-	if first, _ := (syntax{',', false}).read(&lineReader{ahead: lines}); errors.Is(first.fault, errOpenQuote) {
-		return fmt.Errorf("line %d: header cannot be read: %w", first.n, first.fault)
+	if first, _ := (syntax{',', false}).read(&lineReader{ahead: lines}); errors.Is(first.err, errOpenQuote) {
+		return fmt.Errorf("line %d: header cannot be read: %w", first.n, first.err)
 	}
 	return &MissingError{Line: best.n, Found: best.cells, Missing: best.missing}
 }
@@ -128,7 +128,7 @@ func (r *Reader) closest(lines []line, s syntax) (best *candidate) {
 		if err != nil {
 			break
 		}
-		if rec.fault == nil && len(filled(rec.cells)) == 0 {
+		if rec.err == nil && len(nonEmpty(rec.cells)) == 0 {
 			continue
 		}
 		c := &candidate{record: rec, syntax: s, titles: titles, rest: in.ahead}
@@ -144,13 +144,14 @@ func (r *Reader) closest(lines []line, s syntax) (best *candidate) {
 	return best
 }
 
-// find returns the positions of the column in a header. A literal match wins over one under Fold.
+// find returns the positions of the column in a header. A case-insensitive match takes precedence over a match after
+// Fold.
 func (c Column) find(header []string) (at []int) {
 	for _, name := range c.Names {
-		for _, form := range []func(string) string{strings.ToLower, Fold} {
-			want := form(name)
+		for _, normalize := range []func(string) string{strings.ToLower, Fold} {
+			want := normalize(name)
 			for i, h := range header {
-				if h != "" && form(h) == want {
+				if h != "" && normalize(h) == want {
 					at = append(at, i)
 				}
 			}
@@ -170,9 +171,9 @@ func (r *Reader) useHeader(c *candidate) error {
 	if c.titles > 0 {
 		r.Skipped["title row"] = c.titles
 	}
-	r.lines.back(c.rest)
-	// A separator at the end of the rows is accepted if none of the first rows lacks it. In a single row among
-	// others it may come from an unquoted comma, which shifts the columns.
+	r.lines.unread(c.rest)
+	// Trailing separators are accepted only if all of the first rows have them. In an isolated row, an extra
+	// separator may be an unquoted comma that shifts the columns.
 	r.padded = true
 	for in := (&lineReader{ahead: c.rest}); len(in.ahead) > 0; {
 		rec, _ := r.syntax.read(in)
@@ -182,15 +183,15 @@ func (r *Reader) useHeader(c *candidate) error {
 		switch at := col.find(r.Header); len(at) {
 		case 0:
 		case 1:
-			r.at[col.Key] = at[0]
+			r.index[col.Key] = at[0]
 		default:
-			return fmt.Errorf("line %d: column %s is there twice; keep one", c.n, r.Header[at[0]])
+			return fmt.Errorf("line %d: column %s appears twice; keep one", c.n, r.Header[at[0]])
 		}
 	}
 	return nil
 }
 
-// filled returns the cells that are not empty.
-func filled(cells []string) []string {
+// nonEmpty returns the cells that are not empty.
+func nonEmpty(cells []string) []string {
 	return slices.DeleteFunc(slices.Clone(cells), func(s string) bool { return s == "" })
 }

@@ -22,7 +22,7 @@ var twoColumns = Options{
 	IsData:  func(r *Row) bool { return r.Get("id") != "" && hasDigit(r.Get("sum")) && r.Get("id") != "Total" },
 }
 
-// rows returns the data rows as id=sum, and the counts of the others.
+// rows returns the data rows as id=sum, and the counts of skipped rows.
 func rows(f Format, content string) (string, map[string]int, error) {
 	r, err := f.Open(strings.NewReader(content), twoColumns)
 	if err != nil {
@@ -51,7 +51,7 @@ func gzipped(content string) string {
 	return b.String()
 }
 
-// zipped takes names and contents in turn.
+// zipped builds a zip archive from alternating names and contents.
 func zipped(files ...string) string {
 	var b bytes.Buffer
 	w := zip.NewWriter(&b)
@@ -116,7 +116,7 @@ func TestRefusalsNameTheCause(t *testing.T) {
 		"JSON":                            `[{"order_id": 1}]`,
 		"--encoding":                      "\xb6\xa9\xb5\xa5,amount\n",
 		`line 2: there is no column "amo`: "title\norder_id;sum\n",
-		"is there twice":                  "order_id,amount,Amount\n",
+		"appears twice":                   "order_id,amount,Amount\n",
 		"line 3: row has 3 fields":        "order_id,amount\na,1\nb,1,\n",
 		"line 4: row has 1 fields":        cleanFile + "#3\n",
 		"line 4 is longer than 1048576":   cleanFile + strings.Repeat("x", MaxLineBytes+3),
@@ -131,7 +131,7 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	}
 }
 
-// mixes returns texts made of random pieces, the same in every run.
+// mixes returns deterministic random concatenations of pieces.
 func mixes(n int, pieces ...string) (out []string) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range n {
@@ -146,7 +146,7 @@ func mixes(n int, pieces ...string) (out []string) {
 
 var cellPieces = []string{"a", "1", ",", ";", `"`, "\n", "\r", " ", "\t", "'", "`", "=", "-", "+", "@", "#", "é", "\xff", "\ufeff"}
 
-// Any text gives rows in the order of their lines, each with a fault or with the header's width.
+// Any input yields rows in line order, each with an error or with the header's width.
 func FuzzReader(f *testing.F) {
 	for _, s := range mixes(300, cellPieces...) {
 		f.Add(cleanFile + s + "\n" + s)
@@ -166,7 +166,7 @@ func FuzzReader(f *testing.F) {
 	})
 }
 
-// An escaped cell is no formula, and is read back as it was.
+// An escaped cell is not a formula and round-trips.
 func FuzzEscape(f *testing.F) {
 	for _, s := range mixes(500, cellPieces...) {
 		f.Add(s)

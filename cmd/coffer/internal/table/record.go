@@ -10,41 +10,41 @@ import (
 	"strings"
 )
 
-// maxRecordLines limits the lines of a record whose quoted fields hold line breaks.
+// maxRecordLines limits the lines of a record whose quoted fields contain line breaks.
 const maxRecordLines = 256
 
-// Faults of a record's form, after RFC 4180.
+// Syntax errors in a record, as defined by RFC 4180.
 var (
 	errOpenQuote  = errors.New("a quoted field does not end; close its quote")
-	errBareQuote  = errors.New("a quote stands inside an unquoted field; quote the field and double the quote")
+	errBareQuote  = errors.New("an unquoted field contains a quote; quote the field and double the quote")
 	errAfterQuote = errors.New("text follows a closing quote; double quotes inside a quoted field")
 )
 
-// record is the fields of one or more lines.
+// record is a CSV record, which may span several lines.
 type record struct {
-	line            // the first one
-	more   []line   // the others
-	cells  []string // cleaned
-	starts []int    // byte offset of each cell
-	fault  error
+	line                  // first line
+	continuation []line   // continuation lines
+	cells        []string // after clean
+	starts       []int    // byte offset of each cell
+	err          error
 }
 
-// syntax is how a file's lines divide into fields.
+// syntax describes how lines are split into fields.
 type syntax struct {
 	separator  byte
 	bareQuotes bool
 }
 
-// read returns the next record. A malformed one has its fault set and consumes only its first line, even when an
-// unclosed quote seems to swallow the rest of the file.
+// read returns the next record. A malformed record has err set and consumes only its first line, so an unclosed quote
+// cannot swallow the rest of the file.
 func (s syntax) read(lines *lineReader) (record, error) {
 	first, err := lines.next()
 	if err != nil {
 		return record{}, err
 	}
 	rec, text := record{line: first}, []byte(nil)
-	rec.fault = s.split(first.text, &rec)
-	for errors.Is(rec.fault, errOpenQuote) && len(rec.more) < maxRecordLines && len(text) < MaxLineBytes {
+	rec.err = s.split(first.text, &rec)
+	for errors.Is(rec.err, errOpenQuote) && len(rec.continuation) < maxRecordLines && len(text) < MaxLineBytes {
 		l, err := lines.next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -55,19 +55,19 @@ func (s syntax) read(lines *lineReader) (record, error) {
 		if text == nil {
 			text = []byte(first.text)
 		}
-		rec.more, text = append(rec.more, l), append(append(text, '\n'), l.text...)
+		rec.continuation, text = append(rec.continuation, l), append(append(text, '\n'), l.text...)
 		if strings.Contains(l.text, `"`) {
-			rec.fault = s.split(string(text), &rec)
+			rec.err = s.split(string(text), &rec)
 		}
 	}
-	if rec.fault != nil {
-		lines.back(rec.more)
-		rec.more, rec.cells = nil, nil
+	if rec.err != nil {
+		lines.unread(rec.continuation)
+		rec.continuation, rec.cells = nil, nil
 	}
 	return rec, nil
 }
 
-// split cuts text into the cells of rec.
+// split parses text into the cells of rec.
 func (s syntax) split(text string, rec *record) error {
 	n := strings.Count(text, string(s.separator)) + 1
 	rec.cells, rec.starts = make([]string, 0, n), make([]int, 0, n)
@@ -121,9 +121,9 @@ type line struct {
 	unterminated bool
 }
 
-// lineReader reads lines of bounded length that end with LF, CR LF or CR, and can take lines back.
+// lineReader reads lines of bounded length that end with LF, CR LF or CR. It supports unreading lines.
 type lineReader struct {
-	in       *bufio.Scanner // nil: only the lines ahead
+	in       *bufio.Scanner // if nil, only the lines in ahead are read
 	n, limit int
 	ahead    []line
 }
@@ -149,7 +149,7 @@ func scanLine(data []byte, atEOF bool) (int, []byte, error) {
 	return end, data[:end], nil
 }
 
-func (r *lineReader) back(lines []line) { r.ahead = slices.Concat(lines, r.ahead) }
+func (r *lineReader) unread(lines []line) { r.ahead = slices.Concat(lines, r.ahead) }
 
 func (r *lineReader) next() (line, error) {
 	if len(r.ahead) > 0 {

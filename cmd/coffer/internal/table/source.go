@@ -13,27 +13,28 @@ import (
 	"strings"
 )
 
-// Limits of a file.
+// Size limits for input files.
 const (
-	// MaxLineBytes limits one line, or one record that spans several.
+	// MaxLineBytes limits a line, or a record that spans several lines.
 	MaxLineBytes = 1 << 20
 
-	maxSpoolBytes = 4 << 30  // of a pipe that is read more than once
+	maxSpoolBytes = 4 << 30  // limits the temporary copy of a pipe
 	maxZipBytes   = 64 << 20 // a zip archive is held in memory
-	// Compressed content beyond freeBytes may be at most maxRatio times its compressed size. Real exports stay below 50.
-	freeBytes = 16 << 20
-	maxRatio  = 250
+	// Decompressed content larger than ratioExemptBytes may be at most maxRatio times its compressed size. Real
+	// exports have ratios below 50.
+	ratioExemptBytes = 16 << 20
+	maxRatio         = 250
 
 	sniffBytes = 64 << 10
 )
 
-// Format says how the bytes of a file are to be read. The zero value reads UTF-8 and UTF-16.
+// Format describes how to unpack and decode a file. The zero value reads UTF-8 and UTF-16.
 type Format struct {
 	// Encoding names the character set, such as windows-1252. A byte order mark overrides it.
 	Encoding string
-	// UsualEncoding applies when Encoding is empty and the file is not recognizably UTF-8.
+	// UsualEncoding is the fallback if Encoding is empty and the file is not recognizably UTF-8.
 	UsualEncoding string
-	// ZipSkip excludes the members of a zip archive whose names contain it.
+	// ZipSkip excludes zip archive members whose names contain this string.
 	ZipSkip string
 }
 
@@ -103,7 +104,7 @@ func (f Format) Unpack(r io.Reader) (io.Reader, error) {
 		return nil, err
 	}
 	if content != nil {
-		in = bufio.NewReaderSize(&expansion{counter{r: content}, packed}, sniffBytes)
+		in = bufio.NewReaderSize(&bombGuard{counter{r: content}, packed}, sniffBytes)
 	}
 	if head, err = peek(in, 264); err != nil {
 		return nil, err
@@ -119,7 +120,7 @@ func (f Format) Unpack(r io.Reader) (io.Reader, error) {
 	return in, nil
 }
 
-// peek is Peek for an input that may be shorter than n.
+// peek is like in.Peek but accepts an input shorter than n.
 func peek(in *bufio.Reader, n int) ([]byte, error) {
 	head, err := in.Peek(n)
 	switch {
@@ -131,7 +132,8 @@ func peek(in *bufio.Reader, n int) ([]byte, error) {
 	return head, err
 }
 
-// unzip opens the only data file of an archive. Several are refused: they may overlap, or leave days out.
+// unzip opens the only data file of an archive. It rejects archives with several, because they may overlap or leave
+// gaps.
 func (f Format) unzip(in io.Reader) (io.Reader, error) {
 	raw, err := io.ReadAll(io.LimitReader(in, maxZipBytes+1))
 	if err != nil {
@@ -179,14 +181,14 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// expansion stops decompression bombs.
-type expansion struct {
+// bombGuard is a reader that fails if the compression ratio suggests a decompression bomb.
+type bombGuard struct {
 	counter
 	packed *counter
 }
 
-func (e *expansion) Read(p []byte) (int, error) {
-	if e.n > freeBytes && e.n > maxRatio*e.packed.n {
+func (e *bombGuard) Read(p []byte) (int, error) {
+	if e.n > ratioExemptBytes && e.n > maxRatio*e.packed.n {
 		return 0, fmt.Errorf("it unpacks to more than %d times its size; if that is right, unpack it first", maxRatio)
 	}
 	return e.counter.Read(p)

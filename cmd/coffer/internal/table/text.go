@@ -16,13 +16,13 @@ import (
 	"golang.org/x/text/encoding/unicode"
 )
 
-// EncodingAdvice ends an error about text that is not UTF-8.
+// EncodingAdvice is the hint appended to errors about text that is not UTF-8.
 const EncodingAdvice = "name the file's character set with --encoding, such as windows-1252, gbk or shift_jis"
 
 var xmlEncoding = regexp.MustCompile(`^\s*<\?xml[^>]*\sencoding\s*=\s*["']([^"']+)`)
 
-// Decode returns the content as UTF-8 without a byte order mark. Where no encoding is known, bytes pass unchanged,
-// so that invalid ones matter only in the cells that are used.
+// Decode returns the content as UTF-8 without a byte order mark. If the encoding is unknown, bytes pass through
+// unchanged, so invalid bytes matter only in cells that are used.
 func (f Format) Decode(r io.Reader) (*bufio.Reader, error) {
 	in := bufio.NewReaderSize(r, sniffBytes)
 	head, err := peek(in, sniffBytes)
@@ -40,7 +40,7 @@ func (f Format) Decode(r io.Reader) (*bufio.Reader, error) {
 	return bufio.NewReaderSize(enc.NewDecoder().Reader(in), sniffBytes), nil
 }
 
-// Text is Decode for a small file in memory.
+// Text is like Decode for a small file in memory.
 func (f Format) Text(raw []byte) (string, error) {
 	in, err := f.Decode(bytes.NewReader(raw))
 	if err != nil {
@@ -52,25 +52,25 @@ func (f Format) Text(raw []byte) (string, error) {
 
 // encodingOf returns the encoding of a file that begins with head, or nil for UTF-8.
 func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
-	wide := func(zero int) bool { // two ASCII characters in UTF-16
+	looksUTF16 := func(zero int) bool { // two ASCII characters in UTF-16
 		return len(head) >= 4 && head[zero] == 0 && head[zero+2] == 0 && head[1-zero] != 0 && head[3-zero] != 0
 	}
 	switch {
 	case bytes.HasPrefix(head, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(head, []byte("\x00\x00\xfe\xff")):
 		return nil, errors.New("it is UTF-32; save it as UTF-8")
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), wide(1):
+	case bytes.HasPrefix(head, []byte("\xff\xfe")), looksUTF16(1):
 		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM), nil
-	case bytes.HasPrefix(head, []byte("\xfe\xff")), wide(0):
+	case bytes.HasPrefix(head, []byte("\xfe\xff")), looksUTF16(0):
 		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM), nil
 	}
-	usual := f.UsualEncoding
+	fallback := f.UsualEncoding
 	if m := xmlEncoding.FindSubmatch(head[:min(len(head), 256)]); m != nil {
-		usual = string(m[1])
+		fallback = string(m[1])
 	}
-	if looksUTF8(head) || strings.HasPrefix(strings.ToLower(usual), "utf-16") { // saved again by an editor
-		usual = ""
+	if looksUTF8(head) || strings.HasPrefix(strings.ToLower(fallback), "utf-16") { // the declared encoding is stale if an editor saved the file again
+		fallback = ""
 	}
-	name := cmp.Or(f.Encoding, usual, "utf-8")
+	name := cmp.Or(f.Encoding, fallback, "utf-8")
 	enc, err := htmlindex.Get(strings.NewReplacer("latin-", "latin", "cp936", "gbk", "cp932", "shift_jis", "cp949", "euc-kr").Replace(strings.ToLower(name)))
 	switch {
 	case err != nil:
@@ -81,9 +81,9 @@ func (f Format) encodingOf(head []byte) (encoding.Encoding, error) {
 	return enc, nil
 }
 
-// looksUTF8 reports whether the beginning of a file is valid UTF-8 and more than ASCII.
+// looksUTF8 reports whether head is valid UTF-8 and contains non-ASCII characters.
 func looksUTF8(head []byte) bool {
-	if len(head) == sniffBytes { // the last character may be cut
+	if len(head) == sniffBytes { // the last character may be truncated
 		head = head[:bytes.LastIndexFunc(head, func(r rune) bool { return r < utf8.RuneSelf })+1]
 	}
 	return utf8.Valid(head) && utf8.RuneCount(head) < len(head)

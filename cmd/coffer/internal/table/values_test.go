@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// Each case is the amounts of one file, and the result of the last one or a part of its error.
+// Each case lists the amounts of one file and the expected result, or error substring, of the last one.
 func TestAmounts(t *testing.T) {
 	t.Parallel()
 	for _, tc := range [][3]string{
@@ -44,8 +44,8 @@ func TestAmounts(t *testing.T) {
 		{"EUR", "9,00|9.00", "decimal comma"},
 		{"EUR", "0.005", "has 3 decimals"},
 		{"JPY", "5.5", "has 1 decimal"},
-		{"EUR", "12,34.00", "no thousands"},
-		{"EUR", "1.2.3", "no thousands"},
+		{"EUR", "12,34.00", "invalid digit grouping"},
+		{"EUR", "1.2.3", "invalid digit grouping"},
 		{"EUR", "5E+01", "exponent"},
 		{"EUR", "$5", "the currency is EUR"},
 		{"EUR", "", "not an amount"},
@@ -115,7 +115,7 @@ func TestDates(t *testing.T) {
 	}
 }
 
-// An amount that is accepted has the digits that were written, and reads the same when Coffer prints it.
+// An accepted amount keeps its digits and round-trips through Coffer's formatting.
 func FuzzAmount(f *testing.F) {
 	for _, s := range mixes(1000, "1", "0", "25", "000", "9", ".", ",", " ", "'", "-", "(", ")", "€", "e") {
 		f.Add(s)
@@ -129,13 +129,13 @@ func FuzzAmount(f *testing.F) {
 			return strings.Trim(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return r < '0' || r > '9' }), ""), "0")
 		}
 		again, _, err := new(Numbers).Amount("amount", money.Major(minor, "EUR"), "EUR")
-		if err != nil || again != minor || significant(narrow(s)) != significant(fmt.Sprint(minor)) {
+		if err != nil || again != minor || significant(normalizeWidth(s)) != significant(fmt.Sprint(minor)) {
 			t.Fatalf("%q is %d, and printed %d, %v", s, minor, again, err)
 		}
 	})
 }
 
-// A date that is accepted without an order reads the same under one of the orders.
+// A date accepted without a declared order parses identically under one of the orders.
 func FuzzDay(f *testing.F) {
 	for _, s := range mixes(1000, "2026-", "03-", "03/", "13/", "4.", "2026", "31", "26", " Mar ", " 10:00", "Z") {
 		f.Add(s)
