@@ -1,9 +1,9 @@
-// Package storage opens the store that a command names: an embedded one in a
-// directory, or a cluster of FoundationDB.
+// Package storage opens the store named on the command line: an embedded store in a directory, or a FoundationDB
+// cluster.
 //
 //	"fdb:FILE?prefix=NAME" ─ Parse ─▶ Location ─┬ Open ───────▶ kv.Store     for a node
-//	                                            └ OpenLedger ─▶ store.Store  for a command that works without a server
+//	                                            └ OpenLedger ─▶ store.Store  for offline commands
 //
-// What goes wrong there has a name for programs and a next step for people
-// (Explain). This is the one package outside of tests that links storage engines.
+// Location.Explain adds a machine-readable code and a suggested fix to store errors. This is the only non-test
+// package that links the storage engines.
 package storage

@@ -14,44 +14,43 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// Location is where a store is: an engine, what the engine calls a place, and
-// the prefix of the ledger's keys there.
+// Location identifies a store by its engine, its directory or cluster file, and the ledger's key prefix.
 type Location struct {
 	Kind   string // "embedded" or "fdb"
 	Path   string
-	Prefix string // empty: the ledger's own default
-	// Datacenter this process is in; empty: not told. Clusters only.
+	Prefix string // empty selects the default prefix
+	// Datacenter is the optional id of this process's datacenter. It applies only to FoundationDB.
 	Datacenter string
 }
 
-const storeForms = "embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME"
+const locationSyntax = "embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME"
 
-// nameForm is what a prefix or datacenter may be. Its characters sort above
-// those that end a prefix, so no prefix's keys lie among another's.
-var nameForm = regexp.MustCompile(`^[A-Za-z0-9._/-]{1,64}$`)
+// namePattern matches a valid prefix or datacenter. Its characters sort above the prefix terminators, so the key
+// ranges of different prefixes never overlap.
+var namePattern = regexp.MustCompile(`^[A-Za-z0-9._/-]{1,64}$`)
 
-// Parse reads embedded:DIR, fdb:FILE, or DIR alone for an embedded one.
+// Parse parses embedded:DIR, fdb:FILE, or a bare DIR for an embedded store.
 func Parse(s string) (Location, error) {
 	kind, path, found := strings.Cut(s, ":")
 	switch {
 	case s == "":
-		return Location{}, fmt.Errorf("store is empty (allowed: %s)", storeForms)
-	case !found, strings.ContainsAny(kind, "/."), len(kind) == 1: // a path, also one with a drive letter
+		return Location{}, fmt.Errorf("store is empty (allowed: %s)", locationSyntax)
+	case !found, strings.ContainsAny(kind, "/."), len(kind) == 1: // a path, possibly with a drive letter
 		return Location{Kind: "embedded", Path: s}, nil
 	case kind != "embedded" && kind != "fdb":
-		return Location{}, fmt.Errorf("store %q has an unknown engine %q (allowed: %s)", s, kind, storeForms)
+		return Location{}, fmt.Errorf("store %q has an unknown engine %q (allowed: %s)", s, kind, locationSyntax)
 	case path == "":
-		return Location{}, fmt.Errorf("store %q names no place (allowed: %s)", s, storeForms)
+		return Location{}, fmt.Errorf("store %q has no path (allowed: %s)", s, locationSyntax)
 	}
 	l := Location{Kind: kind, Path: path}
 	if kind == "fdb" {
-		return l, l.options(s)
+		return l, l.parseOptions(s)
 	}
 	return l, nil
 }
 
-// options takes FILE?prefix=NAME&datacenter=ID apart.
-func (l *Location) options(s string) error {
+// parseOptions parses FILE?prefix=NAME&datacenter=ID from l.Path. s is the full location, for errors.
+func (l *Location) parseOptions(s string) error {
 	path, query, found := strings.Cut(l.Path, "?")
 	if !found {
 		return nil
@@ -67,7 +66,7 @@ func (l *Location) options(s string) error {
 		default:
 			return fmt.Errorf("store %q has the option %q (allowed: prefix, datacenter)", s, name)
 		}
-		if !nameForm.MatchString(value) {
+		if !namePattern.MatchString(value) {
 			return fmt.Errorf("store %q has the %s %q (allowed: 1 to 64 of letters, digits, and . _ / -)", s, name, value)
 		}
 	}
@@ -78,12 +77,11 @@ func (l Location) fdbOptions() fdbkv.Options {
 	return fdbkv.Options{ClusterFile: l.Path, Datacenter: l.Datacenter}
 }
 
-// ledgerOptions are the options of the ledger at this place.
 func (l Location) ledgerOptions(writer string) store.Options {
 	return store.Options{Writer: writer, Prefix: l.KeyPrefix()}
 }
 
-// KeyPrefix is where the ledger's keys begin, nil for the default.
+// KeyPrefix returns the prefix of the ledger's keys, or nil for the default.
 func (l Location) KeyPrefix() []byte {
 	if l.Prefix == "" {
 		return nil
@@ -91,7 +89,7 @@ func (l Location) KeyPrefix() []byte {
 	return []byte(l.Prefix)
 }
 
-// String is the form that Parse reads.
+// String returns the location in the syntax that Parse accepts.
 func (l Location) String() string {
 	s := l.Kind + ":" + l.Path
 	var query []string
@@ -107,8 +105,7 @@ func (l Location) String() string {
 	return s
 }
 
-// Open opens the engine. An embedded store is made where there is none,
-// unless readOnly.
+// Open opens the storage engine. It creates a missing embedded store unless readOnly is set.
 func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	if l.Kind == "fdb" {
 		st, err := fdbkv.Open(ctx, l.fdbOptions())
@@ -127,14 +124,14 @@ func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	return st, nil
 }
 
-// OpenLedger opens a ledger that is there, in a store that no server has open
-// where it is an embedded one. The engine is the caller's to close.
+// OpenLedger opens an existing ledger. An embedded store must not be in use by a server. The caller must close the
+// returned engine.
 func (l Location) OpenLedger(ctx context.Context, readOnly bool) (*store.Store, kv.Store, error) {
 	engine, err := l.Open(ctx, true)
 	if err != nil {
 		return nil, nil, err
 	}
-	// Opening for writing makes what is missing, so look first.
+	// Open read-only first, because opening for writing would create a missing ledger.
 	opt := l.ledgerOptions("cli")
 	opt.ReadOnly = true
 	st, err := store.Open(ctx, engine, opt)

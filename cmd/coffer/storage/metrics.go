@@ -8,10 +8,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 )
 
-// engineFigures are the metrics of an engine: each engine gives those it has.
-type engineFigures map[*engineStat]float64
+// engineMetrics holds the current values of the metrics that an engine supports.
+type engineMetrics map[*engineStat]float64
 
-// engineStat is one metric. Engines that count the same thing share it.
+// engineStat describes one metric, which several engines may share.
 type engineStat struct {
 	desc *prometheus.Desc
 	kind prometheus.ValueType
@@ -25,45 +25,45 @@ const kvCounter, kvGauge = prometheus.CounterValue, prometheus.GaugeValue
 
 var (
 	kvCommits      = kvStat(kvCounter, "commits_total", "Acknowledged writing transactions.")
-	kvConflicts    = kvStat(kvCounter, "conflicts_total", "Transactions refused because another one changed what they read.")
-	kvTooOld       = kvStat(kvCounter, "too_old_total", "Transactions refused for their age.")
-	kvUnknown      = kvStat(kvCounter, "unknown_total", "Commits that ended without a certain answer.")
-	kvReadFaults   = kvStat(kvCounter, "read_faults_total", "Reads that the disk did not answer.")
-	kvThrottled    = kvStat(kvCounter, "throttled_total", "Answers of the engine that ask to wait.")
+	kvConflicts    = kvStat(kvCounter, "conflicts_total", "Transactions rejected because another transaction changed the data they read.")
+	kvTooOld       = kvStat(kvCounter, "too_old_total", "Transactions rejected for being too old.")
+	kvUnknown      = kvStat(kvCounter, "unknown_total", "Commits with an unknown outcome.")
+	kvReadFaults   = kvStat(kvCounter, "read_faults_total", "Disk reads that failed.")
+	kvThrottled    = kvStat(kvCounter, "throttled_total", "Throttling responses from the engine.")
 	kvGroups       = kvStat(kvCounter, "groups_total", "Batches written and synced to disk.")
-	kvWrittenBytes = kvStat(kvCounter, "written_bytes_total", "Bytes of those batches.")
+	kvWrittenBytes = kvStat(kvCounter, "written_bytes_total", "Bytes written to disk in batches.")
 	kvInFlight     = kvStat(kvGauge, "transactions", "Transactions open.")
 	kvLive         = kvStat(kvGauge, "live_versions", "Read versions kept for transactions.")
-	kvRecent       = kvStat(kvGauge, "recent_writes", "Keys the conflict check remembers.")
+	kvRecent       = kvStat(kvGauge, "recent_writes", "Keys tracked for conflict detection.")
 	kvWatches      = kvStat(kvGauge, "watches", "Watches open.")
 	kvDiskBytes    = kvStat(kvGauge, "disk_bytes", "Size of the store's files.")
 )
 
-func embeddedFigures(s embedded.Stats) engineFigures {
-	return engineFigures{
+func embeddedMetrics(s embedded.Stats) engineMetrics {
+	return engineMetrics{
 		kvCommits: float64(s.Commits), kvConflicts: float64(s.Conflicts), kvTooOld: float64(s.TooOld), kvUnknown: float64(s.Unknown),
 		kvReadFaults: float64(s.ReadFaults), kvGroups: float64(s.Groups), kvWrittenBytes: float64(s.Bytes), kvLive: float64(s.LiveVersions), kvRecent: float64(s.RecentWrites),
 		kvWatches: float64(s.Watches), kvDiskBytes: float64(s.DiskBytes),
 	}
 }
 
-func fdbFigures(s fdbkv.Stats) engineFigures {
-	return engineFigures{
+func fdbMetrics(s fdbkv.Stats) engineMetrics {
+	return engineMetrics{
 		kvCommits: float64(s.Commits), kvConflicts: float64(s.Conflicts), kvTooOld: float64(s.TooOld), kvUnknown: float64(s.Unknown),
 		kvThrottled: float64(s.Throttled), kvInFlight: float64(s.InFlight), kvWatches: float64(s.Watches),
 	}
 }
 
-// engineCollector reads an engine's figures when metrics are scraped.
-type engineCollector func() engineFigures
+// engineCollector reads an engine's metrics on each scrape.
+type engineCollector func() engineMetrics
 
-// Collector gives the metrics of an engine, nil where it has none.
+// Collector returns a collector for the engine's metrics, or nil if it has none.
 func Collector(st kv.Store) prometheus.Collector {
 	switch e := st.(type) {
 	case interface{ Stats() embedded.Stats }:
-		return engineCollector(func() engineFigures { return embeddedFigures(e.Stats()) })
+		return engineCollector(func() engineMetrics { return embeddedMetrics(e.Stats()) })
 	case interface{ Stats() fdbkv.Stats }:
-		return engineCollector(func() engineFigures { return fdbFigures(e.Stats()) })
+		return engineCollector(func() engineMetrics { return fdbMetrics(e.Stats()) })
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 
 func TestFDBMetrics(t *testing.T) {
 	var names []string
-	for s := range fdbFigures(fdbkv.Stats{}) {
+	for s := range fdbMetrics(fdbkv.Stats{}) {
 		names = append(names, s.desc.String())
 	}
 	for _, want := range []string{"coffer_kv_throttled_total", "coffer_kv_transactions", "coffer_kv_conflicts_total", "coffer_kv_unknown_total", "coffer_kv_too_old_total", "coffer_kv_watches", "coffer_kv_commits_total"} {

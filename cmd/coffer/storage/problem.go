@@ -14,20 +14,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// problem is a reason why a store cannot be used. Its name is for programs. next
-// is what to do, for errors that do not say so themselves; STORE stands for the
-// store, DIR for its directory.
+// problem is a reason why a store is unusable. name is its machine-readable code. hint is the suggested fix, for
+// errors that do not include one; STORE and DIR in it are replaced with the location and its directory.
 type problem struct {
-	name string
-	is   error
-	next string
+	name   string
+	target error
+	hint   string
 }
 
 const (
-	nextRestore = "restore DIR from a backup"
-	nextRoom    = "make room on the disk of DIR; nothing is lost"
-	nextDisk    = "see that the disk of DIR is well, then try again"
-	nextWait    = "see that the disk or the cluster is well, then try again"
+	hintRestore  = "restore DIR from a backup"
+	hintDiskFull = "free up space on the disk of DIR; nothing is lost"
+	hintDisk     = "check the disk of DIR, then try again"
+	hintTimeout  = "check the disk or the cluster, then try again"
 )
 
 var storeProblems = []problem{
@@ -38,32 +37,32 @@ var storeProblems = []problem{
 	{"UNREACHABLE", fdbkv.ErrUnreachable, ""},
 	{"UNAVAILABLE", fdbkv.ErrUnavailable, ""},
 	{"DATABASE_LOCKED", fdbkv.ErrLocked, ""},
-	{"IN_USE", embedded.ErrLocked, "a node that runs takes coffer audit and coffer expiry rebuild without --store"},
+	{"IN_USE", embedded.ErrLocked, "while a node is running, use coffer audit and coffer expiry rebuild without --store"},
 	{"NOT_A_STORE", embedded.ErrNotAStore, ""},
 	{"FORMAT", embedded.ErrNewerFormat, ""},
 	{"DAMAGED", embedded.ErrDataMissing, ""},
-	{"DAMAGED", kv.ErrDamaged, nextRestore},
-	{"DISK_FULL", syscall.ENOSPC, nextRoom},
-	{"DISK_FULL", syscall.EDQUOT, nextRoom},
-	{"DISK", syscall.EIO, nextDisk},
+	{"DAMAGED", kv.ErrDamaged, hintRestore},
+	{"DISK_FULL", syscall.ENOSPC, hintDiskFull},
+	{"DISK_FULL", syscall.EDQUOT, hintDiskFull},
+	{"DISK", syscall.EIO, hintDisk},
 	{"READ_ONLY", embedded.ErrReadOnly, ""},
 	{"PERMISSION", fs.ErrPermission, "run as a user who may read all files in DIR"},
-	{"NO_LEDGER", schema.ErrNoLedger, "start a node with --store STORE, which makes it, or name another store"},
+	{"NO_LEDGER", schema.ErrNoLedger, "start a node with --store STORE, which creates it, or name another store"},
 	{"FORMAT", schema.ErrFormat, "use the version of coffer that wrote it, or a newer one"},
-	{"TIMEOUT", kv.ErrTimedOut, nextWait},
-	{"TIMEOUT", context.DeadlineExceeded, nextWait},
+	{"TIMEOUT", kv.ErrTimedOut, hintTimeout},
+	{"TIMEOUT", context.DeadlineExceeded, hintTimeout},
 }
 
 func problemOf(err error) *problem {
 	for i := range storeProblems {
-		if errors.Is(err, storeProblems[i].is) {
+		if errors.Is(err, storeProblems[i].target) {
 			return &storeProblems[i]
 		}
 	}
 	return nil
 }
 
-// Problem names for programs why a store cannot be used: OTHER where that has no name.
+// Problem returns the machine-readable code for a store error, or OTHER if it has none.
 func Problem(err error) string {
 	if p := problemOf(err); p != nil {
 		return p.name
@@ -71,8 +70,7 @@ func Problem(err error) string {
 	return "OTHER"
 }
 
-// Explain names the problem in an error of a command that works on the store
-// itself, without a server, and says what to do about it.
+// Explain adds the problem code and a suggested fix to an error from an offline command.
 func (l Location) Explain(err error) error {
 	if err == nil {
 		return nil
@@ -80,17 +78,16 @@ func (l Location) Explain(err error) error {
 	text := engineCause(err)
 	if p := problemOf(err); p != nil {
 		text = p.name + ": " + text
-		next := strings.NewReplacer("STORE", l.String(), "DIR", l.Path).Replace(p.next)
-		if !strings.Contains(text, next) {
-			text += "; " + next
+		hint := strings.NewReplacer("STORE", l.String(), "DIR", l.Path).Replace(p.hint)
+		if !strings.Contains(text, hint) {
+			text += "; " + hint
 		}
 	}
 	return Error{err, text}
 }
 
-// engineCause is the text of err with what the engine said: in the place of a
-// refusal, which tells clients of a server what they can do, and of a
-// transaction that met damage, the file.
+// engineCause returns the message of err with the engine's error substituted for any rejection, whose advice is meant
+// for API clients. For corruption, it substitutes the cause, which names the damaged file.
 func engineCause(err error) string {
 	var r *ledger.Rejection
 	var tx *kv.TxError
@@ -98,30 +95,30 @@ func engineCause(err error) string {
 	if !errors.As(err, &e) {
 		return err.Error()
 	}
-	why, said := e.Error(), ""
+	cause, wrapper := e.Error(), ""
 	if errors.As(err, &r) {
-		said = r.Error()
+		wrapper = r.Error()
 	}
 	if errors.Is(e.Cause, kv.ErrDamaged) {
-		why = e.Cause.Error()
+		cause = e.Cause.Error()
 		if r == nil && errors.As(err, &tx) {
-			said = tx.Error()
+			wrapper = tx.Error()
 		}
 	}
-	if said == "" {
+	if wrapper == "" {
 		return err.Error()
 	}
-	return strings.Replace(err.Error(), said, why, 1)
+	return strings.Replace(err.Error(), wrapper, cause, 1)
 }
 
-// Error is an error of a store, explained.
+// Error is a store error with an explanation.
 type Error struct {
 	error
 	text string
 }
 
-// Error gives the explanation.
+// Error returns the explanation.
 func (e Error) Error() string { return e.text }
 
-// Unwrap returns the error as it was.
+// Unwrap returns the original error.
 func (e Error) Unwrap() error { return e.error }

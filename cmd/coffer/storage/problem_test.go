@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// What a test cannot do to a disk is told apart, too.
+// Disk errors that a test cannot provoke are classified too.
 func TestProblemsOfTheDisk(t *testing.T) {
 	l := Location{Kind: "embedded", Path: "/s"}
 	for _, tc := range []struct {
@@ -18,11 +18,11 @@ func TestProblemsOfTheDisk(t *testing.T) {
 	}{
 		{
 			&kv.Error{Code: kv.CodeIO, Op: "commit", Cause: &fs.PathError{Op: "write", Path: "/s/data/1.log", Err: syscall.ENOSPC}},
-			"DISK_FULL: commit: i/o error (1510): write /s/data/1.log: no space left on device; make room on the disk of /s; nothing is lost",
+			"DISK_FULL: commit: i/o error (1510): write /s/data/1.log: no space left on device; free up space on the disk of /s; nothing is lost",
 		},
 		{
 			&kv.Error{Code: kv.CodeIO, Op: "get", Cause: &fs.PathError{Op: "read", Path: "/s/data/5.sst", Err: syscall.EIO}},
-			"DISK: get: i/o error (1510): read /s/data/5.sst: input/output error; see that the disk of /s is well, then try again",
+			"DISK: get: i/o error (1510): read /s/data/5.sst: input/output error; check the disk of /s, then try again",
 		},
 		{
 			&kv.Error{Code: kv.CodeIO, Op: "get", Cause: &fs.PathError{Op: "open", Path: "/s/data/5.sst", Err: syscall.EACCES}},

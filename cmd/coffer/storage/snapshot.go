@@ -13,12 +13,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Snapshot is a copy of an embedded store, as its folder has it.
+// Snapshot describes a copy of an embedded store on disk.
 type Snapshot struct {
 	Path  string
 	Taken time.Time
 	Bytes int64
-	// Fault says what it lacks, nil where nothing does.
+	// Fault is non-nil if the snapshot is incomplete or damaged.
 	Fault error
 }
 
@@ -31,24 +31,23 @@ func (l Location) TakeSnapshot(ctx context.Context, dir string, progress func(do
 	defer func() { err = errors.Join(err, engine.Close()) }()
 	e, ok := engine.(*embedded.Store)
 	if !ok {
-		return "", 0, fmt.Errorf("store %s takes no snapshots", l)
+		return "", 0, fmt.Errorf("store %s does not support snapshots", l)
 	}
 	return e.Snapshot(ctx, dir, progress)
 }
 
-// Snapshots gives those in a directory, the newest first. With verify it reads all their files and compares
-// them with what they were.
+// Snapshots lists the snapshots in dir, newest first. If verify is set, it also checks the checksums of their files.
 func Snapshots(ctx context.Context, dir string, verify bool, progress func(done, total int64)) ([]Snapshot, error) {
-	all, faults, err := folder.Snapshots(vfs.Default, dir)
+	all, errs, err := folder.Snapshots(vfs.Default, dir)
 	if err != nil {
 		return nil, fmt.Errorf("list snapshots: %w", err)
 	}
 	out := make([]Snapshot, len(all))
 	for i, s := range all {
-		if verify && faults[i] == nil {
-			faults[i] = s.Verify(ctx, progress)
+		if verify && errs[i] == nil {
+			errs[i] = s.Verify(ctx, progress)
 		}
-		out[i] = Snapshot{s.Path, s.Taken, s.Bytes, faults[i]}
+		out[i] = Snapshot{s.Path, s.Taken, s.Bytes, errs[i]}
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
@@ -56,22 +55,22 @@ func Snapshots(ctx context.Context, dir string, verify bool, progress func(done,
 	return out, nil
 }
 
-// Restored is a store that was a snapshot.
+// Restored describes a store that was restored from a snapshot.
 type Restored struct {
 	Snapshot
-	// Was and Now are its incarnation before and after.
+	// Was and Now are the store's incarnations before and after the restore.
 	Was, Now uint64
 }
 
-// Restore makes a store of a snapshot at this place, which must be empty or not there. It compares all files
-// of the snapshot before it writes any. A store that was restored has a new incarnation, and is quiet.
+// Restore restores a snapshot to l, which must be empty or absent. It verifies all files of the snapshot before
+// writing any. The restored store has a new incarnation and is in standby.
 func (l Location) Restore(ctx context.Context, snapshot string, progress func(done, total int64)) (r Restored, err error) {
 	s, err := folder.OpenSnapshot(vfs.Default, snapshot)
 	if err != nil {
 		return r, err
 	}
 	r.Snapshot = Snapshot{Path: s.Path, Taken: s.Taken, Bytes: s.Bytes}
-	// Faults other than the format are left to the comparison of the files, which names them better.
+	// Only format errors are reported here. The file verification describes other errors better.
 	if _, engine, err := (Location{Kind: l.Kind, Path: s.Path}).OpenLedger(ctx, true); errors.Is(err, schema.ErrFormat) {
 		return r, err
 	} else if err == nil {
@@ -80,7 +79,7 @@ func (l Location) Restore(ctx context.Context, snapshot string, progress func(do
 	if err := s.Restore(ctx, l.Path, progress); err != nil {
 		return r, err
 	}
-	// From here on it is a store that knows that it is a copy: a node would do the same at its start.
+	// The store is now marked as a copy. Advance its incarnation, as a node would at startup.
 	ledger, engine, err := l.OpenLedger(ctx, false)
 	if err != nil {
 		return r, err
