@@ -1,7 +1,6 @@
-// Package terminal is how the command line tool talks: tables that fit the
-// screen, amounts in major units, times, colours, JSON for programs, and progress.
+// Package terminal formats the CLI's output: tables that fit the screen, amounts in major units, times, colours, JSON
+// and progress bars.
 //
-// It knows nothing of the ledger but how many decimals a currency has and what a
-// refusal says, and nothing of servers or commands. Those write through a Screen,
-// which is given its writers: a test reads what a person would.
+// It depends on the ledger only for currency precision and error details, and not at all on servers or commands.
+// Commands write through a Screen, whose writers tests can replace.
 package terminal

@@ -12,12 +12,12 @@ import (
 // clearLine returns the cursor to the start of the line and erases the line.
 const clearLine = "\r\x1b[K"
 
-// isControl reports whether a terminal acts on r: it may move the cursor, erase text or reverse its direction.
+// isControl reports whether r can make a terminal move the cursor, erase text or change the text direction.
 func isControl(r rune) bool {
 	return unicode.IsControl(r) || r > unicode.MaxLatin1 && unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }
 
-// escape writes control characters other than those in keep, and bytes that are not UTF-8, as Go escapes.
+// escape replaces invalid UTF-8 and control characters other than those in keep with Go escape sequences.
 func escape(s, keep string) string {
 	var b strings.Builder
 	for len(s) > 0 {
@@ -34,8 +34,8 @@ func escape(s, keep string) string {
 
 var coloured = regexp.MustCompile("\x1b\\[\\d\\dm([^\x1b]*)\x1b\\[0m")
 
-// safe is escape for a text that may hold the results of Toned.
-func (s *Screen) safe(text, keep string) string {
+// sanitize is like escape but preserves the colour sequences produced by Toned.
+func (s *Screen) sanitize(text, keep string) string {
 	var b strings.Builder
 	done := 0
 	for _, m := range coloured.FindAllStringSubmatchIndex(text, -1) {
@@ -47,7 +47,7 @@ func (s *Screen) safe(text, keep string) string {
 	return b.String() + escape(text[done:], keep)
 }
 
-// escapeJSON writes the control characters that JSON allows in strings as escapes, which mean the same.
+// escapeJSON escapes the control characters that JSON allows unescaped in strings. The decoded value is unchanged.
 func escapeJSON(text string) string {
 	var b strings.Builder
 	for _, r := range text {

@@ -23,8 +23,8 @@ func TestControlCharactersAreShown(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	out.Reset()
-	var again string
-	if err := errors.Join(s.PrintJSON(reason), json.Unmarshal([]byte(out.String()), &again)); err != nil || again != reason || strings.ContainsFunc(strings.TrimSpace(out.String()), isControl) {
+	var cursorUp string
+	if err := errors.Join(s.PrintJSON(reason), json.Unmarshal([]byte(out.String()), &cursorUp)); err != nil || cursorUp != reason || strings.ContainsFunc(strings.TrimSpace(out.String()), isControl) {
 		t.Errorf("%q, %v", out.String(), err)
 	}
 }

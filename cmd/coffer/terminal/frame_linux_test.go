@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
 )
 
-// On a terminal each text takes the place of the one before, however long its lines
-// are, and says what it has no room for.
+// On a terminal, each text replaces the previous one even if its lines wrap, and omitted lines are reported.
 func TestFrameOnTerminal(t *testing.T) {
 	long := strings.Repeat("x", 90) // two rows of 80 columns
 	for _, tc := range []struct{ texts, want []string }{
@@ -34,7 +33,7 @@ func TestFrameOnTerminal(t *testing.T) {
 	}
 }
 
-// Colours are for terminals, and for people who did not refuse them.
+// Colours are used only on terminals, and only if the user has not disabled them.
 func TestColours(t *testing.T) {
 	shown := func(s Screen) string { return s.Toned("REJECTED (late)") + s.Toned("OPEN") }
 	const red, plain = "\x1b[31mREJECTED (late)\x1b[0mOPEN", "REJECTED (late)OPEN"

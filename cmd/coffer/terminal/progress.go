@@ -6,8 +6,7 @@ import (
 	"github.com/schollz/progressbar/v3"
 )
 
-// Progress shows how far a long run is on a terminal, and nothing elsewhere.
-// An empty phase ends it.
+// Progress returns a callback that shows a phase and count if Err is a terminal. An empty phase clears the line.
 func (s *Screen) Progress() func(phase string, done uint64) {
 	if s.Quiet || !Is(s.Err) {
 		return func(string, uint64) {}
@@ -21,7 +20,7 @@ func (s *Screen) Progress() func(phase string, done uint64) {
 	}
 }
 
-// ByteBar is a progress bar on a terminal, and nothing elsewhere.
+// ByteBar returns a progress bar for bytes. It is silent if Quiet is set or Err is not a terminal.
 func (s *Screen) ByteBar(size int64, what string) *progressbar.ProgressBar {
 	if s.Quiet || !Is(s.Err) {
 		return progressbar.DefaultBytesSilent(size)
@@ -30,7 +29,7 @@ func (s *Screen) ByteBar(size int64, what string) *progressbar.ProgressBar {
 		progressbar.OptionShowBytes(true), progressbar.OptionThrottle(100*time.Millisecond), progressbar.OptionClearOnFinish())
 }
 
-// CountBar is a progress bar that counts, on a terminal.
+// CountBar is like ByteBar for n items.
 func (s *Screen) CountBar(n int, what string) *progressbar.ProgressBar {
 	if s.Quiet || !Is(s.Err) {
 		return progressbar.DefaultSilent(int64(n))

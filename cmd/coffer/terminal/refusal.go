@@ -7,7 +7,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Refusal is a refusal in one line, after its reason.
+// Refusal formats a rejection on one line, without its reason code.
 func Refusal(d *cofferv1.ErrorDetail, field string) string {
 	var b strings.Builder
 	if field != "" {
@@ -20,7 +20,7 @@ func Refusal(d *cofferv1.ErrorDetail, field string) string {
 	return b.String()
 }
 
-// RefusalInMajor is Refusal with amounts in major units, if the refusal names its currency.
+// RefusalInMajor is like Refusal but shows amounts in major units if the rejection names its currency.
 func RefusalInMajor(d *cofferv1.ErrorDetail) string {
 	return Reword(Refusal(d, d.GetField()), d.GetCurrency())
 }

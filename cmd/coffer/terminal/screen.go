@@ -13,24 +13,22 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// Screen is where a command writes: results to Out, everything else to Err. Its methods show control
-// characters other than line feed and tab as escapes, so that text from users cannot act on a terminal.
+// Screen writes a command's results to Out and everything else to Err. Its methods escape control characters other
+// than newline and tab, so that user-supplied text cannot control the terminal.
 type Screen struct {
 	Out, Err io.Writer
-	// Columns is the width of the terminal that Out is, 0 where it is none.
+	// Columns is the width of Out, or 0 if Out is not a terminal.
 	Columns int
-	// Colours and ErrColours say whether Out and Err show colours.
+	// Colours and ErrColours enable colours on Out and Err.
 	Colours, ErrColours bool
-	// Quiet leaves out progress and colours, which are for people, when the output is
-	// for programs.
+	// Quiet suppresses progress and colours, for machine-readable output.
 	Quiet bool
-	// Called puts the program's name as its user calls it into command lines that a
-	// sentence proposes: ./coffer. It is nil where the name is right.
+	// Called rewrites the program name in suggested commands to match how it was invoked, such as ./coffer. It is nil
+	// if no rewriting is needed.
 	Called *strings.Replacer
 }
 
-// NewScreen is a screen that writes to out and errs. Where those are terminals, they
-// show colours, unless plain is set.
+// NewScreen returns a Screen that writes to out and errs. Colours are enabled on terminals unless plain is set.
 func NewScreen(out, errs io.Writer, plain bool) Screen {
 	columns, _ := Size(out)
 	return Screen{Out: out, Err: errs, Columns: columns, Colours: !plain && Is(out), ErrColours: !plain && Is(errs)}
@@ -40,7 +38,7 @@ func NewScreen(out, errs io.Writer, plain bool) Screen {
 func (s *Screen) PrintJSON(v any) error {
 	var text strings.Builder
 	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false) // it is no page: <budget> stays readable
+	e.SetEscapeHTML(false) // keep <budget> readable
 	if err := e.Encode(v); err != nil {
 		return err
 	}
@@ -48,8 +46,8 @@ func (s *Screen) PrintJSON(v any) error {
 	return err
 }
 
-// PrintMessage writes a message in its JSON form. The text is formatted again
-// because protojson spaces it at random.
+// PrintMessage writes a message as one line of JSON. It reformats protojson's output, whose whitespace is
+// deliberately unstable.
 func (s *Screen) PrintMessage(m proto.Message) error {
 	raw, err := messageJSON(m)
 	if err != nil {
@@ -58,8 +56,7 @@ func (s *Screen) PrintMessage(m proto.Message) error {
 	return s.PrintJSON(json.RawMessage(raw))
 }
 
-// PrintMessageWith is PrintMessage with one value more, which the message does
-// not have.
+// PrintMessageWith is like PrintMessage but adds the field name with the value v.
 func (s *Screen) PrintMessageWith(m proto.Message, name string, v any) error {
 	raw, err := messageJSON(m)
 	if err != nil {
@@ -75,7 +72,7 @@ func (s *Screen) PrintMessageWith(m proto.Message, name string, v any) error {
 	return s.PrintJSON(fields)
 }
 
-// messageJSON is the JSON form of a message, all of its fields included.
+// messageJSON encodes a message as JSON, including unset fields.
 func messageJSON(m proto.Message) ([]byte, error) {
 	raw, err := client.JSON().Marshal(m)
 	if err != nil {
@@ -84,17 +81,17 @@ func messageJSON(m proto.Message) ([]byte, error) {
 	return raw, nil
 }
 
-// Printf writes a line for people to stdout.
+// Printf writes human-readable output to Out.
 func (s *Screen) Printf(format string, args ...any) { s.write(s.Out, fmt.Sprintf(format, args...)) }
 
-func (s *Screen) write(w io.Writer, text string) { _, _ = io.WriteString(w, s.safe(text, "\n\t")) }
+func (s *Screen) write(w io.Writer, text string) { _, _ = io.WriteString(w, s.sanitize(text, "\n\t")) }
 
-// Sayf writes a sentence that proposes command lines to stdout.
+// Sayf is like Printf but rewrites the program name in suggested commands.
 func (s *Screen) Sayf(format string, args ...any) {
 	s.write(s.Out, s.Named(fmt.Sprintf(format, args...)))
 }
 
-// Notef writes a sentence to stderr. It may propose command lines, and its format may begin by clearing the line.
+// Notef is like Sayf but writes to Err. The format may start with the escape sequence that clears the line.
 func (s *Screen) Notef(format string, args ...any) {
 	format, clears := strings.CutPrefix(format, clearLine)
 	if clears {
@@ -103,7 +100,7 @@ func (s *Screen) Notef(format string, args ...any) {
 	s.write(s.Err, s.Named(fmt.Sprintf(format, args...)))
 }
 
-// Named is a text whose command lines have the program's name as its user calls it.
+// Named rewrites the program name in text to match how it was invoked.
 func (s *Screen) Named(text string) string {
 	if s.Called == nil {
 		return text
@@ -111,7 +108,7 @@ func (s *Screen) Named(text string) string {
 	return s.Called.Replace(text)
 }
 
-// Size is the size of the terminal that w is, 0 where it is none.
+// Size returns the dimensions of the terminal w, or zeros if w is not a terminal.
 func Size(w io.Writer) (columns, lines int) {
 	f, ok := w.(*os.File)
 	if !ok {

@@ -9,12 +9,11 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 )
 
-// MaxWidth is how wide a table of one row may be; a wider one is printed with
-// one line for each value. On a terminal that goes for all tables and its width.
+// MaxWidth is the maximum width of a single-row table; a wider one is printed with one line per value. On a terminal,
+// all tables are also fitted to its width.
 const MaxWidth = 100
 
-// Table is a table that is filled row by row and printed to stdout. Columns
-// that are empty in all rows are left out.
+// Table collects rows and prints them to stdout. Columns that are empty in all rows are omitted.
 type Table struct {
 	screen *Screen
 	header []string
@@ -22,7 +21,7 @@ type Table struct {
 	rows   [][]string
 }
 
-// Table starts a table. Columns named in right are aligned to the right.
+// Table returns an empty table. The columns named in right are right-aligned.
 func (s *Screen) Table(header []string, right ...string) *Table {
 	t := &Table{screen: s, header: slices.Clone(header), right: map[string]bool{}}
 	for _, name := range right {
@@ -31,11 +30,11 @@ func (s *Screen) Table(header []string, right ...string) *Table {
 	return t
 }
 
-// Row adds a row: a cell for each column. All control characters in it are shown as escapes.
+// Row adds a row with one cell per column. Control characters are escaped.
 func (t *Table) Row(cells ...any) {
 	row := make([]string, len(cells))
 	for i, c := range cells {
-		row[i] = t.screen.safe(fmt.Sprint(c), "")
+		row[i] = t.screen.sanitize(fmt.Sprint(c), "")
 	}
 	t.rows = append(t.rows, row)
 }
@@ -51,19 +50,19 @@ func (t *Table) Print() {
 		}
 	}
 	lines := t.render(false, nil)
-	room := t.screen.Columns
-	if len(t.rows) == 1 && (room == 0 || room > MaxWidth) {
-		room = MaxWidth
+	maxWidth := t.screen.Columns
+	if len(t.rows) == 1 && (maxWidth == 0 || maxWidth > MaxWidth) {
+		maxWidth = MaxWidth
 	}
-	if room > 0 && widest(lines) > room {
-		lines = t.squeeze(room)
+	if maxWidth > 0 && widest(lines) > maxWidth {
+		lines = t.fit(maxWidth)
 	}
 	for _, l := range lines {
 		t.screen.Printf("%s\n", l)
 	}
 }
 
-// dropEmpty takes out the columns in which no row has anything.
+// dropEmpty removes the columns that are empty in all rows.
 func (t *Table) dropEmpty() {
 	if len(t.rows) == 0 {
 		return
@@ -75,7 +74,6 @@ func (t *Table) dropEmpty() {
 	}
 }
 
-// drop takes a column out.
 func (t *Table) drop(column int) {
 	t.header = slices.Delete(t.header, column, column+1)
 	for i, r := range t.rows {
@@ -83,9 +81,9 @@ func (t *Table) drop(column int) {
 	}
 }
 
-// render draws the table, tight with one space between columns, and with a column
-// folded where fold is one; its lines end with no spaces.
-func (t *Table) render(tight bool, fold *table.ColumnConfig) []string {
+// render returns the table's lines without trailing spaces. tight separates columns by a single space, and wrap, if
+// not nil, wraps one column.
+func (t *Table) render(tight bool, wrap *table.ColumnConfig) []string {
 	w := table.NewWriter()
 	style := table.StyleLight
 	style.Format.Header = text.FormatDefault
@@ -103,8 +101,8 @@ func (t *Table) render(tight bool, fold *table.ColumnConfig) []string {
 			cfg = append(cfg, table.ColumnConfig{Number: i + 1, Align: text.AlignRight, AlignHeader: text.AlignRight})
 		}
 	}
-	if fold != nil {
-		cfg = append(cfg, *fold)
+	if wrap != nil {
+		cfg = append(cfg, *wrap)
 	}
 	w.SetColumnConfigs(cfg)
 	for _, r := range t.rows {

@@ -10,13 +10,13 @@ import (
 func TestTable(t *testing.T) {
 	var out bytes.Buffer
 	s := &Screen{Out: &out}
-	wide := strings.Repeat("x", MaxWidth)
+	colWidth := strings.Repeat("x", MaxWidth)
 	for _, tc := range []struct {
 		rows [][]any
 		want string
 	}{
 		{[][]any{{"a", "", 1}, {"bb", "", ""}}, " name  n\n─────────\n a     1\n bb\n"},
-		{[][]any{{wide, "", 1}}, " name  " + wide + "\n n     1\n"},
+		{[][]any{{colWidth, "", 1}}, " name  " + colWidth + "\n n     1\n"},
 		{nil, " name  empty  n\n────────────────\n"},
 	} {
 		out.Reset()
@@ -31,8 +31,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// On a terminal no table is wider than it is: its columns come closer, words
-// are folded, and where that is not enough each value has a line.
+// A table never exceeds the terminal's width: spacing shrinks, then text wraps, then each value gets its own line.
 func TestTableOnTerminal(t *testing.T) {
 	words := "refunded five of twelve to the budget"
 	table := func(columns int, rows ...[]any) string {
@@ -82,7 +81,7 @@ func TestTableOnTerminal(t *testing.T) {
 	}
 }
 
-// What all rows share stands above a table that is too wide, and nothing is lost.
+// Values common to all rows move above a table that is too wide, and no data is lost.
 func TestTableSharesWhatRowsHave(t *testing.T) {
 	var out bytes.Buffer
 	tab := (&Screen{Out: &out, Columns: 32, Colours: true}).Table([]string{"budget", "state", "n", "created", "currency"}, "n")

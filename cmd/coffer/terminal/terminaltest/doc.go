@@ -1,3 +1,3 @@
-// Package terminaltest runs code of a test on a terminal and tells what a person
-// would see there. It needs Linux, and skips the test where there are no terminals.
+// Package terminaltest runs test code on a pseudo-terminal and returns the visible output. It requires Linux, and
+// skips the test if no pseudo-terminal is available.
 package terminaltest

@@ -12,8 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Run runs work with a terminal of 80 columns and returns the lines that a
-// person sees there in the end.
+// Run calls work with an 80-column terminal and returns the lines that are visible afterwards.
 func Run(t *testing.T, work func(tty *os.File)) []string {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
@@ -33,21 +32,21 @@ func Run(t *testing.T, work func(tty *os.File)) []string {
 	}
 	written := make(chan string)
 	go func() {
-		all, _ := io.ReadAll(master) // ends with an error when the other side is closed
+		all, _ := io.ReadAll(master) // returns an error once the other side is closed
 		written <- string(all)
 	}()
 	work(slave)
 	if err := slave.Close(); err != nil {
 		t.Error(err)
 	}
-	return seen(<-written, 80)
+	return emulate(<-written, 80)
 }
 
-// escape is what moves the cursor, clears or colours.
+// escape matches an ANSI sequence that moves the cursor, clears text or sets a colour.
 var escape = regexp.MustCompile(`^\x1b\[([0-9;]*)([A-Za-z])`)
 
-// seen does what a terminal does with the characters that programs here use.
-func seen(written string, columns int) []string {
+// emulate interprets the control sequences that the CLI uses and returns the resulting screen.
+func emulate(written string, columns int) []string {
 	lines, row, column := [][]rune{nil}, 0, 0
 	down := func() {
 		if row++; row == len(lines) {
@@ -58,13 +57,13 @@ func seen(written string, columns int) []string {
 		if m := escape.FindStringSubmatch(written); m != nil {
 			written = written[len(m[0]):]
 			switch m[2] {
-			case "A": // up
+			case "A": // cursor up
 				n, _ := strconv.Atoi(m[1])
 				row = max(0, row-n)
-			case "J": // clear what follows
+			case "J": // clear to the end of the screen
 				lines = lines[:row+1]
 				fallthrough
-			case "K": // clear the rest of the line
+			case "K": // clear to the end of the line
 				lines[row] = lines[row][:min(column, len(lines[row]))]
 			}
 			continue

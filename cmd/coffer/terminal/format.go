@@ -8,8 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// Clock shows a time in the tables: UTC to the millisecond, in the form that
-// --cutoff takes.
+// Clock formats a time in UTC with milliseconds, in the format that --cutoff accepts.
 func Clock(t *timestamppb.Timestamp) string {
 	if t == nil {
 		return ""
@@ -17,7 +16,7 @@ func Clock(t *timestamppb.Timestamp) string {
 	return t.AsTime().UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// Rounded shortens a duration for people.
+// Rounded formats a duration with reduced precision.
 func Rounded(d time.Duration) string {
 	if d > time.Second {
 		return d.Round(10 * time.Millisecond).String()
@@ -25,13 +24,12 @@ func Rounded(d time.Duration) string {
 	return d.Round(10 * time.Microsecond).String()
 }
 
-// Span is a long duration in days and hours: "7 days", "1 day 12 hours",
-// "1h30m".
+// Span formats a long duration, such as "7 days", "1 day 12 hours" or "1h30m".
 func Span(d time.Duration) string {
 	const day = 24 * time.Hour
 	if d < day || d%time.Hour != 0 {
 		s := d.String()
-		for _, zero := range []string{"m0s", "h0m"} { // 1h0m0s is 1h
+		for _, zero := range []string{"m0s", "h0m"} { // shorten 1h0m0s to 1h
 			if strings.HasSuffix(s, zero) {
 				s = s[:len(s)-2]
 			}
@@ -45,7 +43,7 @@ func Span(d time.Duration) string {
 	return out
 }
 
-// Count is a number with its noun.
+// Count formats n with noun, pluralized as needed.
 func Count(n int64, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -57,7 +55,7 @@ func Count(n int64, noun string) string {
 	return fmt.Sprintf("%d %s", n, noun)
 }
 
-// Bytes is a size: "1.5 GiB".
+// Bytes formats a size, such as "1.5 GiB".
 func Bytes(n int64) string {
 	for _, unit := range []struct {
 		name  string
@@ -70,10 +68,10 @@ func Bytes(n int64) string {
 	return Count(n, "byte")
 }
 
-// Enum is an enum's value without its prefix.
+// Enum returns the name of an enum value without its prefix.
 func Enum(s fmt.Stringer, prefix string) string { return strings.TrimPrefix(s.String(), prefix) }
 
-// Verdict is how a check ended, in the word that scripts look for.
+// Verdict returns "ok" or "FAILED". Scripts depend on these strings.
 func Verdict(ok bool) string {
 	if ok {
 		return "ok"

@@ -1,0 +1,151 @@
+package terminal
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jedib0t/go-pretty/v6/table"
+	"github.com/jedib0t/go-pretty/v6/text"
+)
+
+// A text column is never wrapped narrower than minWrapWidth, 1/maxShrinkFactor of its width, or its longest word.
+const (
+	minWrapWidth    = 12
+	maxShrinkFactor = 3
+)
+
+// fit renders the table within maxWidth. It tries, in order: tighter column spacing, moving values common to all rows
+// into a heading, wrapping a text column, and one line per value. A single row always gets one line per value, which
+// is easiest to read.
+func (t *Table) fit(maxWidth int) []string {
+	if len(t.rows) == 1 {
+		return t.vertical()
+	}
+	narrowed, shared := t.extractCommon(maxWidth)
+	lines := narrowed.render(true, nil)
+	if excess := widest(lines) - maxWidth; excess > 0 {
+		wrap := narrowed.wrapColumn(excess)
+		if wrap == nil {
+			return t.vertical()
+		}
+		lines = narrowed.render(true, wrap)
+	}
+	if len(shared) == 0 {
+		return lines
+	}
+	return append(wrapLines("all rows: "+strings.Join(shared, ", "), maxWidth), lines...)
+}
+
+var datePrefix = regexp.MustCompile(`^\d{4}-\d\d-\d\dT`)
+
+// extractCommon removes values that all rows share until the table fits, and returns the narrowed table and the
+// removed values. It removes a common date first, then constant columns from right to left.
+func (t *Table) extractCommon(maxWidth int) (narrowed *Table, shared []string) {
+	narrowed = &Table{screen: t.screen, header: slices.Clone(t.header), right: t.right}
+	fits := func() bool { return widest(narrowed.render(true, nil)) <= maxWidth }
+	for _, r := range t.rows {
+		narrowed.rows = append(narrowed.rows, slices.Clone(r))
+	}
+	if day := t.commonDate(); day != "" && !fits() {
+		shared = append(shared, "date "+strings.TrimSuffix(day, "T"))
+		for _, r := range narrowed.rows {
+			for i := range r {
+				r[i] = strings.TrimPrefix(r[i], day)
+			}
+		}
+	}
+	for i := len(t.header) - 1; i > 0 && !fits(); i-- { // the first column identifies the row
+		value := narrowed.rows[0][i]
+		if !slices.ContainsFunc(narrowed.rows, func(r []string) bool { return r[i] != value }) {
+			shared = append(shared, t.header[i]+" "+value)
+			narrowed.drop(i)
+		}
+	}
+	return narrowed, shared
+}
+
+// commonDate returns the date prefix of all timestamps in the table, or "" if they span several days.
+func (t *Table) commonDate() (day string) {
+	for _, r := range t.rows {
+		for _, cell := range r {
+			d := datePrefix.FindString(cell)
+			if d != "" && day != "" && d != day {
+				return ""
+			}
+			day = max(day, d)
+		}
+	}
+	return day
+}
+
+// widest returns the display width of the longest line.
+func widest(lines []string) int {
+	width := 0
+	for _, l := range lines {
+		width = max(width, text.StringWidthWithoutEscSequences(l))
+	}
+	return width
+}
+
+// wrapLines wraps words to maxWidth and returns the lines.
+func wrapLines(words string, maxWidth int) []string {
+	lines := strings.Split(text.WrapSoft(words, maxWidth), "\n")
+	for i, l := range lines {
+		lines[i] = strings.TrimRight(l, " ")
+	}
+	return lines
+}
+
+// wrapColumn returns a configuration that narrows the widest text column by excess. It returns nil if the column
+// would be too narrow to read or would split a word, which could be an amount.
+func (t *Table) wrapColumn(excess int) *table.ColumnConfig {
+	at, colWidth, longest := -1, 0, 0
+	for i, h := range t.header {
+		hasSpaces, width, wordWidth := false, 0, 0
+		cells := []string{h}
+		for _, r := range t.rows {
+			hasSpaces = hasSpaces || strings.Contains(r[i], " ")
+			cells = append(cells, r[i])
+		}
+		for _, cell := range cells {
+			width, wordWidth = max(width, widest([]string{cell})), max(wordWidth, widest(strings.Fields(cell)))
+		}
+		if hasSpaces && width > colWidth {
+			at, colWidth, longest = i, width, wordWidth
+		}
+	}
+	if at < 0 || colWidth-excess < max(minWrapWidth, colWidth/maxShrinkFactor, longest) {
+		return nil
+	}
+	return &table.ColumnConfig{Number: at + 1, WidthMax: colWidth - excess, WidthMaxEnforcer: text.WrapSoft}
+}
+
+// vertical renders one line per value, with a blank line between rows. On a terminal, long values are wrapped.
+func (t *Table) vertical() []string {
+	colWidth := 0
+	for _, h := range t.header {
+		colWidth = max(colWidth, len(h))
+	}
+	var out []string
+	for n, r := range t.rows {
+		if n > 0 {
+			out = append(out, "")
+		}
+		for i, h := range t.header {
+			if r[i] == "" {
+				continue
+			}
+			value := []string{r[i]}
+			if maxWidth := t.screen.Columns - colWidth - 3; widest(strings.Fields(r[i])) <= maxWidth {
+				value = wrapLines(r[i], maxWidth)
+			}
+			for _, part := range value {
+				out = append(out, fmt.Sprintf(" %-*s  %s", colWidth, h, part))
+				h = ""
+			}
+		}
+	}
+	return out
+}
