@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// forge changes who wrote a block: its hash is another one then, and no balance is.
-func (b *books) forge(id ledger.BucketID, seq uint64) {
+// forge changes a block's author, which changes its hash but no balance.
+func (b *testLedger) forge(id ledger.BucketID, seq uint64) {
 	b.t.Helper()
 	k := b.store.Keys.Block(id, seq)
 	rows := b.store.Rows(kv.KeyRange(k))
@@ -23,10 +23,10 @@ func (b *books) forge(id ledger.BucketID, seq uint64) {
 	b.store.Set(k, bytes.Replace(rows[0].Value, []byte("\x02n1"), []byte("\x02n2"), 1))
 }
 
-// A broken chain is never mended. Once a person has closed its case, the audit lists it as known, and what comes after it
-// is verified; another break opens the case again.
+// A broken chain is never repaired. After an operator closes its case, the audit lists it as known and later entries
+// are verified. A new break reopens the case.
 func TestAcknowledgedBreak(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	id := b.funded("b", 1, 1000, ledger.Policy{})
 	bucket := ledger.BucketID{Budget: id}
 	for i := range 8 {
@@ -59,7 +59,7 @@ func TestAcknowledgedBreak(t *testing.T) {
 		}
 		b.must(ledger.Command{Op: ledger.OpUnfreeze, Budget: id, ID: fmt.Sprint("open ", g.Status().Frozen)})
 	}
-	b.forge(bucket, 8) // nobody has seen this one yet
+	b.forge(bucket, 8) // not yet detected
 	acknowledge()
 	if s := pass(); s.Frozen != 2 || file().State != casefile.Open || !strings.HasSuffix(file().Evidence, "(the first of 2 faults)") {
 		t.Errorf("what was closed had one fault: %+v, %+v", s, file())
@@ -82,9 +82,9 @@ func TestAcknowledgedBreak(t *testing.T) {
 	}
 }
 
-// A budget that a person has opened stays open when the round over its whole ledger comes to the same difference.
+// A budget that an operator reopened stays open when the full replay finds the same difference.
 func TestFullRoundOverrulesNobody(t *testing.T) {
-	b := booksOf(t, storetest.New(t))
+	b := newTestLedger(t, storetest.New(t))
 	id := b.funded("b", 1, 1000, ledger.Policy{})
 	for i := range 8 {
 		b.must(paid(id, fmt.Sprint("o", i), 3)...)

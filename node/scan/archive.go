@@ -17,25 +17,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// ArchiveConfig shapes the loop that puts what is old into files.
+// ArchiveConfig configures the scanner that moves old data to archive files.
 type ArchiveConfig struct {
-	// Files is where they go; empty: nothing leaves the store.
+	// Files is the location of the archive. Empty disables archiving.
 	Files string `yaml:"files"`
-	// Retention is how long entries, and orders that are settled, stay in the store, where their budget says nothing else.
+	// Retention is how long entries and settled orders stay in the store, unless their budget overrides it.
 	Retention time.Duration `yaml:"retention"`
-	// MinEntries is the fewest entries of a budget that are worth a file.
+	// MinEntries is the minimum number of entries per file.
 	MinEntries int `yaml:"min_entries"`
-	// Interval is the time from one pass to the next, Rate the most orders looked at in a second.
+	// Interval is the time between passes. Rate is the maximum number of orders scanned per second.
 	Interval time.Duration `yaml:"interval"`
 	Rate     int           `yaml:"rate"`
 }
 
-// DefaultArchiveConfig keeps all for ever, and once there is a place for files, for 400 days.
+// DefaultArchiveConfig returns the defaults: archiving is off, and retention is 400 days once Files is set.
 func DefaultArchiveConfig() ArchiveConfig {
 	return ArchiveConfig{Retention: 400 * 24 * time.Hour, MinEntries: 1000, Interval: time.Minute, Rate: 2000}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c ArchiveConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("retention", c.Retention, ledger.MinRetention, ledger.MaxRetention),
@@ -45,77 +45,77 @@ func (c ArchiveConfig) Validate() error {
 	)
 }
 
-// repeatAges are the upper bounds of the ages that repeated commands are counted by.
+// repeatAges are the histogram bounds for the age of duplicate commands.
 var repeatAges = [...]time.Duration{time.Minute, time.Hour, 24 * time.Hour, 7 * 24 * time.Hour, 30 * 24 * time.Hour, 90 * 24 * time.Hour, 400 * 24 * time.Hour}
 
-// ArchiveStatus is what the loop knows about itself and about late callers, since the start.
+// ArchiveStatus holds the archive scanner's counters since the process started.
 type ArchiveStatus struct {
-	// Failed passes, and Files and Entries that have left.
+	// Failed counts failed passes. Files and Entries count the archived files and entries.
 	Failed, Files, Entries uint64
-	// Repeats counts commands that were sent again, by the age of the first one, up to each of the bounds.
+	// Repeats is a cumulative histogram of duplicate commands by the age of the original.
 	Repeats      map[time.Duration]uint64
 	OldestRepeat time.Duration
-	// Gone counts commands that came after their order had left.
+	// Gone counts commands that arrived after their order was archived.
 	Gone uint64
 }
 
-// Archive is the loop that takes out of the store what is older than its retention, a file at a time. Make it with NewArchive,
-// run it with Run while this node leads; the other methods are safe at any time. Two loops at once do the steps of one file
-// twice, and each takes effect once.
+// Archive is the scanner that archives data older than its retention period, one file at a time. Call Run on the
+// leader; the other methods are safe for concurrent use. Every step is idempotent, so two scanners may overlap.
 type Archive struct {
 	cfg ArchiveConfig
-	// events is how long events are kept for those who read them again, by says who else reads them.
-	events time.Duration
-	by     archiver.Followers
-	from   *archiver.Archiver
-	exec   Executor
-	log    zerolog.Logger
-	walk   walk
-	loop   loop
-	// shortest is the shortest retention of a budget that was met, swept where the search for refused orders goes on.
-	shortest time.Duration
-	swept    []byte
-	// rests is until when nothing new leaves, since the clock jumped.
-	rests time.Time
+	// eventRetention is how long events stay available for replay.
+	eventRetention time.Duration
+	followers      archiver.Followers
+	archiver       *archiver.Archiver
+	exec           Executor
+	log            zerolog.Logger
+	walker         budgetWalker
+	loop           loop
+	// minRetention is the shortest retention of any budget seen. sweepCursor is where the search for rejected orders
+	// resumes.
+	minRetention time.Duration
+	sweepCursor  []byte
+	// pausedUntil is when archiving resumes after a clock jump.
+	pausedUntil time.Time
 
-	mu      sync.Mutex
-	status  ArchiveStatus
-	repeats [len(repeatAges) + 1]uint64
-	warned  time.Duration
+	mu        sync.Mutex
+	status    ArchiveStatus
+	repeats   [len(repeatAges) + 1]uint64
+	warnedAge time.Duration
 }
 
-// NewArchive makes the loop.
-func NewArchive(cfg ArchiveConfig, events time.Duration, by archiver.Followers, from *archiver.Archiver, exec Executor, log zerolog.Logger) (*Archive, error) {
+// NewArchive returns an archive scanner.
+func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, followers archiver.Followers, arch *archiver.Archiver, exec Executor, log zerolog.Logger) (*Archive, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("archive config: %w", err)
 	}
-	a := &Archive{cfg: cfg, events: events, by: by, from: from, exec: exec, log: log, walk: walk{all: from, limit: archivePass, rate: archivePass}, shortest: cfg.Retention}
+	a := &Archive{cfg: cfg, eventRetention: eventRetention, followers: followers, archiver: arch, exec: exec, log: log, walker: budgetWalker{all: arch, limit: archivePassLimit, rate: archivePassLimit}, minRetention: cfg.Retention}
 	a.loop = newLoop("archive", cfg.Interval, noStall, a.pass, log)
 	return a, nil
 }
 
-// archivePass is how many budgets one pass looks at, and how many in a second.
-const archivePass = 1024
+// archivePassLimit is the maximum number of budgets scanned per pass and per second.
+const archivePassLimit = 1024
 
-// Run makes passes until ctx ends, and then returns nil; at once where files have no place to go. Where ctx has a leader's
-// term (db.WithTerm), it ends with FENCED once that term has passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil, immediately if no archive is configured. If ctx carries a leader
+// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (a *Archive) Run(ctx context.Context) error {
-	if a.from.Archive() == nil {
+	if a.archiver.Archive() == nil {
 		return nil
 	}
 	return a.loop.run(ctx)
 }
 
-// Pass makes one pass by hand, for tests and tools.
+// Pass runs a single pass, for tests and tools.
 func (a *Archive) Pass(ctx context.Context) error { return a.loop.once(ctx) }
 
-// See takes in a command that changed nothing: how late callers repeat theirs says how long orders have to stay.
+// See records a command that had no effect. The age of duplicates shows how long orders must be retained.
 func (a *Archive) See(_ *ledger.Command, reply *ledger.Reply) {
 	gone := errors.Is(reply.Err, &ledger.Rejection{Code: ledger.Gone})
 	if !gone && (reply.Err != nil || reply.Result.Outcome.At.IsZero()) {
 		return
 	}
-	age := a.from.Now().Sub(reply.Result.Outcome.At)
+	age := a.archiver.Now().Sub(reply.Result.Outcome.At)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if gone {
@@ -130,7 +130,7 @@ func (a *Archive) See(_ *ledger.Command, reply *ledger.Reply) {
 	a.status.OldestRepeat = max(a.status.OldestRepeat, age)
 }
 
-// Status tells how the loop does, and how late callers are.
+// Status returns the scanner's counters and the ages of duplicate commands.
 func (a *Archive) Status() ArchiveStatus {
 	l := a.loop.status()
 	a.mu.Lock()
@@ -145,7 +145,7 @@ func (a *Archive) Status() ArchiveStatus {
 	return out
 }
 
-// retention is how long what is of a budget stays.
+// retention returns the effective retention period of b.
 func (a *Archive) retention(b *ledger.Budget) time.Duration {
 	if b.Policy.Retention != 0 {
 		return b.Policy.Retention
@@ -153,37 +153,38 @@ func (a *Archive) retention(b *ledger.Budget) time.Duration {
 	return a.cfg.Retention
 }
 
-// end is the time before which what is of a budget leaves. Blocks stay as long as their events can be read again.
-func (a *Archive) end(b *ledger.Budget) time.Time {
-	return a.from.Now().Add(-max(a.retention(b), a.events))
+// cutoff returns the time before which b's data may be archived. Blocks stay while their events can be replayed.
+func (a *Archive) cutoff(b *ledger.Budget) time.Time {
+	return a.archiver.Now().Add(-max(a.retention(b), a.eventRetention))
 }
 
-func (a *Archive) old(b *ledger.Budget) bool {
-	return a.from.Now().Sub(b.Created) > a.retention(b)
+func (a *Archive) hasOldData(b *ledger.Budget) bool {
+	return a.archiver.Now().Sub(b.Created) > a.retention(b)
 }
 
-// pass finishes the file that is under way, and then looks for budgets that have enough for another one.
+// pass finishes the file in progress, retries parked files and starts new ones.
 func (a *Archive) pass(ctx context.Context) (more bool, err error) {
-	if quiet, err := a.from.Quiet(ctx); err != nil || quiet {
+	if standby, err := a.archiver.Quiet(ctx); err != nil || standby {
 		return false, err
 	}
 	if err := a.finishNewest(ctx); err != nil {
-		return false, waits(err)
+		return false, ignoreTransient(err)
 	}
-	stuck, faults := a.retryParked(ctx)
-	if ctx.Err() != nil || fenced(faults) {
-		return false, faults
+	stuck, errs := a.retryParked(ctx)
+	if ctx.Err() != nil || isFenced(errs) {
+		return false, errs
 	}
-	return false, errors.Join(faults, a.startFiles(ctx, stuck))
+	return false, errors.Join(errs, a.startFiles(ctx, stuck))
 }
 
-// finishNewest finishes the file that is under way. If that fails and the file can be parked, retryParked reports it.
+// finishNewest finishes the file in progress. If that fails and the file can be parked, retryParked reports the
+// error.
 func (a *Archive) finishNewest(ctx context.Context) error {
-	f, err := a.from.UnderWay(ctx)
+	f, err := a.archiver.UnderWay(ctx)
 	if err != nil || f == nil {
 		return err
 	}
-	if parked, err := a.from.Parked(ctx); err != nil || slices.Contains(parked, f.Number) {
+	if parked, err := a.archiver.Parked(ctx); err != nil || slices.Contains(parked, f.Number) {
 		return err
 	}
 	if parked, err := a.finishOrPark(ctx, f.Number); !parked {
@@ -194,107 +195,107 @@ func (a *Archive) finishNewest(ctx context.Context) error {
 
 // retryParked tries to finish all parked files, and returns the budgets of those that fail again.
 func (a *Archive) retryParked(ctx context.Context) (stuck map[ledger.BudgetID]bool, err error) {
-	parked, err := a.from.Parked(ctx)
-	stuck, faults := map[ledger.BudgetID]bool{}, []error{err}
+	parked, err := a.archiver.Parked(ctx)
+	stuck, errs := map[ledger.BudgetID]bool{}, []error{err}
 	for _, number := range parked {
 		f, err := a.finish(ctx, number)
-		if ctx.Err() != nil || fenced(err) {
+		if ctx.Err() != nil || isFenced(err) {
 			return nil, errors.Join(err, ctx.Err())
 		}
 		if err != nil && f != nil {
 			stuck[f.Budget] = true
 		}
-		faults = append(faults, waits(err))
+		errs = append(errs, ignoreTransient(err))
 	}
-	return stuck, errors.Join(faults...)
+	return stuck, errors.Join(errs...)
 }
 
-// finishOrPark finishes a file, and parks it if that fails.
 func (a *Archive) finishOrPark(ctx context.Context, number uint64) (parked bool, err error) {
-	if _, err = a.finish(ctx, number); waits(err) == nil || ctx.Err() != nil || fenced(err) {
+	if _, err = a.finish(ctx, number); ignoreTransient(err) == nil || ctx.Err() != nil || isFenced(err) {
 		return false, err
 	}
-	parked, fault := a.from.Park(ctx, number)
-	return parked && fault == nil, errors.Join(err, fault)
+	parked, opErr := a.archiver.Park(ctx, number)
+	return parked && opErr == nil, errors.Join(err, opErr)
 }
 
-// startFiles makes files for the budgets that have enough for one, except for those that are stuck.
+// startFiles archives each budget that has enough old entries and is not in stuck.
 func (a *Archive) startFiles(ctx context.Context, stuck map[ledger.BudgetID]bool) error {
-	if steady, err := a.steady(ctx); err != nil || !steady {
+	if stable, err := a.clockStable(ctx); err != nil || !stable {
 		return err
 	}
 	if err := a.sweep(ctx); err != nil {
 		return err
 	}
-	wants := func(b *ledger.Budget) bool {
-		a.shortest = min(a.shortest, a.retention(b))
-		return a.old(b) && !stuck[b.ID]
+	filter := func(b *ledger.Budget) bool {
+		a.minRetention = min(a.minRetention, a.retention(b))
+		return a.hasOldData(b) && !stuck[b.ID]
 	}
-	found := false
-	return a.walk.pass(ctx, wants, func(ctx context.Context, v *views.Budget) (int, error) {
-		if !found { // once in a pass, and only where something may leave
-			found = true
-			if err := a.from.Trim(ctx, a.from.Now().Add(-max(a.shortest, a.events)), a.by); err != nil {
+	trimmed := false
+	return a.walker.pass(ctx, filter, func(ctx context.Context, v *views.Budget) (int, error) {
+		if !trimmed { // trim once per pass, and only if there is a candidate
+			trimmed = true
+			if err := a.archiver.Trim(ctx, a.archiver.Now().Add(-max(a.minRetention, a.eventRetention)), a.followers); err != nil {
 				return 0, err
 			}
 		}
-		files, err := a.budget(ctx, &v.Budget)
-		return files, waits(err)
+		files, err := a.archiveBudget(ctx, &v.Budget)
+		return files, ignoreTransient(err)
 	}, func(int, bool) {})
 }
 
-// steady reports whether the clock may say what is old, and tells where it may not.
-func (a *Archive) steady(ctx context.Context) (bool, error) {
-	from, err := a.from.Steady(ctx, max(archiver.MaxStep, 2*a.cfg.Interval))
-	if err == nil && !from.Equal(a.rests) {
-		if a.rests = from; !from.IsZero() {
-			a.log.Warn().Time("from", from).Msg("the clock jumped, or no node ran for long: nothing more leaves for the archive until it has gone on evenly for a day")
+// clockStable reports whether the clock can be trusted to judge age. It logs each jump once.
+func (a *Archive) clockStable(ctx context.Context) (bool, error) {
+	resumeAt, err := a.archiver.Steady(ctx, max(archiver.MaxStep, 2*a.cfg.Interval))
+	if err == nil && !resumeAt.Equal(a.pausedUntil) {
+		if a.pausedUntil = resumeAt; !resumeAt.IsZero() {
+			a.log.Warn().Time("from", resumeAt).Msg("the clock jumped or no node ran for a long time; archiving is paused until the clock has been stable for a day")
 		}
 	}
-	return err == nil && from.IsZero(), err
+	return err == nil && resumeAt.IsZero(), err
 }
 
-// sweeps is how many times a pass looks for refused orders. A row that is only looked at counts a sixteenth.
-const sweeps = 64
+// sweepsPerPass is the number of pages per pass searched for rejected orders. Sixteen rows count as one against the
+// rate limit.
+const sweepsPerPass = 64
 
 func (a *Archive) sweep(ctx context.Context) error {
-	start, looked := time.Now(), 0
-	for range sweeps {
-		next, n, err := a.from.Sweep(ctx, a.swept, a.end)
+	start, scanned := time.Now(), 0
+	for range sweepsPerPass {
+		next, n, err := a.archiver.Sweep(ctx, a.sweepCursor, a.cutoff)
 		if err != nil {
 			return err
 		}
-		looked += n
-		if a.swept = next; next == nil {
+		scanned += n
+		if a.sweepCursor = next; next == nil {
 			return nil
 		}
-		if err := keepRate(ctx, start, looked/16, a.cfg.Rate); err != nil {
+		if err := throttle(ctx, start, scanned/16, a.cfg.Rate); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// waits is nil for what passes by itself.
-func waits(err error) error {
+// ignoreTransient returns nil for errors that resolve without intervention.
+func ignoreTransient(err error) error {
 	if errors.Is(err, archiver.ErrReading) || errors.Is(err, archiver.ErrBusy) {
 		return nil
 	}
 	return err
 }
 
-// budget makes the files of a budget that has enough for one.
-func (a *Archive) budget(ctx context.Context, b *ledger.Budget) (files int, err error) {
+// archiveBudget writes files for b while it has at least MinEntries to archive.
+func (a *Archive) archiveBudget(ctx context.Context, b *ledger.Budget) (files int, err error) {
 	for {
-		p, err := a.from.Plan(ctx, b.ID, a.end(b), true)
+		p, err := a.archiver.Plan(ctx, b.ID, a.cutoff(b), true)
 		if err != nil || p.Worth() < a.cfg.MinEntries {
 			return files, err
 		}
-		if steady, err := a.steady(ctx); err != nil || !steady { // also since the plan was made
+		if stable, err := a.clockStable(ctx); err != nil || !stable { // the clock may have jumped during planning
 			return files, err
 		}
-		a.warn(b)
-		f, err := a.from.Start(ctx, p)
+		a.warnLateRetries(b)
+		f, err := a.archiver.Start(ctx, p)
 		if err != nil {
 			return files, err
 		}
@@ -305,43 +306,43 @@ func (a *Archive) budget(ctx context.Context, b *ledger.Budget) (files int, err 
 	}
 }
 
-// warn tells where callers repeat commands later than their orders stay.
-func (a *Archive) warn(b *ledger.Budget) {
+// warnLateRetries logs a warning if clients retry commands after b's retention period.
+func (a *Archive) warnLateRetries(b *ledger.Budget) {
 	a.mu.Lock()
 	oldest := a.status.OldestRepeat
-	told := oldest <= max(a.retention(b), a.warned)
-	if !told {
-		a.warned = oldest
+	reported := oldest <= max(a.retention(b), a.warnedAge)
+	if !reported {
+		a.warnedAge = oldest
 	}
 	a.mu.Unlock()
-	if !told {
-		ofBudget(a.log.Warn(), b.ID, nil).Dur("retention_ms", a.retention(b)).Dur("oldest_repeat_ms", oldest).
-			Msg("commands are repeated later than their orders stay: such callers will be refused with GONE")
+	if !reported {
+		withBudget(a.log.Warn(), b.ID, nil).Dur("retention_ms", a.retention(b)).Dur("oldest_repeat_ms", oldest).
+			Msg("clients retry commands after the retention period; such retries will be rejected with GONE")
 	}
 }
 
-// finish does all steps that are left of a file, and returns its last known row.
+// finish runs the remaining steps of a file and returns its last known row.
 func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFile, error) {
-	start, looked := time.Now(), 0
+	start, scanned := time.Now(), 0
 	pace := func(ctx context.Context, rows int) error {
-		looked += rows
-		return keepRate(ctx, start, looked, a.cfg.Rate)
+		scanned += rows
+		return throttle(ctx, start, scanned, a.cfg.Rate)
 	}
 	for {
-		f, err := a.from.Progress(ctx, number)
+		f, err := a.archiver.Progress(ctx, number)
 		if err != nil || f.Step == schema.ArchiveDone {
 			return f, err
 		}
 		switch f.Step {
 		case schema.ArchivePlanned:
-			err = a.from.Write(ctx, f, pace)
+			err = a.archiver.Write(ctx, f, pace)
 		case schema.ArchiveWritten:
 			if err = a.exec.DoAll(ctx, []ledger.Command{ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)})[0].Err; err == nil {
-				err = a.from.Cut(ctx, f)
+				err = a.archiver.Cut(ctx, f)
 			}
 		default:
-			if err = a.from.Clear(ctx, f, pace); err == nil {
-				a.tell(f)
+			if err = a.archiver.Clear(ctx, f, pace); err == nil {
+				a.recordFile(f)
 			}
 		}
 		if err != nil {
@@ -350,30 +351,30 @@ func (a *Archive) finish(ctx context.Context, number uint64) (*schema.ArchiveFil
 	}
 }
 
-func (a *Archive) tell(f *schema.ArchiveFile) {
+func (a *Archive) recordFile(f *schema.ArchiveFile) {
 	entries := f.Entries()
-	ofBudget(a.log.Info(), f.Budget, nil).Uint64("file", f.Number).Str("name", f.Name()).Int64("bytes", f.Size).Uint64("entries", entries).
-		Time("until", f.Until).Msg("old entries have left for the archive")
+	withBudget(a.log.Info(), f.Budget, nil).Uint64("file", f.Number).Str("name", f.Name()).Int64("bytes", f.Size).Uint64("entries", entries).
+		Time("until", f.Until).Msg("archived old entries")
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.status.Files++
 	a.status.Entries += entries
 }
 
-// maxForecast is the most budgets that a forecast tells of.
+// maxForecast is the maximum number of budgets in a forecast.
 const maxForecast = 1000
 
-// Forecast tells what would leave now, and changes nothing.
+// Forecast returns the files that would be written now. It is read-only.
 func (a *Archive) Forecast(ctx context.Context) (f archiver.Forecast, err error) {
-	f.Enabled, f.OldestRepeat = a.from.Archive() != nil, a.Status().OldestRepeat
+	f.Enabled, f.OldestRepeat = a.archiver.Archive() != nil, a.Status().OldestRepeat
 	for from := []byte(nil); ; {
-		page, err := a.from.AllBudgets(ctx, from, views.MaxBudgetPage, a.old)
+		page, err := a.archiver.AllBudgets(ctx, from, views.MaxBudgetPage, a.hasOldData)
 		if err != nil {
 			return f, err
 		}
 		for i := range page.Budgets {
 			b := &page.Budgets[i].Budget
-			p, err := a.from.Plan(ctx, b.ID, a.end(b), false)
+			p, err := a.archiver.Plan(ctx, b.ID, a.cutoff(b), false)
 			if err != nil {
 				return f, err
 			}

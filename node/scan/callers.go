@@ -15,36 +15,35 @@ import (
 )
 
 const (
-	// span is the time in which commands that changed nothing are counted together.
-	span = 5 * time.Minute
-	// maxCallers bounds the tenants and customers whose past is known. Beyond it new ones are not watched until
-	// others are quiet.
+	// window is the period over which duplicate requests are counted.
+	window = 5 * time.Minute
+	// maxCallers limits the tracked tenants and customers. New ones are ignored until idle ones are evicted.
 	maxCallers = 16384
-	// quiet is a mean at which a past is as good as none.
-	quiet = 0.01
-	// customer is the attribute by which customers are told apart.
-	customer = "customer"
-	// noteCallers is what the ledger is told.
+	// idleMean is the mean count per window below which a caller is evicted.
+	idleMean = 0.01
+	// customerAttribute is the attribute that identifies a customer.
+	customerAttribute = "customer"
+	// noteCallers is the kind of the NOTE entry that records an anomaly.
 	noteCallers = "callers.unusual"
 )
 
-// sender is who sends what is nothing new, and in which way: a tenant, or one of its customers.
-type sender struct {
+// callerKey identifies a tenant, or one of its customers, and a kind of duplicate request.
+type callerKey struct {
 	tenant, customer string
-	how              ledger.Again
+	kind             ledger.Again
 }
 
-// habit is what a sender has sent in this span, and before.
-type habit struct {
-	count  int
-	past   ledger.Usual
-	budget ledger.BudgetID // the last one that it was about
-	told   bool
+// callerStats holds a caller's count in the current window and its baseline.
+type callerStats struct {
+	count    int
+	baseline ledger.Usual
+	budget   ledger.BudgetID // of the most recent duplicate
+	reported bool
 }
 
-// Callers watches how often callers use a key twice for different things, and send again what had taken effect, each
-// tenant and each customer by his own past. Where it is more than usual, the budget's ledger is told, once until it
-// is usual again. Every node watches the calls that it gets, so Run it on each. It is safe for concurrent use.
+// Callers detects unusual rates of reused idempotency keys and duplicate requests, by comparing each tenant and
+// customer with their own baseline. It writes one NOTE to the budget's ledger per anomaly. A node sees only its own
+// requests, so call Run on every node. Callers is safe for concurrent use.
 type Callers struct {
 	exec Executor
 	now  func() time.Time
@@ -52,43 +51,44 @@ type Callers struct {
 	loop loop
 
 	mu      sync.Mutex
-	spans   int // since the start
-	habits  map[sender]*habit
+	windows int // since the process started
+	stats   map[callerKey]*callerStats
 	total   map[ledger.Again]uint64
 	unusual map[ledger.Again]int
 }
 
-// NewCallers makes the loop. now is the ledger's time.
+// NewCallers returns a Callers that reads the ledger's time from now.
 func NewCallers(exec Executor, now func() time.Time, log zerolog.Logger) *Callers {
-	c := &Callers{exec: exec, now: now, log: log, habits: map[sender]*habit{}, total: map[ledger.Again]uint64{}, unusual: map[ledger.Again]int{}}
-	c.loop = newLoop("callers", span, noStall, c.pass, log)
+	c := &Callers{exec: exec, now: now, log: log, stats: map[callerKey]*callerStats{}, total: map[ledger.Again]uint64{}, unusual: map[ledger.Again]int{}}
+	c.loop = newLoop("callers", window, noStall, c.pass, log)
 	return c
 }
 
-// Run makes a pass for each span until ctx ends.
+// Run runs one pass per window until ctx is done.
 func (c *Callers) Run(ctx context.Context) error { return c.loop.run(ctx) }
 
-// Pass ends a span by hand, for tests.
+// Pass closes the current window, for tests.
 func (c *Callers) Pass(ctx context.Context) error { return c.loop.once(ctx) }
 
-// CallersStatus is what callers have sent that was nothing new.
+// CallersStatus counts duplicate requests by kind.
 type CallersStatus struct {
-	// Total counts since the start; Unusual are the tenants and customers that sent more than usual in the last span.
+	// Total counts requests since the process started. Unusual counts the tenants and customers that exceeded their
+	// baseline in the last window.
 	Total   map[ledger.Again]uint64
 	Unusual map[ledger.Again]int
 }
 
-// Status tells what callers have sent.
+// Status returns the current counts.
 func (c *Callers) Status() CallersStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return CallersStatus{maps.Clone(c.total), maps.Clone(c.unusual)}
 }
 
-// See counts a command that changed nothing.
+// See counts a command that had no effect.
 func (c *Callers) See(cmd *ledger.Command, r *ledger.Reply) {
-	how := ledger.AgainOf(c.now(), r)
-	if how == 0 {
+	kind := ledger.AgainOf(c.now(), r)
+	if kind == 0 {
 		return
 	}
 	budget := r.Result.Budget
@@ -97,25 +97,25 @@ func (c *Callers) See(cmd *ledger.Command, r *ledger.Reply) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.total[how]++
+	c.total[kind]++
 	tenant := cmp.Or(cmd.Key.Tenant, cmd.Budget.Tenant)
-	c.count(sender{tenant, "", how}, budget)
+	c.count(callerKey{tenant, "", kind}, budget)
 	for _, a := range cmd.Attributes {
-		if a.Name == customer {
-			c.count(sender{tenant, a.Value, how}, budget)
+		if a.Name == customerAttribute {
+			c.count(callerKey{tenant, a.Value, kind}, budget)
 		}
 	}
 }
 
-// count counts a command of a sender. The caller holds mu.
-func (c *Callers) count(s sender, budget ledger.BudgetID) {
-	h := c.habits[s]
+// count records one duplicate request. c.mu must be held.
+func (c *Callers) count(s callerKey, budget ledger.BudgetID) {
+	h := c.stats[s]
 	if h == nil {
-		if len(c.habits) >= maxCallers {
+		if len(c.stats) >= maxCallers {
 			return
 		}
-		h = &habit{past: ledger.Usual{Spans: c.spans}} // it has sent none so far
-		c.habits[s] = h
+		h = &callerStats{baseline: ledger.Usual{Spans: c.windows}} // all earlier windows count as zero
+		c.stats[s] = h
 	}
 	h.count++
 	if !budget.IsZero() {
@@ -123,9 +123,9 @@ func (c *Callers) count(s sender, budget ledger.BudgetID) {
 	}
 }
 
-// pass ends a span, and tells the ledger of what was unusual in it.
+// pass closes the window and writes a NOTE for each new anomaly.
 func (c *Callers) pass(ctx context.Context) (more bool, err error) {
-	notes := c.end()
+	notes := c.closeWindow()
 	for i := range notes {
 		if r := c.exec.DoAll(ctx, []ledger.Command{notes[i].Command()})[0]; r.Err != nil && !errors.Is(r.Err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
 			err = errors.Join(err, r.Err)
@@ -134,33 +134,33 @@ func (c *Callers) pass(ctx context.Context) (more bool, err error) {
 	return false, err
 }
 
-// end makes the span a part of the past, and forgets who has been quiet for long.
-func (c *Callers) end() (notes []ledger.Noted) {
+// closeWindow folds the current window into the baselines and evicts idle callers.
+func (c *Callers) closeWindow() (notes []ledger.Noted) {
 	now := c.now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.spans++
+	c.windows++
 	clear(c.unusual)
-	for s, h := range c.habits {
-		exceeded := h.past.Exceeded(h.count)
+	for s, h := range c.stats {
+		exceeded := h.baseline.Exceeded(h.count)
 		if exceeded {
-			c.unusual[s.how]++
+			c.unusual[s.kind]++
 		}
-		if exceeded && !h.told {
-			text := fmt.Sprintf("%d %s in %s, usually up to %d", h.count, s.how, span, h.past.Most())
+		if exceeded && !h.reported {
+			text := fmt.Sprintf("%d %s in %s, usually up to %d", h.count, s.kind, window, h.baseline.Most())
 			if s.customer != "" {
 				text += ": customer " + s.customer
 			}
-			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.how.String()).Int("count", h.count).Int("usual", h.past.Most()).
-				Float64("mean", h.past.Mean).Dur("span_ms", span).Msg("callers send more than usual that is nothing new")
+			c.log.Warn().Str("tenant", s.tenant).Str("customer", s.customer).Str("kind", s.kind.String()).Int("count", h.count).Int("usual", h.baseline.Most()).
+				Float64("mean", h.baseline.Mean).Dur("span_ms", window).Msg("unusually many duplicate requests")
 			if !h.budget.IsZero() {
 				notes = append(notes, ledger.Noted{Budget: h.budget, What: noteCallers, About: text, At: now})
 			}
 		}
-		h.told = exceeded
-		h.past.Add(h.count)
-		if h.count = 0; h.past.Mean < quiet {
-			delete(c.habits, s)
+		h.reported = exceeded
+		h.baseline.Add(h.count)
+		if h.count = 0; h.baseline.Mean < idleMean {
+			delete(c.stats, s)
 		}
 	}
 	return notes

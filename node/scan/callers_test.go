@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// notes keeps the notes that it is sent.
+// notes is an Executor that records the notes it receives.
 type notes []string
 
 func (n *notes) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
@@ -22,7 +22,7 @@ func (n *notes) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
 	return make([]ledger.Reply, len(cmds))
 }
 
-// Who sends more than usual is told once, a tenant and a customer each by his own past; what is usual for one is not for another.
+// Each anomaly is reported once, measured against the tenant's or customer's own baseline.
 func TestUnusualCallers(t *testing.T) {
 	var told notes
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -56,25 +56,25 @@ func TestUnusualCallers(t *testing.T) {
 		t.Errorf("%q, want %q; %+v", told, want, c.Status())
 	}
 	told = nil
-	send("busy", "c-2", 500, reused) // it is known
+	send("busy", "c-2", 500, reused) // already reported
 	now = now.Add(2 * time.Hour)
-	send("calm", "c-3", 40, again) // their first answers are old by now
+	send("calm", "c-3", 40, again) // the original responses are old by now
 	pass()
 	slices.Sort(told)
 	want = notes{"NOTE SPRING 40 sent_late in 5m0s, usually up to 20", "NOTE SPRING 40 sent_late in 5m0s, usually up to 20: customer c-3"}
 	if !slices.Equal(told, want) {
 		t.Errorf("%q, want %q", told, want)
 	}
-	for range 4000 { // who is quiet is forgotten
+	for range 4000 { // idle callers are evicted
 		pass()
 	}
-	if len(c.habits) != 0 {
-		t.Errorf("%d senders are known", len(c.habits))
+	if len(c.stats) != 0 {
+		t.Errorf("%d senders are known", len(c.stats))
 	}
 	for i := range 2 * maxCallers {
 		send("flood", fmt.Sprint(i), 1, again)
 	}
-	if len(c.habits) != maxCallers {
-		t.Errorf("%d senders are known", len(c.habits))
+	if len(c.stats) != maxCallers {
+		t.Errorf("%d senders are known", len(c.stats))
 	}
 }

@@ -8,29 +8,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// Config shapes the expiry loop.
+// Config configures the expiry scanner.
 type Config struct {
-	// Interval is the time from one pass to the next, which begin at whole
-	// intervals of the clock. A pass that leaves work behind is followed at once.
+	// Interval is the time between passes, which are aligned to multiples of it. A pass with a backlog is followed
+	// immediately by the next.
 	Interval time.Duration `yaml:"interval"`
-	// PageRows is the most index rows read at once.
+	// PageRows is the maximum number of index rows per read.
 	PageRows int `yaml:"page_rows"`
-	// PassLimit is the most reservations one pass expires; the next one goes
-	// on behind the slot of the index where it stopped.
+	// PassLimit is the maximum number of reservations expired per pass. The next pass resumes at the next index slot.
 	PassLimit int `yaml:"pass_limit"`
-	// Rate is the most reservations expired in a second, so that a wave of
-	// expiries does not hold up customers.
+	// Rate limits expiries per second, so that a burst does not delay client requests.
 	Rate int `yaml:"rate"`
 	// CatchUpAfter is how long money may be overdue before CatchUpRate
 	// replaces Rate.
 	CatchUpAfter time.Duration `yaml:"catch_up_after"`
 	CatchUpRate  int           `yaml:"catch_up_rate"`
-	// StallAfter is how long no pass may complete before the node says it is
-	// not ready. A node that does not lead makes none, and is.
+	// StallAfter is how long the leader may go without completing a pass before it reports not ready.
 	StallAfter time.Duration `yaml:"stall_after"`
 }
 
-// DefaultConfig returns money within about a second of its expiry.
+// DefaultConfig returns the defaults, which release holds within about a second of their expiry.
 func DefaultConfig() Config {
 	return Config{
 		Interval: time.Second, PageRows: 64, PassLimit: 4096,
@@ -39,7 +36,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c Config) Validate() error {
 	err := errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),

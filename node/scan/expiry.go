@@ -12,104 +12,102 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Executor is where commands go; *shard.Executor is one.
+// Executor runs commands. *shard.Executor implements it.
 type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Index is the expiry index; *store.Store is one.
+// Index is the expiry index. *store.Store implements it.
 type Index interface {
-	// Now is the time that due times are compared with.
+	// Now returns the time against which due times are compared.
 	Now() time.Time
-	// DueBlocks reads up to limit rows of a slot that are due and stand behind
-	// one that it gave, or from the first where that is the zero row; the oldest
-	// first. Fewer are all.
-	DueBlocks(ctx context.Context, slot uint64, behind schema.DueBlock, limit int) ([]schema.DueBlock, error)
-	// DropDue removes rows. One that is gone already does no harm.
+	// DueBlocks returns up to limit due rows of a slot, oldest first, that follow the given row. The zero row starts
+	// at the beginning. A short result means there are no more.
+	DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error)
+	// DropDue deletes rows, ignoring missing ones.
 	DropDue(ctx context.Context, blocks []schema.DueBlock) error
-	// OldestDue is the earliest time any row is due, false where there is
-	// none.
+	// OldestDue returns the earliest due time, or false if the index is empty.
 	OldestDue(ctx context.Context) (time.Time, bool, error)
-	// Locate reads reservations; nil where there is none.
+	// Locate returns the reservation for each key, nil if absent.
 	Locate(ctx context.Context, keys []ledger.OrderKey) ([]*ledger.Reservation, error)
-	// GrantsDue says whether a wallet has grants that expired by a time and are there still.
+	// GrantsDue reports whether a wallet still holds grants that expired by the given time.
 	GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.Time) (bool, error)
 }
 
-// Expiry is the loop that returns the money of holds that lapsed. Make it
-// with New, run it with Run while this node leads; the other methods are safe at any time.
+// Expiry is the scanner that releases expired holds. Call Run on the leader; the other methods are safe for
+// concurrent use.
 type Expiry struct {
 	cfg  Config
 	idx  Index
 	exec Executor
 	loop loop
 
-	next  uint64                              // the slot a pass begins with
-	tried [schema.ExpirySlots]schema.DueBlock // the last row of each slot; zero: begin with its first
-	keep  func(ctx context.Context, holds []schema.DueKey) error
-	told  time.Time // when the log last told of holds that do not return
+	next         uint64                              // first slot of the next pass
+	cursors      [schema.ExpirySlots]schema.DueBlock // last row tried per slot; zero to start over
+	beforeExpire func(ctx context.Context, holds []schema.DueKey) error
+	reported     time.Time // when stuck holds were last logged
 
 	mu     sync.Mutex
-	oldest time.Time // due time of the oldest row that the last look found
+	oldest time.Time // due time of the oldest row, as last read
 	count  Counters
 }
 
-// Counters count since the start.
+// Counters holds the expiry scanner's totals since the process started.
 type Counters struct {
-	// Passes completed and failed.
+	// Passes and Failed count completed and failed passes.
 	Passes, Failed uint64
-	// Expired holds, skipped ones (settled or extended before), and those
-	// left for a later pass because the store or the queue did not take them.
+	// Expired, Skipped and Deferred count holds. Skipped holds were already settled or extended. Deferred holds are
+	// retried later because the store or the queue rejected the command.
 	Expired, Skipped, Deferred uint64
-	// Rows dropped from the index.
+	// Rows counts the rows deleted from the index.
 	Rows uint64
 }
 
-// Status is what the loop knows about itself.
+// Status is a snapshot of the expiry scanner's state.
 type Status struct {
 	Counters
-	// Running: Run has begun and has not returned.
+	// Running reports whether Run is in progress.
 	Running bool
-	// SincePass is the time since the last complete pass began, or since
-	// Run began while there was none; zero while Run does not run.
+	// SincePass is the time since the last completed pass began, or since Run began if there is none. It is zero when
+	// not running.
 	SincePass time.Duration
-	// OldestOverdue is how long the oldest reservation that is due has
-	// waited. It is looked up whether passes complete or not.
+	// OldestOverdue is how long the oldest due reservation has waited. It stays current even if passes fail.
 	OldestOverdue time.Duration
 }
 
-// statusTimeout bounds the look at the index for Status.
+// statusTimeout limits the store read in Status.
 const statusTimeout = time.Second
 
-// New makes the loop.
+// New returns an expiry scanner.
 func New(cfg Config, idx Index, exec Executor, log zerolog.Logger) (*Expiry, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("expiry config: %w", err)
 	}
-	e := &Expiry{cfg: cfg, idx: idx, exec: exec, keep: func(context.Context, []schema.DueKey) error { return nil }}
+	e := &Expiry{cfg: cfg, idx: idx, exec: exec, beforeExpire: func(context.Context, []schema.DueKey) error { return nil }}
 	e.loop = newLoop("expiry", cfg.Interval, cfg.StallAfter, e.pass, log)
 	e.loop.now = idx.Now
 	return e, nil
 }
 
-// Keep has keep look at holds before they expire: those that it extends do not. It must be called before Run.
-func (e *Expiry) Keep(keep func(ctx context.Context, holds []schema.DueKey) error) { e.keep = keep }
+// Keep registers a callback that may extend holds just before they expire. It must be called before Run.
+func (e *Expiry) Keep(keep func(ctx context.Context, holds []schema.DueKey) error) {
+	e.beforeExpire = keep
+}
 
-// Run makes passes until ctx ends, and then returns nil. A pass that fails is
-// logged and tried again; it is the readiness of the node that tells. Where ctx
-// has a leader's term (db.WithTerm), Run ends with FENCED once that term has
-// passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil. Failed passes are logged and retried, and surface through Ready.
+// If ctx carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called
+// again.
 func (e *Expiry) Run(ctx context.Context) error { return e.loop.run(ctx) }
 
-// Pass makes one pass by hand, for tests and tools.
+// Pass runs a single pass, for tests and tools.
 func (e *Expiry) Pass(ctx context.Context) error { return e.loop.once(ctx) }
 
-// Status tells how the loop does. It asks the index for the oldest row, and
-// where the index does not answer gives what it knew last.
+// Status returns the scanner's state. If the index is unavailable, OldestOverdue is based on the last successful
+// read.
 func (e *Expiry) Status(ctx context.Context) Status {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	_ = e.look(ctx)
+	_ = e.refreshOldest(ctx)
 	l := e.loop.status()
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -118,8 +116,8 @@ func (e *Expiry) Status(ctx context.Context) Status {
 	return s
 }
 
-// look asks the index for its oldest row.
-func (e *Expiry) look(ctx context.Context) error {
+// refreshOldest reads the earliest due time from the index.
+func (e *Expiry) refreshOldest(ctx context.Context) error {
 	oldest, ok, err := e.idx.OldestDue(ctx)
 	if err != nil {
 		return err
@@ -133,18 +131,17 @@ func (e *Expiry) look(ctx context.Context) error {
 	return nil
 }
 
-// Ready is nil while the loop completes its passes, or does not run.
+// Ready returns an error if the scanner is running but has stalled.
 func (e *Expiry) Ready() error { return e.loop.ready() }
 
-// anythingDue says whether the oldest row that look found is due. The index
-// names whole seconds, so a second of doubt is given to the row.
+// anythingDue reports whether the oldest row is due, with one second of slack because the index stores whole seconds.
 func (e *Expiry) anythingDue() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return !e.oldest.IsZero() && e.idx.Now().Sub(e.oldest) > -time.Second
 }
 
-// overdue is the age of the oldest row. The caller holds mu.
+// overdue returns how long the oldest row has been due. e.mu must be held.
 func (e *Expiry) overdue() time.Duration {
 	if e.oldest.IsZero() {
 		return 0

@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// A bucket whose commits take all their time and come to nothing costs a pass
-// one piece, not all that is due in it, and holds up no other bucket.
+// A bucket whose commits time out costs a pass only one batch and does not delay other buckets.
 func TestStuckBucketCostsOnePiece(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -40,8 +39,7 @@ func TestStuckBucketCostsOnePiece(t *testing.T) {
 	})
 }
 
-// A pass that ends in the middle of a row keeps the row, and the next one
-// expires what is left of it, each hold once.
+// A pass that is canceled within a row keeps the row, and the next pass expires each remaining hold once.
 func TestEndInTheMiddleOfARow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -51,7 +49,7 @@ func TestEndInTheMiddleOfARow(t *testing.T) {
 		}
 		w.hold(3, time.Now(), orders...)
 		e := w.expiry(t, DefaultConfig())
-		run(t, e, 25*time.Millisecond) // two or three pieces of forty
+		run(t, e, 25*time.Millisecond) // two or three of the forty batches
 		if w.left() != 1 || w.sent["0"] != 1 || w.sent["255"] != 0 {
 			t.Fatalf("%d rows left; the first was sent %d times, the last %d times", w.left(), w.sent["0"], w.sent["255"])
 		}

@@ -20,28 +20,28 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// world is an index and an executor over the same few reservations.
-type world struct {
+// fakeLedger implements Index and Executor over the same reservations.
+type fakeLedger struct {
 	mu     sync.Mutex
 	rows   map[uint64][]schema.DueBlock
 	states map[string]*ledger.Attempt
-	// refuse overrides the answer for an order.
-	refuse map[string]ledger.Code
-	sent   map[string]int
-	most   int // largest DoAll
-	calls  int
-	broken error
-	order  map[rowID]int // of all rows that there ever were, from 1
-	stuck  chan struct{} // blocks DueBlocks while not nil
-	panics []string      // orders whose command panics
+	// refuse overrides the reply for an order.
+	refuse   map[string]ledger.Code
+	sent     map[string]int
+	maxBatch int // size of the largest DoAll call
+	calls    int
+	broken   error
+	order    map[rowID]int // insertion order of all rows, from 1
+	stuck    chan struct{} // blocks DueBlocks while not nil
+	panics   []string      // orders whose command panics
 }
 
-func newWorld() *world {
-	return &world{order: map[rowID]int{}, rows: map[uint64][]schema.DueBlock{}, states: map[string]*ledger.Attempt{}, refuse: map[string]ledger.Code{}, sent: map[string]int{}}
+func newWorld() *fakeLedger {
+	return &fakeLedger{order: map[rowID]int{}, rows: map[uint64][]schema.DueBlock{}, states: map[string]*ledger.Attempt{}, refuse: map[string]ledger.Code{}, sent: map[string]int{}}
 }
 
 // hold adds reservations in one index row.
-func (w *world) hold(slot uint64, due time.Time, orders ...string) {
+func (w *fakeLedger) hold(slot uint64, due time.Time, orders ...string) {
 	b := schema.DueBlock{Due: due, Bucket: ledger.BucketID{Budget: ledger.BudgetID{Tenant: "t", Key: "B"}}}
 	for _, o := range orders {
 		b.Keys = append(b.Keys, schema.DueKey{OrderKey: ledger.OrderKey{Tenant: "t", Order: o, Benefit: "b"}, Attempt: 1})
@@ -51,7 +51,6 @@ func (w *world) hold(slot uint64, due time.Time, orders ...string) {
 	w.order[idOf(b)] = len(w.order) + 1
 }
 
-// rowID tells rows apart.
 type rowID struct {
 	due    int64
 	budget ledger.BudgetID
@@ -66,9 +65,9 @@ func idOf(b schema.DueBlock) rowID {
 	return id
 }
 
-func (*world) Now() time.Time { return time.Now() }
+func (*fakeLedger) Now() time.Time { return time.Now() }
 
-func (w *world) DueBlocks(ctx context.Context, slot uint64, behind schema.DueBlock, limit int) ([]schema.DueBlock, error) {
+func (w *fakeLedger) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error) {
 	w.mu.Lock()
 	stuck := w.stuck
 	w.mu.Unlock()
@@ -83,14 +82,14 @@ func (w *world) DueBlocks(ctx context.Context, slot uint64, behind schema.DueBlo
 	defer w.mu.Unlock()
 	var out []schema.DueBlock
 	for _, b := range w.rows[slot] {
-		if !b.Due.After(time.Now()) && len(out) < limit && w.order[idOf(b)] > w.order[idOf(behind)] {
+		if !b.Due.After(time.Now()) && len(out) < limit && w.order[idOf(b)] > w.order[idOf(after)] {
 			out = append(out, b)
 		}
 	}
 	return out, w.broken
 }
 
-func (w *world) DropDue(_ context.Context, blocks []schema.DueBlock) error {
+func (w *fakeLedger) DropDue(_ context.Context, blocks []schema.DueBlock) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, b := range blocks {
@@ -106,7 +105,7 @@ func (w *world) DropDue(_ context.Context, blocks []schema.DueBlock) error {
 	return nil
 }
 
-func (w *world) OldestDue(context.Context) (oldest time.Time, ok bool, err error) {
+func (w *fakeLedger) OldestDue(context.Context) (oldest time.Time, ok bool, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, rows := range w.rows {
@@ -119,7 +118,7 @@ func (w *world) OldestDue(context.Context) (oldest time.Time, ok bool, err error
 	return oldest, ok, nil
 }
 
-func (w *world) Locate(_ context.Context, keys []ledger.OrderKey) ([]*ledger.Reservation, error) {
+func (w *fakeLedger) Locate(_ context.Context, keys []ledger.OrderKey) ([]*ledger.Reservation, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	out := make([]*ledger.Reservation, len(keys))
@@ -131,15 +130,15 @@ func (w *world) Locate(_ context.Context, keys []ledger.OrderKey) ([]*ledger.Res
 	return out, nil
 }
 
-// GrantsDue is asked of wallets alone; this world has none.
-func (*world) GrantsDue(context.Context, ledger.BudgetID, time.Time) (bool, error) {
+// GrantsDue applies only to wallets, which the fake does not have.
+func (*fakeLedger) GrantsDue(context.Context, ledger.BudgetID, time.Time) (bool, error) {
 	return false, nil
 }
 
-func (w *world) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
+func (w *fakeLedger) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.most = max(w.most, len(cmds))
+	w.maxBatch = max(w.maxBatch, len(cmds))
 	w.calls++
 	out := make([]ledger.Reply, len(cmds))
 	for i, c := range cmds {
@@ -168,7 +167,7 @@ func (w *world) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
 	return out
 }
 
-func (w *world) left() int {
+func (w *fakeLedger) left() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := 0
@@ -178,7 +177,7 @@ func (w *world) left() int {
 	return n
 }
 
-func (w *world) expiry(t *testing.T, cfg Config) *Expiry {
+func (w *fakeLedger) expiry(t *testing.T, cfg Config) *Expiry {
 	t.Helper()
 	e, err := New(cfg, w, w, zerolog.Nop())
 	if err != nil {
@@ -187,7 +186,7 @@ func (w *world) expiry(t *testing.T, cfg Config) *Expiry {
 	return e
 }
 
-// run runs the loop for a while of fake time.
+// run runs the scanner for d of fake time.
 func run(t *testing.T, e *Expiry, d time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
@@ -220,8 +219,8 @@ func TestExpiresWhatIsDue(t *testing.T) {
 	})
 }
 
-// What was settled or extended in the meantime is skipped and its row goes;
-// what the queue or the store did not take stays for the next pass.
+// Settled or extended holds are skipped and their rows deleted. Holds that the queue or the store rejected wait for
+// the next pass.
 func TestSettledAndDeferred(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -235,7 +234,7 @@ func TestSettledAndDeferred(t *testing.T) {
 		delete(w.states, "gone")
 		w.refuse["busy"] = ledger.Overloaded
 		w.refuse["clock stepped back"] = ledger.NotDue
-		w.refuse["still reserved"] = ledger.OperationLimit // a refusal by the state, and none that says it is settled
+		w.refuse["still reserved"] = ledger.OperationLimit // a rejection that does not imply the hold is settled
 		e := w.expiry(t, DefaultConfig())
 		time.Sleep(10 * time.Millisecond)
 		if err := e.Pass(t.Context()); err != nil {
@@ -271,7 +270,7 @@ func TestCatchUpRate(t *testing.T) {
 	})
 }
 
-// Two loops at once expire everything once.
+// Two concurrent scanners expire each hold once.
 func TestTwoAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -290,7 +289,7 @@ func TestTwoAtOnce(t *testing.T) {
 	})
 }
 
-// A scanner that stops is seen: the oldest overdue rises and readiness fails.
+// When the scanner stalls, OldestOverdue grows and readiness fails.
 func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -339,8 +338,7 @@ func TestStall(t *testing.T) {
 	})
 }
 
-// A pass that fails or panics is counted, does not end the loop, and does not
-// count as one that completed.
+// A pass that fails or panics counts as failed and does not stop the loop.
 func TestFailedPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -354,7 +352,7 @@ func TestFailedPass(t *testing.T) {
 		if s.Failed != 3 || s.Passes != 0 || s.SincePass < 2*time.Second {
 			t.Errorf("status %+v", s)
 		}
-		e.exec = nil // a panic
+		e.exec = nil // causes a panic
 		w.broken = nil
 		if err := e.Pass(t.Context()); err == nil || !strings.Contains(err.Error(), "panic") {
 			t.Errorf("pass with a panic: %v", err)

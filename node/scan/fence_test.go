@@ -10,8 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// A scanner that is fenced off counts nothing as settled, drops no row, and
-// ends at once, whichever slot it is at.
+// A fenced scanner stops immediately in any slot, without settling holds or deleting rows.
 func TestFencedOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -27,7 +26,7 @@ func TestFencedOff(t *testing.T) {
 		if s := e.Status(t.Context()); w.left() != 2 || w.sent["a"]+w.sent["b"] != 1 || s.Skipped+s.Expired+s.Deferred+s.Rows != 0 {
 			t.Errorf("%d rows left, sent %v, status %+v", w.left(), w.sent, s)
 		}
-		// The next term finds all of it.
+		// The next term finds all the holds.
 		w.refuse = map[string]ledger.Code{}
 		run(t, e, 2*time.Second)
 		if s := e.Status(t.Context()); s.Expired != 2 || w.left() != 0 {
@@ -36,7 +35,7 @@ func TestFencedOff(t *testing.T) {
 	})
 }
 
-// A pass that waits for another one leaves when its context ends.
+// A pass that is waiting for another returns when its context is canceled.
 func TestWaitingPassLeaves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()

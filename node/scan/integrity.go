@@ -19,173 +19,166 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Bounds of the integrity loop.
 const (
-	// lookEntries is how many entries a look at a bucket counts as.
-	lookEntries = 16
-	// maxSteps is the most steps over one bucket in a pass.
+	// stepCost is the fixed cost of one verification step against the rate limit, in entries.
+	stepCost = 16
+	// maxSteps is the maximum number of steps per bucket and pass.
 	maxSteps = 64
-	// maxDifferences bounds those that are remembered; when full they are told
-	// anew.
+	// maxDifferences limits the cache of known differences. A full cache is cleared, and its differences are logged
+	// again.
 	maxDifferences = 1024
-	// maxTold is the most bytes of a difference that its FREEZE carries.
-	maxTold = 96
+	// maxSummaryLen is the maximum length in bytes of the problem summary in a FREEZE.
+	maxSummaryLen = 96
 )
 
-// Verifier replays buckets; *audit.Auditor is one.
+// Verifier replays buckets. *audit.Auditor implements it.
 type Verifier interface {
 	Budgets
 	VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, every time.Duration) (audit.Verification, error)
 	VerifyBucket(ctx context.Context, id ledger.BucketID, floor int64) (audit.BucketReplay, error)
 	Definition(ctx context.Context, id ledger.BudgetID) (*ledger.Budget, error)
-	// PassOver has VerifyNext go on behind all that a bucket has now.
+	// PassOver makes VerifyNext skip all existing entries of a bucket.
 	PassOver(ctx context.Context, id ledger.BucketID) error
 	Now() time.Time
 }
 
-// Cases keeps the cases of what differs; *reconciler.Reconciler is one.
+// Cases stores the cases opened for integrity differences. *reconciler.Reconciler implements it.
 type Cases interface {
-	// OpenCase opens the case of a bucket's difference, or finds that it is open.
+	// OpenCase opens c unless it is already open.
 	OpenCase(ctx context.Context, c casefile.Case) error
-	// BucketCases are the open cases of all buckets, and CloseCase closes one of them.
+	// BucketCases returns the open cases of all buckets.
 	BucketCases(ctx context.Context) ([]casefile.Case, error)
-	CloseCase(ctx context.Context, c casefile.Case, why string) error
-	// Settled reports whether a person has closed the case of the very difference.
+	CloseCase(ctx context.Context, c casefile.Case, reason string) error
+	// Settled reports whether an operator has closed the case for exactly this difference.
 	Settled(ctx context.Context, c casefile.Case) (bool, error)
 }
 
-// Integrity is the loop that replays every bucket's ledger from where it was
-// last verified, and all of it again and again, and compares with the bucket's
-// row. A difference is told (log, metric), has a case, and freezes new reservations
-// of the budget; commits, releases and refunds go on. Make it with NewIntegrity, run
-// it with Run while this node leads; the other methods are safe at any time.
+// Integrity is the scanner that replays each bucket's ledger, both incrementally and periodically in full, and
+// compares the result with the bucket row. On a difference it logs, opens a case and freezes the budget, which blocks
+// new reservations but not commits, releases or refunds. Call Run on the leader; the other methods are safe for
+// concurrent use.
 //
-// A difference freezes its budget once: whoever unfreezes it has decided, and is
-// not overruled before there is another one. Two loops at once find the same
-// differences and send the same commands.
+// Each difference freezes its budget only once, so an operator's unfreeze stands until a new difference appears.
+// Concurrent scanners send identical commands.
 type Integrity struct {
-	cfg  IntegrityConfig
-	v    Verifier
-	all  Cases
-	exec Executor
-	log  zerolog.Logger
+	cfg   IntegrityConfig
+	v     Verifier
+	cases Cases
+	exec  Executor
+	log   zerolog.Logger
 
-	// fresh replays new entries, and whole all of them. They run beside each other, so that a long ledger keeps no new
-	// entry waiting.
-	fresh, whole sweep
+	// The two sweeps run concurrently so that a full replay does not delay the verification of new entries.
+	incremental, fullReplay sweep
 
-	// proved are the cases whose buckets were replayed for them, and when.
-	proved map[string]time.Time
+	// lastRecheck records, per open case, when a full replay last confirmed the difference.
+	lastRecheck map[string]time.Time
 
 	mu    sync.Mutex
-	known map[string]difference // by place
+	known map[string]difference // by tenant and location
 	count IntegrityCounters
-	lag   uint64 // of the round that is being made
+	lag   uint64 // accumulated in the current round
 }
 
-// sweep goes over all budgets in one kind of round.
+// sweep iterates over all budgets for one kind of round, incremental or full.
 type sweep struct {
 	loop
 	round schema.Round
-	next  []byte // where the next pass begins, nil: at the first budget
+	next  []byte // cursor of the next pass; nil for the first budget
 
-	// began is when the page of budgets was begun, and entries what its steps count as so far.
+	// began and entries are the start time and the cost of the current page, for rate limiting.
 	began   time.Time
 	entries int
 }
 
-// IntegrityCounters count since the start.
+// IntegrityCounters holds the integrity scanner's totals since the process started.
 type IntegrityCounters struct {
-	// Passes over new entries that completed, and passes of both kinds that Failed.
+	// Passes counts completed incremental passes. Failed counts failed passes of both kinds.
 	Passes, Failed uint64
-	// Looks at buckets, and Entries replayed.
+	// Looks counts verification steps. Entries counts replayed entries.
 	Looks, Entries uint64
-	// Frozen budgets, and those that should have been and could not.
+	// Frozen and FreezeFailed count successful and failed attempts to freeze a budget.
 	Frozen, FreezeFailed uint64
-	// Took is the time, in all, from new entries that differ until their budgets were frozen.
+	// Took is the total time between writing bad entries and freezing their budgets.
 	Took time.Duration
-	// Lag is how many entries were not yet replayed when the last round over all
-	// budgets ended.
+	// Lag is the number of unverified entries at the end of the last round.
 	Lag uint64
 }
 
-// IntegrityStatus is what the loop knows about itself.
+// IntegrityStatus is a snapshot of the integrity scanner's state.
 type IntegrityStatus struct {
 	IntegrityCounters
 	Running   bool
 	SincePass time.Duration
-	// Differences is the number that are there now, as far as is known.
+	// Differences is the number of known unresolved differences.
 	Differences int
 }
 
-// NewIntegrity makes the loop.
-func NewIntegrity(cfg IntegrityConfig, v Verifier, all Cases, exec Executor, log zerolog.Logger) (*Integrity, error) {
+// NewIntegrity returns an integrity scanner.
+func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, log zerolog.Logger) (*Integrity, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("integrity config: %w", err)
 	}
-	g := &Integrity{cfg: cfg, v: v, all: all, exec: exec, log: log, known: map[string]difference{}, proved: map[string]time.Time{}}
-	g.fresh.round, g.whole.round = schema.RoundNew, schema.RoundAll
-	for _, s := range []*sweep{&g.fresh, &g.whole} {
+	g := &Integrity{cfg: cfg, v: v, cases: cases, exec: exec, log: log, known: map[string]difference{}, lastRecheck: map[string]time.Time{}}
+	g.incremental.round, g.fullReplay.round = schema.RoundNew, schema.RoundAll
+	for _, s := range []*sweep{&g.incremental, &g.fullReplay} {
 		s.loop = newLoop("integrity", cfg.Interval, noStall, func(ctx context.Context) (bool, error) { return g.pass(ctx, s) }, log)
 	}
-	g.fresh.now = time.Now // the time that a pass takes is part of the interval
+	g.incremental.now = time.Now // run at a fixed rate, however long a pass takes
 	return g, nil
 }
 
-// Run makes passes until ctx ends, and then returns nil; at once where the loop
-// is off. Where ctx has a leader's term (db.WithTerm), it ends with FENCED
-// once that term has passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil, immediately if the scanner is disabled. If ctx carries a leader
+// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (g *Integrity) Run(ctx context.Context) error {
 	if !g.cfg.Enabled {
 		return nil
 	}
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan error)
-	go func() { ended <- g.fresh.run(ctx) }()
-	go func() { ended <- g.whole.run(ctx) }()
+	go func() { ended <- g.incremental.run(ctx) }()
+	go func() { ended <- g.fullReplay.run(ctx) }()
 	err := <-ended
 	stop()
 	return cmp.Or(err, <-ended)
 }
 
-// Pass makes one pass of each kind by hand, for tests and tools.
+// Pass runs one incremental and one full pass, for tests and tools.
 func (g *Integrity) Pass(ctx context.Context) error {
-	return errors.Join(g.fresh.once(ctx), g.whole.once(ctx))
+	return errors.Join(g.incremental.once(ctx), g.fullReplay.once(ctx))
 }
 
-// Status tells how the loop does.
+// Status returns a snapshot of the scanner's state.
 func (g *Integrity) Status() IntegrityStatus {
-	fresh, whole := g.fresh.status(), g.whole.status()
+	incremental, full := g.incremental.status(), g.fullReplay.status()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s := IntegrityStatus{IntegrityCounters: g.count, Running: fresh.running, SincePass: max(fresh.sincePass, whole.sincePass), Differences: len(g.known)}
-	s.Passes, s.Failed = fresh.passes, fresh.failed+whole.failed
+	s := IntegrityStatus{IntegrityCounters: g.count, Running: incremental.running, SincePass: max(incremental.sincePass, full.sincePass), Differences: len(g.known)}
+	s.Passes, s.Failed = incremental.passes, incremental.failed+full.failed
 	return s
 }
 
 func anyBudget(*ledger.Budget) bool { return true }
 
-// pass looks at budgets from where the last pass stopped, up to the last of
-// them or its limit. more says that buckets have entries left.
+// pass verifies up to PassLimit budgets from the sweep's cursor. more reports whether unverified entries remain.
 func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
-	var faults []error
-	for left := g.cfg.PassLimit; left > 0; {
+	var errs []error
+	for remaining := g.cfg.PassLimit; remaining > 0; {
 		s.began, s.entries = time.Now(), 0
-		page, err := g.v.AllBudgets(ctx, s.next, min(left, views.MaxBudgetPage), anyBudget)
+		page, err := g.v.AllBudgets(ctx, s.next, min(remaining, views.MaxBudgetPage), anyBudget)
 		if err != nil {
 			return false, err
 		}
-		note := func(err error) error {
-			if ctx.Err() != nil || fenced(err) {
+		recordErr := func(err error) error {
+			if ctx.Err() != nil || isFenced(err) {
 				return errors.Join(err, ctx.Err())
 			}
 			if err != nil {
-				faults = append(faults, err)
+				errs = append(errs, err)
 			}
 			return nil
 		}
 		if s.round == schema.RoundAll {
-			page.Unreadable = nil // the other sweep tells of a budget's own rows
+			page.Unreadable = nil // the incremental sweep reports these
 		}
 		for i := range page.Unreadable {
 			u := &page.Unreadable[i]
@@ -193,45 +186,45 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 			if u.Budget != nil {
 				v = &views.Budget{Budget: *u.Budget}
 			}
-			if err := note(g.differs(ctx, v, ofBudgetRows(u.ID, "unreadable", u.Problem))); err != nil {
+			if err := recordErr(g.reportDifference(ctx, v, budgetRowDifference(u.ID, "unreadable", u.Problem))); err != nil {
 				return false, err
 			}
 		}
 		for i := range page.Budgets {
-			rest, err := g.budget(ctx, &page.Budgets[i], s)
-			more = more || rest
-			if err := note(err); err != nil {
+			hasMore, err := g.verifyBudget(ctx, &page.Budgets[i], s)
+			more = more || hasMore
+			if err := recordErr(err); err != nil {
 				return false, err
 			}
 		}
-		left -= max(page.Looked, 1)
+		remaining -= max(page.Looked, 1)
 		if s.next = page.Next; s.next == nil && s.round == schema.RoundNew {
 			g.mu.Lock()
 			g.count.Lag, g.lag = g.lag, 0
 			g.mu.Unlock()
-			if err := note(g.closeCases(ctx)); err != nil {
+			if err := recordErr(g.closeCases(ctx)); err != nil {
 				return false, err
 			}
 		}
-		if err := keepRate(ctx, s.began, s.entries, g.cfg.Rate); err != nil {
+		if err := throttle(ctx, s.began, s.entries, g.cfg.Rate); err != nil {
 			return false, err
 		}
 		if s.next == nil {
 			break
 		}
 	}
-	return more, errors.Join(faults...)
+	return more, errors.Join(errs...)
 }
 
-// budget steps over each bucket of a budget.
-func (g *Integrity) budget(ctx context.Context, v *views.Budget, s *sweep) (more bool, err error) {
-	made := 0
+// verifyBudget verifies each bucket of a budget and checks that no bucket row is missing.
+func (g *Integrity) verifyBudget(ctx context.Context, v *views.Budget, s *sweep) (more bool, err error) {
+	present := 0
 	for i := range v.Buckets {
 		if int(v.Buckets[i].ID.Index) < v.Made() {
-			made++
+			present++
 		}
-		rest, err := g.bucket(ctx, v, v.Buckets[i].ID, s)
-		more = more || rest
+		hasMore, err := g.verifyBucket(ctx, v, v.Buckets[i].ID, s)
+		more = more || hasMore
 		if err != nil {
 			return more, err
 		}
@@ -239,20 +232,20 @@ func (g *Integrity) budget(ctx context.Context, v *views.Budget, s *sweep) (more
 	if s.round == schema.RoundAll {
 		return more, nil
 	}
-	if made != v.Made() {
-		problem := fmt.Sprintf("budget %s has %d of its %d bucket rows", v.ID, made, v.Made())
-		return more, g.differs(ctx, v, ofBudgetRows(v.ID, "rows", problem))
+	if present != v.Made() {
+		problem := fmt.Sprintf("budget %s has %d of its %d bucket rows", v.ID, present, v.Made())
+		return more, g.reportDifference(ctx, v, budgetRowDifference(v.ID, "rows", problem))
 	}
-	g.agrees(v.ID, v.ID.String())
+	g.markResolved(v.ID, v.ID.String())
 	return more, nil
 }
 
-// bucket steps over a bucket at the rate that is set. more says that it has entries left.
-func (g *Integrity) bucket(ctx context.Context, v *views.Budget, id ledger.BucketID, s *sweep) (more bool, err error) {
+// verifyBucket runs up to maxSteps rate-limited steps. more reports whether unverified entries remain.
+func (g *Integrity) verifyBucket(ctx context.Context, v *views.Budget, id ledger.BucketID, s *sweep) (more bool, err error) {
 	floor := v.Policy.Floor()
 	var step audit.Verification
 	for range maxSteps {
-		if err := keepRate(ctx, s.began, s.entries, g.cfg.Rate); err != nil {
+		if err := throttle(ctx, s.began, s.entries, g.cfg.Rate); err != nil {
 			return false, err
 		}
 		step, err = g.v.VerifyNext(ctx, id, floor, s.round, g.cfg.FullEvery)
@@ -260,16 +253,16 @@ func (g *Integrity) bucket(ctx context.Context, v *views.Budget, id ledger.Bucke
 			return false, fmt.Errorf("bucket %s: %w", id, err)
 		}
 		n := step.To - min(step.From, step.To)
-		s.entries += int(n) + lookEntries
+		s.entries += int(n) + stepCost
 		g.mu.Lock()
 		g.count.Looks++
 		g.count.Entries += n
 		g.mu.Unlock()
 		if step.Problem != "" {
-			return false, g.suspect(ctx, v, &step, s.round)
+			return false, g.confirmDifference(ctx, v, &step, s.round)
 		}
 		if !step.More {
-			g.agrees(v.ID, place(id, s.round))
+			g.markResolved(v.ID, location(id, s.round))
 			return false, nil
 		}
 	}
@@ -281,22 +274,22 @@ func (g *Integrity) bucket(ctx context.Context, v *views.Budget, id ledger.Bucke
 	return true, nil
 }
 
-// place names where a difference is.
-func place(id ledger.BucketID, round schema.Round) string {
+// location identifies the bucket and round in which a difference was found.
+func location(id ledger.BucketID, round schema.Round) string {
 	return fmt.Sprintf("%s/%d", id, round)
 }
 
-// suspect looks at a bucket as a whole before it is called different: what was
-// recorded of it may be what is wrong.
-func (g *Integrity) suspect(ctx context.Context, v *views.Budget, step *audit.Verification, round schema.Round) error {
-	key, err := g.keyOf(ctx, step, v.Policy.Floor(), round)
+// confirmDifference replays the whole bucket before reporting a failed step, because the saved verification state may
+// itself be wrong.
+func (g *Integrity) confirmDifference(ctx context.Context, v *views.Budget, step *audit.Verification, round schema.Round) error {
+	key, err := g.differenceKey(ctx, step, v.Policy.Floor(), round)
 	if err != nil {
 		return fmt.Errorf("bucket %s: %w", step.Bucket, err)
 	}
-	d := difference{at: place(step.Bucket, round), key: key}
-	if old := g.remembered(v.ID, d.at); old.key == d.key {
-		if settled, err := g.all.Settled(ctx, old.file); err != nil || !settled {
-			return errors.Join(err, g.differs(ctx, v, old))
+	d := difference{at: location(step.Bucket, round), key: key}
+	if old := g.knownDifference(v.ID, d.at); old.key == d.key {
+		if settled, err := g.cases.Settled(ctx, old.caseFile); err != nil || !settled {
+			return errors.Join(err, g.reportDifference(ctx, v, old))
 		}
 	}
 	full, err := g.v.VerifyBucket(ctx, step.Bucket, v.Policy.Floor())
@@ -304,68 +297,68 @@ func (g *Integrity) suspect(ctx context.Context, v *views.Budget, step *audit.Ve
 		return fmt.Errorf("bucket %s: %w", step.Bucket, err)
 	}
 	if full.Problem == "" {
-		ofBudget(g.log.Warn(), v.ID, v).Str("bucket", step.Bucket.String()).Str("problem", step.Problem).
-			Msg("the record of a verification was wrong, the ledger is in order")
-		g.agrees(v.ID, d.at)
+		withBudget(g.log.Warn(), v.ID, v).Str("bucket", step.Bucket.String()).Str("problem", step.Problem).
+			Msg("the saved verification state was wrong; the ledger is consistent")
+		g.markResolved(v.ID, d.at)
 		return nil
 	}
-	d.file, d.faults = full.Case(v.Currency), full.Faults
+	d.caseFile, d.problemCount = full.Case(v.Currency), full.Faults
 	if round == schema.RoundNew {
 		d.since = step.Since
 	}
-	settled, err := g.all.Settled(ctx, d.file)
+	settled, err := g.cases.Settled(ctx, d.caseFile)
 	if err != nil || !settled {
-		return errors.Join(err, g.differs(ctx, v, d))
+		return errors.Join(err, g.reportDifference(ctx, v, d))
 	}
 	g.forget(v.ID, d.at)
-	return g.v.PassOver(ctx, step.Bucket) // a person knows of all this: what comes after it is verified
+	return g.v.PassOver(ctx, step.Bucket) // an operator accepted the difference; verify only later entries
 }
 
-func (g *Integrity) remembered(id ledger.BudgetID, at string) difference {
+func (g *Integrity) knownDifference(id ledger.BudgetID, at string) difference {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.known[id.Tenant+"\x00"+at]
 }
 
-// agrees ends a difference.
-func (g *Integrity) agrees(id ledger.BudgetID, at string) {
+// markResolved forgets the difference at a location, if any, and logs its resolution.
+func (g *Integrity) markResolved(id ledger.BudgetID, at string) {
 	if g.forget(id, at) {
-		ofBudget(g.log.Info(), id, nil).Str("place", at).Msg("a difference is gone")
+		withBudget(g.log.Info(), id, nil).Str("place", at).Msg("integrity difference resolved")
 	}
 }
 
-func (g *Integrity) forget(id ledger.BudgetID, at string) (was bool) {
+func (g *Integrity) forget(id ledger.BudgetID, at string) (existed bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	_, was = g.known[id.Tenant+"\x00"+at]
+	_, existed = g.known[id.Tenant+"\x00"+at]
 	delete(g.known, id.Tenant+"\x00"+at)
-	return was
+	return existed
 }
 
-// freeze refuses new reservations of a budget. Where it is not open there is
-// nothing to refuse; that is looked at again, since it may be opened.
+// freeze freezes an open budget. For a budget in another state, settled is false so that the caller retries after it
+// reopens.
 func (g *Integrity) freeze(ctx context.Context, id ledger.BudgetID, v *views.Budget, key, problem string) (settled, frozen bool, err error) {
 	if v == nil || !g.cfg.Freeze || v.State != ledger.BudgetOpen {
 		return false, false, nil
 	}
 	r := g.exec.DoAll(ctx, []ledger.Command{{
-		Op: ledger.OpFreeze, Budget: id, Correlation: told(problem),
+		Op: ledger.OpFreeze, Budget: id, Correlation: summarize(problem),
 		ID: fmt.Sprintf(ledger.KeyIntegrity+"%016x:%s", ledger.Hash64(0, id.Tenant, id.Funder, id.Key), key),
 	}})[0]
 	switch {
 	case r.Err == nil:
 		return true, !r.Result.Replayed, nil
 	case errors.Is(r.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}):
-		return false, false, nil // somebody else was first
+		return false, false, nil // frozen or closed concurrently
 	}
 	return false, false, r.Err
 }
 
-// told is as much of a difference as an entry carries.
-func told(problem string) string {
+// summarize truncates and sanitizes problem for use in a ledger entry.
+func summarize(problem string) string {
 	s := "integrity: " + problem
-	if len(s) > maxTold {
-		s = s[:maxTold]
+	if len(s) > maxSummaryLen {
+		s = s[:maxSummaryLen]
 	}
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {

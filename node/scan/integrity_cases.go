@@ -13,75 +13,75 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// proveAgain is the time from one replay of a whole bucket, to see whether its case can be closed, to the next.
-const proveAgain = time.Hour
+// recheckInterval is the minimum time between full replays that check whether a bucket's case can be closed.
+const recheckInterval = time.Hour
 
-// difference is what is remembered of one.
+// difference is a known mismatch between a ledger and its stored state.
 type difference struct {
-	at   string        // where it is
-	key  string        // tells it from others in the same place
-	file casefile.Case // what its case says
-	// faults is how many there are in one place: with another one the budget freezes again.
-	faults int
-	// since is when the first of the entries was written among which it was found; zero where that is not known.
+	at       string // location
+	key      string // distinguishes differences at the same location
+	caseFile casefile.Case
+	// problemCount is the number of problems at the location. Each additional one freezes the budget again.
+	problemCount int
+	// since is the time of the first entry in the range that failed, or zero if unknown.
 	since time.Time
-	// filed: the case is there. settled: the FREEZE was taken, now or before.
-	filed, settled bool
+	// caseOpened and freezeApplied record which responses have succeeded.
+	caseOpened, settled bool
 }
 
-// ofBudgetRows is a difference of a budget's own rows.
-func ofBudgetRows(id ledger.BudgetID, kind, problem string) difference {
+// budgetRowDifference returns a difference for missing or unreadable rows of a budget.
+func budgetRowDifference(id ledger.BudgetID, kind, problem string) difference {
 	return difference{
 		at: id.String(), key: fmt.Sprintf("%s:%016x", kind, ledger.Hash64(0, problem)),
-		file: casefile.Case{Tenant: id.Tenant, Kind: casefile.ChainBreak, Subject: id.String(), Budget: id, Evidence: problem},
+		caseFile: casefile.Case{Tenant: id.Tenant, Kind: casefile.ChainBreak, Subject: id.String(), Budget: id, Evidence: problem},
 	}
 }
 
-// keyOf names the difference that a step has found. One at which the replay of new entries has stopped has the same name
-// in both kinds of rounds, so that it freezes its budget once.
-func (g *Integrity) keyOf(ctx context.Context, step *audit.Verification, floor int64, round schema.Round) (string, error) {
+// differenceKey returns the key of the difference that step found. If the incremental replay is stuck on a
+// difference, both rounds use its key, so the budget is frozen only once.
+func (g *Integrity) differenceKey(ctx context.Context, step *audit.Verification, floor int64, round schema.Round) (string, error) {
 	if round == schema.RoundAll {
-		fresh, err := g.v.VerifyNext(ctx, step.Bucket, floor, schema.RoundNew, g.cfg.FullEvery)
+		incremental, err := g.v.VerifyNext(ctx, step.Bucket, floor, schema.RoundNew, g.cfg.FullEvery)
 		if err != nil {
 			return "", err
 		}
-		if fresh.Problem != "" {
-			step, round = &fresh, schema.RoundNew
+		if incremental.Problem != "" {
+			step, round = &incremental, schema.RoundNew
 		}
 	}
 	return fmt.Sprintf("%d:%d:%d", step.Bucket.Index, round, step.From), nil
 }
 
-// differs tells of a difference, once, opens its case and freezes the budget. v is nil where the budget cannot be read.
-func (g *Integrity) differs(ctx context.Context, v *views.Budget, d difference) (err error) {
-	id := d.file.Budget
-	if old := g.remembered(id, d.at); old.key == d.key && old.file == d.file {
+// reportDifference logs d once, opens its case and freezes the budget. v is nil if the budget is unreadable.
+func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d difference) (err error) {
+	id := d.caseFile.Budget
+	if old := g.knownDifference(id, d.at); old.key == d.key && old.caseFile == d.caseFile {
 		d = old
 	} else {
-		ofBudget(g.log.Error(), id, v).Str("place", d.at).Str("problem", d.file.Evidence).Msg("a ledger does not agree with itself")
+		withBudget(g.log.Error(), id, v).Str("place", d.at).Str("problem", d.caseFile.Evidence).Msg("ledger integrity check failed")
 	}
-	if d.filed && d.settled {
+	if d.caseOpened && d.settled {
 		return nil
 	}
-	if !d.filed {
-		if err = g.all.OpenCase(ctx, d.file); fenced(err) {
+	if !d.caseOpened {
+		if err = g.cases.OpenCase(ctx, d.caseFile); isFenced(err) {
 			return err
 		}
-		d.filed = err == nil
+		d.caseOpened = err == nil
 	}
 	frozen, failed := false, error(nil)
 	if !d.settled {
 		key := d.key
-		if d.faults > 1 {
-			key += fmt.Sprintf(":%d", d.faults)
+		if d.problemCount > 1 {
+			key += fmt.Sprintf(":%d", d.problemCount)
 		}
-		d.settled, frozen, failed = g.freeze(ctx, id, v, key, d.file.Evidence)
+		d.settled, frozen, failed = g.freeze(ctx, id, v, key, d.caseFile.Evidence)
 	}
-	if fenced(failed) {
+	if isFenced(failed) {
 		return failed
 	}
 	if frozen {
-		ofBudget(g.log.Warn(), id, v).Msg("the budget is frozen: it takes no new reservations")
+		withBudget(g.log.Warn(), id, v).Msg("the budget is frozen and rejects new reservations")
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -102,25 +102,25 @@ func (g *Integrity) differs(ctx context.Context, v *views.Budget, d difference) 
 	return err
 }
 
-// closeCases closes the cases of buckets that agree with themselves again, all of which the round before has looked at.
+// closeCases closes the cases of buckets that are consistent again. It must run after a complete round.
 func (g *Integrity) closeCases(ctx context.Context) error {
-	open, err := g.all.BucketCases(ctx)
+	open, err := g.cases.BucketCases(ctx)
 	if err != nil {
 		return err
 	}
-	there := map[string]bool{}
+	unresolved := map[string]bool{}
 	g.mu.Lock()
 	for _, d := range g.known {
-		there[d.file.Tenant+"\x00"+d.file.Subject] = true
+		unresolved[d.caseFile.Tenant+"\x00"+d.caseFile.Subject] = true
 	}
 	g.mu.Unlock()
 	for _, c := range open {
 		name := c.Tenant + "\x00" + c.Subject
-		if there[name] {
-			delete(g.proved, name)
+		if unresolved[name] {
+			delete(g.lastRecheck, name)
 			continue
 		}
-		if time.Since(g.proved[name]) < proveAgain {
+		if time.Since(g.lastRecheck[name]) < recheckInterval {
 			continue
 		}
 		if id, ok := ledger.ParseBucket(c.Budget, c.Subject); ok {
@@ -133,11 +133,11 @@ func (g *Integrity) closeCases(ctx context.Context) error {
 				return fmt.Errorf("bucket %s: %w", id, err)
 			}
 			if v.Problem != "" {
-				g.proved[name] = time.Now()
+				g.lastRecheck[name] = time.Now()
 				continue
 			}
 		}
-		if err := g.all.CloseCase(ctx, c, "the ledger was replayed, and agrees with itself"); err != nil {
+		if err := g.cases.CloseCase(ctx, c, "a full replay found the ledger consistent"); err != nil {
 			return err
 		}
 	}

@@ -7,33 +7,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// IntegrityConfig shapes the loop that replays ledgers.
+// IntegrityConfig configures the scanner that replays ledgers.
 type IntegrityConfig struct {
-	// Enabled runs the loop.
+	// Enabled turns the scanner on.
 	Enabled bool `yaml:"enabled"`
-	// Freeze refuses new reservations of a budget in which a difference was
-	// found. Without it a difference is only told.
+	// Freeze freezes a budget in which a difference is found. If false, differences are only reported.
 	Freeze bool `yaml:"freeze"`
-	// Interval is the time from one pass to the next. A pass that leaves
-	// entries behind is followed at once.
+	// Interval is the time between passes. A pass with a backlog is followed immediately by the next.
 	Interval time.Duration `yaml:"interval"`
-	// PassLimit is the most budgets one pass looks at; the next one goes on
-	// where it stopped.
+	// PassLimit is the maximum number of budgets per pass. The next pass resumes after them.
 	PassLimit int `yaml:"pass_limit"`
-	// Rate is the most entries replayed in a second: so many new ones, and as
-	// many in rounds over whole ledgers. Each look at a bucket counts as sixteen.
+	// Rate limits the entries replayed per second, separately for incremental and full replay. Each verification step
+	// counts as 16 extra entries.
 	Rate int `yaml:"rate"`
-	// FullEvery is the time from one round over a bucket's whole ledger to the
-	// next.
+	// FullEvery is the time between full replays of a bucket.
 	FullEvery time.Duration `yaml:"full_every"`
 }
 
-// DefaultIntegrityConfig looks every ten seconds.
+// DefaultIntegrityConfig returns the defaults, with a pass every ten seconds.
 func DefaultIntegrityConfig() IntegrityConfig {
 	return IntegrityConfig{Enabled: true, Freeze: true, Interval: 10 * time.Second, PassLimit: 4096, Rate: 40_000, FullEvery: 24 * time.Hour}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c IntegrityConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),

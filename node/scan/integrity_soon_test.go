@@ -15,12 +15,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// busyVerifier replays one budget, and makes up how much there is to replay of all others.
+// busyVerifier replays one budget and fakes a backlog for all others.
 type busyVerifier struct {
 	Verifier
 	watched ledger.BudgetID
 	others  map[schema.Round]audit.Verification
-	// looked tells whoever waits that the new entries of the watched budget were replayed.
+	// looked is signaled after the watched budget's new entries are replayed.
 	looked chan struct{}
 }
 
@@ -38,8 +38,8 @@ func (v *busyVerifier) VerifyNext(ctx context.Context, id ledger.BucketID, floor
 	return step, err
 }
 
-// New entries that differ freeze their budget within the interval and two seconds, beside a steady load of other entries, and
-// although they are written just after a look at it. The time is counted, and what was reserved can still be settled.
+// Under steady load, bad entries written just after a check freeze their budget within the interval plus two seconds.
+// The delay is counted, and existing holds can still be settled.
 func TestNewDifferenceFreezesSoon(t *testing.T) {
 	for name, c := range map[string]struct {
 		budgets, buckets int
@@ -52,7 +52,7 @@ func TestNewDifferenceFreezesSoon(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := openBooks(t)
+				b := openTestLedger(t)
 				for i := range c.budgets {
 					b.funded(fmt.Sprint("other", i), c.buckets, 1000, ledger.Policy{})
 				}
@@ -63,7 +63,7 @@ func TestNewDifferenceFreezesSoon(t *testing.T) {
 	}
 }
 
-func freezesSoon(t *testing.T, b *books, v *busyVerifier) {
+func freezesSoon(t *testing.T, b *testLedger, v *busyVerifier) {
 	cfg, id := DefaultIntegrityConfig(), v.watched
 	g, err := NewIntegrity(cfg, v, b.store.Reconciler, b.Executor, zerolog.Nop())
 	if err != nil {
@@ -89,7 +89,7 @@ func freezesSoon(t *testing.T, b *books, v *busyVerifier) {
 	forged.Funded += 2
 	forged.Available += 2
 	b.store.Set(b.store.Keys.Bucket(forged.ID), schema.EncodeBucket(&forged))
-	time.Sleep(cfg.Interval + 2*time.Second) // the bubble's clock
+	time.Sleep(cfg.Interval + 2*time.Second) // fake time
 	if s := g.Status(); s.Frozen != 1 || s.Took < cfg.Interval-time.Second || s.Took > cfg.Interval+2*time.Second {
 		t.Fatalf("the budget is %s: %+v", b.state(id), s)
 	}

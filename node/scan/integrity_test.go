@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-func (b *books) integrity(cfg IntegrityConfig, logs *bytes.Buffer) *Integrity {
+func (b *testLedger) integrity(cfg IntegrityConfig, logs *bytes.Buffer) *Integrity {
 	b.t.Helper()
 	log := zerolog.Nop()
 	if logs != nil {
@@ -33,14 +33,14 @@ func (b *books) integrity(cfg IntegrityConfig, logs *bytes.Buffer) *Integrity {
 	return g
 }
 
-// unhurried is the default without pauses.
+// unhurried returns the default configuration without throttling.
 func unhurried() IntegrityConfig {
 	c := DefaultIntegrityConfig()
 	c.Rate = 1 << 26
 	return c
 }
 
-func (b *books) state(id ledger.BudgetID) ledger.BudgetState {
+func (b *testLedger) state(id ledger.BudgetID) ledger.BudgetState {
 	b.t.Helper()
 	d, err := b.store.Definition(context.Background(), id)
 	if err != nil {
@@ -49,11 +49,10 @@ func (b *books) state(id ledger.BudgetID) ledger.BudgetState {
 	return d.State
 }
 
-// A row that was changed freezes its budget and no other, once; the log and the
-// FREEZE entry say why. Whoever opens the budget again is not overruled, also by
-// another node; and what is reserved can still be settled.
+// A corrupted row freezes only its own budget, once, and the log and the FREEZE entry give the reason. No node
+// overrides an unfreeze, and existing holds can still be settled.
 func TestIntegrityFreezesWhatDiffers(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	good, bad := b.funded("good", 2, 1000, ledger.Policy{}), b.funded("bad", 2, 1000, ledger.Policy{})
 	for i := range 20 {
 		b.must(paid(good, fmt.Sprint("g", i), 3)...)
@@ -85,7 +84,7 @@ func TestIntegrityFreezesWhatDiffers(t *testing.T) {
 	if s.Differences != 1 || s.Frozen != 1 || b.state(bad) != ledger.BudgetFrozen || b.state(good) != ledger.BudgetOpen {
 		t.Fatalf("%+v, the bad budget is %s", s, b.state(bad))
 	}
-	if !strings.Contains(logs.String(), "a ledger does not agree with itself") || !strings.Contains(logs.String(), `"level":"error"`) || !strings.Contains(logs.String(), "bucket bad#1") ||
+	if !strings.Contains(logs.String(), "ledger integrity check failed") || !strings.Contains(logs.String(), `"level":"error"`) || !strings.Contains(logs.String(), "bucket bad#1") ||
 		!strings.Contains(logs.String(), `"budget":"bad","currency":"BRL","available_minor":937,"reserved_minor":5,"message":"the budget is frozen`) {
 		t.Errorf("the log says %s", logs.String())
 	}
@@ -114,9 +113,9 @@ func TestIntegrityFreezesWhatDiffers(t *testing.T) {
 	}
 }
 
-// Rows that cannot be read or are gone, and a loop that only tells.
+// Unreadable and missing rows are detected, and only reported if freezing is disabled.
 func TestIntegrityOfBrokenRows(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	torn, quiet := b.funded("torn", 3, 300, ledger.Policy{}), b.funded("quiet", 2, 300, ledger.Policy{})
 	b.store.Set(b.store.Keys.Bucket(ledger.BucketID{Budget: torn, Index: 2}), []byte{9})
 	var logs bytes.Buffer
@@ -146,7 +145,7 @@ func TestIntegrityOfBrokenRows(t *testing.T) {
 	}
 }
 
-// stuckVerifier says what the test wants of one bucket.
+// stuckVerifier returns canned results for one bucket.
 type stuckVerifier struct {
 	Verifier
 	step audit.Verification
@@ -170,7 +169,7 @@ func (v *stuckVerifier) VerifyBucket(_ context.Context, id ledger.BucketID, _ in
 }
 
 func TestIntegrityDoubts(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	id := b.funded("b", 1, 100, ledger.Policy{})
 	v := &stuckVerifier{Verifier: b.store.Auditor(), step: audit.Verification{From: 3, To: 3, Head: 9, Problem: "something"}}
 	var logs bytes.Buffer
@@ -178,27 +177,27 @@ func TestIntegrityDoubts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The whole bucket is in order: the record of it was wrong.
-	if err := g.Pass(t.Context()); err != nil || g.Status().Differences != 0 || b.state(id) != ledger.BudgetOpen || !strings.Contains(logs.String(), "the ledger is in order") {
+	// The full replay succeeds, so the saved verification state was wrong.
+	if err := g.Pass(t.Context()); err != nil || g.Status().Differences != 0 || b.state(id) != ledger.BudgetOpen || !strings.Contains(logs.String(), "the ledger is consistent") {
 		t.Errorf("%v, %+v\n%s", err, g.Status(), logs.String())
 	}
-	// Entries that are left are counted, and the next pass follows at once.
+	// Remaining entries are counted, and the next pass follows immediately.
 	v.step = audit.Verification{From: 10, To: 30, Head: 100, More: true}
-	if more, err := g.pass(t.Context(), &g.fresh); err != nil || !more || g.Status().Lag != 70 {
+	if more, err := g.pass(t.Context(), &g.incremental); err != nil || !more || g.Status().Lag != 70 {
 		t.Errorf("%v, %v, %+v", more, err, g.Status())
 	}
-	// What the store does not answer fails the pass, and freezes nothing.
+	// A store error fails the pass and freezes nothing.
 	v.err = &ledger.Rejection{Code: ledger.Unavailable, Message: "said the test"}
 	if err := g.Pass(t.Context()); err == nil || b.state(id) != ledger.BudgetOpen {
 		t.Errorf("%v", err)
 	}
 	v.err = &ledger.Rejection{Code: ledger.Fenced, Message: "said the test"}
-	if err := g.Run(t.Context()); !fenced(err) {
+	if err := g.Run(t.Context()); !isFenced(err) {
 		t.Errorf("a loop that was fenced off ends with %v", err)
 	}
-	// A FREEZE that is not taken is sent again.
+	// A rejected FREEZE is retried.
 	v.err, v.step.Problem, v.full.Problem = nil, "something", "something"
-	p := &pressed{code: ledger.Overloaded}
+	p := &fakeLoad{code: ledger.Overloaded}
 	if g, err = NewIntegrity(unhurried(), v, b.store.Reconciler, p, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
@@ -219,20 +218,20 @@ func TestIntegrityDoubts(t *testing.T) {
 	if s := g.Status(); len(p.sent) != 3 || s.FreezeFailed != 2 || s.Frozen != 1 || p.sent[0].ID != p.sent[2].ID {
 		t.Errorf("%d commands, %+v, %v", len(p.sent), s, p.sent[0])
 	}
-	// The difference is gone.
+	// The difference is resolved.
 	v.step = audit.Verification{From: 3, To: 3, Head: 3}
 	if err := g.Pass(t.Context()); err != nil || g.Status().Differences != 0 {
 		t.Errorf("%v, %+v", err, g.Status())
 	}
-	if got := told("x\ny\x00 " + strings.Repeat("ü", 200)); strings.ContainsAny(got, "\n\x00") || len(got) > maxTold || !strings.HasPrefix(got, "integrity: xy ü") {
+	if got := summarize("x\ny\x00 " + strings.Repeat("ü", 200)); strings.ContainsAny(got, "\n\x00") || len(got) > maxSummaryLen || !strings.HasPrefix(got, "integrity: xy ü") {
 		t.Errorf("%q", got)
 	}
 }
 
-// Healthy budgets stay open, whatever goes on: customers, moves, reshards, funds,
-// wallets in debt, closed budgets, and two loops at once.
+// Healthy budgets stay open under orders, moves, reshards, funding, overdrawn wallets, closed budgets and two
+// concurrent scanners.
 func TestIntegrityLeavesHealthyBudgetsAlone(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	hot, sink := b.funded("hot", 4, 1<<40, ledger.Policy{}), b.funded("sink", 2, 100, ledger.Policy{})
 	wallet := bookID("wallet")
 	b.must(ledger.Command{Op: ledger.OpCreate, Kind: ledger.KindWallet, Budget: wallet, Currency: "CREDIT", Buckets: 1, Policy: ledger.Policy{DebtCap: 100, Overdraft: 100}},
@@ -254,7 +253,7 @@ func TestIntegrityLeavesHealthyBudgetsAlone(t *testing.T) {
 				ledger.Command{Op: ledger.OpReverse, Key: ledger.OrderKey{Tenant: "t", Order: fmt.Sprint("o", i), Benefit: "b"}, ID: "r", Amount: 7},
 				ledger.Command{Op: ledger.OpFund, Budget: hot, Amount: 100, Currency: "BRL", ID: fmt.Sprint("more", i)},
 				ledger.Command{Op: ledger.OpReshard, Budget: hot, Buckets: 1 + (i+1)%6, ID: fmt.Sprint("reshard", i)})
-			if i == 40 { // the rest of the test only needs that some of it goes on
+			if i == 40 { // the test only needs some concurrent activity
 				return
 			}
 		}
@@ -289,11 +288,11 @@ func TestIntegrityLeavesHealthyBudgetsAlone(t *testing.T) {
 	b.store.Audit()
 }
 
-// Orders must find a processor between any two steps, be they of one bucket or of several budgets.
+// The scanner throttles between any two steps, within a bucket or across budgets, so that orders get CPU time.
 func TestIntegrityKeepsItsRateAtEveryStep(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
-		b := openBooks(t)
+		b := openTestLedger(t)
 		hot := b.funded("hot", 1, 1000, ledger.Policy{})
 		for i := range 3 * audit.VerifyBlocks {
 			b.must(paid(hot, fmt.Sprint(i), 1)[0])
@@ -311,7 +310,7 @@ func TestIntegrityKeepsItsRateAtEveryStep(t *testing.T) {
 			if s.Looks != steps {
 				t.Errorf("%d steps are made after %s, want %d", s.Looks, time.Since(start), steps)
 			}
-			time.Sleep(time.Duration(s.Entries+s.Looks*lookEntries)*time.Second - time.Since(start))
+			time.Sleep(time.Duration(s.Entries+s.Looks*stepCost)*time.Second - time.Since(start))
 		}
 		if err := <-passed; err != nil {
 			t.Fatal(err)

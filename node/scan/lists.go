@@ -12,30 +12,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// ListsConfig shapes the loop that keeps the index of orders.
+// ListsConfig configures the scanner that maintains the order index.
 type ListsConfig struct {
-	// Enabled runs the loop. Without it lists and searches of orders find nothing new.
+	// Enabled turns the scanner on. If false, lists and searches miss new orders.
 	Enabled bool `yaml:"enabled"`
-	// Interval is the time from one pass to the next. A pass that leaves work behind is
-	// followed at once.
+	// Interval is the time between passes. A pass with a backlog is followed immediately by the next.
 	Interval time.Duration `yaml:"interval"`
 }
 
-// DefaultListsConfig is at most two seconds behind where the machine keeps up.
+// DefaultListsConfig returns the defaults. The index lags by at most two seconds unless the node is overloaded.
 func DefaultListsConfig() ListsConfig { return ListsConfig{Enabled: true, Interval: time.Second} }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c ListsConfig) Validate() error {
 	return errors.Join(bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour))
 }
 
-// Follower indexes a part of what is new in the ledger; *lists.Lists is one.
+// Follower indexes a batch of new ledger entries. *lists.Lists implements it.
 type Follower interface {
 	Follow(ctx context.Context) (entries int, more bool, err error)
 }
 
-// Lists is the loop that has the index of orders follow the ledger. Make it with NewLists, run
-// it with Run while this node leads; the other methods are safe at any time.
+// Lists is the scanner that keeps the order index up to date. Call Run on the leader; the other methods are safe for
+// concurrent use.
 type Lists struct {
 	cfg  ListsConfig
 	idx  Follower
@@ -43,19 +42,18 @@ type Lists struct {
 
 	mu      sync.Mutex
 	entries uint64
-	since   time.Time // when it was last up to date, or began
+	since   time.Time // when the index was last up to date, or Run began
 }
 
-// ListsStatus is what the loop knows about itself.
+// ListsStatus is a snapshot of the index scanner's state.
 type ListsStatus struct {
-	// Entries indexed since the start, and passes that failed.
+	// Entries and Failed count indexed entries and failed passes since the process started.
 	Entries, Failed uint64
-	// Behind is the time since the index had all that there was; zero while the loop does
-	// not run.
+	// Behind is the time since the index was last up to date, or zero when not running.
 	Behind time.Duration
 }
 
-// NewLists makes the loop.
+// NewLists returns an index scanner.
 func NewLists(cfg ListsConfig, idx Follower, log zerolog.Logger) (*Lists, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("lists config: %w", err)
@@ -65,13 +63,13 @@ func NewLists(cfg ListsConfig, idx Follower, log zerolog.Logger) (*Lists, error)
 	return x, nil
 }
 
-// Run follows the ledger until ctx ends, and then returns nil; at once where the loop is off.
-// It may run again afterwards.
+// Run indexes the ledger until ctx is done and returns nil, immediately if the scanner is disabled. Run may be called
+// again.
 func (x *Lists) Run(ctx context.Context) error {
 	if !x.cfg.Enabled {
 		return nil
 	}
-	x.upToDate()
+	x.markUpToDate()
 	return x.loop.run(ctx)
 }
 
@@ -87,13 +85,13 @@ func (x *Lists) pass(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-func (x *Lists) upToDate() {
+func (x *Lists) markUpToDate() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.since = time.Now()
 }
 
-// Status tells how the loop does.
+// Status returns a snapshot of the scanner's state.
 func (x *Lists) Status() ListsStatus {
 	l := x.loop.status()
 	x.mu.Lock()

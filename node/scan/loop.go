@@ -13,62 +13,54 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// fenced reports whether an error says that another leader's term is current:
-// then nothing that this scanner does takes effect any more.
-func fenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
+// isFenced reports whether err means that a newer leader term has superseded this one.
+func isFenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
 
-// newLoop makes a loop that does not run yet.
 func newLoop(name string, interval, stallAfter time.Duration, pass func(context.Context) (bool, error), log zerolog.Logger) loop {
-	return loop{name: name, interval: interval, stallAfter: stallAfter, pass: pass, log: log, passing: make(chan struct{}, 1)}
+	return loop{name: name, interval: interval, stallAfter: stallAfter, pass: pass, log: log, passLock: make(chan struct{}, 1)}
 }
 
-// loop makes passes, one at a time, and knows how they go.
+// loop runs a scanner's passes one at a time and tracks their health.
 type loop struct {
-	name string // "expiry": as errors and the log call it
-	// interval is the time from one pass to the next. A pass that leaves work
-	// behind is followed at once.
+	name string // used in errors and logs, such as "expiry"
+	// interval is the time between passes when there is no backlog.
 	interval time.Duration
-	// stallAfter is how long no pass may complete before the loop is not ready.
+	// stallAfter is how long the loop may go without completing a pass before it is not ready.
 	stallAfter time.Duration
-	// external is set if passes wait for other systems. A slow pass then does not count as a stall, or an outage
-	// elsewhere would take this node out of service; only passes that keep failing do.
+	// external is set if passes call other systems. Only persistent failures then count as a stall, so that a slow
+	// dependency cannot take this node out of service.
 	external bool
-	// pass makes one pass. more says that it left work although nothing was
-	// wrong.
+	// pass runs one pass. more reports whether a backlog remains.
 	pass func(ctx context.Context) (more bool, err error)
 	log  zerolog.Logger
-	// now, if not nil, gives the time whose whole intervals passes begin at. What
-	// is due by whole seconds is found as soon as it is, and not up to an interval
-	// later.
+	// now, if not nil, aligns passes to multiples of interval on that clock, so that work due on a whole second is
+	// found without delay.
 	now func() time.Time
 
-	// passing has room for the one pass that runs.
-	passing chan struct{}
+	// passLock is a semaphore that serializes passes.
+	passLock chan struct{}
 
 	mu             sync.Mutex
 	running        bool
 	started        time.Time
-	passed         time.Time // when the last complete pass began
+	lastPass       time.Time // start of the last completed pass
 	passes, failed uint64
 	// firstFailure and lastFailure span the failed passes since the last complete one; zero if there are none.
 	firstFailure, lastFailure time.Time
 }
 
-// loopStatus is what a loop knows about itself.
 type loopStatus struct {
 	running        bool
 	passes, failed uint64
-	// sincePass is the time since the last complete pass began, or since the
-	// loop began while there was none; zero while the loop does not run.
+	// sincePass is the time since the last completed pass began, or since run began if there is none. It is zero when
+	// not running.
 	sincePass time.Duration
-	// failing is how long passes have failed in a row; zero while the loop does not run.
+	// failing is the duration of the current failure streak, or zero when not running.
 	failing time.Duration
 }
 
-// run makes passes until ctx ends, and then returns nil. A pass that fails is
-// logged and tried again; it is the readiness of the node that tells. One that
-// was fenced off ends run with its error. It may be called again after it has
-// returned.
+// run runs passes until ctx is done and returns nil. Failed passes are logged and retried, except that a FENCED error
+// is returned. run may be called again.
 func (l *loop) run(ctx context.Context) error {
 	l.begin()
 	defer l.end()
@@ -85,27 +77,27 @@ func (l *loop) run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if fenced(err) {
+		if isFenced(err) {
 			return err
 		}
 		l.finish(start, err)
 		if more && err == nil {
 			timer.Reset(0)
 		} else {
-			timer.Reset(l.wait())
+			timer.Reset(l.nextDelay())
 		}
 	}
 }
 
-// wait is the time to the next pass.
-func (l *loop) wait() time.Duration {
+// nextDelay returns the time until the next pass.
+func (l *loop) nextDelay() time.Duration {
 	if l.now == nil {
 		return l.interval
 	}
 	return l.interval - time.Duration(l.now().UnixNano()%int64(l.interval))
 }
 
-// once makes one pass by hand.
+// once runs a single pass and records its result.
 func (l *loop) once(ctx context.Context) error {
 	start := time.Now()
 	_, err := l.safePass(ctx)
@@ -113,12 +105,11 @@ func (l *loop) once(ctx context.Context) error {
 	return err
 }
 
-// safePass makes one pass, after any other one; a panic in it fails the pass
-// and not the node.
+// safePass runs one pass under passLock and converts a panic into an error.
 func (l *loop) safePass(ctx context.Context) (more bool, err error) {
 	select {
-	case l.passing <- struct{}{}:
-		defer func() { <-l.passing }()
+	case l.passLock <- struct{}{}:
+		defer func() { <-l.passLock }()
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
@@ -133,7 +124,7 @@ func (l *loop) safePass(ctx context.Context) (more bool, err error) {
 func (l *loop) begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.running, l.started, l.passed = true, time.Now(), time.Time{}
+	l.running, l.started, l.lastPass = true, time.Now(), time.Time{}
 	l.firstFailure, l.lastFailure = time.Time{}, time.Time{}
 }
 
@@ -152,13 +143,13 @@ func (l *loop) finish(start time.Time, err error) {
 		}
 	} else {
 		l.passes++
-		l.passed, l.firstFailure, l.lastFailure = start, time.Time{}, time.Time{}
+		l.lastPass, l.firstFailure, l.lastFailure = start, time.Time{}, time.Time{}
 	}
 	l.mu.Unlock()
 	if err != nil {
 		level := zerolog.ErrorLevel
 		if errors.Is(err, &ledger.Rejection{Code: ledger.Unavailable}) || errors.Is(err, &ledger.Rejection{Code: ledger.OutcomeUnknown}) {
-			level = zerolog.WarnLevel // the store does not answer: that may pass, and where it does not, the node says why
+			level = zerolog.WarnLevel // usually transient; the node reports a lasting store outage itself
 		}
 		l.log.WithLevel(level).Err(err).Msg(l.name + " pass failed")
 	}
@@ -173,16 +164,15 @@ func (l *loop) status() loopStatus {
 	}
 	switch {
 	case !l.running:
-	case !l.passed.IsZero():
-		s.sincePass = time.Since(l.passed)
+	case !l.lastPass.IsZero():
+		s.sincePass = time.Since(l.lastPass)
 	case !l.started.IsZero():
 		s.sincePass = time.Since(l.started)
 	}
 	return s
 }
 
-// ready is nil while the loop completes its passes, and where it does not run:
-// scanners run on the leader alone.
+// ready returns an error if the loop has stalled. A stopped loop is ready, because scanners run only on the leader.
 func (l *loop) ready() error {
 	if s := l.status(); s.sincePass > l.stallAfter && (!l.external || s.failing > l.stallAfter) {
 		return fmt.Errorf("the %s scanner has completed no pass for %s (allowed: %s)",
@@ -191,8 +181,8 @@ func (l *loop) ready() error {
 	return nil
 }
 
-// keepRate waits until n things were worth the time since start.
-func keepRate(ctx context.Context, start time.Time, n, rate int) error {
+// throttle sleeps until n operations since start fit the per-second rate.
+func throttle(ctx context.Context, start time.Time, n, rate int) error {
 	pause.For(ctx, time.Duration(n)*time.Second/time.Duration(rate)-time.Since(start))
 	return ctx.Err()
 }

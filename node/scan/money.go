@@ -11,9 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// ofBudget names a budget and its money in a line of the log. v is nil, or has no
-// buckets, where that cannot be read.
-func ofBudget(line *zerolog.Event, id ledger.BudgetID, v *views.Budget) *zerolog.Event {
+// withBudget adds a budget's ID and balances to a log event. It omits the balances if v is nil or has no buckets.
+func withBudget(line *zerolog.Event, id ledger.BudgetID, v *views.Budget) *zerolog.Event {
 	line = line.Str("tenant", id.Tenant).Str("budget", id.String())
 	if v != nil && len(v.Buckets) > 0 {
 		line = line.Str("currency", v.Currency).Int64("available_minor", v.Total.Available).Int64("reserved_minor", v.Total.Reserved)
@@ -21,23 +20,22 @@ func ofBudget(line *zerolog.Event, id ledger.BudgetID, v *views.Budget) *zerolog
 	return line
 }
 
-// stuckPause is the time between two lines of the log about holds that do not return.
-const stuckPause = time.Minute
+// stuckLogInterval is the minimum time between log messages about stuck holds.
+const stuckLogInterval = time.Minute
 
-// tellStuck logs holds that are long past their expiry and were again not returned: of
-// which budget, how much, and why. Now and then is enough, since a metric has the age
-// of the oldest at any time.
-func (e *Expiry) tellStuck(ctx context.Context, b schema.DueBlock, why error) {
+// logStuck logs the budget, amount and error of long-overdue holds that again failed to expire. Occasional messages
+// suffice, because a metric tracks the oldest hold.
+func (e *Expiry) logStuck(ctx context.Context, b schema.DueBlock, cause error) {
 	overdue := e.idx.Now().Sub(b.Due)
-	if overdue < e.cfg.StallAfter || time.Since(e.told) < stuckPause {
+	if overdue < e.cfg.StallAfter || time.Since(e.reported) < stuckLogInterval {
 		return
 	}
-	e.told = time.Now()
+	e.reported = time.Now()
 	keys := make([]ledger.OrderKey, len(b.Keys))
 	for i := range b.Keys {
 		keys[i] = b.Keys[i].OrderKey
 	}
-	line := ofBudget(e.loop.log.Warn().Err(why), b.Bucket.Budget, nil).Dur("overdue_ms", overdue)
+	line := withBudget(e.loop.log.Warn().Err(cause), b.Bucket.Budget, nil).Dur("overdue_ms", overdue)
 	if rows, err := e.idx.Locate(ctx, keys); err == nil {
 		holds, held, currency := 0, int64(0), ""
 		for i, row := range rows {
@@ -47,5 +45,5 @@ func (e *Expiry) tellStuck(ctx context.Context, b schema.DueBlock, why error) {
 		}
 		line = line.Int("holds", holds).Int64("held_minor", held).Str("currency", currency)
 	}
-	line.Msg("expired holds could not be returned, and are tried again")
+	line.Msg("could not release expired holds; retrying")
 }

@@ -12,8 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// The log says which budget's money does not return, how much that is, and why; once a
-// minute, and not of holds that are merely busy.
+// Stuck holds are logged once a minute with budget, amount and error. Briefly delayed holds are not logged.
 func TestStuckHoldsAreTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -32,7 +31,7 @@ func TestStuckHoldsAreTold(t *testing.T) {
 			t.Errorf("the log is too early: %s", logs.String())
 		}
 		run(t, e, 65*time.Second)
-		told := `"holds":2,"held_minor":750,"currency":"BRL","message":"expired holds could not be returned, and are tried again"`
+		told := `"holds":2,"held_minor":750,"currency":"BRL","message":"could not release expired holds; retrying"`
 		if strings.Count(logs.String(), "\n") != 2 || !strings.Contains(logs.String(), told) || !strings.Contains(logs.String(), `"tenant":"t","budget":"B"`) {
 			t.Errorf("the log says %s", logs.String())
 		}

@@ -13,17 +13,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 )
 
-// NoteIndex has what budgets' ledgers are still to be told; *jobs.Jobs is one.
+// NoteIndex stores the notes that have yet to be written to ledgers. *jobs.Jobs implements it.
 type NoteIndex interface {
 	Now() time.Time
 	Notes(ctx context.Context, tenant string, n int) ([]ledger.Noted, error)
 	Told(ctx context.Context, notes []ledger.Noted) error
 }
 
-// Notes writes NOTE entries, and is the gate of budgets: where a case was opened that freezes a budget of its risk
-// class, it freezes it. Each note is written once, however often it is sent: one whose removal failed is sent again
-// under the same key. So an opening of a case freezes its budget once, and whoever unfreezes it is not overruled.
-// It is safe for concurrent use.
+// Notes writes NOTE entries, and freezes a budget when a newly opened case requires it for the budget's risk class.
+// Commands are idempotent per note, so each opening of a case freezes the budget at most once and an operator's
+// unfreeze stands. Notes is safe for concurrent use.
 type Notes struct {
 	idx  NoteIndex
 	exec Executor
@@ -33,19 +32,19 @@ type Notes struct {
 	status NotesStatus
 }
 
-// NotesStatus counts since the start.
+// NotesStatus holds totals since the process started.
 type NotesStatus struct {
-	// Frozen budgets, and how long that took in all since their cases were opened.
+	// Frozen counts frozen budgets. Took is the total time between opening their cases and freezing them.
 	Frozen uint64
 	Took   time.Duration
 }
 
-// NewNotes makes what Handle is the handler of.
+// NewNotes returns a Notes. Register its Handle method with Work.Handle.
 func NewNotes(idx NoteIndex, exec Executor, log zerolog.Logger) *Notes {
 	return &Notes{idx: idx, exec: exec, log: log}
 }
 
-// Status tells what the gate has done.
+// Status returns the freeze counters.
 func (w *Notes) Status() NotesStatus {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -62,38 +61,38 @@ func (w *Notes) Handle(ctx context.Context, tenant string, n int) (int, error) {
 	for i := range notes {
 		cmds[i] = notes[i].Command()
 	}
-	var told []ledger.Noted
-	var faults []error
+	var written []ledger.Noted
+	var errs []error
 	for i, r := range w.exec.DoAll(ctx, cmds) {
 		if errors.Is(r.Err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-			ofBudget(w.log.Warn(), notes[i].Budget, nil).Str("note", notes[i].What).Str("about", notes[i].About).Msg("there is no such budget to be told")
+			withBudget(w.log.Warn(), notes[i].Budget, nil).Str("note", notes[i].What).Str("about", notes[i].About).Msg("dropping a note for an unknown budget")
 			r.Err = nil
 		} else if r.Err == nil {
-			r.Err = w.gate(ctx, &notes[i], r.Result.Definition)
+			r.Err = w.freezeIfRequired(ctx, &notes[i], r.Result.Definition)
 		}
 		if r.Err != nil {
-			faults = append(faults, r.Err)
+			errs = append(errs, r.Err)
 			continue
 		}
-		told = append(told, notes[i])
+		written = append(written, notes[i])
 	}
-	return len(told), errors.Join(w.idx.Told(ctx, told), errors.Join(faults...))
+	return len(written), errors.Join(w.idx.Told(ctx, written), errors.Join(errs...))
 }
 
-// gate freezes a budget where a note tells of a case for that.
-func (w *Notes) gate(ctx context.Context, n *ledger.Noted, b *ledger.Budget) error {
+// freezeIfRequired freezes b if n records the opening of a case that freezes b's risk class.
+func (w *Notes) freezeIfRequired(ctx context.Context, n *ledger.Noted, b *ledger.Budget) error {
 	kind, _, _ := strings.Cut(n.About, "/")
 	if n.What != casefile.NoteOpened || !casefile.KindOf(kind).Freezes(b.Policy.Risk) {
 		return nil
 	}
 	r := w.exec.DoAll(ctx, []ledger.Command{n.Freeze()})[0]
 	if errors.Is(r.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}) {
-		return nil // it is frozen or closed already
+		return nil // already frozen or closed
 	}
 	if r.Err != nil || r.Result.Replayed {
 		return r.Err
 	}
-	ofBudget(w.log.Warn(), n.Budget, nil).Str("case", n.About).Msg("a case has frozen the budget: it takes no new reservations")
+	withBudget(w.log.Warn(), n.Budget, nil).Str("case", n.About).Msg("a case has frozen the budget; it rejects new reservations")
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.status.Frozen++

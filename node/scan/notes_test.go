@@ -15,15 +15,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// forgetful sends everything twice, since it never says that something was told.
+// forgetful never marks notes as written, so they are sent again.
 type forgetful struct{ *jobs.Jobs }
 
 func (forgetful) Told(context.Context, []ledger.Noted) error { return nil }
 
-// What a transaction has told stands in the budget's ledger once, also where it is sent again, and in the
-// order of the times. A budget that does not exist keeps nothing waiting.
+// Notes reach the ledger once and in time order, even if resent. A note for an unknown budget does not block the
+// others.
 func TestNotes(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	id := b.funded("spring", 3, 100, ledger.Policy{})
 	b.must(ledger.Command{Op: ledger.OpClose, Budget: id, ID: "close"})
 	at := b.store.Jobs.Now().Add(-time.Minute).Truncate(time.Millisecond)
@@ -32,7 +32,7 @@ func TestNotes(t *testing.T) {
 		{Budget: bookID("none"), What: "case.opened", About: "PAID_TWICE/o-2", At: at},
 		{Budget: id, What: "case.closed", About: "PAID_TWICE/" + strings.Repeat("é", 100), At: at.Add(time.Second)},
 		{Budget: id, What: "case.opened", About: "PAID_TWICE/o-1", At: at.Add(2 * time.Second)},
-		{Budget: id, What: "case.closed", About: "PAID_TWICE/o-1", At: at.Add(time.Hour)}, // not yet
+		{Budget: id, What: "case.closed", About: "PAID_TWICE/o-1", At: at.Add(time.Hour)}, // not due yet
 	}
 	if _, err := kv.Transact(t.Context(), b.store.Engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {
@@ -64,10 +64,10 @@ func TestNotes(t *testing.T) {
 	b.store.Audit()
 }
 
-// A case of a kind that freezes the budget's risk class freezes it once, and commits go on. Whoever opens it again is not
-// overruled before the case is opened anew.
+// A case that freezes the budget's risk class freezes the budget once, and commits continue. An unfreeze stands until
+// the case is reopened.
 func TestCasesFreezeBudgets(t *testing.T) {
-	b := booksOf(t, storetest.New(t))
+	b := newTestLedger(t, storetest.New(t))
 	strict, usual := b.funded("strict", 1, 100, ledger.Policy{Risk: ledger.RiskStrict}), b.funded("usual", 1, 100, ledger.Policy{})
 	held := paid(strict, "o", 5)
 	b.must(held[0])

@@ -11,64 +11,56 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxCommands is the most reservations that rows read together may hold, and
-// the most sent to the executor at once.
+// maxCommands limits the reservations in a group of rows and in one executor call.
 const maxCommands = 512
 
-// bursts is in how many pieces the reservations of one second are sent. One
-// large piece a moment keeps the processors, the log and a bucket's queue from
-// customers for longer than a customer's own command takes; many small ones at
-// the same rate fit between theirs.
-const bursts = 100
+// batchesPerSecond is the number of batches into which one second's expiries are split. Small batches interleave with
+// client requests, whereas a large one would monopolize the CPU, the log and the bucket's queue.
+const batchesPerSecond = 100
 
-// pass walks all slots once, beginning behind the one where the last pass stopped,
-// and ends early when it has expired its limit: so a bucket in which holds fall due
-// faster than they expire leaves the other slots their turn. more says that due
-// rows were left although nothing was wrong.
+// pass visits the slots round-robin until it has processed PassLimit reservations, so that an overloaded slot cannot
+// starve the others. more reports whether due rows remain.
 func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
-	// One read tells that nothing is due, which is most of the time. Where it
-	// fails the slots are walked all the same: one row that cannot be read
-	// must not keep the others from expiring.
-	if err := e.look(ctx); err == nil && !e.anythingDue() {
+	// Usually nothing is due, which a single read shows. If that read fails, scan the slots anyway: one corrupt row
+	// must not block the others.
+	if err := e.refreshOldest(ctx); err == nil && !e.anythingDue() {
 		return false, nil
 	}
-	left := e.cfg.PassLimit
-	var faults []error
+	remaining := e.cfg.PassLimit
+	var errs []error
 	for range schema.ExpirySlots {
 		slot := e.next
-		e.next = (e.next + 1) % schema.ExpirySlots // also where this one makes the pass fail
-		done, rest, err := e.slot(ctx, slot, left)
-		left -= done
+		e.next = (e.next + 1) % schema.ExpirySlots // advance even if this slot fails the pass
+		done, hasMore, err := e.expireSlot(ctx, slot, remaining)
+		remaining -= done
 		if err != nil {
-			if ctx.Err() != nil || fenced(err) { // nothing is wrong with the slot
-				e.next, e.tried[slot] = slot, schema.DueBlock{}
+			if ctx.Err() != nil || isFenced(err) { // not caused by the slot, so resume there
+				e.next, e.cursors[slot] = slot, schema.DueBlock{}
 				return false, errors.Join(ctx.Err(), err)
 			}
-			faults = append(faults, fmt.Errorf("expiry slot %d: %w", slot, err))
+			errs = append(errs, fmt.Errorf("expiry slot %d: %w", slot, err))
 		}
-		if rest {
+		if hasMore {
 			more = true
 		}
-		if left <= 0 {
+		if remaining <= 0 {
 			break
 		}
 	}
-	return more, errors.Join(faults...)
+	return more, errors.Join(errs...)
 }
 
-// slot expires what is due in one slot, from where the last pass stopped in it up
-// to limit reservations. rest says that it left due rows that it did not try. Rows
-// that had to be kept are tried again when it begins with the oldest row, which it
-// does once it has come to the last one: so they hold up no others, however many
-// they are, and nor does one that makes its pass fail.
-func (e *Expiry) slot(ctx context.Context, slot uint64, limit int) (done int, rest bool, err error) {
+// expireSlot expires about limit reservations from the slot's cursor. hasMore reports whether untried due rows
+// remain. Rows that are kept or that fail are retried only after the cursor wraps around, so they cannot block later
+// rows.
+func (e *Expiry) expireSlot(ctx context.Context, slot uint64, limit int) (done int, hasMore bool, err error) {
 	for {
-		blocks, err := e.idx.DueBlocks(ctx, slot, e.tried[slot], e.cfg.PageRows)
+		blocks, err := e.idx.DueBlocks(ctx, slot, e.cursors[slot], e.cfg.PageRows)
 		if err != nil {
 			return done, false, err
 		}
-		for _, group := range groups(blocks) {
-			e.tried[slot] = group[len(group)-1]
+		for _, group := range groupRows(blocks) {
+			e.cursors[slot] = group[len(group)-1]
 			n, err := e.expire(ctx, group)
 			done += n
 			if err != nil {
@@ -79,15 +71,14 @@ func (e *Expiry) slot(ctx context.Context, slot uint64, limit int) (done int, re
 			}
 		}
 		if len(blocks) < e.cfg.PageRows {
-			e.tried[slot] = schema.DueBlock{}
+			e.cursors[slot] = schema.DueBlock{}
 			return done, false, nil
 		}
 	}
 }
 
-// groups cuts rows into runs of at most maxCommands reservations; a row is
-// never cut.
-func groups(blocks []schema.DueBlock) [][]schema.DueBlock {
+// groupRows splits rows into groups of at most maxCommands reservations. It never splits a row.
+func groupRows(blocks []schema.DueBlock) [][]schema.DueBlock {
 	var out [][]schema.DueBlock
 	n, from := 0, 0
 	for i := range blocks {
@@ -103,14 +94,14 @@ func groups(blocks []schema.DueBlock) [][]schema.DueBlock {
 	return out
 }
 
-// expire sends one EXPIRE for each reservation of the rows and drops the rows
-// of which all are settled. It returns how many reservations it looked at.
+// expire expires the reservations in blocks and deletes the rows that are fully settled. It returns the number of
+// reservations processed.
 func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) (done int, err error) {
 	var holds []schema.DueKey
 	for i := range blocks {
 		holds = append(holds, blocks[i].Keys...)
 	}
-	if err := e.keep(ctx, holds); err != nil {
+	if err := e.beforeExpire(ctx, holds); err != nil {
 		return 0, fmt.Errorf("keep holds: %w", err)
 	}
 	replies, err := e.send(ctx, blocks)
@@ -119,7 +110,7 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) (done int
 	}
 	drop := make([]schema.DueBlock, 0, len(blocks))
 	for _, b := range blocks {
-		settled, err := e.settled(ctx, b, replies[:len(b.Keys)])
+		settled, err := e.recordReplies(ctx, b, replies[:len(b.Keys)])
 		if err != nil {
 			return done, err
 		}
@@ -140,80 +131,77 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) (done int
 	return done, nil
 }
 
-// expiring is the EXPIRE of one hold on its way.
-type expiring struct {
+// pendingExpiry is a queued EXPIRE or BREAKAGE command and the destination of its reply.
+type pendingExpiry struct {
 	cmd    ledger.Command
 	bucket ledger.BucketID
 	reply  *ledger.Reply
 }
 
-// send sends one EXPIRE for each hold of the rows, in small pieces at the
-// configured rate, and returns their replies in order. Where nothing of a piece
-// was taken for a bucket, its other holds are left for a later pass: each piece
-// may take as long as a commit may, and a bucket that is stuck must not keep
-// the pass from those that are not.
+// send sends one command per hold in rate-limited batches and returns the replies in order. If a bucket accepts
+// nothing from a batch, its remaining holds are deferred: each batch can take a full commit timeout, and a stuck
+// bucket must not delay the others.
 func (e *Expiry) send(ctx context.Context, blocks []schema.DueBlock) ([]ledger.Reply, error) {
 	n := 0
 	for _, b := range blocks {
 		n += len(b.Keys)
 	}
-	replies, queue := make([]ledger.Reply, n), make([]expiring, 0, n)
+	replies, queue := make([]ledger.Reply, n), make([]pendingExpiry, 0, n)
 	for _, b := range blocks {
 		for _, it := range b.Keys {
 			cmd := ledger.Command{Op: ledger.OpExpire, Key: it.OrderKey, Attempt: it.Attempt, Budget: b.Bucket.Budget}
 			if it.Grants() {
 				cmd = ledger.Command{Op: ledger.OpBreakage, Budget: b.Bucket.Budget}
 			}
-			queue = append(queue, expiring{cmd: cmd, bucket: b.Bucket, reply: &replies[len(queue)]})
+			queue = append(queue, pendingExpiry{cmd: cmd, bucket: b.Bucket, reply: &replies[len(queue)]})
 		}
 	}
 	for len(queue) > 0 {
 		start, rate := time.Now(), e.rate()
-		piece := queue[:min(max(1, rate/bursts), maxCommands, len(queue))]
-		queue = queue[len(piece):]
-		cmds := make([]ledger.Command, len(piece))
-		for i := range piece {
-			cmds[i] = piece[i].cmd
+		batch := queue[:min(max(1, rate/batchesPerSecond), maxCommands, len(queue))]
+		queue = queue[len(batch):]
+		cmds := make([]ledger.Command, len(batch))
+		for i := range batch {
+			cmds[i] = batch[i].cmd
 		}
 		for i, r := range e.exec.DoAll(ctx, cmds) {
-			*piece[i].reply = r
+			*batch[i].reply = r
 		}
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		queue = without(queue, stuckIn(piece))
-		if err := keepRate(ctx, start, len(piece), rate); err != nil {
+		queue = failStuck(queue, stuckBuckets(batch))
+		if err := throttle(ctx, start, len(batch), rate); err != nil {
 			return nil, err
 		}
 	}
 	return replies, nil
 }
 
-// stuckIn gives the buckets of a piece for which nothing was taken, with a
-// refusal of each.
-func stuckIn(piece []expiring) map[ledger.BucketID]error {
-	stuck, moved := map[ledger.BucketID]error{}, map[ledger.BucketID]bool{}
-	for _, x := range piece {
+// stuckBuckets returns the buckets whose commands in batch all failed with a retryable error, with one such error
+// each.
+func stuckBuckets(batch []pendingExpiry) map[ledger.BucketID]error {
+	stuck, progressed := map[ledger.BucketID]error{}, map[ledger.BucketID]bool{}
+	for _, x := range batch {
 		var r *ledger.Rejection
 		if errors.As(x.reply.Err, &r) && r.Code.SendAgain() {
 			stuck[x.bucket] = r
 		} else {
-			moved[x.bucket] = true
+			progressed[x.bucket] = true
 		}
 	}
-	for b := range moved {
+	for b := range progressed {
 		delete(stuck, b)
 	}
 	return stuck
 }
 
-// without answers the holds of stuck buckets with what those before them got,
-// and returns the others.
-func without(queue []expiring, stuck map[ledger.BucketID]error) []expiring {
+// failStuck fails the queued commands of stuck buckets with the bucket's error and returns the remaining commands.
+func failStuck(queue []pendingExpiry, stuck map[ledger.BucketID]error) []pendingExpiry {
 	if len(stuck) == 0 {
 		return queue
 	}
-	return slices.DeleteFunc(queue, func(x expiring) bool {
+	return slices.DeleteFunc(queue, func(x pendingExpiry) bool {
 		err := stuck[x.bucket]
 		if err != nil {
 			x.reply.Err = err
@@ -222,39 +210,38 @@ func without(queue []expiring, stuck map[ledger.BucketID]error) []expiring {
 	})
 }
 
-// settled counts the replies of one row and says whether the row may go:
-// every reservation it names has expired, or needs this row no more.
-func (e *Expiry) settled(ctx context.Context, b schema.DueBlock, replies []ledger.Reply) (bool, error) {
+// recordReplies counts the replies for one row and reports whether the row can be deleted.
+func (e *Expiry) recordReplies(ctx context.Context, b schema.DueBlock, replies []ledger.Reply) (bool, error) {
 	var expired, skipped, deferred uint64
-	var early []int
-	var why error // of those that stay
+	var notDue []int
+	var lastErr error // last error of a hold that may be deferred
 	for i, r := range replies {
 		var rej *ledger.Rejection
 		switch {
-		case r.Err == nil && r.Result.Replayed: // by another leader, just before
+		case r.Err == nil && r.Result.Replayed: // another leader just expired it
 			skipped++
 		case r.Err == nil:
 			expired++
 		case !errors.As(r.Err, &rej):
-			deferred, why = deferred+1, r.Err
+			deferred, lastErr = deferred+1, r.Err
 		case rej.Code == ledger.Fenced:
 			return false, rej
 		case rej.Code == ledger.NotDue:
-			early, why = append(early, i), r.Err
-		case rej.Code == ledger.IllegalState, rej.Code == ledger.Gone, rej.Code.Info().Class == ledger.ClassNotFound: // it is reserved no more
+			notDue, lastErr = append(notDue, i), r.Err
+		case rej.Code == ledger.IllegalState, rej.Code == ledger.Gone, rej.Code.Info().Class == ledger.ClassNotFound: // already settled
 			skipped++
 		default:
-			deferred, why = deferred+1, r.Err
+			deferred, lastErr = deferred+1, r.Err
 		}
 	}
-	n, err := e.extended(ctx, b, early)
+	n, err := e.countExtended(ctx, b, notDue)
 	if err != nil {
 		return false, err
 	}
 	skipped += n
-	deferred += uint64(len(early)) - n
+	deferred += uint64(len(notDue)) - n
 	if deferred > 0 {
-		e.tellStuck(ctx, b, why)
+		e.logStuck(ctx, b, lastErr)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -264,22 +251,21 @@ func (e *Expiry) settled(ctx context.Context, b schema.DueBlock, replies []ledge
 	return deferred == 0, nil
 }
 
-// extended counts the reservations that are not due because they were
-// extended: those have a later row of their own. One that is not due for any
-// other reason (a clock that stepped back) needs this row still.
-func (e *Expiry) extended(ctx context.Context, b schema.DueBlock, early []int) (n uint64, err error) {
-	if len(early) == 0 {
+// countExtended counts the NOT_DUE reservations that were extended and therefore have a later index row. A
+// reservation that is not due for another reason, such as a clock step, still needs this row.
+func (e *Expiry) countExtended(ctx context.Context, b schema.DueBlock, notDue []int) (n uint64, err error) {
+	if len(notDue) == 0 {
 		return 0, nil
 	}
-	keys := make([]ledger.OrderKey, len(early))
-	for i, j := range early {
+	keys := make([]ledger.OrderKey, len(notDue))
+	for i, j := range notDue {
 		keys[i] = b.Keys[j].OrderKey
 	}
 	rows, err := e.idx.Locate(ctx, keys)
 	if err != nil {
 		return 0, err
 	}
-	for i, j := range early {
+	for i, j := range notDue {
 		if b.Keys[j].Grants() {
 			due, err := e.idx.GrantsDue(ctx, b.Bucket.Budget, b.Due)
 			if err != nil {
@@ -298,7 +284,7 @@ func (e *Expiry) extended(ctx context.Context, b schema.DueBlock, early []int) (
 	return n, nil
 }
 
-// rate is how many reservations may expire in a second now.
+// rate returns the current limit on expiries per second.
 func (e *Expiry) rate() int {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Rows that cannot go head their slot and hold up no others.
+// Rows that cannot be deleted do not block later rows of their slot.
 func TestKeptRowsDoNotBlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -36,8 +36,7 @@ func TestKeptRowsDoNotBlock(t *testing.T) {
 	})
 }
 
-// A pass is bounded, the next one goes on where it stopped, the rate holds,
-// and no call to the executor is too large.
+// Passes respect the pass limit, the rate and the batch size, and resume where the last one stopped.
 func TestBounds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -58,15 +57,14 @@ func TestBounds(t *testing.T) {
 		}
 		run(t, e, 5*time.Second)
 		s := e.Status(t.Context())
-		// The second run meets again the row that was under way when the first ended.
-		if s.Expired+s.Skipped != 4000 || s.Skipped >= maxCommands || w.left() != 0 || w.most != cfg.Rate/bursts {
-			t.Errorf("status %+v, %d rows left, largest call %d", s, w.left(), w.most)
+		// The second run revisits the row that was in progress when the first stopped.
+		if s.Expired+s.Skipped != 4000 || s.Skipped >= maxCommands || w.left() != 0 || w.maxBatch != cfg.Rate/batchesPerSecond {
+			t.Errorf("status %+v, %d rows left, largest call %d", s, w.left(), w.maxBatch)
 		}
 	})
 }
 
-// Rows that must be kept, however many, hold up no others of their slot: passes
-// read on behind them, and come back to them in the end.
+// Passes skip over any number of stuck rows and eventually retry them.
 func TestStuckRowsLeaveOthersTheirTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -98,7 +96,7 @@ func TestStuckRowsLeaveOthersTheirTurn(t *testing.T) {
 	})
 }
 
-// A row that makes its pass fail holds up neither its slot nor the others.
+// A row that fails its pass blocks neither its own slot nor the others.
 func TestPanicLeavesOthersTheirTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
@@ -121,13 +119,12 @@ func TestPanicLeavesOthersTheirTurn(t *testing.T) {
 	})
 }
 
-// A bucket of one tenant with more holds due than passes can expire makes the
-// holds of others wait for a pass, and not until it has none.
+// An overloaded bucket delays other tenants' holds by one pass, not until its backlog is cleared.
 func TestBusySlotLeavesOthersTheirTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()
 		n := 0
-		fill := func() { // as fast as they expire
+		fill := func() { // refill as fast as holds expire
 			for range 10 {
 				var orders []string
 				for range 100 {
@@ -159,8 +156,7 @@ func TestBusySlotLeavesOthersTheirTurn(t *testing.T) {
 	})
 }
 
-// The index names whole seconds. Whenever in a second the scanner began, what is
-// due at the next one returns then, and no pass more is made for it.
+// Passes align to whole seconds, so holds expire on time and without an extra pass, whenever the scanner started.
 func TestHoldsReturnAsTheirSecondBegins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Scanner is a loop that runs while its node leads. It is not public API.
+// Scanner is a background loop that runs on the leader. It is not public API.
 type Scanner interface {
-	// Run makes passes until ctx ends.
+	// Run runs passes until ctx is done.
 	Run(ctx context.Context) error
 	// Progress is safe to call at any time, and does not read the store.
 	Progress() Progress
 }
 
-// Progress tells how a scanner's passes go.
+// Progress summarizes a scanner's passes.
 type Progress struct {
 	// Name is the scanner's name in logs and metrics.
 	Name string
@@ -54,7 +54,7 @@ func (s *Shares) Progress() Progress { return s.loop.progress() }
 
 // Progress implements Scanner. It covers the replay of new entries and that of whole ledgers.
 func (g *Integrity) Progress() Progress {
-	p, whole := g.fresh.progress(), g.whole.progress()
-	p.Passes, p.Failed, p.SincePass = p.Passes+whole.Passes, p.Failed+whole.Failed, max(p.SincePass, whole.SincePass)
+	p, full := g.incremental.progress(), g.fullReplay.progress()
+	p.Passes, p.Failed, p.SincePass = p.Passes+full.Passes, p.Failed+full.Failed, max(p.SincePass, full.SincePass)
 	return p
 }

@@ -24,7 +24,7 @@ func TestExternalLoopStallsOnlyByFailing(t *testing.T) {
 			ready  bool
 		}{{errors.New("down"), true}, {errors.New("down"), false}, {nil, true}} {
 			results <- step.result
-			time.Sleep(10 * time.Minute) // the next pass waits all that time
+			time.Sleep(10 * time.Minute) // the next pass blocks for the whole time
 			if err := l.ready(); (err == nil) != step.ready {
 				t.Errorf("after pass %d: %v, want ready: %v", i, err, step.ready)
 			}

@@ -14,65 +14,61 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// noStall is the bound of a loop whose passes no customer waits for: it takes
-// no node out of service, its metric tells.
+// noStall is the stall timeout of scanners that do not affect readiness and are monitored by metrics only.
 const noStall = 24 * time.Hour
 
-// maxWatched bounds the budgets whose load is followed; when full it starts over.
+// maxWatched limits the per-budget caches, which are cleared when full.
 const maxWatched = 8192
 
-// Rebalance is the loop that keeps budgets level over their buckets, brings home
-// what retired buckets got back and gives busy budgets buckets for all nodes. Make it with NewRebalance, run it with Run while this node
-// leads; the other methods are safe at any time.
+// Rebalance is the scanner that evens out funds across a budget's buckets, drains retired buckets and reshards busy
+// budgets. Call Run on the leader; the other methods are safe for concurrent use.
 //
-// What it does are commands like any other, planned from balances that may have
-// changed by then: what no longer fits is refused and planned anew. Two loops at
-// once make the same plan of the same state, under the same keys, so it is
-// carried out once.
+// Commands planned from stale balances are rejected and replanned in a later pass. Concurrent scanners derive the
+// same idempotency keys from the same state, so a plan is applied once.
 type Rebalance struct {
-	cfg   RebalanceConfig
-	adapt shard.Adapting
-	nodes func() int // how many take commands
-	walk  walk
-	exec  Executor
-	loop  loop
-	log   zerolog.Logger
+	cfg    RebalanceConfig
+	adapt  shard.Adapting
+	nodes  func() int // number of nodes that accept commands
+	walker budgetWalker
+	exec   Executor
+	loop   loop
+	log    zerolog.Logger
 
-	watched map[ledger.BudgetID]watched
+	samples map[ledger.BudgetID]loadSample
 
-	mu     sync.Mutex
-	count  RebalanceCounters
-	widest float64 // of the round that is being made
+	mu      sync.Mutex
+	count   RebalanceCounters
+	maxSkew float64 // in the current round
 }
 
-// watched is how long the ledger of a budget was when its growth began to be measured.
-type watched struct {
+// loadSample is a budget's entry count at the start of a measurement window.
+type loadSample struct {
 	epoch   uint32
 	entries uint64
 	since   time.Time
 }
 
-// RebalanceCounters count since the start.
+// RebalanceCounters holds the rebalancer's totals since the process started.
 type RebalanceCounters struct {
-	// Passes completed and failed.
+	// Passes and Failed count completed and failed passes.
 	Passes, Failed uint64
-	// Budgets that were looked at, Moves made, those refused because the state
-	// had changed, and those that the store or the queue did not take.
+	// Budgets counts scanned budgets and Moves applied moves. Refused counts stale or duplicate commands, and
+	// Deferred those that the store or the queue did not accept.
 	Budgets, Moves, Refused, Deferred uint64
-	// Resharded counts budgets that got another number of buckets.
+	// Resharded counts changes to a budget's number of buckets.
 	Resharded uint64
 	// WidestSkew is the largest skew of the last round over all budgets.
 	WidestSkew float64
 }
 
-// RebalanceStatus is what the loop knows about itself.
+// RebalanceStatus is a snapshot of the rebalancer's state.
 type RebalanceStatus struct {
 	RebalanceCounters
 	Running   bool
 	SincePass time.Duration
 }
 
-// NewRebalance makes the loop. nodes tells how many nodes take commands now.
+// NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands.
 func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, all Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("rebalance config: %w", err)
@@ -80,14 +76,13 @@ func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, a
 	if err := adapt.Validate(); err != nil {
 		return nil, fmt.Errorf("adapt config: %w", err)
 	}
-	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walk: walk{all: all, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log, watched: map[ledger.BudgetID]watched{}}
+	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walker: budgetWalker{all: all, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log, samples: map[ledger.BudgetID]loadSample{}}
 	r.loop = newLoop("rebalance", cfg.Interval, noStall, r.pass, log)
 	return r, nil
 }
 
-// Run makes passes until ctx ends, and then returns nil; at once where the loop
-// is off. Where ctx has a leader's term (db.WithTerm), it ends with FENCED
-// once that term has passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil, immediately if the scanner is disabled. If ctx carries a leader
+// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (r *Rebalance) Run(ctx context.Context) error {
 	if !r.cfg.Enabled && !r.adapt.Enabled {
 		return nil
@@ -95,10 +90,10 @@ func (r *Rebalance) Run(ctx context.Context) error {
 	return r.loop.run(ctx)
 }
 
-// Pass makes one pass by hand, for tests and tools.
+// Pass runs a single pass, for tests and tools.
 func (r *Rebalance) Pass(ctx context.Context) error { return r.loop.once(ctx) }
 
-// Status tells how the loop does.
+// Status returns a snapshot of the scanner's state.
 func (r *Rebalance) Status() RebalanceStatus {
 	l := r.loop.status()
 	r.mu.Lock()
@@ -108,46 +103,45 @@ func (r *Rebalance) Status() RebalanceStatus {
 	return s
 }
 
-func (r *Rebalance) wants(b *ledger.Budget) bool {
-	return b.Kind == ledger.KindPromotion && b.State == ledger.BudgetOpen && (b.Made() > 1 || r.adapts())
+func (r *Rebalance) isCandidate(b *ledger.Budget) bool {
+	return b.Kind == ledger.KindPromotion && b.State == ledger.BudgetOpen && (b.Made() > 1 || r.canReshard())
 }
 
-// adapts reports whether a budget may need more buckets: one node needs one.
-func (r *Rebalance) adapts() bool { return r.adapt.Enabled && r.nodes() > 1 }
+// canReshard reports whether adaptive resharding applies. A single node needs only one bucket.
+func (r *Rebalance) canReshard() bool { return r.adapt.Enabled && r.nodes() > 1 }
 
-// pass looks at some budgets. more is always false: there is no hurry.
+// pass scans the next budgets. It never reports a backlog, because rebalancing is not urgent.
 func (r *Rebalance) pass(ctx context.Context) (more bool, err error) {
-	return false, r.walk.pass(ctx, r.wants, r.budget, r.looked)
+	return false, r.walker.pass(ctx, r.isCandidate, r.rebalanceBudget, r.recordPage)
 }
 
-// looked counts budgets, and ends a round over all of them.
-func (r *Rebalance) looked(n int, last bool) {
+// recordPage counts a page of budgets and publishes the skew after the last page.
+func (r *Rebalance) recordPage(n int, last bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.count.Budgets += uint64(n)
 	if last {
-		r.count.WidestSkew, r.widest = r.widest, 0
+		r.count.WidestSkew, r.maxSkew = r.maxSkew, 0
 	}
 }
 
-// budget does for one budget what its state asks for, and returns how many
-// commands that took.
-func (r *Rebalance) budget(ctx context.Context, v *views.Budget) (int, error) {
-	living := make([]int64, 0, v.Budget.Buckets())
+// rebalanceBudget reshards or rebalances one budget if needed and returns the number of commands sent.
+func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, error) {
+	active := make([]int64, 0, v.Budget.Buckets())
 	for i := range v.Buckets {
 		if int(v.Buckets[i].ID.Index) < v.Budget.Buckets() {
-			living = append(living, v.Buckets[i].Available)
+			active = append(active, v.Buckets[i].Available)
 		}
 	}
 	r.mu.Lock()
-	r.widest = max(r.widest, shard.Skew(living))
+	r.maxSkew = max(r.maxSkew, shard.Skew(active))
 	r.mu.Unlock()
-	if r.adapts() {
+	if r.canReshard() {
 		rate, have := r.rate(v), v.Budget.Buckets()
 		if n := r.adapt.Wanted(have, r.nodes(), rate); n != have {
-			ofBudget(r.log.Info(), v.ID, v).Int("buckets", have).Int("new_buckets", n).
+			withBudget(r.log.Info(), v.ID, v).Int("buckets", have).Int("new_buckets", n).
 				Float64("entries_per_second", rate).Msg("resharding")
-			// It levels the budget, too.
+			// Resharding also rebalances the budget.
 			return 1, r.send(ctx, []ledger.Command{shard.AdaptCommand(&v.Budget, n)}, &r.count.Resharded)
 		}
 	}
@@ -161,34 +155,33 @@ func (r *Rebalance) budget(ctx context.Context, v *views.Budget) (int, error) {
 	return len(moves), r.send(ctx, shard.MoveCommands(v, moves), &r.count.Moves)
 }
 
-// send runs commands and counts what became of them.
+// send runs cmds and counts their outcomes.
 func (r *Rebalance) send(ctx context.Context, cmds []ledger.Command, done *uint64) error {
 	replies := r.exec.DoAll(ctx, cmds)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var fault error
+	var opErr error
 	for _, reply := range replies {
 		var rej *ledger.Rejection
 		switch {
 		case reply.Err == nil && !reply.Result.Replayed:
 			*done++
 		case reply.Err == nil:
-			r.count.Refused++ // another loop was first
-		case fenced(reply.Err):
+			r.count.Refused++ // another scanner already applied it
+		case isFenced(reply.Err):
 			return reply.Err
-		case errors.As(reply.Err, &rej) && stale(rej):
+		case errors.As(reply.Err, &rej) && isStale(rej):
 			r.count.Refused++
 		default:
 			r.count.Deferred++
-			fault = reply.Err
+			opErr = reply.Err
 		}
 	}
-	return fault
+	return opErr
 }
 
-// stale reports whether a refusal says that the plan was made on a state that
-// has changed.
-func stale(r *ledger.Rejection) bool {
+// isStale reports whether r means that the command was planned from outdated state.
+func isStale(r *ledger.Rejection) bool {
 	switch r.Code {
 	case ledger.InsufficientBudget, ledger.BudgetIllegalState, ledger.IdempotencyConflict:
 		return true
@@ -197,24 +190,24 @@ func stale(r *ledger.Rejection) bool {
 	}
 }
 
-// rate is by how many entries a second a budget's ledger grew over the last window that is
-// complete, whichever nodes worked on it; 0 while the window lasts.
+// rate returns the budget's entries per second, across all nodes, over the window that just ended. It returns 0 while
+// a window is still open.
 func (r *Rebalance) rate(v *views.Budget) float64 {
-	now := watched{epoch: v.Epoch.Number, since: time.Now()}
+	now := loadSample{epoch: v.Epoch.Number, since: time.Now()}
 	for i := range v.Buckets {
 		now.entries += v.Buckets[i].Seq
 	}
-	w, known := r.watched[v.ID]
-	over := now.since.Sub(w.since)
-	if known && w.epoch == now.epoch && over < r.adapt.Window {
+	w, known := r.samples[v.ID]
+	elapsed := now.since.Sub(w.since)
+	if known && w.epoch == now.epoch && elapsed < r.adapt.Window {
 		return 0
 	}
-	if !known && len(r.watched) >= maxWatched {
-		clear(r.watched)
+	if !known && len(r.samples) >= maxWatched {
+		clear(r.samples)
 	}
-	r.watched[v.ID] = now
+	r.samples[v.ID] = now
 	if !known || w.epoch != now.epoch {
 		return 0
 	}
-	return float64(now.entries-w.entries) / over.Seconds()
+	return float64(now.entries-w.entries) / elapsed.Seconds()
 }

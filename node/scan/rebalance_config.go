@@ -8,24 +8,23 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// RebalanceConfig shapes the loop that keeps budgets level over their buckets.
+// RebalanceConfig configures the scanner that evens out funds across buckets.
 type RebalanceConfig struct {
-	// Enabled runs the loop.
+	// Enabled turns rebalancing on.
 	Enabled bool `yaml:"enabled"`
-	// Interval is the time from one pass to the next.
+	// Interval is the time between passes.
 	Interval time.Duration `yaml:"interval"`
-	// PassLimit is the most budgets one pass looks at; the next one goes on
-	// where it stopped.
+	// PassLimit is the maximum number of budgets per pass. The next pass resumes after them.
 	PassLimit int `yaml:"pass_limit"`
-	// Rate is the most budgets looked at, and moves made, in a second.
+	// Rate limits the budgets scanned plus the moves made per second.
 	Rate int `yaml:"rate"`
-	// SkewLimit, LowWater and MaxMoves are those of shard.Rebalancing.
+	// SkewLimit, LowWater and MaxMoves are documented in shard.Rebalancing.
 	SkewLimit int `yaml:"skew_limit"`
 	LowWater  int `yaml:"low_water"`
 	MaxMoves  int `yaml:"max_moves"`
 }
 
-// DefaultRebalanceConfig looks every ten seconds.
+// DefaultRebalanceConfig returns the defaults, with a pass every ten seconds.
 func DefaultRebalanceConfig() RebalanceConfig {
 	p := shard.DefaultRebalancing()
 	return RebalanceConfig{
@@ -34,12 +33,11 @@ func DefaultRebalanceConfig() RebalanceConfig {
 	}
 }
 
-// plan is when money moves.
 func (c RebalanceConfig) plan() shard.Rebalancing {
 	return shard.Rebalancing{SkewLimit: c.SkewLimit, LowWater: c.LowWater, MaxMoves: c.MaxMoves}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c RebalanceConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),

@@ -19,20 +19,20 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// books is a ledger with an executor, for scanners that look at real budgets.
-type books struct {
+// testLedger is a store with an executor, for scanners that need real budgets.
+type testLedger struct {
 	t     testing.TB
 	store *storetest.Store
 	*shard.Executor
 }
 
-func openBooks(t testing.TB) *books {
+func openTestLedger(t testing.TB) *testLedger {
 	t.Helper()
 	engine, prefix := testengine.Open(t)
-	return booksOf(t, storetest.Open(t, engine, store.Options{Prefix: prefix}))
+	return newTestLedger(t, storetest.Open(t, engine, store.Options{Prefix: prefix}))
 }
 
-func booksOf(t testing.TB, st *storetest.Store) *books {
+func newTestLedger(t testing.TB, st *storetest.Store) *testLedger {
 	t.Helper()
 	e, err := shard.New(shard.DefaultConfig(), st.Store)
 	if err != nil {
@@ -43,10 +43,10 @@ func booksOf(t testing.TB, st *storetest.Store) *books {
 			t.Error(err)
 		}
 	})
-	return &books{t: t, store: st, Executor: e}
+	return &testLedger{t: t, store: st, Executor: e}
 }
 
-func (b *books) must(cmds ...ledger.Command) (last ledger.Result) {
+func (b *testLedger) must(cmds ...ledger.Command) (last ledger.Result) {
 	b.t.Helper()
 	for _, c := range cmds {
 		var err error
@@ -59,7 +59,7 @@ func (b *books) must(cmds ...ledger.Command) (last ledger.Result) {
 
 func bookID(name string) ledger.BudgetID { return ledger.BudgetID{Tenant: "t", Key: name} }
 
-func (b *books) funded(name string, buckets int, amount int64, p ledger.Policy) ledger.BudgetID {
+func (b *testLedger) funded(name string, buckets int, amount int64, p ledger.Policy) ledger.BudgetID {
 	b.t.Helper()
 	id := bookID(name)
 	b.must(ledger.Command{Op: ledger.OpCreate, Budget: id, Currency: "BRL", Buckets: buckets, Policy: p},
@@ -75,7 +75,7 @@ func paid(id ledger.BudgetID, order string, amount int64) []ledger.Command {
 	}
 }
 
-func (b *books) available(id ledger.BudgetID) (out []int64) {
+func (b *testLedger) available(id ledger.BudgetID) (out []int64) {
 	b.t.Helper()
 	v, err := b.store.Budget(context.Background(), id)
 	if err != nil {
@@ -87,10 +87,10 @@ func (b *books) available(id ledger.BudgetID) (out []int64) {
 	return out
 }
 
-// alone is the number of nodes where there is one.
+// alone is the node count of a single-node deployment.
 func alone() int { return 1 }
 
-func (b *books) rebalance(cfg RebalanceConfig, adapt shard.Adapting) *Rebalance {
+func (b *testLedger) rebalance(cfg RebalanceConfig, adapt shard.Adapting) *Rebalance {
 	b.t.Helper()
 	r, err := NewRebalance(cfg, adapt, alone, b.store, b.Executor, zerolog.Nop())
 	if err != nil {
@@ -99,7 +99,7 @@ func (b *books) rebalance(cfg RebalanceConfig, adapt shard.Adapting) *Rebalance 
 	return r
 }
 
-// quick is the default without pauses.
+// quick returns the default configuration without throttling.
 func quick() RebalanceConfig {
 	c := DefaultRebalanceConfig()
 	c.Rate = 1 << 20
@@ -107,11 +107,11 @@ func quick() RebalanceConfig {
 }
 
 func TestRebalanceLevelsAndFolds(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	skewed := b.funded("skewed", 4, 400, ledger.Policy{})
 	b.must(ledger.Command{Op: ledger.OpMove, Budget: skewed, From: 1, To: 0, Amount: 100, ID: "m1"}, ledger.Command{Op: ledger.OpMove, Budget: skewed, From: 2, To: 0, Amount: 90, ID: "m2"})
 	level := b.funded("level", 4, 402, ledger.Policy{})
-	// A STRICT budget gets money back in buckets that it has retired.
+	// In a STRICT budget, funds return to retired buckets.
 	strict := b.funded("strict", 8, 800, ledger.Policy{Exhaustion: ledger.Strict})
 	for i := range 40 {
 		b.must(paid(strict, fmt.Sprint("o", i), 1)...)
@@ -151,9 +151,9 @@ func TestRebalanceLevelsAndFolds(t *testing.T) {
 	b.store.Audit()
 }
 
-// Over pages and the limit of a pass: every budget gets its turn.
+// Every budget is visited, across page and pass limits.
 func TestRebalanceWalksAllBudgets(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	var ids []ledger.BudgetID
 	for i := range 40 {
 		id := b.funded(fmt.Sprintf("b%02d", i), 2, 200, ledger.Policy{})
@@ -179,11 +179,10 @@ func TestRebalanceWalksAllBudgets(t *testing.T) {
 	b.store.Audit()
 }
 
-// Two loops at once, and customers who spend the money meanwhile: sums are
-// kept, nothing is moved twice for one reason, and the audit is in order.
+// Two rebalancers under load conserve funds, apply no move twice and leave a clean audit.
 func TestTwoRebalancersUnderLoad(t *testing.T) {
-	b := openBooks(t)
-	const funds = 1 << 40 // however long it takes, the customers do not run out of it
+	b := openTestLedger(t)
+	const funds = 1 << 40 // enough for any test duration
 	id := b.funded("hot", 8, funds, ledger.Policy{Exhaustion: ledger.Exact})
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
@@ -225,18 +224,18 @@ func TestTwoRebalancersUnderLoad(t *testing.T) {
 	t.Logf("%+v\n%+v", loops[0].Status(), loops[1].Status())
 }
 
-// pressed is a budget with a load that the test says.
-type pressed struct {
+// fakeLoad reports a budget with a simulated load.
+type fakeLoad struct {
 	mu    sync.Mutex
 	view  views.Budget
 	sent  []ledger.Command
 	code  ledger.Code
 	fault error
-	// grows is how many entries each bucket gets from one look to the next.
+	// grows is the number of entries each bucket gains per read.
 	grows uint64
 }
 
-func (p *pressed) AllBudgets(_ context.Context, _ []byte, _ int, want func(*ledger.Budget) bool) (views.BudgetPage, error) {
+func (p *fakeLoad) AllBudgets(_ context.Context, _ []byte, _ int, want func(*ledger.Budget) bool) (views.BudgetPage, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.view.Buckets {
@@ -249,7 +248,7 @@ func (p *pressed) AllBudgets(_ context.Context, _ []byte, _ int, want func(*ledg
 	return page, p.fault
 }
 
-func (p *pressed) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
+func (p *fakeLoad) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	out := make([]ledger.Reply, len(cmds))
@@ -264,11 +263,10 @@ func (p *pressed) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply
 	return out
 }
 
-// A busy budget gets buckets for all nodes once it was busy for a while, whichever node
-// works on it, and keeps them.
+// A budget under sustained load on any node gets buckets for all nodes and keeps them.
 func TestAdaptFollowsTheLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := &pressed{}
+		p := &fakeLoad{}
 		id := bookID("hot")
 		p.view.Budget = ledger.Budget{ID: id, State: ledger.BudgetOpen, Epoch: ledger.Epoch{Number: 1, Buckets: 1}}
 		p.view.Total = ledger.Balances{Funded: 100, Available: 100}
@@ -308,8 +306,7 @@ func TestAdaptFollowsTheLoad(t *testing.T) {
 	})
 }
 
-// A loop of a term that has passed ends; what the state no longer allows is
-// counted and no fault; what the store did not take fails the pass.
+// A fenced scanner stops, a stale command is counted but is not an error, and a store failure fails the pass.
 func TestRebalanceRefusals(t *testing.T) {
 	for code, want := range map[ledger.Code]struct {
 		fails             bool
@@ -318,7 +315,7 @@ func TestRebalanceRefusals(t *testing.T) {
 		ledger.InsufficientBudget: {false, 1, 0}, ledger.BudgetIllegalState: {false, 1, 0}, ledger.IdempotencyConflict: {false, 1, 0},
 		ledger.Unavailable: {true, 0, 1}, ledger.Overloaded: {true, 0, 1}, ledger.Fenced: {true, 0, 0},
 	} {
-		p := &pressed{code: code}
+		p := &fakeLoad{code: code}
 		p.view.Budget = ledger.Budget{ID: bookID("b"), State: ledger.BudgetOpen, Epoch: ledger.Epoch{Number: 1, Buckets: 2}}
 		p.view.Total = ledger.Balances{Funded: 100, Available: 100}
 		p.view.Buckets = []ledger.Bucket{{Balances: p.view.Total}, {ID: ledger.BucketID{Index: 1}}}
@@ -331,14 +328,14 @@ func TestRebalanceRefusals(t *testing.T) {
 			t.Errorf("%s: %v, %+v", code, err, s)
 		}
 		if code == ledger.Fenced {
-			if err := r.Run(t.Context()); !fenced(err) {
+			if err := r.Run(t.Context()); !isFenced(err) {
 				t.Errorf("a loop that was fenced off ends with %v", err)
 			}
 		}
 	}
 	off, adaptOff := DefaultRebalanceConfig(), shard.DefaultAdapting()
 	off.Enabled, adaptOff.Enabled = false, false
-	r, err := NewRebalance(off, adaptOff, alone, &pressed{}, &pressed{}, zerolog.Nop())
+	r, err := NewRebalance(off, adaptOff, alone, &fakeLoad{}, &fakeLoad{}, zerolog.Nop())
 	if err != nil || r.Run(t.Context()) != nil {
 		t.Errorf("a loop that is off: %v", err)
 	}

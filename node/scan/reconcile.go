@@ -15,24 +15,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// ReconcileConfig shapes the loop that compares orders with what is said of them.
+// ReconcileConfig configures the scanner that compares orders with their payments and facts.
 type ReconcileConfig struct {
-	// Enabled runs the loop. Without it differences of orders are found by hand alone (coffer reconcile).
+	// Enabled turns the scanner on. If false, only "coffer reconcile" finds differences.
 	Enabled bool `yaml:"enabled"`
-	// Interval is the time from one pass to the next. A pass that leaves work behind is followed at once.
+	// Interval is the time between passes. A pass with a backlog is followed immediately by the next.
 	Interval time.Duration `yaml:"interval"`
-	// Grace is how long nothing of an order has changed before a difference counts.
+	// Grace is how long an order must be unchanged before a difference is reported.
 	Grace time.Duration `yaml:"grace"`
-	// Rate is the most orders looked at in a second, so that customers do not wait for it.
+	// Rate limits the orders compared per second, to protect request latency.
 	Rate int `yaml:"rate"`
 }
 
-// DefaultReconcileConfig gives an order a quarter of an hour to agree with itself.
+// DefaultReconcileConfig returns the defaults, with a grace period of 15 minutes.
 func DefaultReconcileConfig() ReconcileConfig {
 	return ReconcileConfig{Enabled: true, Interval: 10 * time.Second, Grace: 15 * time.Minute, Rate: 2000}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c ReconcileConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),
@@ -41,10 +41,10 @@ func (c ReconcileConfig) Validate() error {
 	)
 }
 
-// comparedAtOnce is how many orders are compared together: so few that no customer waits for them.
-const comparedAtOnce = 16
+// compareBatchSize is the number of orders compared at once. It is small to protect request latency.
+const compareBatchSize = 16
 
-// Orders compares orders and keeps their cases; *reconciler.Reconciler is one.
+// Orders compares orders and maintains their cases. *reconciler.Reconciler implements it.
 type Orders interface {
 	Now() time.Time
 	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Part, error)
@@ -55,48 +55,49 @@ type Orders interface {
 	Skip(ctx context.Context, before time.Time) error
 }
 
-// Reconcile is the loop that compares orders with their payments and with what other systems say. It looks at an order
-// once nothing of it has changed for the grace time, and at orders with open cases in every pass, so that a difference
-// that has gone closes its case soon. Make it with NewReconcile, run it with Run while this node leads; the other methods
-// are safe at any time. Two loops at once find the same differences, which have one case.
+// Reconcile is the scanner that compares orders with their payments and with facts from other systems. It checks an
+// order once the order has been unchanged for the grace period, and keeps rechecking orders with open cases so that
+// resolved cases close promptly. Call Run on the leader; the other methods are safe for concurrent use. Concurrent
+// scanners open the same cases.
 type Reconcile struct {
-	cfg  ReconcileConfig
-	all  Orders
-	loop loop
-	log  zerolog.Logger
+	cfg    ReconcileConfig
+	orders Orders
+	loop   loop
+	log    zerolog.Logger
 
-	due    [schema.Partitions]time.Time // when the next entries were made that were too young
-	open   []byte                       // where the next look at open cases begins
-	opened time.Time                    // when the last one was
-	news   []casefile.Case              // differences that this pass has found
+	due         [schema.Partitions]time.Time // per partition, time of the first entry still in its grace period
+	caseCursor  []byte                       // where the recheck of open cases resumes
+	lastRecheck time.Time
+	newCases    []casefile.Case // opened in the current pass
 
 	mu    sync.Mutex
 	count ReconcileStatus
-	since time.Time // when it was last up to date, or began
+	since time.Time // when the scanner was last up to date, or Run began
 }
 
-// ReconcileStatus is what the loop knows about itself.
+// ReconcileStatus is a snapshot of the reconciliation scanner's state.
 type ReconcileStatus struct {
-	// Orders looked at, Unreadable ones, and passes that Failed, since the start.
+	// Orders, Unreadable and Failed count scanned orders, unreadable orders and failed passes since the process
+	// started.
 	Orders, Unreadable, Failed uint64
-	// Found are the differences that got a case, by kind.
+	// Found counts opened cases by kind.
 	Found map[casefile.Kind]uint64
-	// Behind is the time since all was looked at that was due; zero while the loop does not run.
+	// Behind is the time since the scanner was last up to date, or zero when not running.
 	Behind time.Duration
 }
 
-// NewReconcile makes the loop.
-func NewReconcile(cfg ReconcileConfig, all Orders, log zerolog.Logger) (*Reconcile, error) {
+// NewReconcile returns a reconciliation scanner.
+func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reconcile, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("reconcile config: %w", err)
 	}
-	x := &Reconcile{cfg: cfg, all: all, log: log, count: ReconcileStatus{Found: map[casefile.Kind]uint64{}}}
+	x := &Reconcile{cfg: cfg, orders: orders, log: log, count: ReconcileStatus{Found: map[casefile.Kind]uint64{}}}
 	x.loop = newLoop("reconcile", cfg.Interval, noStall, x.pass, log)
 	return x, nil
 }
 
-// Run makes passes until ctx ends, and then returns nil. Where ctx has a leader's term (db.WithTerm), it ends with FENCED
-// once that term has passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil. If ctx carries a leader term (db.WithTerm), Run fails with
+// FENCED once that term is superseded. Run may be called again.
 func (x *Reconcile) Run(ctx context.Context) error {
 	x.mu.Lock()
 	x.since = time.Now()
@@ -104,50 +105,50 @@ func (x *Reconcile) Run(ctx context.Context) error {
 	return x.loop.run(ctx)
 }
 
-// Pass makes one pass by hand, for tests and tools.
+// Pass runs a single pass, for tests and tools.
 func (x *Reconcile) Pass(ctx context.Context) error { return x.loop.once(ctx) }
 
-// pass looks at a part of what is due from each source. One that fails keeps none of the others waiting.
+// pass compares one batch of due orders from each source. A failing source does not block the others.
 func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
-	began, before := time.Now(), x.all.Now().Add(-x.cfg.Grace)
+	began, before := time.Now(), x.orders.Now().Add(-x.cfg.Grace)
 	if !x.cfg.Enabled {
-		return false, x.all.Skip(ctx, before)
+		return false, x.orders.Skip(ctx, before)
 	}
-	var faults []error
-	part := func(p reconciler.Part, err error) error {
+	var errs []error
+	process := func(p reconciler.Part, err error) error {
 		if err == nil {
-			err = x.look(ctx, p.Orders)
+			err = x.compare(ctx, p.Orders)
 		}
 		if err == nil {
-			err = x.all.Done(ctx, &p)
+			err = x.orders.Done(ctx, &p)
 		}
 		if p.Lost {
-			x.log.Warn().Msg("some events were not followed while they were kept: their orders can be compared by hand (coffer reconcile)")
+			x.log.Warn().Msg("events were trimmed before they were reconciled; run coffer reconcile to compare their orders")
 		}
-		faults, more = append(faults, err), more || p.More
+		errs, more = append(errs, err), more || p.More
 		return err
 	}
-	x.news = nil
+	x.newCases = nil
 	for p := range uint64(schema.Partitions) {
 		if before.Before(x.due[p]) {
 			continue
 		}
-		next, err := x.all.Entries(ctx, p, before)
-		if err = part(next, err); ctx.Err() != nil || fenced(err) {
+		next, err := x.orders.Entries(ctx, p, before)
+		if err = process(next, err); ctx.Err() != nil || isFenced(err) {
 			return false, errors.Join(ctx.Err(), err)
 		}
 		if err == nil {
 			x.due[p] = next.Due
 		}
 	}
-	_ = part(x.all.Changed(ctx, before)) // it is among the faults
-	faults = append(faults, x.again(ctx))
-	if len(x.news) > 0 {
-		c := &x.news[0]
-		x.log.Warn().Int("differences", len(x.news)).Str("tenant", c.Tenant).Str("case", c.ID()).Int64("amount_minor", c.Amount).Str("currency", c.Currency).
-			Msg("orders do not agree with what is said of them; this is one")
+	_ = process(x.orders.Changed(ctx, before)) // process records the error in errs
+	errs = append(errs, x.recheckOpenCases(ctx))
+	if len(x.newCases) > 0 {
+		c := &x.newCases[0]
+		x.log.Warn().Int("differences", len(x.newCases)).Str("tenant", c.Tenant).Str("case", c.ID()).Int64("amount_minor", c.Amount).Str("currency", c.Currency).
+			Msg("reconciliation found differences; showing the first")
 	}
-	err = errors.Join(faults...)
+	err = errors.Join(errs...)
 	if err == nil && !more {
 		x.mu.Lock()
 		x.since = began
@@ -156,37 +157,37 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// again looks at the next orders that have open cases, once in an interval.
-func (x *Reconcile) again(ctx context.Context) error {
-	if time.Since(x.opened) < x.cfg.Interval {
+// recheckOpenCases compares the next page of orders with open cases, at most once per interval.
+func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
+	if time.Since(x.lastRecheck) < x.cfg.Interval {
 		return nil
 	}
-	orders, next, err := x.all.Open(ctx, x.open)
+	orders, next, err := x.orders.Open(ctx, x.caseCursor)
 	if err != nil {
 		return err
 	}
-	x.open, x.opened = next, time.Now()
-	return x.look(ctx, orders)
+	x.caseCursor, x.lastRecheck = next, time.Now()
+	return x.compare(ctx, orders)
 }
 
-// look compares orders, some at a time, at the configured rate.
-func (x *Reconcile) look(ctx context.Context, orders []reconciler.Key) error {
+// compare reconciles orders in rate-limited batches.
+func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key) error {
 	for len(orders) > 0 {
-		start, n := time.Now(), min(len(orders), comparedAtOnce)
-		results, _, err := x.all.Orders(ctx, orders[:n], reconciler.Look{Grace: x.cfg.Grace})
+		start, n := time.Now(), min(len(orders), compareBatchSize)
+		results, _, err := x.orders.Orders(ctx, orders[:n], reconciler.Look{Grace: x.cfg.Grace})
 		if err != nil {
 			return err
 		}
-		x.see(results)
+		x.observe(results)
 		orders = orders[n:]
-		if err := keepRate(ctx, start, n, x.cfg.Rate); err != nil {
+		if err := throttle(ctx, start, n, x.cfg.Rate); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (x *Reconcile) see(results []reconciler.Result) {
+func (x *Reconcile) observe(results []reconciler.Result) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for i := range results {
@@ -194,16 +195,16 @@ func (x *Reconcile) see(results []reconciler.Result) {
 		x.count.Orders++
 		if r.Err != nil {
 			x.count.Unreadable++
-			x.log.Debug().Err(r.Err).Str("tenant", r.Tenant).Str("order", r.Order).Msg("an order cannot be read, and was not compared")
+			x.log.Debug().Err(r.Err).Str("tenant", r.Tenant).Str("order", r.Order).Msg("skipped an unreadable order")
 		}
 		for _, c := range r.Opened {
 			x.count.Found[c.Kind]++
 		}
-		x.news = append(x.news, r.Opened...)
+		x.newCases = append(x.newCases, r.Opened...)
 	}
 }
 
-// Status tells how the loop does.
+// Status returns a snapshot of the scanner's state.
 func (x *Reconcile) Status() ReconcileStatus {
 	l := x.loop.status()
 	x.mu.Lock()

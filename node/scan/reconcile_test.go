@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// shelf gives one order a partition, and fails where the test says.
-type shelf struct {
+// fakeOrders returns one order per partition and fails on demand.
+type fakeOrders struct {
 	now      time.Time
 	broken   uint64
 	compared []string
@@ -24,36 +24,38 @@ type shelf struct {
 	skipped  time.Time
 }
 
-func (s *shelf) Now() time.Time { return s.now }
+func (s *fakeOrders) Now() time.Time { return s.now }
 
-func (s *shelf) Entries(_ context.Context, partition uint64, before time.Time) (reconciler.Part, error) {
+func (s *fakeOrders) Entries(_ context.Context, partition uint64, before time.Time) (reconciler.Part, error) {
 	if partition == s.broken {
 		return reconciler.Part{}, errors.New("said the test")
 	}
 	return reconciler.Part{Orders: []reconciler.Key{{Tenant: "t", Order: fmt.Sprint(partition)}}, Due: before.Add(time.Minute)}, nil
 }
 
-func (s *shelf) Changed(context.Context, time.Time) (reconciler.Part, error) {
+func (s *fakeOrders) Changed(context.Context, time.Time) (reconciler.Part, error) {
 	return reconciler.Part{}, nil
 }
 
-func (s *shelf) Open(context.Context, []byte) ([]reconciler.Key, []byte, error) { return nil, nil, nil }
+func (s *fakeOrders) Open(context.Context, []byte) ([]reconciler.Key, []byte, error) {
+	return nil, nil, nil
+}
 
-func (s *shelf) Done(context.Context, *reconciler.Part) error { s.done++; return nil }
+func (s *fakeOrders) Done(context.Context, *reconciler.Part) error { s.done++; return nil }
 
-func (s *shelf) Skip(_ context.Context, before time.Time) error { s.skipped = before; return nil }
+func (s *fakeOrders) Skip(_ context.Context, before time.Time) error { s.skipped = before; return nil }
 
-func (s *shelf) Orders(_ context.Context, orders []reconciler.Key, _ reconciler.Look) ([]reconciler.Result, time.Time, error) {
+func (s *fakeOrders) Orders(_ context.Context, orders []reconciler.Key, _ reconciler.Look) ([]reconciler.Result, time.Time, error) {
 	for _, k := range orders {
 		s.compared = append(s.compared, k.Order)
 	}
 	return make([]reconciler.Result, len(orders)), s.now, nil
 }
 
-// A partition that cannot be read keeps no other one waiting, and is read again by the next pass. One in which nothing is
-// due yet is left alone.
+// An unreadable partition does not block the others and is retried in the next pass. A partition with nothing due is
+// skipped.
 func TestReconcilePasses(t *testing.T) {
-	s := &shelf{now: storetest.Start, broken: 3}
+	s := &fakeOrders{now: storetest.Start, broken: 3}
 	x, err := NewReconcile(DefaultReconcileConfig(), s, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
@@ -71,9 +73,9 @@ func TestReconcilePasses(t *testing.T) {
 	}
 }
 
-// A loop that is off compares nothing, and leaves no marks behind.
+// A disabled scanner compares nothing and clears the change markers.
 func TestReconcileOff(t *testing.T) {
-	s, cfg := &shelf{now: storetest.Start}, DefaultReconcileConfig()
+	s, cfg := &fakeOrders{now: storetest.Start}, DefaultReconcileConfig()
 	cfg.Enabled = false
 	x, err := NewReconcile(cfg, s, zerolog.Nop())
 	if err != nil {

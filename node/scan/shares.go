@@ -16,76 +16,76 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// SharesConfig shapes the loop that looks after budgets which several regions share.
+// SharesConfig configures the scanner for budgets that are shared between regions.
 type SharesConfig struct {
-	// Interval is the time from one pass to the next.
+	// Interval is the time between passes.
 	Interval time.Duration
-	// Sizing says when money moves to where it is spent.
+	// Sizing decides when funds move to the regions that spend them.
 	Sizing region.Sizing
 }
 
-// DefaultSharesConfig looks every five seconds.
+// DefaultSharesConfig returns the defaults, with a pass every five seconds.
 func DefaultSharesConfig() SharesConfig {
 	return SharesConfig{Interval: 5 * time.Second, Sizing: region.DefaultSizing()}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c SharesConfig) Validate() error {
 	return errors.Join(bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour), c.Sizing.Validate())
 }
 
 const (
-	// sharesPass is the most budgets that one pass looks at, sharesRate how many in a second.
-	sharesPass, sharesRate = 4096, 1000
-	// awayAfter is how old what a region said may be before it gets no more money.
-	awayAfter = time.Minute
+	// Maximum number of budgets per pass and per second.
+	sharesPassLimit, sharesRate = 4096, 1000
+	// staleAfter is the age of a region's last report beyond which the region receives no more funds.
+	staleAfter = time.Minute
 )
 
-// Shares is the loop that polls other regions for their shares, applies their changes to budgets and limits, and sends
-// them money where they spend more. Make it with NewShares, run it with Run while this node leads. Two loops at once make the same transfers under
-// the same keys, so that each is made once.
+// Shares is the scanner that polls other regions for their shares, applies their changes to budgets and limits, and
+// transfers funds to regions that spend faster. Call Run on the leader. Concurrent scanners derive the same
+// idempotency keys, so each transfer happens once.
 type Shares struct {
 	cfg    SharesConfig
-	walk   walk
+	walker budgetWalker
 	store  RegionStore
 	others RegionCaller
 	exec   Executor
 	loop   loop
 	log    zerolog.Logger
 
-	paces  map[ledger.BudgetID]*pace
-	silent []string // regions that did not answer in this pass
+	rates       map[ledger.BudgetID]*spendRate
+	unreachable []string // regions that did not respond in this pass
 
 	mu   sync.Mutex
 	last map[ledger.BudgetID]region.Sum
 }
 
-// NewShares makes the loop.
+// NewShares returns a scanner for shared budgets.
 func NewShares(cfg SharesConfig, all Budgets, store RegionStore, others RegionCaller, exec Executor, log zerolog.Logger) (*Shares, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("regions config: %w", err)
 	}
 	s := &Shares{
-		cfg: cfg, walk: walk{all: all, limit: sharesPass, rate: sharesRate}, store: store, others: others, exec: exec, log: log,
-		paces: map[ledger.BudgetID]*pace{}, last: map[ledger.BudgetID]region.Sum{},
+		cfg: cfg, walker: budgetWalker{all: all, limit: sharesPassLimit, rate: sharesRate}, store: store, others: others, exec: exec, log: log,
+		rates: map[ledger.BudgetID]*spendRate{}, last: map[ledger.BudgetID]region.Sum{},
 	}
 	s.loop = newLoop("shares", cfg.Interval, noStall, s.pass, log)
 	return s, nil
 }
 
-// Run makes passes until ctx ends, and then returns nil. Where ctx has a leader's term (db.WithTerm), it ends with
-// FENCED once that term has passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil. If ctx carries a leader term (db.WithTerm), Run fails with
+// FENCED once that term is superseded. Run may be called again.
 func (s *Shares) Run(ctx context.Context) error {
 	s.mu.Lock()
-	clear(s.last) // another leader may have moved all of it since
+	clear(s.last) // another leader may have made these stale
 	s.mu.Unlock()
 	return s.loop.run(ctx)
 }
 
-// Pass makes one pass by hand, for tests and tools.
+// Pass runs a single pass, for tests and tools.
 func (s *Shares) Pass(ctx context.Context) error { return s.loop.once(ctx) }
 
-// Status is what the last pass saw of shared budgets; nothing while the loop does not run.
+// Status returns the totals of shared budgets as of the last pass, or nil when not running.
 func (s *Shares) Status() map[ledger.BudgetID]region.Sum {
 	if !s.loop.status().running {
 		return nil
@@ -102,16 +102,16 @@ func (s *Shares) Status() map[ledger.BudgetID]region.Sum {
 func (s *Shares) pass(ctx context.Context) (more bool, err error) {
 	known, err := s.store.All(ctx)
 	if err != nil || len(known) == 0 {
-		return false, err // nobody to share with: the budgets need not be read
+		return false, err // no other regions, so skip reading the budgets
 	}
-	s.silent = nil
+	s.unreachable = nil
 	shared := func(b *ledger.Budget) bool { return b.Policy.Region != "" }
-	look := func(ctx context.Context, v *views.Budget) (int, error) { return s.budget(ctx, v, known) }
-	return false, s.walk.pass(ctx, shared, look, func(int, bool) {})
+	visit := func(ctx context.Context, v *views.Budget) (int, error) { return s.syncBudget(ctx, v, known) }
+	return false, s.walker.pass(ctx, shared, visit, func(int, bool) {})
 }
 
-// budget looks after one budget, and says how many commands that took.
-func (s *Shares) budget(ctx context.Context, v *views.Budget, known map[string]region.Region) (int, error) {
+// syncBudget polls and rebalances one shared budget and returns the number of commands sent.
+func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, known map[string]region.Region) (int, error) {
 	p, err := s.pollAll(ctx, v.ID, known)
 	if err != nil {
 		return 0, err
@@ -120,95 +120,95 @@ func (s *Shares) budget(ctx context.Context, v *views.Budget, known map[string]r
 	if err != nil {
 		return 0, err
 	}
-	if len(shares[0].Settings) > 0 || slices.ContainsFunc(p.answers, func(a region.Share) bool { return len(a.Settings) > 0 }) {
-		if err := s.follow(ctx, v.ID, p, p.complete(shares)); err != nil {
+	if len(shares[0].Settings) > 0 || slices.ContainsFunc(p.responses, func(a region.Share) bool { return len(a.Settings) > 0 }) {
+		if err := s.applySettings(ctx, v.ID, p, p.complete(shares)); err != nil {
 			return 0, err
 		}
 		if shares, err = s.store.Shares(ctx, v.ID); err != nil {
 			return 0, err
 		}
 	}
-	if shares, err = s.collect(ctx, v.ID, shares); err != nil {
+	if shares, err = s.collectInTransit(ctx, v.ID, shares); err != nil {
 		return 0, err
 	}
-	if err := s.tell(ctx, v.ID, &shares[0]); err != nil {
+	if err := s.publishRate(ctx, v.ID, &shares[0]); err != nil {
 		return 0, err
 	}
 	sum := region.Add(shares)
 	s.mu.Lock()
 	s.last[v.ID] = sum
 	s.mu.Unlock()
-	if err := s.level(ctx, v.ID, shares); err != nil {
+	if err := s.rebalanceLimits(ctx, v.ID, shares); err != nil {
 		return 0, err
 	}
-	cmds := s.settle(v.ID, shares)
+	cmds := s.planSurrender(v.ID, shares)
 	if len(cmds) == 0 && shares[0].State == ledger.BudgetOpen {
-		cmds = s.give(v.ID, shares)
+		cmds = s.planTransfers(v.ID, shares)
 	}
-	err = s.move(ctx, cmds)
+	err = s.runTransfers(ctx, cmds)
 	if store, ok := s.store.(settingStore); ok {
 		err = errors.Join(err, store.ReportOverspending(ctx, v.ID, shares))
 	}
 	return len(cmds), err
 }
 
-// move runs the commands of settle or give.
-func (s *Shares) move(ctx context.Context, cmds []ledger.Command) error {
+// runTransfers runs the commands from planSurrender or planTransfers.
+func (s *Shares) runTransfers(ctx context.Context, cmds []ledger.Command) error {
 	if len(cmds) == 0 {
 		return nil
 	}
-	var faults []error
+	var errs []error
 	for i, r := range s.exec.DoAll(ctx, cmds) {
 		var rej *ledger.Rejection
 		switch {
 		case r.Err == nil:
-		case errors.As(r.Err, &rej) && stale(rej) && cmds[i].Op == ledger.OpDefund && !recoveredBy(&cmds[i]):
+		case errors.As(r.Err, &rej) && isStale(rej) && cmds[i].Op == ledger.OpDefund && !isRecovery(&cmds[i]):
 		default:
-			faults = append(faults, r.Err)
+			errs = append(errs, r.Err)
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// collect takes money in transit to this region, as far as another region has taken it over: its sender has
-// stopped sending it. settle then gives it up. collect returns the shares as they are afterwards.
-func (s *Shares) collect(ctx context.Context, id ledger.BudgetID, shares []region.Share) ([]region.Share, error) {
+// collectInTransit credits in-transit funds that their sender has stopped sending because another region took them
+// over, so that planSurrender can give them up. It returns the updated shares.
+func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, shares []region.Share) ([]region.Share, error) {
 	own := &shares[0]
-	short := region.TakenOver(shares) - own.Balances.Available
+	shortfall := region.TakenOver(shares) - own.Balances.Available
 	var cmds []ledger.Command
 	for i := range shares[1:] {
 		other := &shares[i+1]
-		if amount := min(short, other.Sent[own.Region]-own.Received[other.Region]); amount > 0 {
+		if amount := min(shortfall, other.Sent[own.Region]-own.Received[other.Region]); amount > 0 {
 			t := ledger.Rest(id, other.Region, own.Region, own.Received[other.Region])
 			cmds = append(cmds, ledger.Command{Op: ledger.OpFund, Budget: id, ID: t.Key(), Amount: amount, Currency: own.Currency})
-			short -= amount
+			shortfall -= amount
 		}
 	}
 	if len(cmds) == 0 {
 		return shares, nil
 	}
 	for _, r := range s.exec.DoAll(ctx, cmds) {
-		if r.Err != nil && !errors.Is(r.Err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // else it arrived meanwhile
+		if r.Err != nil && !errors.Is(r.Err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // INSUFFICIENT_BUDGET means the funds already arrived
 			return nil, r.Err
 		}
 	}
 	return s.store.Shares(ctx, id)
 }
 
-// tell keeps how fast this region spends, for the others to see. The next leader goes on from there.
-func (s *Shares) tell(ctx context.Context, id ledger.BudgetID, own *region.Share) error {
-	p := s.paces[id]
+// publishRate stores this region's spend rate for other regions and for the next leader.
+func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, own *region.Share) error {
+	p := s.rates[id]
 	if p == nil {
-		if len(s.paces) >= maxWatched {
-			clear(s.paces)
+		if len(s.rates) >= maxWatched {
+			clear(s.rates)
 		}
-		p = &pace{}
+		p = &spendRate{}
 		if own.Rate > 0 {
 			p.rate, p.weight = float64(own.Rate)/time.Hour.Seconds(), 1
 		}
-		s.paces[id] = p
+		s.rates[id] = p
 	}
-	p.see(own.At, own.Balances.Funded-own.Balances.Available)
+	p.observe(own.At, own.Balances.Funded-own.Balances.Available)
 	rate := int64(p.perSecond() * time.Hour.Seconds())
 	if rate == own.Rate {
 		return nil
@@ -217,11 +217,11 @@ func (s *Shares) tell(ctx context.Context, id ledger.BudgetID, own *region.Share
 	return s.store.Heard(ctx, id, *own)
 }
 
-// settle gives up what another region has taken over while this one was thought to be lost. Where a part of it is spent by
-// now, more than the budget is spent, and nothing more may be: also what comes back later is given up.
-func (s *Shares) settle(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
+// planSurrender returns commands that give up the funds another region took over while this region was presumed lost.
+// If some are already spent, the budget is overspent: it is frozen, and funds that return later are given up too.
+func (s *Shares) planSurrender(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
 	own := &shares[0]
-	left := max(0, own.Balances.Available)
+	remaining := max(0, own.Balances.Available)
 	for i := range shares[1:] {
 		other := &shares[i+1]
 		taken := other.Received[own.Region] - own.Sent[other.Region]
@@ -229,30 +229,30 @@ func (s *Shares) settle(id ledger.BudgetID, shares []region.Share) (cmds []ledge
 			continue
 		}
 		t := ledger.Recovery(id, own.Region, other.Region, own.Sent[other.Region])
-		if taken > left && own.State == ledger.BudgetOpen {
-			s.log.Error().Str("tenant", id.Tenant).Str("budget", id.String()).Str("region", other.Region).Int64("missing_minor", taken-left).
-				Msg("another region has taken over money that was spent here: the budget is frozen, fund it")
+		if taken > remaining && own.State == ledger.BudgetOpen {
+			s.log.Error().Str("tenant", id.Tenant).Str("budget", id.String()).Str("region", other.Region).Int64("missing_minor", taken-remaining).
+				Msg("another region has taken over funds that were already spent here; the budget is frozen until you fund it")
 			cmds = append(cmds, ledger.Command{Op: ledger.OpFreeze, Budget: id, ID: ledger.KeyGate + t.Key()})
 		}
-		if amount := min(taken, left); amount > 0 {
+		if amount := min(taken, remaining); amount > 0 {
 			cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: amount, Currency: own.Currency})
-			left -= amount
+			remaining -= amount
 		}
 	}
 	return cmds
 }
 
-func recoveredBy(c *ledger.Command) bool {
+func isRecovery(c *ledger.Command) bool {
 	t, ok := ledger.TransferOf(c.ID)
 	return ok && t.Recovered()
 }
 
-// give plans what this region sends to others.
-func (s *Shares) give(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
+// planTransfers returns the commands that send funds to other regions.
+func (s *Shares) planTransfers(id ledger.BudgetID, shares []region.Share) (cmds []ledger.Command) {
 	own := &shares[0]
 	for _, w := range s.plan(shares) {
 		if own.Balances.Available <= 0 {
-			break // the plan counts money that is still in transit to this region
+			break // the plan includes funds still in transit to this region
 		}
 		t := ledger.Levelling(id, w.From, w.To, own.Sent[w.To])
 		cmds = append(cmds, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: min(w.Amount, own.Balances.Available), Currency: own.Currency})
@@ -260,23 +260,24 @@ func (s *Shares) give(id ledger.BudgetID, shares []region.Share) (cmds []ledger.
 	return cmds
 }
 
-// plan says what the first region gives to the others, of money or of a limit.
+// plan returns the moves of funds or limit capacity from shares[0] to the other regions.
 func (s *Shares) plan(shares []region.Share) []region.Move {
 	own, sum := &shares[0], region.Add(shares)
 	parts := make([]region.Part, len(shares))
 	for i := range shares {
 		v := &shares[i]
 		parts[i] = region.Part{
-			Region: v.Region, Left: sum.Left(v.Region), Rate: v.Rate, Away: own.At.Sub(v.At) > awayAfter || v.State != ledger.BudgetOpen,
+			Region: v.Region, Left: sum.Left(v.Region), Rate: v.Rate, Away: own.At.Sub(v.At) > staleAfter || v.State != ledger.BudgetOpen,
 			Drained: region.Drained(shares, v.Region),
 		}
 	}
 	return s.cfg.Sizing.Give(own.Region, parts)
 }
 
-// level takes what others have given of everybody's limits, and gives of what is here.
-func (s *Shares) level(ctx context.Context, id ledger.BudgetID, shares []region.Share) error {
-	var faults []error
+// rebalanceLimits accepts the capacity of global limits that other regions have sent, and sends surplus capacity to
+// them.
+func (s *Shares) rebalanceLimits(ctx context.Context, id ledger.BudgetID, shares []region.Share) error {
+	var errs []error
 	for name := range shares[0].Limits {
 		all := region.Limit(shares, name)
 		own := &all[0]
@@ -285,20 +286,20 @@ func (s *Shares) level(ctx context.Context, id ledger.BudgetID, shares []region.
 			other := &all[i+1]
 			if given := other.Sent[own.Region]; given > own.Received[other.Region] {
 				changed = true
-				faults = append(faults, s.store.TakeLimit(ctx, id.Tenant, name, other.Region, given))
+				errs = append(errs, s.store.TakeLimit(ctx, id.Tenant, name, other.Region, given))
 			}
-			// A store that was restored has forgotten what it gave.
-			if forgotten := other.Received[own.Region] - own.Sent[other.Region]; forgotten > 0 {
+			// A store restored from backup may have lost the record of what it sent.
+			if unrecorded := other.Received[own.Region] - own.Sent[other.Region]; unrecorded > 0 {
 				changed = true
-				faults = append(faults, s.store.GiveLimit(ctx, id.Tenant, name, other.Region, forgotten))
+				errs = append(errs, s.store.GiveLimit(ctx, id.Tenant, name, other.Region, unrecorded))
 			}
 		}
 		if changed || own.State != ledger.BudgetOpen {
-			continue // plan with what is here then
+			continue // plan in the next pass, from fresh values
 		}
 		for _, w := range s.plan(all) {
-			faults = append(faults, s.store.GiveLimit(ctx, id.Tenant, name, w.To, w.Amount))
+			errs = append(errs, s.store.GiveLimit(ctx, id.Tenant, name, w.To, w.Amount))
 		}
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }

@@ -12,29 +12,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/regions"
 )
 
-// poll is the result of asking other regions for their shares of one budget. A region that answered and has no
-// share is in neither list.
+// poll is the result of asking other regions for their shares of one budget. A region that responded without a share
+// is in neither list.
 type poll struct {
-	answers []region.Share
-	silent  []string
+	responses   []region.Share
+	unreachable []string
 }
 
-// complete reports whether every region answered that is not drained.
+// complete reports whether every region that is not drained responded.
 func (p poll) complete(shares []region.Share) bool {
-	return !slices.ContainsFunc(p.silent, func(name string) bool { return !region.Drained(shares, name) })
+	return !slices.ContainsFunc(p.unreachable, func(name string) bool { return !region.Drained(shares, name) })
 }
 
-type fetchShare func(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error)
+type fetchShare func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error)
 
-// pollAll is the poll of a pass. A region that did not answer for one budget is not asked for the next.
+// pollAll polls all regions except those that have already failed to respond in this pass.
 func (s *Shares) pollAll(ctx context.Context, id ledger.BudgetID, known map[string]region.Region) (poll, error) {
-	asked := maps.Clone(known)
-	for _, name := range s.silent {
-		delete(asked, name)
+	targets := maps.Clone(known)
+	for _, name := range s.unreachable {
+		delete(targets, name)
 	}
-	p, err := s.poll(ctx, id, asked, s.others.Share)
-	s.silent = append(s.silent, p.silent...)
-	p.silent = s.silent
+	p, err := s.poll(ctx, id, targets, s.others.Share)
+	s.unreachable = append(s.unreachable, p.unreachable...)
+	p.unreachable = s.unreachable
 	return p, err
 }
 
@@ -50,25 +50,25 @@ func (s *Shares) pollOne(ctx context.Context, id ledger.BudgetID, name string) (
 	return s.poll(ctx, id, map[string]region.Region{name: r}, s.others.Share)
 }
 
-// Hear asks one region at once for its share of a budget. Any node may call it.
+// Hear fetches and stores one region's share of a budget immediately. Any node may call it.
 func (s *Shares) Hear(ctx context.Context, id ledger.BudgetID, name string) error {
 	_, err := s.pollOne(ctx, id, name)
 	return err
 }
 
-// poll asks regions concurrently and stores their answers. A region that does not answer is not an error.
-func (s *Shares) poll(ctx context.Context, id ledger.BudgetID, asked map[string]region.Region, fetch fetchShare) (p poll, err error) {
+// poll queries regions concurrently and stores their responses. An unreachable region is not an error.
+func (s *Shares) poll(ctx context.Context, id ledger.BudgetID, targets map[string]region.Region, fetch fetchShare) (p poll, err error) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	for _, r := range asked {
+	for _, r := range targets {
 		wg.Go(func() {
-			share, answered, fault := s.hear(ctx, id, r, fetch)
+			share, responded, opErr := s.queryRegion(ctx, id, r, fetch)
 			mu.Lock()
 			defer mu.Unlock()
-			if err = errors.Join(err, fault); !answered {
-				p.silent = append(p.silent, r.Name)
+			if err = errors.Join(err, opErr); !responded {
+				p.unreachable = append(p.unreachable, r.Name)
 			} else if share != nil {
-				p.answers = append(p.answers, *share)
+				p.responses = append(p.responses, *share)
 			}
 		})
 	}
@@ -76,18 +76,18 @@ func (s *Shares) poll(ctx context.Context, id ledger.BudgetID, asked map[string]
 	return p, err
 }
 
-// hear asks one region. share is nil if the region has no share of the budget.
-func (s *Shares) hear(ctx context.Context, id ledger.BudgetID, r region.Region, fetch fetchShare) (share *region.Share, answered bool, err error) {
-	within, cancel := context.WithTimeout(ctx, answerWithin)
+// queryRegion fetches and stores one region's share. share is nil if the region has none.
+func (s *Shares) queryRegion(ctx context.Context, id ledger.BudgetID, r region.Region, fetch fetchShare) (share *region.Share, responded bool, err error) {
+	callCtx, cancel := context.WithTimeout(ctx, regionCallTimeout)
 	defer cancel()
-	v, err := fetch(within, r, id)
+	v, err := fetch(callCtx, r, id)
 	switch {
 	case ctx.Err() != nil:
 		return nil, false, ctx.Err()
 	case err == nil:
 		share = &v
 		if err = s.store.Heard(ctx, id, v); errors.Is(err, &ledger.Rejection{Code: ledger.CurrencyMismatch}) {
-			share, err = nil, nil // it has another budget of that name
+			share, err = nil, nil // an unrelated budget with the same name
 		}
 		return share, err == nil, errors.Join(err, s.store.Answered(ctx, r.Name, ""))
 	case errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}), errors.Is(err, &ledger.Rejection{Code: ledger.WrongRegion}):

@@ -11,9 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 )
 
-// confirmWithin bounds how long a caller waits for other regions to confirm a change. It is below the clients'
-// default timeout for one attempt.
-const confirmWithin = 3 * time.Second
+// confirmTimeout limits the wait for other regions to confirm a change. It is below the clients' default timeout per
+// attempt.
+const confirmTimeout = 3 * time.Second
 
 // settingStore is the optional part of a RegionStore that keeps shared settings and the outcome of takeovers.
 // *regions.Regions implements it.
@@ -28,17 +28,17 @@ type settingStore interface {
 // RegionSyncer is the optional part of a RegionCaller that makes another region fetch changes at once. Without it,
 // the other region gets them with its next poll.
 type RegionSyncer interface {
-	// Sync is RegionCaller.Share, after the other region has applied the changes of region from.
-	Sync(ctx context.Context, of region.Region, id ledger.BudgetID, from string) (region.Share, error)
+	// Sync is like RegionCaller.Share, but the other region first applies the changes made in region from.
+	Sync(ctx context.Context, target region.Region, id ledger.BudgetID, from string) (region.Share, error)
 }
 
-// follow applies the changes that other regions reported in a poll.
-func (s *Shares) follow(ctx context.Context, id ledger.BudgetID, p poll, complete bool) error {
+// applySettings applies the changes that other regions reported in a poll.
+func (s *Shares) applySettings(ctx context.Context, id ledger.BudgetID, p poll, complete bool) error {
 	store, ok := s.store.(settingStore)
 	if !ok {
 		return nil
 	}
-	if err := store.Adopt(ctx, id, p.answers, complete); err != nil {
+	if err := store.Adopt(ctx, id, p.responses, complete); err != nil {
 		return err
 	}
 	cmds, err := store.Follow(ctx, id)
@@ -57,7 +57,7 @@ func (s *Shares) Sync(ctx context.Context, id ledger.BudgetID, name string) erro
 	if err != nil {
 		return err
 	}
-	return s.follow(ctx, id, p, false)
+	return s.applySettings(ctx, id, p, false)
 }
 
 // ConfirmState makes the other regions fetch the state of a shared budget, and reports which of them have it.
@@ -84,8 +84,8 @@ func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirm
 	})
 }
 
-// confirm leaves out the regions that have no share of the budget. The change has already taken effect here, so a
-// failure to confirm it is not the caller's error: the regions concerned count as unconfirmed.
+// confirm omits regions that have no share of the budget. The change is already applied locally, so failures are
+// reported as unconfirmed regions rather than as errors.
 func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(own, other *region.Share) bool) (confirmed, unconfirmed []string, err error) {
 	known, err := s.store.All(ctx)
 	if err != nil || len(known) == 0 {
@@ -98,19 +98,19 @@ func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(o
 	}
 	own, fetch := &shares[0], s.others.Share
 	if syncer, ok := s.others.(RegionSyncer); ok {
-		fetch = func(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error) {
-			return syncer.Sync(ctx, of, id, own.Region)
+		fetch = func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
+			return syncer.Sync(ctx, target, id, own.Region)
 		}
 	}
-	within, cancel := context.WithTimeout(ctx, confirmWithin)
+	callCtx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
-	p, _ := s.poll(within, id, known, fetch) // a region whose poll failed is in p.silent
-	if err := s.follow(ctx, id, p, p.complete(shares)); err != nil {
+	p, _ := s.poll(callCtx, id, known, fetch) // a region whose poll failed is in p.unreachable
+	if err := s.applySettings(ctx, id, p, p.complete(shares)); err != nil {
 		s.log.Warn().Err(err).Str("tenant", id.Tenant).Str("budget", id.String()).Msg("cannot apply the changes of other regions")
 	}
-	unconfirmed = p.silent
-	for i := range p.answers {
-		if other := &p.answers[i]; applied(own, other) {
+	unconfirmed = p.unreachable
+	for i := range p.responses {
+		if other := &p.responses[i]; applied(own, other) {
 			confirmed = append(confirmed, other.Region)
 		} else {
 			unconfirmed = append(unconfirmed, other.Region)

@@ -22,44 +22,44 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// globe is some regions with a network between them that loses, delays and cuts.
-type globe struct {
+// testNetwork connects regions over a network with loss, delays and partitions.
+type testNetwork struct {
 	t     *testing.T
 	mu    sync.Mutex
 	dice  *rand.Rand
-	loss  atomic.Int64    // percent of calls, and of answers
-	cut   map[string]bool // regions that nobody reaches, and that reach nobody
+	loss  atomic.Int64    // percentage of requests and responses dropped
+	cut   map[string]bool // isolated regions
 	names []string
-	at    map[string]*land
+	at    map[string]*testRegion
 }
 
-// land is one region: its ledger, and the loops that a restart ends and begins anew.
-type land struct {
-	*books
-	g    *globe
+// testRegion is one region's ledger and its restartable scanners.
+type testRegion struct {
+	*testLedger
+	g    *testNetwork
 	name string
 	stop func()
 }
 
 var shared = bookID("spring")
 
-// uses is the maximum of everybody's limit, in all regions together.
+// uses is the maximum of the global limit across all regions.
 const uses = 150
 
-func (g *globe) roll(n int) int {
+func (g *testNetwork) roll(n int) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.dice.IntN(n)
 }
 
-func (g *globe) setCut(name string, cut bool) {
+func (g *testNetwork) setCut(name string, cut bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.cut[name] = cut
 }
 
-// travel is the way of a call or an answer.
-func (g *globe) travel(ctx context.Context, from, to string) error {
+// travel simulates the delivery of a request or response.
+func (g *testNetwork) travel(ctx context.Context, from, to string) error {
 	select {
 	case <-time.After(time.Duration(g.roll(300)) * time.Millisecond):
 	case <-ctx.Done():
@@ -75,7 +75,7 @@ func (g *globe) travel(ctx context.Context, from, to string) error {
 }
 
 // Take implements RegionCaller.
-func (l *land) Take(ctx context.Context, to region.Region, m *region.Pending) error {
+func (l *testRegion) Take(ctx context.Context, to region.Region, m *region.Pending) error {
 	if err := l.g.travel(ctx, l.name, to.Name); err != nil {
 		return err
 	}
@@ -84,16 +84,16 @@ func (l *land) Take(ctx context.Context, to region.Region, m *region.Pending) er
 }
 
 // Share implements RegionCaller.
-func (l *land) Share(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error) {
-	if err := l.g.travel(ctx, l.name, of.Name); err != nil {
+func (l *testRegion) Share(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
+	if err := l.g.travel(ctx, l.name, target.Name); err != nil {
 		return region.Share{}, err
 	}
-	v, err := l.g.at[of.Name].store.Regions.Share(ctx, id)
-	return v, errors.Join(err, l.g.travel(ctx, of.Name, l.name))
+	v, err := l.g.at[target.Name].store.Regions.Share(ctx, id)
+	return v, errors.Join(err, l.g.travel(ctx, target.Name, l.name))
 }
 
-// start runs the loops of a region, as its leader does.
-func (l *land) start() {
+// start runs the region's scanners as its leader would.
+func (l *testRegion) start() {
 	l.t.Helper()
 	transfers, err := NewTransfers(DefaultWorkConfig(), l.store.Jobs, l.store.Regions, l, zerolog.Nop())
 	if err != nil {
@@ -115,10 +115,10 @@ func (l *land) start() {
 	l.stop = func() { cancel(); wg.Wait() }
 }
 
-// openGlobe has a budget that the regions share. The first has all of the money.
-func openGlobe(t *testing.T, seed uint64, funds int64, names ...string) *globe {
+// openNetwork creates regions that share a budget. The first region holds all the funds.
+func openNetwork(t *testing.T, seed uint64, funds int64, names ...string) *testNetwork {
 	t.Helper()
-	g := &globe{t: t, dice: rand.New(rand.NewPCG(seed, 0)), cut: map[string]bool{}, names: names, at: map[string]*land{}}
+	g := &testNetwork{t: t, dice: rand.New(rand.NewPCG(seed, 0)), cut: map[string]bool{}, names: names, at: map[string]*testRegion{}}
 	for _, name := range names {
 		fate := func() embedded.Fault {
 			kinds := []embedded.FaultKind{embedded.FaultConflict, embedded.FaultUnknownLanded, embedded.FaultUnknownLost}
@@ -128,7 +128,7 @@ func openGlobe(t *testing.T, seed uint64, funds int64, names ...string) *globe {
 			return embedded.Fault{}
 		}
 		engine := testengine.Embedded(t, vfs.NewMem(), &embedded.Faults{OnCommit: fate})
-		l := &land{books: booksOf(t, storetest.Open(t, engine, store.Options{Now: time.Now, Writer: name})), g: g, name: name}
+		l := &testRegion{testLedger: newTestLedger(t, storetest.Open(t, engine, store.Options{Now: time.Now, Writer: name})), g: g, name: name}
 		limit := &ledger.Limit{Tenant: "t", Name: "all"}
 		if name == names[0] {
 			limit.Max = uses
@@ -150,8 +150,8 @@ func openGlobe(t *testing.T, seed uint64, funds int64, names ...string) *globe {
 	return g
 }
 
-// sum is the budget as a region sees it, and everybody's limit.
-func (l *land) sum() (money, limit region.Sum) {
+// sum returns the region's view of the budget and of the global limit.
+func (l *testRegion) sum() (money, limit region.Sum) {
 	l.t.Helper()
 	all, err := l.store.Regions.Shares(context.Background(), shared)
 	if err != nil {
@@ -160,8 +160,8 @@ func (l *land) sum() (money, limit region.Sum) {
 	return region.Add(all), region.Add(region.Limit(all, "all"))
 }
 
-// order spends at a region, or tries to.
-func (l *land) order(name string, amount int64) bool {
+// order tries to spend amount in the region.
+func (l *testRegion) order(name string, amount int64) bool {
 	key := ledger.OrderKey{Tenant: "t", Order: name, Benefit: "b"}
 	_, err := l.Do(context.Background(), ledger.Command{
 		Op: ledger.OpReserve, Key: key, Budget: shared, Amount: amount, Currency: "BRL", TTL: time.Hour,
@@ -173,9 +173,8 @@ func (l *land) order(name string, amount int64) bool {
 	return err == nil
 }
 
-// Three regions spend one budget while calls and answers between them are lost, regions are cut off, their nodes end at
-// any moment and commits have unknown outcomes. Whoever reads the budget finds all of it at every moment, and it is
-// never spent twice; and so it is with everybody's limit.
+// Three regions spend one budget under message loss, partitions, crashes and unknown commit outcomes. Every read
+// accounts for all funds and nothing is spent twice. The same holds for the global limit.
 func TestSharesInAStorm(t *testing.T) {
 	const funds = 1_000_000
 	seed := uint64(time.Now().UnixNano())
@@ -185,7 +184,7 @@ func TestSharesInAStorm(t *testing.T) {
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
-		g := openGlobe(t, seed, funds, "eu", "us", "ap")
+		g := openNetwork(t, seed, funds, "eu", "us", "ap")
 		for _, l := range g.at {
 			l.start()
 		}

@@ -17,27 +17,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// SpendingConfig shapes the loop that watches how fast budgets are spent.
+// SpendingConfig configures the scanner that measures spend rates.
 type SpendingConfig struct {
-	// Enabled runs the loop. Without it budgets raise no alerts.
+	// Enabled turns the scanner on. If false, budgets raise no alerts.
 	Enabled bool `yaml:"enabled"`
-	// Interval is the time from one pass to the next.
+	// Interval is the time between passes.
 	Interval time.Duration `yaml:"interval"`
-	// PassLimit is the most budgets one pass looks at; the next one goes on
-	// where it stopped. Rate is the most budgets looked at in a second.
+	// PassLimit and Rate limit the budgets scanned per pass and per second.
 	PassLimit int `yaml:"pass_limit"`
 	Rate      int `yaml:"rate"`
-	// Metrics is how many budgets have metrics of their own: first those with
-	// alerts, then those that are spent fastest.
+	// Metrics limits the number of budgets with per-budget metrics. Budgets with alerts come first, then those with
+	// the highest spend rate.
 	Metrics int `yaml:"metrics"`
 }
 
-// DefaultSpendingConfig looks every ten seconds.
+// DefaultSpendingConfig returns the defaults, with a pass every ten seconds.
 func DefaultSpendingConfig() SpendingConfig {
 	return SpendingConfig{Enabled: true, Interval: 10 * time.Second, PassLimit: 4096, Rate: 1000, Metrics: 100}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c SpendingConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),
@@ -47,101 +46,98 @@ func (c SpendingConfig) Validate() error {
 	)
 }
 
-// rateOver is the time over which a rate is measured: what was spent so long ago counts e times
-// less than what is spent now.
-const rateOver = 5 * time.Minute
+// rateTimeConstant is the time constant of the spend rate's moving average.
+const rateTimeConstant = 5 * time.Minute
 
-// pace is how fast a budget is spent, as an average whose weight corrects for the time before the
-// first look (the bias correction of Kingma and Ba, "Adam", 2015).
-type pace struct {
+// spendRate is an exponentially weighted moving average of spending, with bias correction (Kingma and Ba, "Adam",
+// 2015).
+type spendRate struct {
 	at           time.Time
 	spent        int64
 	rate, weight float64
 }
 
-func (p *pace) see(at time.Time, spent int64) {
-	if over := at.Sub(p.at).Seconds(); !p.at.IsZero() && over > 0 {
-		keep := math.Exp(-over / rateOver.Seconds())
-		p.rate = keep*p.rate + (1-keep)*float64(spent-p.spent)/over
-		p.weight = keep*p.weight + 1 - keep
+func (p *spendRate) observe(at time.Time, spent int64) {
+	if elapsed := at.Sub(p.at).Seconds(); !p.at.IsZero() && elapsed > 0 {
+		decay := math.Exp(-elapsed / rateTimeConstant.Seconds())
+		p.rate = decay*p.rate + (1-decay)*float64(spent-p.spent)/elapsed
+		p.weight = decay*p.weight + 1 - decay
 	}
 	p.at, p.spent = at, spent
 }
 
-// perSecond is the rate in minor units a second, 0 where more comes back than is spent.
-func (p *pace) perSecond() float64 {
+// perSecond returns the rate in minor units per second, or 0 if net spending is negative.
+func (p *spendRate) perSecond() float64 {
 	if p.weight == 0 {
 		return 0
 	}
 	return max(0, p.rate/p.weight)
 }
 
-// BudgetSpending is a budget as the last pass saw it.
+// BudgetSpending is a budget's state as of the last pass.
 type BudgetSpending struct {
 	ledger.Budget
 	Total ledger.Balances
-	// Rate is what is spent in a second, in minor units.
+	// Rate is the spend rate in minor units per second.
 	Rate float64
 }
 
-// spending is what the loop keeps of a budget.
-type spending struct {
+// spendingState is the scanner's state for one budget.
+type spendingState struct {
 	BudgetSpending
-	pace pace
-	// told are the thresholds that the ledger was told of, with the funds of then.
-	told map[string]int64
+	spendRate spendRate
+	// reported maps each recorded threshold to the funded amount at that time.
+	reported map[string]int64
 }
 
-// Spending is the loop that watches how fast budgets are spent, and writes a THRESHOLD where one
-// has reached an alert. Make it with NewSpending, run it with Run while this node leads; the
-// other methods are safe at any time. Two loops at once send the same commands under the same
-// keys, which take effect once.
+// Spending is the scanner that measures spend rates and writes a THRESHOLD entry when a budget reaches an alert
+// threshold. Call Run on the leader; the other methods are safe for concurrent use. Commands are idempotent, so two
+// scanners may overlap.
 type Spending struct {
-	cfg  SpendingConfig
-	walk walk
-	exec Executor
-	loop loop
+	cfg    SpendingConfig
+	walker budgetWalker
+	exec   Executor
+	loop   loop
 
 	mu      sync.Mutex
-	budgets map[ledger.BudgetID]*spending
+	budgets map[ledger.BudgetID]*spendingState
 	reached uint64
 }
 
-// SpendingStatus is what the loop knows about itself and the budgets.
+// SpendingStatus is a snapshot of the spending scanner's state.
 type SpendingStatus struct {
-	// Failed passes, and thresholds that this node has told the ledger of, since the start.
+	// Failed and Reached count failed passes and the THRESHOLD entries written since the process started.
 	Failed, Reached uint64
-	// Budgets are those with metrics of their own; none while the loop does not run.
+	// Budgets lists the budgets with per-budget metrics. It is empty when not running.
 	Budgets []BudgetSpending
 }
 
-// NewSpending makes the loop.
+// NewSpending returns a spending scanner.
 func NewSpending(cfg SpendingConfig, all Budgets, exec Executor, log zerolog.Logger) (*Spending, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("spending config: %w", err)
 	}
-	s := &Spending{cfg: cfg, walk: walk{all: all, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, budgets: map[ledger.BudgetID]*spending{}}
+	s := &Spending{cfg: cfg, walker: budgetWalker{all: all, limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, budgets: map[ledger.BudgetID]*spendingState{}}
 	s.loop = newLoop("spending", cfg.Interval, noStall, s.pass, log)
 	return s, nil
 }
 
-// Run makes passes until ctx ends, and then returns nil; at once where the loop
-// is off. Where ctx has a leader's term (db.WithTerm), it ends with FENCED
-// once that term has passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil, immediately if the scanner is disabled. If ctx carries a leader
+// term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called again.
 func (s *Spending) Run(ctx context.Context) error {
 	if !s.cfg.Enabled {
 		return nil
 	}
 	s.mu.Lock()
-	clear(s.budgets) // what it knew may be old
+	clear(s.budgets) // may be stale
 	s.mu.Unlock()
 	return s.loop.run(ctx)
 }
 
-// Pass makes one pass by hand, for tests and tools.
+// Pass runs a single pass, for tests and tools.
 func (s *Spending) Pass(ctx context.Context) error { return s.loop.once(ctx) }
 
-// Status tells how the loop does, and how the budgets that matter most are spent.
+// Status returns the scanner's counters and the top budgets (see SpendingConfig.Metrics).
 func (s *Spending) Status() SpendingStatus {
 	l := s.loop.status()
 	s.mu.Lock()
@@ -154,8 +150,8 @@ func (s *Spending) Status() SpendingStatus {
 		out.Budgets = append(out.Budgets, b.BudgetSpending)
 	}
 	slices.SortFunc(out.Budgets, func(a, b BudgetSpending) int {
-		if alerts(&a.Budget) != alerts(&b.Budget) {
-			if alerts(&a.Budget) {
+		if hasAlerts(&a.Budget) != hasAlerts(&b.Budget) {
+			if hasAlerts(&a.Budget) {
 				return -1
 			}
 			return 1
@@ -166,33 +162,32 @@ func (s *Spending) Status() SpendingStatus {
 	return out
 }
 
-func alerts(b *ledger.Budget) bool { return b.Policy.AlertSpent != 0 || b.Policy.AlertDry != 0 }
+func hasAlerts(b *ledger.Budget) bool { return b.Policy.AlertSpent != 0 || b.Policy.AlertDry != 0 }
 
-// watches says which budgets the loop looks at. There may be a wallet for every customer, so of
-// these only the ones with alerts.
-func watches(b *ledger.Budget) bool {
-	return b.State != ledger.BudgetClosed && (b.Kind == ledger.KindPromotion || alerts(b))
+// isMonitored reports whether the scanner tracks b. Wallets are tracked only if they have alerts, because there may
+// be one per customer.
+func isMonitored(b *ledger.Budget) bool {
+	return b.State != ledger.BudgetClosed && (b.Kind == ledger.KindPromotion || hasAlerts(b))
 }
 
 func (s *Spending) pass(ctx context.Context) (more bool, err error) {
-	return false, s.walk.pass(ctx, watches, s.budget, func(int, bool) {})
+	return false, s.walker.pass(ctx, isMonitored, s.checkThresholds, func(int, bool) {})
 }
 
-// budget looks at one budget and tells the ledger what it has reached, once for each sum that it
-// was funded with.
-func (s *Spending) budget(ctx context.Context, v *views.Budget) (int, error) {
-	b := s.see(v, time.Now())
+// checkThresholds records the thresholds that a budget has reached, once per funded amount.
+func (s *Spending) checkThresholds(ctx context.Context, v *views.Budget) (int, error) {
+	b := s.observe(v, time.Now())
 	n := 0
 	for _, reached := range v.Reached(v.Total, b.Rate) {
-		if funds, told := b.told[reached]; told && funds == v.Total.Funded {
+		if funds, ok := b.reported[reached]; ok && funds == v.Total.Funded {
 			continue
 		}
 		n++
 		reply := s.exec.DoAll(ctx, []ledger.Command{ledger.ThresholdCommand(v.ID, reached, v.Total.Funded)})[0]
-		if reply.Err != nil && !errors.Is(reply.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}) { // closed since
+		if reply.Err != nil && !errors.Is(reply.Err, &ledger.Rejection{Code: ledger.BudgetIllegalState}) { // the budget may have been closed meanwhile
 			return n, reply.Err
 		}
-		b.told[reached] = v.Total.Funded
+		b.reported[reached] = v.Total.Funded
 		if reply.Err == nil && !reply.Result.Replayed {
 			s.mu.Lock()
 			s.reached++
@@ -202,8 +197,8 @@ func (s *Spending) budget(ctx context.Context, v *views.Budget) (int, error) {
 	return n, nil
 }
 
-// see takes in what a budget has now.
-func (s *Spending) see(v *views.Budget, now time.Time) *spending {
+// observe updates a budget's spend rate from its current balances.
+func (s *Spending) observe(v *views.Budget, now time.Time) *spendingState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b := s.budgets[v.ID]
@@ -211,10 +206,10 @@ func (s *Spending) see(v *views.Budget, now time.Time) *spending {
 		if len(s.budgets) >= maxWatched {
 			clear(s.budgets)
 		}
-		b = &spending{told: map[string]int64{}}
+		b = &spendingState{reported: map[string]int64{}}
 		s.budgets[v.ID] = b
 	}
-	b.pace.see(now, v.Total.Funded-v.Total.Available)
-	b.BudgetSpending = BudgetSpending{Budget: v.Budget, Total: v.Total, Rate: b.pace.perSecond()}
+	b.spendRate.observe(now, v.Total.Funded-v.Total.Available)
+	b.BudgetSpending = BudgetSpending{Budget: v.Budget, Total: v.Total, Rate: b.spendRate.perSecond()}
 	return b
 }

@@ -11,14 +11,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// What is spent evenly has its rate from the second look on, and a change of it is followed
-// within minutes.
+// A constant spend rate is exact from the second sample, and a change is tracked within minutes.
 func TestPace(t *testing.T) {
-	var p pace
+	var p spendRate
 	now, spent := time.Unix(1e9, 0), int64(500)
 	run := func(looks int, perSecond int64) {
 		for range looks {
-			p.see(now, spent)
+			p.observe(now, spent)
 			now, spent = now.Add(10*time.Second), spent+10*perSecond
 		}
 	}
@@ -38,7 +37,7 @@ func TestPace(t *testing.T) {
 	want(0, 0)
 }
 
-func (b *books) spending() *Spending {
+func (b *testLedger) spending() *Spending {
 	b.t.Helper()
 	s, err := NewSpending(DefaultSpendingConfig(), b.store, b.Executor, zerolog.Nop())
 	if err != nil {
@@ -47,9 +46,9 @@ func (b *books) spending() *Spending {
 	return s
 }
 
-// An alert is told once for each sum that a budget was funded with, whoever leads.
+// An alert is recorded once per funded amount, across leader changes.
 func TestAlertsAreToldOnce(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	id := b.funded("spring", 3, 100, ledger.Policy{AlertSpent: 80})
 	silent := b.funded("silent", 1, 100, ledger.Policy{})
 	first, second := b.spending(), b.spending()
@@ -92,9 +91,9 @@ func TestAlertsAreToldOnce(t *testing.T) {
 	b.store.Audit()
 }
 
-// There are metrics for so many budgets: those with alerts, and the fastest.
+// Per-budget metrics are limited, and prefer budgets with alerts and then the highest rates.
 func TestBudgetsWithMetrics(t *testing.T) {
-	b := openBooks(t)
+	b := openTestLedger(t)
 	s := b.spending()
 	s.cfg.Metrics = 3
 	s.loop.begin()

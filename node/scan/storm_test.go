@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// stormHolds is how many holds lapse at once; COFFER_TEST_HOLDS sets it.
+// stormHolds returns the number of holds that expire at once. COFFER_TEST_HOLDS overrides it.
 func stormHolds() int {
 	if n, err := strconv.Atoi(os.Getenv("COFFER_TEST_HOLDS")); err == nil && n > 0 {
 		return n
@@ -25,16 +25,15 @@ func stormHolds() int {
 	return 3000
 }
 
-// Two nodes that both believe to lead, with no fence between them, expire what
-// lapses at once: all of it, and each hold once.
+// Two unfenced leaders expire every hold of a burst exactly once.
 func TestStormWithTwoLeaders(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, stormWithTwoLeaders)
 }
 
 func stormWithTwoLeaders(t *testing.T) {
-	a := openBooks(t)
-	b := booksOf(t, a.store.Beside(a.store.Engine, store.Options{Writer: "n2"}))
+	a := openTestLedger(t)
+	b := newTestLedger(t, a.store.Beside(a.store.Engine, store.Options{Writer: "n2"}))
 	n := stormHolds()
 	id := a.funded("B", 16, int64(n)*2, ledger.Policy{})
 	var cmds []ledger.Command
@@ -57,7 +56,7 @@ func stormWithTwoLeaders(t *testing.T) {
 	cfg.Rate, cfg.CatchUpRate = 1<<20, 1<<20
 	var wg sync.WaitGroup
 	leaders := []*Expiry{}
-	for _, n := range []*books{a, b} {
+	for _, n := range []*testLedger{a, b} {
 		e, err := New(cfg, n.store, n, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
@@ -69,7 +68,7 @@ func stormWithTwoLeaders(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				if _, left, err := n.store.OldestDue(t.Context()); err != nil || !left {
+				if _, remaining, err := n.store.OldestDue(t.Context()); err != nil || !remaining {
 					if err != nil {
 						t.Error(err)
 					}
@@ -96,12 +95,12 @@ func stormWithTwoLeaders(t *testing.T) {
 			t.Errorf("%s expired %d times", order, times)
 		}
 	}
-	left := int64(0)
+	remaining := int64(0)
 	for _, available := range a.available(id) {
-		left += available
+		remaining += available
 	}
-	if len(expired) != n || left != int64(n)*2 {
-		t.Errorf("%d of %d holds have an EXPIRE entry, %d of %d are available", len(expired), n, left, 2*n)
+	if len(expired) != n || remaining != int64(n)*2 {
+		t.Errorf("%d of %d holds have an EXPIRE entry, %d of %d are available", len(expired), n, remaining, 2*n)
 	}
 	a.store.Audit()
 }

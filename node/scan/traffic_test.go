@@ -22,9 +22,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// foreground sends reserves at a steady rate until ctx ends, and gives for each phase the 99th percentile of the time from
-// when each was due to its answer.
-func (b *books) foreground(ctx context.Context, id ledger.BudgetID, perSecond int, phase *atomic.Int64) map[int64]time.Duration {
+// foreground sends reserves at a steady rate until ctx is done. It returns the p99 latency per phase, measured from
+// the scheduled send time.
+func (b *testLedger) foreground(ctx context.Context, id ledger.BudgetID, perSecond int, phase *atomic.Int64) map[int64]time.Duration {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	took := map[int64][]time.Duration{}
@@ -49,14 +49,14 @@ func (b *books) foreground(ctx context.Context, id ledger.BudgetID, perSecond in
 	return p99
 }
 
-// What reconciliation costs customers, and how much memory it takes: COFFER_TEST_RECONCILE says how many orders are compared,
-// of which every twentieth has a payment.
+// This test measures the latency and memory cost of reconciliation. COFFER_TEST_RECONCILE sets the number of orders;
+// every twentieth has a payment.
 func TestReconcileBesideTraffic(t *testing.T) {
 	orders, err := strconv.Atoi(os.Getenv("COFFER_TEST_RECONCILE"))
 	if err != nil {
 		t.Skip("COFFER_TEST_RECONCILE says how many orders")
 	}
-	// The runtime is set as the program sets it.
+	// Use the binary's GC settings.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 3))
 	engine, err := embedded.Open(embedded.Options{Dir: t.TempDir()})
@@ -68,7 +68,7 @@ func TestReconcileBesideTraffic(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	b := booksOf(t, storetest.Open(t, engine, store.Options{}))
+	b := newTestLedger(t, storetest.Open(t, engine, store.Options{}))
 	spring := b.funded("spring", 16, 1<<40, ledger.Policy{})
 	var wg sync.WaitGroup
 	for part := range 8 {
@@ -107,7 +107,7 @@ func TestReconcileBesideTraffic(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, done := context.WithCancel(t.Context())
-	var phase atomic.Int64 // even: without it
+	var phase atomic.Int64 // even phases run without the scanner
 	worked, most := time.Duration(0), before
 	wg.Go(func() {
 		defer done()
@@ -126,7 +126,7 @@ func TestReconcileBesideTraffic(t *testing.T) {
 			round := time.Since(start)
 			worked += round
 			phase.Add(1)
-			time.Sleep(round / 2) // in turns with a time without it, so that what slows the machine slows both
+			time.Sleep(round / 2) // alternate with baseline phases so that machine noise affects both
 		}
 	})
 	p99 := b.foreground(ctx, spring, 500, &phase)
@@ -138,7 +138,7 @@ func TestReconcileBesideTraffic(t *testing.T) {
 	}
 	slices.Sort(ratios)
 	after := heap()
-	runtime.KeepAlive(x) // what the loop keeps counts
+	runtime.KeepAlive(x) // include the scanner's memory
 	t.Logf("%d orders in %s: p99 of 500 reserves/s beside it ÷ without %.2f (%.2f to %.2f, %d rounds); heap %.0f MiB before, %.0f after, %.0f at most, garbage included",
 		orders, worked.Round(time.Second), ratios[len(ratios)/2], ratios[0], ratios[len(ratios)-1], len(ratios), before, after, most)
 	if median := ratios[len(ratios)/2]; median >= 1.5 {

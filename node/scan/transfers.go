@@ -14,39 +14,37 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/regions"
 )
 
-// RegionCaller are the ledgers of other regions. They must be safe for concurrent use.
+// RegionCaller calls the ledgers of other regions. Implementations must be safe for concurrent use.
 type RegionCaller interface {
-	// Take has a region take money that was sent to it. Only nil says that it has it, and however often it is called
-	// for a transfer, the region takes it once.
+	// Take delivers a transfer to a region. It is idempotent, and only a nil error confirms delivery.
 	Take(ctx context.Context, to region.Region, m *region.Pending) error
-	// Share asks a region what it has of a budget.
-	Share(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error)
+	// Share returns a region's share of a budget.
+	Share(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error)
 }
 
-// RegionStore knows other regions, and what is on its way to them; *regions.Regions is one.
+// RegionStore stores the other regions and the pending transfers to them. *regions.Regions implements it.
 type RegionStore interface {
 	All(ctx context.Context) (map[string]region.Region, error)
 	Due(ctx context.Context, tenant string, n int) ([]region.Pending, error)
 	Arrived(ctx context.Context, m region.Pending) error
-	Failed(ctx context.Context, m region.Pending, why string) error
+	Failed(ctx context.Context, m region.Pending, reason string) error
 	Shares(ctx context.Context, id ledger.BudgetID) ([]region.Share, error)
 	Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error
-	Answered(ctx context.Context, name, why string) error
+	Answered(ctx context.Context, name, reason string) error
 	GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error
 	TakeLimit(ctx context.Context, tenant, name, from string, given int64) error
 }
 
 const (
-	// answerWithin bounds a call to another region.
-	answerWithin = 10 * time.Second
-	// sendAtOnce is how many transfers are under way at once.
-	sendAtOnce = 16
+	// regionCallTimeout limits each call to another region.
+	regionCallTimeout  = 10 * time.Second
+	maxConcurrentSends = 16
 )
 
-// NewTransfers makes a loop of its own that takes money to other regions, until they have confirmed it. A node that
-// dies in between leaves the row, and the next leader sends the same again.
+// NewTransfers returns a dedicated scanner that delivers transfers to other regions until they are confirmed. After a
+// crash, the next leader resends the pending ones.
 func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, others RegionCaller, log zerolog.Logger) (*Work, error) {
-	return newLane("transfers", regions.LaneTransfer, func(ctx context.Context, tenant string, n int) (int, error) {
+	return newExternalWork("transfers", regions.LaneTransfer, func(ctx context.Context, tenant string, n int) (int, error) {
 		due, err := store.Due(ctx, tenant, n)
 		if err != nil || len(due) == 0 {
 			return 0, err
@@ -56,7 +54,7 @@ func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, others Regio
 			return 0, err
 		}
 		var g errgroup.Group
-		g.SetLimit(sendAtOnce)
+		g.SetLimit(maxConcurrentSends)
 		for _, m := range due {
 			g.Go(func() error { return send(ctx, store, others, known, m) })
 		}
@@ -64,14 +62,15 @@ func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, others Regio
 	}, cfg, idx, log)
 }
 
-// send makes one attempt. A failed one ends the transfer if nothing is in transit any longer: either the receiver took
-// the money over while this region was thought lost, or the receiver is lost and its share was taken over.
+// send makes one delivery attempt. A failed attempt still completes the transfer if nothing remains in transit:
+// either the receiver took over the funds while this region was presumed lost, or the receiver is lost and its share
+// was taken over.
 func send(ctx context.Context, store RegionStore, others RegionCaller, known map[string]region.Region, m region.Pending) error {
 	to, ok := known[m.To]
 	err := error(regions.Missing(m.To))
 	if ok {
-		within, cancel := context.WithTimeout(ctx, answerWithin)
-		err = others.Take(within, to, &m)
+		callCtx, cancel := context.WithTimeout(ctx, regionCallTimeout)
+		err = others.Take(callCtx, to, &m)
 		cancel()
 	}
 	switch {
@@ -80,8 +79,8 @@ func send(ctx context.Context, store RegionStore, others RegionCaller, known map
 	case ctx.Err() != nil:
 		return errors.Join(ctx.Err(), err)
 	}
-	shares, fault := store.Shares(ctx, m.Budget)
-	if fault == nil && !slices.ContainsFunc(region.Add(shares).InTransit, func(w region.Move) bool { return w.From == m.From && w.To == m.To }) {
+	shares, opErr := store.Shares(ctx, m.Budget)
+	if opErr == nil && !slices.ContainsFunc(region.Add(shares).InTransit, func(w region.Move) bool { return w.From == m.From && w.To == m.To }) {
 		if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) {
 			return store.Arrived(ctx, m)
 		}
@@ -89,5 +88,5 @@ func send(ctx context.Context, store RegionStore, others RegionCaller, known map
 			return settings.TakenOver(ctx, m)
 		}
 	}
-	return errors.Join(fault, store.Failed(ctx, m, err.Error()))
+	return errors.Join(opErr, store.Failed(ctx, m, err.Error()))
 }

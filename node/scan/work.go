@@ -16,28 +16,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// WorkConfig shapes the loop over the due-index of jobs and facts.
+// WorkConfig configures the scanner for due tasks and facts.
 type WorkConfig struct {
-	// Interval is the time from one pass to the next. A pass that leaves work
-	// behind is followed at once.
+	// Interval is the time between passes. A pass with a backlog is followed immediately by the next.
 	Interval time.Duration `yaml:"interval"`
-	// Owners is the most tenants and queues one pass looks at in each lane; the
-	// next one goes on after them.
+	// Owners is the maximum number of tenants or queues per lane and pass. The next pass resumes after them.
 	Owners int `yaml:"owners"`
-	// PassLimit is the most jobs, and orders with facts, one pass handles,
-	// divided equally among the owners.
+	// PassLimit is the maximum number of tasks or orders per pass, divided equally among the owners.
 	PassLimit int `yaml:"pass_limit"`
-	// StallAfter is how long no pass may complete before the node says it is
-	// not ready.
+	// StallAfter is how long the leader may go without completing a pass before it reports not ready.
 	StallAfter time.Duration `yaml:"stall_after"`
 }
 
-// DefaultWorkConfig looks every second.
+// DefaultWorkConfig returns the defaults, with a pass every second.
 func DefaultWorkConfig() WorkConfig {
 	return WorkConfig{Interval: time.Second, Owners: 64, PassLimit: 1024, StallAfter: 30 * time.Second}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c WorkConfig) Validate() error {
 	return errors.Join(
 		bounds.Check("interval", c.Interval, 10*time.Millisecond, time.Hour),
@@ -48,7 +44,7 @@ func (c WorkConfig) Validate() error {
 	)
 }
 
-// WorkIndex is the due-index of jobs and facts; *jobs.Jobs is one.
+// WorkIndex is the index of due tasks and facts. *jobs.Jobs implements it.
 type WorkIndex interface {
 	Now() time.Time
 	DueOwners(ctx context.Context, l jobs.Lane, after work.Place, limit int) ([]jobs.Owner, error)
@@ -58,53 +54,50 @@ type WorkIndex interface {
 	FactGauges(ctx context.Context) (jobs.FactGauges, error)
 }
 
-// Settler drives the facts of an order; *intake.Intake is one.
+// Settler applies the pending facts of an order. *intake.Intake implements it.
 type Settler interface {
 	Settle(ctx context.Context, tenant, order string) error
 }
 
-// Work is the loop that ends leases which ran out, forgets finished jobs, and
-// looks again at facts that wait, and whatever else others handle. Make it with NewWork, run it with Run
-// while this node leads; the other methods are safe at any time.
+// Work is the scanner that expires leases, deletes finished tasks, retries pending facts and runs registered
+// handlers. Call Run on the leader; the other methods are safe for concurrent use.
 //
-// Each lane is walked from where the last pass stopped, so many passes come to
-// every tenant, and what one pass does is divided equally among those that have
-// something due: a backlog of one costs the others nothing. Two loops at once do
-// some work twice and nothing wrong: a lease ends once, and a fact is applied
-// once.
+// Each lane is scanned round-robin, and a pass divides its capacity equally among the tenants with due work, so one
+// tenant's backlog does not delay the others. Concurrent scanners are safe: a lease expires once and a fact is
+// applied once.
 type Work struct {
 	cfg     WorkConfig
 	idx     WorkIndex
 	settler Settler
-	lanes   []jobs.Lane // its own
+	lanes   []jobs.Lane // built-in lanes
 	loop    loop
 
 	after map[jobs.Lane]work.Place
 	turn  int
-	// others handle lanes that this package knows nothing of.
-	others map[jobs.Lane]Handler
+	// handlers serve the lanes registered with Handle.
+	handlers map[jobs.Lane]Handler
 
 	mu    sync.Mutex
 	count WorkCounters
 }
 
-// Handler handles up to n things of a tenant that are due, and says how many there were.
+// Handler processes up to n due items of a tenant and returns the number processed.
 type Handler func(ctx context.Context, tenant string, n int) (int, error)
 
-// Handle has the loop look through another lane, too. It must be called before Run.
-func (w *Work) Handle(lane jobs.Lane, h Handler) { w.others[lane] = h }
+// Handle registers h for an additional lane. It must be called before Run.
+func (w *Work) Handle(lane jobs.Lane, h Handler) { w.handlers[lane] = h }
 
-// WorkCounters count since the start.
+// WorkCounters holds the work scanner's totals since the process started.
 type WorkCounters struct {
-	// Passes completed and failed.
+	// Passes and Failed count completed and failed passes.
 	Passes, Failed uint64
-	// Lapsed leases, forgotten jobs, and orders whose facts were looked at.
+	// Lapsed counts expired leases, Forgotten deleted tasks, and Settled the orders whose facts were processed.
 	Lapsed, Forgotten, Settled uint64
-	// Deferred orders could not be settled and stay due.
+	// Deferred counts orders that failed to settle and remain due.
 	Deferred uint64
 }
 
-// WorkStatus is what the loop knows, and what waits in the store.
+// WorkStatus is a snapshot of the work scanner's state and of the pending facts.
 type WorkStatus struct {
 	WorkCounters
 	SincePass time.Duration
@@ -113,19 +106,19 @@ type WorkStatus struct {
 	OldestPending time.Duration
 }
 
-// NewWork makes the loop.
+// NewWork returns a scanner for leases, facts and finished tasks.
 func NewWork(cfg WorkConfig, idx WorkIndex, settler Settler, log zerolog.Logger) (*Work, error) {
 	return newWork("work", cfg, idx, settler, log, jobs.LaneLeased, jobs.LaneFacts, jobs.LaneKept)
 }
 
-// NewPayments makes a loop of its own for payments whose outcome is open.
-func NewPayments(cfg WorkConfig, idx WorkIndex, look Handler, log zerolog.Logger) (*Work, error) {
-	return newLane("payments", jobs.LanePayments, look, cfg, idx, log)
+// NewPayments returns a dedicated scanner for payments whose outcome is unknown.
+func NewPayments(cfg WorkConfig, idx WorkIndex, h Handler, log zerolog.Logger) (*Work, error) {
+	return newExternalWork("payments", jobs.LanePayments, h, cfg, idx, log)
 }
 
-// newLane makes a loop of its own for what waits for others: those that take long to answer keep no facts and leases
-// waiting.
-func newLane(name string, lane jobs.Lane, h Handler, cfg WorkConfig, idx WorkIndex, log zerolog.Logger) (*Work, error) {
+// newExternalWork returns a dedicated scanner for a lane that calls other systems, so that slow responses do not
+// delay facts and leases.
+func newExternalWork(name string, lane jobs.Lane, h Handler, cfg WorkConfig, idx WorkIndex, log zerolog.Logger) (*Work, error) {
 	w, err := newWork(name, cfg, idx, nil, log)
 	if err == nil {
 		w.Handle(lane, h)
@@ -138,70 +131,68 @@ func newWork(name string, cfg WorkConfig, idx WorkIndex, settler Settler, log ze
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("work config: %w", err)
 	}
-	w := &Work{cfg: cfg, idx: idx, settler: settler, lanes: lanes, after: map[jobs.Lane]work.Place{}, others: map[jobs.Lane]Handler{}}
+	w := &Work{cfg: cfg, idx: idx, settler: settler, lanes: lanes, after: map[jobs.Lane]work.Place{}, handlers: map[jobs.Lane]Handler{}}
 	w.loop = newLoop(name, cfg.Interval, cfg.StallAfter, w.pass, log)
 	return w, nil
 }
 
-// Run makes passes until ctx ends, and then returns nil. A pass that fails is
-// logged and tried again; it is the readiness of the node that tells. Where ctx
-// has a leader's term (db.WithTerm), Run ends with FENCED once that term has
-// passed. It may run again afterwards.
+// Run runs passes until ctx is done and returns nil. Failed passes are logged and retried, and surface through Ready.
+// If ctx carries a leader term (db.WithTerm), Run fails with FENCED once that term is superseded. Run may be called
+// again.
 func (w *Work) Run(ctx context.Context) error { return w.loop.run(ctx) }
 
-// Pass makes one pass by hand, for tests and tools.
+// Pass runs a single pass, for tests and tools.
 func (w *Work) Pass(ctx context.Context) error { return w.loop.once(ctx) }
 
-// pass walks all lanes once. One that fails keeps none of the others waiting.
+// pass scans each lane once. A failing lane does not block the others.
 func (w *Work) pass(ctx context.Context) (more bool, err error) {
-	var faults []error
-	for _, lane := range slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.others))) {
-		rest, err := w.lane(ctx, lane)
+	var errs []error
+	for _, lane := range slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers))) {
+		hasMore, err := w.scanLane(ctx, lane)
 		if ctx.Err() != nil {
 			return false, ctx.Err()
 		}
-		if fenced(err) {
+		if isFenced(err) {
 			return false, err
 		}
 		if err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 		}
-		more = more || rest
+		more = more || hasMore
 	}
 	w.turn++
-	return more, errors.Join(faults...)
+	return more, errors.Join(errs...)
 }
 
-// lane handles what is due in one lane. more says that it left some, although
-// nothing was wrong.
-func (w *Work) lane(ctx context.Context, lane jobs.Lane) (more bool, err error) {
+// scanLane processes the due items of one lane. more reports whether a backlog remains.
+func (w *Work) scanLane(ctx context.Context, lane jobs.Lane) (more bool, err error) {
 	owners, err := w.idx.DueOwners(ctx, lane, w.after[lane], w.cfg.Owners)
 	if err != nil || len(owners) == 0 {
 		return false, err
 	}
 	w.after[lane] = owners[len(owners)-1].Place
-	want := make([]int, len(owners)) // how much each has due is not known
+	want := make([]int, len(owners)) // each owner's backlog is unknown
 	for i := range want {
 		want[i] = w.cfg.PassLimit
 	}
 	parts := work.Share(want, w.cfg.PassLimit, w.turn)
-	var faults []error
+	var errs []error
 	for i, o := range owners {
-		n, err := w.owner(ctx, lane, o.Place, min(parts[i], work.MaxBatch))
+		n, err := w.processOwner(ctx, lane, o.Place, min(parts[i], work.MaxBatch))
 		if ctx.Err() != nil {
 			return false, ctx.Err()
 		}
 		if err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 			continue
 		}
 		more = more || n >= min(parts[i], work.MaxBatch)
 	}
-	return more || len(owners) == w.cfg.Owners, errors.Join(faults...)
+	return more || len(owners) == w.cfg.Owners, errors.Join(errs...)
 }
 
-// owner handles up to n things of one queue or tenant.
-func (w *Work) owner(ctx context.Context, lane jobs.Lane, p work.Place, n int) (done int, err error) {
+// processOwner processes up to n items of one queue or tenant.
+func (w *Work) processOwner(ctx context.Context, lane jobs.Lane, p work.Place, n int) (done int, err error) {
 	switch lane {
 	case jobs.LaneLeased:
 		done, err = w.idx.LapseJobs(ctx, p, n)
@@ -210,35 +201,34 @@ func (w *Work) owner(ctx context.Context, lane jobs.Lane, p work.Place, n int) (
 		done, err = w.idx.ForgetJobs(ctx, p, n)
 		w.add(func(c *WorkCounters) { c.Forgotten += uint64(done) })
 	case jobs.LaneFacts:
-		return w.facts(ctx, p.Tenant, n)
+		return w.settleFacts(ctx, p.Tenant, n)
 	default:
-		return w.others[lane](ctx, p.Tenant, n)
+		return w.handlers[lane](ctx, p.Tenant, n)
 	}
 	return done, err
 }
 
-// facts settles orders of a tenant. One that cannot be settled keeps none of
-// the others waiting.
-func (w *Work) facts(ctx context.Context, tenant string, n int) (done int, err error) {
+// settleFacts settles up to n orders of a tenant. A failing order does not block the others.
+func (w *Work) settleFacts(ctx context.Context, tenant string, n int) (done int, err error) {
 	orders, err := w.idx.DueFacts(ctx, tenant, n)
 	if err != nil {
 		return 0, err
 	}
-	var faults []error
+	var errs []error
 	for _, o := range orders {
 		err := w.settler.Settle(ctx, tenant, o)
 		if ctx.Err() != nil {
 			return done, ctx.Err()
 		}
 		if err != nil {
-			faults = append(faults, err)
+			errs = append(errs, err)
 			continue
 		}
 		done++
 	}
-	w.add(func(c *WorkCounters) { c.Settled += uint64(done); c.Deferred += uint64(len(faults)) })
-	if len(faults) > 0 {
-		return done, fmt.Errorf("%d orders with facts were not settled: %w", len(faults), faults[0])
+	w.add(func(c *WorkCounters) { c.Settled += uint64(done); c.Deferred += uint64(len(errs)) })
+	if len(errs) > 0 {
+		return done, fmt.Errorf("%d orders with facts were not settled: %w", len(errs), errs[0])
 	}
 	return done, nil
 }
@@ -249,11 +239,10 @@ func (w *Work) add(change func(*WorkCounters)) {
 	change(&w.count)
 }
 
-// Ready is nil while the loop completes its passes, or does not run.
+// Ready returns an error if the scanner is running but has stalled.
 func (w *Work) Ready() error { return w.loop.ready() }
 
-// Status tells how the loop does. Where the store does not answer, the figures
-// of the facts are zero.
+// Status returns the scanner's state. The fact gauges are zero if the store is unavailable.
 func (w *Work) Status(ctx context.Context) WorkStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
