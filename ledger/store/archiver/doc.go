@@ -1,39 +1,36 @@
-// Package archiver takes entries and orders out of a store that are older than their budget's retention, and puts them into
-// files. It imports ledger, ledger/archive, ledger/casefile, ledger/difference, ledger/event, ledger/fact, ledger/kv, ledger/saga, ledger/work and
-// ledger/store/audit, db, jobs, lists, outbox, schema and views.
+// Package archiver moves entries and orders that are older than their budget's retention period from the store to
+// archive files. It imports ledger, ledger/archive, ledger/casefile, ledger/difference, ledger/event, ledger/fact,
+// ledger/kv, ledger/saga, ledger/work and ledger/store/audit, db, jobs, lists, outbox, schema and views.
 //
-//	Plan ──▶ Begin ──▶ PLANNED ──▶ Write ──▶ WRITTEN ──▶ CHECKPOINT ──▶ Cut ──▶ CUT ──▶ Clear ──▶ DONE
-//	                               the file              an entry of    blocks          orders, in
-//	                               is there              the budget     go              small transactions
+//	Plan ──▶ Start ──▶ PLANNED ──▶ Write ──▶ WRITTEN ──▶ CHECKPOINT ──▶ Cut ──▶ CUT ──▶ Clear ──▶ DONE
 //
-// A store makes one file at a time. Its row says how far it is; each step can be done again, by any leader, and finds what
-// was done of it. Write takes a file that is there already as it is, so there is one file, and the CHECKPOINT has one key, so
-// there is one entry. A file that fails is parked and retried with every pass, while other budgets go on.
+// Write creates the file, a CHECKPOINT entry records it in the budget's ledger, Cut deletes its blocks, and Clear
+// deletes its orders in small transactions. A store works on one file at a time and records the current step in the
+// file's row. Every step is idempotent, so any leader can resume: Write reuses an existing file, and the CHECKPOINT
+// has a fixed key. A failing file is parked and retried in every pass while other budgets proceed.
 //
-// # What leaves
+// # Eligibility
 //
-//   - Blocks, by their age alone: of all buckets of a budget those that were written before one moment. Blocks of one
-//     transaction have one time, so both ends of a move within the budget go or stay together. Where a clock was wrong the
-//     moment is moved to where it divides all buckets cleanly.
-//   - An order, once all its entries have left or leave with the file, and nothing of it is in motion: no hold, no open case,
-//     payment, saga, message or queued work. What stays for such a reason is written down ([schema.Keys.LateOrders]) and looked at again
-//     with each file. An order that was refused has no entry: Sweep finds it, and it leaves with the next file of the budget
-//     that refused it. One that has entries in the ledgers of two budgets stays for ever, and so does one that was cancelled
-//     before anybody reserved it.
-//   - What other systems said of an order, with the last of its benefits. Payments stay: by their names a payment is known
-//     that somebody begins again. So do receipts of commands on budgets, which keep the history of the budget.
-//   - Never what somebody has still to read: events that a sink, a relay, the lists or the reconciler have not got, and
-//     blocks that were not verified.
+//   - Blocks are archived by age, with one cutoff for all buckets of a budget. All blocks of a transaction share one
+//     timestamp, so a cutoff cannot split a move. If a clock stepped back, the cutoff is moved to a time that splits
+//     every bucket cleanly.
+//   - An order is archived with its last entry unless it has a pending hold, case, payment, saga, fact or task. Such
+//     orders are recorded in [schema.Keys.LateOrders] and rechecked with each file. A rejected order has no entries;
+//     Sweep finds it and adds it to the next file of the budget that rejected it. Orders with entries in two budgets,
+//     and orders canceled before any reserve, are never archived.
+//   - Facts from other systems are archived with the order's last benefit. Payments stay so that a reused payment ID
+//     is recognized. Receipts of budget commands stay because they hold the budget's history.
+//   - Unverified blocks are never archived, nor are blocks whose events a sink, a relay, the order index or the
+//     reconciler has yet to read.
 //
-// The order's key stays, with the number of the file as its value: 20 bytes on disk, where ten million orders with short ids
-// had left. So every command finds in its usual read that the order
-// has left, and is refused with GONE. The transaction that takes an order's row away compares it with what the file has, and
-// leaves one that has changed since.
+// An archived order leaves a stub that holds the file number (20 bytes on disk, measured with ten million orders with
+// short IDs). Commands find the stub in their usual read and are rejected with GONE. The transaction that replaces an
+// order's row first compares it with the file, and skips an order that has changed.
 //
-// # What can still be proved
+// # Verification after archiving
 //
-// [schema.Begin] is where a bucket's ledger begins in the store: hash, time and balances behind the last entry that left, and
-// what orders that have left committed and reversed of the bucket. Replay, verification and audit begin there. An audit keeps
-// the archive from taking anything away while it reads. Two of its checks need all orders, and rest once some have left:
-// what limits have counted, and what each grant of a wallet has left.
+// [schema.Begin] is the starting point of a bucket's ledger in the store: the hash, time and balances after the last
+// archived entry, and the amounts that archived orders committed and reversed. Replay, verification and audit start
+// there. A running audit pauses deletion. Two audit checks need every order and are skipped once any is archived:
+// limit usage and the remaining balance of each wallet grant.
 package archiver

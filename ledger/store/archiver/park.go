@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Park sets an unfinished file aside, so that other budgets can start files. Its own budget starts none until it is done.
-// Park reports false below format 3, where only the newest file may be unfinished.
+// Park sets an unfinished file aside so that other budgets can start files. Its own budget starts none until it is
+// done. Park reports false below format 3, where only the newest file may be unfinished.
 func (a *Archiver) Park(ctx context.Context, number uint64) (parked bool, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		gate := a.db.Format3(tx)
@@ -60,8 +60,8 @@ func (a *Archiver) file(r kv.Reader, number uint64) (*schema.ArchiveFile, error)
 	return a.keys.ReadArchiveFile(k, raw)
 }
 
-// nextNumber returns the number for a budget's next file, or ErrBusy while that budget has a parked file or any file is
-// under way.
+// nextNumber returns the number of a budget's next file. It returns ErrBusy if the budget has a parked file or any
+// file is in progress.
 func (a *Archiver) nextNumber(r kv.Reader, id ledger.BudgetID) (uint64, error) {
 	own := r.Get(a.keys.ParkedFile(id))
 	last, err := a.newest(r)

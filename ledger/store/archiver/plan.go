@@ -18,10 +18,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// MaxEntries is about how many entries one file has at most: the names of their orders are in memory while it is made.
+// MaxEntries is the approximate maximum number of entries per file. It bounds the order keys held in memory while a
+// file is written.
 const MaxEntries = 1 << 17
 
-// Archiver takes out of a store what is old. It is safe for concurrent use.
+// Archiver moves old data from the store to archive files. It is safe for concurrent use.
 type Archiver struct {
 	*views.Views
 	db     *db.DB
@@ -32,51 +33,52 @@ type Archiver struct {
 	audit  *audit.Auditor
 }
 
-// New makes the archiver of the store whose parts it is given.
+// New returns an Archiver for the given store components.
 func New(d *db.DB, v *views.Views, j *jobs.Jobs, o *outbox.Outbox, l *lists.Lists, a *audit.Auditor) *Archiver {
 	return &Archiver{Views: v, db: d, keys: &d.Keys, jobs: j, outbox: o, lists: l, audit: a}
 }
 
-// Plan is the next file of a budget.
+// Plan describes the next file of a budget.
 type Plan struct {
 	archive.Header
-	// Waits says what keeps entries that are older than the retention; empty for nothing.
+	// Waits explains why some entries past the retention period cannot be archived yet. It is empty if nothing blocks
+	// them.
 	Waits string
-	// Refused are orders that were refused long ago, and have no entry. They leave with the budget's next file.
+	// Refused counts old rejected orders, which have no entries and are archived with the budget's next file.
 	Refused int
 }
 
-// Forecast is what would leave a store now.
+// Forecast lists the files that would be written now.
 type Forecast struct {
-	// Enabled: files have a place to go. Else nothing leaves.
+	// Enabled reports whether an archive location is configured.
 	Enabled bool
 	Plans   []Forecasted
-	// OldestRepeat is the age of the oldest command that was sent again.
+	// OldestRepeat is the greatest age at which a command was retried.
 	OldestRepeat time.Duration
 }
 
-// Forecasted is the next file of a budget.
+// Forecasted is a budget's next file and its retention period.
 type Forecasted struct {
 	Plan
 	Retention time.Duration
 }
 
-// bucket is one of the buckets that a plan looks at.
+// bucket is the planning state of one bucket.
 type bucket struct {
 	ledger.Bucket
 	begin schema.Begin
-	to    uint64 // the last entry that leaves
+	to    uint64 // last entry to archive
 }
 
-// Plan says what of a budget would leave that was written before a time. It changes nothing. A budget of which nothing
-// would leave has no cuts. trimmed: blocks whose events were not trimmed stay; else it tells what leaves once they are.
-func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Time, trimmed bool) (p *Plan, err error) {
+// Plan returns a plan for archiving the budget's data written before the given time. It is read-only, and the plan
+// has no cuts if nothing qualifies. If trimmedOnly is true, blocks whose events are still in the outbox are excluded.
+func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Time, trimmedOnly bool) (p *Plan, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
 		b, err := views.BudgetIn(r.Get(a.keys.Budget(id)), id)
 		if err != nil {
 			return err
 		}
-		// An event is parked before it is trimmed. So this is read after the moment at which r sees what was trimmed.
+		// An event is parked before it is trimmed, so parked events must be read after r's snapshot is taken.
 		parked, err := a.outbox.ParkedBlocks(ctx, id.Tenant)
 		if err != nil {
 			return err
@@ -96,19 +98,19 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 			if all[i].begin, err = a.Begin(r, all[i].ID); err != nil {
 				return err
 			}
-			if err := a.unread(r, &all[i], trimmed, parked, p); err != nil {
+			if err := a.excludeUnread(r, &all[i], trimmedOnly, parked, p); err != nil {
 				return err
 			}
 		}
-		if err := a.divide(r, all, p); err != nil {
+		if err := a.chooseCutoff(r, all, p); err != nil {
 			return err
 		}
 		for i := range all {
-			if err := a.cut(r, &all[i], p); err != nil {
+			if err := a.addCut(r, &all[i], p); err != nil {
 				return err
 			}
 		}
-		late, _, err := r.Range(a.keys.LateOrders(id).All(), kv.RangeOptions{Limit: maxLate}).Wait()
+		late, _, err := r.Range(a.keys.LateOrders(id).All(), kv.RangeOptions{Limit: maxDeferred}).Wait()
 		for _, row := range late {
 			if len(row.Value) > 0 {
 				p.Refused++
@@ -119,17 +121,17 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 	return p, err
 }
 
-// Worth is how many things would leave: entries, and orders without one.
-func (p *Plan) Worth() int { return int(p.Entries()) + p.Refused } //nolint:gosec // up to MaxEntries, or what one moment has
+// Worth returns the number of entries and rejected orders that the plan would archive.
+func (p *Plan) Worth() int { return int(p.Entries()) + p.Refused } //nolint:gosec // bounded by MaxEntries or by the entries of one timestamp
 
-// unread moves the end of a plan before what somebody has still to read of a bucket.
-func (a *Archiver) unread(r kv.Reader, b *bucket, heed bool, parked map[ledger.BucketID]uint64, p *Plan) error {
+// excludeUnread moves the plan's cutoff before the bucket's first block with undelivered events.
+func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parked map[ledger.BucketID]uint64, p *Plan) error {
 	raw, ok, err := r.Get(a.keys.TrimmedBlock(b.ID)).Wait()
 	if err != nil {
 		return err
 	}
 	trimmed := b.begin.Seq
-	if !heed {
+	if !trimmedOnly {
 		trimmed = b.Seq
 	} else if ok {
 		first, err := schema.DecodeTrimmedBlock(raw)
@@ -139,10 +141,10 @@ func (a *Archiver) unread(r kv.Reader, b *bucket, heed bool, parked map[ledger.B
 		trimmed = max(trimmed, first)
 	}
 	for _, stop := range []struct {
-		after uint64
-		why   string
-	}{{trimmed, "events that not all sinks have got"}, {parked[b.ID] - 1, "events that are parked"}} {
-		if stop.after >= b.Seq { // also where nothing is parked
+		after  uint64
+		reason string
+	}{{trimmed, "events that some sinks have not received"}, {parked[b.ID] - 1, "parked events"}} {
+		if stop.after >= b.Seq { // also true if nothing is parked, because 0-1 wraps around
 			continue
 		}
 		rows, _, err := r.Range(a.keys.BlocksAfter(b.ID, stop.after), kv.RangeOptions{Limit: 1}).Wait()
@@ -154,20 +156,20 @@ func (a *Archiver) unread(r kv.Reader, b *bucket, heed bool, parked map[ledger.B
 			return schema.Corrupt("ledger block", err)
 		}
 		if h.At().Before(p.Until) {
-			p.Until, p.Waits = h.At(), fmt.Sprintf("%s, of bucket %s", stop.why, b.ID)
+			p.Until, p.Waits = h.At(), fmt.Sprintf("%s, of bucket %s", stop.reason, b.ID)
 		}
 	}
 	return nil
 }
 
-// divide finds the moment that a plan ends with: one that has no more before it than a file may have, and that divides
-// every bucket cleanly, with all blocks of before in front of all others.
-func (a *Archiver) divide(r kv.Reader, all []bucket, p *Plan) error {
+// chooseCutoff lowers the plan's cutoff until it covers at most MaxEntries and, in every bucket, all older blocks
+// precede all newer ones.
+func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	for {
 		for moved := true; moved; {
 			moved = false
 			for i := range all {
-				clean, err := a.cleanly(r, &all[i], p.Until)
+				clean, err := a.cleanCutoff(r, &all[i], p.Until)
 				if err != nil {
 					return err
 				}
@@ -176,7 +178,7 @@ func (a *Archiver) divide(r kv.Reader, all []bucket, p *Plan) error {
 				}
 			}
 		}
-		entries, most := uint64(0), &all[0]
+		entries, largest := uint64(0), &all[0]
 		for i := range all {
 			b := &all[i]
 			next, err := a.FirstSince(r, b.ID, b.Seq, p.Until.UnixMilli())
@@ -185,23 +187,23 @@ func (a *Archiver) divide(r kv.Reader, all []bucket, p *Plan) error {
 			}
 			b.to = max(next-1, b.begin.Seq)
 			entries += b.to - b.begin.Seq
-			if b.to-b.begin.Seq > most.to-most.begin.Seq {
-				most = b
+			if b.to-b.begin.Seq > largest.to-largest.begin.Seq {
+				largest = b
 			}
 		}
 		if entries <= MaxEntries {
 			return nil
 		}
-		at, err := a.timeOf(r, most.ID, most.begin.Seq+(most.to-most.begin.Seq+1)/2)
-		if err != nil || !at.Before(p.Until) || !at.After(most.begin.Until) {
-			return err // all of one moment: the file is larger
+		at, err := a.timeOf(r, largest.ID, largest.begin.Seq+(largest.to-largest.begin.Seq+1)/2)
+		if err != nil || !at.Before(p.Until) || !at.After(largest.begin.Until) {
+			return err // the entries share a timestamp, so accept a larger file
 		}
 		p.Until = at
 	}
 }
 
-// cleanly moves a moment to the beginning of a stretch in which the time of a bucket went back over it.
-func (a *Archiver) cleanly(r kv.Reader, b *bucket, until time.Time) (time.Time, error) {
+// cleanCutoff moves until back to the start of any run in which the bucket's clock stepped back across it.
+func (a *Archiver) cleanCutoff(r kv.Reader, b *bucket, until time.Time) (time.Time, error) {
 	marks, _, err := r.Range(kv.Range{Begin: kv.After(a.keys.Rewind(b.ID, b.begin.Seq)), End: kv.After(a.keys.Rewind(b.ID, b.Seq))}, kv.RangeOptions{}).Wait()
 	if err != nil {
 		return until, err
@@ -216,29 +218,29 @@ func (a *Archiver) cleanly(r kv.Reader, b *bucket, until time.Time) (time.Time, 
 		if first <= b.begin.Seq+1 {
 			continue
 		}
-		back, err := a.timeOf(r, b.ID, first)
+		afterStep, err := a.timeOf(r, b.ID, first)
 		if err != nil {
 			return until, err
 		}
-		ahead, err := a.timeOf(r, b.ID, first-1)
+		beforeStep, err := a.timeOf(r, b.ID, first-1)
 		if err != nil {
 			return until, err
 		}
-		if back.Before(until) && !ahead.Before(until) {
-			until = back
+		if afterStep.Before(until) && !beforeStep.Before(until) {
+			until = afterStep
 		}
 	}
 	return until, nil
 }
 
-// timeOf is when the block was written that has an entry.
+// timeOf returns the time of the block that contains entry seq.
 func (a *Archiver) timeOf(r kv.Reader, id ledger.BucketID, seq uint64) (time.Time, error) {
 	rows, _, err := a.LastBlock(r, id, seq).Wait()
 	if err != nil {
 		return time.Time{}, err
 	}
 	if len(rows) == 0 {
-		return time.Time{}, schema.Corrupt("ledger of "+id.String(), fmt.Errorf("entry %d is not there", seq))
+		return time.Time{}, schema.Corrupt("ledger of "+id.String(), fmt.Errorf("entry %d is missing", seq))
 	}
 	h, err := schema.ReadHeader(rows[0].Value)
 	if err != nil {
@@ -247,8 +249,8 @@ func (a *Archiver) timeOf(r kv.Reader, id ledger.BucketID, seq uint64) (time.Tim
 	return h.At(), nil
 }
 
-// cut adds to a plan what leaves of a bucket.
-func (a *Archiver) cut(r kv.Reader, b *bucket, p *Plan) error {
+// addCut adds the bucket's range of archived entries to the plan.
+func (a *Archiver) addCut(r kv.Reader, b *bucket, p *Plan) error {
 	if b.to == b.begin.Seq {
 		return nil
 	}
@@ -273,11 +275,11 @@ func (a *Archiver) cut(r kv.Reader, b *bucket, p *Plan) error {
 	return nil
 }
 
-// ErrBusy says that another file is not done yet.
-var ErrBusy = errors.New("another file of the archive is under way")
+// ErrBusy is returned while another file is unfinished.
+var ErrBusy = errors.New("another archive file is in progress")
 
-// Start begins with a planned file. Its entries are verified first, whenever that was done before: nothing leaves that does not
-// add up. From then on no entry of the budget is ever made with a time before the plan's end.
+// Start creates the row of a planned file. It always verifies the entries first, so that inconsistent data is never
+// archived. Afterwards, no entry of the budget can be written with a time before the plan's cutoff.
 func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, err error) {
 	def, err := a.Definition(ctx, p.Budget)
 	if err != nil {
@@ -322,7 +324,7 @@ func (a *Archiver) incarnation(r kv.Reader) (uint64, error) {
 	return n, nil
 }
 
-// newest is the file with the highest number, nil for none.
+// newest returns the file with the highest number, or nil.
 func (a *Archiver) newest(r kv.Reader) (*schema.ArchiveFile, error) {
 	rows, _, err := r.Range(a.keys.ArchiveFiles().All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 	if err != nil || len(rows) == 0 {
@@ -331,7 +333,7 @@ func (a *Archiver) newest(r kv.Reader) (*schema.ArchiveFile, error) {
 	return a.keys.ReadArchiveFile(rows[0].Key, rows[0].Value)
 }
 
-// UnderWay is the file that is not done yet, nil for none.
+// UnderWay returns the newest file if it is unfinished, or nil.
 func (a *Archiver) UnderWay(ctx context.Context) (f *schema.ArchiveFile, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
 		f, err = a.newest(r)

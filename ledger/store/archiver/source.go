@@ -13,22 +13,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxLate is how many of a budget's orders that have stayed are looked at again with one file.
-const maxLate = 1 << 15
+// maxDeferred is the maximum number of previously deferred orders rechecked per file.
+const maxDeferred = 1 << 15
 
-// source is what a file shall have, read from the store.
+// source reads the contents of a file from the store.
 type source struct {
 	a *Archiver
-	f *leaving
-	// pace is kept where orders are read, which is most of the work.
+	f *fileScope
+	// pace throttles the reading of orders, which is most of the work.
 	pace Pace
 }
 
 func (s *source) Header() *archive.Header { return &s.f.Header }
 
-var errEnough = errors.New("the reader has enough")
+var errStopIteration = errors.New("iteration stopped")
 
-// Blocks gives the blocks of the file's cuts.
+// Blocks iterates over the blocks in the file's cuts.
 func (s *source) Blocks(ctx context.Context) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		for _, c := range s.f.Cuts {
@@ -41,12 +41,12 @@ func (s *source) Blocks(ctx context.Context) iter.Seq2[*archive.Block, error] {
 						return schema.Corrupt("ledger block", err)
 					}
 					if !yield(&archive.Block{Row: archive.Row{Key: s.a.keys.Relative(row.Key), Value: row.Value}, Block: b}, nil) {
-						return errEnough
+						return errStopIteration
 					}
 				}
 				return nil
 			})
-			if errors.Is(err, errEnough) {
+			if errors.Is(err, errStopIteration) {
 				return
 			}
 			if err != nil {
@@ -57,30 +57,30 @@ func (s *source) Blocks(ctx context.Context) iter.Seq2[*archive.Block, error] {
 	}
 }
 
-// Orders gives the orders that may leave with the file.
+// Orders iterates over the orders that are eligible for the file.
 func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {
-		named, err := s.a.named(ctx, s.f, s.Blocks(ctx))
+		orders, err := s.a.collectOrders(ctx, s.f, s.Blocks(ctx))
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		for some := range slices.Chunk(named.keys, ordersAtOnce) {
-			var all []looked
+		for batch := range slices.Chunk(orders.keys, orderBatchSize) {
+			var all []candidate
 			err := s.a.db.Read(ctx, func(r kv.Reader) (err error) {
-				all, err = s.a.look(r, s.f, some)
+				all, err = s.a.readCandidates(r, s.f, batch)
 				return err
 			})
 			if err != nil {
 				yield(nil, err)
 				return
 			}
-			if err := s.pace(ctx, len(some)); err != nil {
+			if err := s.pace(ctx, len(batch)); err != nil {
 				yield(nil, err)
 				return
 			}
 			for i := range all {
-				if all[i].verdict == leaves && !yield(&all[i].Order, nil) {
+				if all[i].eligibility == eligible && !yield(&all[i].Order, nil) {
 					return
 				}
 			}
@@ -88,25 +88,25 @@ func (s *source) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 	}
 }
 
-// named are the orders that a file's entries name, and those that stayed when earlier files were made, by their keys.
-type named struct {
+// orderSet holds, in key order, the orders that a file's entries refer to and those deferred from earlier files.
+type orderSet struct {
 	keys []ledger.OrderKey
-	// ids are correlation ids of their commands that their rows do not have.
-	ids map[ledger.OrderKey][]string
-	// late are those that stayed.
-	late map[ledger.OrderKey]bool
+	// correlations holds the correlation IDs from the orders' entries, which their rows may lack.
+	correlations map[ledger.OrderKey][]string
+	// deferred marks the orders deferred from earlier files.
+	deferred map[ledger.OrderKey]bool
 }
 
-func (a *Archiver) named(ctx context.Context, f *leaving, blocks iter.Seq2[*archive.Block, error]) (*named, error) {
+func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.Seq2[*archive.Block, error]) (*orderSet, error) {
 	ids := map[ledger.OrderKey][]string{}
-	var bare schema.Keys
+	var unprefixed schema.Keys
 	for row, err := range blocks {
 		if err != nil {
 			return nil, err
 		}
 		b := row.Block
 		if b == nil {
-			if b, err = bare.ReadBlock(row.Key, row.Value); err != nil {
+			if b, err = unprefixed.ReadBlock(row.Key, row.Value); err != nil {
 				return nil, schema.Corrupt("ledger block", err)
 			}
 		}
@@ -116,16 +116,16 @@ func (a *Archiver) named(ctx context.Context, f *leaving, blocks iter.Seq2[*arch
 				continue
 			}
 			k := ledger.OrderKey{Tenant: f.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
-			if had := ids[k]; en.Correlation != "" && !slices.Contains(had, en.Correlation) {
-				ids[k] = append(had, en.Correlation)
-			} else if had == nil {
+			if prev := ids[k]; en.Correlation != "" && !slices.Contains(prev, en.Correlation) {
+				ids[k] = append(prev, en.Correlation)
+			} else if prev == nil {
 				ids[k] = nil
 			}
 		}
 	}
 	late := map[ledger.OrderKey]bool{}
 	err := a.db.Read(ctx, func(r kv.Reader) error {
-		rows, _, err := r.Range(a.keys.LateOrders(f.Budget).All(), kv.RangeOptions{Limit: maxLate}).Wait()
+		rows, _, err := r.Range(a.keys.LateOrders(f.Budget).All(), kv.RangeOptions{Limit: maxDeferred}).Wait()
 		for i := 0; err == nil && i < len(rows); i++ {
 			var k ledger.OrderKey
 			if k, err = a.keys.ReadLateOrder(rows[i].Key); err != nil {
@@ -138,18 +138,18 @@ func (a *Archiver) named(ctx context.Context, f *leaving, blocks iter.Seq2[*arch
 		}
 		return err
 	})
-	type place struct {
+	type sortKey struct {
 		row schema.Key
 		ledger.OrderKey
 	}
-	places := make([]place, 0, len(ids))
+	sorted := make([]sortKey, 0, len(ids))
 	for k := range ids {
-		places = append(places, place{bare.Reservation(k), k})
+		sorted = append(sorted, sortKey{unprefixed.Reservation(k), k})
 	}
-	slices.SortFunc(places, func(x, y place) int { return bytes.Compare(x.row, y.row) })
-	n := &named{keys: make([]ledger.OrderKey, len(places)), ids: ids, late: late}
-	for i := range places {
-		n.keys[i] = places[i].OrderKey
+	slices.SortFunc(sorted, func(x, y sortKey) int { return bytes.Compare(x.row, y.row) })
+	n := &orderSet{keys: make([]ledger.OrderKey, len(sorted)), correlations: ids, deferred: late}
+	for i := range sorted {
+		n.keys[i] = sorted[i].OrderKey
 	}
 	if err == nil {
 		f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, n.keys)

@@ -9,16 +9,19 @@ import (
 )
 
 const (
-	// MaxStep is the longest time from one look at the ledger's time to the next that nobody asks about.
+	// MaxStep is the longest interval between two clock readings that is not treated as a jump.
 	MaxStep = time.Hour
-	// SteadyFor is how long it has to go on evenly after a longer one.
+	// SteadyFor is how long archiving pauses after a clock jump.
 	SteadyFor = 24 * time.Hour
 )
 
-// Steady looks at the ledger's time, and gives the time from which on it may say what is old; zero for now. A clock that is
-// years ahead would make every order old, and what has left does not come back. So after a step of more than most between two
-// looks, ahead or back, people have a day to set the clock right. Where no node ran for as long it is the same.
-func (a *Archiver) Steady(ctx context.Context, most time.Duration) (from time.Time, err error) {
+// Steady checks the ledger's clock for jumps. It returns the time at which archiving may resume, or zero if it may
+// run now.
+//
+// A clock that is years ahead would make every order look old, and archiving is irreversible. A step of more than
+// maxStep in either direction between two calls therefore gives operators a day to fix the clock. Downtime of that
+// length has the same effect.
+func (a *Archiver) Steady(ctx context.Context, maxStep time.Duration) (from time.Time, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		from = time.Time{}
 		now, seen := a.db.Now(), schema.Steady{}
@@ -28,9 +31,9 @@ func (a *Archiver) Steady(ctx context.Context, most time.Duration) (from time.Ti
 		}
 		if ok {
 			if seen, err = schema.DecodeSteady(raw); err != nil {
-				return schema.Corrupt("the archive's time", err)
+				return schema.Corrupt("archive clock record", err)
 			}
-			if now.Sub(seen.Last).Abs() > most {
+			if now.Sub(seen.Last).Abs() > maxStep {
 				seen.Since = now
 			}
 		}

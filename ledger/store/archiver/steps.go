@@ -16,21 +16,21 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Pace is called with how many rows were looked at since the last time, and may wait: others want the store, too.
+// Pace throttles the archiver. It is called with the number of rows read since the previous call, and may block.
 type Pace func(ctx context.Context, rows int) error
 
-// Write writes the file that is planned, or takes the one that is there, and reads all of its blocks again. It refuses a place
-// that has not the file before it, such as a folder on which nothing is mounted. What was planned before the store got another
-// incarnation is written under a name of that: the store that this one was copied from may have written the other.
+// Write writes a planned file, or reuses an existing one, and verifies its blocks. It fails if the location lacks the
+// previous file, as with an unmounted volume. If the store's incarnation has changed since planning, the file is
+// named after the new incarnation, because the original store may have written the old name.
 func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, pace Pace) error {
 	last, err := a.lastDone(ctx, f.Number)
 	if err != nil {
 		return err
 	}
 	if last > 0 {
-		old := a.ReadArchive()
-		defer old.Close()
-		if _, err := old.File(ctx, last); err != nil {
+		reader := a.ReadArchive()
+		defer reader.Close()
+		if _, err := reader.File(ctx, last); err != nil {
 			return fmt.Errorf("write file %d of the archive (%s): %w", f.Number, f.Name(), err)
 		}
 	}
@@ -45,34 +45,33 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 	if err != nil {
 		return err
 	}
-	l, err := a.leaving(ctx, f)
+	l, err := a.loadScope(ctx, f)
 	if err != nil {
 		return err
 	}
 	sealed, err := a.Archive().Write(ctx, f.Name(), &source{a, l, pace})
-	if errors.Is(err, fs.ErrExist) { // written before a crash; an order has changed since, and will be left here
+	if errors.Is(err, fs.ErrExist) { // written before a crash; orders that changed since stay in the store
 		sealed, err = a.Archive().Sum(ctx, f.Name())
 	}
 	if err != nil {
 		return fmt.Errorf("write file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
-	if err := a.check(ctx, f); err != nil {
+	if err := a.verifyFile(ctx, f); err != nil {
 		return fmt.Errorf("file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
 	next.Step, next.Sealed = schema.ArchiveWritten, sealed
 	return a.advance(ctx, f, &next, nil)
 }
 
-// check reads the blocks of a file and follows their hashes from the beginning of each cut to its end: what comes to the
-// same hash are the same blocks.
-func (a *Archiver) check(ctx context.Context, f *schema.ArchiveFile) error {
+// verifyFile checks the hash chain of each cut in the file against the plan.
+func (a *Archiver) verifyFile(ctx context.Context, f *schema.ArchiveFile) error {
 	file, err := a.Archive().Open(ctx, f.Name())
 	if err != nil {
 		return err
 	}
-	defer file.Close() //nolint:errcheck // it was only read
+	defer file.Close() //nolint:errcheck // read-only
 	if !file.Header().Equal(&f.Header) {
-		return errors.New("it is there already, and not of this store; give each store a place of its own (archive.files), and one that was restored another incarnation (coffer store incarnation --next)")
+		return errors.New("the file already exists and belongs to another store; give each store its own archive.files, and give a restored store a new incarnation (coffer store incarnation --next)")
 	}
 	for i := range f.Cuts {
 		c := &f.Cuts[i]
@@ -82,7 +81,7 @@ func (a *Archiver) check(ctx context.Context, f *schema.ArchiveFile) error {
 				return err
 			}
 			if h, err := schema.ReadHeader(b.Value); err != nil || h.Prev != hash {
-				return fmt.Errorf("its blocks of bucket %d are not those that were written", c.Bucket)
+				return fmt.Errorf("the blocks of bucket %d differ from those that were written", c.Bucket)
 			}
 			hash = schema.BlockHash(b.Key, b.Value)
 		}
@@ -93,12 +92,12 @@ func (a *Archiver) check(ctx context.Context, f *schema.ArchiveFile) error {
 	return nil
 }
 
-// advance takes a file to its next step, together with what else change writes. Where another one has done that, it does
-// nothing.
+// advance moves a file to its next step and calls change, if not nil, in the same transaction. It does nothing if
+// another process has already advanced the file.
 func (a *Archiver) advance(ctx context.Context, f, next *schema.ArchiveFile, change func(tx kv.Tx) error) error {
 	err := a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		now, err := a.file(tx, f.Number)
-		if err != nil || now.Step != f.Step {
+		stored, err := a.file(tx, f.Number)
+		if err != nil || stored.Step != f.Step {
 			return err
 		}
 		if next.Step == schema.ArchiveDone {
@@ -118,11 +117,11 @@ func (a *Archiver) advance(ctx context.Context, f, next *schema.ArchiveFile, cha
 	return err
 }
 
-// ErrReading says that somebody reads all there is, such as an audit. Nothing is taken away meanwhile.
-var ErrReading = errors.New("an audit reads the store")
+// ErrReading is returned while a full scan, such as an audit, has paused deletion.
+var ErrReading = errors.New("an audit is reading the store")
 
-// free refuses to take anything away while somebody wants that.
-func (a *Archiver) free(tx kv.Tx) error {
+// checkNotPaused returns ErrReading if deletion is paused.
+func (a *Archiver) checkNotPaused(tx kv.Tx) error {
 	rows, _, err := tx.Range(a.keys.ArchivePauses().All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return err
@@ -135,31 +134,31 @@ func (a *Archiver) free(tx kv.Tx) error {
 		if until.After(a.db.Now()) {
 			return ErrReading
 		}
-		tx.Clear(row.Key) // it died
+		tx.Clear(row.Key) // the pause has expired
 	}
 	return nil
 }
 
-// Cut takes the blocks away that a written file has, all at once, after its CHECKPOINT. The file is read once more before: it
-// may have been written long ago. One that is missing is to be written again.
+// Cut atomically deletes the blocks of a written file after its CHECKPOINT. It first verifies the file's checksum
+// again, because the file may have been written long ago. A missing file is reset to PLANNED.
 func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 	sealed, err := a.Archive().Sum(ctx, f.Name())
 	if err == nil && sealed != f.Sealed {
-		err = errors.New("it was changed since it was written; put it back as it was, or move it away, and it is written again")
+		err = errors.New("the file has changed since it was written; restore it, or move it away so that it is rewritten")
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		again := *f
-		again.Step = schema.ArchivePlanned
-		err = errors.Join(err, a.advance(ctx, f, &again, nil))
+		replanned := *f
+		replanned.Step = schema.ArchivePlanned
+		err = errors.Join(err, a.advance(ctx, f, &replanned, nil))
 	}
 	if err != nil {
-		return fmt.Errorf("file %d of the archive (%s): %w; nothing was taken away", f.Number, f.Name(), err)
+		return fmt.Errorf("file %d of the archive (%s): %w; nothing was deleted", f.Number, f.Name(), err)
 	}
 	next := *f
 	next.Step = schema.ArchiveCut
 	checkpoint := ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)
 	return a.advance(ctx, f, &next, func(tx kv.Tx) error {
-		if err := a.free(tx); err != nil {
+		if err := a.checkNotPaused(tx); err != nil {
 			return err
 		}
 		_, ok, err := tx.Get(a.keys.Receipt(f.Budget.Tenant, checkpoint.ID)).Wait()
@@ -186,7 +185,7 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 			begin.Until = f.Until
 			if c := f.CutOf(id.Index); c != nil {
 				if c.From != begin.Seq+1 || c.Before != begin.Point {
-					return schema.Corrupt("archive", fmt.Errorf("file %d has bucket %s from entry %d on, which begins behind entry %d", f.Number, id, c.From, begin.Seq))
+					return schema.Corrupt("archive", fmt.Errorf("file %d covers bucket %s from entry %d, but the bucket starts after entry %d", f.Number, id, c.From, begin.Seq))
 				}
 				begin.Seq, begin.Point = c.To, c.After
 				tx.ClearRange(a.keys.BlocksUpTo(id, c.To))
@@ -199,9 +198,9 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 	})
 }
 
-// Clear takes the orders away that a file has, some in each transaction.
+// Clear replaces the file's orders with stubs, in batches.
 func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) error {
-	l, err := a.leaving(ctx, f)
+	l, err := a.loadScope(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -209,32 +208,32 @@ func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 	if err != nil {
 		return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
-	defer file.Close() //nolint:errcheck // it was only read
-	names, err := a.named(ctx, l, blocksOf(ctx, file))
+	defer file.Close() //nolint:errcheck // read-only
+	orders, err := a.collectOrders(ctx, l, blocksOf(ctx, file))
 	if err != nil {
 		return err
 	}
 	next, stop := iter.Pull2(file.Orders(ctx, nil))
 	defer stop()
-	has, err, more := next()
-	for some := range slices.Chunk(names.keys, ordersAtOnce) {
-		written := make([]*archive.Order, len(some))
-		for i, k := range some {
+	fileOrder, err, more := next()
+	for batch := range slices.Chunk(orders.keys, orderBatchSize) {
+		written := make([]*archive.Order, len(batch))
+		for i, k := range batch {
 			row := a.keys.Relative(a.keys.Reservation(k))
-			for more && err == nil && bytes.Compare(has.Key, row) < 0 {
-				has, err, more = next()
+			for more && err == nil && bytes.Compare(fileOrder.Key, row) < 0 {
+				fileOrder, err, more = next()
 			}
 			if err != nil {
 				return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
 			}
-			if more && bytes.Equal(has.Key, row) {
-				written[i] = has.Clone()
+			if more && bytes.Equal(fileOrder.Key, row) {
+				written[i] = fileOrder.Clone()
 			}
 		}
-		if err := a.clear(ctx, l, names, some, written); err != nil {
+		if err := a.clearBatch(ctx, l, orders, batch, written); err != nil {
 			return err
 		}
-		if err := pace(ctx, len(some)); err != nil {
+		if err := pace(ctx, len(batch)); err != nil {
 			return err
 		}
 	}
@@ -243,7 +242,7 @@ func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 	return a.advance(ctx, f, &done, nil)
 }
 
-// blocksOf gives all blocks of a file.
+// blocksOf iterates over all blocks of a file.
 func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		for _, c := range file.Header().Cuts {
@@ -256,47 +255,47 @@ func blocksOf(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, 
 	}
 }
 
-// clear takes some orders away that are as the file has them, and notes those that wait.
-func (a *Archiver) clear(ctx context.Context, f *leaving, names *named, keys []ledger.OrderKey, written []*archive.Order) error {
+// clearBatch replaces the orders that still match the file with stubs, and records the deferred ones.
+func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSet, keys []ledger.OrderKey, written []*archive.Order) error {
 	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := a.free(tx); err != nil {
+		if err := a.checkNotPaused(tx); err != nil {
 			return err
 		}
-		all, err := a.look(tx, f, keys)
+		all, err := a.readCandidates(tx, f, keys)
 		if err != nil {
 			return err
 		}
-		gone := map[ledger.BucketID]ledger.Balances{}
+		archived := map[ledger.BucketID]ledger.Balances{}
 		for i := range all {
 			l := &all[i]
 			late := a.keys.LateOrder(f.Budget, keys[i])
-			if names.late[keys[i]] {
-				tx.Clear(late) // of one that stays, its next entry brings it back
+			if orders.deferred[keys[i]] {
+				tx.Clear(late) // an ineligible order is reconsidered with its next entry
 			}
 			switch {
-			case l.verdict == leaves && written[i] != nil && l.Order.Equal(written[i]):
+			case l.eligibility == eligible && written[i] != nil && l.Order.Equal(written[i]):
 				for j := range l.Reservation.Attempts {
 					leg := &l.Reservation.Attempts[j].Leg
-					sum := gone[leg.Bucket]
+					sum := archived[leg.Bucket]
 					sum.Committed, sum.Reversed = sum.Committed+leg.Committed, sum.Reversed+leg.Reversed
-					gone[leg.Bucket] = sum
+					archived[leg.Bucket] = sum
 				}
 				tx.Set(a.keys.Reservation(keys[i]), schema.EncodeArchived(f.Number))
-				for _, row := range l.More { // one by one: readers pay for each range that was cleared lately
+				for _, row := range l.More { // key by key, because recently cleared ranges slow down readers
 					if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {
 						tx.Clear(k)
 					}
 				}
-				a.lists.Forget(tx, l.Reservation, names.ids[keys[i]])
-			case l.verdict == stays:
+				a.lists.Forget(tx, l.Reservation, orders.correlations[keys[i]])
+			case l.eligibility == ineligible:
 			default:
 				tx.Set(late, nil)
 			}
 		}
-		if err := a.forgetFacts(tx, all); err != nil {
+		if err := a.deleteFacts(tx, all); err != nil {
 			return err
 		}
-		for id, sum := range gone {
+		for id, sum := range archived {
 			if sum == (ledger.Balances{}) {
 				continue
 			}
@@ -311,12 +310,12 @@ func (a *Archiver) clear(ctx context.Context, f *leaving, names *named, keys []l
 	})
 }
 
-// forgetFacts removes the messages about orders of which nothing is left.
-func (a *Archiver) forgetFacts(tx kv.Tx, all []looked) error {
+// deleteFacts deletes the facts of fully archived orders.
+func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 	for i := range all {
 		l := &all[i]
 		if len(l.facts) == 0 || i > 0 && len(all[i-1].facts) > 0 && all[i-1].Reservation.Key.Order == l.Reservation.Key.Order {
-			continue // they are the same for all benefits of the order
+			continue // all benefits of an order share its facts
 		}
 		rows, _, err := tx.Range(a.keys.OrderPrefix(l.Reservation.Key.Tenant, l.Reservation.Key.Order).All(), kv.RangeOptions{}).Wait()
 		if err != nil {
@@ -335,7 +334,7 @@ func (a *Archiver) forgetFacts(tx kv.Tx, all []looked) error {
 	return nil
 }
 
-// Quiet reports whether the store is a copy: its files are another store's to write.
+// Quiet reports whether the store is a restored copy in standby, which must not write archive files.
 func (a *Archiver) Quiet(ctx context.Context) (quiet bool, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
 		quiet, err = a.db.Quiet(r)
@@ -344,17 +343,17 @@ func (a *Archiver) Quiet(ctx context.Context) (quiet bool, err error) {
 	return quiet, err
 }
 
-// Followers are those who follow the ledger by its events, and need the blocks that they have not got.
+// Followers selects the internal event consumers whose unread blocks must stay in the store.
 type Followers struct{ Lists, Reconciler bool }
 
-// Trim has events forgotten that everybody has got and that were made before a time, so that their blocks may leave.
-func (a *Archiver) Trim(ctx context.Context, before time.Time, by Followers) error {
+// Trim deletes the events before the given time that all consumers have read, so that their blocks can be archived.
+func (a *Archiver) Trim(ctx context.Context, before time.Time, followers Followers) error {
 	for p := range uint64(schema.Partitions) {
 		var cursors []schema.Key
-		if by.Lists {
+		if followers.Lists {
 			cursors = append(cursors, a.keys.IndexCursor(p))
 		}
-		if by.Reconciler {
+		if followers.Reconciler {
 			cursors = append(cursors, a.keys.ReconcileCursor(p))
 		}
 		for {

@@ -11,13 +11,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// sweepRows is how many reservations one Sweep looks at.
+// sweepRows is the number of reservations scanned per Sweep call.
 const sweepRows = 4096
 
-// Sweep looks at some reservations, from where one before it ended (nil: from the first), for orders that were refused before
-// the time that before gives for their budget: no entry names them. It has them leave with their budget's next file. looked
-// says at how many it looked; next is nil after the last.
-func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.Budget) time.Time) (next []byte, looked int, err error) {
+// Sweep scans a page of reservations from the cursor (nil for the start) for rejected orders, which no entry refers
+// to. It marks those rejected earlier than before(budget) for the budget's next file. It returns the next cursor, nil
+// at the end, and the number of rows scanned.
+func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.Budget) time.Time) (next []byte, scanned int, err error) {
 	rng := a.keys.Table(schema.TableReservation).All()
 	if from != nil {
 		rng.Begin = from
@@ -29,22 +29,22 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		if err != nil || len(rows) == 0 {
 			return err
 		}
-		if looked = len(rows); more {
+		if scanned = len(rows); more {
 			next = kv.After(bytes.Clone(rows[len(rows)-1].Key))
 		}
 		var res ledger.Reservation
 		names, ends := schema.Names{}, map[ledger.BudgetID]time.Time{}
 		for _, row := range rows {
 			if a.keys.ReadReservation(row, names, &res) != nil {
-				continue // the audit says so
+				continue // the audit reports it
 			}
-			id, last := refusedBy(&res)
+			id, last := rejectedBy(&res)
 			if id.IsZero() {
 				continue
 			}
 			if _, known := ends[id]; !known {
 				b, err := views.BudgetIn(r.Get(a.keys.Budget(id)), id)
-				if schema.IsCorrupt(err) { // see above
+				if schema.IsCorrupt(err) { // the audit reports it
 					continue
 				}
 				if err != nil {
@@ -59,9 +59,9 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		return nil
 	})
 	if err != nil || len(found) == 0 {
-		return next, looked, err
+		return next, scanned, err
 	}
-	return next, looked, a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	return next, scanned, a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		known := make([]kv.Value, len(found))
 		for i, k := range found {
 			known[i] = tx.Get(k)
@@ -69,7 +69,7 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		for i, k := range found {
 			if _, ok, err := known[i].Wait(); err != nil {
 				return err
-			} else if !ok { // else it waits for something
+			} else if !ok { // an existing row marks a deferred order
 				tx.Set(k, []byte{schema.CodecVersion})
 			}
 		}
@@ -77,9 +77,9 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 	})
 }
 
-// refusedBy is the budget that refused all that was asked for an order, and when it did so last; none where anything else is
-// known of the order.
-func refusedBy(res *ledger.Reservation) (id ledger.BudgetID, last time.Time) {
+// rejectedBy returns the budget that rejected an order and the time of the order's last receipt. The ID is zero if
+// the order has an entry or was not rejected.
+func rejectedBy(res *ledger.Reservation) (id ledger.BudgetID, last time.Time) {
 	for i := range res.Attempts {
 		at := &res.Attempts[i]
 		for j := range at.Receipts {

@@ -12,12 +12,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// pendingOrder has the issued reads of an order's rows. reservations and carts are nil for an order without payments.
+// pendingOrder holds the in-flight reads of an order's rows. reservations and carts are nil for an order without
+// payments.
 type pendingOrder struct {
 	payments, facts, cases, reservations, carts kv.Rows
 }
 
-// readPaid issues the further reads of the orders that have payments.
+// readPaid starts the additional reads for orders that have payments.
 func (a *Archiver) readPaid(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]pendingOrder, error) {
 	orders := make([]pendingOrder, len(keys))
 	for i, k := range keys {
@@ -34,8 +35,9 @@ func (a *Archiver) readPaid(r kv.Reader, keys []ledger.OrderKey, payments, facts
 	return orders, nil
 }
 
-// unreconciled reports whether an order disagrees with its payments in a way that no person has accepted. The reconciler
-// may lag behind the archiver, and an archived order cannot be repaired. o has the order's payments and facts.
+// unreconciled reports whether an order disagrees with its payments in a way that no operator has accepted. The
+// reconciler may lag behind the archiver, and an archived order cannot be repaired. o must hold the order's payments
+// and facts.
 func (a *Archiver) unreconciled(o *difference.Order, from pendingOrder, closed []casefile.Case) (bool, error) {
 	if from.reservations == nil {
 		return false, nil
@@ -55,6 +57,6 @@ func (a *Archiver) unreconciled(o *difference.Order, from pendingOrder, closed [
 		return true, nil
 	}
 	return slices.ContainsFunc(difference.Of(o), func(c casefile.Case) bool {
-		return !c.Budget.IsZero() && !slices.ContainsFunc(closed, func(was casefile.Case) bool { return was.ID() == c.ID() && c.Settled(&was) })
+		return !c.Budget.IsZero() && !slices.ContainsFunc(closed, func(prev casefile.Case) bool { return prev.ID() == c.ID() && c.Settled(&prev) })
 	}), err
 }

@@ -20,42 +20,42 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// ordersAtOnce is how many benefits of orders one transaction looks at, and takes away.
-const ordersAtOnce = 128
+// orderBatchSize is the number of reservations examined or deleted per transaction.
+const orderBatchSize = 128
 
-// verdict says what becomes of a reservation when the last of its entries leaves.
-type verdict uint8
+// eligibility is whether a reservation can be archived with a file.
+type eligibility uint8
 
 const (
-	stays verdict = iota // it has a later entry, will have one, or can never leave
-	waits                // it is settled, and something of it is in motion
-	leaves
+	ineligible eligibility = iota // has or will have a later entry, or can never be archived
+	deferred                      // settled, but has pending activity
+	eligible
 )
 
-// looked is a reservation that an archived entry names, as one transaction sees it.
-type looked struct {
-	*ledger.Reservation // nil: there is none, or it cannot be read
+// candidate is a reservation considered for archiving, as read by one transaction.
+type candidate struct {
+	*ledger.Reservation // nil if missing or unreadable
 	archive.Order
-	verdict verdict
-	// facts are the messages about the order that leave with its last benefit.
+	eligibility eligibility
+	// facts are archived with the order's last benefit.
 	facts []fact.Row
 }
 
-// look reads reservations and says which of them may leave with a file.
-func (a *Archiver) look(r kv.Reader, f *leaving, keys []ledger.OrderKey) ([]looked, error) {
+// readCandidates reads reservations and decides which can be archived with f.
+func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.OrderKey) ([]candidate, error) {
 	stored := make([]kv.Value, len(keys))
 	for i, k := range keys {
 		stored[i] = r.Get(a.keys.Reservation(k))
 	}
-	more := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() })
+	allocations := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() })
 	payments := db.Ranges(r, keys, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k ledger.OrderKey) kv.Range { return a.keys.PaymentsOf(k.Tenant, k.Order).All() })
 	facts := db.Ranges(r, keys, kv.RangeOptions{Limit: 2 * fact.MaxPerOrder}, func(k ledger.OrderKey) kv.Range { return a.keys.FactsOf(k.Tenant, k.Order).All() })
-	opened := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.CasesOfOrder(k.Tenant, k.Order) })
-	orders, err := a.readPaid(r, keys, payments, facts, opened)
+	caseRows := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.CasesOfOrder(k.Tenant, k.Order) })
+	orders, err := a.readPaid(r, keys, payments, facts, caseRows)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]looked, len(keys))
+	out := make([]candidate, len(keys))
 	for i, k := range keys {
 		l := &out[i]
 		raw, ok, err := stored[i].Wait()
@@ -67,47 +67,47 @@ func (a *Archiver) look(r kv.Reader, f *leaving, keys []ledger.OrderKey) ([]look
 		}
 		res, err := schema.DecodeReservation(k, raw)
 		if err != nil {
-			continue // the audit says so; it stays for people to look at
+			continue // the audit reports it; keep it for inspection
 		}
 		l.Reservation, l.Order.Reservation = res, res
 		l.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: slices.Clone(raw)}
-		if l.verdict = settled(f, res); l.verdict != leaves {
+		if l.eligibility = ledgerEligibility(f, res); l.eligibility != eligible {
 			continue
 		}
-		rows, _, err := more[i].Wait()
+		rows, _, err := allocations[i].Wait()
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range rows {
 			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
 		}
-		moves, err := a.inMotion(r, f, l, orders[i])
+		pending, err := a.hasPendingActivity(r, f, l, orders[i])
 		if err != nil {
 			return nil, err
 		}
-		if moves || f.queued[k] {
-			l.verdict = waits
+		if pending || f.queued[k] {
+			l.eligibility = deferred
 		}
 	}
 	return out, nil
 }
 
-// leaving is a file, with the last entry of each of the budget's buckets that is in it or in an earlier one.
-type leaving struct {
+// fileScope is a file with the last sequence number, per bucket, that it or an earlier file covers.
+type fileScope struct {
 	*schema.ArchiveFile
 	ends map[uint16]uint64
-	// queued are the file's charges whose work is open or a dead letter; named sets it.
+	// queued marks the charges whose task is open or a dead letter. collectOrders sets it.
 	queued map[ledger.OrderKey]bool
 }
 
-func (a *Archiver) leaving(ctx context.Context, f *schema.ArchiveFile) (*leaving, error) {
-	l := &leaving{ArchiveFile: f, ends: map[uint16]uint64{}}
+func (a *Archiver) loadScope(ctx context.Context, f *schema.ArchiveFile) (*fileScope, error) {
+	l := &fileScope{ArchiveFile: f, ends: map[uint16]uint64{}}
 	err := a.db.Read(ctx, func(r kv.Reader) error {
 		rows, _, err := r.Range(a.keys.BeginsOf(f.Budget), kv.RangeOptions{}).Wait()
 		for i := 0; err == nil && i < len(rows); i++ {
-			id, fault := a.keys.ReadBegin(rows[i].Key)
+			id, keyErr := a.keys.ReadBegin(rows[i].Key)
 			b, err := schema.DecodeBegin(rows[i].Value)
-			if err = errors.Join(fault, err); err != nil {
+			if err = errors.Join(keyErr, err); err != nil {
 				return schema.Corrupt("beginning of a bucket", err)
 			}
 			l.ends[id.Index] = b.Seq
@@ -120,34 +120,36 @@ func (a *Archiver) leaving(ctx context.Context, f *schema.ArchiveFile) (*leaving
 	return l, err
 }
 
-// settled judges a reservation by itself: it leaves once no entry of it stays behind the file, and none has to come.
-func settled(f *leaving, res *ledger.Reservation) verdict {
+// ledgerEligibility judges res by its own row. It is eligible if it has no entry after the file and no hold that
+// requires one.
+func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 	if res.Archive != 0 {
-		return stays
+		return ineligible
 	}
-	v := leaves
+	v := eligible
 	for i := range res.Attempts {
 		at := &res.Attempts[i]
 		if at.State == ledger.StateReserved || at.Leg.Held != 0 {
-			return stays
+			return ineligible
 		}
 		for j := range at.Receipts {
 			rc := &at.Receipts[j]
 			o := &rc.Outcome
 			switch {
-			case o.Seq == 0 && !o.At.Before(f.Until): // what has no entry is too young
-				v = waits
+			case o.Seq == 0 && !o.At.Before(f.Until): // a receipt without an entry is too recent
+				v = deferred
 			case o.Seq == 0:
 			case o.Bucket.Budget != f.Budget, rc.Sink != nil && rc.Sink.Budget != f.Budget, o.Seq > f.ends[o.Bucket.Index]:
-				return stays
+				return ineligible
 			}
 		}
 	}
 	return v
 }
 
-// inMotion reports whether something of an order is not settled for as long as the file's youngest entry.
-func (a *Archiver) inMotion(r kv.Reader, f *leaving, l *looked, from pendingOrder) (bool, error) {
+// hasPendingActivity reports whether any payment, fact, case or saga of an order is open or was settled after the
+// file's cutoff.
+func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, l *candidate, from pendingOrder) (bool, error) {
 	order := &difference.Order{Tenant: l.Reservation.Key.Tenant, ID: l.Reservation.Key.Order}
 	rows, _, err := from.payments.Wait()
 	if err != nil {
@@ -156,7 +158,7 @@ func (a *Archiver) inMotion(r kv.Reader, f *leaving, l *looked, from pendingOrde
 	for _, row := range rows {
 		p, err := a.keys.DecodePaymentRow(row)
 		if err != nil || !settledBefore(&p, f.Until) {
-			return true, nil //nolint:nilerr // one that cannot be read is for people
+			return true, nil //nolint:nilerr // an unreadable row needs manual review
 		}
 		order.Payments = append(order.Payments, p)
 	}
@@ -166,9 +168,9 @@ func (a *Archiver) inMotion(r kv.Reader, f *leaving, l *looked, from pendingOrde
 	for _, row := range rows {
 		m, err := a.keys.DecodeFactRow(row)
 		if err != nil || m.State.Open() || !m.Settled.Before(f.Until) {
-			return true, nil //nolint:nilerr // see above
+			return true, nil //nolint:nilerr // an unreadable row needs manual review
 		}
-		if order.Facts = append(order.Facts, m); m.Source != fact.SourceWork && m.Source != fact.SourcePayment { // those stay with what told them
+		if order.Facts = append(order.Facts, m); m.Source != fact.SourceWork && m.Source != fact.SourcePayment { // those stay with their task or payment
 			l.facts = append(l.facts, m)
 			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
 		}
@@ -188,7 +190,7 @@ func (a *Archiver) inMotion(r kv.Reader, f *leaving, l *looked, from pendingOrde
 		}
 		c, err := a.keys.DecodeCaseFile(kv.KeyValue{Key: k, Value: raw})
 		if err != nil || c.State == casefile.Open {
-			return true, nil //nolint:nilerr // see above
+			return true, nil //nolint:nilerr // an unreadable row needs manual review
 		}
 		closed = append(closed, c)
 	}
@@ -198,14 +200,14 @@ func (a *Archiver) inMotion(r kv.Reader, f *leaving, l *looked, from pendingOrde
 	return a.inSaga(r, l.Reservation)
 }
 
-// settledBefore reports whether a payment and all its refunds were settled before a time.
+// settledBefore reports whether p and all its refunds were settled before t.
 func settledBefore(p *payment.Payment, t time.Time) bool {
 	return p.Due.IsZero() && p.State != payment.Created && p.Settled.Before(t) &&
 		!slices.ContainsFunc(p.Refunds, func(r payment.Refund) bool { return !r.Settled.Before(t) })
 }
 
-// queuedCharges returns those of a tenant's charges whose work may still end: it is open, or a dead letter that can be
-// replayed. Its result refunds or reclaims the charge.
+// queuedCharges marks the charges in keys whose task is open or a replayable dead letter. The task's result may still
+// refund or reclaim the charge.
 func (a *Archiver) queuedCharges(ctx context.Context, tenant string, keys []ledger.OrderKey) (map[ledger.OrderKey]bool, error) {
 	queued := map[ledger.OrderKey]bool{}
 	for _, k := range keys {
@@ -218,13 +220,14 @@ func (a *Archiver) queuedCharges(ctx context.Context, tenant string, keys []ledg
 	}
 	return queued, a.jobs.UnfinishedWork(ctx, tenant, func(j *work.Job) {
 		k := ledger.OrderKey{Tenant: tenant, Order: j.Charge.Job, Benefit: ledger.JobBenefit}
-		if _, named := queued[k]; named {
+		if _, ok := queued[k]; ok {
 			queued[k] = true
 		}
 	})
 }
 
-// inSaga reports whether a saga runs that an order goes through: one that is named after it, or whose name its commands have.
+// inSaga reports whether a running saga involves the order, matching the saga's ID against the order ID and the IDs
+// of its commands.
 func (a *Archiver) inSaga(r kv.Reader, res *ledger.Reservation) (bool, error) {
 	ids := []string{res.Key.Order}
 	for i := range res.Attempts {
