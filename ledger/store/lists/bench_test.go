@@ -16,20 +16,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// What the lists cost beside a ledger that takes reserves, for each of them.
+// BenchmarkFollow measures the cost of indexing per reserve.
 func BenchmarkFollow(b *testing.B) {
 	s := storetest.New(b)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1<<40))
 	follow(s)
 	for n := 0; n < b.N; {
 		b.StopTimer()
-		n = reserveMany(s, n, min(b.N-n, 128*128)) // about as many as a busy bucket takes in half a second
+		n = reserveMany(s, n, min(b.N-n, 128*128)) // about half a second of traffic for a busy bucket
 		b.StartTimer()
 		follow(s)
 	}
 }
 
-// reserveMany has some more orders than n, a tenth of them committed. Each customer has a hundred.
+// reserveMany adds more orders after the first n and commits a tenth of them. Each customer has a hundred orders.
 func reserveMany(s *storetest.Store, n, more int) int {
 	at := ledger.BucketID{Budget: storetest.Budget("spring")}
 	for end := n + more; n < end; {
@@ -48,7 +48,7 @@ func reserveMany(s *storetest.Store, n, more int) int {
 	return n
 }
 
-// A page of fifty orders out of many, on a disk. COFFER_TEST_ORDERS sets how many there are.
+// BenchmarkPage reads a page of fifty orders from disk. COFFER_TEST_ORDERS sets the total number.
 func BenchmarkPage(b *testing.B) {
 	orders := 100_000
 	if n, err := strconv.Atoi(os.Getenv("COFFER_TEST_ORDERS")); err == nil && n > 0 {

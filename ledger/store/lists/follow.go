@@ -15,18 +15,17 @@ import (
 )
 
 const (
-	// pageEntries is the most that one transaction indexes, unless a single block has more. Their
-	// rows fit with the longest names and attributes, of which 485 fill a transaction, and the
-	// commands that commit behind them do not wait long.
+	// pageEntries is the maximum number of entries indexed per transaction, unless a single block has more. With the
+	// longest names and attributes, 485 entries fill a transaction. The limit also keeps concurrent commits from
+	// waiting long.
 	pageEntries = 400
-	// pagesInTurn is how many such transactions a busy partition gets before the others are looked at.
-	pagesInTurn = 16
-	// backfillBlocks is how many blocks are read at once of those that were there before;
-	// a block has up to 64 KiB.
+	// pagesPerTurn is the number of consecutive transactions that one partition may use.
+	pagesPerTurn = 16
+	// backfillBlocks is the number of blocks, of up to 64 KiB each, per backfill transaction.
 	backfillBlocks = 8
 )
 
-// Lists follow the ledger and tell what they met. They are safe for concurrent use.
+// Lists maintains and queries the order index. It is safe for concurrent use.
 type Lists struct {
 	db     *db.DB
 	keys   *schema.Keys
@@ -35,39 +34,39 @@ type Lists struct {
 	calls  *calls.Calls
 }
 
-// New makes the lists of a store.
+// New returns the order index of a store.
 func New(d *db.DB, v *views.Views, o *outbox.Outbox, c *calls.Calls) *Lists {
 	return &Lists{db: d, keys: &d.Keys, views: v, outbox: o, calls: c}
 }
 
-// errMoved says that another one has followed the ledger meanwhile.
-var errMoved = errors.New("the index was followed by another process")
+// errCursorMoved means that another process advanced the index concurrently.
+var errCursorMoved = errors.New("another process advanced the index")
 
-// Follow indexes a part of what is new in the ledger, and tells how many entries that were,
-// and whether there is more already. Of several that follow at once all but one do nothing.
+// Follow indexes a batch of new entries. It returns their number and whether more are waiting. Of several concurrent
+// calls, only one makes progress.
 func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) {
 	at, err := x.cursors(ctx)
 	if err != nil {
 		return 0, false, err
 	}
 	if at == nil {
-		return 0, true, x.begin(ctx)
+		return 0, true, x.initIndex(ctx)
 	}
 	for p := range at {
-		n, rest, err := x.partition(ctx, at[p])
+		n, hasMore, err := x.followPartition(ctx, at[p])
 		if trimmed := (*ledger.Rejection)(nil); errors.As(err, &trimmed) && trimmed.Code == ledger.EventsTrimmed {
-			return entries, true, x.Drop(ctx) // nobody followed for longer than events are kept
+			return entries, true, x.Drop(ctx) // unread events were trimmed, so rebuild
 		}
 		if err != nil {
 			return entries, false, err
 		}
-		entries, more = entries+n, more || rest
+		entries, more = entries+n, more || hasMore
 	}
-	n, rest, err := x.backfill(ctx, backfillBlocks)
-	return entries + n, more || rest, err
+	n, hasMore, err := x.backfill(ctx, backfillBlocks)
+	return entries + n, more || hasMore, err
 }
 
-// Drop removes the index. Follow makes it again.
+// Drop deletes the index. Follow rebuilds it.
 func (x *Lists) Drop(ctx context.Context) error {
 	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(x.keys.IndexAll())
@@ -75,7 +74,7 @@ func (x *Lists) Drop(ctx context.Context) error {
 	})
 }
 
-// cursors are how far the partitions were followed, nil where there is no index.
+// cursors returns the index's position in each partition, or nil if there is no index.
 func (x *Lists) cursors(ctx context.Context) (at []event.Position, err error) {
 	err = x.db.Read(ctx, func(r kv.Reader) error {
 		at = make([]event.Position, schema.Partitions)
@@ -97,9 +96,8 @@ func (x *Lists) cursors(ctx context.Context) (at []event.Position, err error) {
 	return at, err
 }
 
-// begin has events followed from now on, and the blocks that are there already read from the
-// first one on.
-func (x *Lists) begin(ctx context.Context) error {
+// initIndex sets the cursors to the end of the outbox and schedules a backfill of all existing blocks.
+func (x *Lists) initIndex(ctx context.Context) error {
 	ends := make([]event.Position, schema.Partitions)
 	for p := range ends {
 		var err error
@@ -119,15 +117,15 @@ func (x *Lists) begin(ctx context.Context) error {
 	})
 }
 
-// partition indexes what comes after a position, for one turn.
-func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, more bool, err error) {
-	for range pagesInTurn {
+// followPartition indexes up to pagesPerTurn pages after at.
+func (x *Lists) followPartition(ctx context.Context, at event.Position) (entries int, more bool, err error) {
+	for range pagesPerTurn {
 		page, err := x.outbox.ReadBlocks(ctx, at, pageEntries)
 		if err != nil || page.Next == at {
 			return entries, false, err
 		}
 		n, err := x.advance(ctx, at, &page)
-		if errors.Is(err, errMoved) {
+		if errors.Is(err, errCursorMoved) {
 			return entries, false, nil
 		}
 		if err != nil {
@@ -141,51 +139,50 @@ func (x *Lists) partition(ctx context.Context, at event.Position) (entries int, 
 	return entries, true, nil
 }
 
-// advance indexes the page that comes after a position, and moves the cursor past it.
+// advance indexes page and moves the cursor past it.
 func (x *Lists) advance(ctx context.Context, from event.Position, page *outbox.BlockPage) (entries int, err error) {
 	cursor := x.keys.IndexCursor(from.Partition)
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		now, err := x.keys.PositionIn(tx.Get(cursor), from.Partition)
+		stored, err := x.keys.PositionIn(tx.Get(cursor), from.Partition)
 		if err != nil {
 			return err
 		}
-		if now != from {
-			return errMoved
+		if stored != from {
+			return errCursorMoved
 		}
 		tx.Set(cursor, schema.EncodePosition(page.Next))
-		// A reservation that changes meanwhile is no conflict: the change is an event that comes later.
-		entries, err = x.add(tx, tx.Snapshot(), page.Blocks, page.Plain)
+		// Snapshot reads suffice, because a concurrent change produces a later event.
+		entries, err = x.indexBlocks(tx, tx.Snapshot(), page.Blocks, page.Plain)
 		return err
 	})
 	return entries, err
 }
 
-// backfill indexes the next of the blocks that were there when the index began: up to limit
-// of them, and fewer where their rows do not fit into a transaction.
+// backfill indexes up to limit of the blocks that predate the index, or fewer if their rows exceed a transaction.
 func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		from, ok, err := tx.Get(x.keys.IndexBackfill()).Wait()
 		if err != nil || !ok {
 			return err
 		}
-		rest := kv.Range{Begin: x.keys.Absolute(from), End: x.keys.Table(schema.TableBlock).All().End}
-		rows, cut, err := tx.Snapshot().Range(rest, kv.RangeOptions{Limit: limit}).Wait()
+		remaining := kv.Range{Begin: x.keys.Absolute(from), End: x.keys.Table(schema.TableBlock).All().End}
+		rows, truncated, err := tx.Snapshot().Range(remaining, kv.RangeOptions{Limit: limit}).Wait()
 		if err != nil {
 			return err
 		}
 		blocks := make([]*ledger.Block, 0, len(rows))
 		for _, row := range rows {
-			if b, err := x.keys.ReadBlock(row.Key, row.Value); err == nil { // the audit names those that cannot be read
+			if b, err := x.keys.ReadBlock(row.Key, row.Value); err == nil { // the audit reports unreadable blocks
 				blocks = append(blocks, b)
 			}
 		}
-		if more = cut; more {
+		if more = truncated; more {
 			tx.Set(x.keys.IndexBackfill(), x.keys.Relative(kv.After(rows[len(rows)-1].Key)))
 		} else {
 			tx.Clear(x.keys.IndexBackfill())
 		}
-		// No block is known to be plain here. A reservation that changes meanwhile makes the transaction run again.
-		entries, err = x.add(tx, tx, blocks, make([]bool, len(blocks)))
+		// No block is known to be plain here. A concurrent change to a reservation retries the transaction.
+		entries, err = x.indexBlocks(tx, tx, blocks, make([]bool, len(blocks)))
 		return err
 	})
 	if errors.Is(err, kv.ErrTxTooLarge) && limit > 1 {

@@ -14,50 +14,50 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// States are those that an attempt which is listed can have.
+// States are the attempt states that the index covers.
 var States = []ledger.State{
 	ledger.StateReserved, ledger.StateCommitted, ledger.StatePartlyReversed, ledger.StateReversed, ledger.StateReleased, ledger.StateExpired,
 }
 
-// Query says which attempts are wanted.
+// Query selects the attempts to list.
 type Query struct {
-	// Budget may be left out where there are attributes, but for its tenant.
+	// Budget is the budget to list. If Attributes is set, only the tenant is required.
 	Budget ledger.BudgetID
-	// Attributes are those that the command which made it carried, sorted.
+	// Attributes, in sorted order, must all be present on the attempt.
 	Attributes []ledger.Attribute
 	// State is one of States, or StateNone for all.
 	State ledger.State
-	// OlderThan and NewerThan bound the time since Reserve was taken; 0 is no bound.
+	// OlderThan and NewerThan bound the attempt's age. Zero means no bound.
 	OlderThan, NewerThan time.Duration
-	// NewestFirst turns the order round: it is from the oldest on.
+	// NewestFirst reverses the default order, which is oldest first.
 	NewestFirst bool
 }
 
-// Found is an attempt of a reservation as it is now.
+// Found identifies a matching attempt within its current reservation.
 type Found struct {
 	*ledger.Reservation
 	Attempt uint32
 }
 
-// Page is a part of a list.
+// Page is one page of List results.
 type Page struct {
 	Found []Found
-	// Next is the token of the next page, empty after the last one.
+	// Next is the token of the next page, or empty on the last page.
 	Next string
-	// Incomplete: the index is being made, and has not met all orders yet.
+	// Incomplete reports that the index is still being built.
 	Incomplete bool
 	// ArchiveOmitted reports that older orders are in the archive, which lists do not cover.
 	ArchiveOmitted bool
 }
 
-// List lists a budget's or wallet's attempts by age. A page may have fewer than were asked
-// for, also none, where attempts have changed since they were indexed.
+// List returns the attempts of a budget or wallet by age. A page may be short or empty if attempts have changed since
+// they were indexed.
 func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err error) {
-	if r := q.check(); r != nil {
+	if r := q.validate(); r != nil {
 		return page, r
 	}
 	list := fmt.Sprintf("orders/%s/%s/%q/%d/%t", q.Budget.Tenant, q.Budget, q.Attributes, q.State, q.NewestFirst)
-	all := x.keys.InState(q.Budget, ledger.StateNone) // what a token's key begins with, whatever the state
+	all := x.keys.InState(q.Budget, ledger.StateNone) // prefix of page token keys, for every state
 	last, size, err := x.db.PageBefore(p, list, all.All())
 	if err != nil {
 		return page, err
@@ -80,7 +80,7 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 				return err
 			}
 		}
-		rows, err := x.inOrder(r, &q, last, size+1)
+		rows, err := x.mergeScan(r, &q, last, size+1)
 		if err != nil {
 			return err
 		}
@@ -98,39 +98,39 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 	return page, err
 }
 
-// incomplete reports whether the index still has to read what was there before it.
+// incomplete reports whether the index is missing or still being backfilled.
 func (x *Lists) incomplete(r kv.Reader) (bool, error) {
-	begun, rest := r.Get(x.keys.IndexCursor(0)), r.Get(x.keys.IndexBackfill())
-	_, has, err := begun.Wait()
+	cursor, backfill := r.Get(x.keys.IndexCursor(0)), r.Get(x.keys.IndexBackfill())
+	_, exists, err := cursor.Wait()
 	if err != nil {
 		return false, err
 	}
-	_, left, err := rest.Wait()
-	return !has || left, err
+	_, backfilling, err := backfill.Wait()
+	return !exists || backfilling, err
 }
 
-func (q *Query) check() *ledger.Rejection {
+func (q *Query) validate() *ledger.Rejection {
 	if r := ledger.CheckAttributes(q.Attributes); r != nil {
 		return r
 	}
 	if q.State != ledger.StateNone && !slices.Contains(States, q.State) {
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "state", Value: q.State.String(), Limit: "a state in which money was held",
-			Message: "is no state that orders are listed by",
+			Message: "is not a state by which orders can be listed",
 		}
 	}
 	if q.OlderThan < 0 || q.NewerThan < 0 || q.NewerThan > 0 && q.OlderThan >= q.NewerThan {
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "older_than", Value: q.OlderThan.String(), Limit: "0s to newer_than, " + q.NewerThan.String(),
-			Message: "leaves no order",
+			Message: "gives an empty time range",
 		}
 	}
 	return nil
 }
 
-// from is where the rows of a query are: by one of its attributes, of which a customer's orders
-// are few, or by budget and state.
-func (x *Lists) from(q *Query) []schema.Key {
+// prefixes returns the key prefixes to scan for q. It prefers an attribute, which is usually more selective than
+// budget and state.
+func (x *Lists) prefixes(q *Query) []schema.Key {
 	if len(q.Attributes) > 0 {
 		return []schema.Key{x.keys.With(q.Budget.Tenant, q.Attributes[0])}
 	}
@@ -144,43 +144,41 @@ func (x *Lists) from(q *Query) []schema.Key {
 	return all
 }
 
-// inOrder reads the next rows that begin with one of several keys, and puts what follows in one
-// order.
-func (x *Lists) inOrder(r kv.Reader, q *Query, last []byte, n int) ([][]byte, error) {
-	from := x.from(q)
-	of := make([]kv.Rows, len(from))
-	for i, k := range from {
-		of[i] = r.Range(x.span(q, k, last), kv.RangeOptions{Limit: n, Reverse: q.NewestFirst})
+// mergeScan scans each prefix of q and returns the first n key suffixes in merged order.
+func (x *Lists) mergeScan(r kv.Reader, q *Query, last []byte, n int) ([][]byte, error) {
+	prefixes := x.prefixes(q)
+	scans := make([]kv.Rows, len(prefixes))
+	for i, k := range prefixes {
+		scans[i] = r.Range(x.scanRange(q, k, last), kv.RangeOptions{Limit: n, Reverse: q.NewestFirst})
 	}
 	var out [][]byte
-	for i, rows := range of {
+	for i, rows := range scans {
 		kvs, _, err := rows.Wait()
 		if err != nil {
 			return nil, err
 		}
 		for _, row := range kvs {
-			out = append(out, row.Key[len(from[i]):])
+			out = append(out, row.Key[len(prefixes[i]):])
 		}
 	}
 	slices.SortFunc(out, bytes.Compare)
-	out = slices.CompactFunc(out, bytes.Equal) // one that changed may stand under two states for a moment
+	out = slices.CompactFunc(out, bytes.Equal) // a changed attempt may briefly appear under two states
 	if q.NewestFirst {
 		slices.Reverse(out)
 	}
 	return out[:min(n, len(out))], nil
 }
 
-// span is the range of the rows after a key that are of the wanted age and come after the last
-// page.
-func (x *Lists) span(q *Query, of schema.Key, last []byte) kv.Range {
-	span, now := of.All(), x.db.Now()
+// scanRange returns the range under prefix that matches q's age bounds and follows the previous page.
+func (x *Lists) scanRange(q *Query, prefix schema.Key, last []byte) kv.Range {
+	span, now := prefix.All(), x.db.Now()
 	if q.NewerThan > 0 {
-		span.Begin = slices.Clone(of).Since(now.Add(-q.NewerThan))
+		span.Begin = slices.Clone(prefix).Since(now.Add(-q.NewerThan))
 	}
 	if q.OlderThan > 0 {
-		span.End = slices.Clone(of).Since(now.Add(-q.OlderThan))
+		span.End = slices.Clone(prefix).Since(now.Add(-q.OlderThan))
 	}
-	switch at := append(slices.Clone(of), last...); {
+	switch at := append(slices.Clone(prefix), last...); {
 	case last == nil:
 	case q.NewestFirst && bytes.Compare(at, span.End) < 0:
 		span.End = []byte(at)
@@ -188,12 +186,12 @@ func (x *Lists) span(q *Query, of schema.Key, last []byte) kv.Range {
 		span.Begin = kv.After(at)
 	}
 	if bytes.Compare(span.Begin, span.End) > 0 {
-		span.End = span.Begin // nothing is left
+		span.End = span.Begin // empty range
 	}
 	return span
 }
 
-// resolve reads the reservations that rows name, and leaves out what is not wanted any more.
+// resolve reads the reservations for index rows and omits attempts that no longer match.
 func (x *Lists) resolve(r kv.Reader, q *Query, rows [][]byte) ([]Found, error) {
 	keys, attempts := make([]ledger.OrderKey, len(rows)), make([]uint32, len(rows))
 	for i, row := range rows {
@@ -208,42 +206,40 @@ func (x *Lists) resolve(r kv.Reader, q *Query, rows [][]byte) ([]Found, error) {
 	}
 	found := make([]Found, 0, len(rows))
 	for i, res := range all {
-		if a := res.Attempt(attempts[i]); a != nil && q.wants(a) {
+		if a := res.Attempt(attempts[i]); a != nil && q.matches(a) {
 			found = append(found, Found{res, attempts[i]})
 		}
 	}
 	return found, nil
 }
 
-// wants says whether an attempt is still what was asked for.
-func (q *Query) wants(a *ledger.Attempt) bool {
+// matches reports whether a satisfies q.
+func (q *Query) matches(a *ledger.Attempt) bool {
 	return (q.State == ledger.StateNone || a.State == q.State) && (q.Budget.IsZero() || a.Leg.Bucket.Budget == q.Budget) &&
 		!slices.ContainsFunc(q.Attributes, func(want ledger.Attribute) bool { return !slices.Contains(a.Attributes, want) })
 }
 
-// Finding is what an id belongs to.
+// Finding is the result of Find.
 type Finding struct {
 	Reservations []*ledger.Reservation
-	// Refused are the orders of commands that were refused, where there is no reservation of
-	// what the command named.
+	// Refused lists the orders whose commands were rejected and that have no matching reservation.
 	Refused []string
-	// Next is the token of the next page, empty after the last one.
+	// Next is the token of the next page, or empty on the last page.
 	Next string
 	// ArchiveOmitted reports that the tenant has archived orders. Those are found only by their own id or a payment's.
 	ArchiveOmitted bool
 }
 
-// Find finds the orders that an id belongs to: the order's own id, or one that came with
-// a command, such as a payment's, a refund's or a correlation id. The command may also have been
-// repeated or refused.
+// Find returns the orders associated with id, which may be an order ID or an ID from a command, such as a payment,
+// refund or correlation ID. Duplicate and rejected commands are searched too.
 func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Finding, err error) {
 	list := "find/" + tenant + "/" + id
-	with := x.keys.WithID(tenant, id)
-	from, size, err := x.db.OpenPage(p, list, with.All())
+	prefix := x.keys.WithID(tenant, id)
+	from, size, err := x.db.OpenPage(p, list, prefix.All())
 	if err != nil {
 		return f, err
 	}
-	var paid string // the order of the payment with this id
+	var paidOrder string // order of the payment with this ID
 	err = x.db.Read(ctx, func(r kv.Reader) error {
 		f.Next = ""
 		archived, name := r.Range(x.keys.TenantBegins(tenant), kv.RangeOptions{Limit: 1}), r.Get(x.keys.PaymentName(tenant, id))
@@ -253,7 +249,7 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 		}
 		keys := make([]ledger.OrderKey, len(rows))
 		for i, row := range rows {
-			if keys[i], err = schema.ReadWithID(tenant, row.Key[len(with):]); err != nil {
+			if keys[i], err = schema.ReadWithID(tenant, row.Key[len(prefix):]); err != nil {
 				return schema.Corrupt("index key", err)
 			}
 		}
@@ -270,14 +266,14 @@ func (x *Lists) Find(ctx context.Context, tenant, id string, p db.Page) (f Findi
 		f.ArchiveOmitted = len(begins) > 0
 		raw, ok, err := name.Wait()
 		if ok && f.ArchiveOmitted {
-			paid, err = schema.DecodeInbox(raw)
+			paidOrder, err = schema.DecodeInbox(raw)
 		}
 		return err
 	})
 	if err != nil || p.Token != "" {
 		return f, err
 	}
-	for _, order := range []string{id, paid} {
+	for _, order := range []string{id, paidOrder} {
 		if order == "" {
 			continue
 		}
@@ -301,7 +297,7 @@ func (f *Finding) add(found *ledger.Reservation) {
 	}
 }
 
-// findCalls adds what repeated and refused commands were about.
+// findCalls adds the orders of duplicate and rejected commands.
 func (x *Lists) findCalls(ctx context.Context, tenant, id string, f *Finding) error {
 	keys, err := x.calls.Orders(ctx, tenant, id)
 	if err != nil {

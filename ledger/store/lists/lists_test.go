@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// follow indexes all that there is, and tells how many entries that were.
+// follow indexes all pending entries and returns their number.
 func follow(s *storetest.Store) (entries int) {
 	s.Helper()
 	for {
@@ -36,7 +36,7 @@ func follow(s *storetest.Store) (entries int) {
 	}
 }
 
-// list gives the orders that a query finds, page by page.
+// list returns the orders of all pages of a query.
 func list(s *storetest.Store, q lists.Query, size int) (orders []string) {
 	s.Helper()
 	if q.Budget.Key == "" {
@@ -94,7 +94,7 @@ func TestLists(t *testing.T) {
 	s.Audit()
 }
 
-// The orders of a customer are found over all budgets.
+// A customer's orders are found across budgets.
 func TestListByAttribute(t *testing.T) {
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.Create("summer", 1, ledger.Policy{}),
@@ -132,7 +132,7 @@ func TestListByAttribute(t *testing.T) {
 	}
 }
 
-// An order is found by its own id and by all that came with its commands.
+// An order is found by its own ID and by every ID in its commands.
 func TestFind(t *testing.T) {
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{LateCommit: ledger.LateReclaim}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
@@ -197,8 +197,7 @@ func TestListRefusals(t *testing.T) {
 	}
 }
 
-// Whatever happens to orders, and whenever the index follows or is dropped, in the end each
-// attempt stands where its reservation says, and nowhere else.
+// For any sequence of commands, index passes and drops, each attempt ends up indexed under exactly its current state.
 func TestIndexFollowsEverything(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := storetest.New(t)
@@ -265,7 +264,7 @@ func longestAttributes() []ledger.Attribute {
 	return attributes
 }
 
-// Attributes are not in the ledger's entries, so a few blocks can make more rows than a transaction takes.
+// Entries do not contain attributes, so a few blocks can produce more rows than fit in a transaction.
 func TestFullBlocksOfLongAttributes(t *testing.T) {
 	const blocks, each = 4, 500
 	s := storetest.New(t)
@@ -291,7 +290,7 @@ func TestFullBlocksOfLongAttributes(t *testing.T) {
 	}
 }
 
-// The shorter the ids of orders, the more of them a block has room for.
+// Shorter order IDs let a block hold more entries.
 func TestLargestBatchOfLongestNames(t *testing.T) {
 	const orders = 1024
 	long := strings.Repeat("x", ledger.MaxIDBytes)
@@ -315,7 +314,7 @@ func TestLargestBatchOfLongestNames(t *testing.T) {
 	}
 }
 
-// A page of several blocks has more bytes than any one block, and its rows must fit all the same.
+// The rows of a multi-block page must fit in a transaction, although the page is larger than any single block.
 func TestPagesOfLongestNames(t *testing.T) {
 	const blocks, each = 40, 16
 	long := strings.Repeat("x", ledger.MaxIDBytes)
@@ -349,7 +348,7 @@ func TestPagesOfBlocksKeepTheirLimit(t *testing.T) {
 		t.Fatal(err)
 	}
 	const limit = 20
-	pages := [][]int{{12, 8}, {12}, {9}, {30}, slices.Repeat([]int{1}, limit), {1, 2}} // the entries of each block
+	pages := [][]int{{12, 8}, {12}, {9}, {30}, slices.Repeat([]int{1}, limit), {1, 2}} // entries per block
 	for b, entries := range slices.Concat(pages...) {
 		cmds := make([]ledger.Command, entries)
 		for i := range cmds {

@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// indexRows are the keys of the index, without its cursors.
+// indexRows returns the index keys, excluding cursors.
 func indexRows(s *storetest.Store) (keys []string) {
 	for _, row := range s.Rows(kv.Range{Begin: kv.After(s.Keys.IndexBackfill()), End: s.Keys.IndexAll().End}) {
 		keys = append(keys, fmt.Sprintf("%q", s.Keys.Relative(row.Key)))
@@ -23,7 +23,7 @@ func indexRows(s *storetest.Store) (keys []string) {
 	return keys
 }
 
-// anyCommand draws a command on one of a few orders of the budget spring, or jobs of the wallet acme.
+// anyCommand generates a command on one of a few orders of budget spring or charges of wallet acme.
 func anyCommand(rt *rapid.T, at ledger.BudgetID) ledger.Command {
 	order := fmt.Sprint("o", rapid.IntRange(0, 7).Draw(rt, "order"))
 	c := storetest.Reserve(at.Key, order, 10)
@@ -44,7 +44,7 @@ func anyCommand(rt *rapid.T, at ledger.BudgetID) ledger.Command {
 	return c
 }
 
-// What follows from plain blocks is, byte for byte, what follows from the reservations.
+// Rows derived from plain blocks are byte-identical to rows derived from reservations.
 func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		s := storetest.New(t)
@@ -54,7 +54,7 @@ func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
 			wallet, storetest.OnBudget(ledger.OpFund, "acme", "f2", 1000))
 		follow(s)
 		for range rapid.IntRange(1, 12).Draw(rt, "batches") {
-			// A clock that goes back a little leaves a block with a later time than its attempts.
+			// A small backward clock step gives a block a later time than its attempts.
 			s.Clock.Advance(rapid.SampledFrom([]time.Duration{0, 1500 * time.Microsecond, time.Second, -20 * time.Millisecond}).Draw(rt, "passed"))
 			at := storetest.Budget(rapid.SampledFrom([]string{"spring", "acme"}).Draw(rt, "budget"))
 			cmds := make([]ledger.Command, rapid.IntRange(1, 3).Draw(rt, "commands"))
@@ -78,7 +78,7 @@ func TestEntriesGiveTheRowsThatReservationsGive(t *testing.T) {
 	})
 }
 
-// The reservations are gone while the index follows, so it has only those that it need not read.
+// The reservations are deleted during indexing, so only those that need no read are indexed.
 func TestPlainBlockIsIndexedWithoutItsReservations(t *testing.T) {
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
@@ -97,7 +97,7 @@ func TestPlainBlockIsIndexedWithoutItsReservations(t *testing.T) {
 	want(t, "indexed without a read", list(s, lists.Query{}, 0), "plain")
 }
 
-// An event that is restored stands behind the index's cursor, and is indexed all the same.
+// A restored event is indexed even though the index's cursor has passed it.
 func TestRestoredEventsAreIndexed(t *testing.T) {
 	s := storetest.New(t)
 	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))

@@ -8,20 +8,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// touched is a reservation that entries name.
-type touched struct {
-	key ledger.OrderKey
-	by  []*ledger.Entry
-	// opened is the plain block whose entry opened an attempt, where no other entry names the
-	// reservation. Its row is not read then.
+// entryGroup is the entries of one reservation.
+type entryGroup struct {
+	key     ledger.OrderKey
+	entries []*ledger.Entry
+	// opened is set if the group's only entry opens an attempt in this plain block. The reservation is then not read.
 	opened *ledger.Block
 	stored kv.Value
 }
 
-// touchedBy groups the entries of blocks by reservation. plain says of each block whether it is plain.
-func touchedBy(blocks []*ledger.Block, plain []bool, entries int) []touched {
-	all, by := make([]touched, 0, entries), make([]*ledger.Entry, 0, entries) // neither grows, so pointers into them stay
-	of := make(map[ledger.OrderKey]*touched, entries)
+// groupEntries groups the entries of blocks by reservation. plain[i] reports whether blocks[i] is plain.
+func groupEntries(blocks []*ledger.Block, plain []bool, entries int) []entryGroup {
+	all, backing := make([]entryGroup, 0, entries), make([]*ledger.Entry, 0, entries) // never reallocated, so pointers stay valid
+	byKey := make(map[ledger.OrderKey]*entryGroup, entries)
 	for n, b := range blocks {
 		for i := range b.Entries {
 			en := &b.Entries[i]
@@ -29,38 +28,38 @@ func touchedBy(blocks []*ledger.Block, plain []bool, entries int) []touched {
 				continue
 			}
 			key := ledger.OrderKey{Tenant: b.Bucket.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
-			if t := of[key]; t != nil {
-				t.by, t.opened = append(t.by, en), nil
+			if t := byKey[key]; t != nil {
+				t.entries, t.opened = append(t.entries, en), nil
 				continue
 			}
-			by = append(by, en)
-			t := touched{key: key, by: slices.Clip(by[len(by)-1:])}
+			backing = append(backing, en)
+			t := entryGroup{key: key, entries: slices.Clip(backing[len(backing)-1:])}
 			if plain[n] && en.Type.Opens() {
 				t.opened = b
 			}
 			all = append(all, t)
-			of[key] = &all[len(all)-1]
+			byKey[key] = &all[len(all)-1]
 		}
 	}
 	return all
 }
 
-// add writes the rows of all reservations that the blocks name, and reads those with r.
-func (x *Lists) add(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, plain []bool) (entries int, err error) {
+// indexBlocks writes the index rows for blocks, reading reservations with r.
+func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, plain []bool) (entries int, err error) {
 	for _, b := range blocks {
 		entries += len(b.Entries)
 	}
-	all := touchedBy(blocks, plain, entries)
+	all := groupEntries(blocks, plain, entries)
 	for i := range all {
 		if t := &all[i]; t.opened == nil {
 			t.stored = r.Get(x.keys.Reservation(t.key))
 		}
 	}
-	var res ledger.Reservation // one for all rows, whose slices are used again
+	var res ledger.Reservation // reused across rows to save allocations
 	names := schema.Names{}
 	for _, t := range all {
 		if t.opened != nil {
-			x.put(tx, &ledger.Reservation{Key: t.key, Attempts: []ledger.Attempt{openedBy(t.opened, t.by[0])}}, t.by)
+			x.put(tx, &ledger.Reservation{Key: t.key, Attempts: []ledger.Attempt{openedBy(t.opened, t.entries[0])}}, t.entries)
 			continue
 		}
 		raw, ok, err := t.stored.Wait()
@@ -68,13 +67,13 @@ func (x *Lists) add(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, plain []bool)
 			return 0, err
 		}
 		if res.Key = t.key; ok && schema.ReadReservationValue(raw, names, &res) == nil {
-			x.put(tx, &res, t.by)
+			x.put(tx, &res, t.entries)
 		}
 	}
 	return entries, nil
 }
 
-// openedBy is what the index needs of the attempt that an entry of a plain block opened.
+// openedBy derives the indexed fields of an attempt from its opening entry in a plain block.
 func openedBy(b *ledger.Block, en *ledger.Entry) ledger.Attempt {
 	a := ledger.Attempt{Number: en.Attempt, State: ledger.StateReserved, Created: b.Time, Leg: ledger.Leg{Bucket: b.Bucket}}
 	if en.Type == ledger.EntryCharge {
@@ -83,7 +82,7 @@ func openedBy(b *ledger.Block, en *ledger.Entry) ledger.Attempt {
 	return a
 }
 
-// put writes the rows of the attempts that entries name.
+// put writes the index rows of the attempts that entries refer to.
 func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) {
 	var last *ledger.Attempt
 	for _, en := range entries {
@@ -99,29 +98,27 @@ func (x *Lists) put(tx kv.Tx, res *ledger.Reservation, entries []*ledger.Entry) 
 	}
 }
 
-// putState puts an attempt under the state that it has. One that was made since the last time
-// stands nowhere yet.
-func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, made bool) {
+// putState indexes an attempt under its current state and, unless it is new, deletes the rows of its earlier states.
+func (x *Lists) putState(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, isNew bool) {
 	budget := a.Leg.Bucket.Budget
 	tx.Set(x.keys.InState(budget, a.State).Attempt(key, a), nil)
-	if made {
+	if isNew {
 		for _, at := range a.Attributes {
 			tx.Set(x.keys.With(key.Tenant, at).Attempt(key, a), nil)
 		}
 		return
 	}
-	was := map[ledger.State]bool{a.State: true}
+	seen := map[ledger.State]bool{a.State: true}
 	for i := range a.Receipts {
-		if s := a.Receipts[i].Outcome.State; !was[s] {
-			was[s] = true
+		if s := a.Receipts[i].Outcome.State; !seen[s] {
+			seen[s] = true
 			tx.Clear(x.keys.InState(budget, s).Attempt(key, a))
 		}
 	}
 }
 
-// putIDs has a reservation found by the ids that came with an entry's command: that of the
-// payment, refund or operation, and the correlation id, which the first entry had unless it is
-// another one.
+// putIDs indexes a reservation by the payment, refund or operation ID of an entry's command, and by its correlation
+// ID unless the opening entry covered that.
 func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *ledger.Entry) {
 	put := func(id string) {
 		if id != "" {
@@ -138,7 +135,8 @@ func (x *Lists) putIDs(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt, en *led
 	}
 }
 
-// Forget removes an order that has left for the archive. ids are correlation ids of its commands that the row does not have.
+// Forget removes an archived order from the index. ids are additional correlation IDs that the reservation does not
+// store.
 func (x *Lists) Forget(tx kv.Tx, res *ledger.Reservation, ids []string) {
 	ids = slices.Clone(ids)
 	for i := range res.Attempts {
