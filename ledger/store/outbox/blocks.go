@@ -10,26 +10,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// BlockPage is a part of a partition's blocks, in their order.
+// BlockPage is a page of a partition's blocks, in commit order.
 type BlockPage struct {
 	Blocks []*ledger.Block
-	// Ends are the cursors past each of the blocks, for those who stop at one.
+	// Ends holds the cursor after each block, for callers that stop early.
 	Ends []event.Position
-	// Plain says of each block whether it is known to be plain (schema.EncodePlainPointer).
+	// Plain reports, per block, whether it is flagged as plain (schema.EncodePlainPointer).
 	Plain []bool
-	// Next is the cursor to go on from, More says that there is more already.
+	// Next is the cursor of the next page. More reports whether that page is already available.
 	Next event.Position
 	More bool
 }
 
-// pageBlocks is the most blocks of a page. Under load a few of them have enough entries, and the pointers to all others are read
-// for nothing.
+// pageBlocks is the maximum number of blocks per page. Under load a few blocks fill a page, so reading more pointers
+// would be wasted.
 const pageBlocks = 8 * BlocksAtOnce
 
-// ReadBlocks reads what comes after a cursor in its partition as the ledger has it: blocks of
-// all tenants with up to limit entries together, or one block that has more. limit must be
-// positive. It refuses cursors as ReadEvents does. A block that cannot be read has no entries;
-// the audit says why.
+// ReadBlocks returns the blocks of all tenants after a cursor in its partition, with at most limit entries in total
+// unless a single block has more. limit must be positive. Cursors are validated as in ReadEvents. An unreadable block
+// is returned without entries, and the audit reports it.
 func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int) (BlockPage, error) {
 	var page BlockPage
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -38,12 +37,12 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 		if err != nil {
 			return err
 		}
-		named := EventPage{Next: from}
-		pointers, err := s.pointersAfter(r, &named, current, pageBlocks)
+		pointerPage := EventPage{Next: from}
+		pointers, err := s.pointersAfter(r, &pointerPage, current, pageBlocks)
 		if err != nil {
 			return err
 		}
-		page = BlockPage{Next: named.Next, More: named.More}
+		page = BlockPage{Next: pointerPage.Next, More: pointerPage.More}
 		if page.Blocks, err = s.blocksAt(r, pointers, limit); err != nil {
 			return err
 		}
@@ -58,12 +57,11 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 	return page, err
 }
 
-// blocksAt reads the first of the blocks that pointers name, and further ones while they have
-// at most limit entries together.
+// blocksAt reads the blocks for pointers up to a total of limit entries, but always at least one block.
 func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []*ledger.Block, err error) {
 	var rows []kv.Value
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
-		// It reads ahead as many blocks as have fitted so far, so few large ones are read in vain.
+		// Read ahead only as many blocks as have fit so far, so that few large blocks are fetched needlessly.
 		for _, p := range pointers[len(rows):min(len(pointers), i+min(i+1, BlocksAtOnce))] {
 			rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
 		}
@@ -81,14 +79,14 @@ func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []
 	return blocks, nil
 }
 
-// blockIn waits for the block that a pointer names.
+// blockIn waits for and decodes the block that p refers to.
 func (s *Outbox) blockIn(p *pointer, v kv.Value) (*ledger.Block, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, schema.Corrupt(fmt.Sprintf("block %d of %s", p.first, p.bucket), fmt.Errorf("pointer %s names it, it is not there", p.at))
+		return nil, schema.Corrupt(fmt.Sprintf("block %d of %s", p.first, p.bucket), fmt.Errorf("pointer %s refers to it, but it is missing", p.at))
 	}
 	b, err := s.keys.ReadBlock(s.keys.Block(p.bucket, p.first), raw)
 	if err != nil {

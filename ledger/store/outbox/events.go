@@ -15,65 +15,57 @@ import (
 )
 
 const (
-	// MaxEventBlocks bounds the pointers, and so the blocks, that one page of
-	// events looks at.
+	// MaxEventBlocks is the maximum number of blocks read for one page of events.
 	MaxEventBlocks = 64
-	// BlocksAtOnce is how many blocks are read together, and EnoughEvents how many
-	// events end a page after such a read.
+	// BlocksAtOnce is the number of blocks read concurrently. A page ends after such a read if it has at least
+	// EnoughEvents events.
 	BlocksAtOnce = 8
 	EnoughEvents = 1024
-	// maxIncarnations bounds how many incarnations one read goes through; the
-	// next one goes on.
+	// maxIncarnations limits the incarnations that one read traverses.
 	maxIncarnations = 16
-	// maxCurrencies bounds the budgets whose currency is kept in memory.
+	// maxCurrencies is the capacity of the currency cache.
 	maxCurrencies = 1 << 14
 )
 
-// Outbox reads events and keeps how far each sink has got them.
+// Outbox reads events and tracks each sink's delivery progress.
 type Outbox struct {
 	db    *db.DB
 	keys  *schema.Keys
 	cases *cases.Cases
-	// source is the Source of all events that are read.
-	source string
-	// currencies of budgets whose events were read.
+	// source is the Source field of all events.
+	source     string
 	currencies currencies
 }
 
-// New makes the part of a store that keeps events and sinks. Events have the given
-// source, or event.DefaultSource where that is empty.
+// New returns the outbox of a store. Events carry the given source, or event.DefaultSource if it is empty.
 func New(d *db.DB, c *cases.Cases, source string) *Outbox {
 	return &Outbox{db: d, keys: &d.Keys, cases: c, source: source}
 }
 
-// Now is the ledger's time, which times of events are compared with.
+// Now returns the ledger's current time.
 func (s *Outbox) Now() time.Time { return s.db.Now() }
 
-// EventPage is a part of a partition's events, in their order.
+// EventPage is a page of a partition's events, in commit order.
 type EventPage struct {
-	// Events that the filter lets through.
+	// Events holds the events that match the filter.
 	Events []*event.Event
-	// Next is the cursor to go on from: past everything that was looked at,
-	// also what the filter held back. Where there was nothing it is where the
-	// page began, and at the beginning what was trimmed last.
+	// Next is the cursor after everything scanned, including filtered-out events. If there was nothing to scan, it is
+	// the starting cursor, or the trim point when reading from the start.
 	Next event.Position
-	// More says that there is more after Next already.
+	// More reports whether events after Next are already available.
 	More bool
 }
 
-// ReadEvents reads what comes after a cursor in its partition. A cursor is the
-// position of an event, or what Next was, StartOfEvents or EndOfEvents gave; the
-// zero stamp of incarnation 0 is the oldest event that is kept.
+// ReadEvents returns the events after a cursor in its partition. A cursor is an event's position, a page's Next, or
+// the result of StartOfEvents or EndOfEvents. Events of an older incarnation precede those of a newer one.
 //
-// The pointers of an older incarnation come first, all of them, then those of
-// the next. EVENTS_TRIMMED says that events after the cursor are no longer kept;
-// BAD_CURSOR that this store never gave it, as when an older copy of the store
-// was put in place and its incarnation not raised.
+// It returns EVENTS_TRIMMED if events after the cursor have been trimmed, and BAD_CURSOR if this store cannot have
+// issued the cursor, as when a backup was restored without raising the incarnation.
 func (s *Outbox) ReadEvents(ctx context.Context, after event.Position, f *event.Filter, blocks int) (EventPage, error) {
 	var page EventPage
 	blocks = min(max(blocks, 1), MaxEventBlocks)
 	if after.Partition >= schema.Partitions {
-		return page, badCursor(after, fmt.Sprintf("names a partition that is not there (allowed: 0 to %d)", schema.Partitions-1))
+		return page, badCursor(after, fmt.Sprintf("names an unknown partition (allowed: 0 to %d)", schema.Partitions-1))
 	}
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		r := tx.Snapshot()
@@ -95,9 +87,8 @@ func badCursor(p event.Position, msg string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.BadCursor, Field: "cursor", Value: p.String(), Message: msg}
 }
 
-// checkCursor refuses a cursor that is not of this store's history, or that is
-// behind what is kept. It gives the store's incarnation and where to read on from:
-// the cursor, and for the beginning what was trimmed last.
+// checkCursor rejects a cursor from another history or before the trim point. It returns the store's incarnation and
+// the position to read from, which for the start cursor is the trim point.
 func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current uint64, from event.Position, err error) {
 	inc, mark := r.Get(s.keys.Meta(schema.MetaIncarnation)), r.Get(s.keys.Trimmed(p.Partition))
 	raw, ok, err := inc.Wait()
@@ -111,7 +102,7 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 		return 0, p, schema.Corrupt("incarnation", err)
 	}
 	if p.Incarnation > current {
-		return 0, p, badCursor(p, fmt.Sprintf("is of incarnation %d; the store has %d", p.Incarnation, current))
+		return 0, p, badCursor(p, fmt.Sprintf("is from incarnation %d; the store has %d", p.Incarnation, current))
 	}
 	if p.Incarnation == current {
 		v, err := tx.ReadVersion()
@@ -119,7 +110,7 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 			return 0, p, err
 		}
 		if kv.Stamp(p.Stamp).Version() > v {
-			return 0, p, badCursor(p, "is ahead of everything in the store; was an older copy put in place without raising the incarnation?")
+			return 0, p, badCursor(p, "is ahead of everything in the store; was an older copy restored without raising the incarnation?")
 		}
 	}
 	to, err := s.keys.PositionIn(mark, p.Partition)
@@ -129,7 +120,7 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 	if p.Incarnation > 0 && SameOrder(p).Before(to) {
 		return 0, p, &ledger.Rejection{
 			Code: ledger.EventsTrimmed, Field: "cursor", Value: p.String(), Limit: "after " + to.String(),
-			Message: "is behind the oldest event that is kept",
+			Message: "is before the oldest retained event",
 		}
 	}
 	if p.Incarnation == 0 && !to.IsZero() {
@@ -138,13 +129,13 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 	return current, p, nil
 }
 
-// SameOrder is the position as one that stands for its whole block.
+// SameOrder returns the position that covers p's whole block. As a cursor, it points after the block's last event.
 func SameOrder(p event.Position) event.Position {
 	p.Index = schema.WholeBlock
 	return p
 }
 
-// pointer is an outbox pointer: where it stands and which block it names.
+// pointer is an outbox row, which maps a position to a block.
 type pointer struct {
 	at     event.Position
 	bucket ledger.BucketID
@@ -152,10 +143,8 @@ type pointer struct {
 	plain  bool // see schema.EncodePlainPointer
 }
 
-// pointersAfter reads the next pointers, those of one incarnation, and moves the
-// page's cursor past them. Where there are none left in an incarnation that is
-// over it goes on to the next: every commit reads the incarnation, so at this
-// read version an older one has no more to come.
+// pointersAfter reads the next pointers of one incarnation and advances the page's cursor past them. It moves on from
+// an exhausted older incarnation, which cannot gain pointers because every commit reads the current one.
 func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, limit int) ([]pointer, error) {
 	for range maxIncarnations {
 		from := s.keys.PointersFrom(page.Next)
@@ -193,8 +182,7 @@ func (s *Outbox) pointersAfter(r kv.Reader, page *EventPage, current uint64, lim
 	return nil, nil
 }
 
-// nextIncarnation finds the first incarnation from one on in which a partition
-// has pointers.
+// nextIncarnation returns the first incarnation >= from in which the partition has pointers.
 func (s *Outbox) nextIncarnation(r kv.Reader, from, partition uint64) (inc uint64, ok bool, err error) {
 	all := s.keys.Table(schema.TableOutbox).All()
 	for range maxIncarnations {
@@ -216,7 +204,7 @@ func (s *Outbox) nextIncarnation(r kv.Reader, from, partition uint64) (inc uint6
 			from = at.Incarnation
 		}
 	}
-	return from, true, nil // not there yet; who reads from it goes on
+	return from, true, nil // search limit reached; the caller continues from here
 }
 
 func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
@@ -230,8 +218,8 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 	return p, nil
 }
 
-// resolve reads the blocks that the filter may want, some at once, and makes
-// events of their entries. The page ends early where there are many.
+// resolve reads the blocks that may match f, in batches, and appends their events to page. It stops early after
+// EnoughEvents.
 func (s *Outbox) resolve(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
 	for len(pointers) > 0 {
 		n := min(len(pointers), BlocksAtOnce)
@@ -267,7 +255,7 @@ func (s *Outbox) resolve(r kv.Reader, pointers []pointer, after event.Position, 
 	return nil
 }
 
-// eventsOf makes events of a block's entries.
+// eventsOf converts a block's entries to events.
 func (s *Outbox) eventsOf(r kv.Reader, p *pointer, v kv.Value) ([]*event.Event, error) {
 	b, err := s.blockIn(p, v)
 	if err != nil {
@@ -291,15 +279,15 @@ func (s *Outbox) eventsOf(r kv.Reader, p *pointer, v kv.Value) ([]*event.Event, 
 	return out, nil
 }
 
-// currencies remembers the currency of budgets, which never changes.
+// currencies caches budget currencies, which are immutable.
 type currencies struct {
-	mu sync.Mutex
-	of map[ledger.BudgetID]string
+	mu       sync.Mutex
+	byBudget map[ledger.BudgetID]string
 }
 
 func (s *Outbox) currencyOf(r kv.Reader, id ledger.BudgetID) (string, error) {
 	s.currencies.mu.Lock()
-	c, ok := s.currencies.of[id]
+	c, ok := s.currencies.byBudget[id]
 	s.currencies.mu.Unlock()
 	if ok {
 		return c, nil
@@ -309,7 +297,7 @@ func (s *Outbox) currencyOf(r kv.Reader, id ledger.BudgetID) (string, error) {
 		return "", err
 	}
 	if !ok {
-		return "", schema.Corrupt("budget "+id.String(), fmt.Errorf("it has blocks and no row"))
+		return "", schema.Corrupt("budget "+id.String(), fmt.Errorf("it has blocks but no row"))
 	}
 	b, err := schema.DecodeBudget(id, raw)
 	if err != nil {
@@ -317,17 +305,17 @@ func (s *Outbox) currencyOf(r kv.Reader, id ledger.BudgetID) (string, error) {
 	}
 	s.currencies.mu.Lock()
 	defer s.currencies.mu.Unlock()
-	if s.currencies.of == nil || len(s.currencies.of) >= maxCurrencies {
-		s.currencies.of = map[ledger.BudgetID]string{}
+	if s.currencies.byBudget == nil || len(s.currencies.byBudget) >= maxCurrencies {
+		s.currencies.byBudget = map[ledger.BudgetID]string{}
 	}
-	s.currencies.of[id] = b.Currency
+	s.currencies.byBudget[id] = b.Currency
 	return b.Currency, nil
 }
 
-// StartOfEvents is the cursor before the oldest event that a partition keeps.
+// StartOfEvents returns the cursor before the oldest retained event of a partition.
 func StartOfEvents(partition uint64) event.Position { return event.Position{Partition: partition} }
 
-// EndOfEvents is the cursor after the newest event of a partition.
+// EndOfEvents returns the cursor after the newest event of a partition.
 func (s *Outbox) EndOfEvents(ctx context.Context, partition uint64) (end event.Position, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		end, err = s.endOf(r, partition)
@@ -336,8 +324,7 @@ func (s *Outbox) EndOfEvents(ctx context.Context, partition uint64) (end event.P
 	return end, err
 }
 
-// endOf is the partition's end in the store's incarnation, which those before it
-// are behind.
+// endOf returns the end of a partition in the current incarnation.
 func (s *Outbox) endOf(r kv.Reader, partition uint64) (event.Position, error) {
 	raw, ok, err := r.Get(s.keys.Meta(schema.MetaIncarnation)).Wait()
 	if err != nil {

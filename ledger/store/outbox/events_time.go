@@ -12,9 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// EventsAt is the cursor before the first event of a partition that was written
-// at or after t, as far as the clocks of the nodes agree. It searches by halves,
-// over the versions that stamps begin with.
+// EventsAt returns the cursor before the first event of a partition written at or after t, subject to clock skew
+// between nodes. It uses binary search over commit versions.
 func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (event.Position, error) {
 	var best event.Position
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -41,13 +40,12 @@ func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (e
 	return best, err
 }
 
-// lastBefore finds the last pointer of one incarnation whose block was written
-// before t.
-func (s *Outbox) lastBefore(r kv.Reader, in event.Position, t time.Time) (best event.Position, found bool, err error) {
+// lastBefore returns the last pointer of one incarnation whose block was written before t.
+func (s *Outbox) lastBefore(r kv.Reader, start event.Position, t time.Time) (best event.Position, found bool, err error) {
 	low, high := uint64(0), uint64(math.MaxUint64)
 	for low < high {
 		mid := low + (high-low)/2
-		p, at, ok, err := s.firstFrom(r, in, mid)
+		p, at, ok, err := s.firstFrom(r, start, mid)
 		if err != nil {
 			return best, false, err
 		}
@@ -61,9 +59,9 @@ func (s *Outbox) lastBefore(r kv.Reader, in event.Position, t time.Time) (best e
 	if !found {
 		return best, false, nil
 	}
-	// Several pointers may have one version: the last of them.
-	rng := s.keys.PointersFrom(event.Position{Incarnation: in.Incarnation, Partition: in.Partition, Stamp: stampFrom(low)})
-	rng = kv.Range{Begin: s.keys.PointersOf(in.Incarnation, in.Partition), End: rng.Begin}
+	// Several pointers may share a version; take the last.
+	rng := s.keys.PointersFrom(event.Position{Incarnation: start.Incarnation, Partition: start.Partition, Stamp: stampFrom(low)})
+	rng = kv.Range{Begin: s.keys.PointersOf(start.Incarnation, start.Partition), End: rng.Begin}
 	rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 	if err != nil || len(rows) == 0 {
 		return best, found, err
@@ -82,11 +80,11 @@ func stampFrom(version uint64) (st [event.StampSize]byte) {
 	return st
 }
 
-// firstFrom is the first pointer of a version or later, and when its block was
-// written. A pointer whose block is gone tells no time.
-func (s *Outbox) firstFrom(r kv.Reader, in event.Position, version uint64) (p event.Position, at time.Time, ok bool, err error) {
-	in.Stamp = stampFrom(version)
-	for from := s.keys.PointersFrom(in); ; {
+// firstFrom returns the first pointer at or after version, and its block's time. It skips pointers whose block is
+// missing or corrupt.
+func (s *Outbox) firstFrom(r kv.Reader, start event.Position, version uint64) (p event.Position, at time.Time, ok bool, err error) {
+	start.Stamp = stampFrom(version)
+	for from := s.keys.PointersFrom(start); ; {
 		rows, _, err := r.Range(from, kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(rows) == 0 {
 			return p, at, false, err
@@ -102,14 +100,14 @@ func (s *Outbox) firstFrom(r kv.Reader, in event.Position, version uint64) (p ev
 	}
 }
 
-// blockTime is when the block that a pointer names was written.
+// blockTime returns the time of the block that p refers to.
 func (s *Outbox) blockTime(r kv.Reader, p *pointer) (time.Time, error) {
 	raw, ok, err := r.Get(s.keys.Block(p.bucket, p.first)).Wait()
 	if err != nil {
 		return time.Time{}, err
 	}
 	if !ok {
-		return time.Time{}, schema.Corrupt(fmt.Sprintf("block %d of %s", p.first, p.bucket), fmt.Errorf("pointer %s names it, it is not there", p.at))
+		return time.Time{}, schema.Corrupt(fmt.Sprintf("block %d of %s", p.first, p.bucket), fmt.Errorf("pointer %s refers to it, but it is missing", p.at))
 	}
 	at, err := schema.DecodeBlockTime(raw)
 	if err != nil {

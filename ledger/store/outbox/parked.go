@@ -11,14 +11,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxParkedPage bounds the parked events that are read or removed at once.
+// MaxParkedPage is the maximum number of parked events read or removed per call.
 const MaxParkedPage = 256
 
-func parkedMissing(k string) *ledger.Rejection {
+func errNotParked(k string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.ParkedNotFound, Field: "key", Value: fmt.Sprintf("%.80q", k), Message: "is not parked"}
 }
 
-// ParkedKeys lists a sink's parked keys, partition by partition.
+// ParkedKeys lists a sink's parked keys, ordered by partition.
 func (s *Outbox) ParkedKeys(ctx context.Context, id schema.SinkID, p db.Page) (keys []schema.ParkedKey, next string, err error) {
 	list := "parked/" + id.Tenant + "\x00" + id.Name
 	from, size, err := s.db.OpenPage(p, list, s.keys.ParkedOf(id).Uint(schema.ParkedKeys).All())
@@ -60,7 +60,7 @@ func (s *Outbox) ParkedKeys(ctx context.Context, id schema.SinkID, p db.Page) (k
 	return keys, next, err
 }
 
-// ParkedNames reads the names of the keys that a sink has parked in a partition.
+// ParkedNames returns the set of keys that a sink has parked in a partition.
 func (s *Outbox) ParkedNames(ctx context.Context, id schema.SinkID, partition uint64) (names map[string]bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		names = map[string]bool{}
@@ -80,8 +80,7 @@ func (s *Outbox) ParkedNames(ctx context.Context, id schema.SinkID, partition ui
 	return names, err
 }
 
-// ParkedEvents reads a parked key and the first of its events, in the order in
-// which they are to be delivered.
+// ParkedEvents returns a parked key and its first events, in delivery order.
 func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, name string, limit int) (k schema.ParkedKey, events []*event.Event, err error) {
 	limit = min(max(limit, 1), MaxParkedPage)
 	err = s.db.Read(ctx, func(r kv.Reader) error {
@@ -91,7 +90,7 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 			return err
 		}
 		if !ok {
-			return parkedMissing(name)
+			return errNotParked(name)
 		}
 		if _, k.Retrying, err = r.Get(s.keys.Retry(id, partition, name)).Wait(); err != nil {
 			return err
@@ -112,7 +111,7 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 	return k, events, err
 }
 
-// parkedEvent reads the event that a parked row names.
+// parkedEvent reads the event that a parked row refers to.
 func (s *Outbox) parkedEvent(r kv.Reader, row kv.KeyValue) (*event.Event, error) {
 	_, at, err := s.keys.ReadParkedEvent(row.Key)
 	if err != nil {
@@ -127,13 +126,13 @@ func (s *Outbox) parkedEvent(r kv.Reader, row kv.KeyValue) (*event.Event, error)
 		return nil, err
 	}
 	if int(at.Index) >= len(all) {
-		return nil, schema.Corrupt("parked event", fmt.Errorf("its block has %d entries, it is number %d", len(all), at.Index))
+		return nil, schema.Corrupt("parked event", fmt.Errorf("its block has %d entries, but its index is %d", len(all), at.Index))
 	}
 	return all[at.Index], nil
 }
 
-// ParkedIn finds the partitions in which a sink has a key parked: one, or more
-// where an order's attempts were made on different budgets.
+// ParkedIn returns the partitions in which a sink has parked a key. There can be several if an order's attempts used
+// different budgets.
 func (s *Outbox) ParkedIn(ctx context.Context, id schema.SinkID, name string) (partitions []uint64, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		partitions = nil
@@ -151,14 +150,14 @@ func (s *Outbox) ParkedIn(ctx context.Context, id schema.SinkID, name string) (p
 			}
 		}
 		if len(partitions) == 0 {
-			return parkedMissing(name)
+			return errNotParked(name)
 		}
 		return nil
 	})
 	return partitions, err
 }
 
-// RetryParked asks the relays to deliver a parked key's events again.
+// RetryParked asks the relays to redeliver a parked key's events.
 func (s *Outbox) RetryParked(ctx context.Context, id schema.SinkID, partition uint64, name string) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		_, ok, err := s.parkedKeyIn(tx.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name)
@@ -166,7 +165,7 @@ func (s *Outbox) RetryParked(ctx context.Context, id schema.SinkID, partition ui
 			return err
 		}
 		if !ok {
-			return parkedMissing(name)
+			return errNotParked(name)
 		}
 		tx.Add(s.keys.Retry(id, partition, name), schema.One)
 		tx.Add(s.keys.SinkChanges(), schema.One)
@@ -174,15 +173,14 @@ func (s *Outbox) RetryParked(ctx context.Context, id schema.SinkID, partition ui
 	})
 }
 
-// Retry is a parked key that is to be tried again. Asked counts how often that
-// was said: who asks while a try is under way asks for another one.
+// Retry is a parked key that is due for redelivery. Asked counts retry requests, so that a request made during an
+// attempt triggers another attempt.
 type Retry struct {
 	Key   string
 	Asked uint64
 }
 
-// ParkedRetries lists up to limit parked keys of a partition that are to be tried
-// again.
+// ParkedRetries returns up to limit keys of a partition that are due for redelivery.
 func (s *Outbox) ParkedRetries(ctx context.Context, id schema.SinkID, partition uint64, limit int) (retries []Retry, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		retries = nil
@@ -202,9 +200,8 @@ func (s *Outbox) ParkedRetries(ctx context.Context, id schema.SinkID, partition 
 	return retries, err
 }
 
-// SkipParked gives up the first event of a parked key, or with all up to
-// MaxParkedPage of them, and keeps a record with the reason. What waits behind
-// is tried again.
+// SkipParked discards the first event of a parked key, or up to MaxParkedPage events if all is true, and records the
+// reason. The remaining events are retried.
 func (s *Outbox) SkipParked(ctx context.Context, id schema.SinkID, partition uint64, name, reason string, all bool) (skipped []event.Position, err error) {
 	limit := 1
 	if all {
@@ -213,15 +210,13 @@ func (s *Outbox) SkipParked(ctx context.Context, id schema.SinkID, partition uin
 	return s.skipParked(ctx, id, partition, name, reason, limit, nil)
 }
 
-// SkipEvent gives up the first event of a parked key if it is the one named.
-// Of one that was skipped before it changes nothing.
+// SkipEvent discards the event at the given position, which must be the first of its parked key. It is idempotent.
 func (s *Outbox) SkipEvent(ctx context.Context, id schema.SinkID, name, reason string, at event.Position) error {
 	_, err := s.skipParked(ctx, id, at.Partition, name, reason, 1, &at)
 	return err
 }
 
-// skipParked skips the first events of a key, up to limit; want, where it is not
-// nil, is what the first of them must be.
+// skipParked discards up to limit events of a key. If want is not nil, the first event must be at that position.
 func (s *Outbox) skipParked(
 	ctx context.Context, id schema.SinkID, partition uint64, name, reason string, limit int, want *event.Position,
 ) (skipped []event.Position, err error) {
@@ -242,7 +237,7 @@ func (s *Outbox) skipParked(
 			return err
 		}
 		if !ok {
-			return parkedMissing(name)
+			return errNotParked(name)
 		}
 		rows, _, err := tx.Range(s.keys.ParkedEventsOf(id, partition, name).All(), kv.RangeOptions{Limit: limit}).Wait()
 		if err != nil {
@@ -256,7 +251,7 @@ func (s *Outbox) skipParked(
 			if want != nil && at != *want {
 				return &ledger.Rejection{
 					Code: ledger.ParkedNotFound, Field: "event_id", Value: want.String(), Limit: at.String(),
-					Message: "is not the first event that waits for the key",
+					Message: "is not the first parked event of the key",
 				}
 			}
 			bucket, first, err := schema.DecodePointer(row.Value)
@@ -280,7 +275,7 @@ func (s *Outbox) skipParked(
 	return skipped, err
 }
 
-// skippedBefore reports whether there is a record of an event's skip.
+// skippedBefore reports whether the event was already skipped.
 func (s *Outbox) skippedBefore(tx kv.Tx, id schema.SinkID, name string, at event.Position) (bool, error) {
 	v, ok, err := tx.Get(s.keys.Skip(id, at)).Wait()
 	if err != nil || !ok {
@@ -293,8 +288,8 @@ func (s *Outbox) skippedBefore(tx kv.Tx, id schema.SinkID, name string, at event
 	return sk.Key == name, nil
 }
 
-// haveSkipped reports whether an earlier attempt did skip the events, all in one
-// transaction: the first is no longer parked, and there is a record of it.
+// haveSkipped reports whether an earlier attempt of the transaction committed. Skipping is atomic, so it checks only
+// the first event.
 func (s *Outbox) haveSkipped(tx kv.Tx, id schema.SinkID, name string, events []event.Position) (bool, error) {
 	if len(events) == 0 {
 		return false, nil
@@ -307,7 +302,7 @@ func (s *Outbox) haveSkipped(tx kv.Tx, id schema.SinkID, name string, events []e
 	return done, err
 }
 
-// Skipped lists the events of a sink that were skipped.
+// Skipped lists a sink's skipped events.
 func (s *Outbox) Skipped(ctx context.Context, id schema.SinkID, p db.Page) (out []schema.SkippedEvent, next string, err error) {
 	list := "skipped/" + id.Tenant + "\x00" + id.Name
 	from, size, err := s.db.OpenPage(p, list, s.keys.SkipsOf(id).All())

@@ -10,18 +10,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// caseOf is the case of a sink with events that nobody tries to deliver any more.
+// caseOf returns the case for a sink with parked events that are no longer retried.
 func caseOf(id schema.SinkID) casefile.Case {
-	return casefile.Case{Tenant: id.Tenant, Kind: casefile.EventsParked, Subject: id.Name, Evidence: "its receiver refuses events, and those behind them wait"}
+	return casefile.Case{Tenant: id.Tenant, Kind: casefile.EventsParked, Subject: id.Name, Evidence: "its receiver rejects events, which blocks later events with the same key"}
 }
 
-// leftToPerson opens the case of a sink: events of one of its parked keys are no longer tried by themselves.
-func (s *Outbox) leftToPerson(tx kv.Tx, id schema.SinkID) error {
+// openParkedCase opens the sink's case after automatic retries of a parked key have stopped.
+func (s *Outbox) openParkedCase(tx kv.Tx, id schema.SinkID) error {
 	return s.cases.Change(tx, s.db.Now(), nil, []casefile.Case{caseOf(id)}, "")
 }
 
-// seeUnparked closes the case of a sink that has no parked key any more. It comes after the key's row has gone.
-func (s *Outbox) seeUnparked(tx kv.Tx, id schema.SinkID, why string) error {
+// closeParkedCase closes the sink's case if no parked key remains. Call it after deleting a key's row.
+func (s *Outbox) closeParkedCase(tx kv.Tx, id schema.SinkID, reason string) error {
 	c := caseOf(id)
 	cur, err := s.cases.Named(tx, id.Tenant, c.ID())
 	if err != nil || cur == nil || cur.State == casefile.Closed {
@@ -31,10 +31,10 @@ func (s *Outbox) seeUnparked(tx kv.Tx, id schema.SinkID, why string) error {
 	if err != nil || len(rows) > 0 {
 		return err
 	}
-	return s.cases.Change(tx, s.db.Now(), []casefile.Case{c}, nil, why)
+	return s.cases.Change(tx, s.db.Now(), []casefile.Case{c}, nil, reason)
 }
 
-// AdoptParked gives the sinks their cases that have waited for a person since an earlier version.
+// AdoptParked opens cases for sinks whose events were parked by a version that predates such cases.
 func (s *Outbox) AdoptParked(ctx context.Context) error {
 	sinks, err := s.Sinks(ctx, "")
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *Outbox) AdoptParked(ctx context.Context) error {
 		if !slices.ContainsFunc(keys, func(k schema.ParkedKey) bool { return !k.Retrying }) {
 			continue
 		}
-		if err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return s.leftToPerson(tx, id) }); err != nil {
+		if err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return s.openParkedCase(tx, id) }); err != nil {
 			return err
 		}
 	}

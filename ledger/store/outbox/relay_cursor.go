@@ -14,54 +14,49 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxParked is the most events that a sink may have parked in one partition.
+// MaxParked is the maximum number of parked events per sink and partition.
 const MaxParked = 10_000
 
-// Why an Advance was not made.
+// Errors returned by AdvanceSink.
 var (
-	// ErrCursorMoved says that the cursor is not where the relay believed, or
-	// that the sink is gone: read it again.
+	// ErrCursorMoved means that the cursor has changed or the sink was deleted. The relay must reread it.
 	ErrCursorMoved = errors.New("the sink's cursor was moved")
-	// ErrParkedChanged says that a key is no longer parked whose event was to
-	// join those that wait.
+	// ErrParkedChanged means that an event was to be appended to a key that is no longer parked.
 	ErrParkedChanged = errors.New("a key is no longer parked")
-	// ErrParkedFull says that there is no room for more parked events.
+	// ErrParkedFull means that the limit on parked events has been reached.
 	ErrParkedFull = errors.New("too many events of the sink are parked")
 )
 
-// Park is an event that is put aside.
+// Park is a request to park an event.
 type Park struct {
 	Event *event.Event
-	// First: this event was refused, for Reason after Tries, and its key is parked
-	// from here on. Else its key is parked already, and it joins those that wait.
+	// First is true if this event failed, with Reason after Tries attempts, and causes its key to be parked.
+	// Otherwise the event is appended to a key that is already parked.
 	First  bool
 	Reason string
 	Tries  int
-	// Retry: the relay tries the key again by itself, until it says otherwise. Else
-	// it waits for a person, who may ask for that.
+	// Retry is true if the relay keeps retrying the key. Otherwise the key waits for an operator.
 	Retry bool
 }
 
-// Advance is one step of a sink in a partition.
+// Advance describes a move of a sink's cursor in one partition.
 type Advance struct {
 	From schema.Cursor
 	To   event.Position
-	// Delivered counts the events that the receiver has.
+	// Delivered counts the events that the receiver accepted.
 	Delivered int
 	Park      []Park
-	// Room is the most events that may be parked then; 0 is MaxParked.
+	// Room limits the total number of parked events. Zero means MaxParked.
 	Room uint64
-	// Trouble is what keeps the sink from going on; empty when it does.
+	// Trouble is the error that blocks delivery, or empty if the sink is healthy.
 	Trouble string
 }
 
-// AdvanceSink moves a cursor, parks events and notes trouble, all in one
-// transaction that proves the relay's lease. So a relay that has lost it moves
-// nothing. The errors are ErrLeaseLost, ErrCursorMoved, ErrParkedChanged,
-// ErrParkedFull, or the store's.
+// AdvanceSink moves a cursor, parks events and records the sink's error in one transaction that also verifies the
+// relay's lease. It returns ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull or a store error.
 func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a Advance) (c schema.Cursor, err error) {
 	err = s.advanceTx(ctx, func(tx kv.Tx, at kv.Attempt) error {
-		if err := s.hold(tx, f); err != nil {
+		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
 		var ok bool
@@ -72,7 +67,7 @@ func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a A
 			return ErrCursorMoved
 		}
 		if at.MayHaveCommitted && c.At == a.To && a.To != a.From.At {
-			return nil // an earlier attempt of this call
+			return nil // an earlier attempt committed
 		}
 		if c.At != a.From.At {
 			return ErrCursorMoved
@@ -82,15 +77,15 @@ func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a A
 		}
 		c.At = a.To
 		c.Delivered += uint64(a.Delivered)
-		s.note(&c, a.Trouble)
+		s.recordTrouble(&c, a.Trouble)
 		tx.Set(s.keys.Cursor(id, f.Partition), schema.EncodeCursor(&c))
 		return nil
 	})
 	return c, err
 }
 
-// note keeps what troubles a sink.
-func (s *Outbox) note(c *schema.Cursor, trouble string) {
+// recordTrouble stores the sink's current error and the time at which it began failing.
+func (s *Outbox) recordTrouble(c *schema.Cursor, trouble string) {
 	switch {
 	case trouble == "":
 		c.Since = time.Time{}
@@ -100,12 +95,12 @@ func (s *Outbox) note(c *schema.Cursor, trouble string) {
 	c.Trouble = ledger.Cut(trouble, maxReason)
 }
 
-// advanceTx keeps this file's errors as they are.
+// advanceTx runs a transaction and returns this package's sentinel errors unwrapped.
 func (s *Outbox) advanceTx(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
 	err := s.db.Run(ctx, fn)
-	for _, own := range []error{ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull} {
-		if errors.Is(err, own) {
-			return own
+	for _, sentinel := range []error{ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull} {
+		if errors.Is(err, sentinel) {
+			return sentinel
 		}
 	}
 	if err != nil {
@@ -114,12 +109,12 @@ func (s *Outbox) advanceTx(ctx context.Context, fn func(kv.Tx, kv.Attempt) error
 	return nil
 }
 
-// park puts events aside, in the order of the outbox.
+// park stores parked events in outbox order.
 func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) error {
 	if len(a.Park) == 0 {
 		return nil
 	}
-	if room := min(a.Room, MaxParked); c.Parked+uint64(len(a.Park)) > cmp.Or(room, MaxParked) {
+	if limit := min(a.Room, MaxParked); c.Parked+uint64(len(a.Park)) > cmp.Or(limit, MaxParked) {
 		return ErrParkedFull
 	}
 	keys := map[string]*schema.ParkedKey{}
@@ -140,7 +135,7 @@ func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) 
 				row = schema.ParkedKey{Partition: at.Partition, Key: name, Since: s.db.Now(), Reason: ledger.Cut(p.Reason, maxReason), Tries: uint32(p.Tries)}
 				if p.Retry {
 					tx.Add(s.keys.Retry(id, at.Partition, name), schema.One)
-				} else if err := s.leftToPerson(tx, id); err != nil {
+				} else if err := s.openParkedCase(tx, id); err != nil {
 					return err
 				}
 			}
@@ -148,11 +143,11 @@ func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) 
 			keys[name], order = k, append(order, name)
 		}
 		row := s.keys.ParkedEvent(id, name, at)
-		_, there, err := tx.Get(row).Wait()
+		_, exists, err := tx.Get(row).Wait()
 		if err != nil {
 			return err
 		}
-		if !there { // a sink that was rewound meets what it parked before
+		if !exists { // a rewound sink may park the same event again
 			tx.Set(row, schema.EncodeParkedEvent(p.Event.Bucket, p.Event.Entry.Seq-uint64(at.Index)))
 			k.Events++
 			c.Parked++
@@ -176,22 +171,21 @@ func (s *Outbox) parkedKeyIn(v kv.Value, partition uint64, name string) (k schem
 	return k, true, nil
 }
 
-// Released is what became of events of a parked key that were tried again.
+// Released is the outcome of redelivering a parked key.
 type Released struct {
 	Retry
-	// Delivered are those that the receiver has now.
+	// Delivered lists the events that the receiver accepted.
 	Delivered []event.Position
-	// Failed: the next one failed again, for Reason. The key stays parked, and with
-	// GiveUp it waits for a person from now on.
+	// Failed reports that the next event failed with Reason, so the key stays parked. GiveUp ends automatic retries
+	// and leaves the key to an operator.
 	Failed, GiveUp bool
 	Reason         string
 }
 
-// ReleaseParked removes parked events that were delivered. A key with none left
-// is no longer parked.
+// ReleaseParked removes delivered events from a parked key, and unparks the key once it is empty.
 func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, rel Released) error {
 	return s.advanceTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := s.hold(tx, f); err != nil {
+		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
 		k, ok, err := s.parkedKeyIn(tx.Get(s.keys.ParkedKeyRow(id, f.Partition, rel.Key)), f.Partition, rel.Key)
@@ -218,7 +212,7 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 			}
 			if uint64(schema.DecodeCount(asked)) == rel.Asked {
 				tx.Clear(mark)
-				if err := s.leftToPerson(tx, id); err != nil {
+				if err := s.openParkedCase(tx, id); err != nil {
 					return err
 				}
 			}
@@ -227,15 +221,15 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 	})
 }
 
-// unpark removes events of a parked key, and tells how many were there.
+// unpark removes events from a parked key and returns how many existed.
 func (s *Outbox) unpark(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, events []event.Position) (n uint64, err error) {
 	for _, at := range events {
 		row := s.keys.ParkedEvent(id, k.Key, at)
-		_, there, err := tx.Get(row).Wait()
+		_, exists, err := tx.Get(row).Wait()
 		if err != nil {
 			return n, err
 		}
-		if there {
+		if exists {
 			tx.Clear(row)
 			n++
 		}
@@ -244,7 +238,7 @@ func (s *Outbox) unpark(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, events 
 	return n, nil
 }
 
-// putParked writes a parked key and the counts of its sink.
+// putParked writes or deletes a parked key and updates its sink's counters.
 func (s *Outbox) putParked(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, removed, delivered uint64) error {
 	c, ok, err := s.cursorIn(id, k.Partition, tx.Get(s.keys.Cursor(id, k.Partition)))
 	if err != nil {
@@ -259,7 +253,7 @@ func (s *Outbox) putParked(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, remo
 	if k.Events == 0 {
 		tx.Clear(s.keys.ParkedKeyRow(id, k.Partition, k.Key))
 		tx.Clear(s.keys.Retry(id, k.Partition, k.Key))
-		return s.seeUnparked(tx, id, "what was parked was delivered or skipped")
+		return s.closeParkedCase(tx, id, "all parked events were delivered or skipped")
 	}
 	tx.Set(s.keys.ParkedKeyRow(id, k.Partition, k.Key), schema.EncodeParkedKey(k))
 	return nil

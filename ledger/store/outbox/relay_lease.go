@@ -9,26 +9,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Relays share the partitions by leases. A lease has no time in it: its holder
-// counts a beat up, and whoever sees for long enough, by its own clock, that
-// the beat stands still takes the lease over with the next epoch. So clocks of
-// two machines are never compared, and whether the holder was really gone does
-// not matter: what it writes from then on is refused, because every transaction
-// that moves a cursor checks the lease.
+// Relays own partitions through leases that contain no timestamp. The holder increments a heartbeat counter. A relay
+// that sees the counter unchanged for long enough on its own clock takes over with the next epoch, so clocks are
+// never compared across machines. A mistaken takeover is safe, because every transaction that moves a cursor checks
+// the lease.
 
-// maxMembers bounds the relays that are looked at.
+// maxMembers limits the relays that RelayView returns.
 const maxMembers = 256
 
-// ErrLeaseLost says that another relay has the partition now.
+// ErrLeaseLost means that another relay now owns the partition.
 var ErrLeaseLost = errors.New("the partition belongs to another relay")
 
-// RelayView is what relays know of each other, at one moment.
+// RelayView is a snapshot of the leases and the registered relays.
 type RelayView struct {
-	Leases  []schema.RelayLease // one a partition, in order
+	Leases  []schema.RelayLease // indexed by partition
 	Members []schema.RelayMember
 }
 
-// RelayView reads the leases and the relays that live.
+// RelayView reads the leases and the registered relays.
 func (s *Outbox) RelayView(ctx context.Context) (v RelayView, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		v = RelayView{}
@@ -79,18 +77,18 @@ func (s *Outbox) relayLeaseIn(partition uint64, v kv.Value) (schema.RelayLease, 
 // RelayBeat is one heartbeat of a relay.
 type RelayBeat struct {
 	Token, Node string
-	// Keep are partitions whose leases the relay believes to hold.
+	// Keep lists the partitions whose leases to renew.
 	Keep []uint64
-	// Take are leases as they were seen, to be taken over if they still are so.
+	// Take lists the leases to acquire, provided that they are unchanged.
 	Take []schema.RelayLease
-	// Drop are partitions to give back; Gone says that the relay ends.
+	// Drop lists the partitions to release. Gone deregisters the relay.
 	Drop []uint64
 	Gone bool
-	// Forget are relays that are gone without a word.
+	// Forget lists dead relays to deregister.
 	Forget []schema.RelayMember
 }
 
-// BeatRelay writes a heartbeat, and gives the leases that the relay has then.
+// BeatRelay writes a heartbeat and returns the leases that the relay now holds.
 func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.RelayLease, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		held = nil
@@ -125,7 +123,7 @@ func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.Rela
 				return err
 			}
 			switch {
-			case l.Token == b.Token: // an earlier attempt of this call
+			case l.Token == b.Token: // an earlier attempt committed
 			case l != seen:
 				continue
 			default:
@@ -139,7 +137,7 @@ func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.Rela
 	return held, err
 }
 
-// beatMember counts the relay's own beat, and forgets those that are gone.
+// beatMember increments the relay's heartbeat counter and deregisters dead relays.
 func (s *Outbox) beatMember(tx kv.Tx, b *RelayBeat) error {
 	k := s.keys.RelayMember(b.Token)
 	if b.Gone {
@@ -149,14 +147,14 @@ func (s *Outbox) beatMember(tx kv.Tx, b *RelayBeat) error {
 		if err != nil {
 			return err
 		}
-		me := schema.RelayMember{Node: b.Node}
+		self := schema.RelayMember{Node: b.Node}
 		if ok {
-			if me, err = schema.DecodeRelayMember(b.Token, raw); err != nil {
+			if self, err = schema.DecodeRelayMember(b.Token, raw); err != nil {
 				return schema.Corrupt("relay", err)
 			}
 		}
-		me.Beat++
-		tx.Set(k, schema.EncodeRelayMember(&me))
+		self.Beat++
+		tx.Set(k, schema.EncodeRelayMember(&self))
 	}
 	for _, m := range b.Forget {
 		k := s.keys.RelayMember(m.Token)
@@ -167,23 +165,22 @@ func (s *Outbox) beatMember(tx kv.Tx, b *RelayBeat) error {
 		if !ok {
 			continue
 		}
-		if now, err := schema.DecodeRelayMember(m.Token, raw); err != nil || now.Beat == m.Beat {
+		if stored, err := schema.DecodeRelayMember(m.Token, raw); err != nil || stored.Beat == m.Beat {
 			tx.Clear(k)
 		}
 	}
 	return nil
 }
 
-// Fence is what a relay proves its lease with.
+// Fence is the fencing token of a relay's lease on a partition.
 type Fence struct {
 	Partition uint64
 	Token     string
 	Epoch     uint64
 }
 
-// hold fails the transaction when the lease is another's, also one that takes
-// it at the same moment.
-func (s *Outbox) hold(tx kv.Tx, f Fence) error {
+// checkLease returns ErrLeaseLost unless f holds the lease. A concurrent takeover makes the transaction conflict.
+func (s *Outbox) checkLease(tx kv.Tx, f Fence) error {
 	l, err := s.relayLeaseIn(f.Partition, tx.Get(s.keys.RelayLease(f.Partition)))
 	if err != nil {
 		return err

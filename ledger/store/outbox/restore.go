@@ -16,39 +16,39 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Restore makes the events again that a bucket's entries lack, from one on up to the next that has its event, and tells how
-// many. They get a place between those before and after them. A sink that is past it gets them as if its receiver had
-// refused them: so they come before what waits behind them. It may be called again, also by two at once.
+// Restore recreates the missing events of a bucket, from entry from up to the next entry that has one, and returns
+// their number. They are inserted in order. For sinks that have passed that position they are parked for immediate
+// retry, ahead of the key's later parked events. Restore is idempotent and safe to call concurrently.
 func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (events int, err error) {
 	for {
-		before, b, err := s.around(ctx, id, from)
+		before, b, err := s.adjacentBlocks(ctx, id, from)
 		if err != nil || b == nil {
 			return events, err
 		}
-		if _, there, err := s.placeOf(ctx, b); err != nil || there {
+		if _, exists, err := s.findPointer(ctx, b); err != nil || exists {
 			return events, err
 		}
-		after, there, err := s.placeOf(ctx, before)
-		if err == nil && !there {
+		after, exists, err := s.findPointer(ctx, before)
+		if err == nil && !exists {
 			err = schema.Corrupt("outbox", fmt.Errorf("block %d of bucket %s has no event either", before.First, id))
 		}
 		if err != nil {
 			return events, err
 		}
-		made, err := s.restore(ctx, b, after)
+		created, err := s.restore(ctx, b, after)
 		if err != nil {
 			return events, err
 		}
-		if made {
+		if created {
 			events += len(b.Entries)
 		}
 		from = b.First + uint64(len(b.Entries))
 	}
 }
 
-// around gives the first block of a bucket that begins at an entry or later, nil for none, and the one before it. Where that
-// has left for the archive, its event was trimmed, and it is an empty one.
-func (s *Outbox) around(ctx context.Context, id ledger.BucketID, from uint64) (before, b *ledger.Block, err error) {
+// adjacentBlocks returns the first block that starts at or after from, or nil, and its predecessor. An archived
+// predecessor, whose event was trimmed, is returned as an empty block.
+func (s *Outbox) adjacentBlocks(ctx context.Context, id ledger.BucketID, from uint64) (before, b *ledger.Block, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		before, b = &ledger.Block{Bucket: id}, nil
 		all := s.keys.Table(schema.TableBlock).Bucket(id).All()
@@ -74,9 +74,9 @@ func (s *Outbox) around(ctx context.Context, id ledger.BucketID, from uint64) (b
 	return before, b, err
 }
 
-// placeOf finds the pointer to a block, around the time at which it was written. Of one that was trimmed it is where the
-// partition was trimmed.
-func (s *Outbox) placeOf(ctx context.Context, b *ledger.Block) (at event.Position, there bool, err error) {
+// findPointer searches for b's pointer near the block's time. For a trimmed pointer it returns the partition's trim
+// point.
+func (s *Outbox) findPointer(ctx context.Context, b *ledger.Block) (at event.Position, exists bool, err error) {
 	partition := schema.PartitionOf(b.Bucket)
 	from, err := s.EventsAt(ctx, partition, b.Time.Add(-db.MaxClockLead))
 	if err != nil {
@@ -95,7 +95,7 @@ func (s *Outbox) placeOf(ctx context.Context, b *ledger.Block) (at event.Positio
 				if err != nil {
 					return schema.Corrupt("trim mark of "+b.Bucket.String(), err)
 				}
-				if there = b.First <= first; there {
+				if exists = b.First <= first; exists {
 					at, err = s.keys.PositionIn(r.Get(s.keys.Trimmed(partition)), partition)
 					return err
 				}
@@ -110,31 +110,31 @@ func (s *Outbox) placeOf(ctx context.Context, b *ledger.Block) (at event.Positio
 				return err
 			}
 			i := pointerTo(b, pointers)
-			if there = i >= 0; there {
+			if exists = i >= 0; exists {
 				at = pointers[i].at
 				return nil
 			}
 			last, err = s.blockTime(r, &pointers[len(pointers)-1])
 			if schema.IsCorrupt(err) {
-				err = nil // the next page tells
+				err = nil // continue with the next page
 			}
 			return err
 		})
-		if err != nil || there || !page.More || last.After(b.Time.Add(db.MaxClockLead)) {
-			return at, there, err
+		if err != nil || exists || !page.More || last.After(b.Time.Add(db.MaxClockLead)) {
+			return at, exists, err
 		}
 		from = page.Next
 	}
 }
 
-// pointerTo is the index of the pointer that names a block, -1 for none.
+// pointerTo returns the index of the pointer to b, or -1.
 func pointerTo(b *ledger.Block, pointers []pointer) int {
 	return slices.IndexFunc(pointers, func(p pointer) bool { return p.bucket == b.Bucket && p.first == b.First })
 }
 
-// restore writes the pointer to a block in the first free place after another one. The block had a place there, so one is free
-// before that of the next block. made is false where somebody else was faster.
-func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Position) (made bool, err error) {
+// restore writes a pointer to b at the first free position that follows after. The lost pointer was in that range, so
+// a position is free before the next block's. created is false if another process restored it first.
+func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Position) (created bool, err error) {
 	tenant := b.Bucket.Budget.Tenant
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		page := EventPage{Next: SameOrder(after)}
@@ -143,51 +143,51 @@ func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Posit
 			return err
 		}
 		if pointerTo(b, pointers) >= 0 {
-			made = made && a.MayHaveCommitted // by an attempt whose answer was lost
+			created = created && a.MayHaveCommitted // an earlier attempt may have committed
 			return nil
 		}
-		free := behind(after)
+		free := nextPosition(after)
 		for _, p := range pointers {
 			if p.at != free {
 				break
 			}
-			free = behind(free)
+			free = nextPosition(free)
 		}
 		k := s.keys.PointersFrom(free).Begin
-		_, taken, err := tx.Get(k).Wait() // of two that restore at once, one runs again
+		_, taken, err := tx.Get(k).Wait() // makes concurrent restores conflict
 		if err != nil {
 			return err
 		}
 		if taken {
-			return schema.Corrupt("outbox", fmt.Errorf("no place is free for the events of block %d of bucket %s", b.First, b.Bucket))
+			return schema.Corrupt("outbox", fmt.Errorf("no position is free for the events of block %d of bucket %s", b.First, b.Bucket))
 		}
-		made = true
+		created = true
 		tx.Set(k, schema.EncodePointer(b.Bucket, b.First))
 		for i := range b.Entries {
 			if order := b.Entries[i].Order; order != "" && b.Entries[i].Benefit != ledger.JobBenefit {
-				tx.Set(s.keys.ChangedOrder(s.db.Now(), tenant, order), nil) // nobody has compared it since
+				tx.Set(s.keys.ChangedOrder(s.db.Now(), tenant, order), nil) // schedule reconciliation
 			}
 		}
-		if err := s.indexAgain(tx, b); err != nil {
+		if err := s.scheduleReindex(tx, b); err != nil {
 			return err
 		}
-		return s.handOut(tx, tenant, &pointer{at: free, bucket: b.Bucket, first: b.First})
+		return s.parkForPassedSinks(tx, tenant, &pointer{at: free, bucket: b.Bucket, first: b.First})
 	})
-	return made, err
+	return created, err
 }
 
-// indexAgain has the index of orders read the ledger again from a block on, whose place among the events it may have passed.
-func (s *Outbox) indexAgain(tx kv.Tx, b *ledger.Block) error {
+// scheduleReindex makes the order index backfill from b, because its cursor may have passed the restored position.
+func (s *Outbox) scheduleReindex(tx kv.Tx, b *ledger.Block) error {
 	block := s.keys.Relative(s.keys.Block(b.Bucket, b.First))
-	next, reading, err := tx.Get(s.keys.IndexBackfill()).Wait()
-	if err == nil && (!reading || bytes.Compare(block, next) < 0) {
+	next, backfilling, err := tx.Get(s.keys.IndexBackfill()).Wait()
+	if err == nil && (!backfilling || bytes.Compare(block, next) < 0) {
 		tx.Set(s.keys.IndexBackfill(), block)
 	}
 	return err
 }
 
-// behind is the place right behind a pointer's.
-func behind(p event.Position) event.Position {
+// nextPosition returns the position immediately after p.
+func nextPosition(p event.Position) event.Position {
 	low := binary.BigEndian.Uint64(p.Stamp[4:]) + 1
 	binary.BigEndian.PutUint64(p.Stamp[4:], low)
 	if low == 0 {
@@ -197,8 +197,8 @@ func behind(p event.Position) event.Position {
 	return p
 }
 
-// handOut parks the events of a pointer for the sinks that are past it and want them, to be tried at once.
-func (s *Outbox) handOut(tx kv.Tx, tenant string, p *pointer) error {
+// parkForPassedSinks parks p's events, for immediate retry, for each matching sink whose cursor has passed p.
+func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 	rows, _, err := tx.Range(s.keys.SinksOf(tenant).All(), kv.RangeOptions{Limit: MaxSinks}).Wait()
 	if err != nil || len(rows) == 0 {
 		return err
@@ -218,12 +218,12 @@ func (s *Outbox) handOut(tx kv.Tx, tenant string, p *pointer) error {
 			return err
 		}
 		if !ok || !p.at.Before(c.At) {
-			continue // it comes by
+			continue // the sink will reach it normally
 		}
 		var late Advance
 		for _, e := range events {
 			if sink.Filter.Wants(e) {
-				late.Park = append(late.Park, Park{Event: e, First: true, Reason: "nobody was told of it", Retry: true})
+				late.Park = append(late.Park, Park{Event: e, First: true, Reason: "the event was restored after the sink had passed it", Retry: true})
 			}
 		}
 		if err := s.park(tx, id, &late, &c); errors.Is(err, ErrParkedFull) {

@@ -8,21 +8,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// WaitEvents returns when the signal of a partition is no longer what it was:
-// something was written there. It gives the signal to wait from next time; 0 is
-// none. It may return for nothing, and does so when limit has passed. Without
-// watch, or where a watch cannot be had, the limit is the time between polls.
+// WaitEvents blocks until the partition's write counter differs from since or limit elapses, and returns the counter
+// to pass next time (initially 0). It may return spuriously. If watch is false or watches are unavailable, limit acts
+// as the polling interval.
 func (s *Outbox) WaitEvents(ctx context.Context, partition, since uint64, limit time.Duration, watch bool) (uint64, error) {
 	return s.waitChange(ctx, s.keys.Signal(partition), since, limit, watch)
 }
 
-// WaitSinks does the same for changes of sinks, and of what they have parked.
+// WaitSinks is like WaitEvents for changes to sinks and their parked events.
 func (s *Outbox) WaitSinks(ctx context.Context, since uint64, limit time.Duration, watch bool) (uint64, error) {
 	return s.waitChange(ctx, s.keys.SinkChanges(), since, limit, watch)
 }
 
-// Quiet reports whether events go to no sink, since the store is a copy; see [db.DB.Quiet]. When that
-// ends, WaitSinks tells of a change.
+// Quiet reports whether delivery is suspended because the store is a restored copy in standby; see [db.DB.Quiet].
+// WaitSinks returns when standby ends.
 func (s *Outbox) Quiet(ctx context.Context) (quiet bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		quiet, err = s.db.Quiet(r)
@@ -31,8 +30,8 @@ func (s *Outbox) Quiet(ctx context.Context) (quiet bool, err error) {
 	return quiet, err
 }
 
-// waitChange watches first and reads then, so that no change is missed.
-func (s *Outbox) waitChange(ctx context.Context, k schema.Key, since uint64, limit time.Duration, watch bool) (now uint64, err error) {
+// waitChange sets the watch before reading, so that it misses no change.
+func (s *Outbox) waitChange(ctx context.Context, k schema.Key, since uint64, limit time.Duration, watch bool) (current uint64, err error) {
 	wctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var changed <-chan struct{}
@@ -44,22 +43,22 @@ func (s *Outbox) waitChange(ctx context.Context, k schema.Key, since uint64, lim
 	read := func() error {
 		return s.db.Read(ctx, func(r kv.Reader) error {
 			v, _, err := r.Get(k).Wait()
-			now = uint64(schema.DecodeCount(v))
+			current = uint64(schema.DecodeCount(v))
 			return err
 		})
 	}
-	if err := read(); err != nil || now != since || limit <= 0 {
-		return now, err
+	if err := read(); err != nil || current != since || limit <= 0 {
+		return current, err
 	}
 	t := time.NewTimer(limit)
 	defer t.Stop()
 	select {
 	case <-ctx.Done():
-		return now, ctx.Err()
+		return current, ctx.Err()
 	case <-t.C:
-		return now, nil
+		return current, nil
 	case <-changed:
 		err = read()
-		return now, err
+		return current, err
 	}
 }

@@ -14,35 +14,33 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Bounds of sinks.
 const (
-	// MaxSinks is the most sinks of one tenant, MaxAllSinks of a whole store.
+	// MaxSinks and MaxAllSinks limit the sinks per tenant and per store.
 	MaxSinks    = 16
 	MaxAllSinks = 256
-	// MaxSinkConfig bounds the configuration of a sink's driver, in bytes.
+	// MaxSinkConfig is the maximum size of a sink's driver configuration, in bytes.
 	MaxSinkConfig = 80 << 10
-	// maxReason bounds a reason, and the last error of a sink.
+	// maxReason is the maximum length of a stored reason or error message.
 	maxReason = 512
 )
 
-// From says where a new or rewound sink begins. The zero value is the oldest
-// event that is kept.
+// From is the starting point of a new or rewound sink. The zero value is the oldest retained event.
 type From struct {
-	// Now begins after what is there already.
+	// Now starts after all existing events.
 	Now bool
-	// Time begins with what was written then, as far as nodes' clocks agree.
+	// Time starts at the events written at that time, subject to clock skew.
 	Time time.Time
-	// Cursors begin after positions; partitions without one begin (or stay)
-	// where the rest of From says.
+	// Cursors sets the start of individual partitions. The other partitions follow the fields above or, in a rewind
+	// without those, stay unchanged.
 	Cursors []event.Position
 }
 
-func sinkMissing(id schema.SinkID) *ledger.Rejection {
+func errSinkNotFound(id schema.SinkID) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.SinkNotFound, Field: "sink", Value: fmt.Sprintf("%.40q", id.Name), Message: "does not exist"}
 }
 
-// CreateSink adds a running sink. The same call again does nothing; one with
-// another configuration or filter is a conflict.
+// CreateSink adds a running sink. It is idempotent, and returns a conflict if the sink exists with a different
+// configuration or filter.
 func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out schema.Sink, replayed bool, err error) {
 	if r := checkSink(&in); r != nil {
 		return out, false, r
@@ -63,13 +61,13 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 			out, replayed = *old, !a.MayHaveCommitted
 			return nil
 		}
-		if err := s.roomForSink(tx, in.Tenant); err != nil {
+		if err := s.checkSinkLimits(tx, in.Tenant); err != nil {
 			return err
 		}
 		out, replayed = in, false
 		out.State, out.Version, out.Reason = schema.SinkRunning, 1, ""
 		out.Created, out.Changed = s.db.Now(), s.db.Now()
-		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait() // each move and each deletion before it counts there
+		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait() // counts all earlier rewinds and deletions, so stale relays see a new Moves
 		if err != nil {
 			return err
 		}
@@ -95,7 +93,7 @@ func checkSink(in *schema.Sink) *ledger.Rejection {
 	return in.Filter.Validate()
 }
 
-// sinkDiff names what differs between two sinks of one name.
+// sinkDiff returns the names of the fields that differ between a and b.
 func sinkDiff(a, b *schema.Sink) (diff []string) {
 	if !bytes.Equal(a.Config, b.Config) {
 		diff = append(diff, "config")
@@ -112,25 +110,25 @@ func sinkDiff(a, b *schema.Sink) (diff []string) {
 	return diff
 }
 
-// roomForSink counts the sinks that there are.
-func (s *Outbox) roomForSink(tx kv.Tx, tenant string) error {
+// checkSinkLimits returns SINK_LIMIT if another sink would exceed a limit.
+func (s *Outbox) checkSinkLimits(tx kv.Tx, tenant string) error {
 	for _, c := range []struct {
-		of    schema.Key
-		limit int
-		what  string
+		prefix schema.Key
+		limit  int
+		scope  string
 	}{{s.keys.SinksOf(tenant), MaxSinks, "of one tenant"}, {s.keys.Table(schema.TableSink).Uint(schema.SinkRows), MaxAllSinks, "in all"}} {
-		rows, _, err := tx.Range(c.of.All(), kv.RangeOptions{Limit: c.limit}).Wait()
+		rows, _, err := tx.Range(c.prefix.All(), kv.RangeOptions{Limit: c.limit}).Wait()
 		if err != nil {
 			return err
 		}
 		if len(rows) >= c.limit {
-			return &ledger.Rejection{Code: ledger.SinkLimit, Field: "sink", Value: fmt.Sprint(len(rows) + 1), Limit: fmt.Sprintf("%d sinks %s", c.limit, c.what), Message: "would be one too many"}
+			return &ledger.Rejection{Code: ledger.SinkLimit, Field: "sink", Value: fmt.Sprint(len(rows) + 1), Limit: fmt.Sprintf("%d sinks %s", c.limit, c.scope), Message: "would exceed the limit"}
 		}
 	}
 	return nil
 }
 
-// startOf resolves where a sink begins, for each partition.
+// startOf resolves from to a position in each partition.
 func (s *Outbox) startOf(ctx context.Context, from From) (start [schema.Partitions]event.Position, err error) {
 	for p := range uint64(schema.Partitions) {
 		switch {
@@ -147,16 +145,14 @@ func (s *Outbox) startOf(ctx context.Context, from From) (start [schema.Partitio
 	}
 	for _, c := range from.Cursors {
 		if c.Partition >= schema.Partitions {
-			return start, badCursor(c, fmt.Sprintf("names a partition that is not there (allowed: 0 to %d)", schema.Partitions-1))
+			return start, badCursor(c, fmt.Sprintf("names an unknown partition (allowed: 0 to %d)", schema.Partitions-1))
 		}
 		start[c.Partition] = c
 	}
 	return start, nil
 }
 
-// placeCursor writes a cursor that a person chose, checked against what is kept
-// in the same transaction: a trim that comes at the same moment makes one of the
-// two fail.
+// placeCursor validates and writes a cursor chosen by an operator. The validation conflicts with a concurrent trim.
 func (s *Outbox) placeCursor(tx kv.Tx, id schema.SinkID, c schema.Cursor) error {
 	if _, _, err := s.checkCursor(tx, tx, c.At); err != nil {
 		return err
@@ -165,13 +161,13 @@ func (s *Outbox) placeCursor(tx kv.Tx, id schema.SinkID, c schema.Cursor) error 
 	return nil
 }
 
-// putSink writes a sink and tells the relays.
+// putSink writes a sink and notifies the relays.
 func (s *Outbox) putSink(tx kv.Tx, sink *schema.Sink) {
 	tx.Set(s.keys.Sink(sink.SinkID), schema.EncodeSink(sink))
 	tx.Add(s.keys.SinkChanges(), schema.One)
 }
 
-// sinkIn decodes a sink's row, nil where there is none.
+// sinkIn decodes a sink's row. It returns nil if the row is absent.
 func (s *Outbox) sinkIn(id schema.SinkID, v kv.Value) (*schema.Sink, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
@@ -184,7 +180,7 @@ func (s *Outbox) sinkIn(id schema.SinkID, v kv.Value) (*schema.Sink, error) {
 	return sink, nil
 }
 
-// sinkRow decodes a sink with its key.
+// sinkRow decodes a sink from its key and value.
 func (s *Outbox) sinkRow(row kv.KeyValue) (*schema.Sink, error) {
 	id, err := s.keys.ReadSink(row.Key)
 	if err != nil {
@@ -197,7 +193,7 @@ func (s *Outbox) sinkRow(row kv.KeyValue) (*schema.Sink, error) {
 	return sink, nil
 }
 
-// Sink reads one sink.
+// Sink returns the sink with the given ID.
 func (s *Outbox) Sink(ctx context.Context, id schema.SinkID) (out schema.Sink, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		sink, err := s.sinkIn(id, r.Get(s.keys.Sink(id)))
@@ -205,7 +201,7 @@ func (s *Outbox) Sink(ctx context.Context, id schema.SinkID) (out schema.Sink, e
 			return err
 		}
 		if sink == nil {
-			return sinkMissing(id)
+			return errSinkNotFound(id)
 		}
 		out = *sink
 		return nil
@@ -213,16 +209,15 @@ func (s *Outbox) Sink(ctx context.Context, id schema.SinkID) (out schema.Sink, e
 	return out, err
 }
 
-// Sinks lists a tenant's sinks by name; those of all tenants when it is "".
-// There are at most MaxAllSinks.
+// Sinks returns a tenant's sinks by name, or all sinks if tenant is empty. There are at most MaxAllSinks.
 func (s *Outbox) Sinks(ctx context.Context, tenant string) (sinks []schema.Sink, err error) {
-	of := s.keys.Table(schema.TableSink).Uint(schema.SinkRows)
+	prefix := s.keys.Table(schema.TableSink).Uint(schema.SinkRows)
 	if tenant != "" {
-		of = s.keys.SinksOf(tenant)
+		prefix = s.keys.SinksOf(tenant)
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		sinks = nil
-		rows, _, err := r.Range(of.All(), kv.RangeOptions{Limit: MaxAllSinks}).Wait()
+		rows, _, err := r.Range(prefix.All(), kv.RangeOptions{Limit: MaxAllSinks}).Wait()
 		if err != nil {
 			return err
 		}
@@ -238,8 +233,8 @@ func (s *Outbox) Sinks(ctx context.Context, tenant string) (sinks []schema.Sink,
 	return sinks, err
 }
 
-// ChangeSink changes a sink's configuration, filter, state or reason; change
-// works on a copy. version is the one that the change is based on, 0 for any.
+// ChangeSink updates a sink's configuration, filter, state or reason by calling change on a copy. version must match
+// the current version unless it is 0.
 func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint64, change func(*schema.Sink)) (out schema.Sink, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		sink, err := s.sinkIn(id, tx.Get(s.keys.Sink(id)))
@@ -247,16 +242,16 @@ func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint6
 			return err
 		}
 		if sink == nil {
-			return sinkMissing(id)
+			return errSinkNotFound(id)
 		}
 		out = *sink
 		change(&out)
 		out.SinkID, out.Version, out.Reason = id, sink.Version, ledger.Cut(out.Reason, maxReason)
 		if out.State == sink.State && out.Reason == sink.Reason && len(sinkDiff(sink, &out)) == 0 {
-			return nil // as it is already
+			return nil // no change
 		}
 		if version != 0 && version != sink.Version {
-			return &ledger.Rejection{Code: ledger.SinkChanged, Field: "version", Value: fmt.Sprint(version), Limit: fmt.Sprint(sink.Version), Message: "is not the sink's current one"}
+			return &ledger.Rejection{Code: ledger.SinkChanged, Field: "version", Value: fmt.Sprint(version), Limit: fmt.Sprint(sink.Version), Message: "is not the sink's current version"}
 		}
 		if r := checkSink(&out); r != nil {
 			return r
@@ -268,7 +263,7 @@ func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint6
 	return out, err
 }
 
-// DeleteSink removes a sink with its cursors and what it has parked.
+// DeleteSink deletes a sink with its cursors and parked events.
 func (s *Outbox) DeleteSink(ctx context.Context, id schema.SinkID) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		sink, err := s.sinkIn(id, tx.Get(s.keys.Sink(id)))
@@ -279,7 +274,7 @@ func (s *Outbox) DeleteSink(ctx context.Context, id schema.SinkID) error {
 			if a.MayHaveCommitted {
 				return nil
 			}
-			return sinkMissing(id)
+			return errSinkNotFound(id)
 		}
 		tx.Clear(s.keys.Sink(id))
 		for p := range uint64(schema.Partitions) {
@@ -287,12 +282,12 @@ func (s *Outbox) DeleteSink(ctx context.Context, id schema.SinkID) error {
 		}
 		tx.ClearRange(s.keys.ParkedOf(id).All())
 		tx.Add(s.keys.SinkChanges(), schema.One)
-		return s.seeUnparked(tx, id, "the sink was deleted")
+		return s.closeParkedCase(tx, id, "the sink was deleted")
 	})
 }
 
-// RewindSink moves a sink's cursors, back or forth. With from.Cursors alone,
-// other partitions stay where they are. What is parked stays parked.
+// RewindSink moves a sink's cursors backward or forward. If only from.Cursors is set, the other partitions are
+// unchanged. Parked events stay parked.
 func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from From) error {
 	start, err := s.startOf(ctx, from)
 	if err != nil {
@@ -314,7 +309,7 @@ func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from From) er
 				return err
 			}
 			if !ok {
-				return sinkMissing(id)
+				return errSinkNotFound(id)
 			}
 			c.At, c.Moves = start[p], c.Moves+1
 			if err := s.placeCursor(tx, id, c); err != nil {

@@ -21,7 +21,7 @@ func (s *Outbox) cursorIn(id schema.SinkID, partition uint64, v kv.Value) (c sch
 	return c, true, nil
 }
 
-// Cursors reads how far a sink is, partition by partition.
+// Cursors returns a sink's cursor in each partition.
 func (s *Outbox) Cursors(ctx context.Context, id schema.SinkID) (cursors []schema.Cursor, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		cursors = nil
@@ -35,7 +35,7 @@ func (s *Outbox) Cursors(ctx context.Context, id schema.SinkID) (cursors []schem
 				return err
 			}
 			if !ok {
-				return sinkMissing(id)
+				return errSinkNotFound(id)
 			}
 			cursors = append(cursors, c)
 		}
@@ -44,8 +44,7 @@ func (s *Outbox) Cursors(ctx context.Context, id schema.SinkID) (cursors []schem
 	return cursors, err
 }
 
-// Cursor reads how far a sink is in one partition; ok is false where there is
-// no such sink.
+// Cursor returns a sink's cursor in one partition. ok is false if the sink does not exist.
 func (s *Outbox) Cursor(ctx context.Context, id schema.SinkID, partition uint64) (c schema.Cursor, ok bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		c, ok, err = s.cursorIn(id, partition, r.Get(s.keys.Cursor(id, partition)))
@@ -54,16 +53,15 @@ func (s *Outbox) Cursor(ctx context.Context, id schema.SinkID, partition uint64)
 	return c, ok, err
 }
 
-// SinkLag is what a sink has before it in a partition.
+// SinkLag is a sink's backlog in one partition.
 type SinkLag struct {
-	// Blocks counts the blocks after the cursor, up to a limit; they may be of
-	// other tenants.
+	// Blocks counts the blocks after the cursor, including those of other tenants, up to a limit.
 	Blocks int
-	// Oldest is when the first of them was written.
+	// Oldest is the time of the first such block.
 	Oldest time.Time
 }
 
-// Lag measures what comes after a cursor, counting up to limit blocks.
+// Lag measures the backlog after a cursor, counting up to limit blocks.
 func (s *Outbox) Lag(ctx context.Context, after event.Position, limit int) (lag SinkLag, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		lag = SinkLag{}
@@ -79,7 +77,7 @@ func (s *Outbox) Lag(ctx context.Context, after event.Position, limit int) (lag 
 		first := pointers[0]
 		if first.at.Stamp == after.Stamp && first.at.Incarnation == after.Incarnation {
 			if pointers = pointers[1:]; len(pointers) == 0 {
-				return nil // a block begun; what is left of it is delivered next
+				return nil // a partly delivered block does not count
 			}
 			first = pointers[0]
 		}

@@ -11,24 +11,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// TrimPage is how many pointers one trim removes.
+// TrimPage is the maximum number of pointers deleted per trim.
 const TrimPage = 256
 
-// TrimOutbox removes the oldest pointers of a partition that every sink is past
-// and whose blocks were written before a time; the blocks stay. It
-// removes a page at a time and says how many it removed; what is less than a page
-// stays, unless its incarnation is over. Paused sinks count
-// as all others, without a limit: nothing is taken from a sink that has not got
-// it. Where there is no sink nothing is trimmed, so that the first one can begin
-// at the beginning.
+// TrimOutbox deletes a page of a partition's oldest pointers, if all sinks have passed them and their blocks were
+// written before the given time. It returns the number deleted; the blocks stay. A partial page is trimmed only in a
+// past incarnation. Paused sinks hold back trimming indefinitely. Nothing is trimmed while there is no sink, so that
+// the first sink can start from the beginning.
 //
-// What was trimmed is marked, for the partition and for each bucket, so that
-// readers behind it get an error and the audit knows which blocks have no
-// pointer any more.
+// The trim point is recorded per partition and per bucket, so that lagging readers get an error and the audit knows
+// which blocks have no pointer.
 func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (trimmed int, err error) {
 	err = s.advanceTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
-		if err := s.hold(tx, f); err != nil {
+		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
 		slowest, ok, err := s.slowest(tx, f.Partition)
@@ -55,9 +51,8 @@ func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (tri
 	return trimmed, err
 }
 
-// slowest is the cursor of the partition that is furthest behind. Relays move
-// cursors forward alone, so those conflict with nothing; what a person does to
-// sinks is counted, and makes this transaction fail.
+// slowest returns the partition's earliest sink cursor. Relays only move cursors forward, so a snapshot read
+// suffices. Operator changes to sinks conflict with the transaction through the change counter.
 func (s *Outbox) slowest(tx kv.Tx, partition uint64) (slowest event.Position, ok bool, err error) {
 	tx.AddReadConflict(kv.KeyRange(s.keys.SinkChanges()))
 	rows, _, err := tx.Snapshot().Range(s.keys.CursorsOf(partition).All(), kv.RangeOptions{}).Wait()
@@ -76,14 +71,13 @@ func (s *Outbox) slowest(tx kv.Tx, partition uint64) (slowest event.Position, ok
 	return slowest, ok, nil
 }
 
-// trim clears pointers, which are all that their incarnation has up to the last
-// of them, and marks it.
+// trim deletes pointers, which must be the oldest of their incarnation, and records the trim point.
 func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	last := SameOrder(pointers[len(pointers)-1].at)
 	tx.AddReadConflict(kv.KeyRange(s.keys.Trimmed(last.Partition))) // a relay and the archive may both trim
-	of := s.keys.PointersOf(last.Incarnation, last.Partition)
+	prefix := s.keys.PointersOf(last.Incarnation, last.Partition)
 	end := s.keys.PointersFrom(last).Begin
-	tx.ClearRange(kv.Range{Begin: of.All().Begin, End: append(end, 0)})
+	tx.ClearRange(kv.Range{Begin: prefix.All().Begin, End: append(end, 0)})
 	tx.Set(s.keys.Trimmed(last.Partition), schema.EncodePosition(last))
 	blocks := map[ledger.BucketID]uint64{}
 	for i := range pointers {
@@ -94,8 +88,8 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	}
 }
 
-// TrimRead is TrimOutbox for the archive, which takes the blocks, too: it also trims what is less than a page, and where
-// there is no sink. Nothing is taken from those who follow the partition, whose cursors are at the given keys.
+// TrimRead is like TrimOutbox for the archiver, but also trims partial pages and partitions without sinks. followers
+// are the keys of additional cursors that it must not pass.
 func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Time, followers ...schema.Key) (trimmed int, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
@@ -125,8 +119,8 @@ func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Tim
 			if err != nil || ok && slowest.Before(SameOrder(pointers[i].at)) {
 				return true
 			}
-			at, fault := s.blockTime(tx.Snapshot(), &pointers[i])
-			err = fault
+			at, timeErr := s.blockTime(tx.Snapshot(), &pointers[i])
+			err = timeErr
 			return err != nil || !at.Before(before)
 		})
 		if err != nil || n == 0 {
@@ -139,7 +133,7 @@ func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Tim
 	return trimmed, err
 }
 
-// ParkedBlocks gives the first block of each bucket that has an event which a tenant's sinks have parked.
+// ParkedBlocks returns, per bucket, the first block with an event that one of the tenant's sinks has parked.
 func (s *Outbox) ParkedBlocks(ctx context.Context, tenant string) (map[ledger.BucketID]uint64, error) {
 	sinks, err := s.Sinks(ctx, tenant)
 	out := map[ledger.BucketID]uint64{}
@@ -150,7 +144,7 @@ func (s *Outbox) ParkedBlocks(ctx context.Context, tenant string) (map[ledger.Bu
 				if err != nil {
 					return schema.Corrupt("parked event", err)
 				}
-				if had, ok := out[b]; !ok || first < had {
+				if prev, ok := out[b]; !ok || first < prev {
 					out[b] = first
 				}
 			}
@@ -160,7 +154,7 @@ func (s *Outbox) ParkedBlocks(ctx context.Context, tenant string) (map[ledger.Bu
 	return out, err
 }
 
-// TrimmedBlocks reads up to which block each bucket's pointers were trimmed.
+// TrimmedBlocks returns, per bucket, the last block whose pointer was trimmed.
 func (s *Outbox) TrimmedBlocks(ctx context.Context) (map[ledger.BucketID]uint64, error) {
 	out := map[ledger.BucketID]uint64{}
 	err := s.db.Scan(ctx, s.keys.TrimmedBlocksAll().All(), func(rows []kv.KeyValue) error {
