@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// All lists a tenant's orders that have, or had, a reservation. Their order means nothing.
+// All lists, in no particular order, a tenant's orders that have a reservation, including archived ones.
 func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orders []Key, next string, err error) {
 	list := "reconcile/" + tenant
 	from, size, err := r.db.OpenPage(page, list, r.keys.Table(schema.TableReservation).All())

@@ -17,13 +17,13 @@ import (
 // UseArchive lets the reconciler read archived orders. Call it before any other method.
 func (r *Reconciler) UseArchive(v *views.Views) { r.views = v }
 
-// archivedRows are the rows of an order that are in the archive. They never change, so they are read outside transactions.
+// archivedRows holds an order's archived rows. They are immutable, so they are read outside transactions.
 type archivedRows struct {
 	reservations []ledger.Reservation
 	facts        []fact.Row
 }
 
-// archiveFiles returns the numbers of the files that have benefits of the order.
+// archiveFiles returns the numbers of the files that contain benefits of the order.
 func (o *order) archiveFiles() (numbers []uint64) {
 	for i := range o.Reservations {
 		if n := o.Reservations[i].Archive; n != 0 && !slices.Contains(numbers, n) {
@@ -33,14 +33,14 @@ func (o *order) archiveFiles() (numbers []uint64) {
 	return numbers
 }
 
-// archivedToCompare returns the order if it is archived and must be compared again: an order file or a case names it, or
-// something happened to it after the end of its file. Otherwise it returns nil.
-func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, named bool) (*order, error) {
+// archivedToCompare returns o if it is archived and must be compared again, because an order file or a case refers to
+// it or it changed after its file's cutoff. Otherwise it returns nil.
+func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, inFile bool) (*order, error) {
 	files := o.archiveFiles()
 	switch {
 	case len(files) == 0 || r.views == nil:
 		return nil, nil
-	case named || len(o.open) > 0:
+	case inFile || len(o.open) > 0:
 		return o, nil
 	case o.Changed().IsZero():
 		return nil, nil
@@ -58,46 +58,46 @@ func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, named bool) (*ord
 
 // compareArchived reads an order's archived rows, compares the whole order and updates its cases. An unreadable file is
 // reported in res.Err.
-func (r *Reconciler) compareArchived(ctx context.Context, o *order, look Look, res *Result) (err error) {
+func (r *Reconciler) compareArchived(ctx context.Context, o *order, opts Look, res *Result) (err error) {
 	old, err := r.readArchived(ctx, o)
 	if err != nil {
 		res.Err = err
 		return ctx.Err()
 	}
-	look.archived = old
-	v := o.judge(r.db.Now(), look, look.Files[res.Key])
+	opts.archived = old
+	v := o.judge(r.db.Now(), opts, opts.Files[res.Key])
 	if res.Differences, res.Moving = v.found, v.moving; v.changes(o.open) {
-		res.Opened, err = r.changeCases(ctx, res.Key, look)
+		res.Opened, err = r.changeCases(ctx, res.Key, opts)
 	}
 	return err
 }
 
 func (r *Reconciler) readArchived(ctx context.Context, o *order) (*archivedRows, error) {
-	reading := r.views.ReadArchive()
-	defer reading.Close()
-	var bare schema.Keys
+	reader := r.views.ReadArchive()
+	defer reader.Close()
+	var unprefixed schema.Keys
 	old := &archivedRows{}
 	for _, number := range o.archiveFiles() {
-		file, err := reading.File(ctx, number)
+		file, err := reader.File(ctx, number)
 		if err != nil {
 			return nil, err
 		}
-		for row, err := range file.Orders(ctx, bare.OrderPrefix(o.Tenant, o.ID)) {
+		for row, err := range file.Orders(ctx, unprefixed.OrderPrefix(o.Tenant, o.ID)) {
 			if err != nil {
 				return nil, fmt.Errorf("read file %d of the archive: %w", number, err)
 			}
 			row = row.Clone()
-			res, err := bare.DecodeReservationRow(kv.KeyValue(row.Row))
+			res, err := unprefixed.DecodeReservationRow(kv.KeyValue(row.Row))
 			if err != nil {
 				return nil, err
 			}
 			res.Archive = number
 			old.reservations = append(old.reservations, *res)
 			for _, more := range row.More {
-				if bare.IsAllocation(more.Key) {
+				if unprefixed.IsAllocation(more.Key) {
 					continue
 				}
-				f, err := bare.DecodeFactRow(kv.KeyValue(more))
+				f, err := unprefixed.DecodeFactRow(kv.KeyValue(more))
 				if err != nil {
 					return nil, err
 				}
@@ -126,20 +126,20 @@ func (o *order) restore(old *archivedRows) {
 	}
 }
 
-// missesRows reports whether the order has an archived benefit that was not restored.
-func (o *order) missesRows() bool {
+// lacksArchivedRows reports whether the order has an archived benefit that was not restored.
+func (o *order) lacksArchivedRows() bool {
 	return slices.ContainsFunc(o.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && len(r.Attempts) == 0 })
 }
 
-// inStore reports whether a case is about a benefit that is not archived, although others of its order may be.
+// inStore reports whether c concerns a benefit that is not archived.
 func (o *order) inStore(c *casefile.Case) bool {
 	return slices.ContainsFunc(o.Reservations, func(res ledger.Reservation) bool {
 		return res.Archive == 0 && slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return casefile.SubjectOf(res.Key, a.Number) == c.Subject })
 	})
 }
 
-// forArchive adapts the differences of archived benefits, which no command can repair. If its latest change is a fact that
-// was refused, that fact's case covers the differences, and a second case would invite a second correction.
+// forArchive adjusts the differences of archived benefits, which no command can repair. If the order's latest change
+// is a rejected fact, that fact's case covers them, and a second case would invite a second correction.
 func (o *order) forArchive(found []casefile.Case) []casefile.Case {
 	if len(o.archiveFiles()) == 0 {
 		return found
@@ -148,7 +148,7 @@ func (o *order) forArchive(found []casefile.Case) []casefile.Case {
 	if slices.ContainsFunc(o.Facts, func(f fact.Row) bool {
 		return (f.State == fact.Exception || f.State == fact.Resolved) && f.Received.Equal(latest)
 	}) {
-		return slices.DeleteFunc(found, func(c casefile.Case) bool { return !has(o.open, &c) && !o.inStore(&c) })
+		return slices.DeleteFunc(found, func(c casefile.Case) bool { return !containsCase(o.open, &c) && !o.inStore(&c) })
 	}
 	for i := range found {
 		if !o.inStore(&found[i]) {

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// What it costs to compare an order of which nobody speaks, on a disk.
+// BenchmarkOrders measures comparing an order without payments or facts, on disk.
 func BenchmarkOrders(b *testing.B) {
 	engine, err := embedded.Open(embedded.Options{Dir: b.TempDir()})
 	if err != nil {

@@ -11,33 +11,33 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The cases of buckets, whose ledgers do not agree with themselves.
+// This file handles the integrity cases of buckets.
 
-// OpenCase opens a case, or finds that it is open or that a person has dismissed it.
+// OpenCase opens c unless it is already open or an operator has dismissed it.
 func (r *Reconciler) OpenCase(ctx context.Context, c casefile.Case) error {
 	return r.change(ctx, nil, []casefile.Case{c}, "")
 }
 
-// CloseCase closes a case, and says why.
-func (r *Reconciler) CloseCase(ctx context.Context, c casefile.Case, why string) error {
-	return r.change(ctx, []casefile.Case{c}, nil, why)
+// CloseCase closes c with the given resolution.
+func (r *Reconciler) CloseCase(ctx context.Context, c casefile.Case, resolution string) error {
+	return r.change(ctx, []casefile.Case{c}, nil, resolution)
 }
 
-// RestoreEvents makes the events again that a case of kind EVENT_GAP misses, tells how many, and closes it.
+// RestoreEvents recreates the missing events of an EVENT_GAP case, closes the case and returns the number of events.
 func (r *Reconciler) RestoreEvents(ctx context.Context, c casefile.Case) (events int, err error) {
 	at := max(0, strings.LastIndexByte(c.Subject, '/'))
 	id, ok := ledger.ParseBucket(c.Budget, c.Subject[:at])
 	from, err := strconv.ParseUint(strings.TrimPrefix(c.Subject[at:], "/"), 10, 64)
 	if c.Kind != casefile.EventGap || !ok || err != nil {
-		return 0, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "case_id", Value: fmt.Sprintf("%.80q", c.ID()), Limit: "a case of kind " + casefile.EventGap.String(), Message: "misses no events"}
+		return 0, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "case_id", Value: fmt.Sprintf("%.80q", c.ID()), Limit: "a case of kind " + casefile.EventGap.String(), Message: "is not about missing events"}
 	}
 	if events, err = r.outbox.Restore(ctx, id, from); err != nil {
 		return events, err
 	}
-	return events, r.CloseCase(ctx, c, "its events were made again")
+	return events, r.CloseCase(ctx, c, "its events were restored")
 }
 
-// Settled reports whether a person has closed the case of the very difference.
+// Settled reports whether an operator has closed the case for exactly this difference.
 func (r *Reconciler) Settled(ctx context.Context, c casefile.Case) (settled bool, err error) {
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		cur, err := r.cases.Named(tx, c.Tenant, c.ID())
@@ -47,18 +47,18 @@ func (r *Reconciler) Settled(ctx context.Context, c casefile.Case) (settled bool
 	return settled, err
 }
 
-func (r *Reconciler) change(ctx context.Context, before, after []casefile.Case, why string) error {
+func (r *Reconciler) change(ctx context.Context, before, after []casefile.Case, resolution string) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		return r.cases.Change(tx, r.db.Now(), before, after, why)
+		return r.cases.Change(tx, r.db.Now(), before, after, resolution)
 	})
 }
 
-// BucketCases are the open cases of buckets whose balances or chains are wrong.
+// BucketCases returns the open cases for balance drift and broken hash chains.
 func (r *Reconciler) BucketCases(ctx context.Context) (open []casefile.Case, err error) {
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		open = nil
 		for _, kind := range []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift} {
-			all, _, err := r.openOf(tx, r.keys.OpenCases(kind), changedAtOnce)
+			all, _, err := r.readOpenCases(tx, r.keys.OpenCases(kind), pageOrders)
 			if err != nil {
 				return err
 			}

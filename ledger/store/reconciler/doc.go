@@ -1,16 +1,16 @@
-// Package reconciler compares what is stored of orders, and keeps the cases of what does not agree. It imports ledger,
-// ledger/casefile, ledger/difference, ledger/event, ledger/fact, ledger/kv, ledger/payment and ledger/store/cases, db,
-// outbox and schema.
+// Package reconciler compares the stored records of orders and maintains a case for each difference. It imports
+// ledger, ledger/casefile, ledger/difference, ledger/event, ledger/fact, ledger/kv, ledger/payment and
+// ledger/store/cases, db, outbox and schema.
 //
-//	ledger blocks ───────▶ Entries ─┐ once nothing of them has
-//	payments, messages ──▶ Changed ─┤ changed for a grace time     ┌──▶ a case opens
-//	open cases ──────────▶ Open ────┼──▶ Orders ──▶ difference.Of ─┤
-//	all, by hand ────────▶ All ─────┘    one moment                └──▶ a case closes: the difference has gone
+//	ledger blocks ────▶ Entries ─┐
+//	payments, facts ──▶ Changed ─┤
+//	open cases ───────▶ Open ────┼──▶ Orders ──▶ difference.Of ──▶ open or close cases
+//	manual run ───────▶ All ─────┘
 //
-// An order is read in one transaction, whatever it is compared with, so nothing that others write meanwhile looks
-// like a difference. It is looked at once after its last change, and again while it has a case. What was followed is
-// marked when it has been looked at: after a crash some orders are looked at twice, and none is forgotten.
+// All rows of an order are read in one transaction, so concurrent writes cannot look like differences. An order is
+// compared once it has been unchanged for a grace period, and repeatedly while it has a case. Progress is saved after
+// the comparison, so a crash may repeat orders but never skips one.
 //
-// Entries are followed through their events. So one that has no event is found here, too: the next event of its
-// bucket does not continue the one before it. Of the last entry of a bucket that is used no more only the audit can tell.
+// Entries are consumed through their events, so a missing event shows up as a gap in the bucket's sequence numbers.
+// Only the audit can detect a missing last event of an idle bucket.
 package reconciler

@@ -17,29 +17,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Bounds of what is followed at once.
 const (
-	// pageEntries is the most that one call of Entries takes, unless a single block has more.
+	// pageEntries is the maximum number of entries per Entries call, unless a single block has more.
 	pageEntries = 1024
-	// changedAtOnce is the most orders that one call of Changed, Open or All gives.
-	changedAtOnce = 1024
+	// pageOrders is the maximum number of orders per Changed or Open call.
+	pageOrders = 1024
 )
 
-// Part is a part of what has changed.
+// Part is a batch of changed orders.
 type Part struct {
-	// Orders are those to look at, each once.
+	// Orders lists the orders to compare, without duplicates.
 	Orders []Key
-	// Due is when the next change after the part was made, zero where that is not known: it needs no look before.
+	// Due is the time of the first change after this batch, or zero if unknown. There is nothing to fetch for earlier
+	// times.
 	Due time.Time
-	// More: there is more already.
+	// More reports whether another batch is already available.
 	More bool
-	// Lost: changes before this part are not kept any more, and their orders were not looked at.
+	// Lost reports that earlier events were trimmed before their orders were compared.
 	Lost bool
-	// done marks the part, once its orders have been looked at.
+	// done saves the progress after the orders have been compared.
 	done func(tx kv.Tx) error
 }
 
-// Done marks a part whose orders have been looked at. It is not given again.
+// Done acknowledges a batch after its orders have been compared, so that it is not returned again.
 func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 	if p.done == nil {
 		return nil
@@ -47,12 +47,12 @@ func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return p.done(tx) })
 }
 
-// Changed gives the orders of which payments or messages changed before a time, the longest ago first.
+// Changed returns the orders whose payments or facts changed before the given time, oldest first.
 func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err error) {
 	rng := r.keys.ChangedOrders(before)
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		p = Part{}
-		rows, more, err := tx.Range(rng, kv.RangeOptions{Limit: changedAtOnce}).Wait()
+		rows, more, err := tx.Range(rng, kv.RangeOptions{Limit: pageOrders}).Wait()
 		if err != nil || len(rows) == 0 {
 			return err
 		}
@@ -78,7 +78,7 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err
 	return p, err
 }
 
-// Skip gives up what changed before a time, where nobody looks at it.
+// Skip discards the change markers before the given time. It is used while reconciliation is disabled.
 func (r *Reconciler) Skip(ctx context.Context, before time.Time) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(r.keys.ChangedOrders(before))
@@ -86,8 +86,8 @@ func (r *Reconciler) Skip(ctx context.Context, before time.Time) error {
 	})
 }
 
-// Entries gives the orders of a partition's next entries, those before a time. What only begins a hold is left out: each
-// hold ends by another entry.
+// Entries returns the orders of a partition's next entries before the given time. It ignores entries that open or
+// extend a hold, because another entry always ends the hold.
 func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Part, err error) {
 	var at event.Position
 	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
@@ -138,32 +138,32 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	p.done = func(tx kv.Tx) error {
 		now, err := r.keys.PositionIn(tx.Get(r.keys.ReconcileCursor(partition)), partition)
 		if err != nil || now != at {
-			return err // another one has followed meanwhile
+			return err // another process advanced the cursor
 		}
 		tx.Set(r.keys.ReconcileCursor(partition), schema.EncodePosition(next))
-		return r.see(tx, blocks, lost)
+		return r.checkSequence(tx, blocks, lost)
 	}
 	return p, nil
 }
 
-// see marks the entries of blocks as those whose events were seen, and opens a case where the one before has none. After
-// a loss it begins anew.
-func (r *Reconciler) see(tx kv.Tx, blocks []*ledger.Block, lost bool) error {
+// checkSequence records each bucket's last seen entry and opens a case for every gap. If lost is true, it ignores the
+// earlier records.
+func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, lost bool) error {
 	last := map[ledger.BucketID]uint64{}
 	for _, b := range blocks {
 		seen, known := last[b.Bucket]
 		if !known && !lost {
 			var err error
-			if seen, err = r.seen(tx, b.Bucket); err != nil {
+			if seen, err = r.lastSeen(tx, b.Bucket); err != nil {
 				return err
 			}
 		}
 		if seen > 0 && b.First > seen+1 {
-			if err := r.gap(tx, b.Bucket, seen+1, b.First-1); err != nil {
+			if err := r.openGapCase(tx, b.Bucket, seen+1, b.First-1); err != nil {
 				return err
 			}
 		}
-		last[b.Bucket] = 0 // a block that cannot be read may have any number of entries
+		last[b.Bucket] = 0 // an unreadable block has an unknown number of entries
 		if n := len(b.Entries); n > 0 {
 			last[b.Bucket] = max(seen, b.Entries[n-1].Seq)
 		}
@@ -174,8 +174,8 @@ func (r *Reconciler) see(tx kv.Tx, blocks []*ledger.Block, lost bool) error {
 	return nil
 }
 
-// seen is the last entry of a bucket whose event was seen, 0 where that is not known.
-func (r *Reconciler) seen(tx kv.Reader, id ledger.BucketID) (uint64, error) {
+// lastSeen returns the bucket's last entry whose event was seen, or 0 if unknown.
+func (r *Reconciler) lastSeen(tx kv.Reader, id ledger.BucketID) (uint64, error) {
 	raw, _, err := tx.Get(r.keys.SeenEvents(id)).Wait()
 	if err != nil {
 		return 0, err
@@ -187,15 +187,15 @@ func (r *Reconciler) seen(tx kv.Reader, id ledger.BucketID) (uint64, error) {
 	return n, nil
 }
 
-// gap opens the case of a bucket's entries that have no event. The money at stake is what they moved.
-func (r *Reconciler) gap(tx kv.Tx, id ledger.BucketID, from, to uint64) error {
+// openGapCase opens a case for entries without events. The case's amount is the total that they moved.
+func (r *Reconciler) openGapCase(tx kv.Tx, id ledger.BucketID, from, to uint64) error {
 	def, ok, err := tx.Get(r.keys.Budget(id.Budget)).Wait()
 	if err != nil || !ok {
 		return err
 	}
 	budget, err := schema.DecodeBudget(id.Budget, def)
 	if err != nil {
-		return nil //nolint:nilerr // the audit says so
+		return nil //nolint:nilerr // the audit reports it
 	}
 	moved := int64(0)
 	rows, _, err := tx.Snapshot().Range(kv.Range{Begin: r.keys.Block(id, from), End: r.keys.Block(id, to+1)}, kv.RangeOptions{Limit: outbox.BlocksAtOnce}).Wait()
@@ -217,8 +217,8 @@ func (r *Reconciler) gap(tx kv.Tx, id ledger.BucketID, from, to uint64) error {
 	return r.cases.Change(tx, r.db.Now(), nil, []casefile.Case{c}, "")
 }
 
-// Open gives the orders with open cases that follow a place, which is empty at the beginning, and the place to go on from,
-// which is empty again at the end.
+// Open returns a page of orders with open cases, and the next cursor. The cursor is empty at the start and at the
+// end.
 func (r *Reconciler) Open(ctx context.Context, after []byte) (orders []Key, next []byte, err error) {
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		orders, next = nil, nil
@@ -231,12 +231,12 @@ func (r *Reconciler) Open(ctx context.Context, after []byte) (orders []Key, next
 			if bytes.Compare(after, rng.Begin) > 0 {
 				rng.Begin = after
 			}
-			if len(seen) == changedAtOnce {
+			if len(seen) == pageOrders {
 				next = rng.Begin
 				return nil
 			}
 			var all []casefile.Case
-			if all, next, err = r.openOf(tx, rng, changedAtOnce-len(seen)); err != nil {
+			if all, next, err = r.readOpenCases(tx, rng, pageOrders-len(seen)); err != nil {
 				return err
 			}
 			for _, c := range all {
@@ -254,8 +254,9 @@ func (r *Reconciler) Open(ctx context.Context, after []byte) (orders []Key, next
 	return orders, next, err
 }
 
-// openOf reads up to n of the open cases that a range of OpenCases names. next is where the others begin, nil for none.
-func (r *Reconciler) openOf(tx kv.Reader, rng kv.Range, n int) (open []casefile.Case, next []byte, err error) {
+// readOpenCases reads up to n cases from a range of the OpenCases index. next is the following cursor, or nil at the
+// end.
+func (r *Reconciler) readOpenCases(tx kv.Reader, rng kv.Range, n int) (open []casefile.Case, next []byte, err error) {
 	rows, more, err := tx.Range(rng, kv.RangeOptions{Limit: n}).Wait()
 	if err != nil {
 		return nil, nil, err

@@ -11,9 +11,8 @@ import (
 // refundedInFull is the resolution of a case whose order was refunded.
 const refundedInFull = "the payment was refunded in full"
 
-// lateCommits returns the LATE_COMMIT cases to close because the order's money went back, and
-// those to reopen because that refund failed. The ledger opens such a case when it refuses a
-// commit, and knows nothing of payments.
+// lateCommits returns the LATE_COMMIT cases to close because the order was refunded, and those to reopen because that
+// refund failed. The ledger opens such a case when it rejects a commit, without knowledge of payments.
 func (o *order) lateCommits() (closing, reopening []casefile.Case) {
 	if len(o.late) == 0 {
 		return nil, nil
@@ -25,7 +24,7 @@ func (o *order) lateCommits() (closing, reopening []casefile.Case) {
 		res := &o.Reservations[i]
 		for j := range res.Attempts {
 			for _, c := range casefile.OfAttempt(res.Key, &res.Attempts[j]) {
-				if slices.ContainsFunc(o.late, func(was casefile.Case) bool { return was.ID() == c.ID() && was.Resolution == refundedInFull }) {
+				if slices.ContainsFunc(o.late, func(prev casefile.Case) bool { return prev.ID() == c.ID() && prev.Resolution == refundedInFull }) {
 					reopening = append(reopening, c)
 				}
 			}

@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Reconciler compares what is stored. It is safe for concurrent use.
+// Reconciler compares orders and maintains their cases. It is safe for concurrent use.
 type Reconciler struct {
 	db     *db.DB
 	keys   *schema.Keys
@@ -28,78 +28,78 @@ type Reconciler struct {
 	views  *views.Views // nil until UseArchive
 }
 
-// New makes the reconciler of the store whose parts it is given.
+// New returns a Reconciler for the given store components.
 func New(d *db.DB, c *cases.Cases, o *outbox.Outbox) *Reconciler {
 	return &Reconciler{db: d, keys: &d.Keys, cases: c, outbox: o}
 }
 
-// Now is the ledger's time.
+// Now returns the ledger's current time.
 func (r *Reconciler) Now() time.Time { return r.db.Now() }
 
 const (
-	// MaxOrders is the most orders that one call of Orders looks at.
+	// MaxOrders is the maximum number of orders per Orders call.
 	MaxOrders = 64
-	// maxBenefits is how many benefits an order may have to be compared. Others count as being in motion.
+	// maxBenefits is the maximum number of benefits in a compared order. Larger orders are reported as Moving.
 	maxBenefits = 1024
 )
 
-// Key names an order.
+// Key identifies an order.
 type Key struct{ Tenant, Order string }
 
-// Look says how orders are looked at.
+// Look holds the options of a comparison.
 type Look struct {
-	// Cutoff is the moment at which they are compared; zero for now.
+	// Cutoff is the time as of which orders are compared. Zero means now.
 	Cutoff time.Time
-	// Grace is how long nothing of an order may have changed before a difference counts.
+	// Grace is how long an order must be unchanged before a difference is reported.
 	Grace time.Duration
-	// Files are what an order file says of them, none where they are compared without one.
+	// Files holds each order's line from an order file. It is nil when comparing without a file.
 	Files map[Key]*difference.Line
-	// archived are the archived rows of the one order that is looked at.
+	// archived holds the archived rows when a single order is compared.
 	archived *archivedRows
 }
 
-// Result is what a look at an order has found.
+// Result is the outcome of comparing one order.
 type Result struct {
 	Key
-	// Differences as they were at the cutoff. Those that are still there have a case, unless a person has dismissed it;
-	// Opened are those that had none before.
+	// Differences lists the differences at the cutoff. Those that persist have a case unless an operator dismissed
+	// it. Opened lists the newly opened cases.
 	Differences, Opened []casefile.Case
-	// Moving: something of the order had changed within the grace time, so nothing was judged.
+	// Moving reports that the order was skipped because it changed within the grace period.
 	Moving bool
-	// Err: a row of the order cannot be read.
+	// Err is set if a row of the order is unreadable.
 	Err error
 }
 
-// Orders compares some orders, all as they were at one moment, which is cutoff. It opens the cases of differences and
-// closes those of differences that have gone. An order that moves gets no new case.
-func (r *Reconciler) Orders(ctx context.Context, orders []Key, look Look) (results []Result, cutoff time.Time, err error) {
+// Orders compares orders as of a single time, which it returns as cutoff. It opens cases for new differences and
+// closes those that are resolved. An order that changed within the grace period gets no new case.
+func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (results []Result, cutoff time.Time, err error) {
 	results = make([]Result, len(orders))
 	changed, archived := make([]bool, len(orders)), make([]*order, len(orders))
-	if now := r.db.Now(); look.Cutoff.After(now) {
+	if now := r.db.Now(); opts.Cutoff.After(now) {
 		return nil, now, &ledger.Rejection{
-			Code: ledger.CutoffInFuture, Field: "cutoff_time", Value: look.Cutoff.UTC().Format(time.RFC3339Nano), Limit: "up to " + now.Format(time.RFC3339Nano),
-			Message: "lies in the future",
+			Code: ledger.CutoffInFuture, Field: "cutoff_time", Value: opts.Cutoff.UTC().Format(time.RFC3339Nano), Limit: "up to " + now.Format(time.RFC3339Nano),
+			Message: "is in the future",
 		}
 	}
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		cutoff = r.db.Now()
-		read := r.begin(tx, look, orders...)
+		read := r.startReads(tx, opts, orders...)
 		for i, k := range orders {
 			results[i] = Result{Key: k}
-			known, err := r.finish(tx, k, read[i])
+			o, err := r.awaitOrder(tx, k, read[i])
 			if err != nil && !schema.IsCorrupt(err) {
 				return err
 			}
 			if results[i].Err = err; err != nil {
 				continue
 			}
-			if archived[i], err = r.archivedToCompare(tx, known, look.Files[k] != nil); err != nil {
+			if archived[i], err = r.archivedToCompare(tx, o, opts.Files[k] != nil); err != nil {
 				return err
 			}
-			v := known.judge(cutoff, look, look.Files[k])
+			v := o.judge(cutoff, opts, opts.Files[k])
 			results[i].Differences, results[i].Moving = v.found, v.moving
-			closing, reopening := known.lateCommits()
-			changed[i] = v.changes(known.open) || len(closing)+len(reopening) > 0
+			closing, reopening := o.lateCommits()
+			changed[i] = v.changes(o.open) || len(closing)+len(reopening) > 0
 		}
 		return nil
 	})
@@ -108,30 +108,30 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, look Look) (resul
 	}
 	for i := range results {
 		if archived[i] != nil {
-			if err = r.compareArchived(ctx, archived[i], look, &results[i]); err != nil {
+			if err = r.compareArchived(ctx, archived[i], opts, &results[i]); err != nil {
 				return nil, cutoff, err
 			}
 		} else if changed[i] {
-			if results[i].Opened, err = r.changeCases(ctx, results[i].Key, look); err != nil {
+			if results[i].Opened, err = r.changeCases(ctx, results[i].Key, opts); err != nil {
 				return nil, cutoff, err
 			}
 		}
 	}
-	if !look.Cutoff.IsZero() {
-		cutoff = look.Cutoff
+	if !opts.Cutoff.IsZero() {
+		cutoff = opts.Cutoff
 	}
 	return results, cutoff, nil
 }
 
-// changeCases opens and closes the cases of an order, as one transaction sees it, and gives those that are open anew.
-func (r *Reconciler) changeCases(ctx context.Context, k Key, look Look) (opened []casefile.Case, err error) {
+// changeCases updates an order's cases in one transaction and returns those newly opened.
+func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened []casefile.Case, err error) {
 	err = r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		known, err := r.finish(tx, k, r.begin(tx, look, k)[0])
+		stored, err := r.awaitOrder(tx, k, r.startReads(tx, opts, k)[0])
 		if err != nil {
 			return err
 		}
-		file, now := look.Files[k], r.db.Now()
-		v := known.judge(now, look, file)
+		file, now := opts.Files[k], r.db.Now()
+		v := stored.judge(now, opts, file)
 		switch {
 		case len(v.cases) == 0:
 			tx.Clear(r.keys.OrderFile(k.Tenant, k.Order))
@@ -140,7 +140,7 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, look Look) (opened 
 		}
 		opened = nil
 		for _, c := range v.cases {
-			if has(known.open, &c) {
+			if containsCase(stored.open, &c) {
 				continue
 			}
 			cur, err := r.cases.Named(tx, c.Tenant, c.ID())
@@ -151,14 +151,14 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, look Look) (opened 
 				opened = append(opened, c)
 			}
 		}
-		for i := range known.open {
-			if c := known.open[i : i+1]; !has(v.cases, &c[0]) {
-				if err := r.cases.Change(tx, now, c, nil, known.ending(&c[0])); err != nil {
+		for i := range stored.open {
+			if c := stored.open[i : i+1]; !containsCase(v.cases, &c[0]) {
+				if err := r.cases.Change(tx, now, c, nil, stored.resolution(&c[0])); err != nil {
 					return err
 				}
 			}
 		}
-		if err := r.changeLateCommits(tx, now, known); err != nil {
+		if err := r.changeLateCommits(tx, now, stored); err != nil {
 			return err
 		}
 		return r.cases.Change(tx, now, nil, v.cases, "")
@@ -166,50 +166,50 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, look Look) (opened 
 	return opened, err
 }
 
-// order is what the store has of an order.
+// order holds all stored records of an order.
 type order struct {
 	difference.Order
-	// open are its cases that reconciliation has opened, file what an order file said that they rest on.
+	// open lists the cases opened by reconciliation. file is the order file line on which they are based, if any.
 	open []casefile.Case
 	file *difference.Line
-	// late are its cases of kind LATE_COMMIT, open or closed.
+	// late lists the order's LATE_COMMIT cases, open or closed.
 	late []casefile.Case
 }
 
-// ending says why a case of the order closes.
-func (o *order) ending(c *casefile.Case) string {
+// resolution returns the reason for closing c.
+func (o *order) resolution(c *casefile.Case) string {
 	if c.Kind == casefile.PaidNotCommitted && o.RefundedInFull() {
 		return refundedInFull
 	}
 	return c.Ending(o.Reservations)
 }
 
-// reading is an order that is being read.
-type reading struct {
+// pendingOrder holds the in-flight reads of an order.
+type pendingOrder struct {
 	reservations, payments, facts, cases, carts kv.Rows
-	// registers waits for whether the tenant's order file is compared with its payments. It is nil without a file.
+	// registers reports whether the order file is also compared with the tenant's payments. It is nil without a file.
 	registers func() (bool, error)
 }
 
-// begin issues the reads of some orders.
-func (r *Reconciler) begin(tx kv.Reader, look Look, orders ...Key) []reading {
+// startReads issues the reads for orders.
+func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) []pendingOrder {
 	payments := db.Ranges(tx, orders, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k Key) kv.Range { return r.keys.PaymentsOf(k.Tenant, k.Order).All() })
 	carts := db.Ranges(tx, orders, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k Key) kv.Range { return r.keys.CartsOf(k.Tenant, k.Order).All() })
 	facts := db.Ranges(tx, orders, kv.RangeOptions{Limit: fact.MaxPerOrder}, func(k Key) kv.Range { return r.keys.FactsOf(k.Tenant, k.Order).All() })
 	opened := db.Ranges(tx, orders, kv.RangeOptions{}, func(k Key) kv.Range { return r.keys.CasesOfOrder(k.Tenant, k.Order) })
-	read, registers := make([]reading, len(orders)), map[string]func() (bool, error){}
+	read, registers := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
 	for i, k := range orders {
 		reservations := tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1})
-		if look.Files[k] != nil && registers[k.Tenant] == nil {
+		if opts.Files[k] != nil && registers[k.Tenant] == nil {
 			registers[k.Tenant] = r.registersPayments(tx, k.Tenant)
 		}
-		read[i] = reading{reservations, payments[i], facts[i], opened[i], carts[i], registers[k.Tenant]}
+		read[i] = pendingOrder{reservations, payments[i], facts[i], opened[i], carts[i], registers[k.Tenant]}
 	}
 	return read
 }
 
-// registersPayments issues the reads that tell whether a tenant has any payment. The answer is false below format 3,
-// where the resulting kind of case cannot be stored.
+// registersPayments starts the reads that determine whether a tenant has any payment. The result is false below
+// format 3, which cannot store the resulting kind of case.
 func (r *Reconciler) registersPayments(tx kv.Reader, tenant string) func() (bool, error) {
 	gate, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
 	return sync.OnceValues(func() (bool, error) {
@@ -217,14 +217,14 @@ func (r *Reconciler) registersPayments(tx kv.Reader, tenant string) func() (bool
 		if err != nil {
 			return false, err
 		}
-		raised, err := gate.Wait()
-		return raised && len(rows) > 0, err
+		supported, err := gate.Wait()
+		return supported && len(rows) > 0, err
 	})
 }
 
-func (r *Reconciler) finish(tx kv.Reader, k Key, from reading) (*order, error) {
+func (r *Reconciler) awaitOrder(tx kv.Reader, k Key, from pendingOrder) (*order, error) {
 	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
-	err := each(from.reservations, func(row kv.KeyValue) error {
+	err := forEachRow(from.reservations, func(row kv.KeyValue) error {
 		res, err := r.keys.DecodeReservationRow(row)
 		if err == nil {
 			o.Reservations = append(o.Reservations, *res)
@@ -234,7 +234,7 @@ func (r *Reconciler) finish(tx kv.Reader, k Key, from reading) (*order, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = each(from.payments, func(row kv.KeyValue) error {
+	err = forEachRow(from.payments, func(row kv.KeyValue) error {
 		p, err := r.keys.DecodePaymentRow(row)
 		o.Payments = append(o.Payments, p)
 		return err
@@ -242,7 +242,7 @@ func (r *Reconciler) finish(tx kv.Reader, k Key, from reading) (*order, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = each(from.facts, func(row kv.KeyValue) error {
+	err = forEachRow(from.facts, func(row kv.KeyValue) error {
 		f, err := r.keys.DecodeFactRow(row)
 		o.Facts = append(o.Facts, f)
 		return err
@@ -258,12 +258,12 @@ func (r *Reconciler) finish(tx kv.Reader, k Key, from reading) (*order, error) {
 			return nil, err
 		}
 	}
-	return o, r.finishCases(tx, o, from.cases)
+	return o, r.loadCases(tx, o, from.cases)
 }
 
-// finishCases adds an order's cases, and the line of an order file that they rest on.
-func (r *Reconciler) finishCases(tx kv.Reader, o *order, places kv.Rows) error {
-	err := each(places, func(row kv.KeyValue) error {
+// loadCases adds an order's cases and the order file line on which they are based.
+func (r *Reconciler) loadCases(tx kv.Reader, o *order, caseKeys kv.Rows) error {
+	err := forEachRow(caseKeys, func(row kv.KeyValue) error {
 		at, err := r.keys.ReadCasePlace(row.Key)
 		if err != nil {
 			return schema.Corrupt("list of cases", err)
@@ -291,7 +291,7 @@ func (r *Reconciler) finishCases(tx kv.Reader, o *order, places kv.Rows) error {
 	return err
 }
 
-// caseAt reads the case with a key, which another row names.
+// caseAt reads the case at key k, which must exist.
 func (r *Reconciler) caseAt(tx kv.Reader, k schema.Key) (casefile.Case, error) {
 	raw, err := db.Wanted(tx.Get(k), "case")
 	if err != nil {
@@ -304,7 +304,7 @@ func (r *Reconciler) caseAt(tx kv.Reader, k schema.Key) (casefile.Case, error) {
 	return c, nil
 }
 
-func each(rows kv.Rows, visit func(kv.KeyValue) error) error {
+func forEachRow(rows kv.Rows, visit func(kv.KeyValue) error) error {
 	all, _, err := rows.Wait()
 	for i := 0; err == nil && i < len(all); i++ {
 		err = visit(all[i])
@@ -312,56 +312,56 @@ func each(rows kv.Rows, visit func(kv.KeyValue) error) error {
 	return err
 }
 
-// judgement is what an order comes to.
+// judgement is the result of evaluating an order.
 type judgement struct {
-	// found are the differences at the cutoff, cases those that shall be open from now on.
+	// found lists the differences at the cutoff, and cases those that should be open.
 	found, cases []casefile.Case
 	moving       bool
 }
 
-// judge compares an order at the cutoff of a look. A new difference has a case where it was there at the cutoff and is there
-// now; one that has a case keeps it for as long as it is there.
-func (o *order) judge(now time.Time, look Look, file *difference.Line) (v judgement) {
-	if o.restore(look.archived); o.missesRows() { // compareArchived reads them where necessary
+// judge compares an order at the cutoff. A new difference gets a case if it exists both at the cutoff and now. An
+// existing case stays open while its difference persists.
+func (o *order) judge(now time.Time, opts Look, file *difference.Line) (v judgement) {
+	if o.restore(opts.archived); o.lacksArchivedRows() { // compareArchived loads them if necessary
 		return judgement{cases: o.open}
 	}
 	if len(o.Reservations) > maxBenefits {
 		return judgement{cases: o.open, moving: true}
 	}
 	o.File = file
-	here := o.forArchive(difference.Of(&o.Order))
-	then, cutoff, found := &o.Order, now, here
-	if !look.Cutoff.IsZero() {
-		cutoff = look.Cutoff
-		then = o.At(cutoff)
-		found = o.forArchive(difference.Of(then))
+	current := o.forArchive(difference.Of(&o.Order))
+	atCutoff, cutoff, found := &o.Order, now, current
+	if !opts.Cutoff.IsZero() {
+		cutoff = opts.Cutoff
+		atCutoff = o.At(cutoff)
+		found = o.forArchive(difference.Of(atCutoff))
 	}
-	if v.moving = then.Changed().After(cutoff.Add(-look.Grace)); !v.moving {
+	if v.moving = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.moving {
 		v.found = found
 	}
-	if file == nil && o.file != nil { // what an order file has shown stays while it is there
+	if file == nil && o.file != nil { // keep the cases from an earlier order file while they still apply
 		o.File = o.file
 		for _, c := range difference.Of(&o.Order) {
-			if has(o.open, &c) && !has(here, &c) {
-				here = append(here, c)
+			if containsCase(o.open, &c) && !containsCase(current, &c) {
+				current = append(current, c)
 			}
 		}
 	}
-	for _, c := range here {
-		if has(o.open, &c) || has(v.found, &c) {
+	for _, c := range current {
+		if containsCase(o.open, &c) || containsCase(v.found, &c) {
 			v.cases = append(v.cases, c)
 		}
 	}
 	return v
 }
 
-// changes reports whether other cases shall be open than are.
+// changes reports whether v.cases differs from open.
 func (v *judgement) changes(open []casefile.Case) bool {
 	return len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
 		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount })
 	})
 }
 
-func has(all []casefile.Case, c *casefile.Case) bool {
+func containsCase(all []casefile.Case, c *casefile.Case) bool {
 	return slices.ContainsFunc(all, func(o casefile.Case) bool { return o.Kind == c.Kind && o.Subject == c.Subject })
 }

@@ -35,8 +35,8 @@ func open(t *testing.T) *shop {
 	return s
 }
 
-// pays makes a payment of an order that has the same name.
-func (s *shop) pays(order string, result payment.Result) {
+// pay records a payment with the same ID as its order.
+func (s *shop) pay(order string, result payment.Result) {
 	s.Helper()
 	r := payment.Request{Tenant: "t1", ID: order, Order: order, Amount: 9000, Currency: "BRL", Channel: "acme"}.Normalize()
 	if _, err := s.Jobs.StartPayment(s.ctx, r); err != nil {
@@ -47,12 +47,12 @@ func (s *shop) pays(order string, result payment.Result) {
 	}
 }
 
-// looks compares an order and gives what was found, and the cases that are open then.
-func (s *shop) looks(order string, look reconciler.Look) (found, open string) {
+// compare reconciles an order and returns its differences and the cases then open.
+func (s *shop) compare(order string, opts reconciler.Look) (found, open string) {
 	s.Helper()
-	look.Grace = grace
+	opts.Grace = grace
 	k := reconciler.Key{Tenant: "t1", Order: order}
-	got, _, err := s.Reconciler.Orders(s.ctx, []reconciler.Key{k}, look)
+	got, _, err := s.Reconciler.Orders(s.ctx, []reconciler.Key{k}, opts)
 	if err != nil || got[0].Err != nil {
 		s.Fatal(storetest.Causes(err), got)
 	}
@@ -67,19 +67,20 @@ func (s *shop) looks(order string, look reconciler.Look) (found, open string) {
 	return strings.Join(all, ", "), fmt.Sprint(rest)
 }
 
-func (s *shop) wants(step, order string, look reconciler.Look, found, open string) {
+func (s *shop) wants(step, order string, opts reconciler.Look, found, open string) {
 	s.Helper()
-	if f, o := s.looks(order, look); f != found || o != open {
+	if f, o := s.compare(order, opts); f != found || o != open {
 		s.Errorf("%s: found %q with open cases of %s, want %q and %s", step, f, o, found, open)
 	}
 }
 
-// A difference has a case once its order rests, and until it has gone. What was true at a cutoff stays true of it.
+// A difference has a case from the end of the grace period until it is resolved. Results for a past cutoff do not
+// change.
 func TestCasesFollowOrders(t *testing.T) {
 	s := open(t)
 	s.Must(storetest.Reserve("spring", "o", 30))
 	s.Clock.Advance(time.Minute)
-	s.pays("o", payment.SaysSucceeded)
+	s.pay("o", payment.SaysSucceeded)
 	s.wants("in motion", "o", reconciler.Look{}, "", "[]")
 	s.Clock.Advance(grace)
 	cutoff := s.Clock.Now()
@@ -93,11 +94,11 @@ func TestCasesFollowOrders(t *testing.T) {
 	s.Audit()
 }
 
-// What a person has dismissed is not opened again, unless it becomes another difference.
+// A dismissed case is reopened only if the difference changes.
 func TestDismissedCases(t *testing.T) {
 	s := open(t)
 	s.Must(storetest.Reserve("spring", "o", 30), storetest.On(ledger.OpCommit, "o", "o", 0))
-	s.pays("o", payment.SaysFailed)
+	s.pay("o", payment.SaysFailed)
 	s.Clock.Advance(grace)
 	s.wants("found", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 30", "[{t1 o}]")
 	if _, _, err := s.Cases.Dismiss(s.ctx, "t1", "COMMITTED_NOT_PAID/o/coupon", "", "paid in cash"); err != nil {
@@ -109,7 +110,7 @@ func TestDismissedCases(t *testing.T) {
 	s.wants("another amount", "o", reconciler.Look{}, "COMMITTED_NOT_PAID 20", "[{t1 o}]")
 }
 
-// A case that rests on an order file stays until the ledger has changed, also where orders are compared without the file.
+// A case based on an order file stays open until the ledger changes, even in comparisons without the file.
 func TestOrderFiles(t *testing.T) {
 	s := open(t)
 	again := storetest.Reserve("spring", "o", 30)
@@ -118,8 +119,8 @@ func TestOrderFiles(t *testing.T) {
 	s.Clock.Advance(grace)
 	s.wants("nobody speaks of it", "o", reconciler.Look{}, "", "[]")
 	file := &difference.Line{State: difference.Paid, Currency: "BRL", Benefits: []fact.Line{{Amount: 30}}}
-	look := reconciler.Look{Files: map[reconciler.Key]*difference.Line{{Tenant: "t1", Order: "o"}: file}}
-	s.wants("with the file", "o", look, "HELD_TWICE 30", "[{t1 o}]")
+	opts := reconciler.Look{Files: map[reconciler.Key]*difference.Line{{Tenant: "t1", Order: "o"}: file}}
+	s.wants("with the file", "o", opts, "HELD_TWICE 30", "[{t1 o}]")
 	s.wants("without it", "o", reconciler.Look{}, "", "[{t1 o}]")
 	again.Op, again.Budget, again.Amount, again.Currency, again.TTL = ledger.OpRelease, ledger.BudgetID{}, 0, "", 0
 	s.Must(again)
@@ -129,7 +130,7 @@ func TestOrderFiles(t *testing.T) {
 	}
 }
 
-// follow gives the orders of all entries up to a time, and marks them.
+// follow returns the orders of all entries before the given time, and acknowledges them if done is true.
 func (s *shop) follow(before time.Time, done bool) (orders []string) {
 	s.Helper()
 	for p := range uint64(schema.Partitions) {
@@ -150,7 +151,7 @@ func (s *shop) follow(before time.Time, done bool) (orders []string) {
 	return orders
 }
 
-// Each order is given when its entries are old enough, again until it is marked, and then no more.
+// An order is returned once its entries are old enough, and repeatedly until it is acknowledged.
 func TestFollowEntries(t *testing.T) {
 	s := open(t)
 	var want []string
@@ -175,10 +176,10 @@ func TestFollowEntries(t *testing.T) {
 	}
 }
 
-// Payments and messages mark their orders, each once.
+// Payments and facts mark their orders as changed, each once.
 func TestChangedOrders(t *testing.T) {
 	s := open(t)
-	s.pays("o1", payment.SaysUnknown)
+	s.pay("o1", payment.SaysUnknown)
 	s.Clock.Advance(time.Minute)
 	f := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e"}, Kind: fact.OrderCancelled, Order: "o2"}.Normalize()
 	if _, err := s.Jobs.SubmitFacts(s.ctx, []fact.Fact{f}, fact.DefaultSchedule()); err != nil {
@@ -198,7 +199,7 @@ func TestChangedOrders(t *testing.T) {
 	}
 }
 
-// All orders of a tenant are listed once, page by page.
+// Paging lists each order of a tenant once.
 func TestAllOrders(t *testing.T) {
 	s := open(t)
 	for i := range 30 {
