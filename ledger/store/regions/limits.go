@@ -10,11 +10,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Everybody's limit is divided among regions like money: each has a limit of that name with a maximum of its own, and
-// gives parts of it to others. What was given in all is told with the budget's share, and whoever gets it adds what is
-// new to his own. So nothing has to be sent, and nothing arrives twice.
+// A global limit (one that is not per customer) is divided among regions like funds: each region has its own maximum
+// and can give parts of it to others. A region reports the cumulative amount given with the budget's share, and the
+// receiver adds the increase to its maximum. No messages are needed, and nothing is counted twice.
 
-// limitsOf are what this region has of everybody's limits that count what a budget pays.
+// limitsOf returns this region's share of each global limit of b.
 func (s *Regions) limitsOf(r kv.Reader, b *ledger.Budget) (map[string]region.Share, error) {
 	all := map[string]region.Share{}
 	for _, name := range b.Limits {
@@ -23,7 +23,7 @@ func (s *Regions) limitsOf(r kv.Reader, b *ledger.Budget) (map[string]region.Sha
 			return nil, err
 		}
 		if len(l.By) > 0 {
-			continue // it counts at each customer's home
+			continue // per-customer limits are counted in the customer's home region
 		}
 		taken, err := s.limits.TakenByAll(r, l, s.db.Now())
 		if err != nil {
@@ -40,16 +40,16 @@ func (s *Regions) limitsOf(r kv.Reader, b *ledger.Budget) (map[string]region.Sha
 				return nil, schema.Corrupt("limit's part of a region", err)
 			}
 			v.Sent[other], v.Received[other] = m.Given, m.Taken
-			v.Balances.Funded += m.Held // nobody has it yet
+			v.Balances.Funded += m.Held // withheld, but not yet given
 		}
 		all[name] = v
 	}
 	return all, nil
 }
 
-// GiveLimit gives a part of everybody's limit to another region. What is taken of the limit while the maximum becomes
-// lower is found out once that counts, and stays here: so two short transactions do, which keep no order waiting, and
-// together no more is taken than the maximum of all regions. Where a node dies between them, the next call goes on.
+// GiveLimit gives part of a global limit to another region. It uses two short transactions so as not to block orders.
+// The first lowers the maximum; the second takes back whatever was used concurrently and gives the rest. Total usage
+// thus never exceeds the combined maximum. After a crash between the two, the next call resumes.
 func (s *Regions) GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error {
 	if err := s.changeLimit(ctx, tenant, name, to, func(l *ledger.Limit, m *schema.LimitMoved, _ int64) {
 		if m.Held == 0 {
@@ -60,24 +60,25 @@ func (s *Regions) GiveLimit(ctx context.Context, tenant, name, to string, amount
 		return err
 	}
 	return s.changeLimit(ctx, tenant, name, to, func(l *ledger.Limit, m *schema.LimitMoved, taken int64) {
-		stays := min(m.Held, max(0, taken-l.Max))
-		l.Max += stays
-		m.Given += m.Held - stays
+		retained := min(m.Held, max(0, taken-l.Max))
+		l.Max += retained
+		m.Given += m.Held - retained
 		m.Held = 0
 	})
 }
 
-// TakeLimit adds to everybody's limit what another region has given of its own since, of which given is all.
+// TakeLimit adds to a global limit the capacity newly given by another region. given is that region's cumulative
+// total.
 func (s *Regions) TakeLimit(ctx context.Context, tenant, name, from string, given int64) error {
 	return s.changeLimit(ctx, tenant, name, from, func(l *ledger.Limit, m *schema.LimitMoved, _ int64) {
-		if more := given - m.Taken; more > 0 {
-			l.Max += more
+		if increase := given - m.Taken; increase > 0 {
+			l.Max += increase
 			m.Taken = given
 		}
 	})
 }
 
-// changeLimit changes a limit together with what was given of it to a region, and taken.
+// changeLimit atomically updates a limit and its record of exchanges with another region.
 func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, change func(l *ledger.Limit, m *schema.LimitMoved, taken int64)) error {
 	k, at := s.keys.Limit(tenant, name), s.keys.LimitMoved(tenant, name).Str(other)
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -93,9 +94,9 @@ func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, c
 		if err != nil {
 			return err
 		}
-		was, before := l.Max, m
+		prev, before := l.Max, m
 		change(l, &m, taken)
-		if l.Max != was {
+		if l.Max != prev {
 			l.Version++
 			tx.Set(k, schema.EncodeLimit(l))
 		}

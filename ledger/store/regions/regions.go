@@ -1,9 +1,9 @@
-// Package regions keeps what a region knows of the others: their addresses, what they had of shared budgets when they
-// were heard of last, and money on its way to them. It imports ledger, ledger/casefile, ledger/region, ledger/kv, and ledger/store/cases,
-// db, jobs, limits, schema and views.
+// Package regions stores a region's view of the other regions: their addresses, their last reported shares of
+// budgets, and pending transfers to them. It imports ledger, ledger/casefile, ledger/region, ledger/kv, and
+// ledger/store/cases, db, jobs, limits, schema and views.
 //
-// What leaves for another region, and what has come, is counted in the transaction of the command that moves it
-// ([Regions.Moved]), so that a share and these sums always agree.
+// Amounts sent and received are counted in the transaction of the command that moves them ([Regions.Moved]), so they
+// always agree with the share.
 package regions
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Regions are those that a store knows. It is safe for concurrent use.
+// Regions is a store's registry of other regions. It is safe for concurrent use.
 type Regions struct {
 	db     *db.DB
 	keys   *schema.Keys
@@ -31,26 +31,26 @@ type Regions struct {
 	limits *limits.Limits
 }
 
-// New makes the part of a store that keeps regions, and registers it with l.
+// New returns the region registry of a store and registers it with l.
 func New(d *db.DB, c *cases.Cases, v *views.Views, l *limits.Limits) *Regions {
 	s := &Regions{db: d, keys: &d.Keys, cases: c, views: v, limits: l}
 	l.Share(s)
 	return s
 }
 
-// Missing refuses a region that is not known.
+// Missing returns the REGION_NOT_FOUND error for name.
 func Missing(name string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.RegionNotFound, Field: "region", Value: fmt.Sprintf("%.40q", name), Message: "is not known here"}
 }
 
-// Set makes a region known, or changes its address. The redacted form of its address stands for that address.
+// Set adds a region or changes its address. Passing the redacted form of the current address leaves it unchanged.
 func (s *Regions) Set(ctx context.Context, name, address string) (r region.Region, err error) {
 	r = region.Region{Name: name, Address: address}
 	if rej := r.Check(); rej != nil {
 		return r, rej
 	}
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		all, err := s.in(tx)
+		all, err := s.readAll(tx)
 		if err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (s *Regions) Set(ctx context.Context, name, address string) (r region.Regio
 		}
 		if r.Drained, r.Seen = cur.Drained, cur.Seen; !known && len(all) >= region.MaxRegions {
 			return &ledger.Rejection{
-				Code: ledger.InvalidArgument, Field: "region", Value: r.Name, Limit: fmt.Sprintf("%d other regions", region.MaxRegions), Message: "is one too many",
+				Code: ledger.InvalidArgument, Field: "region", Value: r.Name, Limit: fmt.Sprintf("%d other regions", region.MaxRegions), Message: "would exceed the limit",
 			}
 		}
 		tx.Set(s.keys.Region(r.Name), schema.EncodeRegion(&r))
@@ -69,20 +69,19 @@ func (s *Regions) Set(ctx context.Context, name, address string) (r region.Regio
 	return r, err
 }
 
-// Drain says whether a region is to get money of shared budgets.
+// Drain sets whether a region is drained. A drained region receives no funds of shared budgets.
 func (s *Regions) Drain(ctx context.Context, name string, drained bool) (region.Region, error) {
 	return s.change(ctx, name, func(r *region.Region) { r.Drained = drained })
 }
 
-// seenEvery is how old the time may become at which a region answered: it is asked for each budget, and that writes nothing
-// then.
-const seenEvery = 5 * time.Second
+// seenGranularity limits how often a region's last-seen time is written, since regions are polled once per budget.
+const seenGranularity = 5 * time.Second
 
-// Answered notes that a region has answered, or why it has not.
-func (s *Regions) Answered(ctx context.Context, name, why string) error {
+// Answered records the result of a call to a region. reason is the error message, or empty on success.
+func (s *Regions) Answered(ctx context.Context, name, reason string) error {
 	_, err := s.change(ctx, name, func(r *region.Region) {
-		was := r.Error
-		if r.Error = ledger.Cut(why, region.MaxError); why == "" && (was != "" || s.db.Now().Sub(r.Seen) >= seenEvery) {
+		prev := r.Error
+		if r.Error = ledger.Cut(reason, region.MaxError); reason == "" && (prev != "" || s.db.Now().Sub(r.Seen) >= seenGranularity) {
 			r.Seen = s.db.Now()
 		}
 	})
@@ -91,7 +90,7 @@ func (s *Regions) Answered(ctx context.Context, name, why string) error {
 
 func (s *Regions) change(ctx context.Context, name string, change func(*region.Region)) (r region.Region, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		all, err := s.in(tx)
+		all, err := s.readAll(tx)
 		if err != nil {
 			return err
 		}
@@ -99,8 +98,8 @@ func (s *Regions) change(ctx context.Context, name string, change func(*region.R
 		if r, known = all[name]; !known {
 			return Missing(name)
 		}
-		was := r
-		if change(&r); r != was {
+		prev := r
+		if change(&r); r != prev {
 			tx.Set(s.keys.Region(name), schema.EncodeRegion(&r))
 		}
 		return nil
@@ -108,47 +107,47 @@ func (s *Regions) change(ctx context.Context, name string, change func(*region.R
 	return r, err
 }
 
-// All are the other regions by their names.
+// All returns the other regions by name.
 func (s *Regions) All(ctx context.Context) (all map[string]region.Region, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		all, err = s.in(r)
+		all, err = s.readAll(r)
 		return err
 	})
 	return all, err
 }
 
-func (s *Regions) in(r kv.Reader) (map[string]region.Region, error) {
+func (s *Regions) readAll(r kv.Reader) (map[string]region.Region, error) {
 	rows, _, err := r.Range(s.keys.Regions().All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return nil, err
 	}
 	all := make(map[string]region.Region, len(rows))
 	for _, row := range rows {
-		one, err := s.keys.DecodeRegion(row)
+		decoded, err := s.keys.DecodeRegion(row)
 		if err != nil {
 			return nil, schema.Corrupt("region", err)
 		}
-		all[one.Name] = one
+		all[decoded.Name] = decoded
 	}
 	return all, nil
 }
 
-// Direct tells a refused order where its region is.
-func (s *Regions) Direct(r kv.Reader, refused *ledger.Rejection) (*ledger.Rejection, error) {
-	raw, ok, err := r.Get(s.keys.Region(refused.Value)).Wait()
+// Direct returns a copy of a wrong-region rejection with the address of the correct region added.
+func (s *Regions) Direct(r kv.Reader, rej *ledger.Rejection) (*ledger.Rejection, error) {
+	raw, ok, err := r.Get(s.keys.Region(rej.Value)).Wait()
 	if err != nil {
 		return nil, err
 	}
-	told := *refused
+	redirect := *rej
 	if !ok {
-		told.Instead = "check the name: no such region is known here (coffer region list)"
-		return &told, nil
+		redirect.Instead = "check the name: no such region is known here (coffer region list)"
+		return &redirect, nil
 	}
-	at, err := s.keys.DecodeRegion(kv.KeyValue{Key: s.keys.Region(refused.Value), Value: raw})
+	target, err := s.keys.DecodeRegion(kv.KeyValue{Key: s.keys.Region(rej.Value), Value: raw})
 	if err != nil {
 		return nil, schema.Corrupt("region", err)
 	}
-	told.Address = redact.URL(at.Address)
-	told.Instead = fmt.Sprintf("send it to region %s, at %s", at.Name, told.Address)
-	return &told, nil
+	redirect.Address = redact.URL(target.Address)
+	redirect.Instead = fmt.Sprintf("send it to region %s, at %s", target.Name, redirect.Address)
+	return &redirect, nil
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// followKey begins the idempotency keys of state changes that another region made first.
+// followKey is the idempotency key prefix of state changes replicated from another region.
 const followKey = ledger.KeyGate + "region:"
 
-// maxFreezeSearch bounds how many changes of a budget are read to find its latest freeze.
+// maxFreezeSearch limits the changes of a budget that are read to find its latest freeze.
 const maxFreezeSearch = 16
 
-// switches maps each state to the command that leads to it.
-var switches = map[ledger.BudgetState]ledger.Op{
+// stateOps maps each state to the command that leads to it.
+var stateOps = map[ledger.BudgetState]ledger.Op{
 	ledger.BudgetOpen: ledger.OpUnfreeze, ledger.BudgetFrozen: ledger.OpFreeze, ledger.BudgetClosed: ledger.OpClose,
 }
 
@@ -33,61 +33,61 @@ func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (all region.Settings
 		rows = append(rows, r.Get(s.keys.LimitSettings(b.ID.Tenant, name)))
 	}
 	for i, name := range append([]string{""}, b.Limits...) {
-		some, err := schema.SettingsIn(rows[i], name)
+		settings, err := schema.SettingsIn(rows[i], name)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, some...)
+		all = append(all, settings...)
 	}
 	return all, nil
 }
 
-// Switched records a caller's freeze, unfreeze or close of a shared budget for the other regions, in the command's
-// transaction. b is the budget after the command. A freeze by the node itself protects this region's ledger, and
-// stays local. The store must have format 3.
+// Switched records a client's freeze, unfreeze or close of a shared budget for replication, in the command's
+// transaction. b is the budget after the command. An automatic freeze protects only this region's ledger and is not
+// replicated. The store must have format 3.
 func (s *Regions) Switched(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger.Budget) error {
-	if b.Policy.Region == "" || c.Op != switches[b.State] || ledger.CheckCallersKey(c.ID) != nil {
-		return nil //nolint:nilerr // a key that no caller may use marks the node's own command
+	if b.Policy.Region == "" || c.Op != stateOps[b.State] || ledger.CheckCallersKey(c.ID) != nil {
+		return nil //nolint:nilerr // a reserved key marks an automatic command
 	}
 	key := s.keys.BudgetSettings(b.ID)
 	all, err := schema.SettingsIn(tx.Get(key), "")
-	if err != nil && !schema.IsCorrupt(err) { // a damaged row must not prevent a freeze
+	if err != nil && !schema.IsCorrupt(err) { // a corrupt row must not prevent a freeze
 		return err
 	}
 	tx.Set(key, schema.EncodeSettings(all.Set(now, b.Policy.Region, region.Setting{Name: region.SettingState, Value: int64(b.State)})))
 	return nil
 }
 
-// Adopt stores the settings that other regions have changed, and applies those of limits. answers are the shares
-// that the regions have just reported; complete says that every region answered that is not drained. Below format 3
-// it does nothing.
-func (s *Regions) Adopt(ctx context.Context, id ledger.BudgetID, answers []region.Share, complete bool) error {
+// Adopt stores the settings that other regions have changed and applies those of limits. reported holds the shares
+// just polled, and complete reports whether every region that is not drained responded. Adopt does nothing below
+// format 3.
+func (s *Regions) Adopt(ctx context.Context, id ledger.BudgetID, reported []region.Share, complete bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		gate, def := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
 		b, err := views.BudgetIn(def, id)
 		if err != nil {
 			return err
 		}
-		if raised, err := gate.Wait(); err != nil || !raised {
+		if supported, err := gate.Wait(); err != nil || !supported {
 			return err
 		}
 		shares, err := s.shares(tx.Snapshot(), id)
 		if err != nil {
 			return err
 		}
-		for _, a := range answers { // a concurrent poll may have stored an older answer
+		for _, a := range reported { // a concurrent poll may have stored an older response
 			shares = append(slices.DeleteFunc(shares, func(old region.Share) bool { return old.Region == a.Region }), a)
 		}
 		own := shares[0].Settings.Of("")
 		merged := own
-		for i := range answers {
-			merged = merged.Merge(answers[i].Settings.Of(""))
+		for i := range reported {
+			merged = merged.Merge(reported[i].Settings.Of(""))
 		}
 		if len(own.Missing(merged)) > 0 {
 			s.putSettings(tx, s.keys.BudgetSettings(id), merged)
 		}
 		for _, name := range b.Limits {
-			if err := s.adoptLimit(tx, id.Tenant, name, shares, answers, complete); err != nil {
+			if err := s.adoptLimit(tx, id.Tenant, name, shares, reported, complete); err != nil {
 				return err
 			}
 		}
@@ -101,23 +101,23 @@ func (s *Regions) putSettings(tx kv.Tx, key schema.Key, all region.Settings) {
 	tx.Set(key, schema.EncodeSettings(all))
 }
 
-// adoptLimit reads the limit only if it changes.
+// adoptLimit merges the settings of a limit, reading the limit only if it changes.
 //
-// The region that set the total is the one that adds to its part, and only after all others have reported the same
-// setting. From then on none of them adds for a total of its own, so concurrent increases do not add up.
-func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, answers []region.Share, complete bool) error {
-	here := &shares[0]
-	own := here.Settings.Of(name)
-	_, divided := here.Limits[name]
+// Only the region that set the total raises its own part, and only after all others have reported the same setting.
+// By then no other region is raising its part for a different total, so concurrent increases do not add up.
+func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []region.Share, complete bool) error {
+	local := &shares[0]
+	own := local.Settings.Of(name)
+	_, divided := local.Limits[name]
 	merged := own
-	for i := range answers {
-		if _, same := answers[i].Limits[name]; same == divided {
-			merged = merged.Merge(answers[i].Settings.Of(name))
+	for i := range reported {
+		if _, same := reported[i].Limits[name]; same == divided {
+			merged = merged.Merge(reported[i].Settings.Of(name))
 		}
 	}
 	adopted, delta := own.Missing(merged), int64(0)
 	if total := merged.Find(region.SettingMax); total != nil && divided {
-		raise := complete && total.Region == here.Region && !slices.ContainsFunc(answers, func(a region.Share) bool {
+		raise := complete && total.Region == local.Region && !slices.ContainsFunc(reported, func(a region.Share) bool {
 			_, listed := a.Limits[name]
 			return listed && len(a.Settings.Missing(region.Settings{*total})) > 0
 		})
@@ -144,7 +144,7 @@ func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, answers []re
 	return nil
 }
 
-// Follow returns the command that brings a budget to the state that its regions share, if it has another one.
+// Follow returns the command, if any, that brings a budget to the state shared by its regions.
 func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger.Command, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		cmds = nil
@@ -161,7 +161,7 @@ func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger
 		if want == nil || want.Value == int64(b.State) || b.State == ledger.BudgetClosed {
 			return nil
 		}
-		op, ok := switches[ledger.BudgetState(want.Value)]
+		op, ok := stateOps[ledger.BudgetState(want.Value)]
 		if op == ledger.OpUnfreeze {
 			ok, err = s.frozenByCaller(r, b)
 		}
@@ -174,11 +174,11 @@ func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger
 	return cmds, err
 }
 
-// frozenByCaller reports whether a caller in some region made the latest freeze. Another region does not lift a
-// freeze by this region's nodes.
+// frozenByCaller reports whether the latest freeze came from a client in any region. Other regions must not lift an
+// automatic freeze.
 func (s *Regions) frozenByCaller(r kv.Reader, b *ledger.Budget) (bool, error) {
 	key := b.Changed
-	for range maxFreezeSearch { // each receipt names the previous one; nearly always the first is the freeze
+	for range maxFreezeSearch { // receipts link to their predecessors; the first is usually the freeze
 		last, err := s.views.ChangedBy(r, b.ID.Tenant, key, 1)
 		if err != nil || len(last) == 0 {
 			return false, err
@@ -206,7 +206,7 @@ func (s *Regions) SharedBudget(ctx context.Context, tenant, limit string) (ledge
 
 // Whole implements limits.Sharing.
 func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error) {
-	if raised, err := s.db.Format3(tx).Wait(); err != nil || !raised {
+	if supported, err := s.db.Format3(tx).Wait(); err != nil || !supported {
 		return nil, err
 	}
 	shares, err := s.shares(tx.Snapshot(), id)

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Share is what this region has of a budget, read at one moment.
+// Share returns a consistent snapshot of this region's share of a budget.
 func (s *Regions) Share(ctx context.Context, id ledger.BudgetID) (v region.Share, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		v, err = s.share(r, id)
@@ -28,8 +28,8 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	}
 	if b.Policy.Region == "" {
 		return v, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "budget", Value: id.String(), Message: "is of one region",
-			Instead: "say which region's share it is here (coffer budget update --region), and create it in the others",
+			Code: ledger.WrongRegion, Field: "budget", Value: id.String(), Message: "is not shared between regions",
+			Instead: "set this region's name on the budget (coffer budget update --region), and create the budget in the other regions",
 		}
 	}
 	view, err := s.views.View(b, buckets)
@@ -40,7 +40,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	if err != nil {
 		return v, err
 	}
-	all, err := s.in(r)
+	all, err := s.readAll(r)
 	if err != nil {
 		return v, err
 	}
@@ -48,7 +48,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 		Region: b.Policy.Region, Currency: b.Currency, State: b.State, At: s.db.Now(), Balances: view.Total,
 		Sent: map[string]int64{}, Received: map[string]int64{},
 	}
-	last, err := s.said(r, id, v.Region)
+	last, err := s.lastReported(r, id, v.Region)
 	if err != nil {
 		return v, err
 	}
@@ -66,11 +66,11 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 		return v, err
 	}
 	for _, row := range rows {
-		_, name, way, err := s.keys.ReadMoved(row.Key)
+		_, name, direction, err := s.keys.ReadMoved(row.Key)
 		if err != nil {
 			return v, schema.Corrupt("region's key", err)
 		}
-		if way == schema.WaySent {
+		if direction == schema.WaySent {
 			v.Sent[name] = schema.DecodeCount(row.Value)
 		} else {
 			v.Received[name] = schema.DecodeCount(row.Value)
@@ -79,8 +79,8 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	return v, nil
 }
 
-// said is what a region has said last that it has of a budget; zero for nothing.
-func (s *Regions) said(r kv.Reader, id ledger.BudgetID, name string) (v region.Share, err error) {
+// lastReported returns a region's last reported share of a budget, or the zero value.
+func (s *Regions) lastReported(r kv.Reader, id ledger.BudgetID, name string) (v region.Share, err error) {
 	row := kv.KeyValue{Key: s.keys.SharesOf(id).Str(name)}
 	var ok bool
 	if row.Value, ok, err = r.Get(row.Key).Wait(); err != nil || !ok {
@@ -92,8 +92,8 @@ func (s *Regions) said(r kv.Reader, id ledger.BudgetID, name string) (v region.S
 	return v, nil
 }
 
-// Heard keeps what a region says that it has of a budget, and refuses one with another currency. Of this region only the
-// rate counts.
+// Heard stores a region's reported share of a budget, and rejects a share in another currency. For this region
+// itself, only the rate is used.
 func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b, err := views.BudgetIn(tx.Snapshot().Get(s.keys.Budget(id)), id)
@@ -101,7 +101,7 @@ func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share)
 			return err
 		}
 		if v.Currency != b.Currency {
-			return &ledger.Rejection{Code: ledger.CurrencyMismatch, Field: "currency", Value: v.Currency, Limit: b.Currency, Message: "is another one in region " + v.Region}
+			return &ledger.Rejection{Code: ledger.CurrencyMismatch, Field: "currency", Value: v.Currency, Limit: b.Currency, Message: "is different in region " + v.Region}
 		}
 		v.At = s.db.Now()
 		tx.Set(s.keys.SharesOf(id).Str(v.Region), schema.EncodeRegionShare(&v))
@@ -109,7 +109,7 @@ func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share)
 	})
 }
 
-// Shares are what all regions have of a budget: this one now, the first, and the others as they were heard of last.
+// Shares returns all shares of a budget: first this region's current one, then the others as last reported.
 func (s *Regions) Shares(ctx context.Context, id ledger.BudgetID) (all []region.Share, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		all, err = s.shares(r, id)

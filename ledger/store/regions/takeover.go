@@ -10,19 +10,19 @@ import (
 )
 
 // ReportOverspending opens, updates or closes a budget's REGION_OVERSPENT case according to its shares. It writes
-// only if the case changes, and nothing below format 3.
+// only if the case changes, and never below format 3.
 func (s *Regions) ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error {
 	before := []casefile.Case{{Tenant: id.Tenant, Kind: casefile.RegionOverspent, Subject: id.String()}}
 	after := region.Overspent(id, shares)
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if raised, err := s.db.Format3(tx).Wait(); err != nil || !raised {
+		if supported, err := s.db.Format3(tx).Wait(); err != nil || !supported {
 			return err
 		}
 		return s.cases.Change(tx, s.db.Now(), before, after, "the region has given up all that was taken over")
 	})
 }
 
-// TakenOver ends a transfer to a lost region whose share, including this money, was taken over.
+// TakenOver completes a transfer to a lost region whose share, including these funds, was taken over.
 func (s *Regions) TakenOver(ctx context.Context, m region.Pending) error {
-	return s.settle(ctx, m, "", "the money was taken over with the share of region "+m.To)
+	return s.finishAttempt(ctx, m, "", "the money was taken over with the share of region "+m.To)
 }
