@@ -9,34 +9,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxBudgetPage is the most budgets that one page of AllBudgets looks at.
+// MaxBudgetPage is the maximum number of budgets scanned per AllBudgets call.
 const MaxBudgetPage = 16
 
-// BudgetPage is a page of the budgets of all tenants, in the order of their
-// names.
+// BudgetPage is a page of the budgets of all tenants, in name order.
 type BudgetPage struct {
-	// Budgets are those that were asked for among the ones looked at,
-	// Unreadable those of them that could not be read.
+	// Budgets holds the scanned budgets that match the filter, and Unreadable those that could not be decoded.
 	Budgets    []Budget
 	Unreadable []UnreadableBudget
-	// Looked is how many were looked at, Next where the next page begins: nil
-	// after the last.
+	// Looked is the number of budgets scanned. Next is the cursor of the next page, or nil on the last page.
 	Looked int
 	Next   []byte
 }
 
-// UnreadableBudget is a budget of which a row cannot be read: its own, and then
-// Budget is nil, or that of a bucket.
+// UnreadableBudget is a budget with a corrupt row. Budget is nil if that row is the budget's own rather than a
+// bucket's.
 type UnreadableBudget struct {
 	ID      ledger.BudgetID
 	Budget  *ledger.Budget
 	Problem string
 }
 
-// AllBudgets looks at up to limit budgets of any tenant, from where a page
-// before this one ended (nil: from the first), and reads those that want accepts
-// with their buckets. It is for scanners: a budget that cannot be read keeps none
-// of the others from being looked at.
+// AllBudgets scans up to limit budgets of all tenants from a cursor (nil for the start) and returns those that want
+// accepts, with their buckets. It is meant for scanners: an unreadable budget does not fail the page.
 func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, want func(*ledger.Budget) bool) (BudgetPage, error) {
 	rng := s.keys.Table(schema.TableBudget).All()
 	if from != nil {

@@ -9,18 +9,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Rows of the allocation table: one with an empty refund id for each quoted
-// attempt, what was paid and refunded per line and funder, and one for each
-// refund, what it took from where. Both are written in the transaction that
-// writes the reservation's row.
+// The allocation table has one row per quoted attempt, with an empty refund ID, for the amounts paid and refunded per
+// line and funder, and one row per refund for its split. Both are written in the same transaction as the reservation.
 
-// maxAllocations bounds the rows read for one benefit of an order: those of
-// every attempt and of every receipt that its row can have.
+// maxAllocations is the maximum number of allocation rows per reservation: one per attempt and receipt.
 const maxAllocations = ledger.MaxAttempts + ledger.MaxRowReceipts
 
-// Allocations reads who paid what of a benefit's quoted attempts and what was
-// refunded of it, in the order of attempts. It is empty for a benefit that was
-// reserved without a quote. Of one that has left for the archive they are read there.
+// Allocations returns the amounts paid and refunded per funder for a benefit's quoted attempts, in attempt order. The
+// result is empty for a benefit reserved without a quote. Archived benefits are read from the archive.
 func (s *Views) Allocations(ctx context.Context, k ledger.OrderKey) ([]Allocation, error) {
 	var views []Allocation
 	var rows []*ledger.Reservation
@@ -31,7 +27,7 @@ func (s *Views) Allocations(ctx context.Context, k ledger.OrderKey) ([]Allocatio
 		return err
 	})
 	if err == nil && len(rows) > 0 && rows[0] != nil && rows[0].Archive != 0 {
-		_, views, err = s.archived(ctx, rows[0].Archive, k.Tenant, k.Order, k.Benefit)
+		_, views, err = s.readArchived(ctx, rows[0].Archive, k.Tenant, k.Order, k.Benefit)
 	}
 	return views, err
 }

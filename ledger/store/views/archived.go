@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Begin is where the ledger of a bucket begins in the store: behind what has left for the archive.
+// Begin returns the starting point of a bucket's ledger in the store, after all archived entries.
 func (s *Views) Begin(r kv.Reader, id ledger.BucketID) (schema.Begin, error) {
 	raw, _, err := r.Get(s.keys.Begin(id)).Wait()
 	if err != nil {
@@ -26,10 +26,10 @@ func (s *Views) Begin(r kv.Reader, id ledger.BucketID) (schema.Begin, error) {
 	return b, nil
 }
 
-// Archive is where this store's files are; nil where it was told no place.
+// Archive returns the store's archive, or nil if none is configured.
 func (s *Views) Archive() archive.Files { return s.files }
 
-// ArchiveFiles visits what the store knows of all files of the archive, by their numbers.
+// ArchiveFiles calls visit for the row of each archive file, in file number order.
 func (s *Views) ArchiveFiles(ctx context.Context, visit func(*schema.ArchiveFile) error) error {
 	return s.db.Scan(ctx, s.keys.ArchiveFiles().All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
@@ -45,49 +45,49 @@ func (s *Views) ArchiveFiles(ctx context.Context, visit func(*schema.ArchiveFile
 	})
 }
 
-// Reading reads files of the archive, and keeps them open until Close.
+// Reading reads archive files and keeps them open until Close.
 type Reading struct {
 	s    *Views
 	open map[uint64]archive.File
 }
 
-// ReadArchive begins to read files.
+// ReadArchive returns an archive reader, which the caller must close.
 func (s *Views) ReadArchive() *Reading {
 	return &Reading{s: s, open: map[uint64]archive.File{}}
 }
 
-// Close closes the files.
+// Close closes all open files.
 func (a *Reading) Close() {
 	for _, f := range a.open {
-		_ = f.Close() // it was only read
+		_ = f.Close() // read-only
 	}
 }
 
-// Unreachable is the answer where a file of the archive cannot be read. It wraps fs.ErrNotExist where the file is missing.
+// Unreachable returns the GONE error for an unreadable archive file. It wraps fs.ErrNotExist if the file is missing.
 func Unreachable(f *schema.ArchiveFile, err error) *ledger.Rejection {
 	r := &ledger.Rejection{Code: ledger.Gone, Message: fmt.Sprintf("file %d of the archive (%s) cannot be read", f.Number, f.Name()), Cause: err}
 	if errors.Is(err, fs.ErrNotExist) {
-		r.Message = fmt.Sprintf("file %d of the archive (%s) is missing where the others are", f.Number, f.Name())
+		r.Message = fmt.Sprintf("file %d of the archive (%s) is missing from the archive location", f.Number, f.Name())
 	}
 	return r
 }
 
 var errNoFiles = errors.New("archive.files is not set")
 
-// File opens a file by its number. It is open until Close.
+// File opens a file by number. The file stays open until Close.
 func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error) {
 	if f := a.open[number]; f != nil {
 		return f, nil
 	}
-	var known *schema.ArchiveFile
+	var meta *schema.ArchiveFile
 	err := a.s.db.Read(ctx, func(r kv.Reader) error {
 		k := a.s.keys.ArchiveFile(number)
 		raw, ok, err := r.Get(k).Wait()
 		if err == nil && !ok {
-			err = schema.Corrupt("archive", fmt.Errorf("it has no file %d, which another row names", number))
+			err = schema.Corrupt("archive", fmt.Errorf("it has no file %d, although another row refers to it", number))
 		}
 		if err == nil {
-			known, err = a.s.keys.ReadArchiveFile(k, raw)
+			meta, err = a.s.keys.ReadArchiveFile(k, raw)
 		}
 		return err
 	})
@@ -95,70 +95,71 @@ func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error)
 		return nil, err
 	}
 	if a.s.files == nil {
-		return nil, Unreachable(known, errNoFiles)
+		return nil, Unreachable(meta, errNoFiles)
 	}
-	f, err := a.s.files.Open(ctx, known.Name())
+	f, err := a.s.files.Open(ctx, meta.Name())
 	if err != nil {
-		return nil, Unreachable(known, err)
+		return nil, Unreachable(meta, err)
 	}
 	a.open[number] = f
 	return f, nil
 }
 
-// Order reads the benefits of an order that a file has, with who paid what of them.
-func (a *Reading) Order(ctx context.Context, number uint64, tenant, order string) (all []ledger.Reservation, paid []Allocation, err error) {
+// Order reads an order's reservations and allocations from an archive file.
+func (a *Reading) Order(ctx context.Context, number uint64, tenant, order string) (all []ledger.Reservation, allocations []Allocation, err error) {
 	f, err := a.File(ctx, number)
 	if err != nil {
 		return nil, nil, err
 	}
-	var bare schema.Keys
-	for o, err := range f.Orders(ctx, bare.OrderPrefix(tenant, order)) {
+	var unprefixed schema.Keys
+	for o, err := range f.Orders(ctx, unprefixed.OrderPrefix(tenant, order)) {
 		if err != nil {
 			return nil, nil, fmt.Errorf("read file %d of the archive: %w", number, err)
 		}
-		res, some, err := archivedOrder(number, o)
+		res, allocs, err := archivedOrder(number, o)
 		if err != nil {
 			return nil, nil, err
 		}
-		all, paid = append(all, *res), append(paid, some...)
+		all, allocations = append(all, *res), append(allocations, allocs...)
 	}
-	return all, paid, nil
+	return all, allocations, nil
 }
 
 func archivedOrder(number uint64, o *archive.Order) (*ledger.Reservation, []Allocation, error) {
-	var bare schema.Keys
-	res, err := bare.DecodeReservationRow(kv.KeyValue(o.Row))
+	var unprefixed schema.Keys
+	res, err := unprefixed.DecodeReservationRow(kv.KeyValue(o.Row))
 	if err != nil {
 		return nil, nil, err
 	}
 	res.Archive = number
 	var rows []kv.KeyValue
 	for _, row := range o.More {
-		if bare.IsAllocation(row.Key) {
+		if unprefixed.IsAllocation(row.Key) {
 			rows = append(rows, kv.KeyValue(row))
 		}
 	}
-	paid, err := allocationsIn(&bare, res.Key, rows)
-	return res, paid, err
+	allocations, err := allocationsIn(&unprefixed, res.Key, rows)
+	return res, allocations, err
 }
 
-// TellArchived adds to an order's story what a file of the archive has of it, without a store. Of the entries it knows the
-// places alone.
+// TellArchived adds an archived reservation to an explanation without using a store. Entries get only their bucket
+// and sequence number.
 func TellArchived(ex *Explanation, number uint64, o *archive.Order) error {
-	res, paid, err := archivedOrder(number, o)
+	res, allocations, err := archivedOrder(number, o)
 	if err != nil {
 		return err
 	}
-	ex.Reservations, ex.Allocations = append(ex.Reservations, *res), append(ex.Allocations, paid...)
+	ex.Reservations, ex.Allocations = append(ex.Reservations, *res), append(ex.Allocations, allocations...)
 	for i := range res.Attempts {
-		tell(ex, res, &res.Attempts[i])
+		addReceiptEvents(ex, res, &res.Attempts[i])
 	}
-	tellAllocations(ex, res)
+	addAllocationDetails(ex, res)
 	slices.SortStableFunc(ex.Timeline, func(a, b TimelineEvent) int { return a.Time.Compare(b.Time) })
 	return nil
 }
 
-// Blocks visits the blocks of a bucket that have left, from the one on that has an entry, until visit returns false.
+// Blocks calls visit for a bucket's archived blocks, starting with the one that contains entry, until visit returns
+// false.
 func (a *Reading) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, visit func(*archive.Block) bool) error {
 	for {
 		var number, last uint64
@@ -190,24 +191,24 @@ func (a *Reading) Blocks(ctx context.Context, id ledger.BucketID, entry uint64, 
 	}
 }
 
-// entry completes an entry that has left.
-func (a *Reading) entry(ctx context.Context, en *Entry) error {
-	var bare schema.Keys
-	var found error
+// loadEntry fills in an archived entry from its bucket and sequence number.
+func (a *Reading) loadEntry(ctx context.Context, en *Entry) error {
+	var unprefixed schema.Keys
+	var decodeErr error
 	err := a.Blocks(ctx, en.Bucket, en.Seq, func(row *archive.Block) bool {
 		var b *ledger.Block
-		if b, found = bare.ReadBlock(row.Key, row.Value); found != nil {
+		if b, decodeErr = unprefixed.ReadBlock(row.Key, row.Value); decodeErr != nil {
 			return false
 		}
 		if en.Seq-b.First >= uint64(len(b.Entries)) {
-			found = missingEntry(en.Bucket, en.Seq)
+			decodeErr = missingEntry(en.Bucket, en.Seq)
 			return false
 		}
 		en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time
 		return false
 	})
 	if err == nil {
-		err = found
+		err = decodeErr
 	}
 	if err == nil && en.Time.IsZero() {
 		err = missingEntry(en.Bucket, en.Seq)
@@ -215,48 +216,50 @@ func (a *Reading) entry(ctx context.Context, en *Entry) error {
 	return err
 }
 
-// archived reads what has left of an order's benefit, or of all where none is named, with who paid what of it.
-func (s *Views) archived(ctx context.Context, number uint64, tenant, order, benefit string) (all []ledger.Reservation, paid []Allocation, err error) {
-	old := s.ReadArchive()
-	defer old.Close()
-	if all, paid, err = old.Order(ctx, number, tenant, order); err != nil {
+// readArchived reads the archived reservations and allocations of one benefit of an order, or of all if benefit is
+// empty.
+func (s *Views) readArchived(ctx context.Context, number uint64, tenant, order, benefit string) (all []ledger.Reservation, allocations []Allocation, err error) {
+	reader := s.ReadArchive()
+	defer reader.Close()
+	if all, allocations, err = reader.Order(ctx, number, tenant, order); err != nil {
 		return nil, nil, err
 	}
 	others := func(k ledger.OrderKey) bool { return benefit != "" && k.Benefit != benefit }
 	all = slices.DeleteFunc(all, func(r ledger.Reservation) bool { return others(r.Key) })
-	return all, slices.DeleteFunc(paid, func(a Allocation) bool { return others(a.Key) }), nil
+	return all, slices.DeleteFunc(allocations, func(a Allocation) bool { return others(a.Key) }), nil
 }
 
-// Found reads the reservations of an order, also those that have left for the archive, as far as their files can be read.
+// Found returns an order's reservations, including archived ones. A reservation whose file is unreadable is returned
+// as a stub.
 func (s *Views) Found(ctx context.Context, tenant, order string) ([]ledger.Reservation, error) {
 	all, err := s.Order(ctx, tenant, order, "")
 	for i := range all {
 		if all[i].Archive == 0 {
 			continue
 		}
-		old, _, fault := s.archived(ctx, all[i].Archive, tenant, order, all[i].Key.Benefit)
-		if fault == nil && len(old) > 0 {
-			all[i] = old[0]
+		archived, _, readErr := s.readArchived(ctx, all[i].Archive, tenant, order, all[i].Key.Benefit)
+		if readErr == nil && len(archived) > 0 {
+			all[i] = archived[0]
 		}
 	}
 	return all, err
 }
 
-// restore reads what has left of an order's reservations. Where a file cannot be read the story says so.
+// restore replaces the stubs in ex with their archived reservations. An unreadable file is noted in the timeline.
 func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) error {
-	here := ex.Reservations[:0]
+	restored := ex.Reservations[:0]
 	files := map[uint64]bool{}
 	for i := range ex.Reservations {
 		res := &ex.Reservations[i]
 		if res.Archive == 0 {
-			here = append(here, *res)
+			restored = append(restored, *res)
 			continue
 		}
 		if files[res.Archive] {
 			continue
 		}
 		files[res.Archive] = true
-		all, paid, err := a.Order(ctx, res.Archive, tenant, ex.Order)
+		all, allocations, err := a.Order(ctx, res.Archive, tenant, ex.Order)
 		var r *ledger.Rejection
 		switch {
 		case errors.As(err, &r) && r.Code == ledger.Gone:
@@ -264,8 +267,8 @@ func (a *Reading) restore(ctx context.Context, ex *Explanation, tenant string) e
 		case err != nil:
 			return err
 		}
-		here, ex.Allocations = append(here, all...), append(ex.Allocations, paid...)
+		restored, ex.Allocations = append(restored, all...), append(ex.Allocations, allocations...)
 	}
-	ex.Reservations = here
+	ex.Reservations = restored
 	return nil
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxListScan bounds the rows one page of a list looks through for those it
-// shows. A page may so have fewer than were asked for, and a token.
+// maxListScan limits the rows scanned per page, so a page may be short and still have a next token.
 const maxListScan = 4 * db.MaxPageSize
 
 // Budgets lists a tenant's promotion budgets by name.
@@ -55,7 +54,7 @@ func (s *Views) budgetsOf(ctx context.Context, list, tenant string, kind ledger.
 	return views, next, err
 }
 
-// viewsOf reads the buckets of the budgets of a kind among rows.
+// viewsOf decodes the budgets of the given kind in rows and reads their buckets.
 func (s *Views) viewsOf(r kv.Reader, rows []kv.KeyValue, kind ledger.BudgetKind) ([]Budget, error) {
 	type pending struct {
 		budget  *ledger.Budget
@@ -82,7 +81,7 @@ func (s *Views) viewsOf(r kv.Reader, rows []kv.KeyValue, kind ledger.BudgetKind)
 		if err != nil {
 			return nil, err
 		}
-		view.current(s.db.Now())
+		view.excludeExpiredGrants(s.db.Now())
 		views = append(views, *view)
 	}
 	return views, nil

@@ -16,8 +16,8 @@ type Changed struct {
 	*ledger.BudgetReceipt
 }
 
-// ChangedBy reads the receipts of up to limit commands that changed a budget, the newest first:
-// from the one with the key, as the budget's row or a later receipt names it.
+// ChangedBy returns the receipts of up to limit commands that changed a budget, newest first, starting at key. The
+// budget's row or a later receipt supplies key.
 func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed, error) {
 	var out []Changed
 	for key != "" && len(out) < limit {
@@ -35,9 +35,8 @@ func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed
 	return out, nil
 }
 
-// Changes lists the commands that changed a budget's definition or state, the newest first, and
-// what each of them changed. A store that an earlier version wrote has them from the first
-// change on that this one made.
+// Changes lists the changes to a budget's definition or state, newest first. Changes made by versions that predate
+// this history are missing.
 func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (changes []ledger.Change, next string, err error) {
 	list := "history/" + id.Tenant + "/" + id.String()
 	from, size, err := s.db.PageBefore(p, list, s.keys.Table(schema.TableReceipt).Str(id.Tenant).All())
@@ -51,20 +50,20 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 			return err
 		}
 		key := b.Changed
-		if from != nil { // the token names the first change of this page
+		if from != nil { // the token identifies the page's first change
 			k := s.keys.Read(from, schema.TableReceipt)
 			_, key = k.Str(), k.Str()
 		}
-		made, err := s.ChangedBy(r, id.Tenant, key, size+1)
+		receipts, err := s.ChangedBy(r, id.Tenant, key, size+1)
 		if err != nil {
 			return err
 		}
-		if len(made) > size {
-			next = s.db.PageToken(list, s.keys.Receipt(id.Tenant, made[size].Key))
+		if len(receipts) > size {
+			next = s.db.PageToken(list, s.keys.Receipt(id.Tenant, receipts[size].Key))
 		}
-		made = append(slices.Clip(made), Changed{})
-		for i := range min(size, len(made)-1) {
-			changes = append(changes, b.ChangeOf(made[i].Key, made[i].BudgetReceipt, made[i+1].BudgetReceipt))
+		receipts = append(slices.Clip(receipts), Changed{})
+		for i := range min(size, len(receipts)-1) {
+			changes = append(changes, b.ChangeOf(receipts[i].Key, receipts[i].BudgetReceipt, receipts[i+1].BudgetReceipt))
 		}
 		return nil
 	})

@@ -11,30 +11,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// cutoffGrain is the grain of Budget.Final: a budget's row is written for
-// cutoffs once in it at most, however many are asked for.
+// cutoffGrain is the granularity of Budget.Final. It limits cutoffs to one write of the budget's row per interval.
 const cutoffGrain = time.Second
 
-// isFinal says whether a budget's entries are final up to a time, as of now.
+// isFinal reports whether b's entries up to at are final.
 func isFinal(b *ledger.Budget, at, now time.Time) bool {
 	return !b.Final.Before(at) && b.Final.Sub(now) <= db.MaxFinalLead
 }
 
-// Finalize sees to it that no entry of a budget will ever be made with a time up
-// to the cutoff, or refuses it. Every transaction that writes an entry reads the
-// budget's row: those that are under way fail when it changes, and run again.
+// Finalize guarantees that no entry of a budget is ever written with a time at or before cutoff, or rejects the
+// cutoff. Every transaction that writes an entry reads the budget's row, so in-flight ones conflict with this update
+// and retry.
 func (s *Views) Finalize(ctx context.Context, id ledger.BudgetID, cutoff time.Time) error {
 	final := cutoff.Add(cutoffGrain - 1).UTC().Truncate(cutoffGrain)
 	if r := s.checkCutoff(cutoff, final); r != nil {
 		return r
 	}
-	known, now := final.UnixMilli() <= 0, s.db.Now() // there is no entry of 1970
+	alreadyFinal, now := final.UnixMilli() <= 0, s.db.Now() // no entry predates the Unix epoch
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		b, err := BudgetIn(r.Get(s.keys.Budget(id)), id)
-		known = known || (err == nil && isFinal(b, final, now))
+		alreadyFinal = alreadyFinal || (err == nil && isFinal(b, final, now))
 		return err
 	})
-	if err != nil || known {
+	if err != nil || alreadyFinal {
 		return err
 	}
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -48,8 +47,7 @@ func (s *Views) Finalize(ctx context.Context, id ledger.BudgetID, cutoff time.Ti
 	})
 }
 
-// checkCutoff refuses a cutoff that has not passed, with the whole second that
-// follows it.
+// checkCutoff rejects a cutoff until final, the cutoff rounded up to a whole second, has passed.
 func (s *Views) checkCutoff(cutoff, final time.Time) *ledger.Rejection {
 	now := s.db.Clock().UTC()
 	r := &ledger.Rejection{
@@ -59,20 +57,20 @@ func (s *Views) checkCutoff(cutoff, final time.Time) *ledger.Rejection {
 	switch wait := final.Sub(now); {
 	case wait <= 0:
 		return nil
-	case wait <= 2*cutoffGrain: // of a caller whose clock is a little ahead, too
+	case wait <= 2*cutoffGrain: // also allows for a client clock that is slightly ahead
 		r.Code, r.RetryAfter = ledger.CutoffTooRecent, wait
 		r.Message = "is final from " + final.Format(time.RFC3339) + " on"
 	default:
-		r.Code, r.Message = ledger.CutoffInFuture, "lies in the future"
+		r.Code, r.Message = ledger.CutoffInFuture, "is in the future"
 	}
 	return r
 }
 
-// FirstSince finds the first entry that was made after all those before a time: the
-// one behind the last block whose time is before it, head+1 where that is the last
-// of all. Within a run of blocks whose times never go back it searches by halves;
-// there is more than one where a clock was wrong, and what it stamped too late was
-// there before what came next. Entries that have left for the archive are before all others.
+// FirstSince returns the sequence number that follows the last block with a time before ms, or head+1 if that block
+// is the newest. Archived entries count as earlier than any time.
+//
+// It uses binary search within a run of blocks with nondecreasing times. A backward clock step starts a new run, and
+// blocks stamped too late still count as preceding their successors.
 func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms int64) (uint64, error) {
 	if head == 0 {
 		return 1, nil
@@ -118,8 +116,8 @@ func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms 
 	return lo, nil
 }
 
-// headerWith reads the header of the block that holds an entry, which is much less work
-// than all of it.
+// headerWith reads only the header of the block that contains entry seq, which is much cheaper than decoding the
+// block.
 func (s *Views) headerWith(r kv.Reader, bucket ledger.BucketID, seq uint64) (schema.BlockHeader, error) {
 	rows, _, err := s.LastBlock(r, bucket, seq).Wait()
 	if err != nil {
@@ -138,10 +136,10 @@ func (s *Views) headerWith(r kv.Reader, bucket ledger.BucketID, seq uint64) (sch
 }
 
 func missingEntry(bucket ledger.BucketID, seq uint64) error {
-	return schema.Corrupt("ledger of "+bucket.String(), fmt.Errorf("entry %d is not there", seq))
+	return schema.Corrupt("ledger of "+bucket.String(), fmt.Errorf("entry %d is missing", seq))
 }
 
-// blockWith reads the block that holds an entry.
+// blockWith reads the block that contains entry seq.
 func (s *Views) blockWith(r kv.Reader, bucket ledger.BucketID, seq uint64) (*ledger.Block, error) {
 	b, err := s.blockIn(s.LastBlock(r, bucket, seq), seq)
 	if err == nil && b == nil {
@@ -150,7 +148,7 @@ func (s *Views) blockWith(r kv.Reader, bucket ledger.BucketID, seq uint64) (*led
 	return b, err
 }
 
-// blockIn waits for what LastBlock asked for. It is nil where no block holds the entry.
+// blockIn waits for the result of LastBlock and decodes it. It returns nil if no block contains entry seq.
 func (s *Views) blockIn(last kv.Rows, seq uint64) (*ledger.Block, error) {
 	rows, _, err := last.Wait()
 	if err != nil || len(rows) == 0 {
@@ -166,7 +164,7 @@ func (s *Views) blockIn(last kv.Rows, seq uint64) (*ledger.Block, error) {
 	return b, nil
 }
 
-// LastBlock asks for the last block that begins at or below a number.
+// LastBlock starts a read of the last block that begins at or before seq.
 func (s *Views) LastBlock(r kv.Reader, id ledger.BucketID, seq uint64) kv.Rows {
 	return r.Range(s.keys.BlocksUpTo(id, seq), kv.RangeOptions{Limit: 1, Reverse: true})
 }

@@ -1,8 +1,7 @@
-// Package views reads back what commands wrote: budgets, orders, entries, statements,
-// and everything that happened to an order in words. It imports ledger, ledger/kv,
-// ledger/casefile, ledger/payment, ledger/saga, ledger/store/calls, cases, db, jobs and schema.
+// Package views implements the store's read queries: budgets, orders, entries, statements and the human-readable
+// timeline of an order. It imports ledger, ledger/kv, ledger/casefile, ledger/payment, ledger/saga,
+// ledger/store/calls, cases, db, jobs and schema.
 //
-// Each read is one transaction, so what it shows was true at one moment. Only a cutoff
-// writes something: the budget's row is told of it first, and from then on no entry
-// gets such a time (cutoff.go).
+// Each read uses one transaction and so sees a consistent snapshot. The only write is for a cutoff, which is first
+// recorded in the budget's row so that no later entry gets an earlier time (see cutoff.go).
 package views

@@ -16,22 +16,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Bounds of an explanation.
 const (
-	// maxExplained is how many benefits of one order are explained at once.
+	// maxExplained is the maximum number of benefits per explanation.
 	maxExplained = 1000
-	// EntriesPerTx is how many blocks one transaction fetches: a block may
-	// have 64 KiB.
+	// EntriesPerTx is the number of entries fetched per transaction. Each needs a block of up to 64 KiB.
 	EntriesPerTx = 16
 )
 
-// Explain tells what happened to an order, or to one benefit of it, and why:
-// every receipt of its rows in plain words, with the ledger entry it wrote, in
-// the order of time. It includes what moved nothing: refusals, tombstones,
-// settled absences, and the commands that were sent again or refused by the state
-// of the reservation, which another record has (package calls). An order that
-// was only refused has no reservation. Its cases are told, too, and where no benefit is named
-// what else happened to it: its payments and sagas. RESERVATION_NOT_FOUND when there is nothing.
+// Explain returns the timeline of an order, or of one of its benefits: each receipt in plain words with the ledger
+// entry it wrote, in time order.
+//
+// The timeline includes events that moved no funds: rejections, tombstones, voided commands, and duplicate or
+// rejected commands from the call log (package calls). An order with only such calls has no reservation. Cases are
+// included too, as are payments, approvals and sagas if benefit is empty. Explain returns RESERVATION_NOT_FOUND if
+// nothing is known about the order.
 func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Explanation, error) {
 	ex := &Explanation{Order: order}
 	var err error
@@ -42,54 +40,53 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 	if err != nil {
 		return nil, err
 	}
-	waits, _, err := s.cases.List(ctx, cases.Query{Tenant: tenant, Order: order}, db.Page{Size: maxExplained})
+	orderCases, _, err := s.cases.List(ctx, cases.Query{Tenant: tenant, Order: order}, db.Page{Size: maxExplained})
 	if err != nil {
 		return nil, err
 	}
 	if benefit == "" {
-		if err := s.tellOthers(ctx, ex, tenant); err != nil {
+		if err := s.addRelatedEvents(ctx, ex, tenant); err != nil {
 			return nil, err
 		}
 	}
-	if len(ex.Reservations) == 0 && len(calls) == 0 && len(waits) == 0 && len(ex.Timeline) == 0 {
+	if len(ex.Reservations) == 0 && len(calls) == 0 && len(orderCases) == 0 && len(ex.Timeline) == 0 {
 		r := &ledger.Rejection{Code: ledger.ReservationNotFound, Field: "order_id", Value: fmt.Sprintf("%.40q", order), Message: "has no reservation"}
 		if benefit != "" {
 			r.Message = fmt.Sprintf("has no reservation of benefit %.40q", benefit)
 		}
 		return nil, r
 	}
-	old := s.ReadArchive()
-	defer old.Close()
-	if err := old.restore(ctx, ex, tenant); err != nil {
+	reader := s.ReadArchive()
+	defer reader.Close()
+	if err := reader.restore(ctx, ex, tenant); err != nil {
 		return nil, err
 	}
 	for i := range ex.Reservations {
 		res := &ex.Reservations[i]
 		for j := range res.Attempts {
-			tell(ex, res, &res.Attempts[j])
+			addReceiptEvents(ex, res, &res.Attempts[j])
 		}
-		if err := s.tellLines(ctx, ex, res); err != nil {
+		if err := s.addLineDetails(ctx, ex, res); err != nil {
 			return nil, err
 		}
 	}
-	tellCalls(ex, calls)
-	tellCases(ex, waits)
+	addCallEvents(ex, calls)
+	addCaseEvents(ex, orderCases)
 	slices.SortStableFunc(ex.Timeline, func(a, b TimelineEvent) int { return a.Time.Compare(b.Time) })
-	return ex, s.fetchEntries(ctx, ex.Timeline, old)
+	return ex, s.fetchEntries(ctx, ex.Timeline, reader)
 }
 
-// tellOthers adds what other parts of the store have of an order. Each of them reads its own rows, and tells
-// of them in any order.
-func (s *Views) tellOthers(ctx context.Context, ex *Explanation, tenant string) error {
-	for _, tell := range []func(r kv.Reader, tenant, order string) ([]TimelineEvent, error){
-		s.payments, s.approvals,
+// addRelatedEvents appends the events of an order's payments, approvals and sagas, unsorted.
+func (s *Views) addRelatedEvents(ctx context.Context, ex *Explanation, tenant string) error {
+	for _, source := range []func(r kv.Reader, tenant, order string) ([]TimelineEvent, error){
+		s.paymentEvents, s.approvalEvents,
 		func(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
-			return s.sagas(r, tenant, order, ex.Reservations)
+			return s.sagaEvents(r, tenant, order, ex.Reservations)
 		},
 	} {
 		var events []TimelineEvent
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-			events, err = tell(r, tenant, ex.Order)
+			events, err = source(r, tenant, ex.Order)
 			return err
 		})
 		if err != nil {
@@ -100,7 +97,7 @@ func (s *Views) tellOthers(ctx context.Context, ex *Explanation, tenant string) 
 	return nil
 }
 
-// Order reads the reservations of an order, of all its benefits where benefit is empty.
+// Order returns the reservation of one benefit of an order, or of all benefits if benefit is empty.
 func (s *Views) Order(ctx context.Context, tenant, order, benefit string) (out []ledger.Reservation, err error) {
 	rng := s.keys.OrderPrefix(tenant, order).All()
 	if benefit != "" {
@@ -124,11 +121,11 @@ func (s *Views) Order(ctx context.Context, tenant, order, benefit string) (out [
 	return out, err
 }
 
-// tell adds an attempt's receipts to the timeline, in the order they came.
-func tell(ex *Explanation, res *ledger.Reservation, a *ledger.Attempt) {
+// addReceiptEvents appends an attempt's receipts to the timeline.
+func addReceiptEvents(ex *Explanation, res *ledger.Reservation, a *ledger.Attempt) {
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
-		ev := TimelineEvent{Time: rc.Outcome.At, Benefit: res.Key.Benefit, Attempt: a.Number, Op: rc.Op, Text: inWords(a, rc), id: rc.ID}
+		ev := TimelineEvent{Time: rc.Outcome.At, Benefit: res.Key.Benefit, Attempt: a.Number, Op: rc.Op, Text: describeReceipt(a, rc), id: rc.ID}
 		if rc.Outcome.Seq > 0 {
 			ev.Entry = &Entry{Bucket: rc.Outcome.Bucket, Entry: ledger.Entry{Seq: rc.Outcome.Seq}}
 		}
@@ -136,15 +133,15 @@ func tell(ex *Explanation, res *ledger.Reservation, a *ledger.Attempt) {
 	}
 }
 
-// tellCases adds the order's cases to the timeline, and what became of them.
-func tellCases(ex *Explanation, all []casefile.Case) {
+// addCaseEvents appends the opening and closing of each case to the timeline.
+func addCaseEvents(ex *Explanation, all []casefile.Case) {
 	for i := range all {
 		c := &all[i]
 		if c.Kind == casefile.ApprovalAsked {
-			continue // its request is told with what people have said
+			continue // approvalEvents covers these
 		}
 		opened := TimelineEvent{Time: c.Opened, About: "case", AboutID: c.ID(), Text: fmt.Sprintf("case %s was opened: %s", c.ID(), c.Evidence)}
-		opened.Benefit, opened.Attempt, opened.Op = refusedCommand(c, ex.Reservations)
+		opened.Benefit, opened.Attempt, opened.Op = rejectedCommand(c, ex.Reservations)
 		ex.Timeline = append(ex.Timeline, opened)
 		if c.State == casefile.Closed {
 			ex.Timeline = append(ex.Timeline, TimelineEvent{Time: c.Closed, About: "case", AboutID: c.ID(), Text: fmt.Sprintf("case %s was closed: %s", c.ID(), c.Resolution)})
@@ -152,8 +149,9 @@ func tellCases(ex *Explanation, all []casefile.Case) {
 	}
 }
 
-// refusedCommand names the command whose refusal opened a case of a late commit or of unpaid work. It returns zeros for other cases.
-func refusedCommand(c *casefile.Case, all []ledger.Reservation) (benefit string, attempt uint32, op ledger.Op) {
+// rejectedCommand identifies the command whose rejection opened a LATE_COMMIT or UNPAID_WORK case. It returns zero
+// values for other cases.
+func rejectedCommand(c *casefile.Case, all []ledger.Reservation) (benefit string, attempt uint32, op ledger.Op) {
 	op, ok := map[casefile.Kind]ledger.Op{casefile.LateCommit: ledger.OpCommit, casefile.UnpaidWork: ledger.OpReclaimCharge}[c.Kind]
 	for i := range all {
 		for j := range all[i].Attempts {
@@ -165,9 +163,9 @@ func refusedCommand(c *casefile.Case, all []ledger.Reservation) (benefit string,
 	return "", 0, 0
 }
 
-// fetchEntries completes the entries of a timeline from their blocks, which
-// are immutable: a few per transaction, and those that have left from the archive.
-func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, old *Reading) error {
+// fetchEntries fills in a timeline's entries from the store or the archive. Blocks are immutable, so the reads can
+// span several transactions.
+func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader *Reading) error {
 	var want []*Entry
 	for i := range events {
 		if events[i].Entry != nil {
@@ -186,9 +184,9 @@ func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, old *R
 		if ev.Entry == nil || !ev.Entry.Time.IsZero() {
 			continue
 		}
-		err := old.entry(ctx, ev.Entry)
+		err := reader.loadEntry(ctx, ev.Entry)
 		if r := (*ledger.Rejection)(nil); errors.As(err, &r) && r.Code == ledger.Gone {
-			ev.Text += fmt.Sprintf(" (entry %d of bucket %s has left: %s)", ev.Entry.Seq, ev.Entry.Bucket, r.Message)
+			ev.Text += fmt.Sprintf(" (entry %d of bucket %s is archived: %s)", ev.Entry.Seq, ev.Entry.Bucket, r.Message)
 			ev.Entry, err = nil, nil
 		}
 		if err != nil {
@@ -198,8 +196,8 @@ func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, old *R
 	return nil
 }
 
-// EntriesAt fills in the entries whose bucket and number are given. An entry
-// is found by one reverse read of one block. One that has left for the archive stays without a time.
+// EntriesAt fills in entries from their bucket and sequence number, with one reverse read each. Archived entries keep
+// a zero Time.
 func (s *Views) EntriesAt(r kv.Reader, want []*Entry) error {
 	pending := make([]kv.Rows, len(want))
 	for i, en := range want {
@@ -218,62 +216,61 @@ func (s *Views) EntriesAt(r kv.Reader, want []*Entry) error {
 			if en.Seq <= begin.Seq {
 				continue
 			}
-			return schema.Corrupt("entry", fmt.Errorf("a receipt names entry %d of bucket %s, which is not there", en.Seq, en.Bucket))
+			return schema.Corrupt("entry", fmt.Errorf("a receipt refers to entry %d of bucket %s, which is missing", en.Seq, en.Bucket))
 		}
 		en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time
 	}
 	return nil
 }
 
-// inWords says what a receipt records.
-func inWords(a *ledger.Attempt, rc *ledger.Receipt) string {
+// describeReceipt returns the timeline text for a receipt.
+func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 	if rc.IsWithdrawal() {
 		return "taken out of the cart after its hold had ended"
 	}
 	if rc.Void {
 		return fmt.Sprintf("%s%s settled as never happening, after a caller had lost its answer", rc.Op, WithID(rc))
 	}
-	if words := jobInWords(a, rc); words != "" {
-		return words + grantsInWords(rc, a.Leg.Currency)
+	if words := describeCharge(a, rc); words != "" {
+		return words + describeGrants(rc, a.Leg.Currency)
 	}
 	o, cur := &rc.Outcome, a.Leg.Currency
-	amount := money(o.Amount, cur)
+	amount := formatMoney(o.Amount, cur)
 	switch rc.Op {
 	case ledger.OpReserve:
-		return reserveInWords(a, rc)
+		return describeReserve(a, rc)
 	case ledger.OpCommit:
-		return commitInWords(a, rc)
+		return describeCommit(a, rc)
 	case ledger.OpExtend:
-		return extendInWords(a, rc)
+		return describeExtend(a, rc)
 	case ledger.OpRelease:
 		if o.State == ledger.StateCancelled {
 			return fmt.Sprintf("cancelled%s before any reserve arrived; a reserve of this attempt is refused from now on", WithID(rc))
 		}
-		return fmt.Sprintf("released %s%s back to the budget%s", amount, WithID(rc), keeps(o, cur))
+		return fmt.Sprintf("released %s%s back to the budget%s", amount, WithID(rc), committedSuffix(o, cur))
 	case ledger.OpExpire:
-		return fmt.Sprintf("expired: %s returned to the budget%s", amount, keeps(o, cur))
+		return fmt.Sprintf("expired: %s returned to the budget%s", amount, committedSuffix(o, cur))
 	case ledger.OpReclaim:
 		return fmt.Sprintf("reclaimed %s%s from available: the order was paid after all", amount, WithID(rc))
 	case ledger.OpReverse:
 		if rc.Sink != nil {
 			return fmt.Sprintf("refunded %s%s to bucket %s, because the budget is closed; %s of %s refunded",
-				amount, WithID(rc), *rc.Sink, money(o.Reversed, cur), money(o.Committed, cur))
+				amount, WithID(rc), *rc.Sink, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 		}
-		return fmt.Sprintf("refunded %s%s to the budget; %s of %s refunded", amount, WithID(rc), money(o.Reversed, cur), money(o.Committed, cur))
+		return fmt.Sprintf("refunded %s%s to the budget; %s of %s refunded", amount, WithID(rc), formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 	case ledger.OpReinstate:
 		from := "available"
 		if rc.Sink != nil {
 			from = "bucket " + rc.Sink.String()
 		}
-		return fmt.Sprintf("refund%s undone: %s taken from %s again; %s of %s refunded", WithID(rc), amount, from, money(o.Reversed, cur), money(o.Committed, cur))
+		return fmt.Sprintf("refund%s undone: %s taken from %s again; %s of %s refunded", WithID(rc), amount, from, formatMoney(o.Reversed, cur), formatMoney(o.Committed, cur))
 	default:
 		return rc.Op.String()
 	}
 }
 
-// extendInWords looks for an earlier receipt with the same end: a hold is never
-// shortened.
-func extendInWords(a *ledger.Attempt, rc *ledger.Receipt) string {
+// describeExtend reports a no-op if an earlier receipt has the same expiry, since a hold is never shortened.
+func describeExtend(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o := &rc.Outcome
 	for i := range a.Receipts {
 		earlier := &a.Receipts[i]
@@ -287,38 +284,38 @@ func extendInWords(a *ledger.Attempt, rc *ledger.Receipt) string {
 	return fmt.Sprintf("extended%s, now held until %s", WithID(rc), Until(o))
 }
 
-func reserveInWords(a *ledger.Attempt, rc *ledger.Receipt) string {
+func describeReserve(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	if rc.Rejection != "" {
-		return refusedInWords(a, rc, "budget")
+		return describeRejection(a, rc, "budget")
 	}
-	return fmt.Sprintf("reserved %s of budget %s for %s, until %s", money(o.Amount, cur), o.Bucket.Budget, span(o.Expires.Sub(a.Created)), Until(o))
+	return fmt.Sprintf("reserved %s of budget %s for %s, until %s", formatMoney(o.Amount, cur), o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
 }
 
-func commitInWords(a *ledger.Attempt, rc *ledger.Receipt) string {
+func describeCommit(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	switch {
 	case o.Late:
-		return fmt.Sprintf("committed %s%s after expiry: a late commit, taken from available again", money(o.Amount, cur), WithID(rc))
+		return fmt.Sprintf("committed %s%s after expiry: a late commit, taken from available again", formatMoney(o.Amount, cur), WithID(rc))
 	case o.Held > 0:
-		return fmt.Sprintf("committed %s%s in part; %s still held", money(o.Amount, cur), WithID(rc), money(o.Held, cur))
+		return fmt.Sprintf("committed %s%s in part; %s still held", formatMoney(o.Amount, cur), WithID(rc), formatMoney(o.Held, cur))
 	case o.Committed > a.Leg.Amount:
-		return fmt.Sprintf("committed %s%s, which is %s above what was reserved", money(o.Amount, cur), WithID(rc), money(o.Committed-a.Leg.Amount, cur))
+		return fmt.Sprintf("committed %s%s, which is %s above what was reserved", formatMoney(o.Amount, cur), WithID(rc), formatMoney(o.Committed-a.Leg.Amount, cur))
 	default:
-		return fmt.Sprintf("committed %s%s", money(o.Amount, cur), WithID(rc))
+		return fmt.Sprintf("committed %s%s", formatMoney(o.Amount, cur), WithID(rc))
 	}
 }
 
-// keeps tells of what an attempt had committed before its rest went back.
-func keeps(o *ledger.Outcome, cur string) string {
+// committedSuffix describes the amount that stays committed after the rest of a hold is returned.
+func committedSuffix(o *ledger.Outcome, cur string) string {
 	if o.Committed == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %s stays committed", money(o.Committed, cur))
+	return fmt.Sprintf("; %s stays committed", formatMoney(o.Committed, cur))
 }
 
-// span writes a duration without zero minutes and seconds at its end.
-func span(d time.Duration) string {
+// formatDuration formats d without trailing zero minutes and seconds.
+func formatDuration(d time.Duration) string {
 	s := d.String()
 	if strings.HasSuffix(s, "m0s") {
 		s = strings.TrimSuffix(s, "0s")
@@ -329,10 +326,10 @@ func span(d time.Duration) string {
 	return s
 }
 
-// Until is the time up to which an outcome holds money, for people.
+// Until formats an outcome's expiry time for display.
 func Until(o *ledger.Outcome) string { return o.Expires.UTC().Format("2006-01-02 15:04:05.000 UTC") }
 
-// WithID names the id that tells a command from others of its kind.
+// WithID formats a receipt's ID as a suffix such as " (payment p-1)". It returns "" if there is no ID.
 func WithID(rc *ledger.Receipt) string {
 	if rc.ID == "" {
 		return ""
@@ -347,8 +344,8 @@ func WithID(rc *ledger.Receipt) string {
 	return fmt.Sprintf(" (%s %s)", word, rc.ID)
 }
 
-// money writes minor units with their currency: "45.17 BRL".
-func money(v int64, currency string) string {
+// formatMoney formats minor units with their currency, as in "45.17 BRL".
+func formatMoney(v int64, currency string) string {
 	d := ledger.Digits(currency)
 	sign, u := "", uint64(v)
 	if v < 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// approvals tells of what other people had to agree to, and what they have said.
-func (s *Views) approvals(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
+// approvalEvents returns the events of an order's approval requests.
+func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
 	rows, _, err := r.Range(s.keys.ApprovalsOf(tenant, order).All(), kv.RangeOptions{Limit: maxExplained}).Wait()
 	if err != nil {
 		return nil, err
@@ -31,26 +31,26 @@ func (s *Views) approvals(r kv.Reader, tenant, order string) ([]TimelineEvent, e
 		}
 		for i := range q.Story {
 			if q.Story[i].Act == approval.Performed {
-				continue // the command's own receipt tells of it
+				continue // the command's receipt covers this
 			}
-			out = append(out, TimelineEvent{Time: q.Story[i].At, About: "approval", AboutID: id, Text: approvalInWords(q, &q.Story[i])})
+			out = append(out, TimelineEvent{Time: q.Story[i].At, About: "approval", AboutID: id, Text: describeApproval(q, &q.Story[i])})
 		}
 	}
 	return out, nil
 }
 
-var actsInWords = map[approval.Act]string{
+var actText = map[approval.Act]string{
 	approval.Asked: "asked for the approval of", approval.Changed: "changed", approval.Agreed: "approved", approval.Refused: "rejected",
 }
 
-// approvalInWords: "ben approved refund r-1 of 40.00 BRL (request 0196…): the photo shows it".
-func approvalInWords(q *approval.Request, l *approval.Line) string {
-	what := commandInWords(&schema.Calls{CallKey: schema.CallKey{Op: q.Command.Op, ID: q.Command.ID}})
-	who := cmp.Or(l.Person, "somebody unknown")
+// describeApproval returns text such as "ben approved refund r-1 of 40.00 BRL (request 0196…): the photo shows it".
+func describeApproval(q *approval.Request, l *approval.Line) string {
+	command := describeCommand(&schema.Calls{CallKey: schema.CallKey{Op: q.Command.Op, ID: q.Command.ID}})
+	actor := cmp.Or(l.Person, "somebody unknown")
 	if l.Person == "" && l.Act == approval.Refused {
-		who = "the ledger"
+		actor = "the ledger"
 	}
-	text := fmt.Sprintf("%s %s %s of %s (request %s)", who, actsInWords[l.Act], what, money(l.Amount, q.Currency), q.ID)
+	text := fmt.Sprintf("%s %s %s of %s (request %s)", actor, actText[l.Act], command, formatMoney(l.Amount, q.Currency), q.ID)
 	if l.Text != "" {
 		text += ": " + l.Text
 	}

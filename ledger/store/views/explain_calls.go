@@ -10,12 +10,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// tellCalls adds the commands that changed nothing to the timeline, at the time of the first.
-func tellCalls(ex *Explanation, calls []schema.Calls) {
+// addCallEvents appends duplicate and rejected commands to the timeline, each at the time of its first occurrence.
+func addCallEvents(ex *Explanation, calls []schema.Calls) {
 	for i := range calls {
 		c := &calls[i]
 		ex.Timeline = append(ex.Timeline, TimelineEvent{
-			Time: c.First, Benefit: c.Benefit, Attempt: c.Attempt, Op: c.Op, Text: amounts.Reword(callsInWords(c), currencyOf(ex, c.Benefit)), Calls: c,
+			Time: c.First, Benefit: c.Benefit, Attempt: c.Attempt, Op: c.Op, Text: amounts.Reword(describeCalls(c), currencyOf(ex, c.Benefit)), Calls: c,
 		})
 	}
 }
@@ -32,20 +32,20 @@ func currencyOf(ex *Explanation, benefit string) (currency string) {
 	return currency
 }
 
-// callsInWords: "commit (payment p-1) sent again 3 times until …; answered with the first answer".
-func callsInWords(c *schema.Calls) string {
-	often := ""
+// describeCalls returns text such as "commit (payment p-1) sent again 3 times until …".
+func describeCalls(c *schema.Calls) string {
+	repeats := ""
 	if c.Count > 1 {
-		often = fmt.Sprintf(" %d times until %s", c.Count, Until(&ledger.Outcome{Expires: c.Last}))
+		repeats = fmt.Sprintf(" %d times until %s", c.Count, Until(&ledger.Outcome{Expires: c.Last}))
 	}
 	var text string
 	switch c.Reason {
 	case "":
-		text = fmt.Sprintf("%s sent again%s; answered with the first answer", commandInWords(c), often)
+		text = fmt.Sprintf("%s sent again%s; answered with the first answer", describeCommand(c), repeats)
 	case ledger.OutcomeUnknown:
-		text = fmt.Sprintf("%s sent%s, and the caller was not told whether it took effect: %s, %s", commandInWords(c), often, c.Reason, c.Detail)
+		text = fmt.Sprintf("%s sent%s, and the caller was not told whether it took effect: %s, %s", describeCommand(c), repeats, c.Reason, c.Detail)
 	default:
-		text = fmt.Sprintf("%s refused%s: %s, %s", commandInWords(c), often, c.Reason, c.Detail)
+		text = fmt.Sprintf("%s refused%s: %s, %s", describeCommand(c), repeats, c.Reason, c.Detail)
 	}
 	if len(c.Correlations) > 0 {
 		text += "; correlation id " + strings.Join(c.Correlations, ", ")
@@ -53,8 +53,8 @@ func callsInWords(c *schema.Calls) string {
 	return text
 }
 
-// commandInWords names a command as people do: "refund r-1".
-func commandInWords(c *schema.Calls) string {
+// describeCommand returns a command's display name, such as "refund r-1".
+func describeCommand(c *schema.Calls) string {
 	switch c.Op {
 	case ledger.OpReverse:
 		return "refund " + c.ID

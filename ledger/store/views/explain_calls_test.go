@@ -35,7 +35,7 @@ func TestCallsInWords(t *testing.T) {
 			"commit sent, and the caller was not told whether it took effect: OUTCOME_UNKNOWN, the store did not say",
 		},
 	} {
-		if got := callsInWords(&tc.c); got != tc.want {
+		if got := describeCalls(&tc.c); got != tc.want {
 			t.Errorf("%+v\nis told as %q\nwant       %q", tc.c, got, tc.want)
 		}
 	}

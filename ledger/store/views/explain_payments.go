@@ -9,41 +9,41 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// payments tells of an order's payments, and what was said of them.
-func (s *Views) payments(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
+// paymentEvents returns the events of an order's payments and their reports.
+func (s *Views) paymentEvents(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
 	all, err := s.jobs.OrderPayments(r, tenant, order)
 	if err != nil {
 		return nil, err
 	}
 	var out []TimelineEvent
 	for i := range all {
-		out = append(out, paymentInWords(&all[i])...)
+		out = append(out, eventsOfPayment(&all[i])...)
 	}
 	return out, nil
 }
 
-func paymentInWords(p *payment.Payment) []TimelineEvent {
-	began := fmt.Sprintf("payment %s of %s was sent to %s", p.ID, money(p.Amount, p.Currency), p.Channel)
+func eventsOfPayment(p *payment.Payment) []TimelineEvent {
+	startText := fmt.Sprintf("payment %s of %s was sent to %s", p.ID, formatMoney(p.Amount, p.Currency), p.Channel)
 	if p.State == payment.Created {
-		began = fmt.Sprintf("payment %s of %s waits for its customer", p.ID, money(p.Amount, p.Currency))
+		startText = fmt.Sprintf("payment %s of %s waits for its customer", p.ID, formatMoney(p.Amount, p.Currency))
 	}
 	if p.Parts > 1 {
-		began += fmt.Sprintf(", for part %s of %d", p.Part, p.Parts)
+		startText += fmt.Sprintf(", for part %s of %d", p.Part, p.Parts)
 	}
 	if p.Supersedes != "" {
-		began += ", in place of payment " + p.Supersedes
+		startText += ", in place of payment " + p.Supersedes
 	}
-	out := []TimelineEvent{{Time: p.Started, Text: began}}
+	out := []TimelineEvent{{Time: p.Started, Text: startText}}
 	for i := range p.Refunds {
 		f := &p.Refunds[i]
-		text := fmt.Sprintf("refund %s of %s was sent to %s, for payment %s", f.ID, money(f.Amount, p.Currency), p.Channel, p.ID)
+		text := fmt.Sprintf("refund %s of %s was sent to %s, for payment %s", f.ID, formatMoney(f.Amount, p.Currency), p.Channel, p.ID)
 		if f.Taken {
-			text = fmt.Sprintf("%s took %s of payment %s back (%s)", p.Channel, money(f.Amount, p.Currency), p.ID, f.ID)
+			text = fmt.Sprintf("%s took %s of payment %s back (%s)", p.Channel, formatMoney(f.Amount, p.Currency), p.ID, f.ID)
 		}
 		out = append(out, TimelineEvent{Time: f.Started, Text: text})
 	}
 	for i := range p.Reports {
-		out = append(out, TimelineEvent{Time: p.Reports[i].At, Text: reportInWords(p, &p.Reports[i])})
+		out = append(out, TimelineEvent{Time: p.Reports[i].At, Text: describeReport(p, &p.Reports[i])})
 	}
 	for i := range out {
 		out[i].About, out[i].AboutID = "payment", p.ID
@@ -52,40 +52,40 @@ func paymentInWords(p *payment.Payment) []TimelineEvent {
 }
 
 var (
-	saidOf = map[payment.Result]string{
+	resultText = map[payment.Result]string{
 		payment.SaysAccepted: "is on its way", payment.SaysSucceeded: "succeeded", payment.SaysFailed: "failed", payment.SaysUnknown: "got no answer: nobody knows what became of it",
 		payment.SaysNotFound: "is not known to the channel", payment.SaysNothing: "got an answer that says nothing about the money", payment.SaysClosed: "was given up",
 	}
-	toldBy = map[payment.Source]string{
+	sourceText = map[payment.Source]string{
 		payment.ByCaller: "as the shop was told", payment.ByQuery: "as the channel said when it was asked", payment.ByStatement: "by the channel's statement",
 		payment.BySilence: "and nobody has said anything since", payment.ByPerson: "as somebody found out",
 	}
-	takenAs = map[payment.Standing]string{
+	standingText = map[payment.Standing]string{
 		payment.Late: "it came too late to change anything", payment.Contrary: "it contradicts what is known, and changes nothing",
 	}
 )
 
-// reportInWords: "payment p-1 succeeded, as the channel said when it was asked (ch_17)".
-func reportInWords(p *payment.Payment, r *payment.Report) string {
+// describeReport returns the timeline text for a payment report: its result, source and details.
+func describeReport(p *payment.Payment, r *payment.Report) string {
 	var b strings.Builder
 	if r.Refund != "" {
 		fmt.Fprintf(&b, "refund %s of ", r.Refund)
 	}
-	fmt.Fprintf(&b, "payment %s %s, %s", p.ID, saidOf[r.Result], toldBy[r.Source])
-	var more []string
+	fmt.Fprintf(&b, "payment %s %s, %s", p.ID, resultText[r.Result], sourceText[r.Source])
+	var details []string
 	for _, s := range []string{r.Ref, r.Code, r.Text} {
 		if s != "" {
-			more = append(more, s)
+			details = append(details, s)
 		}
 	}
-	if len(more) > 0 {
-		fmt.Fprintf(&b, " (%s)", strings.Join(more, ", "))
+	if len(details) > 0 {
+		fmt.Fprintf(&b, " (%s)", strings.Join(details, ", "))
 	}
 	if r.Count > 1 {
 		fmt.Fprintf(&b, ", %d times until %s", r.Count, Until(&ledger.Outcome{Expires: r.Last}))
 	}
-	if how := takenAs[r.Standing]; how != "" {
-		b.WriteString("; " + how)
+	if standing := standingText[r.Standing]; standing != "" {
+		b.WriteString("; " + standing)
 	}
 	return b.String()
 }

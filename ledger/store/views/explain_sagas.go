@@ -9,14 +9,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 
-// maxSagas is how many names of sagas are looked for.
+// maxSagas limits the candidate saga IDs looked up per order.
 const maxSagas = 64
 
-// sagas tells the stories of the sagas that an order went through: the one that is named after it, and
-// those whose commands its reservations have.
-func (s *Views) sagas(r kv.Reader, tenant, order string, of []ledger.Reservation) (out []TimelineEvent, err error) {
+// sagaEvents returns the events of the sagas that have the order's ID or that sent commands for its reservations.
+func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []ledger.Reservation) (out []TimelineEvent, err error) {
 	seen := map[string]bool{}
-	for _, id := range append([]string{order}, sagasOf(of)...) {
+	for _, id := range append([]string{order}, candidateSagaIDs(reservations)...) {
 		if id == "" || seen[id] || len(seen) == maxSagas {
 			continue
 		}
@@ -36,9 +35,9 @@ func (s *Views) sagas(r kv.Reader, tenant, order string, of []ledger.Reservation
 	return out, nil
 }
 
-// sagasOf are what may be the names of sagas: a saga leaves its own in the correlation of what it
-// reserves, and before the step's in the id of its other commands.
-func sagasOf(all []ledger.Reservation) (ids []string) {
+// candidateSagaIDs returns the strings that may be saga IDs. A saga uses its ID as the correlation ID of its
+// reserves, and as the prefix before the step name in its other command IDs.
+func candidateSagaIDs(all []ledger.Reservation) (ids []string) {
 	for i := range all {
 		for _, a := range all[i].Attempts {
 			ids = append(ids, a.Correlation)

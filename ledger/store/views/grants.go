@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// current leaves out what the grants of a wallet have lost.
-func (v *Budget) current(now time.Time) {
+// excludeExpiredGrants removes the grants that have expired by now from a wallet's balances.
+func (v *Budget) excludeExpiredGrants(now time.Time) {
 	if v.Kind != ledger.KindWallet || len(v.Buckets) == 0 {
 		return
 	}
@@ -22,7 +22,7 @@ func (v *Budget) current(now time.Time) {
 	v.Total, v.Grants = v.Buckets[0].Balances, v.Buckets[0].Grants
 }
 
-// GrantsDue says whether a wallet has grants that expired by a time and are there still.
+// GrantsDue reports whether a wallet still holds grants that expired by the given time.
 func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.Time) (due bool, err error) {
 	bucket := ledger.BucketID{Budget: wallet}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
@@ -40,10 +40,10 @@ func (s *Views) GrantsDue(ctx context.Context, wallet ledger.BudgetID, by time.T
 	return due, err
 }
 
-// grantsIn finds which grants paid for the jobs of a statement's rows, or got money back: the
-// receipt of each job's entry says so. Wallets that never had grants need no look.
-func (st *statement) grantsIn() error {
-	if !st.granted {
+// loadGrants reads from receipts which grants paid for, or were refunded by, each charge in the statement. It skips
+// wallets that never had grants.
+func (st *statementReader) loadGrants() error {
+	if !st.hasGrants {
 		return nil
 	}
 	var rows []*Entry
@@ -53,12 +53,12 @@ func (st *statement) grantsIn() error {
 			rows, keys = append(rows, en), append(keys, ledger.JobKey(st.view.Wallet.ID.Tenant, en.Order))
 		}
 	}
-	jobs, err := st.s.ReservationsIn(st.r, keys)
+	charges, err := st.s.ReservationsIn(st.r, keys)
 	if err != nil {
 		return err
 	}
 	for i, en := range rows {
-		if a := jobs[i].Attempt(en.Attempt); a != nil {
+		if a := charges[i].Attempt(en.Attempt); a != nil {
 			for j := range a.Receipts {
 				if rc := &a.Receipts[j]; rc.Outcome.Seq == en.Seq {
 					st.view.Grants[en.Seq] = rc.Grants
@@ -69,14 +69,15 @@ func (st *statement) grantsIn() error {
 	return nil
 }
 
-// grantsInWords: ": 30 CREDIT of grant gift, 40 CREDIT of grant bought"; empty where no grant had a part.
-func grantsInWords(rc *ledger.Receipt, currency string) string {
+// describeGrants returns text such as ": 30 CREDIT of grant gift, 40 CREDIT of grant bought", or "" if no grant was
+// involved.
+func describeGrants(rc *ledger.Receipt, currency string) string {
 	words := make([]string, len(rc.Grants))
 	for i := range rc.Grants {
 		g := &rc.Grants[i]
-		words[i] = fmt.Sprintf("%s of grant %s", money(g.Amount, currency), g.Key)
+		words[i] = fmt.Sprintf("%s of grant %s", formatMoney(g.Amount, currency), g.Key)
 		if g.Amount < 0 {
-			words[i] = fmt.Sprintf("%s to grant %s", money(-g.Amount, currency), g.Key)
+			words[i] = fmt.Sprintf("%s to grant %s", formatMoney(-g.Amount, currency), g.Key)
 		}
 	}
 	if len(words) == 0 {

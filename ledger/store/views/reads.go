@@ -11,8 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Budget reads a budget and all its buckets at one moment. What a wallet's grants have lost by
-// then counts no more.
+// Budget returns a consistent snapshot of a budget and its buckets. A wallet's balances exclude expired grants.
 func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error) {
 	var view *Budget
 	err := s.db.Read(ctx, func(r kv.Reader) error {
@@ -23,14 +22,14 @@ func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error)
 			view, err = s.View(b, rows)
 		}
 		if err == nil {
-			view.current(s.db.Now())
+			view.excludeExpiredGrants(s.db.Now())
 		}
 		return err
 	})
 	return view, err
 }
 
-// BudgetIn waits for a budget's definition. One that is not there is refused.
+// BudgetIn waits for and decodes a budget's row. It returns BUDGET_NOT_FOUND if the row is absent.
 func BudgetIn(def kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
 	v, ok, err := def.Wait()
 	if err != nil {
@@ -46,7 +45,7 @@ func BudgetIn(def kv.Value, id ledger.BudgetID) (*ledger.Budget, error) {
 	return b, nil
 }
 
-// View is a budget with its buckets, whose rows were read at the same moment.
+// View combines b with its bucket rows, which must come from the same transaction.
 func (s *Views) View(b *ledger.Budget, rows kv.Rows) (*Budget, error) {
 	kvs, _, err := rows.Wait()
 	if err != nil {
@@ -73,7 +72,7 @@ func (s *Views) View(b *ledger.Budget, rows kv.Rows) (*Budget, error) {
 	return view, nil
 }
 
-// Definition reads a budget without its buckets: what a router needs.
+// Definition returns a budget without its buckets, which is enough for routing.
 func (s *Views) Definition(ctx context.Context, id ledger.BudgetID) (*ledger.Budget, error) {
 	var b *ledger.Budget
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -83,8 +82,8 @@ func (s *Views) Definition(ctx context.Context, id ledger.BudgetID) (*ledger.Bud
 	return b, err
 }
 
-// Reservation reads the row of one benefit of one order, also one that has left for the archive. GONE says that its file
-// cannot be read.
+// Reservation returns the reservation for k, reading the archive if necessary. It returns GONE if the archive file is
+// unreadable.
 func (s *Views) Reservation(ctx context.Context, k ledger.OrderKey) (*ledger.Reservation, error) {
 	rows, err := s.Locate(ctx, []ledger.OrderKey{k})
 	if err != nil {
@@ -97,19 +96,19 @@ func (s *Views) Reservation(ctx context.Context, k ledger.OrderKey) (*ledger.Res
 		}
 	}
 	if n := rows[0].Archive; n != 0 {
-		old, _, err := s.archived(ctx, n, k.Tenant, k.Order, k.Benefit)
-		if err == nil && len(old) == 0 {
+		archived, _, err := s.readArchived(ctx, n, k.Tenant, k.Order, k.Benefit)
+		if err == nil && len(archived) == 0 {
 			err = rows[0].Archived()
 		}
 		if err != nil {
 			return nil, err
 		}
-		return &old[0], nil
+		return &archived[0], nil
 	}
 	return rows[0], nil
 }
 
-// Locate reads many reservation rows at once; nil where there is none.
+// Locate returns the reservation for each key, nil if absent.
 func (s *Views) Locate(ctx context.Context, keys []ledger.OrderKey) (out []*ledger.Reservation, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		out, err = s.ReservationsIn(r, keys)
@@ -140,8 +139,8 @@ func (s *Views) ReservationsIn(r kv.Reader, keys []ledger.OrderKey) ([]*ledger.R
 	return out, nil
 }
 
-// Entries lists a budget's entries, bucket by bucket, in the order of their
-// sequence; with bucket, those of this one, which must be there.
+// Entries lists a budget's entries by bucket and sequence number. If bucket is not nil, it lists only that bucket,
+// which must exist.
 func (s *Views) Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16, p db.Page) (entries []Entry, next string, err error) {
 	list := "entries/" + id.Tenant + "/" + id.String()
 	rng := s.keys.Table(schema.TableBlock).Budget(id).All()
@@ -151,7 +150,7 @@ func (s *Views) Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16,
 	}
 	def, err := s.Definition(ctx, id)
 	if err == nil && bucket != nil {
-		err = s.knowsBucket(ctx, def, *bucket)
+		err = s.checkBucketExists(ctx, def, *bucket)
 	}
 	if err != nil {
 		return nil, "", err
@@ -170,7 +169,7 @@ func (s *Views) Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16,
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		from := rest
-		if start > 0 { // the token names an entry: begin with the block that holds it
+		if start > 0 { // start at the block that contains the token's entry
 			rows, _, err := r.Range(kv.Range{Begin: rng.Begin, End: rest.Begin}, kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 			if err != nil {
 				return err
@@ -186,9 +185,8 @@ func (s *Views) Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16,
 	return entries, next, err
 }
 
-// knowsBucket refuses a bucket that the budget has not, and never had: one that
-// was retired keeps its row and its entries.
-func (s *Views) knowsBucket(ctx context.Context, b *ledger.Budget, index uint16) error {
+// checkBucketExists rejects a bucket that the budget never had. A retired bucket keeps its row and entries.
+func (s *Views) checkBucketExists(ctx context.Context, b *ledger.Budget, index uint16) error {
 	if int(index) < b.Buckets() || index == ledger.Unallocated {
 		return nil
 	}
@@ -203,13 +201,13 @@ func (s *Views) knowsBucket(ctx context.Context, b *ledger.Budget, index uint16)
 		}
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "bucket", Value: fmt.Sprint(index), Limit: allowed,
-			Message: fmt.Sprintf("is no bucket of %s, which has %d", b.ID, b.Buckets()),
+			Message: fmt.Sprintf("is not a bucket of %s, which has %d", b.ID, b.Buckets()),
 		}
 	})
 }
 
-// entriesFrom reads up to size entries of the range, those below start in its
-// first block left out, and the token of the entry after them.
+// entriesFrom returns up to size entries of the range, skipping those before start in the first block, and the next
+// page token.
 func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, list string) (entries []Entry, next string, err error) {
 	const blocks = 16
 	for {

@@ -16,39 +16,37 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// spendingReads is how many buckets a history reads at once.
+// spendingReads is the number of buckets that Spending reads concurrently.
 const spendingReads = 8
 
-// Spending is what a budget had at moments that are given in ascending order: the sum over
-// its buckets, each of which is read by itself. Of the last second or two entries may still
-// come.
+// Spending returns a budget's total balances at each of the given times, which must be ascending. Each bucket is read
+// in its own transaction, and values for the last second or two may still change.
 //
-// It costs a search through each bucket's blocks for each moment between which the bucket
-// has changed, and one read for all others. Earlier moments are read from the archive; a
-// file that cannot be read is refused with GONE.
+// Each interval in which a bucket changed costs a binary search of its blocks; all other intervals share one read.
+// Older times are read from the archive, and an unreadable file yields GONE.
 func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time) (*ledger.Budget, []ledger.Balances, error) {
-	now, err := s.Budget(ctx, id)
+	view, err := s.Budget(ctx, id)
 	if err != nil {
 		return nil, nil, err
 	}
-	parts := make([][]ledger.Balances, len(now.Buckets))
+	parts := make([][]ledger.Balances, len(view.Buckets))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(spendingReads)
-	for i := range now.Buckets {
+	for i := range view.Buckets {
 		g.Go(func() error {
 			var begin schema.Begin
 			err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 				parts[i] = make([]ledger.Balances, len(at))
-				if begin, err = s.Begin(r, now.Buckets[i].ID); err != nil {
+				if begin, err = s.Begin(r, view.Buckets[i].ID); err != nil {
 					return err
 				}
-				return s.bucketSpending(r, &now.Buckets[i], &begin, at, parts[i])
+				return s.bucketSpending(r, &view.Buckets[i], &begin, at, parts[i])
 			})
 			if err != nil || begin.Seq == 0 {
 				return err
 			}
 			archived, _ := slices.BinarySearchFunc(at, begin.Time, time.Time.Compare)
-			return s.archivedSpending(ctx, now.Buckets[i].ID, at[:archived], parts[i])
+			return s.archivedSpending(ctx, view.Buckets[i].ID, at[:archived], parts[i])
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -63,11 +61,11 @@ func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time
 			}
 		}
 	}
-	return &now.Budget, sum, nil
+	return &view.Budget, sum, nil
 }
 
-// bucketSpending fills in what a bucket had at each moment, from the last one back. What
-// nothing has changed since an earlier moment needs no search for that.
+// bucketSpending fills in a bucket's balances at each time, newest first. It searches only if the bucket changed
+// between two times.
 func (s *Views) bucketSpending(r kv.Reader, b *ledger.Bucket, begin *schema.Begin, at []time.Time, out []ledger.Balances) error {
 	head, balances, since := b.Seq, b.Balances, time.Time{}
 	if head > begin.Seq {
@@ -96,8 +94,8 @@ func (s *Views) bucketSpending(r kv.Reader, b *ledger.Bucket, begin *schema.Begi
 	return nil
 }
 
-// archivedSpending fills in what a bucket had at moments before its last archived entry. It opens only the files in
-// which a moment lies.
+// archivedSpending fills in a bucket's balances at times before its last archived entry. It opens only the files that
+// cover one of the times.
 func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []time.Time, out []ledger.Balances) error {
 	for entry := uint64(1); len(at) > 0; {
 		var f *schema.ArchiveFile
@@ -120,7 +118,7 @@ func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []t
 	return nil
 }
 
-// fileWith returns the file of the archive that has an entry of a bucket.
+// fileWith returns the archive file that contains an entry of a bucket.
 func (s *Views) fileWith(r kv.Reader, id ledger.BucketID, entry uint64) (*schema.ArchiveFile, error) {
 	rows, _, err := r.Range(s.keys.ArchivedFrom(id, entry), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {
@@ -145,21 +143,21 @@ func (s *Views) fileWith(r kv.Reader, id ledger.BucketID, entry uint64) (*schema
 	return f, err
 }
 
-// cutSpending fills in what a bucket had at moments before the end of one file.
+// cutSpending fills in a bucket's balances at times before the end of one file.
 func (s *Views) cutSpending(ctx context.Context, number uint64, cut *archive.Cut, at []time.Time, out []ledger.Balances) error {
-	old := s.ReadArchive()
-	defer old.Close()
-	file, err := old.File(ctx, number)
+	reader := s.ReadArchive()
+	defer reader.Close()
+	file, err := reader.File(ctx, number)
 	if err != nil {
 		return err
 	}
-	var bare schema.Keys
+	var unprefixed schema.Keys
 	balances, i := cut.Before.Balances, 0
 	for row, err := range file.Blocks(ctx, cut.Bucket, cut.From) {
 		if err != nil {
 			return fmt.Errorf("read file %d of the archive: %w", number, err)
 		}
-		b, err := bare.ReadBlock(row.Key, row.Value)
+		b, err := unprefixed.ReadBlock(row.Key, row.Value)
 		if err != nil {
 			return schema.Corrupt("archived block", err)
 		}
@@ -174,7 +172,7 @@ func (s *Views) cutSpending(ctx context.Context, number uint64, cut *archive.Cut
 	return nil
 }
 
-// balancesAfter are those that an entry has left, with the time from which on they were so.
+// balancesAfter returns the balances after entry seq and the time of its block.
 func (s *Views) balancesAfter(r kv.Reader, bucket ledger.BucketID, seq uint64) (ledger.Balances, time.Time, error) {
 	h, err := s.headerWith(r, bucket, seq)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Wallet reads a wallet at one moment. A budget of another kind is refused.
+// Wallet returns a consistent snapshot of a wallet. It rejects other kinds of budget.
 func (s *Views) Wallet(ctx context.Context, id ledger.BudgetID) (*Budget, error) {
 	v, err := s.Budget(ctx, id)
 	if err != nil {
@@ -31,15 +31,12 @@ func notAWallet(b *ledger.Budget) *ledger.Rejection {
 	}
 }
 
-// Statement is a wallet's account from a time up to a cutoff, both included:
-// what was available before, the entries that moved something with the balance
-// after each, and what was available at the end. A zero from is the beginning.
+// Statement returns a page of a wallet's statement for the inclusive range from..cutoff: the entries that moved funds
+// with their running balance, and the opening and closing balances of the whole statement. A zero from means the
+// beginning.
 //
-// With a cutoff it is final, as a Replay is. A zero cutoff is a snapshot of now:
-// the first page fixes where the statement ends, and its token keeps the pages
-// after it to that, whatever is written meanwhile.
-//
-// Each page has the opening and closing balances of the whole statement.
+// A statement with a cutoff is final, like a Replay. With a zero cutoff it is a snapshot: the first page fixes the
+// end, and the page token carries it to later pages.
 func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
 	now := s.db.Clock().UTC()
 	end := cutoff
@@ -49,7 +46,7 @@ func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 	if from.After(end) {
 		return nil, "", &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "from_time", Value: from.UTC().Format(time.RFC3339Nano),
-			Limit: "up to the cutoff, " + end.UTC().Format(time.RFC3339Nano), Message: "lies after the cutoff",
+			Limit: "up to the cutoff, " + end.UTC().Format(time.RFC3339Nano), Message: "is after the cutoff",
 		}
 	}
 	if !cutoff.IsZero() {
@@ -66,7 +63,7 @@ func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 	var view *Statement
 	var next string
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		st := &statement{s: s, r: r, list: list, size: size, view: &Statement{Grants: map[uint64][]ledger.Grant{}, From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
+		st := &statementReader{s: s, r: r, list: list, size: size, view: &Statement{Grants: map[uint64][]ledger.Grant{}, From: from.UTC(), Cutoff: cutoff.UTC(), Snapshot: cutoff.IsZero()}}
 		if cutoff.IsZero() {
 			st.view.Cutoff = now.Truncate(time.Millisecond)
 		}
@@ -78,7 +75,7 @@ func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 			}
 		}
 		if next, err = st.run(bucket, from, cutoff); err == nil {
-			err = st.grantsIn()
+			err = st.loadGrants()
 		}
 		view = st.view
 		return err
@@ -86,19 +83,19 @@ func (s *Views) Statement(ctx context.Context, id ledger.BudgetID, from, cutoff 
 	return view, next, err
 }
 
-// statement is one page of a statement in one transaction. next is the number
-// of the page's first entry, last that of the statement's last one.
-type statement struct {
+// statementReader reads one page of a statement in one transaction. next is the sequence number of the next entry to
+// read, and last that of the statement's last entry.
+type statementReader struct {
 	s          *Views
 	r          kv.Reader
 	list       string
 	size       int
 	next, last uint64
 	view       *Statement
-	granted    bool // the wallet has, or had, grants
+	hasGrants  bool // the wallet has or had grants
 }
 
-func (st *statement) run(bucket ledger.BucketID, from, cutoff time.Time) (next string, err error) {
+func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (next string, err error) {
 	def, row := st.r.Get(st.s.keys.Budget(bucket.Budget)), st.r.Get(st.s.keys.Bucket(bucket))
 	b, err := BudgetIn(def, bucket.Budget)
 	if err != nil {
@@ -115,12 +112,12 @@ func (st *statement) run(bucket ledger.BucketID, from, cutoff time.Time) (next s
 	if err != nil {
 		return "", schema.Corrupt("bucket "+bucket.String(), err)
 	}
-	st.granted = head.Grants != nil
+	st.hasGrants = head.Grants != nil
 	begin, err := st.s.Begin(st.r, bucket)
 	if err != nil {
 		return "", err
 	}
-	if err := begun(&begin, from, cutoff); err != nil {
+	if err := checkNotArchived(&begin, from, cutoff); err != nil {
 		return "", err
 	}
 	first := begin.Seq + 1
@@ -145,21 +142,20 @@ func (st *statement) run(bucket ledger.BucketID, from, cutoff time.Time) (next s
 	if st.next <= begin.Seq {
 		return "", &ledger.Rejection{
 			Code: ledger.Gone, Field: "page_token", Limit: "from " + begin.Until.Format(time.RFC3339Nano) + " on",
-			Message: "is of entries that have left for the archive since the page before; begin with the first page again",
+			Message: "refers to entries that were archived after the previous page; start again from the first page",
 		}
 	}
-	if st.view.Opening, err = st.s.after(st.r, bucket, first-1, &begin); err != nil {
+	if st.view.Opening, err = st.s.balancesAt(st.r, bucket, first-1, &begin); err != nil {
 		return "", err
 	}
-	if st.view.Closing, err = st.s.after(st.r, bucket, st.last, &begin); err != nil {
+	if st.view.Closing, err = st.s.balancesAt(st.r, bucket, st.last, &begin); err != nil {
 		return "", err
 	}
 	return st.rows(bucket)
 }
 
-// begun refuses a statement of a time whose entries have left for the archive. Without a beginning it is about those that
-// are here.
-func begun(b *schema.Begin, from, cutoff time.Time) error {
+// checkNotArchived rejects a from or cutoff in the archived period. A zero from means the oldest entry in the store.
+func checkNotArchived(b *schema.Begin, from, cutoff time.Time) error {
 	for _, f := range [...]struct {
 		name string
 		at   time.Time
@@ -167,15 +163,16 @@ func begun(b *schema.Begin, from, cutoff time.Time) error {
 		if !f.at.IsZero() && f.at.Before(b.Until) {
 			return &ledger.Rejection{
 				Code: ledger.Gone, Field: f.name, Value: f.at.UTC().Format(time.RFC3339Nano), Limit: "from " + b.Until.Format(time.RFC3339Nano) + " on",
-				Message: "is of a time whose entries are in the archive",
+				Message: "is in a period whose entries are in the archive",
 			}
 		}
 	}
 	return nil
 }
 
-// after is what a bucket had once an entry was made; what it began with before the first.
-func (s *Views) after(r kv.Reader, bucket ledger.BucketID, seq uint64, begin *schema.Begin) (ledger.Balances, error) {
+// balancesAt returns a bucket's balances after entry seq, or its starting balances if seq precedes the stored
+// entries.
+func (s *Views) balancesAt(r kv.Reader, bucket ledger.BucketID, seq uint64, begin *schema.Begin) (ledger.Balances, error) {
 	if seq <= begin.Seq {
 		return begin.Balances, nil
 	}
@@ -186,9 +183,8 @@ func (s *Views) after(r kv.Reader, bucket ledger.BucketID, seq uint64, begin *sc
 	return b.Entries[seq-b.First].After, nil
 }
 
-// rows reads the page's entries. Those that move nothing (a new expiry, a
-// frozen wallet) are no rows of an account.
-func (st *statement) rows(bucket ledger.BucketID) (next string, err error) {
+// rows reads the page's entries, omitting those that move no funds, such as extensions and freezes.
+func (st *statementReader) rows(bucket ledger.BucketID) (next string, err error) {
 	for scanned := 0; st.next <= st.last && st.next > 0; {
 		b, err := st.s.blockWith(st.r, bucket, st.next)
 		if err != nil {
@@ -214,11 +210,11 @@ func (st *statement) rows(bucket ledger.BucketID) (next string, err error) {
 	return "", nil
 }
 
-func (st *statement) token(bucket ledger.BucketID) string {
+func (st *statementReader) token(bucket ledger.BucketID) string {
 	return st.s.db.PageToken(st.list, st.s.keys.Block(bucket, st.next).Uint(st.last))
 }
 
-// Job reads the row of a job.
+// Job returns the reservation of a wallet charge.
 func (s *Views) Job(ctx context.Context, tenant, job string) (*ledger.Reservation, error) {
 	res, err := s.Reservation(ctx, ledger.JobKey(tenant, job))
 	var r *ledger.Rejection

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Views read back what commands wrote. They are safe for concurrent use.
+// Views serves the store's read queries. It is safe for concurrent use.
 type Views struct {
 	db    *db.DB
 	keys  *schema.Keys
@@ -22,13 +22,12 @@ type Views struct {
 	files archive.Files
 }
 
-// New makes the views of a store. files is where its archive is, nil for nowhere.
-func New(d *db.DB, told *calls.Calls, c *cases.Cases, j *jobs.Jobs, files archive.Files) *Views {
-	return &Views{db: d, keys: &d.Keys, calls: told, cases: c, jobs: j, files: files}
+// New returns the views of a store. files is its archive, or nil if it has none.
+func New(d *db.DB, callLog *calls.Calls, c *cases.Cases, j *jobs.Jobs, files archive.Files) *Views {
+	return &Views{db: d, keys: &d.Keys, calls: callLog, cases: c, jobs: j, files: files}
 }
 
-// Now is the ledger's time as this process has it: what stored times are to be
-// compared with.
+// Now returns the ledger's current time, against which stored times are compared.
 func (s *Views) Now() time.Time { return s.db.Now() }
 
 // Budget is a budget with its buckets, read in one transaction.
@@ -39,68 +38,65 @@ type Budget struct {
 	Buckets []ledger.Bucket
 	// Total is the sum over Buckets.
 	Total ledger.Balances
-	// Grants are a wallet's.
+	// Grants is set only for wallets.
 	Grants []ledger.Grant
 }
 
-// Entry is an entry with the place and time it was written.
+// Entry is a ledger entry with its bucket and time.
 type Entry struct {
 	ledger.Entry
 	Bucket ledger.BucketID
 	Time   time.Time
 }
 
-// TimelineEvent is one thing that happened to an order.
+// TimelineEvent is one event in the history of an order.
 type TimelineEvent struct {
 	Time    time.Time
 	Benefit string
 	Attempt uint32
 	Op      ledger.Op
 	Text    string
-	// Entry is nil for what moves nothing (refusals, voids, tombstones,
-	// deliveries of what was charged).
+	// Entry is nil for events that moved no funds: rejections, voids, tombstones and deliveries of charged work.
 	Entry *Entry
-	// Calls are commands that changed nothing, since they had taken effect before or were
-	// refused. It is nil for what the ledger has.
+	// Calls describes duplicate or rejected commands that had no effect. It is nil for other events.
 	Calls *schema.Calls
-	// About is what the event is about where it is no command on a benefit, such as "payment", and AboutID its id.
+	// About and AboutID are the type, such as "payment", and the ID of the event's subject, if the event is not a
+	// command on a benefit.
 	About, AboutID string
 	id             string // of the command
 }
 
-// Explanation is everything that happened to an order.
+// Explanation is the full history of an order.
 type Explanation struct {
 	Order        string
 	Reservations []ledger.Reservation
-	// Allocations are those of the quoted attempts.
+	// Allocations has one element per quoted attempt.
 	Allocations []Allocation
 	Timeline    []TimelineEvent
 }
 
-// Statement is one page of a wallet's statement. What is available is the
-// balance; Rows carry it after each entry.
+// Statement is one page of a wallet's statement. Each row's available amount is the running balance.
 type Statement struct {
 	Wallet       ledger.Budget
 	From, Cutoff time.Time
-	// Snapshot: as in Replay.
+	// Snapshot reports that no cutoff was given, so the statement is not final.
 	Snapshot         bool
 	Opening, Closing ledger.Balances
 	Rows             []Entry
-	// Grants are what the wallet's grants paid for an entry of a job, or got back, by its number.
+	// Grants maps the sequence number of a charge's entry to the amounts taken from or returned to each grant.
 	Grants map[uint64][]ledger.Grant
 }
 
-// Allocation is who paid what of one quoted attempt, and what was refunded.
+// Allocation holds the amounts paid and refunded per funder for one quoted attempt.
 type Allocation struct {
 	Key     ledger.OrderKey
 	Attempt uint32
 	ledger.Allocation
-	// Refunds are in the order of their ids; those that were undone are among
-	// them.
+	// Refunds is sorted by ID and includes refunds that were undone.
 	Refunds []Refund
 }
 
-// Refund is what one refund took from which line and funder.
+// Refund is the split of one refund across lines and funders.
 type Refund struct {
 	ID string
 	ledger.Split

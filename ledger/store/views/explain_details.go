@@ -10,25 +10,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxToldLines bounds how many lines of a refund its words name.
-const maxToldLines = 8
+// maxDescribedLines limits the lines listed in the text of a refund.
+const maxDescribedLines = 8
 
-// jobInWords says what a receipt of a command on a job records; empty for
-// commands that are told as those on orders.
-func jobInWords(a *ledger.Attempt, rc *ledger.Receipt) string {
+// describeCharge returns the timeline text for a receipt of a wallet charge, or "" for commands that are described
+// like those on orders.
+func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
-	amount := money(o.Amount, cur)
+	amount := formatMoney(o.Amount, cur)
 	switch rc.Op {
 	case ledger.OpCharge:
 		if rc.Rejection != "" {
-			return refusedInWords(a, rc, "wallet")
+			return describeRejection(a, rc, "wallet")
 		}
 		return fmt.Sprintf("charged %s to wallet %s", amount, o.Bucket.Budget)
 	case ledger.OpHold:
 		if rc.Rejection != "" {
-			return refusedInWords(a, rc, "wallet")
+			return describeRejection(a, rc, "wallet")
 		}
-		return fmt.Sprintf("held %s of wallet %s for %s, until %s", amount, o.Bucket.Budget, span(o.Expires.Sub(a.Created)), Until(o))
+		return fmt.Sprintf("held %s of wallet %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
 	case ledger.OpRefund:
 		return fmt.Sprintf("failed: refunded %s, what was charged", amount)
 	case ledger.OpReclaimCharge:
@@ -41,40 +41,39 @@ func jobInWords(a *ledger.Attempt, rc *ledger.Receipt) string {
 			return fmt.Sprintf("delivered after all: took %s, which had been held, from available", amount)
 		}
 	case ledger.OpSettle:
-		return strings.Replace(commitInWords(a, rc), "committed", "settled", 1)
+		return strings.Replace(describeCommit(a, rc), "committed", "settled", 1)
 	default:
 		return ""
 	}
 }
 
-// refusedInWords tells of a recorded refusal; from is what was to pay.
-func refusedInWords(a *ledger.Attempt, rc *ledger.Receipt, from string) string {
+// describeRejection returns the text for a recorded rejection. from is "budget" or "wallet".
+func describeRejection(a *ledger.Attempt, rc *ledger.Receipt, from string) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	if rc.Rejection == ledger.InsufficientBudget {
-		return fmt.Sprintf("refused: %s, %s asked of %s %s, %s available", rc.Rejection, money(rc.Requested, cur), from, o.Bucket.Budget, money(rc.Available, cur))
+		return fmt.Sprintf("refused: %s, %s asked of %s %s, %s available", rc.Rejection, formatMoney(rc.Requested, cur), from, o.Bucket.Budget, formatMoney(rc.Available, cur))
 	}
-	return fmt.Sprintf("refused: %s, %s asked of %s %s", rc.Rejection, money(a.Leg.Amount, cur), from, o.Bucket.Budget)
+	return fmt.Sprintf("refused: %s, %s asked of %s %s", rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
 }
 
-// tellLines adds to the words of reserves and refunds what was quoted and
-// which lines were refunded.
-func (s *Views) tellLines(ctx context.Context, ex *Explanation, res *ledger.Reservation) error {
+// addLineDetails loads the allocations of res and appends quote and refund details to its events.
+func (s *Views) addLineDetails(ctx context.Context, ex *Explanation, res *ledger.Reservation) error {
 	quoted := slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return a.Quoted() })
 	if !quoted {
 		return nil
 	}
-	if res.Archive == 0 { // else they came with the reservation
+	if res.Archive == 0 { // archived allocations are already loaded
 		views, err := s.Allocations(ctx, res.Key)
 		if err != nil {
 			return err
 		}
 		ex.Allocations = append(ex.Allocations, views...)
 	}
-	tellAllocations(ex, res)
+	addAllocationDetails(ex, res)
 	return nil
 }
 
-func tellAllocations(ex *Explanation, res *ledger.Reservation) {
+func addAllocationDetails(ex *Explanation, res *ledger.Reservation) {
 	for i := range ex.Timeline {
 		ev := &ex.Timeline[i]
 		if ev.Benefit != res.Key.Benefit || ev.Entry == nil {
@@ -82,30 +81,30 @@ func tellAllocations(ex *Explanation, res *ledger.Reservation) {
 		}
 		for j := range ex.Allocations {
 			if v := &ex.Allocations[j]; v.Key == res.Key && v.Attempt == ev.Attempt {
-				ev.Text += linesInWords(res.Attempt(v.Attempt), v, ev)
+				ev.Text += describeLines(res.Attempt(v.Attempt), v, ev)
 			}
 		}
 	}
 }
 
-func linesInWords(a *ledger.Attempt, v *Allocation, ev *TimelineEvent) string {
+func describeLines(a *ledger.Attempt, v *Allocation, ev *TimelineEvent) string {
 	switch ev.Op {
 	case ledger.OpReserve, ledger.OpCommit:
 		if rc := a.QuotedBy(); rc != nil && rc.Op == ev.Op && rc.ID == ev.id {
-			return quoteInWords(v)
+			return describeQuote(v)
 		}
 	case ledger.OpReverse, ledger.OpReinstate:
 		for i := range v.Refunds {
 			if r := &v.Refunds[i]; r.ID == ev.id {
-				return splitInWords(a, v, &r.Split)
+				return describeSplit(a, v, &r.Split)
 			}
 		}
 	}
 	return ""
 }
 
-// quoteInWords: "; quote q-1: 3 lines, funded by brand 60, shop 40".
-func quoteInWords(v *Allocation) string {
+// describeQuote returns text such as "; quote q-1: 3 lines, funded by brand 60, shop 40".
+func describeQuote(v *Allocation) string {
 	q := &v.Quote
 	var b strings.Builder
 	b.WriteString("; quote")
@@ -124,12 +123,12 @@ func quoteInWords(v *Allocation) string {
 	return b.String()
 }
 
-// splitInWords: "; line A ×1 3.33 BRL (brand 2.00, shop 1.33)".
-func splitInWords(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
+// describeSplit returns text such as "; line A ×1 3.33 BRL (brand 2.00, shop 1.33)".
+func describeSplit(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
 	cur := a.Leg.Currency
 	var b strings.Builder
 	for i := range s.Lines {
-		if i == maxToldLines {
+		if i == maxDescribedLines {
 			fmt.Fprintf(&b, "; and %d more lines", len(s.Lines)-i)
 			break
 		}
@@ -138,7 +137,7 @@ func splitInWords(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
 		if l.Quantity > 0 {
 			fmt.Fprintf(&b, " ×%d", l.Quantity)
 		}
-		b.WriteString(" " + money(l.Amount(), cur))
+		b.WriteString(" " + formatMoney(l.Amount(), cur))
 		for f, x := range l.Amounts {
 			if f >= len(v.Quote.Funders) {
 				break
@@ -147,7 +146,7 @@ func splitInWords(a *ledger.Attempt, v *Allocation, s *ledger.Split) string {
 			if f == 0 {
 				sep = " ("
 			}
-			fmt.Fprintf(&b, "%s%s %s", sep, v.Quote.Funders[f].ID, strings.TrimSuffix(money(x, cur), " "+cur))
+			fmt.Fprintf(&b, "%s%s %s", sep, v.Quote.Funders[f].ID, strings.TrimSuffix(formatMoney(x, cur), " "+cur))
 			if f == len(l.Amounts)-1 {
 				b.WriteString(")")
 			}
