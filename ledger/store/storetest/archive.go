@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Leave has all of a budget leave for a file of the archive that is older than keep.
+// Leave archives all data of a budget that is older than keep.
 func (s *Store) Leave(budget string, keep time.Duration) {
 	s.Helper()
 	ctx, a, before := context.Background(), s.Archiver(), s.Now().Add(-keep)
@@ -21,7 +21,7 @@ func (s *Store) Leave(budget string, keep time.Duration) {
 	if err == nil {
 		_, err = a.Start(ctx, p)
 	}
-	atOnce := func(context.Context, int) error { return nil }
+	noThrottle := func(context.Context, int) error { return nil }
 	for err == nil {
 		var f *schema.ArchiveFile
 		if f, err = a.UnderWay(ctx); err != nil || f == nil {
@@ -29,12 +29,12 @@ func (s *Store) Leave(budget string, keep time.Duration) {
 		}
 		switch f.Step {
 		case schema.ArchivePlanned:
-			err = a.Write(ctx, f, atOnce)
+			err = a.Write(ctx, f, noThrottle)
 		case schema.ArchiveWritten:
 			s.Must(ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest))
 			err = a.Cut(ctx, f)
 		default:
-			err = a.Clear(ctx, f, atOnce)
+			err = a.Clear(ctx, f, noThrottle)
 		}
 	}
 	if err != nil {

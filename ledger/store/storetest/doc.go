@@ -1,7 +1,6 @@
-// Package storetest gives tests a ledger's store on the engine that tests run on, with
-// a clock that only the test moves and faults that the test injects, and the commands
-// that most tests send. What one package alone tests (executors, relays, servers) is
-// built on it in that package's own tests.
+// Package storetest provides a store on the configured test engine, with a manual clock, fault injection and builders
+// for common commands. Fixtures that only one package needs, such as executors, relays and servers, belong in that
+// package's tests.
 //
-// It is imported by tests only.
+// Only tests import this package.
 package storetest

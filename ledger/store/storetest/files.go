@@ -15,13 +15,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Files are an archive in memory. Its zero value is empty.
+// Files is an in-memory archive. The zero value is empty.
 type Files struct {
 	mu  sync.Mutex
 	all map[string]*file
 }
 
-// file is one of them. What it has is exported for the encoding that its digest is taken of.
+// file is an archive file. Its fields are exported for the gob encoding from which its digest is computed.
 type file struct {
 	Head   archive.Header
 	Rows   []archive.Block
@@ -29,7 +29,7 @@ type file struct {
 	sealed archive.Sealed
 }
 
-// Names are those of all files, sorted.
+// Names returns the sorted names of all files.
 func (s *Files) Names() (names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -40,8 +40,8 @@ func (s *Files) Names() (names []string) {
 	return names
 }
 
-// Lose removes a file, and gives back what puts it where it was.
-func (s *Files) Lose(name string) (found func()) {
+// Lose removes a file and returns a function that restores it.
+func (s *Files) Lose(name string) (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.all[name]
@@ -53,7 +53,7 @@ func (s *Files) Lose(name string) (found func()) {
 	}
 }
 
-// Write keeps a file.
+// Write stores a file.
 func (s *Files) Write(ctx context.Context, name string, content archive.Source) (archive.Sealed, error) {
 	f := &file{Head: *content.Header()}
 	for b, err := range content.Blocks(ctx) {
@@ -75,7 +75,7 @@ func (s *Files) Write(ctx context.Context, name string, content archive.Source) 
 	f.sealed = archive.Sealed{Digest: sha256.Sum256(raw.Bytes()), Size: int64(raw.Len())}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if there := s.all[name]; there != nil && there.sealed != f.sealed {
+	if existing := s.all[name]; existing != nil && existing.sealed != f.sealed {
 		return archive.Sealed{}, fmt.Errorf("write %s: %w", name, fs.ErrExist)
 	}
 	if s.all == nil {
@@ -99,7 +99,7 @@ func (s *Files) Open(_ context.Context, name string) (archive.File, error) {
 	return s.find(name)
 }
 
-// Sum tells which bytes a file has.
+// Sum returns a file's digest and size.
 func (s *Files) Sum(_ context.Context, name string) (archive.Sealed, error) {
 	f, err := s.find(name)
 	if err != nil {
@@ -112,14 +112,14 @@ func (f *file) Header() *archive.Header { return &f.Head }
 
 func (f *file) Close() error { return nil }
 
-// Blocks gives the blocks of a bucket. They lie one cut after the other, and each names the hash of the one before.
+// Blocks iterates over a bucket's blocks, starting with the one that contains entry.
 func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		for i, b := range f.Rows {
-			id, first := placeOf(b.Key)
+			id, first := parseBlockKey(b.Key)
 			last := i == len(f.Rows)-1
 			if !last {
-				next, after := placeOf(f.Rows[i+1].Key)
+				next, after := parseBlockKey(f.Rows[i+1].Key)
 				last = next != id || after > entry
 			}
 			if id == bucket && (first >= entry || last) && !yield(&b, nil) {
@@ -129,7 +129,7 @@ func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[
 	}
 }
 
-// Orders gives the orders whose keys begin with a prefix.
+// Orders iterates over the orders whose keys have the given prefix.
 func (f *file) Orders(_ context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {
 	return func(yield func(*archive.Order, error) bool) {
 		for _, o := range f.Left {
@@ -140,9 +140,9 @@ func (f *file) Orders(_ context.Context, prefix []byte) iter.Seq2[*archive.Order
 	}
 }
 
-// placeOf reads the bucket and the first entry of a block's key.
-func placeOf(key []byte) (bucket uint16, first uint64) {
-	var bare schema.Keys
-	r := bare.Read(key, schema.TableBlock)
+// parseBlockKey returns the bucket and the first sequence number in a block's key.
+func parseBlockKey(key []byte) (bucket uint16, first uint64) {
+	var unprefixed schema.Keys
+	r := unprefixed.Read(key, schema.TableBlock)
 	return r.Bucket().Index, r.Uint()
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// Rows reads stored rows.
+// Rows returns the raw rows in rng.
 func (s *Store) Rows(rng kv.Range) (all []kv.KeyValue) {
 	s.Helper()
 	err := (&db.DB{KV: s.Engine}).Scan(context.Background(), rng, func(rows []kv.KeyValue) error {
@@ -23,7 +23,7 @@ func (s *Store) Rows(rng kv.Range) (all []kv.KeyValue) {
 	return all
 }
 
-// Tamper changes rows below the ledger, as a fault of a disk or a forger does.
+// Tamper modifies raw rows, bypassing the ledger, to simulate disk faults or forgery.
 func (s *Store) Tamper(change func(tx kv.Tx)) {
 	s.Helper()
 	_, err := kv.Transact(context.Background(), s.Engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error { change(tx); return nil })
@@ -32,8 +32,8 @@ func (s *Store) Tamper(change func(tx kv.Tx)) {
 	}
 }
 
-// Set writes a row below the ledger.
+// Set writes a raw row, bypassing the ledger.
 func (s *Store) Set(k, v []byte) { s.Helper(); s.Tamper(func(tx kv.Tx) { tx.Set(k, v) }) }
 
-// Drop removes a row below the ledger.
+// Drop deletes a raw row, bypassing the ledger.
 func (s *Store) Drop(k []byte) { s.Helper(); s.Tamper(func(tx kv.Tx) { tx.Clear(k) }) }

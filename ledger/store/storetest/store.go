@@ -21,27 +21,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Store is a ledger's store in a test. What its methods do has to work: the test ends
-// where it does not.
+// Store wraps a store for tests. Its helper methods fail the test on unexpected errors.
 type Store struct {
 	*store.Store
 	testengine.TB
 	Engine kv.Store
 	Keys   *schema.Keys
-	// Clock is the store's clock; nil where the store has the machine's.
+	// Clock is the store's manual clock, or nil if the store uses real time.
 	Clock *Clock
 
-	fate atomic.Pointer[func() embedded.Fault]
+	commitHook atomic.Pointer[func() embedded.Fault]
 }
 
-// New gives an empty store whose clock only the test moves.
+// New returns an empty store with a manual clock.
 func New(t testengine.TB) *Store {
 	t.Helper()
 	return newStore(t, schema.MaxFormat)
 }
 
-// NewFormat2 is New with a store of format 2, as during a rolling upgrade. It keeps that
-// format until the test calls RaiseFormat.
+// NewFormat2 is like New but the store has format 2, as during a rolling upgrade, until the test calls RaiseFormat.
 func NewFormat2(t testengine.TB) *Store {
 	t.Helper()
 	return newStore(t, schema.Format2)
@@ -60,7 +58,7 @@ func newStore(t testengine.TB, format uint64) *Store {
 	t.Helper()
 	s := &Store{}
 	onCommit := func() embedded.Fault {
-		if f := s.fate.Load(); f != nil {
+		if f := s.commitHook.Load(); f != nil {
 			return (*f)()
 		}
 		return embedded.Fault{}
@@ -75,8 +73,7 @@ func newStore(t testengine.TB, format uint64) *Store {
 	return s
 }
 
-// Open gives the store of a node over an engine, with the machine's clock unless the
-// options have another one.
+// Open returns a store on engine. It uses real time unless opt sets a clock.
 func Open(t testengine.TB, engine kv.Store, opt store.Options) *Store {
 	t.Helper()
 	s := &Store{}
@@ -84,9 +81,8 @@ func Open(t testengine.TB, engine kv.Store, opt store.Options) *Store {
 	return s
 }
 
-// Beside gives the store of another node over the same data, through an engine that the
-// test may have put something before. It has the same clock unless the options have
-// another one.
+// Beside returns another node's store on the same data, accessed through engine, which the test may have wrapped. It
+// shares s's clock unless opt sets one.
 func (s *Store) Beside(engine kv.Store, opt store.Options) *Store {
 	s.Helper()
 	opt.Prefix = s.Keys.Prefix
@@ -107,7 +103,7 @@ func (s *Store) open(t testengine.TB, engine kv.Store, clock *Clock, opt store.O
 		opt.Now = clock.Now
 	}
 	if opt.Tx.Timeout == 0 {
-		opt.Tx.Timeout = time.Minute // a busy machine is no fault
+		opt.Tx.Timeout = time.Minute // tolerate a busy machine
 	}
 	st, err := store.Open(context.Background(), engine, opt)
 	if err != nil {
@@ -116,28 +112,28 @@ func (s *Store) open(t testengine.TB, engine kv.Store, clock *Clock, opt store.O
 	s.Store, s.TB, s.Engine, s.Clock, s.Keys = st, t, engine, clock, &schema.Keys{Prefix: opt.Prefix}
 }
 
-// Start is where the clock of every test begins.
+// Start is the initial time of every Clock.
 var Start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// Clock stands still until the test moves it. Its zero value is at Start.
-type Clock struct{ passed atomic.Int64 }
+// Clock is a manual clock. The zero value reads Start.
+type Clock struct{ elapsed atomic.Int64 }
 
-// Now is the time that the clock shows.
-func (c *Clock) Now() time.Time { return Start.Add(time.Duration(c.passed.Load())) }
+// Now returns the clock's current time.
+func (c *Clock) Now() time.Time { return Start.Add(time.Duration(c.elapsed.Load())) }
 
-// Advance moves the clock.
-func (c *Clock) Advance(d time.Duration) { c.passed.Add(int64(d)) }
+// Advance moves the clock by d.
+func (c *Clock) Advance(d time.Duration) { c.elapsed.Add(int64(d)) }
 
-// OnCommit decides what becomes of each writing commit from now on; nil lets all pass.
-func (s *Store) OnCommit(fate func() embedded.Fault) {
-	if fate == nil {
-		s.fate.Store(nil)
+// OnCommit sets the hook that chooses the fault to inject into each writing commit. A nil hook injects none.
+func (s *Store) OnCommit(hook func() embedded.Fault) {
+	if hook == nil {
+		s.commitHook.Store(nil)
 		return
 	}
-	s.fate.Store(&fate)
+	s.commitHook.Store(&hook)
 }
 
-// NextCommits gives the next writing commits these faults, and none afterwards.
+// NextCommits injects the given faults into the next writing commits, one each.
 func (s *Store) NextCommits(faults ...embedded.FaultKind) {
 	var n atomic.Int64
 	s.OnCommit(func() embedded.Fault {
@@ -148,7 +144,7 @@ func (s *Store) NextCommits(faults ...embedded.FaultKind) {
 	})
 }
 
-// Apply is the store's Apply on one bucket or none, with the commands themselves.
+// Apply is a convenience wrapper for store.Store.Apply with at most one bucket.
 func (s *Store) Apply(ctx context.Context, at *ledger.BucketID, cmds []ledger.Command) ([]store.Applied, error) {
 	pointers := make([]*ledger.Command, len(cmds))
 	for i := range cmds {
@@ -161,7 +157,7 @@ func (s *Store) Apply(ctx context.Context, at *ledger.BucketID, cmds []ledger.Co
 	return s.Store.Apply(ctx, buckets, pointers)
 }
 
-// Batch sends commands to one bucket together.
+// Batch applies cmds to one bucket as a single batch.
 func (s *Store) Batch(at ledger.BucketID, cmds ...ledger.Command) []store.Applied {
 	s.Helper()
 	for i := range cmds {
@@ -174,7 +170,7 @@ func (s *Store) Batch(at ledger.BucketID, cmds ...ledger.Command) []store.Applie
 	return got
 }
 
-// Do sends a command and follows it to its bucket, as an executor does.
+// Do runs a command and follows reroutes, as an executor does.
 func (s *Store) Do(c ledger.Command) ledger.Reply {
 	s.Helper()
 	c = c.Normalize()
@@ -196,7 +192,7 @@ func (s *Store) Do(c ledger.Command) ledger.Reply {
 	return ledger.Reply{}
 }
 
-// Must sends commands that have to be accepted, and gives the last one's result.
+// Must runs commands that must succeed and returns the last result.
 func (s *Store) Must(cmds ...ledger.Command) (last ledger.Result) {
 	s.Helper()
 	for _, c := range cmds {
@@ -209,13 +205,13 @@ func (s *Store) Must(cmds ...ledger.Command) (last ledger.Result) {
 	return last
 }
 
-// Refused sends a command that has to be refused for a reason.
+// Refused runs a command that must be rejected with the given code.
 func (s *Store) Refused(want ledger.Code, c ledger.Command) *ledger.Rejection {
 	s.Helper()
 	return WantCode(s.TB, want, s.Do(c).Err)
 }
 
-// WantCode wants a rejection with a code.
+// WantCode fails the test unless err is a rejection with the given code.
 func WantCode(t testengine.TB, want ledger.Code, err error) *ledger.Rejection {
 	t.Helper()
 	var r *ledger.Rejection
@@ -225,7 +221,7 @@ func WantCode(t testengine.TB, want ledger.Code, err error) *ledger.Rejection {
 	return r
 }
 
-// Causes is the text of an error with those of all its causes.
+// Causes formats err and its chain of wrapped errors.
 func Causes(err error) string {
 	s := fmt.Sprint(err)
 	for err = errors.Unwrap(err); err != nil; err = errors.Unwrap(err) {
@@ -234,7 +230,7 @@ func Causes(err error) string {
 	return s
 }
 
-// Audit runs an audit that has to pass.
+// Audit runs an audit that must pass.
 func (s *Store) Audit() *audit.Report {
 	s.Helper()
 	rep, err := s.Auditor().Audit(context.Background(), nil)
@@ -247,7 +243,7 @@ func (s *Store) Audit() *audit.Report {
 	return rep
 }
 
-// Failures names the checks of an audit that found problems, with examples.
+// Failures formats the failed checks of an audit, with examples.
 func Failures(rep *audit.Report) string {
 	var out []string
 	for _, c := range rep.Checks {
@@ -258,7 +254,7 @@ func Failures(rep *audit.Report) string {
 	return strings.Join(out, "\n")
 }
 
-// Totals are a budget's balances.
+// Totals returns a budget's balances.
 func (s *Store) Totals(id ledger.BudgetID) ledger.Balances {
 	s.Helper()
 	v, err := s.Budget(context.Background(), id)
