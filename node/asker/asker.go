@@ -1,13 +1,12 @@
-// Package asker asks payment channels what became of payments: it posts a question to the endpoint that a
-// channel's configuration names, signed as webhooks are, and reads the answer. It imports ledger, ledger/payment,
-// node/relay/sink and rpc/receiver, which has the other end.
+// Package asker queries payment channels for the outcome of payments. It posts a request, signed like a webhook, to
+// the channel's configured endpoint. It imports ledger, ledger/payment, node/relay/sink and rpc/receiver, which
+// implements the receiving side.
 //
-//	POST url                                       200
-//	{"payment_id": "p-1", "amount_minor": "9990",  {"result": "succeeded", "channel_reference": "ch_17"}
-//	 "currency": "BRL", "order_id": "o-1", …}
+//	request:  {"payment_id": "p-1", "amount_minor": "9990", "currency": "BRL", "order_id": "o-1", …}
+//	response: 200 {"result": "succeeded", "channel_reference": "ch_17"}
 //
-// result is accepted, succeeded, failed or not_found. Every other answer, and none, says nothing about the
-// money. A channel that answers nothing of use is left alone for a while, which grows.
+// The result is accepted, succeeded, failed or not_found. Any other response, or none, leaves the outcome unknown.
+// Repeated failures trigger exponential backoff per channel.
 package asker
 
 import (
@@ -27,51 +26,51 @@ import (
 )
 
 const (
-	// timeout bounds one question.
+	// timeout limits each query.
 	timeout = 10 * time.Second
-	// failures is how many questions in a row come to nothing before the channel is left alone, for firstRest
-	// and then twice as long each time, up to longestRest.
-	failures    = 5
-	firstRest   = 30 * time.Second
-	longestRest = 10 * time.Minute
-	// maxChannels bounds the channels whose rate and failures are known. Beyond it they are learned anew.
+	// After failureThreshold consecutive failures, a channel is paused for minBackoff. The pause doubles with each
+	// further failure, up to maxBackoff.
+	failureThreshold = 5
+	minBackoff       = 30 * time.Second
+	maxBackoff       = 10 * time.Minute
+	// maxChannels limits the cache of channel states, which is cleared when full.
 	maxChannels = 4096
 )
 
-// Asker asks channels. It is safe for concurrent use.
+// Asker queries payment channels. It is safe for concurrent use.
 type Asker struct {
 	caller *sink.Caller
 	now    func() time.Time
 
 	mu       sync.Mutex
-	channels map[[2]string]*manners
+	channels map[[2]string]*channelState
 }
 
-// manners are how a channel is asked now.
-type manners struct {
-	rate   *rate.Limiter
-	failed int
-	until  time.Time
+// channelState holds a channel's rate limiter and backoff.
+type channelState struct {
+	rate        *rate.Limiter
+	failed      int
+	pausedUntil time.Time
 }
 
-// New makes an asker, which reaches what sinks may.
+// New returns an Asker that is subject to the same address restrictions as sinks.
 func New(d sink.Deps) *Asker {
-	a := &Asker{caller: sink.NewCaller(d), now: d.Now, channels: map[[2]string]*manners{}}
+	a := &Asker{caller: sink.NewCaller(d), now: d.Now, channels: map[[2]string]*channelState{}}
 	if a.now == nil {
 		a.now = time.Now
 	}
 	return a
 }
 
-// of gives a channel's manners. The caller holds mu.
-func (a *Asker) of(c *payment.Channel) *manners {
+// stateOf returns the state of c, creating it if needed. a.mu must be held.
+func (a *Asker) stateOf(c *payment.Channel) *channelState {
 	k := [2]string{c.Tenant, c.Name}
 	m := a.channels[k]
 	if m == nil {
 		if len(a.channels) >= maxChannels {
 			clear(a.channels)
 		}
-		m = &manners{rate: rate.NewLimiter(0, 0)}
+		m = &channelState{rate: rate.NewLimiter(0, 0)}
 		a.channels[k] = m
 	}
 	if l := rate.Limit(c.Rate); m.rate.Limit() != l {
@@ -80,41 +79,41 @@ func (a *Asker) of(c *payment.Channel) *manners {
 	return m
 }
 
-// Wait is how long a channel is not to be asked yet, by its rate and its failures. 0 takes one question of
-// its rate.
+// Wait returns how long to wait before querying c, given its rate limit and backoff. A zero result consumes one token
+// of the rate limit.
 func (a *Asker) Wait(c *payment.Channel) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	m, now := a.of(c), a.now()
-	if m.until.After(now) {
-		return m.until.Sub(now)
+	m, now := a.stateOf(c), a.now()
+	if m.pausedUntil.After(now) {
+		return m.pausedUntil.Sub(now)
 	}
 	r := m.rate.ReserveN(now, 1)
 	if d := r.DelayFrom(now); d > 0 {
 		r.CancelAt(now)
-		return max(d, time.Second) // others are before it
+		return max(d, time.Second) // other queries are ahead of this one
 	}
 	return 0
 }
 
-// answered notes whether a question came to anything.
-func (a *Asker) answered(c *payment.Channel, well bool) {
+// recordResult updates the backoff of c after a query.
+func (a *Asker) recordResult(c *payment.Channel, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	m := a.of(c)
-	if well {
-		m.failed, m.until = 0, time.Time{}
+	m := a.stateOf(c)
+	if ok {
+		m.failed, m.pausedUntil = 0, time.Time{}
 		return
 	}
-	if m.failed++; m.failed >= failures {
-		m.until = a.now().Add(pause.Ceiling(firstRest, longestRest, m.failed-failures))
+	if m.failed++; m.failed >= failureThreshold {
+		m.pausedUntil = a.now().Add(pause.Ceiling(minBackoff, maxBackoff, m.failed-failureThreshold))
 	}
 }
 
-// Ask puts a question, and reports the answer; also one that says nothing.
+// Ask queries a channel and returns the response as a report, even if it is inconclusive.
 func (a *Asker) Ask(ctx context.Context, c *payment.Channel, q *payment.Question) payment.Report {
 	r, err := a.ask(ctx, c, q)
-	a.answered(c, err == nil)
+	a.recordResult(c, err == nil)
 	if err != nil {
 		return payment.Report{Refund: q.Refund, Result: payment.SaysNothing, Source: payment.ByQuery, Text: err.Error()}
 	}
@@ -122,24 +121,24 @@ func (a *Asker) Ask(ctx context.Context, c *payment.Channel, q *payment.Question
 }
 
 func (a *Asker) ask(ctx context.Context, c *payment.Channel, q *payment.Question) (payment.Report, error) {
-	var none payment.Report
+	var empty payment.Report
 	key, err := receiver.ParseKey(c.KeyID, c.Secret)
 	if err != nil {
-		return none, err
+		return empty, err
 	}
 	body, err := json.Marshal(q)
 	if err != nil {
-		return none, err
+		return empty, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	said, err := a.caller.Call(ctx, c.URL, key, fmt.Sprintf("%016x-%d", ledger.Hash64(0, q.Payment, q.Refund), q.Number), body)
+	response, err := a.caller.Call(ctx, c.URL, key, fmt.Sprintf("%016x-%d", ledger.Hash64(0, q.Payment, q.Refund), q.Number), body)
 	if err != nil {
-		return none, fmt.Errorf("no answer of use: %w", err)
+		return empty, fmt.Errorf("no usable response: %w", err)
 	}
 	var answer payment.Answer
-	if err := json.Unmarshal([]byte(said), &answer); err != nil {
-		return none, fmt.Errorf("its answer is not what it should be: %w: %.100q", err, said)
+	if err := json.Unmarshal([]byte(response), &answer); err != nil {
+		return empty, fmt.Errorf("invalid response: %w: %.100q", err, response)
 	}
 	return answer.Report(q.Refund)
 }

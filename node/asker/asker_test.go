@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// An endpoint that verifies what it is asked gets the question, and its answer comes back; after five answers
-// of no use in a row the channel is left alone, longer each time.
+// A signed query reaches the endpoint and its response is returned. After five consecutive failures the channel backs
+// off exponentially.
 func TestAsk(t *testing.T) {
 	key, err := receiver.ParseKey("1", "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz")
 	if err != nil {
@@ -47,16 +47,16 @@ func TestAsk(t *testing.T) {
 		t.Errorf("at two questions a second the waits are %v", d)
 	}
 	fail = true
-	for range failures {
+	for range failureThreshold {
 		if r := a.Ask(t.Context(), &c, &q); r.Result != payment.SaysNothing || !strings.Contains(r.Text, "status 503") {
 			t.Errorf("%+v", r)
 		}
 	}
-	if d := a.Wait(&c); d != firstRest {
+	if d := a.Wait(&c); d != minBackoff {
 		t.Errorf("left alone for %s", d)
 	}
 	a.Ask(t.Context(), &c, &q)
-	if d := a.Wait(&c); d != 2*firstRest {
+	if d := a.Wait(&c); d != 2*minBackoff {
 		t.Errorf("left alone for %s", d)
 	}
 	fail = false
