@@ -13,9 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// BenchmarkWaitingSagas is a look at what is due, of which a node that leads makes one a second, while
-// so many sagas wait for a worker: 1 % of a core are 10 ms. MiB is how much more memory the process
-// has with them.
+// BenchmarkWaitingSagas measures one scan for due sagas while many sagas wait for a worker. The leader scans once a
+// second, so 10 ms equals 1% of a core. MiB is the additional resident memory.
 func BenchmarkWaitingSagas(b *testing.B) {
 	for _, waiting := range []int{0, 100_000} {
 		b.Run(fmt.Sprint(waiting), func(b *testing.B) {
@@ -49,7 +48,7 @@ func BenchmarkWaitingSagas(b *testing.B) {
 	}
 }
 
-// resident is the memory that this process has of the system, in bytes; 0 where the system does not say.
+// resident returns the process's resident memory in bytes, or 0 if unavailable.
 func resident() (bytes int64) {
 	debug.FreeOSMemory()
 	raw, _ := os.ReadFile("/proc/self/statm")

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// call sends a message and says what became of it.
+// call runs one message of a step and returns the reply.
 func (r *Runner) call(ctx context.Context, c *saga.Call) saga.Reply {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.Step.Timeout))
 	defer cancel()
@@ -27,7 +27,7 @@ func (r *Runner) call(ctx context.Context, c *saga.Call) saga.Reply {
 	return reply
 }
 
-// post calls a service, once there is room for the call.
+// post calls an HTTP service after acquiring a call slot.
 func (r *Runner) post(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	key, err := receiver.ParseKey(c.Signer.ID, c.Signer.Secret)
 	if err != nil {
@@ -42,15 +42,15 @@ func (r *Runner) post(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 		}
 	}
 	defer r.calls.Give(share, 1)
-	said, err := r.caller.Call(ctx, c.Step.URL, key, c.StepKey()+"/"+string(c.Message), c.Body())
-	said = strings.ToValidUTF8(said, "\uFFFD")
-	var refused *sink.Refused
+	response, err := r.caller.Call(ctx, c.Step.URL, key, c.StepKey()+"/"+string(c.Message), c.Body())
+	response = strings.ToValidUTF8(response, "\uFFFD")
+	var rejected *sink.Refused
 	switch {
-	case err == nil && json.Valid([]byte(said)):
-		reply.Result = json.RawMessage(said)
+	case err == nil && json.Valid([]byte(response)):
+		reply.Result = json.RawMessage(response)
 	case err == nil:
-	case errors.As(err, &refused):
-		reply.Answer, reply.Text = saga.No, refused.Reason
+	case errors.As(err, &rejected):
+		reply.Answer, reply.Text = saga.No, rejected.Reason
 	case errors.Is(err, sink.ErrNotSent):
 		reply.Answer, reply.Text = saga.NotSent, err.Error()
 	default:

@@ -12,14 +12,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 
-// ended are the states in which a message has nothing left to do: somebody else was faster, or the
-// hold has expired.
-var ended = map[saga.Message][]string{
+// doneStates lists the reservation states in which a message has nothing left to do, because another client acted
+// first or the hold expired.
+var doneStates = map[saga.Message][]string{
 	saga.Confirm: {ledger.StateCommitted.String(), ledger.StatePartlyReversed.String(), ledger.StateReversed.String()},
 	saga.Cancel:  {ledger.StateReleased.String(), ledger.StateExpired.String(), ledger.StateReversed.String()},
 }
 
-// command has the ledger do a step, or undo it.
+// command runs or compensates a ledger step.
 func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 	cmd, rej := c.Command()
 	if rej != nil {
@@ -27,45 +27,45 @@ func (r *Runner) command(ctx context.Context, c *saga.Call, reply *saga.Reply) {
 		return
 	}
 	if c.Message == saga.Cancel {
-		amount, err := r.done(ctx, c, cmd)
+		amount, err := r.resolveStep(ctx, c, cmd)
 		if err != nil {
-			refusal(err, reply)
+			setErrorReply(err, reply)
 			return
 		}
 		if amount == 0 {
-			return // it never happened, and never will
+			return // the step had no effect and is now voided
 		}
 		if cmd.Op == ledger.OpReverse {
 			cmd.Amount = amount
 		}
 	}
 	res, err := r.do(ctx, cmd)
-	var refused *ledger.Rejection
-	if errors.As(err, &refused) && refused.Code == ledger.RefundExceedsCommit && refused.Available > 0 {
-		cmd.Amount = refused.Available // somebody else has refunded a part
+	var rejected *ledger.Rejection
+	if errors.As(err, &rejected) && rejected.Code == ledger.RefundExceedsCommit && rejected.Available > 0 {
+		cmd.Amount = rejected.Available // another client has refunded a part
 		res, err = r.do(ctx, cmd)
 	}
-	if err == nil && res.Replayed && c.Message == saga.Try && !r.stands(ctx, c, cmd, reply) {
+	if err == nil && res.Replayed && c.Message == saga.Try && !r.stillInEffect(ctx, c, cmd, reply) {
 		return
 	}
 	switch {
 	case err == nil:
 		reply.Result = fmt.Appendf(nil, `{"amount_minor":%q}`, strconv.FormatInt(res.Outcome.Amount, 10))
-	case errors.As(err, &refused) && refused.Code == ledger.IllegalState && slices.Contains(ended[c.Message], refused.State):
-	case c.Message == saga.Cancel && errors.Is(err, errConflict): // the step's refund has its key, and was of what was left then
+	case errors.As(err, &rejected) && rejected.Code == ledger.IllegalState && slices.Contains(doneStates[c.Message], rejected.State):
+	case c.Message == saga.Cancel && errors.Is(err, errConflict): // the step already refunded the amount that remained at the time
 	default:
-		refusal(err, reply)
+		setErrorReply(err, reply)
 		reply.Text = money.Reword(reply.Text, cmd.Currency)
 	}
 }
 
-// stands reports whether the effect of a replayed try is still in place. If not, it sets the reply.
-func (r *Runner) stands(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) bool {
+// stillInEffect reports whether the effect of a replayed try is still in place. If not, it sets the reply.
+func (r *Runner) stillInEffect(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) bool {
 	if r.effects == nil {
 		return true
 	}
 	e, err := r.effects.StepEffect(ctx, cmd.Key, cmd.Attempt)
-	if err != nil { // the command has taken effect at some time, so this is no refusal
+	if err != nil { // the command did take effect, so this is not a rejection
 		reply.Answer, reply.Text = saga.Silence, err.Error()
 		return false
 	}
@@ -77,25 +77,26 @@ func (r *Runner) stands(ctx context.Context, c *saga.Call, cmd ledger.Command, r
 
 var errConflict = &ledger.Rejection{Code: ledger.IdempotencyConflict}
 
-// done says how much a step has taken, 0 where it has no effect, and keeps it from having one later.
-func (r *Runner) done(ctx context.Context, c *saga.Call, cancel ledger.Command) (amount int64, err error) {
+// resolveStep returns the amount that a step has taken. If the step has had no effect, it returns 0 and prevents a
+// later one.
+func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Command) (amount int64, err error) {
 	resolve := c.Settle(cancel)
-	was, err := r.do(ctx, resolve)
+	prev, err := r.do(ctx, resolve)
 	if resolve.Target.Opens() && errors.Is(err, &ledger.Rejection{Code: ledger.Gone}) {
-		return 0, nil // what a running saga has reserved or charged is not archived, so this is another's
+		return 0, nil // a running saga's reservations are never archived, so this one is not ours
 	}
-	if err != nil || was.Void || was.Refusal != nil {
+	if err != nil || prev.Void || prev.Refusal != nil {
 		return 0, err
 	}
-	// Something has the step's key. The step's own command changes nothing there any more, and tells
-	// whether it was that: somebody else may have reserved the same benefit before.
+	// The step's key is taken, but another client may have reserved the same benefit first. Resending the step's
+	// command changes nothing and shows whose reservation it is.
 	try := *c
 	try.Message = saga.Try
 	cmd, rej := try.Command()
 	if rej != nil {
 		return 0, rej
 	}
-	if was, err = r.do(ctx, cmd); errors.Is(err, errConflict) {
+	if prev, err = r.do(ctx, cmd); errors.Is(err, errConflict) {
 		return 0, nil
 	}
 	if err == nil && r.effects != nil {
@@ -103,19 +104,19 @@ func (r *Runner) done(ctx context.Context, c *saga.Call, cancel ledger.Command) 
 			return 0, err
 		}
 	}
-	return was.Outcome.Amount, err
+	return prev.Outcome.Amount, err
 }
 
 func (r *Runner) do(ctx context.Context, c ledger.Command) (ledger.Result, error) {
 	reply := r.exec.DoAll(ctx, []ledger.Command{c})[0]
-	if reply.Result.Skipped { // its budget lets orders go on without it, but a saga has the time to ask again
-		return reply.Result, &ledger.Rejection{Code: ledger.Unavailable, Message: "the ledger could not take it"}
+	if reply.Result.Skipped { // the budget allows skipping the benefit, but a saga has time to retry
+		return reply.Result, &ledger.Rejection{Code: ledger.Unavailable, Message: "the ledger could not process the command"}
 	}
 	return reply.Result, reply.Err
 }
 
-// refusal reads why the ledger did not do something.
-func refusal(err error, reply *saga.Reply) {
+// setErrorReply translates a ledger error into a saga reply.
+func setErrorReply(err error, reply *saga.Reply) {
 	reply.Answer, reply.Text = saga.Silence, err.Error()
 	var r *ledger.Rejection
 	if !errors.As(err, &r) {

@@ -1,28 +1,19 @@
-// Package sagas runs the steps of sagas: it makes the calls that ledger/saga asks for and writes
-// what became of them. It imports the packages of the domain, the store, shard/admission,
-// node/relay/sink for HTTP and rpc/receiver for signatures.
+// Package sagas runs saga steps: it makes the calls that ledger/saga requests and stores the replies. It imports the
+// domain packages, the store, shard/admission, node/relay/sink for HTTP and rpc/receiver for signatures.
 //
-//	Start, Retry, … ─┐
-//	scan.Work, each  ├─▶ one transaction: the saga goes on, its calls count as sent ─▶ calls ─▶ answers ─┐
-//	second: due ones ┘                     ▲                                                             │
-//	                                       └─────────────────────────────────────────────────────────────┘
+//	Start, Change, Due ──▶ transaction: advance the saga, mark its calls as sent ──▶ calls ──▶ replies ──▶ next transaction
 //
-// The node that takes a start goes on with the saga as long as answers come. Everything else, a
-// step that is tried again, an answer that never came, a node that has died, is found in the
-// due-index by the leader's scan. The scan alone is enough.
+// The node that starts a saga drives it for as long as replies arrive. The leader's scan of the due index (scan.Work)
+// picks up everything else: retries, lost replies and crashed nodes. The scan alone is sufficient for progress.
 //
-// Nothing here schedules, waits or holds a lease of its own. Reused are: the due-index and its scan
-// (which takes further lanes for it, see scan.Work.Handle), the backoff and the jobs of queues, the
-// ledger's receipts, the signatures and the address rules of webhooks, and admission's parts for
-// tenants. That a call counts as sent until its time is up is what a lease is for queues; its
-// holder needs no token, since whoever calls twice does so under one key.
+// The package has no scheduler or leases of its own. It reuses the due index (see scan.Work.Handle), the backoff and
+// tasks of queues, the ledger's receipts, the signatures and address rules of webhooks, and per-tenant admission
+// limits. A call counts as in flight until it times out, much like a lease. No fencing token is needed, because
+// duplicate calls share an idempotency key.
 //
-// A step's ledger entry is committed before the saga's row says so, not together with it: balances
-// are changed by the batches of their bucket alone, and sagas would compete with them. Where a node
-// dies in between, the ledger has the entry, and the row still awaits an answer. That harms nothing.
-// The row says that the step's cancellation is owed, and nothing moves the step on but an answer, or
-// the end of its time. Then the same command is sent again under the same key. Its receipt gives the
-// first answer, or, where the saga is undone by now, says what there is to give back. All that can be
-// seen of the crash is that the saga stood still for the step's timeout. TestKilledAtEveryWrite stops
-// a node at each of its writes.
+// A step's ledger entry is committed before the saga's row is updated, because only a bucket's own batches change its
+// balances and sagas would conflict with them. A crash between the two is safe. The row already records that the step
+// needs compensation, and only a reply or a timeout advances the step. After the timeout the command is resent with
+// the same key, and its receipt yields the original reply or, if the saga has been aborted, the amount to return. The
+// only visible effect is a delay of one step timeout. TestKilledAtEveryWrite crashes a node at each write.
 package sagas

@@ -1,12 +1,12 @@
 package sagas
 
-// Idle waits until nothing is under way.
+// Idle waits until no call is in flight.
 func (r *Runner) Idle() { r.running.Wait() }
 
-// Stopping is closed when no more calls begin.
+// Stopping is closed once the runner stops making new calls.
 func (r *Runner) Stopping() <-chan struct{} { return r.ctx.Done() }
 
-// Occupy takes the room that a tenant has for calls to services.
+// Occupy acquires all of a tenant's HTTP call slots.
 func (r *Runner) Occupy(tenant string) (free func()) {
 	n := int(r.calls.Size() / 2)
 	share, full := r.calls.Take(tenant, n)

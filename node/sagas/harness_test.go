@@ -28,13 +28,13 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 
 const tenant = "t1"
 
-// services hands messages to participants in this process. They live on when a node dies.
+// services delivers messages to in-process participants, which survive node crashes.
 type services struct {
 	participanttest.Service
-	// away, if not nil, says which messages do not arrive.
-	away func(b saga.Body) bool
-	// says, if not empty, is what all of them answer.
-	says string
+	// drop, if not nil, selects the messages that are lost.
+	drop func(b saga.Body) bool
+	// response, if not empty, overrides every participant's response.
+	response string
 }
 
 // Call implements sagas.Caller.
@@ -43,18 +43,17 @@ func (s *services) Call(_ context.Context, _ string, _ receiver.Key, _ string, r
 	if err := json.Unmarshal(raw, &b); err != nil {
 		return "", err
 	}
-	if s.away != nil && s.away(b) {
+	if s.drop != nil && s.drop(b) {
 		return "", errors.New("connection reset")
 	}
 	status, answer := s.Take(b)
 	if status != http.StatusOK {
 		return "", &sink.Refused{Reason: http.StatusText(status)}
 	}
-	return cmp.Or(s.says, answer), nil
+	return cmp.Or(s.response, answer), nil
 }
 
-// node is what a node has for sagas. It ends with stop, as if it was killed: nothing that is under
-// way is written.
+// node is the saga-related part of a node. stop simulates a crash: in-flight work is not written.
 type node struct {
 	*sagas.Runner
 	work *scan.Work
@@ -91,7 +90,7 @@ func newNode(t testing.TB, st *storetest.Store, to sagas.Caller, before ...func(
 	return n
 }
 
-// finish moves the clock from one due time to the next until a saga is over, or waits for a person.
+// finish advances the clock from one due time to the next until a saga ends or needs an operator.
 func (n *node) finish(t testing.TB, st *storetest.Store, id string) *saga.Saga {
 	t.Helper()
 	for range 500 {

@@ -16,12 +16,12 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// Executor runs commands; *shard.Executor is one.
+// Executor runs commands. *shard.Executor implements it.
 type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Store keeps sagas; *jobs.Jobs is one.
+// Store persists sagas. *jobs.Jobs implements it.
 type Store interface {
 	ChangeSaga(ctx context.Context, k saga.Key, change jobs.SagaChange) (*saga.Saga, []saga.Call, error)
 	WakeSaga(ctx context.Context, d jobs.DueSaga) ([]saga.Call, error)
@@ -35,56 +35,56 @@ type effectReader interface {
 
 var _ effectReader = (*jobs.Jobs)(nil)
 
-// Caller calls services; *sink.Caller is one.
+// Caller calls HTTP services. *sink.Caller implements it.
 type Caller interface {
 	Call(ctx context.Context, to string, key receiver.Key, id string, body []byte) (string, error)
 }
 
-// maxRunning bounds the sagas that this node has calls of under way, of which a tenant gets at most
-// half of what the others leave. What is due beyond that waits in the store.
+// maxRunning limits the sagas with calls in flight on this node. A tenant may use half of the slots that other
+// tenants are not using. Excess sagas stay due in the store.
 const maxRunning = 4096
 
-// maxCalls bounds the calls to services, since each takes a connection. A tenant's part is as above.
+// maxCalls limits concurrent HTTP calls, each of which needs a connection. Tenants share it like maxRunning.
 const maxCalls = 1024
 
-// wakers is how many due sagas are looked at at once.
-const wakers = 16
+// maxConcurrentWakes limits the due sagas that are resumed concurrently.
+const maxConcurrentWakes = 16
 
-// Runner runs sagas. Make it with New; it is safe for concurrent use. Run ends what it has begun.
+// Runner runs sagas. It is safe for concurrent use. The owner must call Run, which handles shutdown.
 type Runner struct {
 	store   Store
-	effects effectReader // nil if the store has none
+	effects effectReader // nil if the store does not implement it
 	exec    Executor
 	caller  Caller
 	log     zerolog.Logger
-	room    *admission.Limit
-	calls   *admission.Limit // to services
+	slots   *admission.Limit
+	calls   *admission.Limit // concurrent HTTP calls
 
-	ctx     context.Context //nolint:containedctx // that of all calls, until Run ends
+	ctx     context.Context //nolint:containedctx // parent of all calls; canceled when Run returns
 	stop    context.CancelFunc
-	mu      sync.Mutex // no call begins while Run waits for the last
+	mu      sync.Mutex // prevents new calls once Run is waiting for running
 	running sync.WaitGroup
 	sent    map[Message]uint64 // guarded by mu
 }
 
-// Message is a kind of message, and what became of it.
+// Message is a counter key: a kind of message and its outcome.
 type Message struct {
 	saga.Message
 	saga.Answer
 }
 
-// Messages counts what this node has sent, since its start.
+// Messages returns the number of messages sent since the process started, by kind and outcome.
 func (r *Runner) Messages() map[Message]uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return maps.Clone(r.sent)
 }
 
-// New makes a runner.
+// New returns a Runner.
 func New(store Store, exec Executor, caller Caller, log zerolog.Logger) *Runner {
 	r := &Runner{
 		store: store, exec: exec, caller: caller, log: log, sent: map[Message]uint64{},
-		room:  admission.New(admission.Config{Name: "running", Things: "sagas", Slots: maxRunning, Retry: time.Second}),
+		slots: admission.New(admission.Config{Name: "running", Things: "sagas", Slots: maxRunning, Retry: time.Second}),
 		calls: admission.New(admission.Config{Name: "open", Things: "calls to services", Slots: maxCalls, Retry: 100 * time.Millisecond}),
 	}
 	r.effects, _ = store.(effectReader)
@@ -92,8 +92,8 @@ func New(store Store, exec Executor, caller Caller, log zerolog.Logger) *Runner 
 	return r
 }
 
-// Run lets sagas run until ctx ends. Calls that are under way then are given up: their steps are
-// asked again, under the same key, by another node or by the next start.
+// Run blocks until ctx is done, then cancels in-flight calls and waits for them. Their steps are retried with the
+// same key by another node or after a restart.
 func (r *Runner) Run(ctx context.Context) error {
 	<-ctx.Done()
 	r.mu.Lock()
@@ -103,7 +103,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	return nil
 }
 
-// Start begins a saga, or finds that it was begun.
+// Start starts a saga. If it already exists, replayed is true.
 func (r *Runner) Start(ctx context.Context, req saga.Request) (s *saga.Saga, replayed bool, err error) {
 	if _, err := receiver.ParseKey(req.Signer.ID, req.Signer.Secret); err != nil && req.Signer != (saga.Signer{}) {
 		return nil, false, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "signing_key", Value: "given", Message: "cannot sign: " + err.Error()}
@@ -115,7 +115,7 @@ func (r *Runner) Start(ctx context.Context, req saga.Request) (s *saga.Saga, rep
 	return s, replayed, err
 }
 
-// Change does to a saga what a person asks for, and goes on with it.
+// Change applies an operator's action to a saga and resumes it.
 func (r *Runner) Change(ctx context.Context, k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) (*saga.Saga, error) {
 	return r.change(ctx, k, jobs.Drive(k, change))
 }
@@ -124,69 +124,69 @@ func (r *Runner) change(ctx context.Context, k saga.Key, change jobs.SagaChange)
 	if r.ctx.Err() != nil {
 		return nil, &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: time.Second}
 	}
-	share, full := r.room.Take(k.Tenant, 1)
+	share, full := r.slots.Take(k.Tenant, 1)
 	if full != nil {
 		return nil, full
 	}
 	s, calls, err := r.store.ChangeSaga(ctx, k, change)
 	if err != nil {
-		r.room.Give(share, 1)
+		r.slots.Give(share, 1)
 		return nil, err
 	}
-	r.begin(k, share, calls)
+	r.launch(k, share, calls)
 	return s, nil
 }
 
-// Due goes on with up to n sagas of a tenant that somebody has to look at, and says how many there
-// were. One that fails keeps none of the others waiting. What this node has no room for stays due.
+// Due resumes up to n due sagas of a tenant and returns their number. A failing saga does not block the others. Sagas
+// beyond this node's capacity stay due.
 func (r *Runner) Due(ctx context.Context, tenant string, n int) (int, error) {
 	due, err := r.store.DueSagas(ctx, tenant, n)
 	if err != nil {
 		return 0, err
 	}
 	var g errgroup.Group
-	g.SetLimit(wakers)
+	g.SetLimit(maxConcurrentWakes)
 	for i, d := range due {
-		share, full := r.room.Take(tenant, 1)
+		share, full := r.slots.Take(tenant, 1)
 		if full != nil {
 			return i, g.Wait()
 		}
 		g.Go(func() error {
 			calls, err := r.store.WakeSaga(ctx, d)
-			r.begin(d.Key, share, calls)
+			r.launch(d.Key, share, calls)
 			return err
 		})
 	}
 	return len(due), g.Wait()
 }
 
-// begin makes calls, and those that follow from their answers, beside the caller.
-func (r *Runner) begin(k saga.Key, share *admission.Share, calls []saga.Call) {
+// launch runs calls and their follow-up calls in a goroutine, and then releases the slot.
+func (r *Runner) launch(k saga.Key, share *admission.Share, calls []saga.Call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(calls) == 0 || r.ctx.Err() != nil {
-		r.room.Give(share, 1)
+		r.slots.Give(share, 1)
 		return
 	}
 	r.running.Go(func() {
-		defer r.room.Give(share, 1)
+		defer r.slots.Give(share, 1)
 		r.run(r.ctx, k, calls)
 	})
 }
 
-// run makes calls until none follows from their answers.
+// run makes calls and stores their replies until no further call results.
 func (r *Runner) run(ctx context.Context, k saga.Key, calls []saga.Call) {
 	replies := make(chan saga.Reply)
-	for open := 0; ; {
+	for inFlight := 0; ; {
 		for _, c := range calls {
-			open++
+			inFlight++
 			go func() { replies <- r.call(ctx, &c) }()
 		}
-		if calls = nil; open == 0 {
+		if calls = nil; inFlight == 0 {
 			return
 		}
 		reply := <-replies
-		if open--; ctx.Err() != nil {
+		if inFlight--; ctx.Err() != nil {
 			continue
 		}
 		r.mu.Lock()
@@ -197,8 +197,8 @@ func (r *Runner) run(ctx context.Context, k saga.Key, calls []saga.Call) {
 			s.Answer(now, reply)
 			return nil
 		}))
-		if err != nil && ctx.Err() == nil { // the step is asked again when its time is up
-			r.log.Warn().Err(err).Str("tenant", k.Tenant).Str("saga", k.ID).Str("step", reply.Step).Msg("answer of a step was not written")
+		if err != nil && ctx.Err() == nil { // the step is retried after its timeout
+			r.log.Warn().Err(err).Str("tenant", k.Tenant).Str("saga", k.ID).Str("step", reply.Step).Msg("could not store the reply to a saga step")
 		}
 	}
 }

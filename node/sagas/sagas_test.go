@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/sagas"
 )
 
-// five steps, of which payment and stock are done side by side.
+// checkout has five steps, of which payment and stock run concurrently.
 const checkout = `{"name": "checkout", "steps": [
 	{"name": "benefit", "command": "reserve", "confirm": true, "with": {"benefit_key": "coupon", "budget": "SPRING", "amount_minor": 1250, "currency": "BRL", "ttl": "15m"}},
 	{"name": "payment", "after": ["benefit"], "url": "https://pay.example/saga"},
@@ -29,8 +29,7 @@ const checkout = `{"name": "checkout", "steps": [
 	{"name": "mail", "url": "https://mail.example/saga", "final": true}
 ]}`
 
-// The ledger does three steps of this one, each in an entry of its own that is written before the
-// saga's row says so.
+// credits has three ledger steps. Each entry is written before the saga's row records it.
 const credits = `{"name": "credits", "steps": [
 	{"name": "benefit", "command": "reserve", "with": {"benefit_key": "coupon", "budget": "SPRING", "amount_minor": 1250, "currency": "BRL", "ttl": "15m"}},
 	{"name": "spend", "command": "commit", "with": {"benefit_key": "coupon"}},
@@ -38,9 +37,8 @@ const credits = `{"name": "credits", "steps": [
 	{"name": "shipment", "after": ["spend", "charge"], "url": "https://ship.example/saga"}
 ]}`
 
-// A node is killed at each of its writes in turn: before it was made, and after it was made and
-// before anybody was told. Another node goes on. The saga ends completed or undone, and each effect
-// comes about once and stands exactly if the saga is completed.
+// A node is killed before and after each of its writes, and another node resumes. The saga ends completed or
+// compensated. Each effect happens once and persists only if the saga completed.
 func TestKilledAtEveryWrite(t *testing.T) {
 	for name, definition := range map[string]string{"checkout": checkout, "credits": credits} {
 		for _, refused := range []string{"", "shipment"} {
@@ -92,7 +90,7 @@ func killAt(t *testing.T, definition string, at int64, kind embedded.FaultKind, 
 	}
 	st.OnCommit(nil)
 	second := newNode(t, st, to)
-	if _, _, err := second.Start(context.Background(), req); err != nil { // whoever had no answer asks again
+	if _, _, err := second.Start(context.Background(), req); err != nil { // the client retries after getting no response
 		t.Fatal(err)
 	}
 	s := second.finish(t, st, "o-1")
@@ -124,8 +122,8 @@ func story(s *saga.Saga) string {
 	return b.String()
 }
 
-// A cancellation that fails for an hour is tried until it works; one that is refused waits for a
-// person, who has it tried again.
+// A cancellation that fails for an hour is retried until it succeeds. A rejected one waits for an operator to retry
+// it.
 func TestCancellationsThatFail(t *testing.T) {
 	st, to := storetest.New(t), &services{}
 	budget(st)
@@ -137,7 +135,7 @@ func TestCancellationsThatFail(t *testing.T) {
 		}
 		return 0
 	}
-	to.away = func(b saga.Body) bool {
+	to.drop = func(b saga.Body) bool {
 		return b.Step == "payment" && b.Message == saga.Cancel && st.Clock.Now().Before(storetest.Start.Add(time.Hour))
 	}
 	if _, _, err := n.Start(t.Context(), request(t, "hour", checkout)); err != nil {
@@ -177,7 +175,7 @@ func TestCancellationsThatFail(t *testing.T) {
 	st.Audit()
 }
 
-// cases are those of the tenant, with why they are open or closed.
+// cases returns the tenant's cases with their evidence or resolution.
 func cases(t *testing.T, st *storetest.Store) (out []string) {
 	t.Helper()
 	all, _, err := st.Cases.List(t.Context(), files.Query{Tenant: tenant}, db.Page{})

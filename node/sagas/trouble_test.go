@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/sagas"
 )
 
-// A message is sent once it is written that it is, and not before: the store does not say whether
-// it took the answer of the first step, so the second one is not begun.
+// A message is sent only after it is recorded as sent. If storing the first step's reply has an unknown outcome, the
+// second step does not start.
 func TestNothingIsSentThatIsNotWritten(t *testing.T) {
 	st, to := storetest.New(t), &services{}
 	n := newNode(t, st, to)
@@ -36,17 +36,16 @@ func TestNothingIsSentThatIsNotWritten(t *testing.T) {
 	}
 }
 
-// Others work on the same orders while a saga runs: they commit what it has reserved, refund a part
-// of what it has committed, or had reserved the benefit before. The saga ends, and changes nothing
-// of what is not its own.
+// Other clients commit, partly refund or have already reserved the saga's orders. The saga ends without touching
+// their effects.
 func TestOthersAreFaster(t *testing.T) {
 	const reserve = `{"name":"benefit","command":"reserve","confirm":true,"with":{"benefit_key":"coupon","budget":"SPRING","amount_minor":1250,"currency":"BRL","ttl":"15m"}}`
 	const commit = `{"name":"benefit","command":"commit","with":{"benefit_key":"coupon"}}`
 	for name, tc := range map[string]struct {
 		step           string
 		before, during []ledger.Command
-		refused        bool // the step after it
-		lost           int  // answers of the ledger that do not come
+		refused        bool // the next step is rejected
+		lost           int  // number of lost ledger replies
 		want           saga.Status
 		reserved, paid int64
 	}{
@@ -88,7 +87,7 @@ func TestOthersAreFaster(t *testing.T) {
 	}
 }
 
-// lossy loses the first answers.
+// lossy drops the first replies.
 type lossy struct {
 	sagas.Executor
 	left int
@@ -101,7 +100,7 @@ func (l *lossy) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 	return l.Executor.DoAll(ctx, cmds)
 }
 
-// skips answers the first reserve as a budget wants it that lets orders go on without a benefit.
+// skips marks the first reserve as skipped, like a budget that lets orders proceed without the benefit.
 type skips struct {
 	sagas.Executor
 	done bool
@@ -115,8 +114,7 @@ func (s *skips) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 	return s.Executor.DoAll(ctx, cmds)
 }
 
-// A benefit that the ledger could not take is asked for again: the saga has the time, and would
-// have nothing to confirm.
+// A skipped benefit is retried, because the saga would otherwise have nothing to confirm.
 func TestSkippedBenefitIsAskedForAgain(t *testing.T) {
 	st := storetest.New(t)
 	budget(st)
@@ -129,10 +127,10 @@ func TestSkippedBenefitIsAskedForAgain(t *testing.T) {
 	}
 }
 
-// An answer that is no UTF-8 can still be shown to people, and sent on.
+// A response that is not valid UTF-8 can still be displayed and forwarded.
 func TestAnswersAreUTF8(t *testing.T) {
 	st := storetest.New(t)
-	n := newNode(t, st, &services{says: "{\"ref\":\"caf\xe9\"}"})
+	n := newNode(t, st, &services{response: "{\"ref\":\"caf\xe9\"}"})
 	if _, _, err := n.Start(t.Context(), request(t, "o", `{"name":"x","steps":[{"name":"a","url":"https://a.example"}]}`)); err != nil {
 		t.Fatal(err)
 	}
@@ -141,8 +139,7 @@ func TestAnswersAreUTF8(t *testing.T) {
 	}
 }
 
-// A node has only so many calls to services open, whatever the sagas of a tenant would like to do
-// at once. What finds no room waits, and counts as not sent.
+// Concurrent HTTP calls per node are limited. A call that gets no slot waits and counts as not sent.
 func TestCallsAreBounded(t *testing.T) {
 	st, to := storetest.New(t), &services{}
 	n := newNode(t, st, to)
@@ -160,8 +157,7 @@ func TestCallsAreBounded(t *testing.T) {
 	}
 }
 
-// A job that workers gave up is taken out of its queue with the step: whoever retried it there would
-// do what has been undone.
+// A step's dead-lettered task is removed from its queue, because retrying it would redo compensated work.
 func TestDeadJobOfAStepIsNotRetried(t *testing.T) {
 	st := storetest.New(t)
 	n := newNode(t, st, &services{})
