@@ -1,6 +1,6 @@
-// Package regions calls the ledgers of other regions: it hands over money of shared budgets, and asks what they have.
-// Each region lets the others in with a token of the role region. It imports ledger, ledger/region, rpc/client and
-// rpc/convert.
+// Package regions calls the ledgers of other regions to transfer funds of shared budgets and to fetch their shares.
+// Regions authenticate to each other with tokens of the role "region". It imports ledger, ledger/region, rpc/client
+// and rpc/convert.
 package regions
 
 import (
@@ -25,7 +25,7 @@ import (
 
 // Regions calls other regions. It is safe for concurrent use.
 type Regions struct {
-	// Dial replaces the network in simulations; nil uses the machine's. Set it before the first call.
+	// Dial, if not nil, replaces the network in simulations. Set it before the first call.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	tokens   string
@@ -33,37 +33,38 @@ type Regions struct {
 	insecure bool
 
 	mu      sync.Mutex
-	clients map[login]*client.Client
+	clients map[clientKey]*client.Client
 }
 
-// login is what a client was made with: with another address or token there is another one.
-type login struct{ address, token string }
+// clientKey is the key of the client cache.
+type clientKey struct{ address, token string }
 
-// maxClients bounds the clients that are kept.
+// maxClients limits the client cache.
 const maxClients = 4 * region.MaxRegions
 
-// New makes them. tokens is the directory with a file for each region, of its name, that has the token to show there;
-// empty for none. t may be nil. insecure lets tokens be sent in plain text to other machines.
+// New returns a Regions. tokens is a directory with one token file per region, named after the region, or empty to
+// send no tokens. t may be nil. insecure allows sending tokens to other hosts without TLS.
 func New(tokens string, t *tls.Config, insecure bool) *Regions {
-	return &Regions{tokens: tokens, tls: t, insecure: insecure, clients: map[login]*client.Client{}}
+	return &Regions{tokens: tokens, tls: t, insecure: insecure, clients: map[clientKey]*client.Client{}}
 }
 
-// of is the client of a region. Its token is read each time, so that a new one counts at once.
-func (r *Regions) of(to region.Region) (*client.Client, error) {
-	at := login{address: to.Address}
+// clientFor returns the client for a region. It rereads the token on each call, so a rotated token takes effect
+// immediately.
+func (r *Regions) clientFor(to region.Region) (*client.Client, error) {
+	key := clientKey{address: to.Address}
 	if r.tokens != "" {
 		raw, err := os.ReadFile(filepath.Join(r.tokens, to.Name))
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("read the token for region %s: %w; make one there (coffer token new --role region), and write it into that file", to.Name, err)
+			return nil, fmt.Errorf("read the token for region %s: %w; create one in that region (coffer token new --role region) and write it to this file", to.Name, err)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read the token for region %s: %w", to.Name, err)
 		}
-		at.token = string(raw)
+		key.token = string(raw)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if c := r.clients[at]; c != nil {
+	if c := r.clients[key]; c != nil {
 		return c, nil
 	}
 	if len(r.clients) >= maxClients {
@@ -72,21 +73,21 @@ func (r *Regions) of(to region.Region) (*client.Client, error) {
 		}
 		clear(r.clients)
 	}
-	opts := []client.Option{client.WithMaxAttempts(1), client.WithTLS(r.tls), client.WithToken(at.token)}
+	opts := []client.Option{client.WithMaxAttempts(1), client.WithTLS(r.tls), client.WithToken(key.token)}
 	if r.insecure {
 		opts = append(opts, client.WithPlainToken())
 	}
 	if r.Dial != nil {
 		opts = append(opts, client.WithHTTPClient(&http.Client{Transport: &http.Transport{DialContext: r.Dial, TLSClientConfig: r.tls}}))
 	}
-	c := client.New(at.address, opts...)
-	r.clients[at] = c
+	c := client.New(key.address, opts...)
+	r.clients[key] = c
 	return c, nil
 }
 
 // Take implements scan.RegionCaller.
 func (r *Regions) Take(ctx context.Context, to region.Region, m *region.Pending) error {
-	c, err := r.of(to)
+	c, err := r.clientFor(to)
 	if err != nil {
 		return err
 	}
@@ -96,14 +97,14 @@ func (r *Regions) Take(ctx context.Context, to region.Region, m *region.Pending)
 	return redact.Error(err)
 }
 
-// Share implements scan.RegionCaller. An answer that is another region's is none.
-func (r *Regions) Share(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error) {
-	return r.Sync(ctx, of, id, "")
+// Share implements scan.RegionCaller. It fails if a different region responds.
+func (r *Regions) Share(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
+	return r.Sync(ctx, target, id, "")
 }
 
 // Sync implements scan.RegionSyncer.
-func (r *Regions) Sync(ctx context.Context, of region.Region, id ledger.BudgetID, from string) (region.Share, error) {
-	c, err := r.of(of)
+func (r *Regions) Sync(ctx context.Context, target region.Region, id ledger.BudgetID, from string) (region.Share, error) {
+	c, err := r.clientFor(target)
 	if err != nil {
 		return region.Share{}, err
 	}
@@ -112,8 +113,8 @@ func (r *Regions) Sync(ctx context.Context, of region.Region, id ledger.BudgetID
 		return region.Share{}, redact.Error(err)
 	}
 	v, ok := convert.OwnShare(res)
-	if !ok || v.Region != of.Name {
-		return v, fmt.Errorf("the server at %s is of region %.40q (allowed: %s); correct its address (coffer region add)", redact.URL(of.Address), res.GetRegion(), of.Name)
+	if !ok || v.Region != target.Name {
+		return v, fmt.Errorf("the server at %s belongs to region %.40q (allowed: %s); correct its address (coffer region add)", redact.URL(target.Address), res.GetRegion(), target.Name)
 	}
 	return v, nil
 }
