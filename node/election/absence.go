@@ -6,28 +6,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// warnAgain is the longest pause between two warnings that there is no leader.
-const warnAgain = 10 * time.Minute
+// maxWarnInterval is the longest interval between warnings about a missing leader.
+const maxWarnInterval = 10 * time.Minute
 
 const (
-	noLeader = "this node finds no leader; while there is none, holds do not return, ledgers are not checked, and facts and queues are not " +
-		"looked after; commands are still taken; see that more than half of cluster.peers run and reach each other"
+	noLeader = "this node finds no leader; until one is elected, holds do not expire, ledgers are not verified, and facts and queues are not " +
+		"processed; commands are still accepted; check that more than half of cluster.peers are running and can reach each other"
 	leaderAgain = "there is a leader again"
 )
 
-// absence is the time in which a node finds no leader.
+// absence tracks a period without a leader and schedules warnings about it.
 type absence struct {
-	after time.Duration // without a leader before it warns; 0: it never does
+	after time.Duration // delay before the first warning; 0 disables warnings
 
-	since  time.Time // zero: there is a leader
-	due    time.Time // the next warning
+	since  time.Time // zero while there is a leader
+	due    time.Time // time of the next warning
 	pause  time.Duration
 	warned bool
 }
 
-// see takes note of who leads, "" for nobody, and reports whether to warn now:
-// when nobody has led for a.after, and then after pauses that double.
-func (a *absence) see(leader string, now time.Time) (warn bool) {
+// observe records the current leader ("" for none) and reports whether to warn now. Warnings start after a.after and
+// back off exponentially.
+func (a *absence) observe(leader string, now time.Time) (warn bool) {
 	switch {
 	case leader != "":
 		*a = absence{after: a.after}
@@ -38,38 +38,36 @@ func (a *absence) see(leader string, now time.Time) (warn bool) {
 	if a.after <= 0 || now.Before(a.due) {
 		return false
 	}
-	a.pause = min(2*a.pause, warnAgain)
+	a.pause = min(2*a.pause, maxWarnInterval)
 	a.due = now.Add(a.pause)
 	return true
 }
 
-// silent are the peers that do not answer, as the configuration names them. It
-// takes as long as the transport waits for one of them.
-func (r *Raft) silent(t raft.Transport) []string {
+// unreachablePeers returns the peers that do not respond, as "id=address". It blocks for up to one transport timeout.
+func (r *Raft) unreachablePeers(t raft.Transport) []string {
 	var others []Peer
 	for _, p := range r.cfg.Peers {
 		if p.ID != r.cfg.Node {
 			others = append(others, p)
 		}
 	}
-	answers := make([]chan bool, len(others))
+	reachable := make([]chan bool, len(others))
 	for i, p := range others {
-		answers[i] = make(chan bool, 1)
-		go func() { answers[i] <- r.reaches(t, p) }()
+		reachable[i] = make(chan bool, 1)
+		go func() { reachable[i] <- r.ping(t, p) }()
 	}
 	out := []string{}
 	for i, p := range others {
-		if !<-answers[i] {
+		if !<-reachable[i] {
 			out = append(out, p.ID+"="+p.Address)
 		}
 	}
 	return out
 }
 
-// reaches reports whether a peer's Raft answers. It sends what a leader of term 0
-// would say: no such term is ever current, so the peer refuses it, by an answer
-// that says its own term, and changes nothing.
-func (r *Raft) reaches(t raft.Transport, p Peer) bool {
+// ping reports whether a peer's Raft responds. It sends AppendEntries for term 0, which is never current, so the peer
+// rejects it without changing state.
+func (r *Raft) ping(t raft.Transport, p Peer) bool {
 	id, addr := raft.ServerID(r.cfg.Node), raft.ServerAddress(r.cfg.self().Address)
 	req := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: t.EncodePeer(id, addr),

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Nodes that find no leader say so after a while, now and then, and which peers
-// do not answer; and that there is one again.
+// Nodes without a leader periodically log the unreachable peers, and log when a leader is elected again.
 func TestNoLeader(t *testing.T) {
 	cluster(t, time.Second, inTime, func(s *sim) {
 		s.leader(nil)
@@ -51,14 +50,14 @@ func TestNoLeader(t *testing.T) {
 	})
 }
 
-// Warnings come less and less often, and at once again after there was a leader.
+// Warnings back off, and the backoff resets after a leader is seen.
 func TestAbsence(t *testing.T) {
 	a := absence{after: time.Minute}
 	begin := time.Now()
 	for i, want := range []struct {
-		after  time.Duration
-		leader string
-		warn   bool
+		after        time.Duration
+		leader       string
+		warnNoLeader bool
 	}{
 		{0, "", false},
 		{59 * time.Second, "", false},
@@ -66,21 +65,21 @@ func TestAbsence(t *testing.T) {
 		{2 * time.Minute, "", false},
 		{3 * time.Minute, "", true},
 		{4 * time.Minute, "n1", false},
-		{5 * time.Minute, "", false}, // from here on anew
+		{5 * time.Minute, "", false}, // the backoff starts over
 		{6 * time.Minute, "", true},
 		{20 * time.Minute, "", true}, // late
 		{29 * time.Minute, "", true},
 		{30 * time.Minute, "", false},
 		{39 * time.Minute, "", true},
 		{48 * time.Minute, "", false},
-		{49 * time.Minute, "", true}, // after warnAgain, and no longer
+		{49 * time.Minute, "", true}, // capped at maxWarnInterval
 	} {
-		if got := a.see(want.leader, begin.Add(want.after)); got != want.warn {
-			t.Errorf("step %d: warn %v after %s, want %v", i, got, want.after, want.warn)
+		if got := a.observe(want.leader, begin.Add(want.after)); got != want.warnNoLeader {
+			t.Errorf("step %d: warn %v after %s, want %v", i, got, want.after, want.warnNoLeader)
 		}
 	}
 	never := absence{}
-	if never.see("", begin) || never.see("", begin.Add(time.Hour)) {
+	if never.observe("", begin) || never.observe("", begin.Add(time.Hour)) {
 		t.Error("it warns although it shall not")
 	}
 }

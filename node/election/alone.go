@@ -11,25 +11,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Times of nodes that are alone.
 const (
-	// beatEvery is the time between two heartbeats of the leader, and
-	// between two looks of one that stands by.
-	beatEvery = 3 * time.Second
-	// silentAfter is how long a leader may send no heartbeat before one that
-	// stands by takes over.
-	silentAfter = 15 * time.Second
+	// heartbeatInterval is the time between the leader's heartbeats, and between a standby's polls.
+	heartbeatInterval = 3 * time.Second
+	// takeoverAfter is how long a standby waits without a heartbeat before taking over.
+	takeoverAfter = 15 * time.Second
 )
 
-// standsBy says why a node that knows of no other does not lead.
-const standsBy = "another process over this store leads, and this one stands by; cluster.peers is not set here: " +
+// standbyMessage is logged when a node without peers loses the lead.
+const standbyMessage = "another process over this store leads, and this one stands by; cluster.peers is not set here: " +
 	"if both are nodes of one cluster, set it to the same on each"
 
-// Alone is the elector of a node that has no peers. It leads from its start,
-// in the term after the store's: a process over the same store that was started
-// before, and may be stuck, is fenced off. That one, should it still live,
-// stands by and takes over when the leader falls silent. So processes that know
-// nothing of each other also have one leader at a time.
+// Alone is the elector of a node without peers. It claims the store's next term at startup, which fences any earlier
+// process on the same store. If that process is still alive, it stands by and takes over when the leader's heartbeats
+// stop. Processes that are unaware of each other thus also have one leader at a time.
 type Alone struct {
 	node  string
 	fence Fence
@@ -37,43 +32,43 @@ type Alone struct {
 	status
 }
 
-// NewAlone makes the elector of a node.
+// NewAlone returns the elector for a node without peers.
 func NewAlone(node string, fence Fence, log zerolog.Logger) *Alone {
 	return &Alone{node: node, fence: fence, log: log}
 }
 
-// Status tells what the elector knows.
+// Status implements Elector.
 func (a *Alone) Status() Status { return a.get() }
 
-// Run leads, and stands by while another process does.
+// Run leads, or stands by while another process leads.
 func (a *Alone) Run(ctx context.Context, lead Lead) error {
 	for ctx.Err() == nil {
 		var term uint64
-		err := insist(ctx, func(ctx context.Context) (err error) {
+		err := retry(ctx, func(ctx context.Context) (err error) {
 			term, err = a.fence.ClaimNext(ctx, a.node)
 			return err
 		})
 		if err == nil {
 			a.gain(term, a.node)
 			a.log.Info().Uint64("term", term).Msg("this node leads")
-			err = alive(db.WithTerm(ctx, term), a.fence, a.log, lead)
+			err = leadWithHeartbeats(db.WithTerm(ctx, term), a.fence, a.log, lead)
 			a.lose()
 		}
 		if ctx.Err() != nil || !Fenced(err) {
-			return unlessOver(ctx, err)
+			return ignoreIfDone(ctx, err)
 		}
-		a.log.Warn().Err(err).Uint64("term", term).Msg(standsBy)
+		a.log.Warn().Err(err).Uint64("term", term).Msg(standbyMessage)
 		a.standBy(ctx)
 	}
 	return nil
 }
 
-// standBy returns when the leader has sent no heartbeat for silentAfter, by
-// this process's clock, or when ctx ends. A look that fails proves nothing.
+// standBy returns when ctx is done or the leader's heartbeat has been unchanged for takeoverAfter on the local clock.
+// Failed reads are ignored.
 func (a *Alone) standBy(ctx context.Context) {
 	var seen schema.Leader
 	var since time.Time
-	for pause.For(ctx, beatEvery) {
+	for pause.For(ctx, heartbeatInterval) {
 		l, err := a.fence.Leader(ctx)
 		if err != nil {
 			continue
@@ -82,7 +77,7 @@ func (a *Alone) standBy(ctx context.Context) {
 			seen, since = l, time.Now()
 			a.set(func(s *Status) { s.Term, s.Leader = l.Term, l.Node })
 		}
-		if time.Since(since) >= silentAfter {
+		if time.Since(since) >= takeoverAfter {
 			a.log.Warn().Str("leader", l.Node).Uint64("term", l.Term).Msg("leader is silent")
 			return
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// alone runs an elector of a node that is alone, over a gate of its own.
+// alone runs an Alone elector behind its own gate.
 type alone struct {
 	*Alone
 	gate *gate
@@ -49,8 +49,7 @@ func (a *alone) expect(t *testing.T, leading bool, term uint64, leader string) {
 	}
 }
 
-// A process that is started later fences off one that runs already; that one
-// stands by, and leads again when the later one has fallen silent.
+// A later process fences the running one, which stands by and leads again when the later one's heartbeats stop.
 func TestAloneTwice(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -62,7 +61,7 @@ func TestAloneTwice(t *testing.T) {
 		time.Sleep(time.Minute)
 		first.expect(t, false, 2, "n2")
 		second.expect(t, true, 2, "n2")
-		got := first.book.one(t, standsBy, time.Time{})
+		got := first.book.one(t, standbyMessage, time.Time{})
 		if want := `FENCED: term 1 is not the current one, in which "n2" leads (allowed: 2)`; got.Level != "warn" || !strings.Contains(got.Error, want) {
 			t.Errorf("log %+v, want a warning with %q", got, want)
 		}
@@ -76,7 +75,7 @@ func TestAloneTwice(t *testing.T) {
 		}
 		took := time.Since(ended)
 		t.Logf("processes without cluster.peers: %s until the other one led", took)
-		if took > silentAfter+3*beatEvery {
+		if took > takeoverAfter+3*heartbeatInterval {
 			t.Errorf("it took %s", took)
 		}
 		first.expect(t, true, 3, "n1")
@@ -90,8 +89,7 @@ func TestAloneTwice(t *testing.T) {
 	})
 }
 
-// A store that does not answer delays the claim and ends nothing; what lead
-// returns ends the elector.
+// An unavailable store only delays the claim, whereas an error from lead ends the elector.
 func TestAloneErrors(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {

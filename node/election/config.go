@@ -20,17 +20,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// MaxPeers bounds a cluster.
+// MaxPeers is the maximum number of peers in a cluster.
 const MaxPeers = 15
 
 // Peer is a node that takes part in elections.
 type Peer struct {
 	ID string
-	// Address is host:port, where the others reach its Raft.
+	// Address is the host:port at which other peers reach this peer's Raft listener.
 	Address string
 }
 
-// ParsePeers reads "n1=host:port,n2=host:port".
+// ParsePeers parses a list such as "n1=host:port,n2=host:port".
 func ParsePeers(s string) ([]Peer, error) {
 	var out []Peer
 	seen := map[string]bool{}
@@ -52,27 +52,24 @@ func ParsePeers(s string) ([]Peer, error) {
 	return out, nil
 }
 
-// Config shapes a Raft elector.
+// Config configures a Raft elector.
 type Config struct {
-	// Node is the id of this node, one of Peers.
+	// Node is this node's ID, which must be in Peers.
 	Node  string
 	Peers []Peer
-	// Listen is the address that Raft listens on; empty: the one in Peers.
+	// Listen is Raft's listen address. Empty means this node's address in Peers.
 	Listen string
-	// Dir keeps Raft's log.
+	// Dir is the directory of the Raft log.
 	Dir string
-	// ElectionTimeout is how long a leader may be silent before the others
-	// elect a new one.
+	// ElectionTimeout is how long peers wait for the leader before starting an election.
 	ElectionTimeout time.Duration
-	// WarnAfter is how long there may be no leader, as this node sees it,
-	// before the log says so; 0: it never does.
+	// WarnAfter is how long this node may see no leader before it logs a warning. Zero disables the warning.
 	WarnAfter time.Duration
-	// TLS, if not nil, is what both sides of a connection between peers use;
-	// each proves itself to the other.
+	// TLS, if not nil, configures mutual TLS between peers.
 	TLS *tls.Config
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c Config) Validate() error {
 	errs := []error{bounds.Check("election_timeout", c.ElectionTimeout, 50*time.Millisecond, time.Minute)}
 	if c.self().ID == "" {
@@ -98,16 +95,16 @@ func (c Config) raft(log io.Writer) *raft.Config {
 	r.LocalID = raft.ServerID(c.Node)
 	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.ElectionTimeout, c.ElectionTimeout, c.ElectionTimeout/2
 	r.CommitTimeout = min(r.CommitTimeout, c.ElectionTimeout/10)
-	r.SnapshotThreshold = math.MaxUint64 // there is no state to take one of
+	r.SnapshotThreshold = math.MaxUint64 // there is no state to snapshot
 	r.SnapshotInterval = time.Hour
 	r.LogOutput, r.LogLevel, r.NoLegacyTelemetry = log, "WARN", true
 	return r
 }
 
-// open listens, and opens the log in the directory.
+// open opens the Raft log and starts the listener.
 func (c Config) open() (Parts, error) {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		return Parts{}, fmt.Errorf("make raft's directory: %w", err)
+		return Parts{}, fmt.Errorf("create raft's directory: %w", err)
 	}
 	db, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(c.Dir, "raft.db"), BoltOptions: boltOptions})
 	if err != nil {

@@ -39,8 +39,7 @@ func TestParsePeers(t *testing.T) {
 	}
 }
 
-// Raft on disk and on the network: what was voted is kept over a restart, so
-// each start leads in a later term.
+// With real storage and networking, votes survive a restart, so each start leads in a later term.
 func TestRaftOnDisk(t *testing.T) {
 	engine, prefix := testengine.Open(t)
 	st := storetest.Open(t, engine, store.Options{Prefix: prefix})
@@ -112,7 +111,7 @@ func authority(t *testing.T) *tls.Config {
 	}
 }
 
-// Peers talk to each other over mutual TLS, and to nobody else.
+// Peers accept only mutually authenticated TLS connections.
 func TestLayerTLS(t *testing.T) {
 	ours := authority(t)
 	c := Config{Node: "n1", Peers: []Peer{{"n1", "127.0.0.1:0"}}, TLS: ours}

@@ -1,29 +1,17 @@
-// Package election says which node leads: the one that runs the scanners. It
-// imports ledger and ledger/store.
+// Package election elects the leader, which is the node that runs the scanners. It imports ledger and ledger/store.
 //
-//	Elector.Run(ctx, lead)
-//	      │ elected in a term
-//	      ▼
-//	  claim the term in the store (the fence rises) ──▶ lead(ctx with the term)
-//	      ▲                                                  │ leadership lost: ctx ends
-//	      └──────────────────── stand by ◀───────────────────┘ or FENCED
+//	Elector.Run: elected ──▶ claim the term in the store ──▶ lead(ctx with the term) ──▶ deposed or FENCED ──▶ stand by
 //
-// Leadership is a means to spare work and never one of safety: two nodes may
-// both believe that they lead, for as long as one of them is paused. What keeps
-// them apart is the fence. Each transaction of a scanner reads the leader's
-// row, and commits only while it has the scanner's term; so from the moment a
-// new leader has claimed its term, nothing of an older one takes effect, however
-// late it wakes up.
+// Leadership only avoids duplicate work. Safety comes from the fence, because a paused node may still believe that it
+// leads. Every scanner transaction reads the leader's row and commits only if the row has the scanner's term. Once a
+// new leader has claimed its term, no write from an older one can commit.
 //
-// There are two electors. Alone is for a node without peers: it leads from its
-// start, and the term is the store's next. Raft holds elections among
-// configured peers; Raft's term is the fence's. Nothing else is replicated by
-// Raft: what the cluster knows is in the store.
-// Leaders of both kinds send heartbeats in the store, so that a process that
-// is over it by mistake, without peers, takes the lead once and then stands by.
+// There are two electors. Alone is for a node without peers and claims the store's next term at startup. Raft holds
+// elections among the configured peers and uses the Raft term as the fencing term. Raft replicates nothing else; all
+// cluster state is in the store. Both kinds of leader write heartbeats to the store, so a process mistakenly started
+// without peers takes the lead once and then stands by.
 //
-// Decision: before it takes part, a Raft node raises its own term to that of the
-// store, as if a message had brought it. Otherwise a cluster whose Raft data is
-// new, or that took over the store of a node that was alone, would elect leaders
-// whose terms the fence refuses.
+// Before joining elections, a Raft node raises its term to the store's, as if it had learned it from a message.
+// Otherwise a cluster with fresh Raft data, or one that inherits a single node's store, would elect leaders whose
+// terms the fence rejects.
 package election

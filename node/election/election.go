@@ -14,35 +14,32 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Lead is what only the leader does. It gets a context behind the fence of its
-// term (db.TermOf) and returns soon after that context ends. Before that it
-// returns only because it failed, or because it was fenced off.
+// Lead runs the leader's work. ctx is fenced by the leader's term (db.TermOf). Lead must return soon after ctx is
+// done, and may return earlier only on failure or when fenced.
 type Lead func(ctx context.Context) error
 
-// Elector finds out who leads.
+// Elector elects a leader.
 type Elector interface {
-	// Run takes part in elections until ctx ends, and then returns nil. It
-	// calls lead each time this node is to lead, one call at a time, and has
-	// joined it before it returns. An error of lead, unless it says FENCED,
-	// ends Run.
+	// Run takes part in elections until ctx is done and returns nil. It calls lead whenever this node is elected, one
+	// call at a time, and waits for that call before returning. Any error from lead other than FENCED ends Run.
 	Run(ctx context.Context, lead Lead) error
-	// Status is safe for concurrent use.
+	// Status returns the elector's state. It is safe for concurrent use.
 	Status() Status
 }
 
-// Status is what an elector knows.
+// Status is a snapshot of an elector's state.
 type Status struct {
-	// Leading: this node has claimed Term and runs what the leader runs.
+	// Leading reports whether this node has claimed Term and is running the leader's work.
 	Leading bool
-	// Term is the term this node leads in, or the newest it knows of.
+	// Term is the term in which this node leads, or else the latest known term.
 	Term uint64
-	// Leader is the id of the node that leads, as far as this node knows.
+	// Leader is the ID of the last known leader.
 	Leader string
-	// Gained and Lost count this node's terms.
+	// Gained and Lost count how often this node became and ceased to be the leader.
 	Gained, Lost uint64
 }
 
-// Fence is the leader's row in the store; *cluster.Cluster is one.
+// Fence accesses the leader's row in the store. *cluster.Cluster implements it.
 type Fence interface {
 	Claim(ctx context.Context, term uint64, node string) error
 	ClaimNext(ctx context.Context, node string) (term uint64, err error)
@@ -50,16 +47,16 @@ type Fence interface {
 	Leader(ctx context.Context) (schema.Leader, error)
 }
 
-// Bounds of trying a claim again.
+// Backoff bounds for retrying a claim.
 const (
-	firstRetry = 50 * time.Millisecond
-	lastRetry  = time.Second
+	minBackoff = 50 * time.Millisecond
+	maxBackoff = time.Second
 )
 
-// Fenced reports whether an error says that another term is the current one.
+// Fenced reports whether err means that another term is current.
 func Fenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
 
-// status is the part of an elector that others look at.
+// status holds an elector's Status behind a mutex.
 type status struct {
 	mu sync.Mutex
 	s  Status
@@ -91,21 +88,19 @@ func (s *status) lose() {
 	})
 }
 
-// insist calls claim until it succeeds, is fenced off, or ctx ends: a store that
-// does not answer now may answer later.
-func insist(ctx context.Context, claim func(context.Context) error) error {
+// retry calls claim with backoff until it succeeds, is fenced, or ctx is done.
+func retry(ctx context.Context, claim func(context.Context) error) error {
 	for failures := 0; ; failures++ {
 		err := claim(ctx)
-		if err == nil || Fenced(err) || !pause.For(ctx, pause.Backoff(firstRetry, lastRetry, failures)) {
+		if err == nil || Fenced(err) || !pause.For(ctx, pause.Backoff(minBackoff, maxBackoff, failures)) {
 			return err
 		}
 	}
 }
 
-// alive runs lead and sends heartbeats, until one of them ends. They also
-// tell a leader whose scanners find nothing to do that it was fenced off, and
-// others that it need not be.
-func alive(ctx context.Context, fence Fence, log zerolog.Logger, lead Lead) error {
+// leadWithHeartbeats runs lead and sends heartbeats until either stops. The heartbeats let an idle leader notice that
+// it was fenced, and keep standbys from taking over.
+func leadWithHeartbeats(ctx context.Context, fence Fence, log zerolog.Logger, lead Lead) error {
 	g, gctx := errgroup.WithContext(ctx)
 	gctx, done := context.WithCancel(gctx)
 	g.Go(func() error {
@@ -113,7 +108,7 @@ func alive(ctx context.Context, fence Fence, log zerolog.Logger, lead Lead) erro
 		return lead(gctx)
 	})
 	g.Go(func() error {
-		for pause.For(gctx, beatEvery) {
+		for pause.For(gctx, heartbeatInterval) {
 			if err := fence.Beat(gctx); Fenced(err) {
 				return err
 			} else if err != nil && gctx.Err() == nil {
@@ -125,9 +120,8 @@ func alive(ctx context.Context, fence Fence, log zerolog.Logger, lead Lead) erro
 	return g.Wait()
 }
 
-// unlessOver is the error, or nil where the context has ended: then what
-// follows from that is no fault.
-func unlessOver(ctx context.Context, err error) error {
+// ignoreIfDone returns err, or nil if ctx is done.
+func ignoreIfDone(ctx context.Context, err error) error {
 	if ctx.Err() == nil {
 		return err
 	}

@@ -10,18 +10,17 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// boltOptions make a log that another process has open an error, and no wait
-// without end.
+// boltOptions makes opening a log that another process has locked fail instead of blocking.
 var boltOptions = &bbolt.Options{Timeout: 2 * time.Second}
 
-// layer is how peers reach each other: TCP, within TLS where that is on.
+// layer is Raft's stream layer: TCP, with TLS if configured.
 type layer struct {
 	net.Listener
 	advertise address
 	tls       *tls.Config
 }
 
-// address is the name that the peers know this node by.
+// address is the address advertised to peers.
 type address string
 
 func (address) Network() string  { return "tcp" }
@@ -43,7 +42,7 @@ func (c Config) listen() (*layer, error) {
 	return &layer{Listener: ln, advertise: address(self), tls: c.TLS}, nil
 }
 
-// Addr is the address the peers know.
+// Addr returns the advertised address.
 func (l *layer) Addr() net.Addr { return l.advertise }
 
 // Dial connects to a peer.

@@ -9,10 +9,10 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// warnAfter is how long the nodes of tests take it that there is no leader.
+// warnAfter is Config.WarnAfter in tests.
 const warnAfter = 30 * time.Second
 
-// logged is a line of a log.
+// logged is a parsed log line.
 type logged struct {
 	Level, Message, Error, Leader string
 	Since                         time.Time
@@ -23,7 +23,7 @@ type logged struct {
 	at time.Time
 }
 
-// logbook keeps what a node logs from info on.
+// logbook records a node's log at level info and above.
 type logbook struct {
 	mu    sync.Mutex
 	lines []logged
@@ -42,7 +42,7 @@ func (b *logbook) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// with are the lines that have a message, from one moment on.
+// with returns the lines with the given message since from.
 func (b *logbook) with(message string, from time.Time) (out []logged) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -54,7 +54,7 @@ func (b *logbook) with(message string, from time.Time) (out []logged) {
 	return out
 }
 
-// one is the only line with a message.
+// one returns the only line with the given message since from.
 func (b *logbook) one(t *testing.T, message string, from time.Time) logged {
 	t.Helper()
 	ls := b.with(message, from)

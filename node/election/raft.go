@@ -18,27 +18,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Raft's own key for the term in its stable store.
+// raftTerm is the key under which the Raft library stores its term.
 var raftTerm = []byte("CurrentTerm")
 
 const (
-	// changeTimeout bounds one change of the peers.
+	// changeTimeout limits each membership change.
 	changeTimeout = 10 * time.Second
-	// reopenAfter is the pause before elections are held anew above a term that
-	// somebody outside of them claimed.
+	// reopenAfter is the delay before restarting Raft after a node outside the cluster has claimed a term.
 	reopenAfter = time.Second
 )
 
-// ledElsewhere says how it comes that Raft and the store name different leaders.
+// ledElsewhere is logged when Raft and the store disagree about the leader.
 const ledElsewhere = "the lead was claimed outside of this cluster's elections; a node that is configured without these cluster.peers may be " +
 	"running over the same store"
 
-// Parts are what Raft works with.
+// Parts holds Raft's transport and storage.
 type Parts struct {
 	Transport raft.Transport
 	Logs      raft.LogStore
 	Stable    raft.StableStore
-	// Close releases them; nil for nothing to release.
+	// Close, if not nil, releases the parts.
 	Close func() error
 }
 
@@ -51,8 +50,8 @@ type Raft struct {
 	status
 }
 
-// NewRaft makes the elector of a node. What open gives is closed when Run ends;
-// nil takes the configured address and directory.
+// NewRaft returns a Raft elector. The parts that open returns are closed when Run ends. A nil open uses the
+// configured address and directory.
 func NewRaft(cfg Config, open func() (Parts, error), fence Fence, log zerolog.Logger) (*Raft, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("election config: %w", err)
@@ -63,25 +62,25 @@ func NewRaft(cfg Config, open func() (Parts, error), fence Fence, log zerolog.Lo
 	return &Raft{cfg: cfg, open: open, fence: fence, log: log}, nil
 }
 
-// Status tells what the elector knows.
+// Status implements Elector.
 func (r *Raft) Status() Status { return r.get() }
 
-// Run takes part in elections until ctx ends.
+// Run takes part in elections until ctx is done.
 func (r *Raft) Run(ctx context.Context, lead Lead) error {
 	for {
 		err := r.session(ctx, lead)
 		if ctx.Err() != nil || !Fenced(err) {
-			return unlessOver(ctx, err)
+			return ignoreIfDone(ctx, err)
 		}
-		// Raft says that this node leads, the store that another does: one
-		// outside of this cluster's elections. They go on above its term.
+		// Raft elected this node, but a node outside the cluster holds a later term in the store. Restart Raft above
+		// that term.
 		r.log.Warn().Err(err).Msg(ledElsewhere)
 		pause.For(ctx, reopenAfter)
 	}
 }
 
-// session takes part in elections from opening Raft's data to closing it. It
-// returns the FENCED of a claim that the elections cannot explain.
+// session opens Raft, takes part in elections and closes Raft. It returns FENCED if a node outside the cluster has
+// claimed the lead.
 func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 	p, err := r.open()
 	if err != nil {
@@ -103,13 +102,13 @@ func (r *Raft) session(ctx context.Context, lead Lead) (err error) {
 			err = fmt.Errorf("stop raft: %w", serr)
 		}
 	}()
-	return r.follow(ctx, node, p.Transport, lead)
+	return r.watchLeadership(ctx, node, p.Transport, lead)
 }
 
-// start brings Raft up, with the configured peers where it has no data yet.
+// start starts Raft, bootstrapping it with the configured peers if it has no data.
 func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 	var cur schema.Leader
-	err := insist(ctx, func(ctx context.Context) (err error) {
+	err := retry(ctx, func(ctx context.Context) (err error) {
 		cur, err = r.fence.Leader(ctx)
 		return err
 	})
@@ -118,17 +117,17 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 	}
 	conf := r.cfg.raft(writer{r.log})
 	snaps := raft.NewDiscardSnapshotStore()
-	known, err := raft.HasExistingState(p.Logs, p.Stable, snaps)
+	hasState, err := raft.HasExistingState(p.Logs, p.Stable, snaps)
 	if err != nil {
 		return nil, fmt.Errorf("read raft's data: %w", err)
 	}
-	if !known {
+	if !hasState {
 		servers := raft.Configuration{}
 		for _, s := range r.cfg.Peers {
 			servers.Servers = append(servers.Servers, raft.Server{ID: raft.ServerID(s.ID), Address: raft.ServerAddress(s.Address)})
 		}
 		if err := raft.BootstrapCluster(conf, p.Logs, p.Stable, snaps, p.Transport, servers); err != nil {
-			return nil, fmt.Errorf("make raft's data: %w", err)
+			return nil, fmt.Errorf("bootstrap raft: %w", err)
 		}
 	}
 	term, err := p.Stable.GetUint64(raftTerm)
@@ -147,15 +146,15 @@ func (r *Raft) start(ctx context.Context, p Parts) (*raft.Raft, error) {
 	return node, nil
 }
 
-// follow leads whenever Raft says so, until ctx ends.
-func (r *Raft) follow(ctx context.Context, node *raft.Raft, t raft.Transport, lead Lead) error {
-	var cur *reign
+// watchLeadership runs lead whenever Raft elects this node, until ctx is done.
+func (r *Raft) watchLeadership(ctx context.Context, node *raft.Raft, t raft.Transport, lead Lead) error {
+	var cur *tenure
 	defer func() { cur.end() }()
-	none := absence{after: r.cfg.WarnAfter}
-	silent := make(chan []string, 1) // the peers that do not answer, once they were asked
-	var asks sync.WaitGroup
-	defer asks.Wait()
-	asking := false
+	leaderless := absence{after: r.cfg.WarnAfter}
+	unreachable := make(chan []string, 1) // receives the result of probing the peers
+	var probes sync.WaitGroup
+	defer probes.Wait()
+	probing := false
 	tick := time.NewTicker(r.cfg.ElectionTimeout)
 	defer tick.Stop()
 	for {
@@ -163,8 +162,8 @@ func (r *Raft) follow(ctx context.Context, node *raft.Raft, t raft.Transport, le
 		case <-ctx.Done():
 			cur.end()
 			if node.State() == raft.Leader {
-				// The others need not wait until they miss this node. Where
-				// there is none to take over, that is no fault.
+				// Hand over so that the peers need not wait for a timeout. This fails harmlessly if there is no
+				// successor.
 				_ = node.LeadershipTransfer().Error()
 			}
 			return nil
@@ -172,94 +171,92 @@ func (r *Raft) follow(ctx context.Context, node *raft.Raft, t raft.Transport, le
 			cur.end()
 			cur = nil
 			if leading {
-				cur = r.begin(ctx, node, lead)
+				cur = r.startTenure(ctx, node, lead)
 			}
-		case err := <-cur.over():
+		case err := <-cur.result():
 			term := cur.term
 			cur.end()
 			cur = nil
 			if !Fenced(err) && err != nil {
 				return err
 			}
-			if err != nil && leads(node, term) {
+			if err != nil && isLeader(node, term) {
 				return err
 			}
-		case peers := <-silent:
-			asking = false
-			r.warn(&none, peers)
+		case peers := <-unreachable:
+			probing = false
+			r.warnNoLeader(&leaderless, peers)
 		case <-tick.C:
-			if r.notice(node, &none) && !asking {
-				asking = true
-				asks.Go(func() { silent <- r.silent(t) })
+			if r.refreshStatus(node, &leaderless) && !probing {
+				probing = true
+				probes.Go(func() { unreachable <- r.unreachablePeers(t) })
 			}
 		}
 	}
 }
 
-// notice keeps what is known of the leader up to date while another node leads.
-// It reports whether to warn that none does.
-func (r *Raft) notice(node *raft.Raft, none *absence) (warn bool) {
+// refreshStatus updates the known leader and reports whether to warn that there is none.
+func (r *Raft) refreshStatus(node *raft.Raft, leaderless *absence) (warn bool) {
 	_, id := node.LeaderWithID()
 	r.set(func(s *Status) {
 		if !s.Leading {
 			s.Leader, s.Term = string(id), node.CurrentTerm()
 		}
 	})
-	if none.warned && id != "" {
-		r.log.Info().Str("leader", string(id)).Dur("leaderless_ms", time.Since(none.since)).Msg(leaderAgain)
+	if leaderless.warned && id != "" {
+		r.log.Info().Str("leader", string(id)).Dur("leaderless_ms", time.Since(leaderless.since)).Msg(leaderAgain)
 	}
-	return none.see(string(id), time.Now())
+	return leaderless.observe(string(id), time.Now())
 }
 
-// warn says that there is no leader, unless one came while the peers were asked.
-// Readiness is another matter: a node without a leader takes commands, and to
-// lose them all would be worse than holds that return late.
-func (r *Raft) warn(none *absence, silent []string) {
-	if none.since.IsZero() || time.Since(none.since) < none.after {
+// warnNoLeader logs a warning unless a leader appeared while the peers were probed. Readiness is unaffected, because
+// rejecting all commands would be worse than expiring holds late.
+func (r *Raft) warnNoLeader(leaderless *absence, unreachable []string) {
+	if leaderless.since.IsZero() || time.Since(leaderless.since) < leaderless.after {
 		return
 	}
-	none.warned = true
-	r.log.Warn().Time("since", none.since).Dur("leaderless_ms", time.Since(none.since)).
-		Int("peers", len(r.cfg.Peers)).Strs("silent_peers", silent).Msg(noLeader)
+	leaderless.warned = true
+	r.log.Warn().Time("since", leaderless.since).Dur("leaderless_ms", time.Since(leaderless.since)).
+		Int("peers", len(r.cfg.Peers)).Strs("silent_peers", unreachable).Msg(noLeader)
 }
 
-// leads says whether node is the leader, in that term.
-func leads(node *raft.Raft, term uint64) bool {
+// isLeader reports whether node is the leader in the given term.
+func isLeader(node *raft.Raft, term uint64) bool {
 	return node.CurrentTerm() == term && node.VerifyLeader().Error() == nil &&
 		node.State() == raft.Leader && node.CurrentTerm() == term
 }
 
-// reign is one term of this node's. A nil one has ended.
-type reign struct {
+// tenure is one term of this node's leadership. A nil *tenure has ended.
+type tenure struct {
 	term uint64
 	stop context.CancelFunc
-	done chan error // has the error of the reign once it is over
+	done chan error // receives the result when the tenure ends
 }
 
-func (g *reign) over() <-chan error {
+func (g *tenure) result() <-chan error {
 	if g == nil {
 		return nil
 	}
 	return g.done
 }
 
-// end stops the reign and joins it.
-func (g *reign) end() {
+// end cancels the tenure and waits for it.
+func (g *tenure) end() {
 	if g == nil {
 		return
 	}
 	g.stop()
-	for range g.done { // until it is closed; what it says no longer matters
+	for range g.done { // wait for the close and discard the result
 	}
 }
 
-// begin starts to lead in the term that Raft is in.
-func (r *Raft) begin(ctx context.Context, node *raft.Raft, lead Lead) *reign {
+// startTenure starts leading in Raft's current term.
+func (r *Raft) startTenure(ctx context.Context, node *raft.Raft, lead Lead) *tenure {
 	ctx, stop := context.WithCancel(ctx)
-	g := &reign{term: node.CurrentTerm(), stop: stop, done: make(chan error, 1)}
+	g := &tenure{term: node.CurrentTerm(), stop: stop, done: make(chan error, 1)}
 	go func() {
 		defer close(g.done)
-		err := r.reign(ctx, node, g.term, lead)
+		err := r.claimAndLead(ctx, node, g.term, lead)
 		if ctx.Err() == nil {
 			g.done <- err
 		}
@@ -267,47 +264,47 @@ func (r *Raft) begin(ctx context.Context, node *raft.Raft, lead Lead) *reign {
 	return g
 }
 
-// reign claims the term and leads. If the node does not lead in that term after
-// all, Raft will say so or already has, and nothing is done.
-func (r *Raft) reign(ctx context.Context, node *raft.Raft, term uint64, lead Lead) error {
-	if !leads(node, term) {
+// claimAndLead claims term and runs lead. It does nothing if the node has already lost that term, which Raft reports
+// separately.
+func (r *Raft) claimAndLead(ctx context.Context, node *raft.Raft, term uint64, lead Lead) error {
+	if !isLeader(node, term) {
 		return nil
 	}
-	if err := insist(ctx, func(ctx context.Context) error { return r.fence.Claim(ctx, term, r.cfg.Node) }); err != nil {
+	if err := retry(ctx, func(ctx context.Context) error { return r.fence.Claim(ctx, term, r.cfg.Node) }); err != nil {
 		return err
 	}
 	r.gain(term, r.cfg.Node)
 	defer r.lose()
 	r.log.Info().Uint64("term", term).Msg("this node leads")
 	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return alive(db.WithTerm(gctx, term), r.fence, r.log, lead) })
-	g.Go(func() error { r.admit(node); return nil })
+	g.Go(func() error { return leadWithHeartbeats(db.WithTerm(gctx, term), r.fence, r.log, lead) })
+	g.Go(func() error { r.syncPeers(node); return nil })
 	err := g.Wait()
 	r.log.Info().Uint64("term", term).Bool("fenced", Fenced(err)).Msg("this node leads no longer")
 	return err
 }
 
-// admit makes Raft's peers those of the configuration. Each change waits for
-// the one before; what fails is left to the next leader.
-func (r *Raft) admit(node *raft.Raft) {
+// syncPeers updates Raft's membership to match the configuration, one change at a time. Failed changes are left to
+// the next leader.
+func (r *Raft) syncPeers(node *raft.Raft) {
 	f := node.GetConfiguration()
 	if f.Error() != nil {
 		return
 	}
-	has := map[raft.ServerID]raft.ServerAddress{}
+	current := map[raft.ServerID]raft.ServerAddress{}
 	for _, s := range f.Configuration().Servers {
-		has[s.ID] = s.Address
+		current[s.ID] = s.Address
 	}
 	want := map[raft.ServerID]bool{}
 	for _, p := range r.cfg.Peers {
 		id, addr := raft.ServerID(p.ID), raft.ServerAddress(p.Address)
 		want[id] = true
-		if has[id] != addr {
+		if current[id] != addr {
 			err := node.AddVoter(id, addr, 0, changeTimeout).Error()
 			r.log.Info().Err(err).Str("peer", p.ID).Msg("peer joins")
 		}
 	}
-	for id := range has {
+	for id := range current {
 		if !want[id] {
 			err := node.RemoveServer(id, 0, changeTimeout).Error()
 			r.log.Info().Err(err).Str("peer", string(id)).Msg("peer leaves")
@@ -315,7 +312,7 @@ func (r *Raft) admit(node *raft.Raft) {
 	}
 }
 
-// writer takes Raft's own log.
+// writer forwards the Raft library's log output.
 type writer struct{ log zerolog.Logger }
 
 func (w writer) Write(p []byte) (int, error) {
@@ -323,8 +320,8 @@ func (w writer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// noState is the state that Raft replicates: none. Its log holds elections and
-// peers only, and stays short enough to need no snapshot.
+// noState is an empty state machine. The Raft log holds only elections and membership changes, so it needs no
+// snapshots.
 type noState struct{}
 
 func (noState) Apply(*raft.Log) any { return nil }

@@ -16,9 +16,9 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 )
 
-var inTime = make([]time.Duration, 3) // three nodes whose clocks are right
+var inTime = make([]time.Duration, 3) // inTime holds the clock offsets of three nodes without skew.
 
-// The leader dies while holds wait for their expiry: another one returns them.
+// When the leader dies, its successor expires the pending holds.
 func TestLeaderDies(t *testing.T) {
 	cluster(t, time.Second, inTime, func(s *sim) {
 		first := s.leader(nil)
@@ -35,7 +35,7 @@ func TestLeaderDies(t *testing.T) {
 		s.expired(next, 200)
 		gap := next.raft.Status()
 		s.mu.Lock()
-		from := s.reigns[len(s.reigns)-1].from
+		from := s.leaderSpans[len(s.leaderSpans)-1].from
 		s.mu.Unlock()
 		t.Logf("the leader died; %s later the scanners of %s ran in term %d (election timeout 1s)", from.Sub(died), next.id, gap.Term)
 		if d := from.Sub(died); d > 15*time.Second {
@@ -44,9 +44,8 @@ func TestLeaderDies(t *testing.T) {
 	})
 }
 
-// A leader is paused in the middle of a pass, at its commit, and resumes after
-// another one has led for half a minute: its commands are answered FENCED and
-// change nothing.
+// A leader is paused during a commit and resumes after another has led for 30 seconds. Its commands fail with FENCED
+// and change nothing.
 func TestLeaderPaused(t *testing.T) {
 	cluster(t, time.Second, inTime, func(s *sim) {
 		old := s.leader(nil)
@@ -55,7 +54,7 @@ func TestLeaderPaused(t *testing.T) {
 		s.hold(s.other(old), 0, 100, 10*time.Second)
 		time.Sleep(9900 * time.Millisecond)
 		old.gate.hold()
-		// A scanner of the old term besides the elector's: its end can be seen.
+		// Run a second scanner in the old term so that its exit can be observed.
 		twin, err := scan.New(scan.DefaultConfig(), old.store, old.exec, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +64,7 @@ func TestLeaderPaused(t *testing.T) {
 		for i := range cmds {
 			cmds[i] = ledger.Command{Op: ledger.OpExpire, Key: orderOf(i), Budget: pot}
 		}
-		time.Sleep(1200 * time.Millisecond) // the index names whole seconds
+		time.Sleep(1200 * time.Millisecond) // the index stores whole seconds
 		replies := make(chan []ledger.Reply, 1)
 		behind := db.WithTerm(context.Background(), term)
 		go func() { replies <- old.exec.DoAll(behind, cmds) }()
@@ -113,9 +112,8 @@ func entries(s *sim, m *member) int {
 	return n
 }
 
-// A leader that the others do not reach steps down, they elect another one, and
-// after the network has healed there is one leader. The store all of them reach
-// throughout.
+// A partitioned leader steps down, the others elect a new one, and one leader remains after the network heals. The
+// store stays reachable throughout.
 func TestPartition(t *testing.T) {
 	cluster(t, time.Second, inTime, func(s *sim) {
 		first := s.leader(nil)
@@ -129,7 +127,7 @@ func TestPartition(t *testing.T) {
 			t.Error("a leader without a majority still leads")
 		}
 		next := s.leader(first)
-		s.hold(first, 200, 300, 20*time.Second) // a node that has lost the others serves on
+		s.hold(first, 200, 300, 20*time.Second) // a partitioned node keeps serving
 		s.heal()
 		time.Sleep(30 * time.Second)
 		leaders := 0
@@ -146,8 +144,7 @@ func TestPartition(t *testing.T) {
 	})
 }
 
-// Clocks that are wrong by ten minutes move when a hold expires, and never how
-// often.
+// Ten minutes of clock skew shift when a hold expires, but it still expires only once.
 func TestClocksOff(t *testing.T) {
 	off := []time.Duration{0, 10 * time.Minute, -10 * time.Minute}
 	cluster(t, 20*time.Second, off, func(s *sim) {
@@ -155,7 +152,7 @@ func TestClocksOff(t *testing.T) {
 		for i, m := range s.members {
 			s.hold(m, i*50, (i+1)*50, 30*time.Second)
 		}
-		// Each node leads for a while, as far as the election lets it.
+		// Let each node lead for a while, if the elections allow it.
 		for range 3 {
 			led := s.leader(nil)
 			s.cut(led)
@@ -168,8 +165,8 @@ func TestClocksOff(t *testing.T) {
 	})
 }
 
-// Raft data that is newer than the store's term, or older, does not keep a
-// cluster from electing a leader: here the store was led alone before.
+// A cluster elects a leader even if the Raft term and the store's term differ. Here a single node led the store
+// before.
 func TestTermAboveRaft(t *testing.T) {
 	cluster(t, time.Second, inTime, func(s *sim) {
 		first := s.leader(nil)
@@ -197,8 +194,7 @@ func TestTermAboveRaft(t *testing.T) {
 	})
 }
 
-// A node without peers over the store of a cluster is fenced off, also where the
-// scanners find nothing to do, and stands by from then on: the cluster's leader
+// A node without peers on a cluster's store is fenced even when idle, and then stands by because the cluster's leader
 // sends heartbeats.
 func TestStrangerStandsBy(t *testing.T) {
 	cluster(t, time.Second, inTime, func(s *sim) {
@@ -214,7 +210,7 @@ func TestStrangerStandsBy(t *testing.T) {
 		time.Sleep(5 * time.Minute)
 		led := s.leader(nil)
 		solo.expect(t, false, led.raft.Status().Term, led.id)
-		got := solo.book.one(s.T, standsBy, time.Time{})
+		got := solo.book.one(s.T, standbyMessage, time.Time{})
 		if d := got.at.Sub(began); d > 15*time.Second || !strings.Contains(got.Error, fmt.Sprintf("in which %q leads", led.id)) {
 			t.Errorf("after %s: %+v, want a warning that %s leads", d, got, led.id)
 		}
@@ -228,7 +224,7 @@ func TestStrangerStandsBy(t *testing.T) {
 	})
 }
 
-// A node that ends hands its leadership over at once.
+// A node that shuts down transfers its leadership immediately.
 func TestLeaderLeaves(t *testing.T) {
 	cluster(t, 10*time.Second, inTime, func(s *sim) {
 		first := s.leader(nil)
@@ -243,8 +239,7 @@ func TestLeaderLeaves(t *testing.T) {
 	})
 }
 
-// While leaders change, the store conflicts, answers that it does not know, and
-// lets commits land late that it had given up. Each hold still expires once.
+// Each hold expires once despite leader changes, conflicts, unknown commit outcomes and late commits.
 func TestStoreFaults(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -284,7 +279,7 @@ func TestStoreFaults(t *testing.T) {
 		}
 		time.Sleep(30 * time.Second)
 		on.Store(false)
-		time.Sleep(10 * time.Second) // the last late commits land, or do not
+		time.Sleep(10 * time.Second) // wait for the last late commits
 		s.expired(s.leader(nil), n)
 		t.Logf("%d commits met a fault", befell.Load())
 		if befell.Load() < 10 {

@@ -25,14 +25,14 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// gate is one node's way to the store that all share. Its commits can be held,
-// as if the process were paused in the middle of them, or fail for good.
+// gate is one node's connection to the shared store. It can block commits, as if the process were paused, or fail
+// them permanently.
 type gate struct {
 	kv.Store
 	mu      sync.Mutex
-	held    chan struct{} // not nil: commits that write wait for its end
+	held    chan struct{} // if not nil, writing commits block until it is closed
 	dead    bool
-	waiting int // commits that wait
+	waiting int // number of blocked commits
 }
 
 var errDead = &kv.Error{Code: kv.CodeClosed, Op: "begin"}
@@ -72,7 +72,7 @@ func (t *gateTx) Commit(ctx context.Context) (kv.Stamp, error) {
 		return kv.Stamp{}, errDead
 	}
 	if held != nil && t.wrote {
-		<-held // a paused process does not see its deadlines either
+		<-held // a paused process ignores its deadlines too
 	}
 	return t.Tx.Commit(ctx)
 }
@@ -113,11 +113,11 @@ type member struct {
 	done   chan error
 }
 
-// reigned is a time in which a node's scanners ran.
-type reigned struct {
+// leaderSpan is an interval in which a node's scanners ran.
+type leaderSpan struct {
 	node     string
 	term     uint64
-	from, to time.Time // to is zero while it lasts
+	from, to time.Time // to is zero while ongoing
 }
 
 // sim is a cluster of nodes over one store, in fake time.
@@ -127,16 +127,16 @@ type sim struct {
 	members []*member
 	timeout time.Duration
 
-	mu     sync.Mutex
-	reigns []reigned
+	mu          sync.Mutex
+	leaderSpans []leaderSpan
 }
 
-// cluster runs a test over nodes whose clocks are off by the given times.
+// cluster runs a test on nodes with the given clock offsets.
 func cluster(t *testing.T, timeout time.Duration, offsets []time.Duration, test func(s *sim)) {
 	faultyCluster(t, timeout, offsets, nil, test)
 }
 
-// faultyCluster is a cluster over a store with faults.
+// faultyCluster is like cluster, with injected store faults.
 func faultyCluster(t *testing.T, timeout time.Duration, offsets []time.Duration, faults *embedded.Faults, test func(s *sim)) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -164,7 +164,7 @@ func (s *sim) member(id string, n int, off time.Duration) *member {
 		s.Fatal(err)
 	}
 	cfg := shard.DefaultConfig()
-	cfg.CommitTimeout = time.Minute // longer than a pause: the batch shall meet the fence, not its own deadline
+	cfg.CommitTimeout = time.Minute // longer than a pause, so that the batch hits the fence and not its deadline
 	if m.exec, err = shard.New(cfg, m.store); err != nil {
 		s.Fatal(err)
 	}
@@ -188,24 +188,24 @@ func (s *sim) start(m *member) {
 	m.stop, m.done = cancel, make(chan error, 1)
 	go func() {
 		m.done <- m.raft.Run(ctx, func(ctx context.Context) error {
-			i := s.begin(m, db.TermOf(ctx))
-			defer s.over(i)
+			i := s.startTenure(m, db.TermOf(ctx))
+			defer s.result(i)
 			return m.expiry.Run(ctx)
 		})
 	}()
 }
 
-func (s *sim) begin(m *member, term uint64) int {
+func (s *sim) startTenure(m *member, term uint64) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reigns = append(s.reigns, reigned{node: m.id, term: term, from: time.Now()})
-	return len(s.reigns) - 1
+	s.leaderSpans = append(s.leaderSpans, leaderSpan{node: m.id, term: term, from: time.Now()})
+	return len(s.leaderSpans) - 1
 }
 
-func (s *sim) over(i int) {
+func (s *sim) result(i int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reigns[i].to = time.Now()
+	s.leaderSpans[i].to = time.Now()
 }
 
 func (s *sim) end() {
@@ -221,10 +221,10 @@ func (s *sim) end() {
 			s.Error(err)
 		}
 	}
-	time.Sleep(time.Minute) // what Raft still waited for has timed out
+	time.Sleep(time.Minute) // let Raft's pending calls time out
 }
 
-// cut takes a member off the network of the others; the store it still reaches.
+// cut isolates a member from its peers but not from the store.
 func (s *sim) cut(m *member) {
 	for _, o := range s.members {
 		if o != m {
@@ -244,7 +244,7 @@ func (s *sim) heal() {
 	}
 }
 
-// kill ends a member without a word: nothing that it still does gets out.
+// kill simulates a crash: nothing that the member does afterwards is visible.
 func (s *sim) kill(m *member) {
 	s.cut(m)
 	m.gate.mu.Lock()
@@ -253,7 +253,7 @@ func (s *sim) kill(m *member) {
 	m.gate.release()
 }
 
-// leader waits until a member other than not leads.
+// leader waits for a leader, ignoring the given member.
 func (s *sim) leader(not *member) *member {
 	s.Helper()
 	for range 600 {
@@ -281,12 +281,12 @@ func (s *sim) other(than ...*member) *member {
 	return nil
 }
 
-// gap is the longest time in which nobody's scanners ran, from since on.
+// gap returns the longest interval after since in which no scanners ran.
 func (s *sim) gap(since time.Time) (longest time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at := since
-	for _, r := range s.reigns { // in the order of their begin
+	for _, r := range s.leaderSpans { // sorted by start time
 		to := r.to
 		if to.IsZero() {
 			to = time.Now()
@@ -323,8 +323,7 @@ func orderOf(i int) ledger.OrderKey {
 	return ledger.OrderKey{Tenant: "t", Order: fmt.Sprint("o", i), Benefit: "b"}
 }
 
-// hold reserves for orders from..to-1. What the store does not take is sent
-// again.
+// hold reserves for orders from..to-1, retrying store failures.
 func (s *sim) hold(m *member, from, to int, ttl time.Duration) {
 	s.Helper()
 	var cmds []ledger.Command
