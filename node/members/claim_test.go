@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// inUse is the error of a node that ended because another process has its id.
+// inUse returns the error of a node that stopped because another process has its ID.
 func inUse(t *testing.T, n *node) *InUseError {
 	t.Helper()
 	var e *InUseError
@@ -30,7 +30,7 @@ func inUse(t *testing.T, n *node) *InUseError {
 	return e
 }
 
-// Of two processes with one id the first keeps it, and the second does not start.
+// Of two processes with the same ID, the first keeps it and the second does not start.
 func TestIDInUse(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -59,8 +59,7 @@ func TestIDInUse(t *testing.T) {
 	})
 }
 
-// Processes that claim one id at the same moment, over no heartbeat, and over
-// that of a process that was killed: one gets it.
+// Exactly one concurrent claim succeeds, both with no heartbeat and with that of a killed process.
 func TestIDClaimedAtOnce(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	for name, old := range map[string]schema.Member{"new": {}, "killed": {Node: "n1", Run: 4, Beat: 7}} {
@@ -98,16 +97,15 @@ func TestIDClaimedAtOnce(t *testing.T) {
 	}
 }
 
-// A process that was killed keeps the next start of its node out for as long as
-// a heartbeat may be late, and no longer; one that left, not at all.
+// A restart waits for DeadAfter after a crash, and not at all after a clean shutdown.
 func TestRestart(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
 		engine := testengine.Embedded(t, vfs.NewMem(), nil)
 		ctx := t.Context()
 		first := join(t, engine, "n1")
-		time.Sleep(90*time.Second + DefaultConfig().Interval/2) // between two signs
-		first.end(t)                                            // it says nothing any more, as if it had been killed
+		time.Sleep(90*time.Second + DefaultConfig().Interval/2) // between two heartbeats
+		first.end(t)                                            // stop without leaving, as in a crash
 
 		claim := func() (*Members, time.Duration) {
 			t.Helper()
@@ -125,14 +123,14 @@ func TestRestart(t *testing.T) {
 		if c := DefaultConfig(); took < c.DeadAfter || took >= c.DeadAfter+c.Interval {
 			t.Errorf("after a kill the node waited %s, want %s and less than a heartbeat more", took, c.DeadAfter)
 		}
-		// What the first one takes away as it ends late is not the second's.
+		// A late Leave by the first process does not delete the second's heartbeat.
 		if err := first.Leave(ctx); err != nil {
 			t.Fatal(err)
 		}
 		if rows, _, err := second.table.Members(ctx); err != nil || len(rows) != 1 || rows[0].Run != second.Start() || rows[0].Address != "http://next" || len(rows[0].Sees) != 0 {
 			t.Errorf("rows %+v, %v", rows, err)
 		}
-		if err := second.Leave(ctx); err != nil { // it could not listen, say
+		if err := second.Leave(ctx); err != nil { // as if it had failed to listen
 			t.Fatal(err)
 		}
 		if _, took := claim(); took != 0 {
@@ -141,8 +139,7 @@ func TestRestart(t *testing.T) {
 	})
 }
 
-// The last heartbeat of a process that was killed may come late. One change
-// is no proof of life.
+// A killed process's last heartbeat may arrive late, so one change does not prove liveness.
 func TestLastSignComesLate(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -162,7 +159,7 @@ func TestLastSignComesLate(t *testing.T) {
 			time.Sleep(100 * time.Millisecond)
 			synctest.Wait()
 		}
-		// The change was seen half a second after it came.
+		// The change was observed half a second after it was written.
 		if d, c := time.Since(began), DefaultConfig(); d < 3*time.Second+c.DeadAfter || d >= 3*time.Second+c.DeadAfter+c.Interval {
 			t.Errorf("it waited %s", d)
 		}
@@ -170,7 +167,7 @@ func TestLastSignComesLate(t *testing.T) {
 	})
 }
 
-// stopped is a table that a process does not get to while it is stopped.
+// stopped is a Table that blocks while its process is suspended.
 type stopped struct {
 	Table
 	gate atomic.Pointer[chan struct{}]
@@ -183,8 +180,7 @@ func (s *stopped) Heartbeat(ctx context.Context, m, dead schema.Member) (schema.
 	return s.Table.Heartbeat(context.WithoutCancel(ctx), m, dead)
 }
 
-// A process that was stopped for so long that its node was started again finds
-// that out when it wakes up, and ends; the new one goes on.
+// A suspended process whose node was restarted in the meantime exits when it resumes, and the new process continues.
 func TestIDTaken(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -220,22 +216,21 @@ func TestIDTaken(t *testing.T) {
 	})
 }
 
-// weak is a table that fails with an error for a while.
-type weak struct {
+// flakyTable is a Table that temporarily returns an error.
+type flakyTable struct {
 	Table
 	err   error
 	fails int
 }
 
-func (w *weak) Heartbeat(ctx context.Context, m, dead schema.Member) (schema.Member, error) {
+func (w *flakyTable) Heartbeat(ctx context.Context, m, dead schema.Member) (schema.Member, error) {
 	if w.fails--; w.fails >= 0 {
 		return schema.Member{}, w.err
 	}
 	return w.Table.Heartbeat(ctx, m, dead)
 }
 
-// A store that is away for a moment is asked again; one that has no room for the
-// node keeps it from sharing buckets, and not from serving.
+// Transient store errors are retried. A full table keeps the node from sharing buckets but not from serving.
 func TestClaimOfAWeakStore(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	for name, c := range map[string]struct {
@@ -249,7 +244,7 @@ func TestClaimOfAWeakStore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				st := storetest.Open(t, testengine.Embedded(t, vfs.NewMem(), nil), store.Options{Writer: "n1"})
-				m, err := New(DefaultConfig(), "n1", &weak{st.Cluster, c.err, 20}, nil, nil, zerolog.Nop())
+				m, err := New(DefaultConfig(), "n1", &flakyTable{st.Cluster, c.err, 20}, nil, nil, zerolog.Nop())
 				if err != nil {
 					t.Fatal(err)
 				}

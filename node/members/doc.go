@@ -1,39 +1,25 @@
-// Package members knows the nodes over one store, and takes commands to the one
-// that has their bucket. It imports ledger, ledger/store and shard.
+// Package members tracks the nodes that share a store and forwards commands to the node preferred for their bucket.
+// It imports ledger, ledger/store and shard.
 //
-//	every interval:
-//	  write the own heartbeat ──▶ store ──▶ read those of all
-//	                                             │ whose beat changed lately,
-//	                                             ▼ by this node's clock
-//	  command ─▶ shard.Prefer(bucket, live nodes) ─▶ here, or one call away
+// In every interval, a node writes its own heartbeat and reads all others. A node is live if its heartbeat changed
+// recently on the observer's clock; clocks are never compared across machines. shard.Prefer maps each bucket to a
+// live node.
 //
-// The set of live nodes is each node's own view; two nodes may differ for a
-// while. That costs conflicts, or a hop to a node that runs the command although
-// it would prefer a third one: never more than one hop, and never a wrong
-// answer, since the transaction decides. Clocks of different machines are never
-// compared.
+// Nodes may briefly disagree about which nodes are live. That can cause conflicts or one needless hop, but never a
+// second hop or a wrong result, because the transaction decides. If the preferred node does not respond in time, the
+// forwarding node runs the commands itself; package shard explains why that is safe.
 //
-// What a node does not answer in time, since it died or is slow, runs at the node that
-// asked it; package shard says why nothing happens twice.
+// A draining node announces this in its heartbeat, and the others stop preferring it. Each heartbeat lists the nodes
+// that its sender forwards to, and the draining node waits, up to a deadline, until none lists it.
 //
-// A node that drains says so in its heartbeat. The others then no longer
-// prefer it, each says whom it sends commands to, and the draining node waits,
-// within bounds, until none names it.
+// Only one process can hold a node ID. Each process has a random run number in its heartbeat, and transactionally
+// overwrites only a heartbeat of the same run:
 //
-// A node's id is one process's at a time. Each start of a node has a random
-// number, its run, which stands in its heartbeat; a heartbeat is written only over
-// one of the same run, in a transaction that reads it. So of two processes with
-// one id one finds the other's sign in its place:
+//	at startup: no heartbeat                            ──▶ take the ID
+//	            another run's, unchanged for DeadAfter  ──▶ replace exactly that heartbeat
+//	            another run's, still changing           ──▶ refuse to start
+//	later:      another run's                           ──▶ the ID was taken over; exit
 //
-//	start ──▶ no sign, or it is gone ────────────────────────▶ the id is ours
-//	      └─▶ another run's ──▶ the same for DeadAfter ──▶ overwrite exactly it
-//	                        └─▶ it changes ──▶ refuse to start
-//	later ──▶ another run's ──▶ we were silent for too long, end
-//
-// A process that was killed left its sign behind; its next start waits until the
-// sign has been the same for DeadAfter by its own clock, and no longer. One that
-// ends in order takes its sign away, and the next start waits for nothing.
-//
-// Decision: the one that is there keeps the id. Did the newer one take it at
-// once, two processes under supervisors would take it from each other for ever.
+// A restart after a crash therefore waits for DeadAfter, while a clean shutdown deletes the heartbeat and causes no
+// wait. The incumbent keeps the ID because two supervised processes would otherwise take it from each other forever.
 package members

@@ -18,27 +18,25 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// Config shapes the membership.
+// Config configures cluster membership.
 type Config struct {
 	// Interval is the time between two heartbeats.
 	Interval time.Duration
-	// DeadAfter is how long a node may give none before it gets no more
-	// commands.
+	// DeadAfter is how long a node may go without a heartbeat before commands are no longer forwarded to it.
 	DeadAfter time.Duration
-	// ForwardTimeout bounds a call that takes commands to another node.
+	// ForwardTimeout limits each call that forwards commands.
 	ForwardTimeout time.Duration
 }
 
-// forgetAfter is how long a node sends no heartbeat, at the least, before
-// others remove the one that it left.
+// forgetAfter is the minimum age at which other nodes delete a stale heartbeat.
 const forgetAfter = 10 * time.Minute
 
-// DefaultConfig notices a node that is lost within seconds.
+// DefaultConfig returns the defaults, which detect a lost node within seconds.
 func DefaultConfig() Config {
 	return Config{Interval: time.Second, DeadAfter: 4 * time.Second, ForwardTimeout: time.Second}
 }
 
-// Validate names every field that is out of range.
+// Validate reports every field that is out of range.
 func (c Config) Validate() error {
 	return errors.Join(
 		bounds.Check("heartbeat", c.Interval, 10*time.Millisecond, time.Minute),
@@ -47,48 +45,48 @@ func (c Config) Validate() error {
 	)
 }
 
-// Table is where heartbeats are; *cluster.Cluster is one.
+// Table stores heartbeats. *cluster.Cluster implements it.
 type Table interface {
-	// Heartbeat writes a heartbeat over one of the same run, none, or dead,
-	// and returns the one that stands then.
+	// Heartbeat writes m if the stored heartbeat is absent, has the same run, or matches dead. It returns the
+	// heartbeat that is stored afterwards.
 	Heartbeat(ctx context.Context, m, dead schema.Member) (schema.Member, error)
 	Leave(ctx context.Context, node string, run uint64) error
 	MarkDrain(ctx context.Context, node string, drain bool) error
 	Members(ctx context.Context) ([]schema.Member, map[string]bool, error)
-	// Forget removes all of a node that has sent no heartbeat since m.
+	// Forget deletes a node's rows unless it has sent a heartbeat since m.
 	Forget(ctx context.Context, m schema.Member) error
 }
 
-// Caller makes a call to the node that sent a heartbeat, and to no other that
-// may be at its address: it runs the commands there and gives one reply each.
+// Caller runs commands on the node that sent the heartbeat to, and returns one reply per command. A different process
+// at the same address must not run them.
 type Caller func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error)
 
-// Seen is a node as this one sees it.
+// Seen is this node's view of a member.
 type Seen struct {
 	schema.Member
-	// Since is the time since its heartbeat changed; Live: that is recent.
+	// Since is the time since the heartbeat last changed. Live reports whether it changed within DeadAfter.
 	Since time.Duration
 	Live  bool
 }
 
-// Members is one node's view of all. It is safe for concurrent use.
+// Members is one node's view of the cluster. It is safe for concurrent use.
 type Members struct {
 	cfg   Config
 	self  string
 	table Table
 	call  Caller
 	log   zerolog.Logger
-	// about tells of this node what its heartbeat says: buckets and term.
-	about func() (buckets int, term uint64)
+	// localInfo returns the bucket count and term for this node's heartbeat.
+	localInfo func() (buckets int, term uint64)
 
-	run      uint64
-	draining atomic.Bool // because it ends
-	asked    atomic.Bool // because an operator said so
-	poke     chan struct{}
-	claimed  atomic.Bool // the id is this process's, as far as can be said
-	began    atomic.Bool
-	ended    chan struct{} // closed when Run has ended
-	view     atomic.Pointer[view]
+	run            uint64
+	draining       atomic.Bool // set on shutdown
+	drainRequested atomic.Bool // set by an operator
+	wakeup         chan struct{}
+	claimed        atomic.Bool // Claim has returned
+	began          atomic.Bool
+	ended          chan struct{} // closed when Run returns
+	view           atomic.Pointer[view]
 
 	mu      sync.Mutex
 	address string
@@ -96,37 +94,37 @@ type Members struct {
 	seen    map[string]*sighting
 }
 
-// sighting is when the newest heartbeat of a node was first seen.
+// sighting is a node's latest heartbeat and the time at which it was first seen.
 type sighting struct {
 	member  schema.Member
 	changed time.Time
-	// alive: it changed while this node looked.
+	// alive is set once the heartbeat has been seen to change.
 	alive bool
 }
 
-// view is who takes commands.
+// view is the set of nodes that accept commands.
 type view struct {
 	nodes []string
-	at    map[string]schema.Member
+	byID  map[string]schema.Member
 }
 
-// New makes a view that knows this node alone. Without call the node shares no
-// buckets, and only has its id to itself.
-func New(cfg Config, self string, table Table, call Caller, about func() (int, uint64), log zerolog.Logger) (*Members, error) {
+// New returns a Members that initially knows only this node. If call is nil, the node shares no buckets and only
+// reserves its ID.
+func New(cfg Config, self string, table Table, call Caller, localInfo func() (int, uint64), log zerolog.Logger) (*Members, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("members config: %w", err)
 	}
 	m := &Members{
-		cfg: cfg, self: self, table: table, call: call, about: about, log: log,
-		run: rand.Uint64()>>1 | 1, poke: make(chan struct{}, 1), ended: make(chan struct{}), seen: map[string]*sighting{},
+		cfg: cfg, self: self, table: table, call: call, localInfo: localInfo, log: log,
+		run: rand.Uint64()>>1 | 1, wakeup: make(chan struct{}, 1), ended: make(chan struct{}), seen: map[string]*sighting{},
 	}
 	m.view.Store(&view{nodes: []string{self}})
 	return m, nil
 }
 
-// Run sends heartbeats under an address and watches those of others until
-// ctx ends, and then returns nil. It claims the node's id where Claim was not called, and ends with an *InUseError
-// when another process has it. It may be called once.
+// Run sends heartbeats with address and watches those of other nodes until ctx is done, and returns nil. It calls
+// Claim if the caller has not, and returns an *InUseError if another process holds the ID. Run may be called only
+// once.
 func (m *Members) Run(ctx context.Context, address string) error {
 	m.began.Store(true)
 	defer close(m.ended)
@@ -138,9 +136,9 @@ func (m *Members) Run(ctx context.Context, address string) error {
 			return err
 		}
 	}
-	// A mark of an earlier run of this node has served its purpose.
+	// Clear a drain request left over from an earlier run.
 	if err := m.table.MarkDrain(ctx, m.self, false); err != nil && ctx.Err() == nil {
-		m.log.Warn().Err(err).Msg("mark to drain could not be removed")
+		m.log.Warn().Err(err).Msg("could not clear the drain request")
 	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -149,9 +147,9 @@ func (m *Members) Run(ctx context.Context, address string) error {
 		case <-ctx.Done():
 			return nil
 		case <-timer.C:
-		case <-m.poke:
+		case <-m.wakeup:
 		}
-		err := m.turn(ctx)
+		err := m.tick(ctx)
 		if taken := (*InUseError)(nil); errors.As(err, &taken) {
 			return taken
 		}
@@ -162,12 +160,11 @@ func (m *Members) Run(ctx context.Context, address string) error {
 	}
 }
 
-// turn writes this node's heartbeat and reads those of all. What it does not
-// learn leaves the view as it ages.
-func (m *Members) turn(ctx context.Context) error {
+// tick writes this node's heartbeat and reads all heartbeats. If the read fails, the known ones keep aging.
+func (m *Members) tick(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()
-	buckets, term := m.about()
+	buckets, term := m.localInfo()
 	m.mu.Lock()
 	m.beat++
 	own := schema.Member{
@@ -177,19 +174,19 @@ func (m *Members) turn(ctx context.Context) error {
 		own.Sees = m.view.Load().nodes
 	}
 	m.mu.Unlock()
-	stands, werr := m.table.Heartbeat(ctx, own, schema.Member{})
-	if werr == nil && stands.Run != m.run {
-		return &InUseError{Node: m.self, Address: stands.Address, Lost: true}
+	stored, werr := m.table.Heartbeat(ctx, own, schema.Member{})
+	if werr == nil && stored.Run != m.run {
+		return &InUseError{Node: m.self, Address: stored.Address, Lost: true}
 	}
 	rows, drain, err := m.table.Members(ctx)
 	m.mu.Lock()
 	var dead []schema.Member
 	if err == nil {
-		m.asked.Store(drain[m.self])
-		m.note(rows)
+		m.drainRequested.Store(drain[m.self])
+		m.recordHeartbeats(rows)
 		dead = m.dead()
 	}
-	m.look()
+	m.rebuildView()
 	m.mu.Unlock()
 	errs := []error{werr, err}
 	for _, d := range dead {
@@ -198,8 +195,8 @@ func (m *Members) turn(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// dead are the nodes that have been silent for so long that nobody waits for
-// them: were they kept, new ones would not find room. The caller holds mu.
+// dead returns the long-silent nodes whose heartbeats should be deleted, so that the table does not fill up. m.mu
+// must be held.
 func (m *Members) dead() []schema.Member {
 	var out []schema.Member
 	for n, s := range m.seen {
@@ -210,14 +207,14 @@ func (m *Members) dead() []schema.Member {
 	return out
 }
 
-// note compares heartbeats with those seen before. The caller holds mu.
-func (m *Members) note(rows []schema.Member) {
-	there := map[string]bool{}
+// recordHeartbeats merges rows into m.seen. m.mu must be held.
+func (m *Members) recordHeartbeats(rows []schema.Member) {
+	present := map[string]bool{}
 	for _, row := range rows {
-		there[row.Node] = true
+		present[row.Node] = true
 		s := m.seen[row.Node]
 		switch {
-		case s == nil: // it may be old: the next change tells
+		case s == nil: // may be stale, so not live until it changes
 			m.seen[row.Node] = &sighting{member: row, changed: time.Now()}
 		case s.member.Run != row.Run || s.member.Beat != row.Beat:
 			s.changed, s.alive = time.Now(), true
@@ -225,19 +222,19 @@ func (m *Members) note(rows []schema.Member) {
 		}
 	}
 	for n := range m.seen {
-		if !there[n] {
+		if !present[n] {
 			delete(m.seen, n)
 		}
 	}
 }
 
-// look makes the view anew. The caller holds mu.
-func (m *Members) look() {
-	v := &view{at: map[string]schema.Member{}}
+// rebuildView recomputes the nodes that accept commands. m.mu must be held.
+func (m *Members) rebuildView() {
+	v := &view{byID: map[string]schema.Member{}}
 	for n, s := range m.seen {
 		if n != m.self && m.live(s) && !s.member.Draining && len(s.member.Sees) > 0 && m.call != nil {
 			v.nodes = append(v.nodes, n)
-			v.at[n] = s.member
+			v.byID[n] = s.member
 		}
 	}
 	if !m.Draining() || len(v.nodes) == 0 {
@@ -246,7 +243,7 @@ func (m *Members) look() {
 	slices.Sort(v.nodes)
 	if old := m.view.Swap(v); !slices.Equal(old.nodes, v.nodes) {
 		m.log.Info().Strs("nodes", v.nodes).Msg("nodes that take commands")
-		m.wake() // let the others know
+		m.wake() // publish the change
 	}
 }
 
@@ -254,15 +251,15 @@ func (m *Members) live(s *sighting) bool {
 	return s.alive && time.Since(s.changed) < m.cfg.DeadAfter
 }
 
-// wake makes the next turn come at once.
+// wake triggers an immediate heartbeat.
 func (m *Members) wake() {
 	select {
-	case m.poke <- struct{}{}:
+	case m.wakeup <- struct{}{}:
 	default:
 	}
 }
 
-// Prefer names the node for a bucket, "" for this one.
+// Prefer returns the preferred node for a bucket, or "" for this node.
 func (m *Members) Prefer(b ledger.BucketID) string {
 	v := m.view.Load()
 	if len(v.nodes) == 1 && v.nodes[0] == m.self {
@@ -274,28 +271,28 @@ func (m *Members) Prefer(b ledger.BucketID) string {
 	return ""
 }
 
-// Forward runs commands on a node.
+// Forward runs commands on another node.
 func (m *Members) Forward(ctx context.Context, node string, cmds []ledger.Command) ([]ledger.Reply, error) {
-	to, there := m.view.Load().at[node]
-	if !there {
-		return nil, fmt.Errorf("node %s takes no commands any more", node)
+	to, ok := m.view.Load().byID[node]
+	if !ok {
+		return nil, fmt.Errorf("node %s no longer accepts commands", node)
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.ForwardTimeout)
 	defer cancel()
 	replies, err := m.call(ctx, to, cmds)
 	if err != nil {
-		m.log.Debug().Err(err).Str("peer", node).Int("commands", len(cmds)).Msg("node did not take commands; they run here")
+		m.log.Debug().Err(err).Str("peer", node).Int("commands", len(cmds)).Msg("forwarding failed; running the commands locally")
 	}
 	return replies, err
 }
 
-// Start tells this start of the node from all others, as its heartbeat does.
+// Start returns the run number, which distinguishes this process from other runs of the node.
 func (m *Members) Start() uint64 { return m.run }
 
-// Draining reports whether this node gives its buckets to the others.
-func (m *Members) Draining() bool { return m.draining.Load() || m.asked.Load() }
+// Draining reports whether this node is handing its buckets over to other nodes.
+func (m *Members) Draining() bool { return m.draining.Load() || m.drainRequested.Load() }
 
-// Nodes are all nodes that have a heartbeat, in the order of their ids.
+// Nodes returns all nodes that have a heartbeat, sorted by ID.
 func (m *Members) Nodes() []Seen {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -312,12 +309,11 @@ func (m *Members) Nodes() []Seen {
 	return out
 }
 
-// Live is the number of nodes that take commands.
+// Live returns the number of nodes that accept commands.
 func (m *Members) Live() int { return len(m.view.Load().nodes) }
 
-// Drain gives this node's buckets to the others: it says that it drains, and
-// returns when no other live node sends it commands any more, or with an error
-// when ctx ends. Run must be running.
+// Drain announces that this node is draining and waits until no live node forwards commands to it. It returns an
+// error if ctx is done first. Run must be running.
 func (m *Members) Drain(ctx context.Context) error {
 	m.draining.Store(true)
 	tick := time.NewTicker(max(m.cfg.Interval/4, time.Millisecond))
@@ -335,8 +331,7 @@ func (m *Members) Drain(ctx context.Context) error {
 	}
 }
 
-// handedOver says that no other live node names this one, by what they wrote
-// after they could read that it drains.
+// handedOver reports whether this node's drain is published and no other live node still lists it.
 func (m *Members) handedOver() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -352,8 +347,8 @@ func (m *Members) handedOver() bool {
 	return true
 }
 
-// Leave takes this node's heartbeat away, once Run has ended: a heartbeat that was
-// still on its way would stay for good. That of another process stays.
+// Leave deletes this process's heartbeat. It first waits for Run to return, because an in-flight heartbeat would
+// recreate the row.
 func (m *Members) Leave(ctx context.Context) error {
 	if m.began.Load() {
 		select {

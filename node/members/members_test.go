@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// node is a membership that runs.
+// node is a running member.
 type node struct {
 	*Members
 	stop context.CancelFunc
@@ -33,7 +33,7 @@ type node struct {
 
 	mu   sync.Mutex
 	got  map[string]int // commands forwarded, by address
-	last uint64         // of the node that was called last
+	last uint64         // run number of the node called last
 	err  error
 }
 
@@ -45,7 +45,7 @@ func (n *node) call(_ context.Context, to schema.Member, cmds []ledger.Command) 
 	return make([]ledger.Reply, len(cmds)), n.err
 }
 
-// join starts a member over an engine. Clocks are off by hours on purpose.
+// join starts a member on engine. Clocks are deliberately hours apart.
 func join(t *testing.T, engine kv.Store, id string) *node {
 	t.Helper()
 	st := storetest.Open(t, engine, store.Options{
@@ -81,7 +81,7 @@ func expect(t *testing.T, when string, want []string, nodes ...*node) {
 	}
 }
 
-// prefers counts the buckets that a node sends elsewhere, by node.
+// prefers counts the buckets that n forwards, by target node.
 func prefers(n *node) map[string]int {
 	out := map[string]int{}
 	for i := range uint16(256) {
@@ -117,7 +117,7 @@ func TestMembership(t *testing.T) {
 			}
 		}
 
-		// One falls silent: it is left out after a while, and forgotten by none.
+		// A silent node is excluded after a while, but its heartbeat is kept.
 		silent := time.Now()
 		c.end(t)
 		for slices.Contains(a.sees(), "n3") {
@@ -132,14 +132,14 @@ func TestMembership(t *testing.T) {
 		if _, err := a.Forward(ctx, "n3", nil); err == nil {
 			t.Error("forwarded to a node that is gone")
 		}
-		// A node that starts does not take its old heartbeat for a new one.
+		// A new node does not mistake that stale heartbeat for a live one.
 		d := join(t, engine, "n4")
 		time.Sleep(1500 * time.Millisecond)
 		expect(t, "a stale sign", []string{"n1", "n2", "n4"}, d)
 		if n := d.Nodes(); len(n) != 4 || n[2].Node != "n3" || n[2].Live {
 			t.Errorf("nodes %+v", n)
 		}
-		// It comes back.
+		// The silent node returns.
 		c = join(t, engine, "n3")
 		time.Sleep(10 * time.Second)
 		expect(t, "back", []string{"n1", "n2", "n3", "n4"}, a, b, c, d)
@@ -149,8 +149,8 @@ func TestMembership(t *testing.T) {
 	})
 }
 
-// A node that drains is preferred by none when Drain returns, itself included;
-// and one that an operator marked, likewise, until the mark goes.
+// After Drain returns, no node prefers the drained node, not even itself. The same holds during an operator's drain
+// request.
 func TestDrain(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -187,8 +187,7 @@ func TestDrain(t *testing.T) {
 			t.Errorf("nodes %+v", n)
 		}
 
-		// The others are gone: the last one keeps its buckets, and waits for no
-		// one but those that still name it.
+		// The last node keeps its buckets and waits only for nodes that still list it.
 		a.end(t)
 		time.Sleep(10 * time.Second)
 		if err := b.Drain(ctx); err != nil {
@@ -202,14 +201,13 @@ func TestDrain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := idle.Drain(short); !errors.Is(err, context.DeadlineExceeded) { // nobody writes its sign any more
+		if err := idle.Drain(short); !errors.Is(err, context.DeadlineExceeded) { // nothing writes its heartbeat
 			t.Errorf("drain of a node that does not run: %v", err)
 		}
 	})
 }
 
-// A node that was killed leaves its heartbeat behind. Were it there for ever,
-// nodes with new names would be refused one day.
+// The heartbeats of killed nodes are deleted, or the table would eventually reject new nodes.
 func TestDeadNodesAreForgotten(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -231,7 +229,7 @@ func TestDeadNodesAreForgotten(t *testing.T) {
 			t.Errorf("forgotten: %+v, %v, %v", rows, marks, err)
 		}
 		a.end(t)
-		// One that sent a heartbeat meanwhile is not dead.
+		// A node that has since sent a heartbeat is kept.
 		if _, err := a.table.Heartbeat(ctx, schema.Member{Node: "n3", Run: 4, Beat: 7}, schema.Member{}); err != nil {
 			t.Fatal(err)
 		}
@@ -246,8 +244,7 @@ func TestDeadNodesAreForgotten(t *testing.T) {
 	})
 }
 
-// slowTable is one whose heartbeat takes until it is let go, whatever became
-// of the caller, as a commit may.
+// slowTable blocks each heartbeat until released and ignores cancellation, as a commit may.
 type slowTable struct {
 	Table
 	letGo chan struct{}
@@ -261,7 +258,7 @@ func (s *slowTable) Heartbeat(_ context.Context, m, _ schema.Member) (schema.Mem
 
 func (s *slowTable) Leave(context.Context, string, uint64) error { s.left.Store(true); return nil }
 
-// A node leaves after its last heartbeat: one that came later would stay.
+// Leave waits for the last heartbeat, which would otherwise recreate the row.
 func TestLeaveComesLast(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
