@@ -18,31 +18,31 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// spared are the services by which people look at the ledger and look after it: who
-// searches for what a program did wrong needs answers.
-var spared = []string{cofferv1connect.LedgerServiceName, cofferv1connect.OperatorServiceName, cofferv1connect.SinkServiceName}
+// exemptServices are the inspection and operations services, which must stay reliable while a developer debugs a
+// client.
+var exemptServices = []string{cofferv1connect.LedgerServiceName, cofferv1connect.OperatorServiceName, cofferv1connect.SinkServiceName}
 
-// errCut ends the work on a call whose connection is cut.
+// errCut aborts a call whose connection is being dropped.
 var errCut = connect.NewError(connect.CodeUnavailable, "the connection was lost")
 
-// Intercept lets calls meet their faults. It has to be the outermost interceptor: others
-// would take the end of a connection for a defect of the server.
+// Intercept injects faults into calls. It must be the outermost interceptor, or the others would treat a dropped
+// connection as a server bug.
 func (f *Faults) Intercept(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		service, _, _ := strings.Cut(strings.TrimPrefix(spec.Procedure, "/"), "/")
 		info, ok := connect.CallInfoForServerContext(ctx)
-		if !ok || slices.Contains(spared, service) {
+		if !ok || slices.Contains(exemptServices, service) {
 			return next(ctx, spec, stream)
 		}
 		c := &call{ServerStream: stream, ctx: ctx, faults: f, tenant: info.RequestHeader().Get(client.TenantHeader)}
 		err := next(ctx, spec, c)
-		c.delay() // where there was no answer but an error
+		c.delay() // also delay error responses
 		switch {
-		case !c.met.Kind.cuts():
+		case !c.fault.Kind.dropsConnection():
 			return err
 		case info.Protocol == connect.ProtocolNameGRPC:
-			// A connection of HTTP/2 has other calls, which must not end with this one. The
-			// caller's library says the same of a connection that was lost.
+			// Other calls share the HTTP/2 connection, so it cannot be dropped. Return the code that a client library
+			// reports for a lost connection.
 			return errCut
 		default:
 			panic(http.ErrAbortHandler)
@@ -50,17 +50,17 @@ func (f *Faults) Intercept(next connect.ServerFunc) connect.ServerFunc {
 	}
 }
 
-// call is the stream of one call, between the API and its caller.
+// call wraps the stream of one call to inject faults.
 type call struct {
 	connect.ServerStream
-	ctx    context.Context
-	faults *Faults
-	tenant string
-	met    Fault
-	parts  []Fault // what the commands of a batch have met, by their places
+	ctx         context.Context
+	faults      *Faults
+	tenant      string
+	fault       Fault
+	batchFaults []Fault // fault per command of a batch
 }
 
-// Receive reads a request and has it meet its fault.
+// Receive reads a request and chooses its fault.
 func (c *call) Receive(msg any) error {
 	if err := c.ServerStream.Receive(msg); err != nil {
 		return err
@@ -73,46 +73,45 @@ func (c *call) Receive(msg any) error {
 		}
 		m = commandIn(batch.GetCommands()[0])
 	}
-	switch c.met = c.faults.meet(c.tenant, nameOf(m), m, ofCalls); c.met.Kind {
+	switch c.fault = c.faults.choose(c.tenant, nameOf(m), m, callKinds); c.fault.Kind {
 	case RequestLost:
 		return errCut
 	case Refused:
-		return c.met.refusal()
+		return c.fault.rejection()
 	default:
 		return nil
 	}
 }
 
-// receiveBatch has each command of a batch meet the fault that it would meet alone: a
-// client may put commands together as they come. An empty command takes the place of one
-// that is not to be done.
+// receiveBatch gives each command the fault that it would get alone, because clients batch commands arbitrarily. A
+// command that must not run is replaced with an empty one.
 func (c *call) receiveBatch(batch *cofferv1.ExecuteRequest) {
-	c.parts = make([]Fault, len(batch.GetCommands()))
+	c.batchFaults = make([]Fault, len(batch.GetCommands()))
 	for i, cmd := range batch.GetCommands() {
 		m := commandIn(cmd)
-		met := c.faults.meet(c.tenant, nameOf(m), m, ofCalls)
-		switch met.Kind {
+		fault := c.faults.choose(c.tenant, nameOf(m), m, callKinds)
+		switch fault.Kind {
 		case RequestLost, Refused:
 			batch.Commands[i] = &cofferv1.Command{}
 		case AnswerLate:
-			if met.DelayMS > c.met.DelayMS {
-				c.met = met
+			if fault.DelayMS > c.fault.DelayMS {
+				c.fault = fault
 			}
 		}
-		c.parts[i] = met
+		c.batchFaults[i] = fault
 	}
 }
 
-// Send sends an answer, or a message of a stream, if it is not to be lost.
+// Send sends a response or stream message, unless the fault drops it.
 func (c *call) Send(msg any) error {
-	if c.met.Kind.cuts() {
+	if c.fault.Kind.dropsConnection() {
 		return errCut
 	}
 	c.delay()
 	switch m := msg.(type) {
 	case *cofferv1.ExecuteResponse:
-		for i, met := range c.parts {
-			if r := met.refusal(); r != nil {
+		for i, fault := range c.batchFaults {
+			if r := fault.rejection(); r != nil {
 				m.Results[i] = &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: convert.CommandError(r)}}
 			}
 		}
@@ -124,35 +123,35 @@ func (c *call) Send(msg any) error {
 	return c.ServerStream.Send(msg)
 }
 
-// sendEvent sends an event once or twice, and may cut the stream behind it.
+// sendEvent sends an event once or twice, and may then drop the stream.
 func (c *call) sendEvent(e *cofferv1.Event, m *cofferv1.SubscribeResponse) error {
-	met := c.faults.meet(c.tenant, "Subscribe", eventOf(e.GetType(), e.GetKey(), e.GetSequence()), ofStreams)
+	fault := c.faults.choose(c.tenant, "Subscribe", eventOf(e.GetType(), e.GetKey(), e.GetSequence()), streamKinds)
 	err := c.ServerStream.Send(m)
 	switch {
 	case err != nil:
-	case met.Kind == EventTwice:
+	case fault.Kind == EventTwice:
 		return c.ServerStream.Send(m)
-	case met.Kind == StreamCut:
-		c.met = met
+	case fault.Kind == StreamCut:
+		c.fault = fault
 		return errCut
 	}
 	return err
 }
 
-// delay waits where the answer is to be late, the first time.
+// delay applies an AnswerLate fault, at most once.
 func (c *call) delay() {
-	if c.met.Kind == AnswerLate {
-		pause.For(c.ctx, time.Duration(c.met.DelayMS)*time.Millisecond)
-		c.met = Fault{}
+	if c.fault.Kind == AnswerLate {
+		pause.For(c.ctx, time.Duration(c.fault.DelayMS)*time.Millisecond)
+		c.fault = Fault{}
 	}
 }
 
-// cuts reports whether a fault ends the connection.
-func (k Kind) cuts() bool { return k == RequestLost || k == AnswerLost || k == StreamCut }
+// dropsConnection reports whether a fault ends the connection.
+func (k Kind) dropsConnection() bool { return k == RequestLost || k == AnswerLost || k == StreamCut }
 
-// refusal is a fault in the API's own words: what a command of a batch gets, whose
-// connection others share. It is nil where the answer stands.
-func (f *Fault) refusal() *ledger.Rejection {
+// rejection returns the API error that stands in for the fault, as in a batch, whose connection is shared. It returns
+// nil if the response is unaffected.
+func (f *Fault) rejection() *ledger.Rejection {
 	switch f.Kind {
 	case Refused:
 		return &ledger.Rejection{
@@ -166,16 +165,16 @@ func (f *Fault) refusal() *ledger.Rejection {
 	}
 }
 
-// commandIn is the request that a command of a batch would be if it came alone.
+// commandIn returns the standalone request that a batch command wraps.
 func commandIn(c *cofferv1.Command) proto.Message {
 	m := c.ProtoReflect()
 	if kind := m.WhichOneof(m.Descriptor().Oneofs().ByName("command")); kind != nil {
 		return m.Get(kind).Message().Interface()
 	}
-	return c // without a command: the API refuses it
+	return c // an empty command, which the API rejects
 }
 
-// nameOf is the call that a request is for, such as Reserve.
+// nameOf returns the method name for a request, such as Reserve.
 func nameOf(m proto.Message) string {
 	return strings.TrimSuffix(string(m.ProtoReflect().Descriptor().Name()), "Request")
 }

@@ -7,13 +7,13 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// What requests meet follows from the seed, the request and how often it has come.
+// A request's fault depends only on the seed, the request and the attempt number.
 func TestDecide(t *testing.T) {
 	const requests = 16_000
 	all := func(seed uint64) (kinds []Kind) {
 		for request := range uint64(requests) {
 			for nth := 1; nth <= maxRepeated+2; nth++ {
-				k, _ := decide(seed, request, nth, ofCalls)
+				k, _ := decide(seed, request, nth, callKinds)
 				if nth > maxRepeated && k != "" {
 					t.Fatalf("seed %d: request %d meets %q when it comes for the %dth time", seed, request, k, nth)
 				}
@@ -36,23 +36,23 @@ func TestDecide(t *testing.T) {
 	for _, k := range seven {
 		times[k]++
 	}
-	// Each kind meets a sixteenth of what comes, and two seeds agree on a sixteenth of that.
-	for _, k := range ofCalls {
+	// Each kind hits one request in 16, and two seeds agree on one in 16 of those.
+	for _, k := range callKinds {
 		if n, want := times[k], requests*maxRepeated/oneIn; n < want*9/10 || n > want*11/10 {
 			t.Errorf("%q happens %d times, want about %d", k, n, want)
 		}
 	}
-	if want := requests * maxRepeated * len(ofCalls) / oneIn / oneIn; same > 2*want {
+	if want := requests * maxRepeated * len(callKinds) / oneIn / oneIn; same > 2*want {
 		t.Errorf("seeds 7 and 8 decide the same %d times, want about %d", same, want)
 	}
 }
 
-// A request stays the same with another correlation id, and in a batch.
+// A request's identity does not depend on its correlation ID or on batching.
 func TestContent(t *testing.T) {
 	one := &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "b", CorrelationId: "first"}
 	again := &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "b"}}}
 	want := `{"order_id":"o-1","benefit_key":"b"}`
-	if a, b := string(content(one)), string(content(commandIn(again))); a != want || b != want {
+	if a, b := string(canonicalJSON(one)), string(canonicalJSON(commandIn(again))); a != want || b != want {
 		t.Errorf("content is %s and %s, want %s", a, b, want)
 	}
 	if name := nameOf(commandIn(again)); name != "Commit" || one.GetCorrelationId() != "first" {

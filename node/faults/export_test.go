@@ -2,5 +2,5 @@ package faults
 
 import "time"
 
-// Hurry bounds the delays of answers.
-func (f *Faults) Hurry(most time.Duration) { f.maxDelay = most }
+// Hurry lowers the maximum response delay.
+func (f *Faults) Hurry(limit time.Duration) { f.maxDelay = limit }

@@ -19,152 +19,152 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Kind is what goes wrong.
+// Kind is the type of an injected fault.
 type Kind string
 
-// Kinds of faults. The first four are those of calls.
+// Fault kinds. The first four apply to calls, the others to events.
 const (
-	// RequestLost cuts the connection before anything has happened.
+	// RequestLost drops the connection before the call takes effect.
 	RequestLost Kind = "request lost"
-	// AnswerLost cuts the connection once the call has taken effect.
+	// AnswerLost drops the connection after the call has taken effect.
 	AnswerLost Kind = "answer lost"
-	// AnswerLate keeps the answer back for up to maxDelay.
+	// AnswerLate delays the response by up to maxDelay.
 	AnswerLate Kind = "answer late"
-	// Refused answers OVERLOADED, and says when to come again.
+	// Refused responds with OVERLOADED and a retry delay.
 	Refused Kind = "refused"
-	// StreamCut breaks a stream of events behind one of them.
+	// StreamCut breaks an event stream after an event.
 	StreamCut Kind = "stream cut"
 	// EventTwice delivers an event twice.
 	EventTwice Kind = "event twice"
 )
 
 var (
-	ofCalls   = []Kind{RequestLost, AnswerLost, AnswerLate, Refused}
-	ofStreams = []Kind{StreamCut, EventTwice}
-	ofSinks   = []Kind{EventTwice}
+	callKinds   = []Kind{RequestLost, AnswerLost, AnswerLate, Refused}
+	streamKinds = []Kind{StreamCut, EventTwice}
+	sinkKinds   = []Kind{EventTwice}
 )
 
 const (
-	// maxRepeated is how many faults one request meets at most, however often it comes.
+	// maxRepeated is the number of attempts of a request that can get a fault.
 	maxRepeated = 3
-	// maxDelay bounds the delay of an answer. A refusal asks for a tenth of it at most.
+	// maxDelay is the longest response delay. A rejection's retry delay is at most a tenth of it.
 	maxDelay = 3 * time.Second
-	// oneIn is how rare each kind is: a call meets one of its four kinds one time in four.
+	// oneIn is the inverse probability of each kind. With four kinds, one call in four gets a fault.
 	oneIn = 16
-	// maxRequests bounds the requests whose number of times is kept. Then all are forgotten.
+	// maxRequests limits the map of attempt counts, which is cleared when full.
 	maxRequests = 1 << 20
-	// maxListed is how many faults GET /faults has, maxShown the most bytes of a request in it.
+	// maxListed is the number of faults that GET /faults lists. maxShown is the largest request that it shows, in
+	// bytes.
 	maxListed = 1000
 	maxShown  = 4 << 10
 )
 
-// decide says what a request meets when it comes for the nth time, counted from 1, and
-// gives a number to draw delays from. Nothing but the arguments matters.
-func decide(seed, request uint64, nth int, among []Kind) (k Kind, draw uint64) {
+// decide returns the fault for the nth attempt of a request, counting from 1, and a pseudorandom number for delays.
+// It is a pure function.
+func decide(seed, request uint64, nth int, kinds []Kind) (k Kind, draw uint64) {
 	h := ledger.Hash64(seed, strconv.FormatUint(request, 16), strconv.Itoa(nth))
-	if i := h % oneIn; nth <= maxRepeated && i < uint64(len(among)) {
-		k = among[i]
+	if i := h % oneIn; nth <= maxRepeated && i < uint64(len(kinds)) {
+		k = kinds[i]
 	}
 	return k, h / oneIn
 }
 
-// Fault is one that happened.
+// Fault records an injected fault.
 type Fault struct {
 	Time time.Time `json:"time"`
-	// Call is what met it, such as Reserve; for an event Subscribe or the name of its sink.
+	// Call is the affected method, such as Reserve. For an event it is Subscribe or the sink's name.
 	Call string `json:"call"`
 	Kind Kind   `json:"fault"`
-	// Nth says that the request had come so many times.
+	// Nth is the attempt number of the request.
 	Nth int `json:"nth"`
-	// DelayMS is how late the answer is, or how long the caller was told to wait.
+	// DelayMS is the response delay or the suggested retry delay, in milliseconds.
 	DelayMS int64 `json:"delay_ms,omitempty"`
-	// Request is what was sent, in the API's JSON form.
+	// Request is the request in the API's JSON form.
 	Request json.RawMessage `json:"request"`
 }
 
-// Count is how often a kind of fault has met a call.
+// Count is the number of faults of one kind injected into one method.
 type Count struct {
 	Call  string `json:"call"`
 	Kind  Kind   `json:"fault"`
 	Times int    `json:"times"`
 }
 
-// Faults decides and notes what goes wrong on one node. It is safe for concurrent use.
+// Faults chooses and records the injected faults of one node. It is safe for concurrent use.
 type Faults struct {
 	seed     uint64
 	maxDelay time.Duration
 	log      zerolog.Logger
 
-	mu     sync.Mutex
-	came   map[uint64]int // how often each request has come
-	last   []Fault        // up to maxListed, the newest at the end
-	counts map[Count]int  // by call and kind
+	mu       sync.Mutex
+	attempts map[uint64]int // by request hash
+	last     []Fault        // up to maxListed, oldest first
+	counts   map[Count]int  // by call and kind
 }
 
-// New makes the faults that follow from a seed. Each is logged as it happens.
+// New returns a fault injector for seed that logs each fault.
 func New(seed uint64, log zerolog.Logger) *Faults {
-	return &Faults{seed: seed, maxDelay: maxDelay, log: log, came: map[uint64]int{}, counts: map[Count]int{}}
+	return &Faults{seed: seed, maxDelay: maxDelay, log: log, attempts: map[uint64]int{}, counts: map[Count]int{}}
 }
 
-// meet counts a request and gives the fault that it meets, whose Kind is empty where all
-// goes well.
-func (f *Faults) meet(tenant, call string, m proto.Message, among []Kind) Fault {
-	request := content(m)
+// choose counts an attempt of a request and returns its fault. The Kind is empty if there is none.
+func (f *Faults) choose(tenant, call string, m proto.Message, kinds []Kind) Fault {
+	request := canonicalJSON(m)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	id := ledger.Hash64(0, tenant, call, string(request))
-	if len(f.came) >= maxRequests {
-		clear(f.came)
+	if len(f.attempts) >= maxRequests {
+		clear(f.attempts)
 	}
-	f.came[id]++
-	kind, draw := decide(f.seed, id, f.came[id], among)
+	f.attempts[id]++
+	kind, draw := decide(f.seed, id, f.attempts[id], kinds)
 	if kind == "" {
 		return Fault{}
 	}
 	if len(request) > maxShown {
 		request = strconv.AppendQuote(nil, fmt.Sprint(len(request), " bytes"))
 	}
-	met := Fault{Time: time.Now(), Call: call, Kind: kind, Nth: f.came[id], Request: request}
-	switch most := uint64(f.maxDelay.Milliseconds()); kind {
+	fault := Fault{Time: time.Now(), Call: call, Kind: kind, Nth: f.attempts[id], Request: request}
+	switch limit := uint64(f.maxDelay.Milliseconds()); kind {
 	case AnswerLate:
-		met.DelayMS = 1 + int64(draw%most)
+		fault.DelayMS = 1 + int64(draw%limit)
 	case Refused:
-		met.DelayMS = 1 + int64(draw%most)/10
+		fault.DelayMS = 1 + int64(draw%limit)/10
 	}
 	if len(f.last) == maxListed {
 		f.last = slices.Delete(f.last, 0, 1)
 	}
-	f.last = append(f.last, met)
+	f.last = append(f.last, fault)
 	f.counts[Count{Call: call, Kind: kind}]++
-	line := f.log.Info().Str("fault", string(kind)).Str("call", call).Int("nth", met.Nth).RawJSON("request", request)
-	if met.DelayMS > 0 {
-		line = line.Int64("delay_ms", met.DelayMS)
+	line := f.log.Info().Str("fault", string(kind)).Str("call", call).Int("nth", fault.Nth).RawJSON("request", request)
+	if fault.DelayMS > 0 {
+		line = line.Int64("delay_ms", fault.DelayMS)
 	}
 	line.Msg("misbehaved on purpose")
-	return met
+	return fault
 }
 
-// changing are the fields that may differ when a program does the same again: what the
-// ledger gave out, and the names of processes and calls.
-var changing = []protoreflect.Name{"correlation_id", "lease_token", "start", "worker"}
+// volatileFields may differ between identical runs of a client: tokens issued by the ledger, and process and call
+// identifiers.
+var volatileFields = []protoreflect.Name{"correlation_id", "lease_token", "start", "worker"}
 
-// content is what makes a request the same, in the API's JSON form.
-func content(m proto.Message) json.RawMessage {
+// canonicalJSON returns the request without volatile fields, in the API's JSON form.
+func canonicalJSON(m proto.Message) json.RawMessage {
 	m = proto.Clone(m)
-	for _, name := range changing {
+	for _, name := range volatileFields {
 		if field := m.ProtoReflect().Descriptor().Fields().ByName(name); field != nil {
 			m.ProtoReflect().Clear(field)
 		}
 	}
 	raw, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(m)
 	var out bytes.Buffer
-	if err != nil || json.Compact(&out, raw) != nil { // protojson spaces its text at random
-		return json.RawMessage("null") // a value out of its range, which the API refuses
+	if err != nil || json.Compact(&out, raw) != nil { // protojson randomizes whitespace
+		return json.RawMessage("null") // an out-of-range value, which the API rejects
 	}
 	return out.Bytes()
 }
 
-// Counts says how often which fault has met which call.
+// Counts returns the number of faults by method and kind.
 func (f *Faults) Counts() []Count {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -177,7 +177,7 @@ func (f *Faults) Counts() []Count {
 	return out
 }
 
-// ServeHTTP lists the last faults, the newest at the end, each as a line of JSON.
+// ServeHTTP lists the most recent faults as JSON lines, oldest first.
 func (f *Faults) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	f.mu.Lock()
 	last := slices.Clone(f.last)
@@ -186,7 +186,7 @@ func (f *Faults) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	lines := json.NewEncoder(w)
 	for i := range last {
 		if lines.Encode(&last[i]) != nil {
-			return // the reader has gone
+			return // the client disconnected
 		}
 	}
 }

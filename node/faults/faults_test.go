@@ -31,16 +31,16 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// patience bounds every wait of the tests.
-const patience = 2 * time.Minute
+// waitTimeout limits every wait in the tests.
+const waitTimeout = 2 * time.Minute
 
-// start runs a node that misbehaves, and gives its URL.
+// start runs a node with fault injection and returns its URL.
 func start(t *testing.T, seed uint64) string {
 	t.Helper()
 	f := faults.New(seed, zerolog.Nop())
 	f.Hurry(20 * time.Millisecond)
 	cfg := node.DefaultConfig()
-	cfg.Listen, cfg.NodeID, cfg.Relay.PrivateWebhooks, cfg.Shutdown.Timeout = "127.0.0.1:0", "test", true, patience
+	cfg.Listen, cfg.NodeID, cfg.Relay.PrivateWebhooks, cfg.Shutdown.Timeout = "127.0.0.1:0", "test", true, waitTimeout
 	ready, done := make(chan string, 1), make(chan error, 1)
 	n, err := node.New(cfg, node.Deps{
 		OpenStore: func(context.Context) (kv.Store, error) {
@@ -62,20 +62,19 @@ func start(t *testing.T, seed uint64) string {
 	select {
 	case url := <-ready:
 		return url
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("the node did not start")
 		return ""
 	}
 }
 
 func connect(t *testing.T, url string, opts ...client.Option) *client.Client {
-	c := client.New(url, append(opts, client.WithAttemptTimeout(patience))...)
+	c := client.New(url, append(opts, client.WithAttemptTimeout(waitTimeout))...)
 	t.Cleanup(c.Close)
 	return c
 }
 
-// sell reserves 10.00 for each order, commits all but every fourth, which it releases, and
-// reads one in ten.
+// sell reserves 10.00 per order, releases every fourth, commits the rest, and reads one in ten.
 func sell(t *testing.T, c *client.Client, orders int) {
 	t.Helper()
 	ctx := t.Context()
@@ -113,7 +112,7 @@ func sell(t *testing.T, c *client.Client, orders int) {
 	wg.Wait()
 }
 
-// listed are the faults at /faults, without their times and in an order of their own.
+// listed returns the faults at /faults, sorted and without timestamps.
 func listed(t *testing.T, url string) (lines []string, kinds map[faults.Kind]int) {
 	t.Helper()
 	res, err := http.Get(url + "/faults")
@@ -135,8 +134,7 @@ func listed(t *testing.T, url string) (lines []string, kinds map[faults.Kind]int
 	return lines, kinds
 }
 
-// A client that repeats what got no answer has the right books at the end. The faults are
-// the same in every protocol, alone and in batches, however many call at once.
+// A client that retries ends up with correct balances. The faults do not depend on protocol, batching or concurrency.
 func TestProgramsComeThrough(t *testing.T) {
 	const orders = 240
 	var first []string
@@ -173,37 +171,37 @@ func TestProgramsComeThrough(t *testing.T) {
 	}
 }
 
-// inbox has the events that came, and how often each did.
+// inbox counts the deliveries of each event.
 type inbox struct {
-	mu   sync.Mutex
-	came map[string]int
-	all  chan struct{} // closed once there are so many as wanted
-	want int
+	mu       sync.Mutex
+	attempts map[string]int
+	all      chan struct{} // closed once the expected number has arrived
+	want     int
 }
 
 func newInbox(want int) *inbox {
-	return &inbox{came: map[string]int{}, all: make(chan struct{}), want: want}
+	return &inbox{attempts: map[string]int{}, all: make(chan struct{}), want: want}
 }
 
 func (b *inbox) take(id string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.came[id]++; b.came[id] == 1 && len(b.came) == b.want {
+	if b.attempts[id]++; b.attempts[id] == 1 && len(b.attempts) == b.want {
 		close(b.all)
 	}
 }
 
-// twice waits for all events and counts those that came more than once.
+// twice waits for all events and counts those delivered more than once.
 func (b *inbox) twice(t *testing.T) (n int) {
 	t.Helper()
 	select {
 	case <-b.all:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("events are missing")
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, times := range b.came {
+	for _, times := range b.attempts {
 		if times > 1 {
 			n++
 		}
@@ -211,8 +209,7 @@ func (b *inbox) twice(t *testing.T) (n int) {
 	return n
 }
 
-// Webhooks and streams give every event, and some of them twice. A stream that breaks goes
-// on behind the last event.
+// Webhooks and streams deliver every event, some twice. A broken stream resumes after its last event.
 func TestEventsComeTwice(t *testing.T) {
 	const orders = 100
 	url := start(t, 7)
