@@ -9,28 +9,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// Adapting says when a budget gets more buckets by itself, so that all nodes share its
-// load. A number never becomes smaller by itself: a person may have made the buckets for a
-// sale that has not begun.
+// Adapting configures automatic resharding, which adds buckets to a busy budget so that all nodes share its load. The
+// bucket count is never reduced automatically, because an operator may have added buckets for an upcoming sale.
 type Adapting struct {
-	// Enabled turns it on.
+	// Enabled turns automatic resharding on.
 	Enabled bool `yaml:"enabled"`
-	// PerNode is how many buckets a busy budget gets for each node that takes commands.
-	// With a few for each node the load is about even.
+	// PerNode is the number of buckets that a busy budget gets per node that accepts commands. A few per node spread
+	// the load evenly.
 	PerNode int `yaml:"per_node"`
-	// BusyRate is from how many ledger entries a second on a budget is busy.
+	// BusyRate is the rate, in ledger entries per second, at which a budget counts as busy.
 	BusyRate int `yaml:"busy_rate"`
-	// Window is the time over which the rate is measured, and so the least time from one
-	// change to the next.
+	// Window is the period over which the rate is measured. It is also the minimum interval between two changes.
 	Window time.Duration `yaml:"window"`
 }
 
-// DefaultAdapting is on. One bucket takes several thousand commands a second on one node.
+// DefaultAdapting returns the default settings, with automatic resharding enabled. One bucket handles several
+// thousand commands per second on one node.
 func DefaultAdapting() Adapting {
 	return Adapting{Enabled: true, PerNode: 4, BusyRate: 1000, Window: time.Minute}
 }
 
-// Validate names every field that is out of range.
+// Validate returns an error that lists every field that is out of range.
 func (p Adapting) Validate() error {
 	return errors.Join(
 		bounds.Check("per_node", p.PerNode, 1, ledger.MaxBuckets),
@@ -39,17 +38,17 @@ func (p Adapting) Validate() error {
 	)
 }
 
-// Wanted says how many buckets a budget should have that has some now, while a number of
-// nodes takes commands and its ledger grows by rate entries a second. It is a pure function.
-func (p Adapting) Wanted(have, nodes int, rate float64) int {
+// Wanted returns the number of buckets a budget should have, given its current count, the number of nodes that accept
+// commands, and its rate in ledger entries per second. It is a pure function.
+func (p Adapting) Wanted(current, nodes int, rate float64) int {
 	if !p.Enabled || nodes < 2 || rate < float64(p.BusyRate) {
-		return have
+		return current
 	}
-	return max(have, min(nodes*p.PerNode, ledger.MaxBuckets))
+	return max(current, min(nodes*p.PerNode, ledger.MaxBuckets))
 }
 
-// AdaptCommand makes the command of a change. Its key is that of the epoch it
-// ends: two who want to end one epoch end it once.
+// AdaptCommand returns the command that reshards b. Its idempotency key is derived from the current epoch, so
+// concurrent attempts reshard only once.
 func AdaptCommand(b *ledger.Budget, buckets int) ledger.Command {
 	return ledger.Command{
 		Op: ledger.OpReshard, Budget: b.ID, Buckets: buckets,

@@ -6,12 +6,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Prefer names the node that a bucket's commands should run on, among nodes
-// with distinct names: the one whose hash with the bucket is the highest
-// (rendezvous hashing: D. Thaler and C. Ravishankar, 1996). All who know the
-// same nodes name the same one, whatever the order, and when a node comes or
-// goes only the buckets that it gets or had change theirs. It is "" where there
-// are no nodes.
+// Prefer returns the node that should run a bucket's commands, or "" if nodes is empty. Node names must be distinct.
+// It uses rendezvous hashing (D. Thaler and C. Ravishankar, 1996): the result does not depend on the order of nodes,
+// and adding or removing a node reassigns only that node's buckets.
 func Prefer(b ledger.BucketID, nodes []string) string {
 	best, top := "", uint64(0)
 	index := strconv.Itoa(int(b.Index))

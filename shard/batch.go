@@ -14,30 +14,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// maxHops is how often the store may send a command to another queue before its
-// caller is told to send the command again.
+// maxHops is the number of times the store may reroute a command before the caller is told to retry.
 const maxHops = 4
 
-// commit runs one batch, answers its commands, and takes their chains on.
-func (b *batcher) commit(batch []part) {
-	b.settle(batch)
+// commit runs one batch, replies to its commands and advances their chains.
+func (b *batcher) commit(batch []segment) {
+	b.execute(batch)
 	for _, p := range batch {
-		p.chain.proceed()
+		p.chain.advance()
 	}
 }
 
-// settle runs a batch and answers its commands. A batch that a smaller one may fare better
-// than is run in halves.
-func (b *batcher) settle(batch []part) {
+// execute runs a batch and replies to its commands. If the batch fails and a smaller one might succeed, execute
+// retries each half separately.
+func (b *batcher) execute(batch []segment) {
 	start := time.Now()
 	out, err := b.apply(batch)
 	traceBatch(batch, start, out, err)
-	if err != nil && splits(err) {
-		if first, second := halves(batch); len(first) > 0 {
+	if err != nil && shouldSplit(err) {
+		if first, second := splitBatch(batch); len(first) > 0 {
 			b.e.count.splits.Add(1)
-			b.settle(first)
-			if second[0].goesOn() {
-				b.settle(second)
+			b.execute(first)
+			if second[0].canRun() {
+				b.execute(second)
 			}
 			return
 		}
@@ -45,49 +44,49 @@ func (b *batcher) settle(batch []part) {
 	for _, p := range batch {
 		if err != nil {
 			for range p.tasks {
-				p.chain.answer(ledger.Reply{Err: err})
+				p.chain.reply(ledger.Reply{Err: err})
 			}
 		} else {
-			b.answer(p, out[:len(p.tasks)])
+			b.reply(p, out[:len(p.tasks)])
 			out = out[len(p.tasks):]
 		}
 	}
 }
 
-// halves cuts a batch in two, or gives nothing for a single command. A batch is formed bucket
-// by bucket, so the commands of a damaged one are soon among themselves.
-func halves(batch []part) (first, second []part) {
+// splitBatch splits a batch in two, or returns nil for a single command. Batches are ordered by bucket, so splitting
+// quickly isolates a damaged bucket.
+func splitBatch(batch []segment) (first, second []segment) {
 	if n := len(batch) / 2; n > 0 {
 		return batch[:n], batch[n:]
 	}
 	if p := batch[0]; len(p.tasks) > 1 {
 		n := len(p.tasks) / 2
-		return []part{{p.chain, p.tasks[:n]}}, []part{{p.chain, p.tasks[n:]}}
+		return []segment{{p.chain, p.tasks[:n]}}, []segment{{p.chain, p.tasks[n:]}}
 	}
 	return nil, nil
 }
 
-// answer gives the commands of one chain what the store said. From a command on that
-// belongs to another bucket, the chain goes there.
-func (b *batcher) answer(p part, out []store.Applied) {
+// reply delivers the store's results to one chain. At the first command that belongs to another bucket, it reroutes
+// the rest of the segment.
+func (b *batcher) reply(p segment, out []store.Applied) {
 	for i := range p.tasks {
 		if to := out[i].Reroute; to != nil {
-			b.e.router.learn(out[i].Budget)
+			b.e.router.updateCache(out[i].Budget)
 			b.reroute(p.chain, p.tasks[i:], *to)
 			return
 		}
 		if out[i].Err == nil {
-			b.e.router.learn(out[i].Result.Definition)
+			b.e.router.updateCache(out[i].Result.Definition)
 		}
-		p.chain.answer(out[i].Reply)
+		p.chain.reply(out[i].Reply)
 	}
 }
 
-// reroute sends the next commands of a chain to the bucket that the store named.
+// reroute assigns the next commands of a chain to the bucket that the store returned.
 func (b *batcher) reroute(c *chain, tasks []*task, to ledger.BucketID) {
 	b.e.count.reroutes.Add(uint64(len(tasks)))
 	if tasks[0].hops++; tasks[0].hops > maxHops {
-		c.answer(ledger.Reply{Err: &ledger.Rejection{
+		c.reply(ledger.Reply{Err: &ledger.Rejection{
 			Code:    ledger.Unavailable,
 			Message: "the command's bucket kept changing", RetryAfter: 50 * time.Millisecond,
 		}})
@@ -98,12 +97,11 @@ func (b *batcher) reroute(c *chain, tasks []*task, to ledger.BucketID) {
 	}
 }
 
-// apply runs the store's transaction. The batch serves many callers, so its
-// context is its own. A panic outside of a command's decision may have
-// happened anywhere: what became of the batch is unknown.
-func (b *batcher) apply(batch []part) (out []store.Applied, err error) {
+// apply runs the store transaction. It uses its own context because a batch serves many callers. A panic outside a
+// command's decision can occur at any stage, so it is reported as an unknown outcome.
+func (b *batcher) apply(batch []segment) (out []store.Applied, err error) {
 	cmds := make([]*ledger.Command, 0, len(batch))
-	commands := map[ledger.BucketID]int{} // of each bucket
+	commands := map[ledger.BucketID]int{} // count per bucket
 	onBudget := false
 	for _, p := range batch {
 		if at := p.tasks[0].at; !unrouted(at) {
@@ -128,7 +126,7 @@ func (b *batcher) apply(batch []part) (out []store.Applied, err error) {
 	b.e.count.batch(len(cmds))
 	out, err = b.e.store.Apply(ctx, slices.Collect(maps.Keys(commands)), cmds)
 	if len(out) > 0 {
-		b.e.router.learn(out[len(out)-1].Budget)
+		b.e.router.updateCache(out[len(out)-1].Budget)
 	}
 	attempts := attemptsOf(out, err)
 	if attempts > 1 {
@@ -142,23 +140,22 @@ func (b *batcher) apply(batch []part) (out []store.Applied, err error) {
 	return out, err
 }
 
-// lockBudget waits until a batch may work on the budget, and returns what ends that. Batches of
-// buckets commit side by side. A batch with a command on the budget as a whole (freeze, reshard,
-// a move between buckets) commits alone, since it would conflict with one of them at every
-// attempt. The lock is given in the order of asking, so neither kind keeps the other out. What
-// another node does is settled by the transaction, as always.
+// lockBudget acquires the budget's lock and returns a function that releases it. Ordinary batches share the lock. A
+// batch with a budget-level command (freeze, reshard, move between buckets) takes it exclusively, because it would
+// otherwise conflict with another batch on every attempt. The lock is FIFO, so neither kind starves. Conflicts with
+// other nodes are resolved by the transaction.
 //
-// A sync.RWMutex would do, but a test's fake clock stands still while somebody waits for a mutex.
-func (b *batcher) lockBudget(alone bool) (unlock func()) {
-	parts := int64(1)
-	if alone {
-		parts = maxBatches // no more batches than that can hold the lock
+// A sync.RWMutex would work, but the fake clock in tests does not advance while a goroutine waits for a mutex.
+func (b *batcher) lockBudget(exclusive bool) (unlock func()) {
+	weight := int64(1)
+	if exclusive {
+		weight = maxBatches // the semaphore's full capacity
 	}
-	_ = b.access.Acquire(context.Background(), parts) // it fails only with its context
-	return func() { b.access.Release(parts) }
+	_ = b.access.Acquire(context.Background(), weight) // fails only if the context is canceled
+	return func() { b.access.Release(weight) }
 }
 
-// attemptsOf is how often a batch's transaction was tried.
+// attemptsOf returns the number of attempts that a batch's transaction took.
 func attemptsOf(out []store.Applied, err error) int {
 	var te *kv.TxError
 	switch {
@@ -170,10 +167,9 @@ func attemptsOf(out []store.Applied, err error) int {
 	return 1
 }
 
-// splits says whether a smaller batch may fare better: it was too large, or
-// one command among many has met a fault that is its own. A damaged store takes
-// no batch of any size.
-func splits(err error) bool {
+// shouldSplit reports whether a smaller batch might succeed: either the batch was too large, or a single command may
+// have caused the error. A damaged store rejects batches of any size.
+func shouldSplit(err error) bool {
 	var r *ledger.Rejection
 	if !errors.As(err, &r) || errors.Is(err, kv.ErrDamaged) {
 		return false

@@ -13,8 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// BenchmarkSingle reserves on disk, with fsync, from 64 callers of one command
-// at a time on one bucket.
+// BenchmarkSingle measures durable reserves on one bucket from 64 callers that each send one command at a time.
 func BenchmarkSingle(b *testing.B) {
 	e, id := onDisk(b, 1)
 	b.ReportAllocs()
@@ -33,7 +32,7 @@ func BenchmarkSingle(b *testing.B) {
 	b.ReportMetric(float64(e.count.commands.Load())/float64(e.count.batches.Load()), "commands/batch")
 }
 
-// onDisk gives an executor over a store on disk, with a budget.
+// onDisk returns an executor backed by an on-disk store, and a budget.
 func onDisk(b *testing.B, buckets int) (*Executor, ledger.BudgetID) {
 	s, err := embedded.Open(embedded.Options{Dir: b.TempDir()})
 	if err != nil {
@@ -67,8 +66,7 @@ func order(id ledger.BudgetID, n int64) ledger.Command {
 	}
 }
 
-// BenchmarkReserve reserves on disk, with fsync, from calls of 100 commands by
-// callers at once.
+// BenchmarkReserve measures durable reserves from concurrent callers that send 100 commands per call.
 func BenchmarkReserve(b *testing.B) {
 	for _, buckets := range []int{1, 16} {
 		b.Run(fmt.Sprintf("buckets=%d", buckets), func(b *testing.B) {
@@ -109,8 +107,7 @@ func BenchmarkReserve(b *testing.B) {
 	}
 }
 
-// BenchmarkAdmit is what admission costs: the slot of a lone command, and those
-// of a call of a thousand.
+// BenchmarkAdmit measures the cost of admission for one command and for a call of a thousand.
 func BenchmarkAdmit(b *testing.B) {
 	for _, n := range []int{1, 1000} {
 		b.Run(fmt.Sprintf("commands=%d", n), func(b *testing.B) {
@@ -130,7 +127,7 @@ func BenchmarkAdmit(b *testing.B) {
 						b.Error(r)
 						return
 					}
-					e.settle(share, n)
+					e.releaseSlots(share, n)
 				}
 			})
 		})

@@ -12,23 +12,23 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// call is what the commands of one call have in common, and their answers.
+// call holds the shared state and the replies of one DoAll call.
 type call struct {
-	e    *Executor
-	here bool       // forward nothing
-	span trace.Span // nil where nobody records the call
-	// share is the tenant's whose slots the commands take, nil for nobody's.
+	e         *Executor
+	localOnly bool       // disables forwarding
+	span      trace.Span // nil if the call is not traced
+	// share is the tenant share that the commands count against, or nil if they count against no tenant.
 	share   *admission.Share
 	replies []ledger.Reply
-	open    atomic.Int64  // commands without an answer
-	ended   chan struct{} // closed with the last answer
+	open    atomic.Int64  // number of commands without a reply
+	ended   chan struct{} // closed after the last reply
 }
 
-// run takes the commands to their queues and waits until all have ended or ctx has.
-// They have their slots already; run returns them.
+// run queues the commands and waits until all have completed or ctx is done. The caller has already acquired their
+// admission slots; run releases them.
 func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	slots := len(cmds)
-	defer func() { c.e.settle(c.share, slots) }() // also after a panic
+	defer func() { c.e.releaseSlots(c.share, slots) }() // also runs after a panic
 	tasks := c.tasks(cmds, db.TermOf(ctx))
 	if len(tasks) == 0 {
 		return
@@ -37,19 +37,19 @@ func (c *call) run(ctx context.Context, cmds []ledger.Command) {
 	chains := c.chains(tasks)
 	c.e.router.route(ctx, chains)
 	for i := range chains {
-		chains[i].proceed()
+		chains[i].advance()
 	}
 	select {
 	case <-c.ended:
 	case <-ctx.Done():
 		for i := range chains {
-			slots -= chains[i].leave(context.Cause(ctx))
+			slots -= chains[i].abandon(context.Cause(ctx))
 		}
 		c.e.sweep(chains)
 	}
 }
 
-// tasks makes the tasks of all commands that are valid, and answers the others.
+// tasks returns a task for each valid command and rejects the invalid ones.
 func (c *call) tasks(cmds []ledger.Command, term uint64) []*task {
 	tasks, valid := make([]task, len(cmds)), make([]*task, 0, len(cmds))
 	for i := range cmds {
@@ -67,27 +67,27 @@ func (c *call) tasks(cmds []ledger.Command, term uint64) []*task {
 	return valid
 }
 
-// chains sorts tasks by benefit. A command on a budget is a chain of its own.
+// chains groups tasks by benefit. Each budget-level command gets its own chain.
 func (c *call) chains(tasks []*task) []chain {
 	chains := make([]chain, 0, len(tasks))
-	of := make(map[ledger.OrderKey]*chain, len(tasks))
+	byKey := make(map[ledger.OrderKey]*chain, len(tasks))
 	for i, t := range tasks {
-		if before := of[t.cmd.Key]; before != nil && !t.cmd.Op.OnBudget() {
+		if before := byKey[t.cmd.Key]; before != nil && !t.cmd.Op.OnBudget() {
 			before.tasks = append(before.tasks, t)
 			continue
 		}
 		chains = append(chains, chain{call: c, tasks: tasks[i : i+1 : i+1]})
 		if !t.cmd.Op.OnBudget() {
-			of[t.cmd.Key] = &chains[len(chains)-1]
+			byKey[t.cmd.Key] = &chains[len(chains)-1]
 		}
 	}
 	return chains
 }
 
-// answered counts an answer.
-func (c *call) answered() {
+// countReply records one reply and wakes the caller after the last.
+func (c *call) countReply() {
 	open := c.open.Add(-1)
-	invariant.Check(open >= 0, "a call has %d answers too many", -open)
+	invariant.Check(open >= 0, "call received %d more replies than it has commands", -open)
 	if open == 0 {
 		close(c.ended)
 	}

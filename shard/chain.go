@@ -8,165 +8,161 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
-// task is one command on its way.
+// task is a command in flight.
 type task struct {
-	cmd   ledger.Command
-	index int             // of the command in its call
-	at    ledger.BucketID // whose queue the command belongs to
-	lost  error           // why the router could not tell the queue, nil where it could
-	hops  int             // how often the store sent the command to another queue
+	cmd      ledger.Command
+	index    int             // position of the command in its call
+	at       ledger.BucketID // identifies the command's queue
+	routeErr error           // non-nil if routing failed
+	hops     int             // number of times the store rerouted the command
 }
 
-// chain is the commands of one call on one benefit, in the order of the call. Queues
-// hold chains and not commands, so that no command can overtake the one before it.
+// chain holds one call's commands for one benefit, in call order. Queues hold chains instead of commands, so a
+// command cannot overtake its predecessor.
 //
-// A chain is in one place at a time: in the queue of a bucket, in the queue of a peer, or
-// in the batch that took it from there.
+// A chain has one owner at a time: a bucket queue, a peer queue, or the batch that dequeued it.
 //
-//	proceed ──▶ queue ──▶ start ──▶ batch ──▶ answer each command ──▶ proceed …
+//	advance ──▶ queue ──▶ start ──▶ batch ──▶ reply to each command ──▶ advance …
 //
-// Two numbers tell the state of every command, and they only grow:
+// Two increasing indexes determine the state of every command:
 //
-//	tasks:  answered … │ started: may take effect … │ waiting …
-//	                  done                       started
+//	tasks:  replied … │ started: may take effect … │ waiting …
+//	                 done                       started
 //
-// Who holds the chain moves them, with the mutex locked, and may read them without. The
-// caller may leave at any time; commands that wait never start then.
+// The owner updates them with mu held and may read them without it. The caller may abandon the call at any time,
+// after which waiting commands never start.
 type chain struct {
 	call  *call
 	tasks []*task
 
 	mu            sync.Mutex
 	done, started int
-	left          bool // the caller has gone with its replies: an answer returns its slot instead
-	// unjudged is the last answer if it asks for the command to be sent again. The rest
-	// of the chain is refused then: it would take effect before that command.
-	unjudged *ledger.Rejection
-	// admitted is how many of the commands had room in a queue once. They need none again
-	// where a batch was too small for them, or the store sent them elsewhere.
+	abandoned     bool // the caller has returned; a late reply only releases its slot
+	// retryErr is the last reply if it was a retryable rejection. The rest of the chain is then rejected too, so that
+	// it cannot take effect before the retry.
+	retryErr *ledger.Rejection
+	// admitted is the number of commands that have already passed a queue limit. They bypass the limit when they are
+	// requeued after a full batch or a reroute.
 	admitted int
-	queued   bool // a queue holds the chain; only checks read it
+	queued   bool // the chain is in a queue; used only for invariant checks
 }
 
-// part is what a batch takes of one chain: commands that have started and belong to the
-// same queue.
-type part struct {
+// segment is the portion of a chain in one batch: started commands that belong to the same queue.
+type segment struct {
 	chain *chain
 	tasks []*task
 }
 
-// proceed takes the chain on after a batch, or at the start: into the queue that its
-// next command belongs to. Commands that cannot go on are refused. The caller of
-// proceed holds the chain no more.
-func (c *chain) proceed() {
-	for c.done < len(c.tasks) && !c.givenUp() {
-		err := c.refusal()
+// advance puts the chain in the queue of its next command, rejecting any commands that cannot run. It is called
+// initially and after each batch. The caller gives up ownership of the chain.
+func (c *chain) advance() {
+	for c.done < len(c.tasks) && !c.isAbandoned() {
+		err := c.nextErr()
 		if err == nil {
-			err = c.call.e.place(c)
+			err = c.call.e.dispatch(c)
 		}
 		if err == nil {
 			return
 		}
-		if r := unjudged(err); r != nil && r.Code == ledger.Overloaded {
+		if r := retryableRejection(err); r != nil && r.Code == ledger.Overloaded {
 			c.call.e.count.overloaded.Add(1)
 		}
-		c.answer(ledger.Reply{Err: err})
+		c.reply(ledger.Reply{Err: err})
 	}
 }
 
-// givenUp reports that the caller left before the next command started, so that nothing
-// of the chain will run any more.
-func (c *chain) givenUp() bool {
+// isAbandoned reports whether the caller returned before the next command started, in which case the rest of the
+// chain never runs.
+func (c *chain) isAbandoned() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.left && c.done == c.started && c.done < len(c.tasks)
+	return c.abandoned && c.done == c.started && c.done < len(c.tasks)
 }
 
-// refusal is why the next command cannot run, nil if it can.
-func (c *chain) refusal() error {
-	if c.unjudged != nil {
-		return behind(c.unjudged)
+// nextErr returns the error that prevents the next command from running, or nil.
+func (c *chain) nextErr() error {
+	if c.retryErr != nil {
+		return predecessorFailed(c.retryErr)
 	}
-	return c.tasks[c.done].lost
+	return c.tasks[c.done].routeErr
 }
 
-// ready is the next commands as far as they belong to the same queue.
+// ready returns the next consecutive commands that belong to the same queue.
 func (c *chain) ready() []*task {
 	n := c.done + 1
-	for n < len(c.tasks) && c.tasks[n].lost == nil && c.tasks[n].at == c.tasks[c.done].at {
+	for n < len(c.tasks) && c.tasks[n].routeErr == nil && c.tasks[n].at == c.tasks[c.done].at {
 		n++
 	}
 	return c.tasks[c.done:n]
 }
 
-// hasRoom reports whether the next command had room in a queue before.
-func (c *chain) hasRoom() bool { return c.admitted > c.done }
+// wasAdmitted reports whether the next command has already passed a queue limit.
+func (c *chain) wasAdmitted() bool { return c.admitted > c.done }
 
-// enter and exit note that a queue takes the chain, and that it gives the chain away.
-func (c *chain) enter() {
-	invariant.Check(!c.queued, "a chain enters a queue while one has it already")
+// markQueued records that a queue has taken ownership of the chain.
+func (c *chain) markQueued() {
+	invariant.Check(!c.queued, "chain is enqueued twice")
 	c.queued = true
 	c.admitted = max(c.admitted, c.done+len(c.ready()))
 }
 
-func (c *chain) exit() {
-	invariant.Check(c.queued, "a chain is taken from a queue that does not have it")
+func (c *chain) markDequeued() {
+	invariant.Check(c.queued, "chain is dequeued but is not in a queue")
 	c.queued = false
 }
 
-// start takes the chain out of its queue, and up to limit commands into a batch. It
-// takes none where the caller has left.
-func (c *chain) start(limit int) part {
-	c.exit()
+// start dequeues the chain and returns up to limit commands for a batch. It starts no new commands if the caller has
+// returned.
+func (c *chain) start(limit int) segment {
+	c.markDequeued()
 	tasks := c.ready()
 	tasks = tasks[:min(len(tasks), limit)]
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.left {
+	if c.abandoned {
 		tasks = tasks[:min(len(tasks), c.started-c.done)]
 	}
 	c.started = max(c.started, c.done+len(tasks))
-	return part{c, tasks}
+	return segment{c, tasks}
 }
 
-// goesOn reports whether the first command of a part is the next one of its chain, and
-// nothing keeps it from running.
-func (p part) goesOn() bool {
+// canRun reports whether the segment's first command is next in its chain and is not blocked by a retryable
+// rejection.
+func (p segment) canRun() bool {
 	c := p.chain
-	return c.done < len(c.tasks) && c.tasks[c.done] == p.tasks[0] && c.unjudged == nil
+	return c.done < len(c.tasks) && c.tasks[c.done] == p.tasks[0] && c.retryErr == nil
 }
 
-// answer gives the next command its answer. A command that its caller gave up before
-// it started needs none.
-func (c *chain) answer(r ledger.Reply) {
-	invariant.Check(!c.queued, "a command is answered while a queue has its chain")
-	invariant.Check(c.done < len(c.tasks), "a chain of %d commands gets one answer more", len(c.tasks))
+// reply records the reply to the next command. It does nothing if the command was abandoned before it started.
+func (c *chain) reply(r ledger.Reply) {
+	invariant.Check(!c.queued, "command received a reply while its chain is queued")
+	invariant.Check(c.done < len(c.tasks), "chain of %d commands received an extra reply", len(c.tasks))
 	c.mu.Lock()
-	if c.left && c.done == c.started {
+	if c.abandoned && c.done == c.started {
 		c.mu.Unlock()
 		return
 	}
-	left := c.left
-	if !left { // what the caller was told stays
+	abandoned := c.abandoned
+	if !abandoned { // never modify replies that were already returned
 		c.call.replies[c.tasks[c.done].index] = r
 	}
 	c.done++
 	c.started = max(c.started, c.done)
-	c.unjudged = unjudged(r.Err)
+	c.retryErr = retryableRejection(r.Err)
 	c.mu.Unlock()
-	if left {
-		c.call.e.settle(c.call.share, 1)
+	if abandoned {
+		c.call.e.releaseSlots(c.call.share, 1)
 	} else {
-		c.call.answered()
+		c.call.countReply()
 	}
 }
 
-// leave gives the commands without an answer what is known of them, and returns how many
-// of them may still take effect. No other will start from now on.
-func (c *chain) leave(cause error) (running int) {
+// abandon fails every command that has no reply yet and returns the number that may still take effect. No further
+// commands start.
+func (c *chain) abandon(cause error) (running int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.left = true
+	c.abandoned = true
 	for i := c.done; i < len(c.tasks); i++ {
 		r := &ledger.Rejection{Code: ledger.Unavailable, Message: "the call ended before the command started", Cause: cause}
 		if i < c.started {
@@ -177,18 +173,17 @@ func (c *chain) leave(cause error) (running int) {
 	return c.started - c.done
 }
 
-// unjudged gives the refusal of a command that may have another answer when it is sent
-// again, nil for any other answer.
-func unjudged(err error) *ledger.Rejection {
+// retryableRejection returns err as a rejection if a retry may have a different result, and nil otherwise.
+func retryableRejection(err error) *ledger.Rejection {
 	if r, ok := err.(*ledger.Rejection); ok && r.Code.SendAgain() { //nolint:errorlint // replies hold rejections as they are
 		return r
 	}
 	return nil
 }
 
-// behind refuses a command because the one before it was refused with r. Of this
-// command it is certain that it did not run.
-func behind(r *ledger.Rejection) *ledger.Rejection {
+// predecessorFailed returns the rejection for a command whose predecessor was rejected with r. The command itself
+// definitely did not run.
+func predecessorFailed(r *ledger.Rejection) *ledger.Rejection {
 	code := r.Code
 	if code == ledger.OutcomeUnknown {
 		code = ledger.Unavailable

@@ -12,42 +12,38 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// Config bounds an Executor.
+// Config holds the limits of an Executor.
 type Config struct {
-	// BatchLimit is the most commands one transaction takes.
+	// BatchLimit is the maximum number of commands per transaction.
 	BatchLimit int `yaml:"batch_limit"`
-	// QueueLimit is the most commands that may wait for one bucket, and the most
-	// of one tenant that may wait for another node. What comes then is refused with
-	// OVERLOADED. What a call asks of one benefit is taken or refused whole, and counts
-	// as one command where it waits for another node.
+	// QueueLimit is the maximum number of commands queued per bucket, and per tenant for each peer node. Further
+	// commands are rejected with OVERLOADED. A call's commands for one benefit are accepted or rejected together, and
+	// count as one command in a peer queue.
 	QueueLimit int `yaml:"queue_limit"`
-	// TotalLimit is the most commands accepted and not yet answered, over
-	// all buckets and tenants. A tenant gets at most half of what the others leave
-	// of them, also one that is alone. What the leader does and what other nodes
-	// forward counts, too, and is let in above it.
+	// TotalLimit is the maximum number of pending commands across all buckets and tenants. A tenant may use half of
+	// the slots that other tenants are not using, even if it is the only tenant. Leader commands and forwarded
+	// commands count toward the limit but may exceed it.
 	TotalLimit int `yaml:"total_limit"`
-	// TenantLimit is the most of them that one tenant may have; 0: no less than
-	// that half. A call that comes alone is taken whole, whatever its size.
+	// TenantLimit further limits the pending commands of each tenant; 0 means no additional limit. A tenant's only
+	// pending call is accepted regardless of its size.
 	TenantLimit int `yaml:"tenant_limit"`
-	// TenantRate is the most commands of one tenant in a second on the average,
-	// after a pause twice as many; 0: any number.
+	// TenantRate limits each tenant's average commands per second, with bursts of twice that after an idle period; 0
+	// means unlimited.
 	TenantRate int `yaml:"tenant_rate"`
-	// Tenants are those with limits of their own: NAME=LIMIT/RATE,… with the two
-	// numbers as above.
+	// Tenants overrides TenantLimit and TenantRate for individual tenants, in the form NAME=LIMIT/RATE,…
 	Tenants string `yaml:"tenants"`
-	// CommitTimeout bounds one batch, all its retries included.
+	// CommitTimeout is the timeout for one batch, including retries.
 	CommitTimeout time.Duration `yaml:"commit_timeout"`
 }
 
-// DefaultConfig is sized for one node on a small machine.
+// DefaultConfig returns limits suitable for one node on a small machine.
 func DefaultConfig() Config {
 	return Config{BatchLimit: 512, QueueLimit: 8192, TotalLimit: 65536, CommitTimeout: 5 * time.Second}
 }
 
-// maxBatchLimit is the highest BatchLimit.
 const maxBatchLimit = 1024
 
-// Validate names every field that is out of range.
+// Validate returns an error that lists every field that is out of range.
 func (c Config) Validate() error {
 	_, err := c.tenants()
 	return errors.Join(
@@ -61,20 +57,20 @@ func (c Config) Validate() error {
 	)
 }
 
-// admission makes the limit of pending commands from a valid configuration.
+// admission returns the limiter for pending commands. c must be valid.
 func (c Config) admission() *admission.Limit {
-	own, _ := c.tenants() // it was validated
+	overrides, _ := c.tenants() // already validated
 	return admission.New(admission.Config{
 		Name: "pending", Things: "commands", Slots: int64(c.TotalLimit),
-		Each: admission.TenantLimits{Open: int64(c.TenantLimit), Rate: int64(c.TenantRate)}, Own: own, Retry: retryAfter,
+		Each: admission.TenantLimits{Open: int64(c.TenantLimit), Rate: int64(c.TenantRate)}, Own: overrides, Retry: retryAfter,
 	})
 }
 
-// tenants reads the limits of single tenants.
+// tenants parses the per-tenant overrides in c.Tenants.
 func (c Config) tenants() (map[string]admission.TenantLimits, error) {
-	own := map[string]admission.TenantLimits{}
+	overrides := map[string]admission.TenantLimits{}
 	if c.Tenants == "" {
-		return own, nil
+		return overrides, nil
 	}
 	for part := range strings.SplitSeq(c.Tenants, ",") {
 		bad := func(why string) error {
@@ -88,7 +84,7 @@ func (c Config) tenants() (map[string]admission.TenantLimits, error) {
 		if r := ledger.CheckID("tenant", name); r != nil {
 			return nil, bad("which names no tenant")
 		}
-		if _, twice := own[name]; twice {
+		if _, duplicate := overrides[name]; duplicate {
 			return nil, bad("a second time")
 		}
 		open, rate, _ := strings.Cut(part[eq+1:], "/")
@@ -97,7 +93,7 @@ func (c Config) tenants() (map[string]admission.TenantLimits, error) {
 		if openErr != nil || rateErr != nil {
 			return nil, bad("which has no two whole numbers up to 16777215")
 		}
-		own[name] = admission.TenantLimits{Open: int64(o), Rate: int64(r)}
+		overrides[name] = admission.TenantLimits{Open: int64(o), Rate: int64(r)}
 	}
-	return own, nil
+	return overrides, nil
 }

@@ -22,82 +22,75 @@ type Executor struct {
 	store   *store.Store
 	router  router
 	count   counters
-	loads   loads
-	turns   turns
-	peers   Peers            // nil: there are none
-	pending *admission.Limit // of the commands accepted and not yet answered
+	loads   loadTracker
+	limiter batchLimiter
+	peers   Peers            // nil on a single node
+	pending *admission.Limit // limits commands that are accepted but not completed
 
-	perBudget int // the most batches that a budget has at a time
+	perBudget int // maximum concurrent batches per budget
 
 	mu         sync.Mutex
 	batchers   map[ledger.BudgetID]*batcher
-	peerQueues map[string]*peerQueue // by node
+	peerQueues map[string]*peerQueue // keyed by node name
 
 	draining atomic.Bool
 	idle     chan struct{} // closed when draining and nothing is pending
 	ended    sync.Once     // closes idle
 }
 
-// minPerBudget is how many batches a budget may have at a time on a small machine; a large one
-// allows a batch for every two processors. With fewer, commands wait for the store while
-// processors are idle, above all with a store that is reached by network.
+// minPerBudget is the lower bound on the concurrent batches allowed per budget. Large machines allow one batch per
+// two processors. With fewer, processors sit idle while commands wait for the store, especially a remote one.
 const minPerBudget = 4
 
-// unroutedQueues is how many queues a tenant's commands on orders that have no
-// bucket are spread over, so that several batches can take them side by side.
+// unroutedQueues is the number of queues per tenant for orders that have no bucket. Multiple queues allow concurrent
+// batches.
 const unroutedQueues = 16
 
-const _ = uint16(unroutedQueues - 1) // a queue's number stands where a bucket has its index
+const _ = uint16(unroutedQueues - 1) // compile-time check: a queue number must fit in a bucket index
 
-// retryAfter is when a caller that was refused for want of room may come again.
+// retryAfter is the retry delay suggested when the node is overloaded or draining.
 const retryAfter = 100 * time.Millisecond
 
-// New makes an executor over a store. It owns no goroutine while no command
-// is pending.
+// New returns an executor backed by st. The executor runs no goroutines while it is idle.
 func New(cfg Config, st *store.Store) (*Executor, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("shard config: %w", err)
 	}
 	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), batchers: map[ledger.BudgetID]*batcher{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
-	e.router.store, e.turns.limit = st, maxBatches
-	// A container may have fewer processors than its machine, and Go more threads than both.
+	e.router.store, e.limiter.limit = st, maxBatches
+	// In a container, NumCPU and GOMAXPROCS can each exceed the usable processors.
 	processors := min(runtime.NumCPU(), runtime.GOMAXPROCS(0))
 	e.perBudget = max(processors/2, minPerBudget)
 	return e, nil
 }
 
-// SetPeers makes the executor send commands to the nodes that their buckets
-// prefer. It must be called before the first command, if at all.
+// SetPeers enables forwarding of commands to their buckets' preferred nodes. It must not be called after the first
+// command.
 func (e *Executor) SetPeers(p Peers) { e.peers = p }
 
-// Do runs one command and returns when it has taken effect or was refused.
-// The error is a *ledger.Rejection. When ctx ends first, the answer is
-// UNAVAILABLE if the command certainly did not start, and OUTCOME_UNKNOWN if
-// it may take effect.
+// Do runs one command and returns when it has taken effect or been rejected. The error is a *ledger.Rejection. If ctx
+// is done first, the code is UNAVAILABLE if the command did not start and OUTCOME_UNKNOWN if it may take effect.
 func (e *Executor) Do(ctx context.Context, c ledger.Command) (ledger.Result, error) {
 	r := e.DoAll(ctx, []ledger.Command{c})[0]
 	return r.Result, r.Err
 }
 
-// DoAll runs many commands and returns one reply each, in order. Commands on
-// one benefit of one order run in the order given; others may run in any.
-// Each is accepted, refused or fails by itself, with one exception: behind a
-// command that is to be sent again, those on the same benefit do not run, and are
-// to be sent again with it. Where ctx has a leader's term (db.WithTerm), so
-// have all commands.
+// DoAll runs cmds and returns one reply per command, in order. Commands for the same benefit of an order run in the
+// given order; others may run in any order. Commands succeed or fail independently, except that after a retryable
+// failure, later commands for the same benefit do not run and must be retried too. A leader term in ctx (see
+// db.WithTerm) applies to all commands.
 //
-// While there is no room for all of them, or their tenant has its part of the
-// node's slots, all are refused with OVERLOADED. Calls of commands of several
-// tenants have a part as one more tenant has; a leader's commands take no
-// tenant's slots, and are let in whatever the tenants have open.
+// If the node or the tenant lacks slots for the whole call, all commands are rejected with OVERLOADED. Calls that
+// span tenants are limited together as one extra tenant. Leader commands count against no tenant and are always
+// admitted.
 func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	return e.doAll(ctx, cmds, false)
 }
 
-// doAll runs commands; here keeps them on this node.
-func (e *Executor) doAll(ctx context.Context, cmds []ledger.Command, here bool) []ledger.Reply {
-	c := &call{e: e, here: here, span: recording(ctx), ended: make(chan struct{}), replies: make([]ledger.Reply, len(cmds))}
-	share, refused := e.admit(cmds, here || db.TermOf(ctx) != 0)
+// doAll runs cmds. If localOnly is set, it does not forward them.
+func (e *Executor) doAll(ctx context.Context, cmds []ledger.Command, localOnly bool) []ledger.Reply {
+	c := &call{e: e, localOnly: localOnly, span: recordingSpan(ctx), ended: make(chan struct{}), replies: make([]ledger.Reply, len(cmds))}
+	share, refused := e.admit(cmds, localOnly || db.TermOf(ctx) != 0)
 	if refused == nil {
 		c.share = share
 		c.run(ctx, cmds)
@@ -106,37 +99,37 @@ func (e *Executor) doAll(ctx context.Context, cmds []ledger.Command, here bool) 
 		if refused != nil {
 			c.replies[i].Err = refused
 		}
-		if !here { // the node that forwarded may still take the command itself
-			e.skip(&cmds[i], &c.replies[i])
+		if !localOnly { // the forwarding node may still run the command locally
+			e.maybeSkipBenefit(&cmds[i], &c.replies[i])
 		}
 	}
 	return c.replies
 }
 
-// admit takes a slot for each command of a call, or says why the call is refused. All
-// commands pass here before they enter any queue. own: they take no tenant's slots.
-func (e *Executor) admit(cmds []ledger.Command, own bool) (share *admission.Share, r *ledger.Rejection) {
+// admit acquires a slot for each command or rejects the whole call. Every command is admitted before it enters a
+// queue. If exempt is set, the commands count against no tenant.
+func (e *Executor) admit(cmds []ledger.Command, exempt bool) (share *admission.Share, r *ledger.Rejection) {
 	if e.draining.Load() {
-		return nil, drainingNow()
+		return nil, errDraining()
 	}
-	if own {
+	if exempt {
 		e.pending.TakeOwn(len(cmds))
 	} else if share, r = e.pending.Take(tenantOf(cmds), len(cmds)); r != nil {
 		e.count.overloaded.Add(uint64(len(cmds)))
 		return nil, r
 	}
-	if e.draining.Load() { // since then; the drain waits for the slots that it has seen
-		e.settle(share, len(cmds))
-		return nil, drainingNow()
+	if e.draining.Load() { // check again: Drain may have started without seeing these slots
+		e.releaseSlots(share, len(cmds))
+		return nil, errDraining()
 	}
 	return share, nil
 }
 
-func drainingNow() *ledger.Rejection {
+func errDraining() *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: retryAfter}
 }
 
-// tenantOf is the tenant of all commands, "" where they have none in common.
+// tenantOf returns the tenant of cmds, or "" if they span tenants.
 func tenantOf(cmds []ledger.Command) (tenant string) {
 	for i := range cmds {
 		c := &cmds[i]
@@ -152,15 +145,15 @@ func tenantOf(cmds []ledger.Command) (tenant string) {
 	return tenant
 }
 
-// settle returns n slots and tells a drain when none are taken any more.
-func (e *Executor) settle(s *admission.Share, n int) {
+// releaseSlots releases n slots and wakes Drain if they were the last.
+func (e *Executor) releaseSlots(s *admission.Share, n int) {
 	if n > 0 && e.pending.Give(s, n) == 0 && e.draining.Load() {
 		e.ended.Do(func() { close(e.idle) })
 	}
 }
 
-// Drain refuses new commands and returns when every accepted one is answered,
-// or when ctx ends. It may be called more than once.
+// Drain rejects new commands and waits until all pending commands have completed or ctx is done. It may be called
+// more than once.
 func (e *Executor) Drain(ctx context.Context) error {
 	e.draining.Store(true)
 	if e.pending.Taken() == 0 {
@@ -170,13 +163,13 @@ func (e *Executor) Drain(ctx context.Context) error {
 	case <-e.idle:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("drain: %d commands are not answered yet: %w", e.pending.Taken(), ctx.Err())
+		return fmt.Errorf("drain: %d commands are still pending: %w", e.pending.Taken(), ctx.Err())
 	}
 }
 
-// skip turns the refusal of a Reserve that was certainly not taken into a "no benefit"
-// answer where the budget's policy says so.
-func (e *Executor) skip(c *ledger.Command, r *ledger.Reply) {
+// maybeSkipBenefit replaces the rejection of a Reserve that definitely did not run with a "no benefit" result, if the
+// budget's policy asks for it.
+func (e *Executor) maybeSkipBenefit(c *ledger.Command, r *ledger.Reply) {
 	if c.Op != ledger.OpReserve || r.Err == nil {
 		return
 	}
@@ -191,8 +184,7 @@ func (e *Executor) skip(c *ledger.Command, r *ledger.Reply) {
 	*r = ledger.Reply{Result: ledger.Result{Key: c.Key, Attempt: max(c.Attempt, 1), Budget: c.Budget, Skipped: true}}
 }
 
-// skippable says whether a command was refused because it cannot be done now, and
-// not for what it asks.
+// skippable reports whether r was caused by unavailability or overload rather than by the content of the command.
 func skippable(r *ledger.Rejection) bool {
 	return r.Code == ledger.Unavailable || r.Code == ledger.Overloaded || (r.Code == ledger.Corrupt && errors.Is(r, kv.ErrDamaged))
 }

@@ -83,7 +83,7 @@ func TestStrictBudgetNeverOversells(t *testing.T) {
 	}
 }
 
-// burst sends n reserves at once and counts the accepted and the refused.
+// burst sends n concurrent reserves and returns the numbers accepted and rejected.
 func (h *harness) burst(b ledger.BudgetID, n int, amount int64) (ok, short int) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -125,7 +125,7 @@ func TestRoutes(t *testing.T) {
 	if got != want {
 		t.Errorf("another tenant's budget answers %q, an unknown one %q", got, want)
 	}
-	// Cancelled before reserved, on a bucket-less queue; then the reserve.
+	// The release arrives before the reserve and goes through an unrouted queue.
 	h.must(ledger.Command{Op: ledger.OpRelease, Key: orderKey(4)})
 	h.refused(reserve(a, 4, 10), ledger.CancelledBeforeReserve)
 }
@@ -154,12 +154,12 @@ func TestCommandsOnOneOrderRunInTheirOrder(t *testing.T) {
 func TestCallThatEndsEarly(t *testing.T) {
 	h := open(t, DefaultConfig())
 	b := h.funded("b", 1, 1000, ledger.Policy{})
-	h.must(reserve(b, 0, 1)) // the router knows the budget
+	h.must(reserve(b, 0, 1)) // fill the router's cache
 	opened := h.gate.shut()
 	running, stop := context.WithCancel(context.Background())
 	inFlight, queued := make(chan error, 1), make(chan error, 1)
 	go func() { _, err := h.Do(running, reserve(b, 1, 10)); inFlight <- err }()
-	<-h.gate.waiting // its commit has begun
+	<-h.gate.waiting // the commit has started
 	waiting, leave := context.WithCancel(context.Background())
 	go func() { _, err := h.Do(waiting, reserve(b, 2, 10)); queued <- err }()
 	for h.Stats().Pending < 2 {
@@ -269,8 +269,8 @@ func TestUnknownOutcomes(t *testing.T) {
 	}
 }
 
-// A commit that times out may land later: the caller is told so, and only a
-// resolve settles it, both ways.
+// A commit that times out may still be applied. The caller gets an unknown outcome, and only a resolve determines the
+// result.
 func TestLateLandingIsSettledByResolve(t *testing.T) {
 	for _, land := range []bool{true, false} {
 		h := open(t, DefaultConfig())
@@ -304,7 +304,7 @@ func TestSkipBenefit(t *testing.T) {
 	}
 	h.refused(reserve(fail, 3, 10), ledger.Unavailable)
 	h.gate.answer = func(int) (error, bool) { return &kv.Error{Code: kv.CodeTimedOut, Op: "commit"}, false }
-	h.refused(reserve(skip, 4, 10), ledger.OutcomeUnknown) // it may have been reserved: no skip
+	h.refused(reserve(skip, 4, 10), ledger.OutcomeUnknown) // not skipped, because the reserve may have succeeded
 	h.gate.answer = nil
 	if got := h.totals(skip).Reserved; got != 1 {
 		t.Errorf("reserved %d, want 1", got)
@@ -314,8 +314,7 @@ func TestSkipBenefit(t *testing.T) {
 	}
 }
 
-// A row that cannot be read fails the commands on it alone, also when they
-// share a batch with others.
+// A corrupt row fails only its own commands, even in a shared batch.
 func TestOneBadRowHarmsNoOther(t *testing.T) {
 	h := open(t, DefaultConfig())
 	b := h.funded("b", 1, 1000, ledger.Policy{})
@@ -340,8 +339,7 @@ func TestOneBadRowHarmsNoOther(t *testing.T) {
 	}
 }
 
-// Where the row of a benefit cannot be read, all that a call asks of it is told so, one
-// after the other.
+// A corrupt benefit row fails each of a call's commands for that benefit.
 func TestBadRowFailsAllCommandsOnIt(t *testing.T) {
 	h := open(t, DefaultConfig())
 	b := h.funded("b", 1, 1000, ledger.Policy{})
@@ -357,8 +355,8 @@ func TestBadRowFailsAllCommandsOnIt(t *testing.T) {
 	}
 }
 
-// A damaged store takes no command: a benefit is skipped where the policy says
-// so, and a batch is not sent again in parts.
+// A damaged store rejects all commands. Benefits are skipped if the policy allows, and batches are not split and
+// retried.
 func TestDamagedStore(t *testing.T) {
 	h := open(t, DefaultConfig())
 	skip := h.funded("skip", 1, 1000, ledger.Policy{OnUnavailable: ledger.SkipBenefit})
@@ -383,7 +381,7 @@ func TestDamagedStore(t *testing.T) {
 	}
 }
 
-// tamper overwrites the rows whose key names an order.
+// tamper overwrites the rows whose key contains order.
 func (h *harness) tamper(order string, value []byte) {
 	h.t.Helper()
 	n := 0
@@ -414,8 +412,7 @@ func TestConfigNamesEveryFault(t *testing.T) {
 	}
 }
 
-// Commands on one benefit keep their order within a call, also where they go
-// to different queues.
+// A call's commands for one benefit stay in order even across queues.
 func TestOrderIsKeptAcrossQueues(t *testing.T) {
 	for range 20 {
 		h := open(t, DefaultConfig())
@@ -430,7 +427,7 @@ func TestOrderIsKeptAcrossQueues(t *testing.T) {
 		replies := h.DoAll(context.Background(), []ledger.Command{
 			{Op: ledger.OpRelease, Key: orderKey(1)}, next(b, 1, 10), // the other budget takes over
 			reserve(a, 2, 5000), next(b, 2, 10), {Op: ledger.OpCommit, Key: orderKey(2), Attempt: 2}, // too large, then not
-			{Op: ledger.OpRelease, Key: orderKey(3)}, reserve(a, 3, 10), // cancelled first
+			{Op: ledger.OpRelease, Key: orderKey(3)}, reserve(a, 3, 10), // released before the reserve
 		})
 		for i, want := range map[int]ledger.State{0: ledger.StateReleased, 1: ledger.StateReserved, 3: ledger.StateReserved, 4: ledger.StateCommitted, 5: ledger.StateCancelled} {
 			if replies[i].Err != nil || replies[i].Result.Outcome.State != want {

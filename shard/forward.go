@@ -11,69 +11,64 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// ForwardLimit is the most commands that go to another node in one call.
+// ForwardLimit is the maximum number of commands forwarded to a peer in one request.
 const ForwardLimit = 1000
 
-// Rests of a node that did not answer, in which nothing is forwarded to it:
-// twice as long with each failure in a row, so that a node which is alive but out
-// of reach costs callers its time-out less and less often.
+// Forwarding to a failed peer is suspended with exponential backoff, so that callers rarely have to wait for an
+// unreachable peer to time out.
 const (
-	firstRest    = time.Second
-	maxRest      = 32 * time.Second
-	maxDoublings = 5
+	initialBackoff = time.Second
+	maxBackoff     = 32 * time.Second
+	maxDoublings   = 5
 )
 
-const _ = uint(firstRest<<maxDoublings - maxRest) // does not compile where rests end below the longest
+const _ = uint(initialBackoff<<maxDoublings - maxBackoff) // compile-time check: the backoff must reach maxBackoff
 
-// Peers are the other nodes over the same store. It must be safe for concurrent
-// use.
+// Peers provides access to the other nodes that share the store. Implementations must be safe for concurrent use.
 type Peers interface {
-	// Prefer names the node that a bucket's commands should run on: "" is this
-	// one.
+	// Prefer returns the node that should run a bucket's commands, or "" for the local node.
 	Prefer(b ledger.BucketID) string
-	// Forward runs commands on a node, which runs them itself, and gives one
-	// reply each, in order. It is bounded in time. An error says nothing about
-	// what became of the commands.
+	// Forward runs commands on node, without further forwarding, and returns one reply per command, in order. It must
+	// enforce a timeout. After an error, the outcome of the commands is unknown.
 	Forward(ctx context.Context, node string, cmds []ledger.Command) ([]ledger.Reply, error)
 }
 
-// peerQueue holds the chains whose next command waits to be forwarded to one node. One
-// call is in flight to a node; what queues meanwhile goes with the next, in turns of the
-// tenants, each of which has room for as many chains as a bucket's queue has for commands.
+// peerQueue holds the chains waiting to be forwarded to one peer. One request is in flight at a time; chains that
+// arrive meanwhile are sent with the next, round-robin by tenant. Each tenant may queue up to Config.QueueLimit
+// chains.
 type peerQueue struct {
 	e    *Executor
 	node string
 
-	mu       sync.Mutex
-	chains   admission.FairQueue[*chain]
-	running  bool
-	rest     time.Time // until then nothing goes to the node
-	failures int       // in a row
+	mu           sync.Mutex
+	chains       admission.FairQueue[*chain]
+	running      bool
+	backoffUntil time.Time // forwarding is suspended until this time
+	failures     int       // consecutive failures
 }
 
-// place puts a chain into the queue of its next command: that of the node which the
-// command's bucket prefers, or the bucket's on this node. The error says why there is no
-// room.
-func (e *Executor) place(c *chain) error {
+// dispatch queues a chain either for the preferred peer of its next command or for the local bucket. It returns an
+// error if the queue is full.
+func (e *Executor) dispatch(c *chain) error {
 	if p := e.peerQueueOf(c); p != nil {
 		return p.add(c)
 	}
 	return e.enqueue(c)
 }
 
-// peerQueueOf gives the queue for the node that a chain should go to, nil for none or
-// where that node is given a rest. A command that has started, here or there, is not
-// forwarded; one on a budget, or without a bucket, is too rare to be worth a hop.
+// peerQueueOf returns the peer queue for c, or nil if c should run locally or the peer is in backoff. Commands that
+// have already started are not forwarded. Budget-level commands and commands without a bucket are too rare to be
+// worth forwarding.
 func (e *Executor) peerQueueOf(c *chain) *peerQueue {
 	t := c.tasks[c.done]
-	if e.peers == nil || c.call.here || c.started > c.done || t.at.Budget.IsZero() || t.cmd.Op.OnBudget() {
+	if e.peers == nil || c.call.localOnly || c.started > c.done || t.at.Budget.IsZero() || t.cmd.Op.OnBudget() {
 		return nil
 	}
 	node := e.peers.Prefer(t.at)
 	if node == "" {
 		return nil
 	}
-	if p := e.peerQueue(node); !p.rests() {
+	if p := e.peerQueue(node); !p.inBackoff() {
 		return p
 	}
 	return nil
@@ -90,20 +85,20 @@ func (e *Executor) peerQueue(node string) *peerQueue {
 	return p
 }
 
-func (p *peerQueue) rests() bool {
+func (p *peerQueue) inBackoff() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return time.Now().Before(p.rest)
+	return time.Now().Before(p.backoffUntil)
 }
 
-// add puts a chain into the queue, or says that its tenant has no room there. The leader's
-// commands always have room, and those that had it before.
+// add queues a chain, or returns an error if its tenant's queue is full. Leader commands and previously admitted
+// commands bypass the limit.
 func (p *peerQueue) add(c *chain) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	cmd := &c.tasks[c.done].cmd
-	tenant, limit := cmd.Key.Tenant, p.e.cfg.QueueLimit // commands on budgets are not forwarded
-	if cmd.Term != 0 || c.hasRoom() {
+	tenant, limit := cmd.Key.Tenant, p.e.cfg.QueueLimit // budget-level commands are never forwarded
+	if cmd.Term != 0 || c.wasAdmitted() {
 		limit = math.MaxInt
 	}
 	if n, ok := p.chains.Add(tenant, c, limit); !ok {
@@ -112,7 +107,7 @@ func (p *peerQueue) add(c *chain) error {
 			Message: fmt.Sprintf("commands of tenant %q are waiting for the node that has their buckets", tenant), RetryAfter: 50 * time.Millisecond,
 		}
 	}
-	c.enter()
+	c.markQueued()
 	if !p.running {
 		p.running = true
 		go p.run()
@@ -120,7 +115,7 @@ func (p *peerQueue) add(c *chain) error {
 	return nil
 }
 
-// run forwards batch after batch until nothing is left.
+// run forwards batches until the queue is empty.
 func (p *peerQueue) run() {
 	for {
 		batch, more := p.next()
@@ -133,9 +128,9 @@ func (p *peerQueue) run() {
 	}
 }
 
-// next takes what waits, up to ForwardLimit, but for what was given up. There is
-// no more when the queue was empty; its goroutine ends then.
-func (p *peerQueue) next() (batch []part, more bool) {
+// next dequeues up to ForwardLimit commands, skipping abandoned ones. If the queue was empty, more is false and the
+// goroutine must exit.
+func (p *peerQueue) next() (batch []segment, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for room := ForwardLimit; room > 0; more = true {
@@ -152,11 +147,10 @@ func (p *peerQueue) next() (batch []part, more bool) {
 	return batch, more
 }
 
-// send forwards one batch, answers its commands, and takes their chains on. What the node
-// did not take, or may have taken without an answer, runs here: a command that took effect
-// there finds its receipt. So does all that comes behind it on the same benefit, whatever
-// the node said of that, and all that waits for the node.
-func (p *peerQueue) send(batch []part) {
+// send forwards one batch, replies to its commands and advances their chains. Commands that the peer did not accept,
+// or whose outcome is unknown, run locally; any that already took effect find their receipts. Later commands for the
+// same benefit also run locally, regardless of the peer's reply, as do all commands still queued for the peer.
+func (p *peerQueue) send(batch []segment) {
 	e := p.e
 	var cmds []ledger.Command
 	for _, part := range batch {
@@ -169,12 +163,12 @@ func (p *peerQueue) send(batch []part) {
 	if err == nil && len(replies) != len(cmds) {
 		err = fmt.Errorf("%d commands got %d replies", len(cmds), len(replies))
 	}
-	works := err == nil
-	if works {
+	healthy := err == nil
+	if healthy {
 		e.count.forwarded.Add(uint64(len(cmds)))
-		p.answered()
+		p.resetBackoff()
 		for _, part := range batch {
-			works = part.answerForwarded(replies[:len(part.tasks)]) && works
+			healthy = part.applyPeerReplies(replies[:len(part.tasks)]) && healthy
 			replies = replies[len(part.tasks):]
 		}
 	} else {
@@ -182,75 +176,73 @@ func (p *peerQueue) send(batch []part) {
 		e.count.ranHere.Add(uint64(len(cmds)))
 	}
 	var waiting []*chain
-	if !works {
-		waiting = p.giveRest() // before any chain goes on, which would come back here
+	if !healthy {
+		waiting = p.startBackoff() // before advancing the chains, or they would be queued here again
 	}
 	for _, part := range batch {
-		part.chain.proceed()
+		part.chain.advance()
 	}
 	for _, c := range waiting {
 		e.count.ranHere.Add(uint64(len(c.ready())))
-		_ = e.enqueue(c) // there is always room for what was let in before
+		_ = e.enqueue(c) // admitted commands bypass the queue limit
 	}
 }
 
-// answerForwarded gives commands the answers of another node, up to the first that settles
-// nothing. It reports whether the node works.
-func (p part) answerForwarded(replies []ledger.Reply) (works bool) {
+// applyPeerReplies delivers a peer's replies, stopping at the first inconclusive one. It reports whether the peer is
+// healthy.
+func (p segment) applyPeerReplies(replies []ledger.Reply) (healthy bool) {
 	for i, r := range replies {
-		if works = !notTaken(r.Err); !works || early(&p.tasks[i].cmd, r.Err) {
+		if healthy = !peerUnavailable(r.Err); !healthy || notDueOnPeer(&p.tasks[i].cmd, r.Err) {
 			p.chain.call.e.count.ranHere.Add(uint64(len(replies) - i))
-			return works
+			return healthy
 		}
-		p.chain.answer(r)
+		p.chain.reply(r)
 	}
 	return true
 }
 
-// answered ends a row of failures.
-func (p *peerQueue) answered() {
+// resetBackoff clears the count of consecutive failures.
+func (p *peerQueue) resetBackoff() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.failures = 0
 }
 
-// giveRest sends nothing to the node for a while, and gives what waits for it.
-func (p *peerQueue) giveRest() (waiting []*chain) {
+// startBackoff suspends forwarding to the peer and returns the chains that were queued for it.
+func (p *peerQueue) startBackoff() (waiting []*chain) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.rest = time.Now().Add(min(firstRest<<min(p.failures, maxDoublings), maxRest))
+	p.backoffUntil = time.Now().Add(min(initialBackoff<<min(p.failures, maxDoublings), maxBackoff))
 	p.failures++
 	for c, ok := p.chains.Take(); ok; c, ok = p.chains.Take() {
-		if c.exit(); !c.givenUp() {
+		if c.markDequeued(); !c.isAbandoned() {
 			waiting = append(waiting, c)
 		}
 	}
 	return waiting
 }
 
-// notTaken says that a reply settles nothing: the other node is leaving, or its
-// store did not answer.
-func notTaken(err error) bool {
+// peerUnavailable reports whether err shows that the peer is draining or that its store did not respond.
+func peerUnavailable(err error) bool {
 	r, ok := err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
 	return ok && (r.Code == ledger.Draining || r.Code == ledger.Unavailable || r.Code == ledger.OutcomeUnknown)
 }
 
-// early says that by the other node's clock a hold does not expire yet. Whoever
-// sent the command went by this node's, and would find the hold due again and
-// again: so it is this node's that decides, as it is where nothing is forwarded.
-func early(c *ledger.Command, err error) bool {
+// notDueOnPeer reports whether the peer rejected an expiry because the hold is not yet due by its clock. The sender
+// used the local clock and would keep finding the hold due, so the command must run locally.
+func notDueOnPeer(c *ledger.Command, err error) bool {
 	r, ok := err.(*ledger.Rejection) //nolint:errorlint // replies hold rejections as they are
 	return ok && c.Op == ledger.OpExpire && r.Code == ledger.NotDue
 }
 
-// Here is an executor over the same queues that forwards nothing: for commands
-// that another node has forwarded, which must not make a second hop.
+// Here is a view of an Executor that runs all commands on the local node. It serves commands forwarded by a peer,
+// which must not be forwarded again.
 type Here struct{ e *Executor }
 
-// Here gives the executor for what other nodes forward.
+// Here returns the view of e that never forwards commands.
 func (e *Executor) Here() Here { return Here{e} }
 
-// DoAll is as Executor.DoAll.
+// DoAll is like Executor.DoAll but runs all commands locally.
 func (h Here) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	return h.e.doAll(ctx, cmds, true)
 }

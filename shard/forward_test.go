@@ -15,12 +15,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// peers makes every bucket prefer one other node, whose calls the test answers.
+// peers is a fake Peers in which every bucket prefers the same peer.
 type peers struct {
 	mu    sync.Mutex
 	node  string
 	calls [][]ledger.Command
-	// answer is called for each call, in order.
+	// answer handles each forwarded request, in order.
 	answer func(call int, cmds []ledger.Command) ([]ledger.Reply, error)
 }
 
@@ -51,11 +51,11 @@ func (p *peers) sizes() (out []int) {
 	return out
 }
 
-// pair is a node and another one over the same store, which the first prefers.
+// pair returns two nodes that share a store. The first forwards to the second.
 func pair(t *testing.T) (a, b *harness, p *peers, id ledger.BudgetID) {
 	t.Helper()
 	a = open(t, DefaultConfig())
-	b = a.beside(store.Options{Writer: "n2"})
+	b = a.newPeer(store.Options{Writer: "n2"})
 	id = a.funded("hot", 4, 1_000_000, ledger.Policy{})
 	p = &peers{node: "n2", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
 		return b.Here().DoAll(context.Background(), cmds), nil
@@ -81,7 +81,7 @@ func TestForwards(t *testing.T) {
 	if len(r.Fields) != 1 || r.Fields[0] != "amount_minor" {
 		t.Errorf("refusal %+v", r)
 	}
-	// Budgets' own commands stay.
+	// Budget-level commands are not forwarded.
 	a.must(ledger.Command{Op: ledger.OpFund, Budget: id, Amount: 1, Currency: "BRL", ID: "g"})
 	if s := a.Stats(); len(p.sizes()) != 3 || s.Forwarded != 3 || s.Forwards != 3 || s.Active != 1 || len(back.sizes()) != 0 {
 		t.Errorf("calls %v, back %v, stats %+v", p.sizes(), back.sizes(), s)
@@ -91,8 +91,7 @@ func TestForwards(t *testing.T) {
 	}
 }
 
-// One call is in flight to a node; what comes meanwhile goes with the next, in
-// order, and the commands of one order keep theirs.
+// One request per peer is in flight. Commands that arrive meanwhile are sent in order with the next.
 func TestForwardsTogether(t *testing.T) {
 	a, b, p, id := pair(t)
 	flying, land := make(chan struct{}), make(chan struct{})
@@ -131,16 +130,15 @@ func TestForwardsTogether(t *testing.T) {
 	}
 }
 
-// waiting is how many chains wait: a command, or what a call has for one benefit.
+// waiting returns the number of queued chains.
 func (p *peerQueue) waiting() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.chains.Len()
 }
 
-// A node that does not answer, answers with nothing, or does not take commands:
-// they run here, also those that took effect there, and for a while nothing more
-// goes there.
+// If a peer fails, returns no replies or is unavailable, the commands run locally, even if they took effect on the
+// peer, and forwarding backs off.
 func TestForwardFails(t *testing.T) {
 	refuse := func(c ledger.Code) func(*harness, []ledger.Command) ([]ledger.Reply, error) {
 		return func(_ *harness, cmds []ledger.Command) ([]ledger.Reply, error) {
@@ -180,7 +178,7 @@ func TestForwardFails(t *testing.T) {
 			}
 		})
 	}
-	// What the other node refuses for a reason is the answer.
+	// A final rejection from the peer is returned to the caller.
 	a, _, p, id := pair(t)
 	p.answer = func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
 		return refuse(ledger.Overloaded)(nil, cmds)
@@ -188,7 +186,7 @@ func TestForwardFails(t *testing.T) {
 	a.refused(reserve(id, 1, 10), ledger.Overloaded)
 }
 
-// The term of a scanner's commands goes with them.
+// Forwarded scanner commands keep their leader term.
 func TestForwardKeepsTerm(t *testing.T) {
 	a, _, p, id := pair(t)
 	if err := a.store.Cluster.Claim(t.Context(), 4, "n1"); err != nil {
@@ -203,8 +201,7 @@ func TestForwardKeepsTerm(t *testing.T) {
 	}
 }
 
-// A caller that leaves does not end the call of the others, and its command is
-// counted out when the answer comes.
+// A canceled caller does not cancel the shared request, and its slot is released when the reply arrives.
 func TestForwardedCallerLeaves(t *testing.T) {
 	a, b, p, id := pair(t)
 	flying, land := make(chan struct{}), make(chan struct{})
@@ -262,15 +259,14 @@ func TestPrefer(t *testing.T) {
 	}
 }
 
-// Whether a reserve that nobody could take is answered with no benefit is for
-// the node to say that has the caller: it may take the command itself.
+// Only the node that the client called may skip a benefit, because it can still run the reserve locally.
 func TestForwardedReserveIsNotSkipped(t *testing.T) {
 	a, b, p, _ := pair(t)
 	id := a.funded("low risk", 1, 1000, ledger.Policy{OnUnavailable: ledger.SkipBenefit})
 	var there error
 	p.answer = func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
-		b.must(ledger.Command{Op: ledger.OpRelease, Key: orderKey(99), Budget: id}) // it knows the budget now
-		b.cfg.QueueLimit = 0                                                        // and has no room
+		b.must(ledger.Command{Op: ledger.OpRelease, Key: orderKey(99), Budget: id}) // fill the router's cache
+		b.cfg.QueueLimit = 0                                                        // make every queue full
 		replies := b.Here().DoAll(context.Background(), cmds)
 		there = replies[0].Err
 		return replies, errors.New("and cut off")
@@ -281,11 +277,10 @@ func TestForwardedReserveIsNotSkipped(t *testing.T) {
 	b.code(there, ledger.Overloaded)
 }
 
-// The leader's clock says what is due. A node that is behind does not keep the
-// holds in its buckets from expiring, nor is it given a rest for it.
+// The leader's clock decides when a hold is due. A peer with a slow clock neither delays expiry nor triggers backoff.
 func TestForwardedExpiryGoesByTheLeadersClock(t *testing.T) {
 	a, b, p, id := pair(t)
-	leader := a.beside(store.Options{Writer: "n3", Now: func() time.Time { return time.Now().Add(24 * time.Hour) }})
+	leader := a.newPeer(store.Options{Writer: "n3", Now: func() time.Time { return time.Now().Add(24 * time.Hour) }})
 	leader.SetPeers(p)
 	b.must(reserve(id, 1, 10))
 	expire := ledger.Command{Op: ledger.OpExpire, Key: orderKey(1), Budget: id}
@@ -294,13 +289,12 @@ func TestForwardedExpiryGoesByTheLeadersClock(t *testing.T) {
 		t.Errorf("expire: %+v, %v", r.Outcome, err)
 	}
 	a.must(reserve(id, 2, 10))
-	if s := leader.Stats(); s.RanHere != 1 || leader.peerQueue("n2").rests() {
-		t.Errorf("%+v, rests %v", s, leader.peerQueue("n2").rests())
+	if s := leader.Stats(); s.RanHere != 1 || leader.peerQueue("n2").inBackoff() {
+		t.Errorf("%+v, rests %v", s, leader.peerQueue("n2").inBackoff())
 	}
 }
 
-// A node that keeps failing is tried less and less often, and at once again when
-// it has answered.
+// The backoff grows while a peer keeps failing and resets after a success.
 func TestRestsGrow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &peers{node: "n2", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
@@ -309,17 +303,17 @@ func TestRestsGrow(t *testing.T) {
 		l := &peerQueue{e: &Executor{peers: p}, node: "n2"}
 		for _, s := range []int{1, 2, 4, 8, 16, 32, 32} {
 			want := time.Duration(s) * time.Second
-			l.giveRest()
-			if time.Sleep(want - time.Nanosecond); !l.rests() {
+			l.startBackoff()
+			if time.Sleep(want - time.Nanosecond); !l.inBackoff() {
 				t.Errorf("the rest ends before %s", want)
 			}
-			if time.Sleep(time.Nanosecond); l.rests() {
+			if time.Sleep(time.Nanosecond); l.inBackoff() {
 				t.Errorf("the rest goes on after %s", want)
 			}
 		}
 		l.send(nil)
-		l.giveRest()
-		if time.Sleep(time.Second); l.rests() {
+		l.startBackoff()
+		if time.Sleep(time.Second); l.inBackoff() {
 			t.Error("the rest is longer than at first, once the node has answered")
 		}
 	})

@@ -10,16 +10,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// leading is the context of what a leader does, whom the store then fences off:
-// so a refusal with FENCED came as far as the store.
+// leading returns a context with a stale leader term. A FENCED rejection therefore proves that a command reached the
+// store.
 func leading() context.Context { return db.WithTerm(context.Background(), 7) }
 
 func expire(tenant string, b ledger.BudgetID, i int) ledger.Command {
 	return of(tenant, ledger.Command{Op: ledger.OpExpire, Key: orderKey(i), Attempt: 1, Budget: b})
 }
 
-// committing is an executor whose commits stand still until opened, with a budget of
-// one bucket of tenant hot, whose order 0 is at the store.
+// committing returns an executor whose commits block until opened is called, and a one-bucket budget of tenant "hot"
+// whose order 0 is being committed.
 func committing(t *testing.T, cfg Config) (h *burst, hot ledger.BudgetID, opened func()) {
 	t.Helper()
 	h = &burst{harness: open(t, cfg)}
@@ -31,8 +31,7 @@ func committing(t *testing.T, cfg Config) (h *burst, hot ledger.BudgetID, opened
 	return h, hot, opened
 }
 
-// Where many tenants have taken every slot, what the leader does and what other
-// nodes have let in goes in all the same: holds expire however busy tenants are.
+// Leader commands and forwarded commands are admitted even if tenants use every slot, so holds expire under any load.
 func TestFullNodeTakesItsOwnAndForwarded(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.TotalLimit = 20
@@ -78,15 +77,13 @@ func TestFullNodeTakesItsOwnAndForwarded(t *testing.T) {
 	}
 }
 
-// A bucket whose queue its tenant keeps full takes what the leader sends: the
-// queue must not keep the money of its holds for ever. So does the way to another
-// node.
+// Leader commands are accepted into full bucket and peer queues, so a full queue cannot keep holds from expiring.
 func TestFullQueueTakesTheLeaders(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.QueueLimit = 2
 	h, hot, opened := committing(t, cfg)
 	refused := h.load(50, func(i int) ledger.Command { return of("hot", reserve(hot, 1+i, 1)) })
-	for h.Stats().Overloaded < 48 { // what is pending may not be in its queue yet
+	for h.Stats().Overloaded < 48 { // a pending command may not be queued yet
 		runtime.Gosched()
 	}
 	leaders := make(chan []ledger.Reply, 1)
@@ -108,8 +105,7 @@ func TestFullQueueTakesTheLeaders(t *testing.T) {
 	}
 }
 
-// A call that asks more of one benefit than a batch takes has room for all of it, also
-// where its queue is full by the time that the first batch is done.
+// A chain that is longer than a batch stays admitted, even if its queue fills up during the first batch.
 func TestCutChainKeepsItsRoom(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.BatchLimit, cfg.QueueLimit = 2, 4
@@ -128,7 +124,7 @@ func TestCutChainKeepsItsRoom(t *testing.T) {
 		runtime.Gosched()
 	}
 	h.gate.pass()
-	<-h.gate.waiting // the first two are at the store
+	<-h.gate.waiting // the first two are being committed
 	h.load(20, func(i int) ledger.Command { return of("hot", reserve(hot, 2+i, 1)) })
 	for h.queued(at) < cfg.QueueLimit {
 		runtime.Gosched()
@@ -142,8 +138,7 @@ func TestCutChainKeepsItsRoom(t *testing.T) {
 	h.Wait()
 }
 
-// Commands that nobody waits for any more take no room in a bucket's queue: while
-// a commit is slow, callers that gave up do not keep those out that come after.
+// Abandoned commands do not count toward the queue limit, so they cannot block later callers during a slow commit.
 func TestCallersThatLeftTakeNoRoom(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.QueueLimit = 100
@@ -161,7 +156,7 @@ func TestCallersThatLeftTakeNoRoom(t *testing.T) {
 			}
 			runtime.Gosched()
 		}
-		h.refused(of("hot", reserve(hot, 9999, 1)), ledger.Overloaded) // by callers that wait
+		h.refused(of("hot", reserve(hot, 9999, 1)), ledger.Overloaded) // the queue is now full of live callers
 		leave()
 		for range cfg.QueueLimit {
 			h.code(<-left, ledger.Unavailable)
@@ -181,7 +176,7 @@ func TestCallersThatLeftTakeNoRoom(t *testing.T) {
 	}
 }
 
-// Nor do they take memory: their slots are free for more.
+// Abandoned commands do not retain memory after their slots are released.
 func TestCallersThatLeftTakeNoMemory(t *testing.T) {
 	h, hot, opened := committing(t, DefaultConfig())
 	at := ledger.BucketID{Budget: hot}
@@ -216,7 +211,7 @@ func TestCallersThatLeftTakeNoMemory(t *testing.T) {
 	}
 }
 
-// Calls of commands of several tenants have a part together, as a tenant has.
+// Calls that span tenants are limited together as one tenant.
 func TestCallsOfSeveralTenantsHaveAPart(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.TotalLimit = 20
@@ -240,7 +235,7 @@ func TestCallsOfSeveralTenantsHaveAPart(t *testing.T) {
 			t.Errorf("above their part: %v", r)
 		}
 	}
-	h.sent.Add(10) // those that are pending
+	h.sent.Add(10) // the pending commands
 	others := h.load(1, func(int) ledger.Command { return of("hot", reserve(hot, 6, 1)) })
 	opened()
 	h.Wait()

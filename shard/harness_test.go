@@ -16,18 +16,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// gate is a kv.Store whose commits wait while it is closed, or answer with
-// what the test says.
+// gate is a kv.Store whose commits can be blocked or failed by the test.
 type gate struct {
 	kv.Store
 	mu      sync.Mutex
-	closed  chan struct{} // non-nil: commits wait until it is closed
-	waiting chan struct{} // told of each commit that waits
+	closed  chan struct{} // if non-nil, commits block until it is closed
+	waiting chan struct{} // signaled for each blocked commit
 	answer  func(n int) (err error, land bool)
 	commits int
-	away    int // so many transactions do not begin
-	// mark is in the keys of some commits, marked which commit was the first
-	// of them.
+	away    int // number of transactions that fail to begin
+	// mark is a substring to look for in committed keys; marked records the first commit that contained it.
 	mark   string
 	marked int
 }
@@ -59,7 +57,7 @@ func (g *gate) shut() (open func()) {
 	}
 }
 
-// pass lets one of the commits go that wait.
+// pass unblocks one commit.
 func (g *gate) pass() {
 	g.mu.Lock()
 	closed := g.closed
@@ -81,7 +79,7 @@ func (t *gateTx) Set(k, v []byte) {
 }
 
 func (t *gateTx) Commit(ctx context.Context) (kv.Stamp, error) {
-	if !t.wrote { // reads pass
+	if !t.wrote { // read-only transactions are not blocked
 		return t.Tx.Commit(ctx)
 	}
 	t.g.mu.Lock()
@@ -95,7 +93,7 @@ func (t *gateTx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if closed != nil {
 		t.g.waiting <- struct{}{}
 		<-closed
-		ctx = context.WithoutCancel(ctx) // its time ran while the test kept it
+		ctx = context.WithoutCancel(ctx) // the deadline may have passed while the commit was blocked
 	}
 	if answer != nil {
 		if err, land := answer(n); err != nil {
@@ -110,7 +108,7 @@ func (t *gateTx) Commit(ctx context.Context) (kv.Stamp, error) {
 	return t.Tx.Commit(ctx)
 }
 
-// harness is a node's executor over a store whose commits pass a gate.
+// harness is an executor whose store is wrapped in a gate.
 type harness struct {
 	t     testengine.TB
 	gate  *gate
@@ -127,8 +125,8 @@ func open(t *testing.T, cfg Config) *harness {
 	return execute(cfg, g, storetest.Open(t, g, store.Options{Prefix: prefix}))
 }
 
-// beside is another node over the same store.
-func (h *harness) beside(opt store.Options) *harness {
+// newPeer returns another node that shares the store.
+func (h *harness) newPeer(opt store.Options) *harness {
 	return execute(DefaultConfig(), h.gate, h.store.Beside(h.gate, opt))
 }
 
@@ -141,7 +139,7 @@ func execute(cfg Config, g *gate, st *storetest.Store) *harness {
 	return &harness{t: st.TB, gate: g, store: st, Executor: e}
 }
 
-// queued is how many commands wait for a bucket.
+// queued returns the number of commands queued for a bucket.
 func (h *harness) queued(at ledger.BucketID) int { return h.waiting(at.Budget)[at.Index] }
 
 func (h *harness) must(c ledger.Command) ledger.Result {
@@ -153,7 +151,7 @@ func (h *harness) must(c ledger.Command) ledger.Result {
 	return r
 }
 
-// start runs a command beside the test.
+// start runs a command in the background.
 func (h *harness) start(c ledger.Command) {
 	go func() {
 		if _, err := h.Do(context.Background(), c); err != nil {
@@ -179,7 +177,7 @@ func orderKey(i int) ledger.OrderKey {
 	return ledger.OrderKey{Tenant: tenant, Order: fmt.Sprintf("o%04d", i), Benefit: "coupon:A"}
 }
 
-// funded makes a budget with money in it.
+// funded creates and funds a budget.
 func (h *harness) funded(name string, buckets int, amount int64, p ledger.Policy) ledger.BudgetID {
 	h.t.Helper()
 	id := budget(name)

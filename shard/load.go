@@ -8,51 +8,50 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// maxLoads bounds the buckets whose load is counted; when full it starts over.
+// maxLoads is the maximum number of buckets whose load is tracked. The table is cleared when it is full.
 const maxLoads = 1 << 16
 
-const _ = uint(maxLoads - ledger.MaxBuckets) // does not compile where one budget has too many buckets
+const _ = uint(maxLoads - ledger.MaxBuckets) // compile-time check: all buckets of one budget must fit
 
 // activeWindow is how long a bucket counts as active after its last batch.
 const activeWindow = time.Minute
 
-// rateSpan is the time over which a bucket's rate is an average: what happened
-// that long ago counts 1/e of what happens now.
+// rateSpan is the time constant of the exponential moving average of a bucket's rate.
 const rateSpan = 10 * time.Second
 
-// BucketLoad is what this node did to one bucket since its counting began.
+// BucketLoad describes this node's load on one bucket since tracking began.
 type BucketLoad struct {
-	// Commands and Batches were sent to the store; Conflicts are batches that
-	// had to be tried again, Retries how often in all.
+	// Commands and Batches count work sent to the store. Conflicts counts batches that were retried, and Retries is
+	// the total number of retries.
 	Commands, Batches, Conflicts, Retries uint64
-	// Rate is the commands of a second, over the last ten or so.
+	// Rate is the number of commands per second, averaged over about ten seconds.
 	Rate float64
-	// Queued is the number of commands that wait now.
+	// Queued is the number of commands currently queued.
 	Queued int
 }
 
-// loads counts by bucket.
-type loads struct {
-	mu sync.Mutex
-	of map[ledger.BucketID]*load
+// loadTracker tracks the load on each bucket.
+type loadTracker struct {
+	mu       sync.Mutex
+	byBucket map[ledger.BucketID]*load
 }
 
 type load struct {
 	BucketLoad
-	at time.Time // of the last batch; Rate is as of then
+	at time.Time // time of the last batch, when Rate was computed
 }
 
-// batch counts one batch.
-func (l *loads) batch(id ledger.BucketID, commands, attempts int, now time.Time) {
+// batch records one batch.
+func (l *loadTracker) batch(id ledger.BucketID, commands, attempts int, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	k := l.of[id]
+	k := l.byBucket[id]
 	if k == nil {
-		if l.of == nil || len(l.of) >= maxLoads {
-			l.of = map[ledger.BucketID]*load{}
+		if l.byBucket == nil || len(l.byBucket) >= maxLoads {
+			l.byBucket = map[ledger.BucketID]*load{}
 		}
 		k = &load{at: now}
-		l.of[id] = k
+		l.byBucket[id] = k
 	}
 	k.Commands += uint64(commands)
 	k.Batches++
@@ -64,16 +63,16 @@ func (l *loads) batch(id ledger.BucketID, commands, attempts int, now time.Time)
 	k.at = now
 }
 
-// rate is the rate as it has faded until now.
+// rate returns Rate decayed to now.
 func (k *load) rate(now time.Time) float64 {
 	return k.Rate * math.Exp(-max(0, now.Sub(k.at).Seconds())/rateSpan.Seconds())
 }
 
-// active is the number of buckets that had a batch within activeWindow.
-func (l *loads) active(now time.Time) (n int) {
+// active returns the number of buckets that had a batch within activeWindow.
+func (l *loadTracker) active(now time.Time) (n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, k := range l.of {
+	for _, k := range l.byBucket {
 		if now.Sub(k.at) <= activeWindow {
 			n++
 		}
@@ -81,14 +80,13 @@ func (l *loads) active(now time.Time) (n int) {
 	return n
 }
 
-// Loads tells what this node did to the buckets of a budget, by index. Buckets
-// it has not met, or has forgotten, are not in it.
+// Loads returns this node's load on a budget's buckets, keyed by bucket index. Untracked buckets are omitted.
 func (e *Executor) Loads(id ledger.BudgetID) map[uint16]BucketLoad {
 	now := time.Now()
 	out := map[uint16]BucketLoad{}
 	e.loads.mu.Lock()
 	for i := range uint16(ledger.MaxBuckets + 1) {
-		if k := e.loads.of[ledger.BucketID{Budget: id, Index: i}]; k != nil {
+		if k := e.loads.byBucket[ledger.BucketID{Budget: id, Index: i}]; k != nil {
 			l := k.BucketLoad
 			l.Rate = k.rate(now)
 			out[i] = l
@@ -104,7 +102,7 @@ func (e *Executor) Loads(id ledger.BudgetID) map[uint16]BucketLoad {
 	return out
 }
 
-// waiting counts the commands that wait for each bucket of a budget.
+// waiting returns the number of queued commands per bucket of a budget.
 func (e *Executor) waiting(id ledger.BudgetID) map[uint16]int {
 	out := map[uint16]int{}
 	if b := e.batcherOf(id); b != nil {

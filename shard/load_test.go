@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
-// A bucket counts as active while batches commit in it, however long it has had
-// work without a pause, and for a minute after the last of them.
+// A bucket is active while it is continuously busy and for a minute after its last batch.
 func TestBucketIsActiveAsLongAsItWorks(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -19,7 +18,7 @@ func TestBucketIsActiveAsLongAsItWorks(t *testing.T) {
 		open := h.gate.shut()
 		h.start(reserve(id, 0, 1))
 		synctest.Wait()
-		for i := 1; i <= 90; i++ { // the next one waits already when one is done
+		for i := 1; i <= 90; i++ { // the next command is always queued before a batch finishes
 			h.start(reserve(id, i, 1))
 			synctest.Wait()
 			h.gate.pass()

@@ -17,10 +17,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
-// locked is what a store answers that did not take a commit.
+// locked returns the error of a store that rejected a commit.
 func locked() error { return &kv.Error{Code: kv.CodeDatabaseLocked, Op: "commit"} }
 
-// failNext makes the store refuse the next commit, and take those that follow.
+// failNext makes only the next commit fail.
 func (g *gate) failNext() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -37,11 +37,10 @@ func commit(b ledger.BudgetID, i int) ledger.Command {
 	return ledger.Command{Op: ledger.OpCommit, Key: orderKey(i), Budget: b}
 }
 
-// The store of the node that a call was forwarded to does not take its first
-// command. That one runs here then, and so does the one after it, in this order.
+// If the peer's store rejects the first forwarded command, that command and its successor run locally, in order.
 func TestForwardedCommandsKeepTheirOrderWhenOneIsNotTaken(t *testing.T) {
 	a, b, _, id := pair(t)
-	b.cfg.BatchLimit = 1 // as where a call is longer than a batch
+	b.cfg.BatchLimit = 1 // simulates a call that exceeds a batch
 	a.gate.failNext()
 	for i, r := range a.DoAll(context.Background(), []ledger.Command{reserve(id, 1, 10), commit(id, 1)}) {
 		if r.Err != nil {
@@ -53,8 +52,7 @@ func TestForwardedCommandsKeepTheirOrderWhenOneIsNotTaken(t *testing.T) {
 	}
 }
 
-// A node of an earlier version answers what comes after a command that it did not
-// take. That answer was given without the command, and is none.
+// An older peer runs the commands that follow a failed one. Those replies must be ignored.
 func TestAnswerBehindAnUntakenCommandCountsForNothing(t *testing.T) {
 	a, _, p, id := pair(t)
 	p.answer = func(int, []ledger.Command) ([]ledger.Reply, error) {
@@ -67,8 +65,8 @@ func TestAnswerBehindAnUntakenCommandCountsForNothing(t *testing.T) {
 	}
 }
 
-// What comes after a command that was not done must not take effect before that
-// command is sent again: a release, say, before a partial commit.
+// Commands that follow a retryable failure must not take effect before the retry, such as a release before a partial
+// commit.
 func TestNothingOvertakesACommandThatWasNotDone(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(h *harness, id ledger.BudgetID)
@@ -122,8 +120,7 @@ func TestNothingOvertakesACommandThatWasNotDone(t *testing.T) {
 	}
 }
 
-// Where there was no room for a command, there is none for what comes after it on
-// the same benefit, though room may be made in between.
+// If a full queue rejects a command, later commands for the benefit are rejected too, even if space frees up.
 func TestNothingRunsBehindACommandTurnedAway(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.QueueLimit = 2
@@ -150,7 +147,7 @@ func TestNothingRunsBehindACommandTurnedAway(t *testing.T) {
 	}
 }
 
-// A command that waits for the one before it in another queue goes with its caller.
+// A command that waits for its predecessor in another queue is dropped when the caller cancels.
 func TestCallerLeavesCommandsOfSeveralQueues(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
@@ -158,7 +155,7 @@ func TestCallerLeavesCommandsOfSeveralQueues(t *testing.T) {
 		x, y := h.funded("X", 1, 1000, ledger.Policy{}), h.funded("Y", 1, 1000, ledger.Policy{})
 		h.must(reserve(x, 1, 10))
 		opened := h.gate.shut()
-		h.start(reserve(x, 2, 1)) // keeps the queue of X waiting
+		h.start(reserve(x, 2, 1)) // blocks the queue of X
 		synctest.Wait()
 		second := reserve(y, 1, 10)
 		second.Attempt = 2
@@ -185,10 +182,8 @@ func TestCallerLeavesCommandsOfSeveralQueues(t *testing.T) {
 	})
 }
 
-// However commands are split over batches, queues and nodes, and whatever fails on
-// the way: what a call asks for one reservation takes effect in the order of the
-// call. Each call holds, spends a part, and releases the rest; where the release
-// came first, the part could not be spent.
+// A call's commands for one reservation take effect in order across batches, queues, nodes and failures. Each call
+// reserves, commits a part and releases the rest, so the commit fails if the release overtakes it.
 func TestOrderHoldsWhateverFails(t *testing.T) {
 	const seed, callers, calls, perCall = 11, 8, 30, 6
 	a, b, p, id := pair(t)
@@ -230,11 +225,11 @@ func TestOrderHoldsWhateverFails(t *testing.T) {
 					cmds = append(cmds, reserve(id, n, 10), part, ledger.Command{Op: ledger.OpRelease, Key: orderKey(n)})
 				}
 				a.peerQueue("n2").wake()
-				for open := cmds; len(open) > 0; { // what was not judged is sent again, in its order
+				for open := cmds; len(open) > 0; { // retry retryable failures, in order
 					replies := at.DoAll(context.Background(), open)
 					var again []ledger.Command
 					for i, r := range replies {
-						if unjudged(r.Err) != nil {
+						if retryableRejection(r.Err) != nil {
 							again = append(again, open[i])
 						} else if r.Err != nil {
 							t.Errorf("seed %d: %s of %s: %v", seed, open[i].Op, open[i].Key, r.Err)
@@ -255,9 +250,9 @@ func TestOrderHoldsWhateverFails(t *testing.T) {
 	}
 }
 
-// wake ends a node's rest.
+// wake ends the peer's backoff.
 func (p *peerQueue) wake() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.rest = time.Time{}
+	p.backoffUntil = time.Time{}
 }

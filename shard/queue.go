@@ -14,46 +14,45 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
-// enoughCommands is the least size at which a batch leaves further buckets to other batches.
-// The transaction is a small part of its cost then.
-const enoughCommands = 64
+// minTargetSize is the smallest batch size at which remaining buckets are left to other batches. At this size,
+// transaction overhead is a small part of the cost.
+const minTargetSize = 64
 
-// slowBatch is how long a batch may take, its wait for the budget's lock included. After a slower
-// one, the buckets that still have commands are parted among the batches that are free. One of
-// them may be the reason, and to share a transaction saves little beside such a wait.
+// slowBatch is the duration above which a batch counts as slow, including its wait for the budget lock. After a slow
+// batch, its buckets are spread over separate batches: one bucket may be the cause, and sharing a transaction saves
+// little at that latency.
 const slowBatch = 20 * time.Millisecond
 
-// scanPerAbandoned bounds how many commands of a queue are looked at for each one that
-// was given up.
+// scanPerAbandoned is the maximum number of queued commands that sweep scans per abandoned command.
 const scanPerAbandoned = 16
 
-// queue holds the chains whose next command waits for one bucket. Its batcher's mutex guards it.
+// queue holds the chains waiting for one bucket. It is guarded by its batcher's mutex.
 type queue struct {
-	index    uint16 // of the bucket
-	chains   []*chain
-	commands int  // how many commands of the chains wait here
-	left     int  // commands that were given up since the queue was last searched for them
-	slow     bool // its last batch took longer than slowBatch
+	index     uint16 // bucket index
+	chains    []*chain
+	commands  int  // number of queued commands
+	abandoned int  // commands abandoned since the last sweep
+	slow      bool // the last batch took longer than slowBatch
 }
 
-// batcher makes batches from the queues of one budget. A queue is either ready or taken by
-// one batch, so a bucket never has two batches at a time:
+// batcher forms batches from the queues of one budget. A queue is either ready or owned by one batch, so a bucket
+// never has two concurrent batches:
 //
-//	enqueue ──▶ ready ──▶ take ──▶ commit ──▶ release ──▶ gone, if it is empty
+//	enqueue ──▶ ready ──▶ take ──▶ commit ──▶ release ──▶ removed if empty
 //	              ▲                              │
 //	              └──────────────────────────────┘
 //
-// A batcher ends with its last queue; the next chain gets a new one.
+// A batcher is removed with its last queue; the next chain creates a new one.
 type batcher struct {
 	e      *Executor
-	budget ledger.BudgetID     // without a key for a tenant's orders that have no bucket
+	budget ledger.BudgetID     // Key is empty for a tenant's unrouted orders
 	access *semaphore.Weighted // see lockBudget
 
-	mu      sync.Mutex // its own, since all callers would wait for each other at one lock
+	mu      sync.Mutex // per batcher, to avoid contention on a global lock
 	queues  map[uint16]*queue
-	ready   []*queue // the longest waiting first
-	batches int      // that have begun; each has a goroutine
-	forming bool     // one of them has not taken its queues yet
+	ready   []*queue // oldest first
+	batches int      // running batches, each with its own goroutine
+	forming bool     // a running batch has not taken its queues yet
 	ended   bool
 }
 
@@ -61,14 +60,14 @@ func newBatcher(e *Executor, id ledger.BudgetID) *batcher {
 	return &batcher{e: e, budget: id, access: semaphore.NewWeighted(maxBatches), queues: map[uint16]*queue{}}
 }
 
-// batcherOf gives the batcher of a budget, nil where the budget has no work.
+// batcherOf returns the batcher of a budget, or nil if the budget is idle.
 func (e *Executor) batcherOf(id ledger.BudgetID) *batcher {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.batchers[id]
 }
 
-// lockBatcher finds or makes the batcher of a budget, and locks it.
+// lockBatcher returns the locked batcher of a budget, creating it if necessary.
 func (e *Executor) lockBatcher(id ledger.BudgetID) *batcher {
 	for {
 		e.mu.Lock()
@@ -81,16 +80,15 @@ func (e *Executor) lockBatcher(id ledger.BudgetID) *batcher {
 		if b.mu.Lock(); !b.ended {
 			return b
 		}
-		b.mu.Unlock() // it ended since then
+		b.mu.Unlock() // removed since the lookup; retry
 	}
 }
 
-// enqueue puts a chain into the queue of its next command's bucket, or says why there
-// is no room. A command that was let into a queue before is let in above the limit;
-// so is what the leader sends, which nobody's load may keep out.
+// enqueue adds a chain to the bucket queue of its next command, or returns an error if the queue is full. Previously
+// admitted commands bypass the limit. Leader commands do too, so that client load cannot block them.
 func (e *Executor) enqueue(c *chain) error {
 	t, limit := c.tasks[c.done], e.cfg.QueueLimit
-	if c.hasRoom() || t.cmd.Term != 0 {
+	if c.wasAdmitted() || t.cmd.Term != 0 {
 		limit = math.MaxInt
 	}
 	b := e.lockBatcher(t.at.Budget)
@@ -106,25 +104,25 @@ func (e *Executor) enqueue(c *chain) error {
 	if q.commands >= limit {
 		return &ledger.Rejection{
 			Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(q.commands + 1),
-			Limit: fmt.Sprint(limit), Message: "commands are waiting for " + waitsFor(t.at), RetryAfter: 50 * time.Millisecond,
+			Limit: fmt.Sprint(limit), Message: "commands are waiting for " + describeQueue(t.at), RetryAfter: 50 * time.Millisecond,
 		}
 	}
-	c.enter()
+	c.markQueued()
 	q.chains = append(q.chains, c)
 	q.commands += len(c.ready())
 	return nil
 }
 
-// waitsFor is what a command waits for, as an error says it.
-func waitsFor(at ledger.BucketID) string {
+// describeQueue describes a queue for error messages.
+func describeQueue(at ledger.BucketID) string {
 	if unrouted(at) {
 		return fmt.Sprintf("orders of tenant %q that have no bucket", at.Budget.Tenant)
 	}
 	return fmt.Sprintf("bucket %d of budget %s", at.Index, at.Budget)
 }
 
-// begin counts one more batch if one is due, and reports whether it did. The caller holds mu,
-// and has to run that batch.
+// begin reserves a new batch if one is needed and allowed, and reports whether it did. The caller must hold mu and
+// must run the batch.
 func (b *batcher) begin() bool {
 	if len(b.ready) == 0 || b.forming || b.batches >= b.e.perBudget {
 		return false
@@ -134,37 +132,35 @@ func (b *batcher) begin() bool {
 	return true
 }
 
-// run commits a batch that has begun, and further ones while they are due.
+// run commits the batch reserved by begin, then further batches as needed.
 func (b *batcher) run() {
 	for more := true; more; {
-		// Callers that were just answered and commands on their way here run first,
-		// so that they join this batch. Where nobody waits for a processor that takes
-		// no time.
+		// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. This is
+		// free if no other goroutine is runnable.
 		runtime.Gosched()
-		b.e.turns.enter(b.budget.Tenant)
+		b.e.limiter.acquire(b.budget.Tenant)
 		batch, from := b.take()
 		began := time.Now()
 		if len(batch) > 0 {
 			b.commit(batch)
 		}
-		b.e.turns.leave()
+		b.e.limiter.release()
 		more = b.release(from, time.Since(began) > slowBatch)
 	}
 }
 
-// take forms a batch from the queues that have waited longest. Where it leaves some, the next
-// batch begins beside it.
-func (b *batcher) take() (batch []part, from []*queue) {
+// take forms a batch from the oldest ready queues. If ready queues remain, it starts another batch concurrently.
+func (b *batcher) take() (batch []segment, from []*queue) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	invariant.Check(b.forming, "budget %v forms a batch that has not begun", b.budget)
-	enough, limit, commands := b.enough(), b.e.cfg.BatchLimit, 0
+	invariant.Check(b.forming, "budget %v forms a batch without calling begin", b.budget)
+	target, limit, commands := b.targetSize(), b.e.cfg.BatchLimit, 0
 	for _, q := range b.ready {
-		with := commands + q.commands
-		if commands > 0 && (commands >= enough || with > limit || q.slow && with > enough) {
+		total := commands + q.commands
+		if commands > 0 && (commands >= target || total > limit || q.slow && total > target) {
 			break
 		}
-		commands = with
+		commands = total
 		batch, from = q.take(batch, limit), append(from, q)
 	}
 	b.ready = slices.Delete(b.ready, 0, len(from))
@@ -175,23 +171,22 @@ func (b *batcher) take() (batch []part, from []*queue) {
 	return batch, from
 }
 
-// enough is the size from which the batch that is being formed takes no further queue: its even
-// part of what is ready, among the batches that the budget may still have. That is at least
-// enoughCommands, unless a queue was slow. The caller holds mu.
-func (b *batcher) enough() int {
-	ready, least := 0, enoughCommands
+// targetSize returns the size at which the batch being formed stops taking queues: the ready commands divided evenly
+// among the available batches. The result is at least minTargetSize unless a queue was slow. The caller must hold mu.
+func (b *batcher) targetSize() int {
+	ready, minSize := 0, minTargetSize
 	for _, q := range b.ready {
 		ready += q.commands
 		if q.slow {
-			least = 1
+			minSize = 1
 		}
 	}
-	return max(least, ready/(b.e.perBudget-b.batches+1))
+	return max(minSize, ready/(b.e.perBudget-b.batches+1))
 }
 
-// take appends up to limit commands to a batch, but for those that were given up. Only a
-// chain that is longer than the limit is cut.
-func (q *queue) take(batch []part, limit int) []part {
+// take appends up to limit commands to batch, skipping abandoned ones. A chain is split only if it alone exceeds
+// limit.
+func (q *queue) take(batch []segment, limit int) []segment {
 	batch = slices.Grow(batch, min(len(q.chains), limit))
 	n, commands := 0, 0
 	for _, c := range q.chains {
@@ -209,7 +204,7 @@ func (q *queue) take(batch []part, limit int) []part {
 	return batch
 }
 
-// release ends a batch and gives its queues back. It reports whether the next batch has begun.
+// release finishes a batch and returns its queues. It reports whether the caller must run another batch.
 func (b *batcher) release(from []*queue, slow bool) (more bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -229,19 +224,18 @@ func (b *batcher) release(from []*queue, slow bool) (more bool) {
 	b.ended = true
 	b.e.mu.Lock()
 	defer b.e.mu.Unlock()
-	invariant.Check(b.batches == 0 && b.e.batchers[b.budget] == b, "the batcher of budget %v ends beside another batch", b.budget)
+	invariant.Check(b.batches == 0 && b.e.batchers[b.budget] == b, "batcher of budget %v is removed while another batch is running", b.budget)
 	delete(b.e.batchers, b.budget)
 	return false
 }
 
-// sweep takes chains out of their queues whose caller has left. While a commit is
-// slow, callers that give up and come again must neither fill a queue, and so keep
-// others out, nor the memory: their slots are free. A queue is searched when enough
-// callers have left to pay for it.
+// sweep removes abandoned chains from their queues. Their slots are already released, so during a slow commit,
+// callers that time out and retry could otherwise fill the queue and use unbounded memory. To amortize the cost, a
+// queue is scanned only after enough commands have been abandoned.
 func (e *Executor) sweep(chains []chain) {
 	for i := range chains {
 		c := &chains[i]
-		if !c.givenUp() {
+		if !c.isAbandoned() {
 			continue
 		}
 		at := c.tasks[c.done].at
@@ -258,15 +252,15 @@ func (b *batcher) sweep(bucket uint16, abandoned int) {
 	if q == nil {
 		return
 	}
-	if q.left += abandoned; q.left*scanPerAbandoned < q.commands {
+	if q.abandoned += abandoned; q.abandoned*scanPerAbandoned < q.commands {
 		return
 	}
-	q.left = 0
+	q.abandoned = 0
 	q.chains = slices.DeleteFunc(q.chains, func(c *chain) bool {
-		left := c.givenUp()
-		if left {
+		abandoned := c.isAbandoned()
+		if abandoned {
 			q.commands -= len(c.ready())
 		}
-		return left
+		return abandoned
 	})
 }

@@ -10,14 +10,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
-// stalled is a budget of six buckets whose commits wait at the gate.
+// stalled is a budget of six buckets whose commits are blocked.
 type stalled struct {
 	*harness
 	id   ledger.BudgetID
 	sent int
 }
 
-// stall runs a test with such a budget. Then it opens the gate, and all that was sent must be reserved without a conflict.
+// stall runs test with a stalled budget. It then unblocks commits and checks that every reserve succeeds without a
+// conflict.
 func stall(t *testing.T, cfg Config, perBudget int, test func(*stalled)) {
 	t.Helper()
 	testengine.OnlyEmbedded(t, "it runs in fake time")
@@ -36,7 +37,7 @@ func stall(t *testing.T, cfg Config, perBudget int, test func(*stalled)) {
 	})
 }
 
-// send sends so many reserves to each bucket, one after the other.
+// send sends counts[i] reserves to bucket i, sequentially.
 func (s *stalled) send(counts ...int) {
 	for _, c := range s.reservesFor(s.id, 10_000*s.sent, counts...) {
 		s.start(c)
@@ -45,19 +46,19 @@ func (s *stalled) send(counts ...int) {
 	}
 }
 
-// sendAtOnce is send, but no batch is formed before all commands wait.
+// sendAtOnce is like send, but no batch is formed until all commands are queued.
 func (s *stalled) sendAtOnce(counts ...int) {
 	for range maxBatches {
-		s.turns.enter("other")
+		s.limiter.acquire("other")
 	}
 	s.send(counts...)
 	for range maxBatches {
-		s.turns.leave()
+		s.limiter.release()
 	}
 	synctest.Wait()
 }
 
-// want checks how many batches have come to the gate, and how many commands wait for each bucket.
+// want checks the number of batches that reached the gate and the queue length of each bucket.
 func (s *stalled) want(batches int, queued ...int) {
 	s.t.Helper()
 	synctest.Wait()
@@ -71,7 +72,7 @@ func (s *stalled) want(batches int, queued ...int) {
 }
 
 func TestBatchesFollowTheLoad(t *testing.T) {
-	const full = enoughCommands
+	const full = minTargetSize
 	for _, tc := range []struct {
 		name           string
 		limit, batches int
@@ -113,7 +114,7 @@ func TestCommandOnABudgetHoldsUpOnlyThatBudget(t *testing.T) {
 	})
 }
 
-// One bucket may be why a batch was slow, and the others must not be tied to it for ever.
+// One bucket may have made a batch slow, so the others must move to separate batches.
 func TestBucketsOfASlowBatchPart(t *testing.T) {
 	for took, next := range map[time.Duration]int{slowBatch / 2: 1, 2 * slowBatch: 4} {
 		stall(t, DefaultConfig(), 4, func(s *stalled) {

@@ -12,25 +12,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Rebalancing says when money moves between the buckets of a budget.
+// Rebalancing configures when funds move between the buckets of a budget.
 type Rebalancing struct {
-	// SkewLimit is how far apart the fullest and the emptiest bucket in use may
-	// be, in percent of an equal share, before they are levelled; see Skew.
+	// SkewLimit is the difference between the fullest and the emptiest active bucket, in percent of an equal share,
+	// above which the budget is rebalanced. See Skew.
 	SkewLimit int `yaml:"skew_limit"`
-	// LowWater is the percentage of a budget's funds below which what is left
-	// goes into fewer buckets, the fewer the less is left; 0: never. Only EXACT
-	// budgets: a STRICT one needs money in each.
+	// LowWater is the percentage of a budget's funds below which the remainder is consolidated into proportionally
+	// fewer buckets; 0 disables consolidation. It applies only to EXACT budgets, because a STRICT budget needs funds
+	// in every bucket.
 	LowWater int `yaml:"low_water"`
-	// MaxMoves is the most moves of one plan, the largest first.
+	// MaxMoves is the maximum number of moves per plan. The largest moves are kept.
 	MaxMoves int `yaml:"max_moves"`
 }
 
-// DefaultRebalancing levels a budget whose buckets are a whole share apart.
+// DefaultRebalancing returns settings that rebalance a budget once its buckets differ by more than one equal share.
 func DefaultRebalancing() Rebalancing {
 	return Rebalancing{SkewLimit: 100, LowWater: 1, MaxMoves: 32}
 }
 
-// Validate names every field that is out of range.
+// Validate returns an error that lists every field that is out of range.
 func (p Rebalancing) Validate() error {
 	return errors.Join(
 		bounds.Check("skew_limit", p.SkewLimit, 10, 100*ledger.MaxBuckets),
@@ -39,16 +39,16 @@ func (p Rebalancing) Validate() error {
 	)
 }
 
-// smallest says which levelling moves are not worth their transaction: those of less
-// than an eighth of an equal share.
-const smallest = 8
+// minMoveDivisor sets the minimum size of a rebalancing move to an eighth of an equal share. Smaller moves are not
+// worth a transaction.
+const minMoveDivisor = 8
 
-// PlanRebalance says which moves a budget needs now, none for most. Retired
-// buckets keep nothing; buckets in use are levelled once they are further apart
-// than the limit; and where little is left it is gathered in few of them, once
-// it lies in twice as many. It is a pure function; the sum does not change, each
-// of the moves is possible by itself, and all of them together are at most
-// MaxMoves. Budgets that are not open are left alone.
+// PlanRebalance returns the moves that a budget currently needs, usually none. It empties retired buckets and evens
+// out active buckets once their skew exceeds the limit. Below the low-water mark, it consolidates funds once they are
+// spread over twice the target number of buckets. Budgets that are not open get no moves.
+//
+// PlanRebalance is a pure function. The moves preserve the total, each is valid on its own, and there are at most
+// MaxMoves.
 func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 	if v.State != ledger.BudgetOpen || v.Kind != ledger.KindPromotion {
 		return nil
@@ -59,15 +59,15 @@ func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 			available[at] = v.Buckets[i].Available
 		}
 	}
-	living := v.Budget.Buckets()
-	target := targetBuckets(available, living, v, p)
+	active := v.Budget.Buckets()
+	target := targetBuckets(available, active, v, p)
 	var moves []ledger.Move
 	if target > 0 {
 		moves = ledger.PlanSpread(available, target)
-		least := v.Total.Available / int64(target) / smallest
-		moves = slices.DeleteFunc(moves, func(m ledger.Move) bool { return int(m.From) < living && m.Amount <= least })
+		minAmount := v.Total.Available / int64(target) / minMoveDivisor
+		moves = slices.DeleteFunc(moves, func(m ledger.Move) bool { return int(m.From) < active && m.Amount <= minAmount })
 	} else {
-		moves = foldRetired(available, living)
+		moves = drainRetired(available, active)
 	}
 	if len(moves) > p.MaxMoves {
 		slices.SortStableFunc(moves, func(a, b ledger.Move) int { return cmp.Compare(b.Amount, a.Amount) })
@@ -76,30 +76,29 @@ func PlanRebalance(v *views.Budget, p Rebalancing) []ledger.Move {
 	return moves
 }
 
-// targetBuckets is over how many buckets the money should be levelled, 0 where
-// it may stay as it is but for retired buckets.
-func targetBuckets(available []int64, living int, v *views.Budget, p Rebalancing) int {
+// targetBuckets returns the number of buckets to spread the funds over, or 0 if only retired buckets need to be
+// emptied.
+func targetBuckets(available []int64, active int, v *views.Budget, p Rebalancing) int {
 	if left := Left(v.Total); left < float64(p.LowWater) && v.Policy.Exhaustion == ledger.Exact {
-		few := max(1, int(math.Ceil(float64(living)*left/float64(p.LowWater))))
+		target := max(1, int(math.Ceil(float64(active)*left/float64(p.LowWater))))
 		filled := 0
-		for _, a := range available[:living] {
+		for _, a := range available[:active] {
 			if a > 0 {
 				filled++
 			}
 		}
-		if filled >= 2*few {
-			return few
+		if filled >= 2*target {
+			return target
 		}
 		return 0
 	}
-	if 100*Skew(available[:living]) > float64(p.SkewLimit) {
-		return living
+	if 100*Skew(available[:active]) > float64(p.SkewLimit) {
+		return active
 	}
 	return 0
 }
 
-// Left is the percentage of its funds that a budget has available, 0 where it
-// has none.
+// Left returns the available percentage of a budget's funds, or 0 if it is unfunded.
 func Left(total ledger.Balances) float64 {
 	if total.Funded <= 0 {
 		return 0
@@ -107,30 +106,28 @@ func Left(total ledger.Balances) float64 {
 	return 100 * float64(total.Available) / float64(total.Funded)
 }
 
-// foldRetired sends what retired buckets have to the buckets in use that have
-// the least.
-func foldRetired(available []int64, living int) []ledger.Move {
-	have := slices.Clone(available[:living])
+// drainRetired returns moves from the retired buckets to the active buckets with the lowest balances.
+func drainRetired(available []int64, active int) []ledger.Move {
+	balances := slices.Clone(available[:active])
 	var moves []ledger.Move
-	for from := living; from < len(available); from++ {
+	for from := active; from < len(available); from++ {
 		if available[from] <= 0 {
 			continue
 		}
 		to := 0
-		for i := range have {
-			if have[i] < have[to] {
+		for i := range balances {
+			if balances[i] < balances[to] {
 				to = i
 			}
 		}
-		have[to] += available[from]
+		balances[to] += available[from]
 		moves = append(moves, ledger.Move{From: uint16(from), To: uint16(to), Amount: available[from]})
 	}
 	return moves
 }
 
-// Skew is how far apart the fullest and the emptiest of the buckets in use are, in
-// equal shares of what they have together. It is 0 where all have the same, and where
-// they have nothing. available is the amount in each bucket.
+// Skew returns the difference between the largest and the smallest amount in available, divided by their mean. It
+// returns 0 if the amounts are all equal or their sum is not positive.
 func Skew(available []int64) float64 {
 	if len(available) == 0 {
 		return 0
@@ -146,8 +143,8 @@ func Skew(available []int64) float64 {
 	return (float64(high) - float64(low)) / (sum / float64(len(available)))
 }
 
-// MoveCommands makes the commands of a plan. Their keys come from the plan and
-// the state it was made on: the same plan, made twice at once, moves once.
+// MoveCommands returns the commands for a plan. Their idempotency keys are derived from the plan and the bucket state
+// it was based on, so identical concurrent plans take effect once.
 func MoveCommands(v *views.Budget, moves []ledger.Move) []ledger.Command {
 	cmds := make([]ledger.Command, 0, len(moves))
 	for _, m := range moves {
@@ -165,5 +162,5 @@ func MoveCommands(v *views.Budget, moves []ledger.Move) []ledger.Command {
 	return cmds
 }
 
-// budgetHash is short enough for a key of any budget.
+// budgetHash returns a fixed-size hash of a budget ID for use in idempotency keys.
 func budgetHash(b ledger.BudgetID) uint64 { return ledger.Hash64(0, b.Tenant, b.Funder, b.Key) }

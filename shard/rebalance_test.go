@@ -11,10 +11,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// divided is an open budget whose buckets have so much available, of funds.
-func divided(living int, funded int64, available ...int64) *views.Budget {
+// divided returns an open budget with the given funds and available amounts per bucket.
+func divided(active int, funded int64, available ...int64) *views.Budget {
 	v := &views.Budget{}
-	v.Budget = ledger.Budget{ID: budget("b"), State: ledger.BudgetOpen, Epoch: ledger.Epoch{Number: 2, Buckets: uint16(living), Retired: uint16(len(available) - living)}}
+	v.Budget = ledger.Budget{ID: budget("b"), State: ledger.BudgetOpen, Epoch: ledger.Epoch{Number: 2, Buckets: uint16(active), Retired: uint16(len(available) - active)}}
 	for i, a := range available {
 		v.Buckets = append(v.Buckets, ledger.Bucket{ID: ledger.BucketID{Budget: v.ID, Index: uint16(i)}, Balances: ledger.Balances{Available: a}, Seq: uint64(10 + i)})
 		v.Total.Available += a
@@ -23,8 +23,8 @@ func divided(living int, funded int64, available ...int64) *views.Budget {
 	return v
 }
 
-// carry carries moves out, each of which must be possible.
-func carry(t interface{ Fatalf(string, ...any) }, v *views.Budget, moves []ledger.Move) {
+// applyMoves applies moves to v and fails if one is invalid.
+func applyMoves(t interface{ Fatalf(string, ...any) }, v *views.Budget, moves []ledger.Move) {
 	for _, m := range moves {
 		from, to := &v.Buckets[m.From], &v.Buckets[m.To]
 		if m.Amount <= 0 || from.Available < m.Amount || int(m.To) >= v.Budget.Buckets() || m.From == m.To {
@@ -48,7 +48,7 @@ func TestPlanRebalance(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		v    *views.Budget
-		want string // available afterwards; empty: no moves
+		want string // resulting available amounts; empty if no moves are expected
 	}{
 		{"level", divided(4, 0, 100, 100, 100, 100), ""},
 		{"within the limit", divided(4, 0, 140, 60, 100, 100), ""},
@@ -69,7 +69,7 @@ func TestPlanRebalance(t *testing.T) {
 			}
 			continue
 		}
-		carry(t, c.v, moves)
+		applyMoves(t, c.v, moves)
 		if got := fmt.Sprint(availables(c.v)); got != c.want || len(moves) == 0 {
 			t.Errorf("%s: %v lead to %s, want %s", c.name, moves, got, c.want)
 		}
@@ -93,8 +93,8 @@ func TestPlanRebalance(t *testing.T) {
 	}
 }
 
-// Whatever the state: the sum is kept, every move is possible in order, there
-// are at most as many as allowed, and repeated plans come to an end soon.
+// For any state, a plan preserves the total, its moves are valid and within the limit, and repeated planning
+// converges quickly.
 func TestPlanRebalanceProperties(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		p := Rebalancing{
@@ -113,7 +113,7 @@ func TestPlanRebalanceProperties(t *testing.T) {
 			if len(moves) > p.MaxMoves {
 				rt.Fatalf("%d moves, allowed are %d", len(moves), p.MaxMoves)
 			}
-			carry(rt, v, moves)
+			applyMoves(rt, v, moves)
 			left := int64(0)
 			for _, a := range availables(v) {
 				left += a

@@ -18,10 +18,8 @@ func reshard(b ledger.BudgetID, key string, n int) ledger.Command {
 	return ledger.Command{Op: ledger.OpReshard, Budget: b, ID: key, Buckets: n}
 }
 
-// A hot budget goes from 1 bucket to 16 and to 4 while customers spend it: each
-// acknowledged command is there afterwards, each of them repeated gets its
-// first answer from its first bucket, and the budget's sum is the same at every
-// moment.
+// A busy budget is resharded from 1 to 16 to 4 buckets. Every acknowledged command survives, every duplicate gets the
+// original result from the original bucket, and the total never changes.
 func TestReshardUnderLoad(t *testing.T) {
 	h := open(t, DefaultConfig())
 	const funded, callers, phase = 1_000_000_000, 32, 1500
@@ -40,7 +38,7 @@ func TestReshardUnderLoad(t *testing.T) {
 	var wg sync.WaitGroup
 	for range callers {
 		wg.Go(func() {
-			defer tell() // of a failure, too
+			defer tell() // also on failure
 			for {
 				select {
 				case <-stop:
@@ -48,7 +46,7 @@ func TestReshardUnderLoad(t *testing.T) {
 				default:
 				}
 				i := int(next.Add(1))
-				for _, c := range life(b, i) {
+				for _, c := range lifecycle(b, i) {
 					r, err := h.Do(context.Background(), c)
 					if err != nil || r.Replayed {
 						t.Errorf("%s of %s: replayed %v, %v", c.Op, c.Key, r.Replayed, err)
@@ -88,8 +86,8 @@ func TestReshardUnderLoad(t *testing.T) {
 	h.checkCuts(b, cuts, funded)
 }
 
-// checkRetries sees that the queues of one node do not get in each other's way.
-// A store may ask for a few attempts more for reasons of its own.
+// checkRetries checks that the queues of one node do not conflict. It allows a few retries caused by the store
+// itself.
 func (h *harness) checkRetries() {
 	h.t.Helper()
 	if n := h.store.Retries(); n > 5 {
@@ -97,13 +95,13 @@ func (h *harness) checkRetries() {
 	}
 }
 
-// life is what becomes of order i: paid, paid and refunded, or given up.
-func life(b ledger.BudgetID, i int) []ledger.Command {
+// lifecycle returns the commands of order i, which is committed, committed and refunded, or released.
+func lifecycle(b ledger.BudgetID, i int) []ledger.Command {
 	cmds := []ledger.Command{reserve(b, i, int64(1+i%50))}
 	switch i % 4 {
 	case 0:
 		return append(cmds, ledger.Command{Op: ledger.OpRelease, Key: orderKey(i)})
-	case 1: // names the budget, so that it is routed by the epoch of the moment
+	case 1: // specifies the budget, so it is routed by the current epoch
 		return append(cmds, ledger.Command{Op: ledger.OpCommit, Key: orderKey(i), Budget: b}, ledger.Command{Op: ledger.OpReverse, Key: orderKey(i), ID: "r", Amount: 1})
 	case 2:
 		return append(cmds, ledger.Command{Op: ledger.OpCommit, Key: orderKey(i)})
@@ -117,7 +115,7 @@ func (h *harness) checkAcked(b ledger.BudgetID, acked map[int][]ledger.Result) {
 	var want ledger.Balances
 	buckets := map[uint16]int{}
 	for i, results := range acked {
-		replies := h.DoAll(context.Background(), life(b, i)[:len(results)])
+		replies := h.DoAll(context.Background(), lifecycle(b, i)[:len(results)])
 		for j, first := range results {
 			if got := replies[j]; got.Err != nil || !got.Result.Replayed || got.Result.Outcome != first.Outcome {
 				h.t.Fatalf("order %d, command %d again: %+v, %v; first %+v", i, j, got.Result, got.Err, first)
@@ -142,10 +140,10 @@ func (h *harness) checkAcked(b ledger.BudgetID, acked map[int][]ledger.Result) {
 	h.store.Audit()
 }
 
-// checkCuts replays the budget at moments around each reshard, and at others.
+// checkCuts replays the budget at cutoffs around and between the reshards.
 func (h *harness) checkCuts(b ledger.BudgetID, cuts []time.Time, funded int64) {
 	h.t.Helper()
-	for i := range len(cuts) - 1 { // and between them
+	for i := range len(cuts) - 1 { // add cutoffs between the reshards
 		cuts = append(cuts, cuts[i].Add(cuts[i+1].Sub(cuts[i])/2))
 	}
 	for i := 0; i < len(cuts) && i < 3; i++ {
@@ -159,7 +157,7 @@ func (h *harness) checkCuts(b ledger.BudgetID, cuts []time.Time, funded int64) {
 		}
 		rep, err := h.store.Auditor().Replay(context.Background(), b, at)
 		if r := (*ledger.Rejection)(nil); errors.As(err, &r) && r.Code == ledger.CutoffTooRecent {
-			time.Sleep(r.RetryAfter) // the second of the last cuts is not over yet
+			time.Sleep(r.RetryAfter) // the last cutoffs are still in the current second
 			rep, err = h.store.Auditor().Replay(context.Background(), b, at)
 		}
 		if err != nil {
@@ -171,12 +169,11 @@ func (h *harness) checkCuts(b ledger.BudgetID, cuts []time.Time, funded int64) {
 	}
 }
 
-// Two nodes spend one budget while one of them reshards it. The other learns of
-// it only from what the store hands back to it: all the same each command takes
-// effect once, and stays where its order was reserved.
+// One of two nodes reshards a budget, and the other finds out only through reroutes. Each command still takes effect
+// once, in the bucket of its reservation.
 func TestReshardBesideAnotherNode(t *testing.T) {
 	a := open(t, DefaultConfig())
-	other := a.beside(store.Options{Writer: "n2"})
+	other := a.newPeer(store.Options{Writer: "n2"})
 	b := a.funded("hot", 1, 1_000_000, ledger.Policy{})
 	const perPhase, workers = 60, 4
 	acked := map[int][]ledger.Result{}
@@ -188,8 +185,8 @@ func TestReshardBesideAnotherNode(t *testing.T) {
 			wg.Go(func() {
 				for i := range perPhase / workers {
 					id := phase*1000 + w*100 + i
-					for _, c := range life(b, id) {
-						r, err := again(node.Executor, c)
+					for _, c := range lifecycle(b, id) {
+						r, err := doWithRetry(node.Executor, c)
 						if err != nil {
 							t.Errorf("%s: %v", c.Op, err)
 							return
@@ -201,15 +198,15 @@ func TestReshardBesideAnotherNode(t *testing.T) {
 				}
 			})
 		}
-		if n > 1 { // beside the customers of both nodes
-			if r, err := again(a.Executor, reshard(b, fmt.Sprint("to ", n), n)); err != nil || r.Definition.Buckets() != n {
+		if n > 1 { // concurrently with the clients of both nodes
+			if r, err := doWithRetry(a.Executor, reshard(b, fmt.Sprint("to ", n), n)); err != nil || r.Definition.Buckets() != n {
 				t.Errorf("reshard to %d: %+v, %v", n, r, err)
 			}
 		}
 		wg.Wait()
 	}
 	for id, results := range acked {
-		replies := other.DoAll(context.Background(), life(b, id)[:len(results)])
+		replies := other.DoAll(context.Background(), lifecycle(b, id)[:len(results)])
 		for i, first := range results {
 			if r := replies[i]; r.Err != nil || !r.Result.Replayed || r.Result.Outcome != first.Outcome || first.Outcome.Bucket != results[0].Outcome.Bucket {
 				t.Fatalf("order %d, command %d again: %+v, %v; first %+v", id, i, r.Result.Outcome, r.Err, first.Outcome)
@@ -222,9 +219,9 @@ func TestReshardBesideAnotherNode(t *testing.T) {
 	other.store.Audit()
 }
 
-// again sends a command until the store takes it: two nodes may keep each other
-// from it for longer than one call tries.
-func again(e *Executor, c ledger.Command) (r ledger.Result, err error) {
+// doWithRetry retries a command until the store accepts it. Conflicts between two nodes can outlast the retries of
+// one call.
+func doWithRetry(e *Executor, c ledger.Command) (r ledger.Result, err error) {
 	for range 50 {
 		if r, err = e.Do(context.Background(), c); !errors.Is(err, &ledger.Rejection{Code: ledger.Unavailable}) {
 			return r, err
@@ -233,15 +230,15 @@ func again(e *Executor, c ledger.Command) (r ledger.Result, err error) {
 	return r, err
 }
 
-// A node that has not heard of a reshard sends a call's commands to the old
-// bucket, in many batches: they go on to the new ones in the order of the call.
+// A node with a stale epoch sends a call's commands to the old bucket in many batches. They are rerouted in call
+// order.
 func TestOrderIsKeptOverAReshard(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.BatchLimit = 3
 	h := open(t, cfg)
-	other := h.beside(store.Options{})
+	other := h.newPeer(store.Options{})
 	b := h.funded("b", 1, 100_000, ledger.Policy{})
-	h.must(reserve(b, 0, 1)) // the router knows the first epoch
+	h.must(reserve(b, 0, 1)) // cache the first epoch
 	epoch := 1
 	for round, n := range []int{16, 5, 1, 7} {
 		if _, err := other.Do(t.Context(), reshard(b, fmt.Sprint(n), n)); err != nil {
@@ -251,9 +248,9 @@ func TestOrderIsKeptOverAReshard(t *testing.T) {
 		var cmds []ledger.Command
 		for i := range 40 {
 			id := 1 + round*100 + i
-			again := reserve(b, id, 10)
-			again.Attempt = 2
-			cmds = append(cmds, reserve(b, id, 10), ledger.Command{Op: ledger.OpRelease, Key: orderKey(id), Budget: b}, again,
+			doWithRetry := reserve(b, id, 10)
+			doWithRetry.Attempt = 2
+			cmds = append(cmds, reserve(b, id, 10), ledger.Command{Op: ledger.OpRelease, Key: orderKey(id), Budget: b}, doWithRetry,
 				ledger.Command{Op: ledger.OpCommit, Key: orderKey(id), Budget: b, Attempt: 2}, ledger.Command{Op: ledger.OpReverse, Key: orderKey(id), Budget: b, Attempt: 2, ID: "r", Amount: 4})
 		}
 		want := []ledger.State{ledger.StateReserved, ledger.StateReleased, ledger.StateReserved, ledger.StateCommitted, ledger.StatePartlyReversed}
@@ -269,8 +266,7 @@ func TestOrderIsKeptOverAReshard(t *testing.T) {
 	}
 }
 
-// Commands on a budget get through while all of its buckets are busy, and none
-// of the transactions has to be tried twice.
+// Budget-level commands succeed without retries while all buckets are busy.
 func TestBudgetCommandsAmongBusyBuckets(t *testing.T) {
 	h := open(t, DefaultConfig())
 	b := h.funded("hot", 16, 1_000_000, ledger.Policy{})
@@ -314,15 +310,15 @@ func TestBudgetLock(t *testing.T) {
 		b := newBatcher(nil, budget("b"))
 		first, second := b.lockBudget(false), b.lockBudget(false)
 		order := make(chan string, 4)
-		note := func(s string, alone bool) {
-			leave := b.lockBudget(alone)
+		note := func(s string, exclusive bool) {
+			leave := b.lockBudget(exclusive)
 			order <- s
-			time.Sleep(time.Second) // the clock runs: waiting here is seen as waiting
+			time.Sleep(time.Second) // the fake clock advances only if lock waiters block durably
 			leave()
 		}
 		go note("alone", true)
 		synctest.Wait()
-		go note("bucket", false) // comes after the one that waits
+		go note("bucket", false) // queues behind the existing waiter
 		synctest.Wait()
 		first()
 		synctest.Wait()
@@ -345,8 +341,7 @@ func TestBudgetLock(t *testing.T) {
 	})
 }
 
-// Commands on a budget that come one after the other without end keep none of
-// its buckets waiting: those that wait when one batch leaves go before the next.
+// A continuous stream of budget-level commands does not starve bucket batches.
 func TestBudgetLockIsFair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBatcher(nil, budget("b"))
@@ -390,17 +385,16 @@ func TestBudgetLockIsFair(t *testing.T) {
 	})
 }
 
-// The load of a bucket fades, and the number of buckets that are counted is
-// bounded.
+// A bucket's rate decays, and the number of tracked buckets is bounded.
 func TestLoads(t *testing.T) {
-	var l loads
+	var l loadTracker
 	now := time.Unix(0, 0)
 	id := ledger.BucketID{Budget: budget("b"), Index: 3}
 	for range 100 { // 100 commands a second for a long time
 		now = now.Add(time.Second)
 		l.batch(id, 100, 1, now)
 	}
-	k := l.of[id]
+	k := l.byBucket[id]
 	if r := k.rate(now); r < 95 || r > 110 || k.Commands != 10_000 || k.Batches != 100 || k.Conflicts != 0 {
 		t.Errorf("rate %.1f, %+v", r, k.BucketLoad)
 	}
@@ -414,7 +408,7 @@ func TestLoads(t *testing.T) {
 	for i := range maxLoads + 5 {
 		l.batch(ledger.BucketID{Budget: budget(fmt.Sprint(i))}, 1, 1, now)
 	}
-	if n := len(l.of); n > maxLoads {
+	if n := len(l.byBucket); n > maxLoads {
 		t.Errorf("%d buckets are counted", n)
 	}
 }

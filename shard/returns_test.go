@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// fates gives commits conflicts and lost answers, each twice in a row at most.
-func fates(seed uint64) func(int) (error, bool) {
+// commitFaults injects conflicts and lost responses, each at most twice in a row.
+func commitFaults(seed uint64) func(int) (error, bool) {
 	var mu sync.Mutex
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	return func(int) (error, bool) {
@@ -34,17 +34,15 @@ func fates(seed uint64) func(int) (error, bool) {
 	}
 }
 
-// Whatever becomes of commands (refused at every limit there is, given up by
-// their callers, forwarded to a node that fails, moved by a reshard, repeated
-// after conflicts), each place, turn and queue comes back, every answer is that of
-// its own command, and nobody is let in above the limits.
+// Under overload, cancellation, peer failures, reshards and conflicts, every slot and queue is released, every reply
+// matches its command, and no limit is exceeded.
 func TestEverythingComesBack(t *testing.T) {
 	const tenants, callers, calls = 4, 6, 60
 	a, b, p, _ := pair(t)
 	cfg := DefaultConfig()
 	cfg.TotalLimit, cfg.QueueLimit, cfg.BatchLimit = 40, 12, 8
 	for _, h := range []*harness{a, b} {
-		h.cfg, h.pending, h.turns.limit = cfg, cfg.admission(), 3
+		h.cfg, h.pending, h.limiter.limit = cfg, cfg.admission(), 3
 	}
 	var budgets [tenants]ledger.BudgetID
 	for i := range budgets {
@@ -66,7 +64,7 @@ func TestEverythingComesBack(t *testing.T) {
 		}
 		return b.Here().DoAll(ctx, cmds), nil
 	}
-	a.gate.answer = fates(3)
+	a.gate.answer = commitFaults(3)
 	var accepted, most atomic.Int64
 	var wg sync.WaitGroup
 	for n := range tenants * callers {
@@ -94,7 +92,7 @@ func TestEverythingComesBack(t *testing.T) {
 					cmds = []ledger.Command{of(tenant, ledger.Command{Op: ledger.OpReshard, Budget: id, Buckets: 1 + rnd.IntN(8), ID: fmt.Sprint("r", call)})}
 				}
 				toPeer.mu.Lock()
-				toPeer.rest = time.Time{} // the other node needs none
+				toPeer.backoffUntil = time.Time{} // cancel the peer's backoff
 				toPeer.mu.Unlock()
 				for i, r := range at.DoAll(ctx, cmds) {
 					accepted.Add(checkReply(t, &cmds[i], r))
@@ -112,16 +110,16 @@ func TestEverythingComesBack(t *testing.T) {
 		if err := h.Drain(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		for s := h.Stats(); s.Queues > 0; s = h.Stats() { // turns end a moment after their answers
+		for s := h.Stats(); s.Queues > 0; s = h.Stats() { // batch slots are released shortly after the replies
 			runtime.Gosched()
 		}
 		if s := h.Stats(); s.Pending != 0 || s.Tenants != 0 || s.TenantMost != 0 {
 			t.Errorf("stats %+v", s)
 		}
-		h.turns.mu.Lock()
-		defer h.turns.mu.Unlock()
-		if h.turns.running != 0 || h.turns.waiting.Len() != 0 {
-			t.Errorf("%d turns are still in use, and %d batches wait for one", h.turns.running, h.turns.waiting.Len())
+		h.limiter.mu.Lock()
+		defer h.limiter.mu.Unlock()
+		if h.limiter.running != 0 || h.limiter.waiting.Len() != 0 {
+			t.Errorf("%d turns are still in use, and %d batches wait for one", h.limiter.running, h.limiter.waiting.Len())
 		}
 	}
 	for toPeer.works() {
@@ -148,11 +146,11 @@ func (p *peerQueue) works() bool {
 	return p.running
 }
 
-// checkReply says whether a command was accepted, and that its answer is its own.
+// checkReply checks that r belongs to c and reports whether c was accepted.
 func checkReply(t *testing.T, c *ledger.Command, r ledger.Reply) int64 {
 	var rej *ledger.Rejection
 	switch {
-	case c.Op == ledger.OpReshard: // to the number that it has, perhaps
+	case c.Op == ledger.OpReshard: // may request the current bucket count
 	case r.Err == nil && (r.Result.Key != c.Key || c.Op == ledger.OpReserve && r.Result.Outcome.Amount != c.Amount):
 		t.Errorf("%s %s of %d got %+v", c.Op, c.Key, c.Amount, r.Result)
 	case r.Err == nil:

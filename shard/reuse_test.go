@@ -12,8 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// What a call was told stays: answers that come after it has ended change
-// nothing that its caller has in hand.
+// Late results do not modify replies that were already returned.
 func TestLateAnswersChangeNothing(t *testing.T) {
 	h := open(t, DefaultConfig())
 	b := h.funded("B", 1, 1000, ledger.Policy{})
@@ -29,11 +28,11 @@ func TestLateAnswersChangeNothing(t *testing.T) {
 	before := fmt.Sprint(replies)
 	h.code(replies[0].Err, ledger.OutcomeUnknown)
 	h.code(replies[1].Err, ledger.InvalidArgument)
-	if replies[2].Err == nil { // it went with the first, or still waits
+	if replies[2].Err == nil { // either batched with the first or still queued
 		t.Errorf("the third was answered: %+v", replies[2])
 	}
 	open()
-	if err := h.Drain(t.Context()); err != nil { // both have landed
+	if err := h.Drain(t.Context()); err != nil { // both have committed
 		t.Fatal(err)
 	}
 	if after := fmt.Sprint(replies); after != before {
@@ -41,10 +40,8 @@ func TestLateAnswersChangeNothing(t *testing.T) {
 	}
 }
 
-// Commands reach the store in memory that batches share one after another.
-// Nothing of a batch may be left in it, nor read from it, once the next one
-// uses it: each hold has the order, amount, lines and answer of its own command,
-// also where conflicts repeat the batch and callers leave.
+// Batches reuse memory, and no data may leak from one to the next. Each hold must match its own command, even with
+// retries and canceled callers.
 func TestUsedMemoryKeepsNothing(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.BatchLimit = 8
@@ -116,8 +113,7 @@ func TestUsedMemoryKeepsNothing(t *testing.T) {
 	}
 }
 
-// So does what calls of one command need: each gets the answer of its own
-// command, also beside callers that leave while theirs is queued or runs.
+// Single-command calls get their own replies, even while other callers cancel queued or running commands.
 func TestUsedCallsKeepNothing(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.BatchLimit = 4
@@ -170,8 +166,7 @@ func TestUsedCallsKeepNothing(t *testing.T) {
 	}
 }
 
-// A caller that leaves takes no command from before one that runs: a commit
-// never goes without its reserve.
+// Cancellation never drops the predecessor of a command that runs, so a commit never runs without its reserve.
 func TestNothingRunsWithoutWhatComesBefore(t *testing.T) {
 	for started, want := range [][]ledger.Code{
 		{ledger.Unavailable, ledger.Unavailable, ledger.Unavailable},
@@ -190,7 +185,7 @@ func TestNothingRunsWithoutWhatComesBefore(t *testing.T) {
 		if p := chains[0].start(started); len(p.tasks) != started {
 			t.Fatalf("%d commands started, want %d", len(p.tasks), started)
 		}
-		if n := chains[0].leave(context.Canceled); n != started {
+		if n := chains[0].abandon(context.Canceled); n != started {
 			t.Errorf("%d commands may take effect, want %d", n, started)
 		}
 		for i, code := range want {
@@ -199,10 +194,10 @@ func TestNothingRunsWithoutWhatComesBefore(t *testing.T) {
 				t.Errorf("%d started, command %d: %v, want %s", started, i, c.replies[i].Err, code)
 			}
 		}
-		for range min(started+1, 3) { // the last one is to a command that was given up
-			chains[0].answer(ledger.Reply{})
+		for range min(started+1, 3) { // the last reply is for an abandoned command
+			chains[0].reply(ledger.Reply{})
 		}
-		if chains[0].givenUp() != (started < 3) || chains[0].done != started || e.pending.Taken() != 0 {
+		if chains[0].isAbandoned() != (started < 3) || chains[0].done != started || e.pending.Taken() != 0 {
 			t.Errorf("%d commands started, %d ended, %d slots are taken", started, chains[0].done, e.pending.Taken())
 		}
 	}

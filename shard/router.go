@@ -11,40 +11,39 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// maxCached bounds the definitions a router keeps; when full it starts over.
+// maxCached is the maximum number of cached budget definitions. The cache is cleared when it is full.
 const maxCached = 16384
 
-// router names the queue of each command. What it keeps may be stale: the
-// store checks every route inside the transaction, and a wrong one costs a
-// hop. So definitions are kept until the store says otherwise.
+// router selects the queue for each command. Its cache may be stale: the store validates every route inside the
+// transaction, and a wrong route only costs a reroute. Definitions are therefore cached until the store returns a
+// newer one.
 type router struct {
 	store *store.Store
 	mu    sync.RWMutex
 	defs  map[ledger.BudgetID]*ledger.Budget
 }
 
-// route sets the queue of every task, or why there is none. Commands on a budget go to
-// its first bucket, or to the one that a move takes from. Commands that name a budget go to
-// the bucket that its current epoch gives, and so do later ones of the same call on the
-// same attempt. All others go to where their reservation is, which one read tells.
+// route sets the queue or the routing error of every task. Budget-level commands go to bucket 0, and moves to their
+// source bucket. Commands that specify a budget are routed by its current epoch, as are later commands of the same
+// call and attempt. All others go to their reservation's bucket, which takes one read to look up.
 func (r *router) route(ctx context.Context, chains []chain) {
-	var unnamed []*task
+	var noBudget []*task
 	for i := range chains {
 		for n, t := range chains[i].tasks {
 			c := &t.cmd
-			if c.Op.OnBudget() { // only a move has From; it is 0 for all others
+			if c.Op.OnBudget() { // From is 0 except for moves
 				t.at = ledger.BucketID{Budget: c.Budget, Index: c.From}
 				continue
 			}
 			id := budgetOf(chains[i].tasks[:n+1])
 			if id.IsZero() {
-				unnamed = append(unnamed, t)
+				noBudget = append(noBudget, t)
 				continue
 			}
 			def, err := r.definition(ctx, id)
 			switch {
 			case err != nil:
-				t.lost = err
+				t.routeErr = err
 			case def == nil:
 				t.at = unroutedQueue(c.Key)
 			default:
@@ -52,18 +51,18 @@ func (r *router) route(ctx context.Context, chains []chain) {
 			}
 		}
 	}
-	if len(unnamed) == 0 {
+	if len(noBudget) == 0 {
 		return
 	}
-	if err := r.locate(ctx, unnamed); err != nil {
-		for _, t := range unnamed {
-			t.lost = err
+	if err := r.locate(ctx, noBudget); err != nil {
+		for _, t := range noBudget {
+			t.routeErr = err
 		}
 	}
 }
 
-// budgetOf is the budget that the last of a chain's commands names, or one before it on the
-// same attempt; zero where none does.
+// budgetOf returns the budget specified by the last task or by an earlier task of the same attempt, or the zero ID if
+// there is none.
 func budgetOf(tasks []*task) ledger.BudgetID {
 	attempt := tasks[len(tasks)-1].cmd.Attempt
 	for _, t := range slices.Backward(tasks) {
@@ -74,14 +73,13 @@ func budgetOf(tasks []*task) ledger.BudgetID {
 	return ledger.BudgetID{}
 }
 
-// unroutedQueue names a queue for commands on an order that has no bucket. No bucket has
-// such a name, since its budget has no key. The queue is the tenant's, so that nobody
-// waits, or is refused, for what another tenant sends.
+// unroutedQueue returns the queue ID for an order that has no bucket. The budget key is empty, so the ID cannot
+// collide with a real bucket. These queues are per tenant, so one tenant's load cannot delay or overload another.
 func unroutedQueue(k ledger.OrderKey) ledger.BucketID {
 	return ledger.BucketID{Budget: ledger.BudgetID{Tenant: k.Tenant}, Index: uint16(ledger.Hash64(0, k.Order) % unroutedQueues)}
 }
 
-// unrouted says whether a queue is one for orders that have no bucket.
+// unrouted reports whether a queue ID came from unroutedQueue.
 func unrouted(at ledger.BucketID) bool { return at.Budget.IsZero() }
 
 // locate finds the buckets of reservations by reading their rows.
@@ -92,8 +90,8 @@ func (r *router) locate(ctx context.Context, tasks []*task) error {
 	}
 	rows, err := r.store.Locate(ctx, keys)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.Corrupt}) {
-		// One bad row must not harm the others: each meets its own row in
-		// the store.
+		// One corrupt row must not fail the other commands. The store reads each row again and fails only the
+		// affected command.
 		rows, err = make([]*ledger.Reservation, len(tasks)), nil
 	}
 	if err != nil {
@@ -114,8 +112,7 @@ func (r *router) cached(id ledger.BudgetID) *ledger.Budget {
 	return r.defs[id]
 }
 
-// definition gives a budget's definition, nil where there is none. Absence is
-// not kept.
+// definition returns a budget's definition, or nil if the budget does not exist. Misses are not cached.
 func (r *router) definition(ctx context.Context, id ledger.BudgetID) (*ledger.Budget, error) {
 	if b := r.cached(id); b != nil {
 		return b, nil
@@ -128,13 +125,13 @@ func (r *router) definition(ctx context.Context, id ledger.BudgetID) (*ledger.Bu
 		}
 		return nil, err
 	}
-	r.learn(b)
+	r.updateCache(b)
 	return b, nil
 }
 
-// learn takes a definition that came with an answer, if it is newer than what is known; nil is
-// none. Earlier versions changed budgets without counting that.
-func (r *router) learn(b *ledger.Budget) {
+// updateCache caches b if it is non-nil and newer than the cached definition. Epochs are compared too, because older
+// releases changed budgets without incrementing Version.
+func (r *router) updateCache(b *ledger.Budget) {
 	if b == nil {
 		return
 	}

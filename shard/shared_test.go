@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// reservesFor makes reserves of 1 unit for a budget, bucket by bucket: counts[i] of them for bucket i.
-// Their orders have numbers from first on.
+// reservesFor returns counts[i] one-unit reserves for bucket i. Order numbers start at first.
 func (h *harness) reservesFor(id ledger.BudgetID, first int, counts ...int) (cmds []ledger.Command) {
 	h.t.Helper()
 	def, err := h.store.Definition(context.Background(), id)
@@ -27,8 +26,7 @@ func (h *harness) reservesFor(id ledger.BudgetID, first int, counts ...int) (cmd
 	return cmds
 }
 
-// What waits for several buckets of a budget goes into one transaction, and each bucket
-// still counts its own.
+// Commands for several buckets of a budget share a transaction, but load is still counted per bucket.
 func TestBucketsOfABudgetShareABatch(t *testing.T) {
 	h := open(t, DefaultConfig())
 	h.perBudget = 1
@@ -65,8 +63,7 @@ func TestBucketsOfABudgetShareABatch(t *testing.T) {
 	}
 }
 
-// A bucket whose row cannot be read fails its own commands, and none of the others that
-// are in the same batch.
+// A corrupt bucket row fails only that bucket's commands in a shared batch.
 func TestDamagedBucketHarmsNoOther(t *testing.T) {
 	h := open(t, DefaultConfig())
 	h.perBudget = 1
@@ -83,8 +80,7 @@ func TestDamagedBucketHarmsNoOther(t *testing.T) {
 	}
 }
 
-// The commands of a damaged bucket are found out with few transactions, however they are
-// mixed with the others.
+// Isolating a damaged bucket takes few transactions, however its commands are interleaved.
 func TestDamagedBucketCostsOthersLittle(t *testing.T) {
 	h := open(t, DefaultConfig())
 	h.perBudget = 1
@@ -96,18 +92,18 @@ func TestDamagedBucketCostsOthersLittle(t *testing.T) {
 	h.store.Set(h.store.Keys.Bucket(ledger.BucketID{Budget: id, Index: 5}), []byte{schema.CodecVersion, 1})
 	before := h.Stats().Batches
 	h.DoAll(context.Background(), cmds)
-	if n := h.Stats().Batches - before; n > 200 { // two for each of its 64 commands, and those around them
+	if n := h.Stats().Batches - before; n > 200 { // two for each of its 64 commands, plus overhead
 		t.Errorf("%d transactions for 512 commands, of which an eighth is on a damaged bucket", n)
 	}
 }
 
-// A budget that an earlier version resharded is routed as it is now, also after a Create that came again
-// has told how it began.
+// A budget resharded by an older release is routed by its current epoch, even after a duplicate Create returns the
+// original definition.
 func TestRouterLearnsOfEarlierReshards(t *testing.T) {
 	var r router
 	id := ledger.BudgetID{Tenant: "t1", Key: "b"}
 	for _, epoch := range []uint32{1, 2, 1} {
-		r.learn(&ledger.Budget{ID: id, Epoch: ledger.Epoch{Number: epoch, Buckets: uint16(epoch)}})
+		r.updateCache(&ledger.Budget{ID: id, Epoch: ledger.Epoch{Number: epoch, Buckets: uint16(epoch)}})
 	}
 	if got := r.cached(id).Epoch.Number; got != 2 {
 		t.Errorf("it is routed by epoch %d", got)

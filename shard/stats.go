@@ -6,41 +6,37 @@ import (
 	"time"
 )
 
-// sizeClasses counts batches by size: class i holds sizes up to 2^i.
+// sizeClasses is the number of classes in the batch size histogram. Class i counts sizes up to 2^i.
 const sizeClasses = 11
 
-const _ = uint(1<<(sizeClasses-1) - maxBatchLimit) // does not compile where a batch is above all classes
+const _ = uint(1<<(sizeClasses-1) - maxBatchLimit) // compile-time check: the largest batch must fit in a class
 
-// Stats are counters since the start and gauges of now.
+// Stats holds cumulative counters and current gauges.
 type Stats struct {
-	// Pending is the number of commands accepted and not yet answered.
+	// Pending is the number of commands accepted but not completed.
 	Pending int64
-	// Queues is the number of budgets whose queues have work. A tenant's orders that have no
-	// budget count as one more.
+	// Queues is the number of budgets with queued or running commands. Each tenant's unrouted orders count as one
+	// budget.
 	Queues int
-	// Commands and Batches count what was sent to the store; Splits the
-	// batches that were halved, Reroutes the commands that changed queue.
+	// Commands and Batches count work sent to the store. Splits counts batches that were split after a failure, and
+	// Reroutes counts commands that changed queue.
 	Commands, Batches, Splits, Reroutes uint64
-	// Conflicts counts the batches that another writer got in the way of, and
-	// Retries how often they were tried again.
+	// Conflicts counts batches that conflicted with another writer, and Retries is their total number of retries.
 	Conflicts, Retries uint64
-	// Overloaded counts refused commands, TenantLimited those of them that were
-	// refused since their tenant had its part of the node or was above its rate,
-	// Skipped the Reserves answered with "no benefit".
+	// Overloaded counts commands rejected with OVERLOADED. TenantLimited counts the subset that exceeded a tenant's
+	// share or rate. Skipped counts Reserves that returned "no benefit".
 	Overloaded, TenantLimited, Skipped uint64
-	// Tenants is how many tenants have commands pending, TenantMost how many the
-	// one has that has most.
+	// Tenants is the number of tenants with pending commands, and TenantMost is the highest pending count of any
+	// tenant.
 	Tenants    int
 	TenantMost int64
 	// Active is the number of buckets in which this node committed a batch in
 	// the last minute.
 	Active int
-	// Forwards counts calls that took commands to other nodes, ForwardFailed
-	// those of them that failed, Forwarded the commands they brought answers
-	// for, RanHere those that ran on this node after all.
+	// Forwards counts requests to peers, and ForwardFailed counts the failed ones. Forwarded counts commands that got
+	// a reply from a peer, and RanHere counts commands that fell back to running locally.
 	Forwards, ForwardFailed, Forwarded, RanHere uint64
-	// BatchSizes counts batches by size: index i those of up to 2^i commands
-	// (and more than 2^(i-1)).
+	// BatchSizes is a histogram of batch sizes. Index i counts batches of more than 2^(i-1) and at most 2^i commands.
 	BatchSizes [sizeClasses]uint64
 }
 
@@ -57,7 +53,7 @@ func (c *counters) batch(n int) {
 	c.sizes[min(bits.Len(uint(n-1)), sizeClasses-1)].Add(1)
 }
 
-// Stats reads the counters.
+// Stats returns the executor's current statistics.
 func (e *Executor) Stats() Stats {
 	p := e.pending.Stats()
 	s := Stats{

@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// of gives a command to another tenant.
+// of returns c with its tenant replaced.
 func of(tenant string, c ledger.Command) ledger.Command {
 	c.Budget.Tenant = tenant
 	if !c.Op.OnBudget() {
@@ -23,7 +23,7 @@ func of(tenant string, c ledger.Command) ledger.Command {
 	return c
 }
 
-// fundedFor makes a tenant's budget with money in it.
+// fundedFor creates and funds a budget for tenant.
 func (h *harness) fundedFor(tenant, name string, buckets int) ledger.BudgetID {
 	h.t.Helper()
 	id := budget(name)
@@ -32,14 +32,14 @@ func (h *harness) fundedFor(tenant, name string, buckets int) ledger.BudgetID {
 	return id
 }
 
-// burst sends single commands at once, whose commits the test holds up.
+// burst sends concurrent single-command calls while commits are blocked.
 type burst struct {
 	*harness
 	sync.WaitGroup
 	sent, answered atomic.Int64
 }
 
-// load sends n commands and returns when each is pending or was answered.
+// load sends n commands and waits until each is pending or completed.
 func (h *burst) load(n int, command func(i int) ledger.Command) (refused func() []*ledger.Rejection) {
 	var mu sync.Mutex
 	var out []*ledger.Rejection
@@ -66,8 +66,7 @@ func (h *burst) load(n int, command func(i int) ledger.Command) (refused func() 
 	}
 }
 
-// A tenant with thousands of commands at once gets half of a node's slots, and
-// the commands of others go in as if it were not there.
+// A tenant with thousands of concurrent commands gets half of the slots and does not affect other tenants.
 func TestHotTenantLeavesPlacesToOthers(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.TotalLimit = 1000
@@ -98,14 +97,13 @@ func TestHotTenantLeavesPlacesToOthers(t *testing.T) {
 	}
 }
 
-// A reserve above its tenant's part is answered with no benefit where the budget
-// wants so.
+// A reserve that exceeds its tenant's share returns "no benefit" if the policy allows.
 func TestTenantAtItsLimitSkipsBenefits(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.TenantLimit = 1
 	h := open(t, cfg)
 	skip := h.funded("skip", 1, 1000, ledger.Policy{OnUnavailable: ledger.SkipBenefit})
-	h.must(reserve(skip, 0, 1)) // the router knows the budget
+	h.must(reserve(skip, 0, 1)) // fill the router's cache
 	opened := h.gate.shut()
 	first := make(chan error, 1)
 	go func() { _, err := h.Do(context.Background(), reserve(skip, 1, 1)); first <- err }()
@@ -122,8 +120,7 @@ func TestTenantAtItsLimitSkipsBenefits(t *testing.T) {
 	}
 }
 
-// A batch counts by its commands, and its slots come back also when its caller
-// leaves early.
+// A call takes one slot per command, and the slots are released even if the caller cancels.
 func TestBatchTakesAPlaceForEachCommand(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.TotalLimit, cfg.BatchLimit = 1000, 128
@@ -148,7 +145,7 @@ func TestBatchTakesAPlaceForEachCommand(t *testing.T) {
 	}
 	leave()
 	<-first
-	taken := h.Stats().Pending // by the batch at the store; the others have gone
+	taken := h.Stats().Pending // only the batch being committed still has slots
 	if taken < 1 || taken > int64(cfg.BatchLimit) {
 		t.Errorf("%d commands are pending, want those of one batch", taken)
 	}
@@ -171,8 +168,7 @@ func TestBatchTakesAPlaceForEachCommand(t *testing.T) {
 	}
 }
 
-// What the leader does, such as the expiry of a hot tenant's holds, and what other
-// nodes have let in already, goes in whatever its tenant has open.
+// Leader commands, such as expiries, and forwarded commands are admitted regardless of their tenant's load.
 func TestTenantsPartIsForItsOwnCalls(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.TotalLimit = 100
@@ -197,12 +193,11 @@ func TestTenantsPartIsForItsOwnCalls(t *testing.T) {
 	if r := (<-forwarded)[0]; r.Err != nil {
 		t.Errorf("forwarded: %v", r.Err)
 	}
-	h.code((<-leaders)[0].Err, ledger.Fenced) // so it came as far as the store
+	h.code((<-leaders)[0].Err, ledger.Fenced) // FENCED proves that it reached the store
 	h.Wait()
 }
 
-// Commands on orders without a bucket wait among their tenant's own: releases of
-// orders that nobody knows cost other tenants nothing.
+// Unrouted commands are queued per tenant, so releases of unknown orders do not affect other tenants.
 func TestUnroutedCommandsWaitByTenant(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.QueueLimit = 10
@@ -214,7 +209,7 @@ func TestUnroutedCommandsWaitByTenant(t *testing.T) {
 		}
 	}
 	refused := h.load(500, release("hot"))
-	for h.Stats().Overloaded == 0 { // what is pending may not be in its queue yet
+	for h.Stats().Overloaded == 0 { // a pending command may not be queued yet
 		runtime.Gosched()
 	}
 	others := h.load(5, release("quiet"))
@@ -230,8 +225,7 @@ func TestUnroutedCommandsWaitByTenant(t *testing.T) {
 	}
 }
 
-// A tenant with work in many budgets at once has as many batches at the store as
-// there are turns; the batch of another tenant takes the turn after next.
+// While one tenant uses every batch slot, another tenant's batch gets the second slot that is released.
 func TestTenantsTakeTurnsAtTheStore(t *testing.T) {
 	h := &burst{harness: open(t, DefaultConfig())}
 	var hot [64]ledger.BudgetID
@@ -240,11 +234,11 @@ func TestTenantsTakeTurnsAtTheStore(t *testing.T) {
 	}
 	quiet := h.fundedFor("quiet", "b", 1)
 	const limit = 4
-	h.turns.limit, h.gate.commits, h.gate.mark = limit, 0, "quiet"
+	h.limiter.limit, h.gate.commits, h.gate.mark = limit, 0, "quiet"
 	opened := h.gate.shut()
 	h.load(1000, func(i int) ledger.Command { return of("hot", reserve(hot[i%len(hot)], i, 1)) })
 	waits := func(tenant string, n int) {
-		for _, own := h.waitingTurns(tenant); own < n; _, own = h.waitingTurns(tenant) {
+		for _, own := h.waitingBatches(tenant); own < n; _, own = h.waitingBatches(tenant) {
 			runtime.Gosched()
 		}
 	}
@@ -257,7 +251,7 @@ func TestTenantsTakeTurnsAtTheStore(t *testing.T) {
 	if n := len(h.gate.waiting); n > 0 {
 		t.Errorf("%d batches are at the store, want %d", limit+n, limit)
 	}
-	for range 2 { // it is let go second
+	for range 2 { // the other tenant's batch runs second
 		h.gate.pass()
 		<-h.gate.waiting
 	}
@@ -272,24 +266,23 @@ func TestTenantsTakeTurnsAtTheStore(t *testing.T) {
 	if s := h.Stats(); s.Batches > 400 {
 		t.Errorf("%d batches for 1130 commands: they did not grow while they waited", s.Batches)
 	}
-	for h.Stats().Queues > 0 { // the last turns end a moment after their answers
+	for h.Stats().Queues > 0 { // batch slots are released shortly after the replies
 		runtime.Gosched()
 	}
-	if n, _ := h.waitingTurns(""); n != 0 || h.turns.running != 0 {
-		t.Errorf("%d batches wait, %d turns are not given back", n, h.turns.running)
+	if n, _ := h.waitingBatches(""); n != 0 || h.limiter.running != 0 {
+		t.Errorf("%d batches wait, %d turns are not given back", n, h.limiter.running)
 	}
 }
 
-// waitingTurns is how many batches wait for the store, and how many of them are a
-// tenant's.
-func (h *burst) waitingTurns(tenant string) (all, own int) {
-	h.turns.mu.Lock()
-	defer h.turns.mu.Unlock()
-	return h.turns.waiting.Len(), h.turns.waiting.Of(tenant)
+// waitingBatches returns the number of batches waiting for a slot, in total and for tenant.
+func (h *burst) waitingBatches(tenant string) (all, own int) {
+	h.limiter.mu.Lock()
+	defer h.limiter.mu.Unlock()
+	return h.limiter.waiting.Len(), h.limiter.waiting.Of(tenant)
 }
 
-// Commands for another node go there in turns of their tenants: however many of
-// one wait, those of another one go with the next call.
+// Forwarding is round-robin by tenant: another tenant's commands are sent with the next request, however long the
+// backlog.
 func TestTenantsTakeTurnsOnTheWayToAnotherNode(t *testing.T) {
 	a, b, p, _ := pair(t)
 	a.cfg.QueueLimit = 4 * ForwardLimit

@@ -10,19 +10,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// recording gives the span of a call, if somebody records it.
-func recording(ctx context.Context) trace.Span {
+// recordingSpan returns the span in ctx, or nil if it is not being recorded.
+func recordingSpan(ctx context.Context) trace.Span {
 	if s := trace.SpanFromContext(ctx); s.IsRecording() {
 		return s
 	}
 	return nil
 }
 
-// traceBatch gives each recorded call in a batch a span of the batch's
-// transaction below its own: what comes before it in the call's span is the wait
-// in the bucket's queue.
-func traceBatch(batch []part, start time.Time, out []store.Applied, err error) {
-	var calls map[trace.Span][]*task // with those of the batch's commands that are theirs
+// traceBatch adds a child span for the batch's transaction to each traced call in the batch. The time before the
+// child span is the call's queue wait.
+func traceBatch(batch []segment, start time.Time, out []store.Applied, err error) {
+	var calls map[trace.Span][]*task // each call's commands in this batch
 	all := 0
 	for _, p := range batch {
 		all += len(p.tasks)

@@ -9,11 +9,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// Two nodes over one store that know nothing of each other send the same
-// commands on one hot bucket: each takes effect once, and no money is lost.
+// Two independent nodes send the same commands to one busy bucket. Each command takes effect once, and no money is
+// lost.
 func TestTwoNodesOnOneBucket(t *testing.T) {
 	a := open(t, DefaultConfig())
-	b := a.beside(store.Options{Writer: "n2"})
+	b := a.newPeer(store.Options{Writer: "n2"})
 	id := a.funded("hot", 1, 1_000_000, ledger.Policy{})
 	const orders = 200
 	var wg sync.WaitGroup
@@ -23,7 +23,7 @@ func TestTwoNodesOnOneBucket(t *testing.T) {
 		for i := range orders {
 			wg.Go(func() {
 				for _, c := range []ledger.Command{reserve(id, i, 10), {Op: ledger.OpCommit, Key: orderKey(i), Budget: id}} {
-					r, err := again(node.Executor, c)
+					r, err := doWithRetry(node.Executor, c)
 					if err != nil {
 						t.Error(err)
 						return
@@ -53,11 +53,11 @@ func TestTwoNodesOnOneBucket(t *testing.T) {
 	b.store.Audit()
 }
 
-// What one node changes of a budget counts on all others at once: with their next command, and
-// also where that is answered from what they know of the budget.
+// A budget change on one node applies to the next command on every other node, even if that node has the budget
+// cached.
 func TestChangeCountsOnTheOtherNode(t *testing.T) {
 	a := open(t, DefaultConfig())
-	b := a.beside(store.Options{Writer: "n2"})
+	b := a.newPeer(store.Options{Writer: "n2"})
 	id := a.funded("spring", 4, 1000, ledger.Policy{})
 	b.must(reserve(id, 1, 10))
 	change := func(key string, parts ledger.Changes, p ledger.Policy) {

@@ -1,28 +1,23 @@
-// Package admission says how much is let into a node, and divides it among the
-// node's tenants: commands in the executor, calls, streams and bytes of messages at
-// the API. It imports ledger and ledger/invariant alone.
+// Package admission limits the work that a node accepts and divides the capacity among tenants. It is used for
+// commands in the executor and for calls, streams and message bytes in the API. It imports only ledger and
+// ledger/invariant.
 //
-//	Take ──▶ more than the tenant's part? ──▶ more than is free? ──▶ faster than its rate? ──▶ slots
-//	            refused: OVERLOADED, with the tenant, the value, the limit and a retry delay
+//	Take ──▶ within the tenant's share? ──▶ slots free? ──▶ within the rate? ──▶ admitted
+//	         otherwise OVERLOADED, with the tenant, value, limit and retry delay
 //
-// A [Limit] has a number of slots. A tenant may take as many as it leaves free: at
-// most half of what the other tenants have not taken. So one that wants everything
-// gets a half, two of them a third each, n of them 1/(n+1) each, and as much as each of
-// them has is left for whoever comes next: a few tenants never keep another out,
-// however much they send. A tenant that is alone pays for that with the other half,
-// which a larger number of slots gives back. The rule is that of dynamic thresholds for
-// shared buffers (A. Choudhury and E. Hahne, 1998), with the factor 1.
+// A [Limit] has a fixed number of slots. A tenant may use half of the slots that other tenants are not using. With n
+// saturating tenants, each gets 1/(n+1) of the slots and the same amount stays free, so a few busy tenants cannot
+// starve another. A single tenant can use only half of the slots; configure more to compensate. This is the dynamic
+// threshold rule for shared buffers (A. Choudhury and E. Hahne, 1998) with a factor of 1.
 //
-// A tenant that has no slot yet is let in as long as there is room for its call, even if
-// its part is smaller than the call: so a call of many commands is never refused for
-// ever.
+// A tenant that holds no slots is admitted whenever enough slots are free, even if the call exceeds its share, so
+// large calls are not rejected indefinitely.
 //
-// Work that has to wait does so in a [FairQueue], which takes turns of the tenants.
+// Work that must wait goes in a [FairQueue], which serves tenants round-robin.
 //
-// The node's own work, and work that another node has admitted already, counts for no
-// tenant and is admitted even if no slot is free (TakeOwn): the load of tenants must not
-// stop the expiry of their holds, and nothing is counted at two limits. Whoever sends
-// such work bounds it.
+// Internal work and work already admitted by another node count against no tenant and are admitted even if no slot is
+// free (see TakeOwn). This keeps tenant load from blocking hold expiry and avoids counting work twice. The sender
+// must bound such work.
 package admission
 
 import (
@@ -36,72 +31,68 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
-// TenantLimits are a tenant's own, below the part that it may have of a node. 0 is no
-// limit.
+// TenantLimits restricts a tenant beyond its fair share. Zero means unlimited.
 type TenantLimits struct {
-	// Open is the most slots it has at once.
+	// Open is the maximum number of slots held at once.
 	Open int64
-	// Rate is how many it takes in a second, on the average: after a pause, twice
-	// as many in the first. A call that begins within it is let in whole.
+	// Rate is the average number of slots acquired per second, with bursts of twice that after an idle period. A call
+	// that starts within the rate is admitted in full.
 	Rate int64
 }
 
-// Config shapes a Limit.
+// Config configures a Limit.
 type Config struct {
-	// Name is what an error calls the slots, such as "pending"; Things is what
-	// takes them, such as "commands".
+	// Name identifies the limit in errors, such as "pending". Things is the plural noun for the limited items, such
+	// as "commands".
 	Name, Things string
-	// Slots is their number.
+	// Slots is the total number of slots.
 	Slots int64
-	// Each are the limits of a tenant that has none in Own.
+	// Each holds the default tenant limits, and Own holds overrides by tenant name.
 	Each TenantLimits
 	Own  map[string]TenantLimits
-	// Retry is the delay after which a refused caller may come again.
+	// Retry is the retry delay suggested to rejected callers.
 	Retry time.Duration
 }
 
-// minSweep is how many tenants are kept in mind without a look at which of them
-// have gone.
+// minSweep is the number of tracked tenants below which idle tenants are not evicted.
 const minSweep = 1024
 
-// Limit is a number of slots and who has taken them. Make it with New. It is safe
-// for concurrent use.
+// Limit is a pool of slots shared among tenants. Create one with New. It is safe for concurrent use.
 type Limit struct {
-	cfg   Config
-	taken atomic.Int64 // those of a tenant change with mu held
-	full  atomic.Uint64
-	held  atomic.Uint64
+	cfg       Config
+	taken     atomic.Int64 // updated with mu held, except for slots that belong to no tenant
+	full      atomic.Uint64
+	throttled atomic.Uint64
 
 	mu      sync.Mutex
 	tenants map[string]*Share
 	sweepAt int
 }
 
-// Share is what one tenant has taken. The limit's mutex guards it.
+// Share tracks one tenant's usage. It is guarded by the Limit's mutex.
 type Share struct {
-	taken  int64
-	limits TenantLimits
-	paid   time.Time // until then what it took uses up its rate
+	taken     int64
+	limits    TenantLimits
+	usedUntil time.Time // the rate allowance is used up until this time
 }
 
-// New makes a limit. It owns no goroutine.
+// New returns a Limit. It starts no goroutines.
 func New(cfg Config) *Limit {
 	return &Limit{cfg: cfg, tenants: map[string]*Share{}, sweepAt: minSweep}
 }
 
-// Take takes n slots for a tenant, all or none. Calls about several tenants, or about
-// all, take theirs for "", which has a part like each tenant. Give returns the slots.
+// Take acquires n slots for a tenant, all or none. Calls that span tenants use the tenant "", which has a share like
+// any other. Release the slots with Give.
 func (p *Limit) Take(tenant string, n int) (*Share, *ledger.Rejection) {
 	return p.TakeMore(tenant, 0, n)
 }
 
-// TakeMore takes n slots more for a call that has some. While the tenant has no others,
-// its part does not bound them: a call may be as large as if it had taken all its slots
-// at once.
-func (p *Limit) TakeMore(tenant string, has, n int) (*Share, *ledger.Rejection) {
-	s, refused, value, limit, wait := p.take(tenant, int64(has), int64(n))
-	switch refused {
-	case noRoom:
+// TakeMore acquires n more slots for a call that already holds some. If the tenant has no other calls, its share does
+// not apply, so the call can grow as large as if it had acquired all slots at once.
+func (p *Limit) TakeMore(tenant string, held, n int) (*Share, *ledger.Rejection) {
+	s, result, value, limit, wait := p.take(tenant, int64(held), int64(n))
+	switch result {
+	case poolFull:
 		p.full.Add(uint64(n))
 		message := p.cfg.Things + " are more than this node takes at once"
 		if int64(n) > limit {
@@ -110,14 +101,14 @@ func (p *Limit) TakeMore(tenant string, has, n int) (*Share, *ledger.Rejection) 
 		return nil, &ledger.Rejection{
 			Code: ledger.Overloaded, Field: p.cfg.Name, Value: fmt.Sprint(value), Limit: fmt.Sprint(limit), RetryAfter: wait, Message: message,
 		}
-	case overPart:
-		p.held.Add(uint64(n))
+	case overShare:
+		p.throttled.Add(uint64(n))
 		return nil, &ledger.Rejection{
 			Code: ledger.Overloaded, Field: p.cfg.Name, Value: fmt.Sprint(value), Limit: fmt.Sprint(limit), RetryAfter: wait,
-			Message: p.cfg.Things + " of " + whose(tenant) + " part of this node: keep fewer open at once",
+			Message: p.cfg.Things + " of " + shareOwner(tenant) + " part of this node: keep fewer open at once",
 		}
 	case overRate:
-		p.held.Add(uint64(n))
+		p.throttled.Add(uint64(n))
 		return nil, &ledger.Rejection{
 			Code: ledger.Overloaded, Field: "rate", Value: fmt.Sprintf("above %d", limit), Limit: fmt.Sprint(limit), RetryAfter: wait,
 			Message: fmt.Sprintf("%s a second is more than tenant %q may send: spread them over time", p.cfg.Things, tenant),
@@ -126,22 +117,22 @@ func (p *Limit) TakeMore(tenant string, has, n int) (*Share, *ledger.Rejection) 
 	return s, nil
 }
 
-// whose names a tenant that has more than its part.
-func whose(tenant string) string {
+// shareOwner returns the part of the over-share error message that identifies the tenant.
+func shareOwner(tenant string) string {
 	if tenant == "" {
 		return "no single tenant are more than their"
 	}
 	return fmt.Sprintf("tenant %q are more than its", tenant)
 }
 
-// TakeOwn takes n slots that count for no tenant, whether they are free or not. Their
-// share is nil.
+// TakeOwn acquires n slots that count against no tenant, even if none are free. Release them by calling Give with a
+// nil share.
 func (p *Limit) TakeOwn(n int) { p.taken.Add(int64(n)) }
 
-// Give returns n slots and says how many are still taken by all.
+// Give releases n slots and returns the total number still in use.
 func (p *Limit) Give(s *Share, n int) int64 {
 	if s != nil {
-		p.mu.Lock() // whoever takes slots sees both numbers from before or from after
+		p.mu.Lock() // so that take sees both counters change atomically
 		defer p.mu.Unlock()
 		s.taken -= int64(n)
 		invariant.Check(s.taken >= 0, "a tenant returned %d %s slots more than it took", -s.taken, p.cfg.Name)
@@ -151,68 +142,67 @@ func (p *Limit) Give(s *Share, n int) int64 {
 	return left
 }
 
-// Outcomes of take.
+// outcome is the result of take.
 type outcome uint8
 
 const (
-	letIn outcome = iota
-	noRoom
-	overPart
+	admitted outcome = iota
+	poolFull
+	overShare
 	overRate
 )
 
-// take says what became of n slots: with the number that was too high, the limit,
-// and when to come again.
-func (p *Limit) take(tenant string, has, n int64) (s *Share, o outcome, value, limit int64, wait time.Duration) {
+// take tries to acquire n slots. On failure, it returns the offending value, the limit and the retry delay.
+func (p *Limit) take(tenant string, held, n int64) (s *Share, o outcome, value, limit int64, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	taken := p.taken.Load() + n
-	if s = p.tenants[tenant]; s != nil && s.taken > has {
-		own := s.taken + n
-		part := max(0, p.cfg.Slots-(taken-own)) / 2
+	if s = p.tenants[tenant]; s != nil && s.taken > held {
+		tenantTotal := s.taken + n
+		share := max(0, p.cfg.Slots-(taken-tenantTotal)) / 2
 		if s.limits.Open > 0 {
-			part = min(part, s.limits.Open)
+			share = min(share, s.limits.Open)
 		}
-		if own > part {
-			return s, overPart, own, part, p.cfg.Retry
+		if tenantTotal > share {
+			return s, overShare, tenantTotal, share, p.cfg.Retry
 		}
 	}
 	if taken > p.cfg.Slots {
-		return nil, noRoom, taken, p.cfg.Slots, p.cfg.Retry
+		return nil, poolFull, taken, p.cfg.Slots, p.cfg.Retry
 	}
 	if s == nil {
-		s = p.meet(tenant)
+		s = p.addTenant(tenant)
 	}
 	if s.limits.Rate > 0 {
 		now := time.Now()
-		if s.paid.Before(now) {
-			s.paid = now
+		if s.usedUntil.Before(now) {
+			s.usedUntil = now
 		}
-		if wait = s.paid.Sub(now) - time.Second; wait >= 0 {
+		if wait = s.usedUntil.Sub(now) - time.Second; wait >= 0 {
 			return s, overRate, 0, s.limits.Rate, max(wait, time.Millisecond)
 		}
-		s.paid = s.paid.Add(time.Duration(n) * time.Second / time.Duration(s.limits.Rate))
+		s.usedUntil = s.usedUntil.Add(time.Duration(n) * time.Second / time.Duration(s.limits.Rate))
 	}
 	s.taken += n
 	p.taken.Add(n)
-	return s, letIn, 0, 0, 0
+	return s, admitted, 0, 0, 0
 }
 
-// meet makes the share of a tenant. Those that have gone are forgotten whenever
-// twice as many have come as there were after the last time.
-func (p *Limit) meet(tenant string) *Share {
+// addTenant creates a tenant's share. It evicts idle tenants whenever the map has doubled in size since the last
+// sweep.
+func (p *Limit) addTenant(tenant string) *Share {
 	if len(p.tenants) >= p.sweepAt {
 		now := time.Now()
 		for name, s := range p.tenants {
-			if s.taken == 0 && !s.paid.After(now) {
+			if s.taken == 0 && !s.usedUntil.After(now) {
 				delete(p.tenants, name)
 			}
 		}
 		p.sweepAt = max(minSweep, 2*len(p.tenants))
 	}
-	tenant = strings.Clone(tenant) // and nothing of the message it came in
-	limits, own := p.cfg.Own[tenant]
-	if !own {
+	tenant = strings.Clone(tenant) // avoid retaining the request buffer
+	limits, ok := p.cfg.Own[tenant]
+	if !ok {
 		limits = p.cfg.Each
 	}
 	s := &Share{limits: limits}
@@ -220,18 +210,18 @@ func (p *Limit) meet(tenant string) *Share {
 	return s
 }
 
-// Stats are counters since the start and gauges of now.
+// Stats holds cumulative counters and current gauges.
 type Stats struct {
-	// Taken is the number of slots taken, Most what the tenant has that has
-	// taken most of them, Tenants how many have any.
+	// Taken is the number of slots in use, Most is the highest usage of any tenant, and Tenants is the number of
+	// tenants that hold slots.
 	Taken, Most int64
 	Tenants     int
-	// Full counts refusals since all slots were taken, Held those since a tenant
-	// had its part or was above its rate.
+	// Full counts slots denied because the pool was exhausted. Held counts slots denied because a tenant exceeded its
+	// share or rate.
 	Full, Held uint64
 }
 
-// Stats reads the counters. It looks at every tenant that is kept in mind.
+// Stats returns the current statistics. It iterates over all tracked tenants.
 func (p *Limit) Stats() Stats {
 	st := Stats{Taken: p.taken.Load(), Full: p.full.Load(), Held: p.Held()}
 	p.mu.Lock()
@@ -245,14 +235,14 @@ func (p *Limit) Stats() Stats {
 	return st
 }
 
-// Held is Stats.Held, without a look at the tenants.
-func (p *Limit) Held() uint64 { return p.held.Load() }
+// Held returns Stats.Held in constant time.
+func (p *Limit) Held() uint64 { return p.throttled.Load() }
 
-// Full is Stats.Full, without a look at the tenants.
+// Full returns Stats.Full in constant time.
 func (p *Limit) Full() uint64 { return p.full.Load() }
 
-// Size is the number of slots.
+// Size returns the total number of slots.
 func (p *Limit) Size() int64 { return p.cfg.Slots }
 
-// Taken is the number of slots taken.
+// Taken returns the number of slots in use.
 func (p *Limit) Taken() int64 { return p.taken.Load() }

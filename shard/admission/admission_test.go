@@ -17,8 +17,8 @@ func commands(slots int64) Config {
 	return Config{Name: "pending", Things: "commands", Slots: slots, Retry: 100 * time.Millisecond}
 }
 
-// greed takes single slots for a tenant until it is refused.
-func greed(t *testing.T, p *Limit, tenant string) (got int, r *ledger.Rejection) {
+// takeAll acquires single slots for a tenant until it is rejected.
+func takeAll(t *testing.T, p *Limit, tenant string) (got int, r *ledger.Rejection) {
 	t.Helper()
 	for {
 		if _, r = p.Take(tenant, 1); r != nil {
@@ -31,13 +31,12 @@ func greed(t *testing.T, p *Limit, tenant string) (got int, r *ledger.Rejection)
 	}
 }
 
-// However many tenants want everything, the next one gets as much as each of them
-// has in the end.
+// However many tenants saturate the limit, a new tenant gets as many slots as each of them.
 func TestNobodyTakesEverything(t *testing.T) {
 	for _, c := range []struct{ hot, each int }{{1, 600}, {2, 400}, {5, 200}, {11, 100}} {
 		p := New(commands(1200))
 		got := make([]int, c.hot)
-		for more := true; more; { // in turns: all are hot at once
+		for more := true; more; { // round-robin, so that all tenants are busy at once
 			more = false
 			for i := range got {
 				if _, r := p.Take(fmt.Sprint("hot ", i), 1); r == nil {
@@ -54,7 +53,7 @@ func TestNobodyTakesEverything(t *testing.T) {
 		if free := 1200 - p.Taken(); free < int64(c.each-c.hot) {
 			t.Errorf("%d hot tenants leave %d slots, want %d", c.hot, free, c.each)
 		}
-		if n, _ := greed(t, p, "quiet"); n < c.each/2-c.hot {
+		if n, _ := takeAll(t, p, "quiet"); n < c.each/2-c.hot {
 			t.Errorf("%d hot tenants leave a quiet one %d slots, want half of %d", c.hot, n, c.each)
 		}
 	}
@@ -62,7 +61,7 @@ func TestNobodyTakesEverything(t *testing.T) {
 
 func TestRefusalSaysWhoAndWhat(t *testing.T) {
 	p := New(commands(100))
-	n, r := greed(t, p, "acme")
+	n, r := takeAll(t, p, "acme")
 	if n != 50 {
 		t.Errorf("a tenant alone has %d slots, want 50", n)
 	}
@@ -78,8 +77,7 @@ func TestRefusalSaysWhoAndWhat(t *testing.T) {
 	}
 }
 
-// A call that is larger than its tenant's part waits for the tenant's other
-// calls, and not for ever.
+// A call that exceeds its tenant's share is admitted once the tenant's other calls finish.
 func TestLargeCallIsLetInAlone(t *testing.T) {
 	c := commands(100)
 	c.Each.Open = 10
@@ -107,12 +105,11 @@ func TestLargeCallIsLetInAlone(t *testing.T) {
 	}
 }
 
-// What the node does for itself goes in also where many tenants have left less
-// than it needs, and leaves less to them in the meantime.
+// Internal work is admitted even if too few slots are free, and reduces the tenants' shares while it runs.
 func TestOwnPlacesCountForNobody(t *testing.T) {
 	p := New(commands(100))
 	for i := range 20 {
-		greed(t, p, fmt.Sprint("t", i))
+		takeAll(t, p, fmt.Sprint("t", i))
 	}
 	before := p.Stats()
 	if free := 100 - before.Taken; free >= 20 {
@@ -130,8 +127,7 @@ func TestOwnPlacesCountForNobody(t *testing.T) {
 	}
 }
 
-// A tenant whose next call is above its part is told so, and counted so, also
-// where the call is more than is free: the node is not full because of others.
+// A call that exceeds both its tenant's share and the free slots is reported and counted as over its share.
 func TestPartComesBeforeRoom(t *testing.T) {
 	p := New(commands(60))
 	if _, r := p.Take("acme", 30); r != nil {
@@ -150,7 +146,7 @@ func TestPartComesBeforeRoom(t *testing.T) {
 	}
 }
 
-// A call that is larger than all slots would be refused for ever: it is told.
+// A call that exceeds the total capacity can never succeed, and the error says so.
 func TestCallAboveAllPlaces(t *testing.T) {
 	p := New(commands(100))
 	_, r := p.Take("acme", 101)
@@ -162,8 +158,7 @@ func TestCallAboveAllPlaces(t *testing.T) {
 	}
 }
 
-// The number that a refusal names is the one that was too high, whatever is given
-// back meanwhile.
+// A rejection reports the value that exceeded the limit, even if slots are released concurrently.
 func TestRefusalNamesWhatItCounted(t *testing.T) {
 	p := New(commands(8))
 	var wg sync.WaitGroup
@@ -173,7 +168,7 @@ func TestRefusalNamesWhatItCounted(t *testing.T) {
 				s, r := p.Take("acme", 1)
 				switch {
 				case r == nil:
-					runtime.Gosched() // so that others find it taken
+					runtime.Gosched() // hold the slot long enough to cause contention
 					p.Give(s, 1)
 				case r.Value != "5" || r.Limit != "4":
 					t.Errorf("refused %s of %s", r.Value, r.Limit)
@@ -185,8 +180,7 @@ func TestRefusalNamesWhatItCounted(t *testing.T) {
 	wg.Wait()
 }
 
-// A rate lets a tenant go on at it, twice as fast at first, and says when to come
-// again.
+// A rate limit allows the sustained rate plus an initial burst, and returns a retry delay.
 func TestRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := commands(1_000_000)
@@ -217,7 +211,7 @@ func TestRate(t *testing.T) {
 		if n := second("fast"); n != 1000 {
 			t.Errorf("a tenant without a rate had %d commands, want all 1000", n)
 		}
-		// A batch is let in whole, and paid for after.
+		// A large call is admitted in full and delays later calls.
 		time.Sleep(10 * time.Second)
 		if s, r := p.Take("slow", 1000); r != nil {
 			t.Fatal(r)
@@ -230,8 +224,7 @@ func TestRate(t *testing.T) {
 	})
 }
 
-// Tenants that have gone are forgotten; those that have slots, or a rate to pay
-// for, are not.
+// Idle tenants are evicted, unless they hold slots or are still rate limited.
 func TestTenantsThatCameBy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := commands(1 << 20)
@@ -290,7 +283,7 @@ func TestPlacesUnderContention(t *testing.T) {
 	}
 }
 
-// BenchmarkTake is the cost of a slot, to callers of one tenant and of many.
+// BenchmarkTake measures the cost of a slot with one tenant and with many.
 func BenchmarkTake(b *testing.B) {
 	c := commands(1 << 20)
 	for name, limits := range map[string]TenantLimits{"plain": {}, "rate": {Rate: 1 << 40}} {

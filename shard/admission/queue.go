@@ -2,42 +2,41 @@ package admission
 
 import "slices"
 
-// FairQueue holds what waits, by tenant: each tenant's in the order it came, and the
-// tenants one after the other. So a tenant that has much in it makes the others
-// wait for one each of its own. The zero value is empty. Whoever has it guards it.
+// FairQueue is a queue that is FIFO within each tenant and round-robin across tenants, so a tenant with a backlog
+// delays others by only one item per round. The zero value is an empty queue. It is not safe for concurrent use.
 type FairQueue[T any] struct {
-	of    map[string]*waiting[T]
-	order []*waiting[T] // those with something
-	next  int           // whose turn it is, in order
+	byTenant map[string]*tenantQueue[T]
+	order    []*tenantQueue[T] // non-empty queues in round-robin order
+	next     int               // index in order of the next tenant to serve
 }
 
-type waiting[T any] struct {
+type tenantQueue[T any] struct {
 	tenant string
 	items  []T
 }
 
-// Add puts an item behind its tenant's others, unless these are limit already.
-// It gives how many they are then, or would be.
+// Add appends an item to its tenant's queue unless that would exceed limit. It returns the queue length including the
+// item, and whether the item was added.
 func (l *FairQueue[T]) Add(tenant string, item T, limit int) (n int, ok bool) {
-	w := l.of[tenant]
+	w := l.byTenant[tenant]
 	if w == nil {
-		if l.of == nil {
-			l.of = map[string]*waiting[T]{}
+		if l.byTenant == nil {
+			l.byTenant = map[string]*tenantQueue[T]{}
 		}
-		w = &waiting[T]{tenant: tenant}
+		w = &tenantQueue[T]{tenant: tenant}
 	}
 	if n = len(w.items) + 1; n > limit {
 		return n, false
 	}
 	if w.items = append(w.items, item); n == 1 {
-		l.of[tenant] = w
-		l.order = slices.Insert(l.order, min(l.next, len(l.order)), w) // behind all others
+		l.byTenant[tenant] = w
+		l.order = slices.Insert(l.order, min(l.next, len(l.order)), w) // last in the round
 		l.next++
 	}
 	return n, true
 }
 
-// Take gives the next item, if there is one.
+// Take removes and returns the next item. ok is false if the queue is empty.
 func (l *FairQueue[T]) Take() (item T, ok bool) {
 	if len(l.order) == 0 {
 		return item, false
@@ -46,17 +45,17 @@ func (l *FairQueue[T]) Take() (item T, ok bool) {
 		l.next = 0
 	}
 	w := l.order[l.next]
-	item, w.items[0] = w.items[0], item // which keeps nothing of it
+	item, w.items[0] = w.items[0], item // zero the slot for the garbage collector
 	if w.items = w.items[1:]; len(w.items) > 0 {
 		l.next++
 	} else {
-		delete(l.of, w.tenant)
+		delete(l.byTenant, w.tenant)
 		l.order = slices.Delete(l.order, l.next, l.next+1)
 	}
 	return item, true
 }
 
-// Len is how many items wait.
+// Len returns the number of queued items.
 func (l *FairQueue[T]) Len() (n int) {
 	for _, w := range l.order {
 		n += len(w.items)
@@ -64,9 +63,9 @@ func (l *FairQueue[T]) Len() (n int) {
 	return n
 }
 
-// Of is how many items of a tenant wait.
+// Of returns the number of items queued for tenant.
 func (l *FairQueue[T]) Of(tenant string) int {
-	if w := l.of[tenant]; w != nil {
+	if w := l.byTenant[tenant]; w != nil {
 		return len(w.items)
 	}
 	return 0

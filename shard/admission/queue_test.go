@@ -30,13 +30,12 @@ func TestLineTakesTurns(t *testing.T) {
 	if want := []string{"a1", "b1", "c1", "a2", "d1", "c2", "a3", "a4"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if len(l.of) != 0 || len(l.order) != 0 {
-		t.Errorf("something is left: %v %v", l.of, l.order)
+	if len(l.byTenant) != 0 || len(l.order) != 0 {
+		t.Errorf("something is left: %v %v", l.byTenant, l.order)
 	}
 }
 
-// Whatever comes and goes, everything leaves once and in its tenant's order, and
-// no tenant that waits is passed by another one twice.
+// Every item is dequeued once, in FIFO order per tenant, and no waiting tenant is overtaken twice by the same tenant.
 func TestLineIsFair(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var l FairQueue[int]

@@ -1,22 +1,17 @@
-// Package intake turns facts into commands: it stores what other systems say
-// happened, and drives each order until its facts are in the ledger. It imports
-// ledger, ledger/fact, ledger/store and shard/admission; commands go through an executor, as
-// everybody's do.
+// Package intake stores facts (events reported by other systems) and turns them into ledger commands. It imports
+// ledger, ledger/fact, ledger/store and shard/admission. Its commands go through the executor like any others.
 //
-//	Submit ──▶ store the facts ──▶ settle the order ──▶ rows as they are now
-//	                                    │  ▲
-//	             ┌──────────────────────┘  │ until nothing is left to send
-//	             ▼                         │
-//	  read facts and reservations ──▶ fact.Plan ──▶ commands ──▶ Executor
-//	                                    └──────▶ marks (when none)
+//	Submit ──▶ store the facts ──▶ settle the order ──▶ return the current rows
 //
-// An order is settled when a fact of it comes, when a command of it was accepted
-// on this node while facts of it wait ([Intake.Wrap]), when a person asks, and
-// by the due-index scan. The scan alone is enough: the others make it fast. Orders
-// that wait after a command are settled in turns of their tenants.
+// Settling an order repeats these steps until no commands remain, then updates the state of its facts:
 //
-// Nothing is remembered between the steps but what the store holds, so a crash
-// at any point is settled by the next pass, and two passes at once send the same
-// commands under the same keys. A command whose outcome is unknown leaves its
-// fact waiting; the next pass finds its receipt, or sends it again.
+//	read facts and reservations ──▶ fact.Plan ──▶ commands ──▶ Executor
+//
+// An order is settled when one of its facts arrives, when this node accepts a command for it while it has pending
+// facts ([Intake.Wrap]), on operator request, and by the due-index scan. The scan alone is sufficient; the other
+// triggers reduce latency. Orders triggered by commands are settled round-robin by tenant.
+//
+// All state between steps is in the store, so the next pass recovers from a crash at any point, and concurrent passes
+// send the same commands with the same idempotency keys. If a command's outcome is unknown, its fact stays pending,
+// and the next pass finds the receipt or retries the command.
 package intake

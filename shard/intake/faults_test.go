@@ -11,8 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// The node dies after any of its commits: what it had begun is finished by the
-// next one, once.
+// The node crashes after each commit in turn, and the next node completes the work exactly once.
 func TestCrashAnywhere(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -24,20 +23,20 @@ func TestCrashAnywhere(t *testing.T) {
 		commits := 0
 		crashed := func() embedded.Fault {
 			if commits++; commits > at {
-				return embedded.Fault{Kind: embedded.FaultTimeoutLate, Release: make(chan struct{})} // nothing more of this node lands
+				return embedded.Fault{Kind: embedded.FaultTimeoutLate, Release: make(chan struct{})} // no further commit of this node is applied
 			}
 			return embedded.Fault{}
 		}
 		b.st.OnCommit(crashed)
-		facts := []fact.Fact{says(fact.PaymentSucceeded, "o", "p1"), says(fact.RefundSucceeded, "o", "r1", line("coupon", 40))}
+		facts := []fact.Fact{makeFact(fact.PaymentSucceeded, "o", "p1"), makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40))}
 		_, _ = b.Submit(ctx, facts)
 		b.st.OnCommit(nil)
-		b.submit(facts...) // at least once: its source sends it again
+		b.submit(facts...) // at-least-once delivery: the source resends
 		if err := b.Settle(ctx, "t", "o"); err != nil {
 			t.Fatal(err)
 		}
 		for _, f := range facts {
-			if row := b.is(f, fact.Applied, ""); len(row.Effects) == 0 {
+			if row := b.wantState(f, fact.Applied, ""); len(row.Effects) == 0 {
 				t.Errorf("crash after %d commits: %s has no effect", at, f.Kind)
 			}
 		}
@@ -49,7 +48,7 @@ func TestCrashAnywhere(t *testing.T) {
 	}
 }
 
-// Whatever befalls the commits, each fact takes effect once.
+// Each fact takes effect once under any commit fault.
 func TestUnknownOutcomes(t *testing.T) {
 	t.Parallel()
 	const conflict, landed, lost = embedded.FaultConflict, embedded.FaultUnknownLanded, embedded.FaultUnknownLost
@@ -69,7 +68,7 @@ func TestUnknownOutcomes(t *testing.T) {
 		b.budget(1000, ledger.Policy{})
 		b.must(reserve("o", "coupon", 100))
 		b.st.NextCommits(fates...)
-		f := says(fact.PaymentSucceeded, "o", "p1")
+		f := makeFact(fact.PaymentSucceeded, "o", "p1")
 		if got := b.submit(f)[0]; got.State != fact.Applied || got.Replayed {
 			t.Errorf("%v: %+v", fates, got)
 		}
@@ -78,8 +77,7 @@ func TestUnknownOutcomes(t *testing.T) {
 			t.Errorf("%v: entries %v", fates, es)
 		}
 	}
-	// A commit that times out and lands later: the fact waits, and the next
-	// look finds the effect.
+	// A commit times out and is applied later. The fact stays pending until the next pass finds the effect.
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
 	b.must(reserve("o", "coupon", 100))
@@ -92,7 +90,7 @@ func TestUnknownOutcomes(t *testing.T) {
 		return embedded.Fault{Kind: embedded.FaultTimeoutLate, Release: release, Landed: func(_ kv.Stamp, _ error) { close(done) }}
 	}
 	b.st.OnCommit(late)
-	f := says(fact.PaymentSucceeded, "o", "p1")
+	f := makeFact(fact.PaymentSucceeded, "o", "p1")
 	if got := b.submit(f)[0]; got.State != fact.Pending || got.Code != ledger.OutcomeUnknown {
 		t.Errorf("while nothing is known: %s %s", got.State, got.Reason)
 	}
@@ -117,8 +115,8 @@ func TestManyAtOnce(t *testing.T) {
 	}
 	b.must(reserve("o", "coupon", 100))
 	facts := []fact.Fact{
-		says(fact.PaymentSucceeded, "o", "p1"), says(fact.RefundSucceeded, "o", "r1", line("coupon", 60)),
-		says(fact.RefundCancelled, "o", "r1", line("coupon", 0)), says(fact.RefundSucceeded, "o", "r2", line("coupon", 30)),
+		makeFact(fact.PaymentSucceeded, "o", "p1"), makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 60)),
+		makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)), makeFact(fact.RefundSucceeded, "o", "r2", line("coupon", 30)),
 	}
 	var wg sync.WaitGroup
 	for i := range 40 {
@@ -135,7 +133,7 @@ func TestManyAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range facts {
-		b.is(f, fact.Applied, "")
+		b.wantState(f, fact.Applied, "")
 	}
 	b.money(99930, 0, 100, 30)
 	if es := b.entries(); es[ledger.EntryCommit] != 1 || es[ledger.EntryReverse] != 2 || es[ledger.EntryReinstate] != 1 {

@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// bench is an intake over a store whose clock only the test moves.
+// bench is an Intake backed by a store with a manual clock.
 type bench struct {
 	testengine.TB
 	*Intake
@@ -46,14 +46,14 @@ var (
 	acme   = ledger.BudgetID{Tenant: "t", Key: "acme"} // a wallet
 )
 
-// budget makes the budget of the tests.
+// budget creates the test budget.
 func (b *bench) budget(amount int64, p ledger.Policy) {
 	b.Helper()
 	b.must(ledger.Command{Op: ledger.OpCreate, Budget: spring, Currency: "BRL", Buckets: 2, Policy: p})
 	b.must(ledger.Command{Op: ledger.OpFund, Budget: spring, ID: "f", Amount: amount, Currency: "BRL"})
 }
 
-// wallet makes the wallet of the tests.
+// wallet creates the test wallet.
 func (b *bench) wallet(amount, debtCap int64) {
 	b.Helper()
 	b.must(ledger.Command{Op: ledger.OpCreate, Kind: ledger.KindWallet, Budget: acme, Currency: "BRL", Policy: ledger.Policy{DebtCap: debtCap}})
@@ -80,7 +80,7 @@ func reserve(order, benefit string, amount int64) ledger.Command {
 	return ledger.Command{Op: ledger.OpReserve, Key: key(order, benefit), Budget: spring, Amount: amount, Currency: "BRL", TTL: 15 * time.Minute}
 }
 
-// job is a command on a job.
+// job returns a command for a charge.
 func job(op ledger.Op, id string, amount int64) ledger.Command {
 	c := ledger.Command{Op: op, Key: ledger.JobKey("t", id), Amount: amount}
 	if op.Opens() {
@@ -92,15 +92,14 @@ func job(op ledger.Op, id string, amount int64) ledger.Command {
 	return c
 }
 
-// says makes a fact. Its event id is its kind and reference, unless the test
-// sets another.
-func says(k fact.Kind, order, ref string, lines ...fact.Line) fact.Fact {
+// makeFact returns a fact whose event ID defaults to its kind and reference.
+func makeFact(k fact.Kind, order, ref string, lines ...fact.Line) fact.Fact {
 	return fact.Fact{ID: fact.ID{Tenant: "t", Source: "shop", Event: order + " " + k.String() + " " + ref}, Kind: k, Order: order, Ref: ref, Lines: lines}
 }
 
 func line(benefit string, amount int64) fact.Line { return fact.Line{Benefit: benefit, Amount: amount} }
 
-// submit sends facts that must be taken.
+// submit submits facts that must be accepted.
 func (b *bench) submit(facts ...fact.Fact) []jobs.Submitted {
 	b.Helper()
 	got, err := b.Submit(context.Background(), facts)
@@ -115,8 +114,8 @@ func (b *bench) submit(facts ...fact.Fact) []jobs.Submitted {
 	return got
 }
 
-// is checks the state of a fact and that its reason holds the words.
-func (b *bench) is(f fact.Fact, want fact.State, words string) *fact.Row {
+// wantState checks a fact's state and that its reason contains words.
+func (b *bench) wantState(f fact.Fact, want fact.State, words string) *fact.Row {
 	b.Helper()
 	row, err := b.Get(context.Background(), f.ID)
 	if err != nil {
@@ -128,7 +127,7 @@ func (b *bench) is(f fact.Fact, want fact.State, words string) *fact.Row {
 	return row
 }
 
-// credits checks the wallet: what was granted, and what the jobs cost net.
+// credits checks the wallet's granted amount and net charges.
 func (b *bench) credits(granted, net int64) {
 	b.Helper()
 	t := b.st.Totals(acme)
@@ -137,7 +136,7 @@ func (b *bench) credits(granted, net int64) {
 	}
 }
 
-// rows is how many entries a job has.
+// rows returns the number of entries of a charge.
 func (b *bench) rows(id string) int {
 	b.Helper()
 	r, err := b.st.Job(context.Background(), "t", id)

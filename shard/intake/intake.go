@@ -17,12 +17,12 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// Executor runs commands; *shard.Executor is one.
+// Executor runs commands. It is implemented by *shard.Executor.
 type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Store keeps facts; *jobs.Jobs is one.
+// Store persists facts. It is implemented by *jobs.Jobs.
 type Store interface {
 	SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]jobs.Submitted, error)
 	OrderFacts(ctx context.Context, tenant, order string) (*fact.View, error)
@@ -31,24 +31,22 @@ type Store interface {
 	ResolveFact(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 
-// Config shapes the intake.
+// Config configures an Intake.
 type Config struct {
-	// Deadline is how long a fact may wait for what it needs before it is an
-	// exception.
+	// Deadline is how long a fact may wait for its prerequisites before it becomes an exception.
 	Deadline time.Duration `yaml:"deadline"`
-	// RetryBase and RetryMax bound the time between two looks at a fact that
-	// waits; it doubles from one to the other.
+	// RetryBase and RetryMax are the initial and maximum intervals of the exponential backoff for a pending fact.
 	RetryBase time.Duration `yaml:"retry_base"`
 	RetryMax  time.Duration `yaml:"retry_max"`
 }
 
-// DefaultConfig gives facts a day.
+// DefaultConfig returns the default settings, with a deadline of one day.
 func DefaultConfig() Config {
 	d := fact.DefaultSchedule()
 	return Config{Deadline: d.Deadline, RetryBase: d.Base, RetryMax: d.Max}
 }
 
-// Validate names every field that is out of range.
+// Validate returns an error that lists every field that is out of range.
 func (c Config) Validate() error {
 	return errors.Join(
 		bounds.Check("deadline", c.Deadline, time.Second, 90*24*time.Hour),
@@ -61,57 +59,52 @@ func (c Config) schedule() fact.Schedule {
 	return fact.Schedule{Deadline: c.Deadline, Base: c.RetryBase, Max: c.RetryMax}
 }
 
-// Bounds of the intake's own work.
 const (
-	// maxRounds is how often one pass over an order plans. Each round sends at
-	// least one command of each benefit that wants one; what is left after the
-	// last waits for the next pass.
+	// maxRounds is the maximum number of planning rounds per pass over an order. Each round sends at least one
+	// command for each benefit that needs one. Remaining work is left to the next pass.
 	maxRounds = 32
-	// settlers is how many orders one Submit settles at once.
-	settlers = 16
-	// maxWatched bounds the orders whose commands are watched for, of which a
-	// tenant gets at most half of what the others leave. Above that a new one is
-	// watched in place of another one, which the scan alone finds then.
+	// settleConcurrency is the number of orders that one Submit settles concurrently.
+	settleConcurrency = 16
+	// maxWatched is the maximum number of watched orders. A tenant may use half of the slots that other tenants are
+	// not using. Beyond that, a new order evicts an existing one, which is then left to the scan.
 	maxWatched = 200_000
-	// maxLooks is how many of them are looked at for one of the tenant.
-	maxLooks = 64
-	// maxWaiting bounds the watched orders of a tenant that wait to be settled.
+	// maxEvictionProbes is the number of watched orders examined to find one to evict.
+	maxEvictionProbes = 64
+	// maxWaiting is the maximum number of orders per tenant in the settle queue.
 	maxWaiting = 4096
 )
 
-// Intake takes facts. Make it with New; it is safe for concurrent use. Run
-// settles orders after commands; everything else works without it.
+// Intake accepts and applies facts. Create one with New. It is safe for concurrent use. Run is required only to
+// settle orders in response to commands.
 type Intake struct {
 	cfg   Config
 	store Store
 	exec  Executor
 	log   zerolog.Logger
 
-	mu      sync.RWMutex
-	watched map[order]*admission.Share // orders with a fact that waits, as far as this node knows
-	room    *admission.Limit           // of the watched ones
-	wakes   wakes
+	mu         sync.RWMutex
+	watched    map[order]*admission.Share // orders known to have pending facts
+	watchLimit *admission.Limit           // limits the size of watched
+	queue      settleQueue
 }
 
-// order names an order of a tenant.
+// order identifies an order.
 type order struct{ tenant, id string }
 
-// New makes an intake over an executor.
+// New returns an Intake that stores facts in st and runs commands on exec.
 func New(cfg Config, st Store, exec Executor, log zerolog.Logger) (*Intake, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("facts config: %w", err)
 	}
 	return &Intake{
 		cfg: cfg, store: st, exec: exec, log: log, watched: map[order]*admission.Share{},
-		room:  admission.New(admission.Config{Name: "watched", Things: "orders", Slots: maxWatched}),
-		wakes: wakes{some: make(chan struct{}, 1)},
+		watchLimit: admission.New(admission.Config{Name: "watched", Things: "orders", Slots: maxWatched}),
+		queue:      settleQueue{notify: make(chan struct{}, 1)},
 	}, nil
 }
 
-// Submit stores facts and settles their orders. It gives one answer a fact: the
-// row as it is once its order was settled, or why the fact was refused. A fact
-// that was stored is accepted, also where its order could not be settled now;
-// it is settled later.
+// Submit stores facts and settles their orders. It returns one result per fact: either its row after settling or a
+// rejection. A stored fact counts as accepted even if settling fails; its order is settled later.
 func (in *Intake) Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitted, error) {
 	out := make([]jobs.Submitted, len(facts))
 	var valid []fact.Fact
@@ -150,20 +143,19 @@ func (in *Intake) Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitt
 	return out, nil
 }
 
-// settleAll settles orders, several at once, and gives their facts as they are
-// then. What fails is left to the scan.
+// settleAll settles orders concurrently and returns the resulting fact rows. Failed orders are left to the scan.
 func (in *Intake) settleAll(ctx context.Context, orders []order) map[fact.ID]fact.Row {
 	rows := map[fact.ID]fact.Row{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, settlers)
+	slots := make(chan struct{}, settleConcurrency)
 	for _, o := range orders {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
 			view, err := in.settle(ctx, o)
 			if err != nil {
-				in.log.Debug().Err(err).Str("tenant", o.tenant).Str("order", o.id).Msg("facts of an order wait for the scan")
+				in.log.Debug().Err(err).Str("tenant", o.tenant).Str("order", o.id).Msg("cannot settle order; the scan will retry")
 			}
 			if view == nil {
 				return
@@ -179,24 +171,24 @@ func (in *Intake) settleAll(ctx context.Context, orders []order) map[fact.ID]fac
 	return rows
 }
 
-// Settle drives the facts of one order as far as they go.
+// Settle applies all facts of an order that can currently be applied.
 func (in *Intake) Settle(ctx context.Context, tenant, id string) error {
 	_, err := in.settle(ctx, order{tenant, id})
 	return err
 }
 
-// settle gives the order as it was read last.
+// settle implements Settle and returns the last view of the order that it read.
 func (in *Intake) settle(ctx context.Context, o order) (view *fact.View, err error) {
-	refused := map[fact.CommandKey]*ledger.Rejection{}
+	rejected := map[fact.CommandKey]*ledger.Rejection{}
 	for range maxRounds {
 		if view, err = in.store.OrderFacts(ctx, o.tenant, o.id); err != nil {
 			return view, err
 		}
-		view.Refused = refused
-		in.note(o, view.Facts)
+		view.Refused = rejected
+		in.updateWatch(o, view.Facts)
 		verdicts := fact.Plan(view)
-		if cmds := sends(verdicts); len(cmds) > 0 {
-			in.send(ctx, cmds, refused)
+		if cmds := commandsOf(verdicts); len(cmds) > 0 {
+			in.send(ctx, cmds, rejected)
 			if ctx.Err() != nil {
 				return view, context.Cause(ctx)
 			}
@@ -206,16 +198,15 @@ func (in *Intake) settle(ctx context.Context, o order) (view *fact.View, err err
 		if err != nil {
 			return view, err
 		}
-		if changed == 0 { // what was read is how things are
+		if changed == 0 { // the view is current
 			return view, nil
 		}
-		// Read once more: what a mark says must be seen by whoever asked, and
-		// a fact that came meanwhile may go on from here.
+		// Read again, so that the caller sees the new states and any fact that arrived meanwhile can proceed.
 	}
 	return view, nil
 }
 
-func sends(verdicts []fact.Verdict) []ledger.Command {
+func commandsOf(verdicts []fact.Verdict) []ledger.Command {
 	var cmds []ledger.Command
 	for i := range verdicts {
 		cmds = append(cmds, verdicts[i].Send...)
@@ -223,10 +214,9 @@ func sends(verdicts []fact.Verdict) []ledger.Command {
 	return cmds
 }
 
-// send runs commands and keeps the refusals, so that the next plan does not ask
-// for the same again and again. Once a command has changed something, those that
-// may have passed with it are forgotten.
-func (in *Intake) send(ctx context.Context, cmds []ledger.Command, refused map[fact.CommandKey]*ledger.Rejection) {
+// send runs commands and records their rejections, so that the next plan does not repeat them. If any command changed
+// state, transient rejections are cleared.
+func (in *Intake) send(ctx context.Context, cmds []ledger.Command, rejected map[fact.CommandKey]*ledger.Rejection) {
 	replies := in.exec.DoAll(ctx, cmds)
 	progress := false
 	for i := range replies {
@@ -238,14 +228,14 @@ func (in *Intake) send(ctx context.Context, cmds []ledger.Command, refused map[f
 		if !errors.As(replies[i].Err, &r) {
 			r = &ledger.Rejection{Code: ledger.Internal, Message: "the command failed", Cause: replies[i].Err}
 		}
-		refused[fact.KeyOf(&cmds[i])] = r
+		rejected[fact.KeyOf(&cmds[i])] = r
 	}
 	if progress {
-		maps.DeleteFunc(refused, func(_ fact.CommandKey, r *ledger.Rejection) bool { return fact.Passing(r.Code) })
+		maps.DeleteFunc(rejected, func(_ fact.CommandKey, r *ledger.Rejection) bool { return fact.Passing(r.Code) })
 	}
 }
 
-// Get reads one fact.
+// Get returns one fact.
 func (in *Intake) Get(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	if r := id.Validate(); r != nil {
 		return nil, r
@@ -253,7 +243,7 @@ func (in *Intake) Get(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	return in.store.Fact(ctx, id)
 }
 
-// Retry looks at a fact now, an exception too, and gives it as it is then.
+// Retry re-evaluates a fact immediately, even if it is an exception, and returns its new state.
 func (in *Intake) Retry(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	row, err := in.Get(ctx, id)
 	if err != nil {
@@ -265,7 +255,7 @@ func (in *Intake) Retry(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	return in.store.Fact(ctx, id)
 }
 
-// Resolve closes an exception with a person's reason.
+// Resolve closes an exception with the reason that an operator gave.
 func (in *Intake) Resolve(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error) {
 	if r := id.Validate(); r != nil {
 		return fact.Row{}, false, r

@@ -18,17 +18,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 )
 
-// One order from payment to refund to its cancellation, with each fact sent
-// twice.
+// An order is paid and refunded, and the refund is canceled. Each fact is sent twice.
 func TestLifeOfAnOrder(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
 	b.must(reserve("o", "coupon", 100))
 	b.must(reserve("o", "voucher", 30))
-	paid := says(fact.PaymentSucceeded, "o", "p1")
-	refund := says(fact.RefundSucceeded, "o", "r1", line("coupon", 40), line("voucher", 30))
-	undone := says(fact.RefundCancelled, "o", "r1", line("coupon", 0))
+	paid := makeFact(fact.PaymentSucceeded, "o", "p1")
+	refund := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40), line("voucher", 30))
+	undone := makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0))
 	for _, step := range []struct {
 		f       fact.Fact
 		effects []ledger.Op
@@ -58,15 +57,14 @@ func TestLifeOfAnOrder(t *testing.T) {
 	b.st.Audit()
 }
 
-// S10: the same event id with other content is a conflict that names the
-// fields; nothing changes.
+// Reusing an event ID with different content changes nothing and returns a conflict that lists the fields.
 func TestSameEventOtherContent(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
 	b.must(reserve("o", "coupon", 100))
-	b.submit(says(fact.PaymentSucceeded, "o", "p1"))
-	first := says(fact.RefundSucceeded, "o", "r1", line("coupon", 40), line("gift", 5))
+	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
+	first := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40), line("gift", 5))
 	b.submit(first)
 	for _, tc := range []struct {
 		change func(*fact.Fact)
@@ -98,18 +96,17 @@ func TestSameEventOtherContent(t *testing.T) {
 	b.money(940, 0, 100, 40)
 }
 
-// What waits is applied when its predecessor comes, by whichever way: a fact, a
-// command, the scan.
+// A pending fact is applied once its predecessor arrives, whether triggered by a fact, a command or the scan.
 func TestWaitingFacts(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	refund := says(fact.RefundSucceeded, "o", "r1", line("coupon", 40))
-	paid := says(fact.PaymentSucceeded, "o", "p1", line("coupon", 0))
+	refund := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40))
+	paid := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0))
 	b.submit(refund)
-	b.is(refund, fact.Pending, "nothing is reserved yet")
+	b.wantState(refund, fact.Pending, "nothing is reserved yet")
 	b.submit(paid)
-	b.is(paid, fact.Pending, "nothing is reserved yet")
+	b.wantState(paid, fact.Pending, "nothing is reserved yet")
 	ctx, stop := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = b.Run(ctx) })
@@ -117,13 +114,13 @@ func TestWaitingFacts(t *testing.T) {
 	if r := wrapped.DoAll(ctx, []ledger.Command{reserve("o", "coupon", 100)})[0]; r.Err != nil {
 		t.Fatal(r.Err)
 	}
-	for b.watches() != 0 { // it is watched until all of it is applied
+	for b.watches() != 0 { // the order is watched until all its facts are applied
 		runtime.Gosched()
 	}
 	stop()
 	wg.Wait()
-	b.is(refund, fact.Applied, "")
-	b.is(paid, fact.Applied, "")
+	b.wantState(refund, fact.Applied, "")
+	b.wantState(paid, fact.Applied, "")
 	b.money(940, 0, 100, 40)
 	b.st.Audit()
 }
@@ -134,20 +131,20 @@ func (b *bench) watches() int {
 	return len(b.watched)
 }
 
-// After the deadline a fact is an exception with evidence, in a list; it is
-// applied all the same when its predecessor comes at last.
+// After the deadline, a fact is listed as an exception with evidence. It is still applied if its predecessor arrives
+// later.
 func TestDeadline(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	refund := says(fact.RefundSucceeded, "o", "r1", line("coupon", 40))
+	refund := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40))
 	b.submit(refund)
 	b.st.Clock.Advance(24 * time.Hour)
 	if err := b.Settle(ctx, "t", "o"); err != nil {
 		t.Fatal(err)
 	}
-	row := b.is(refund, fact.Exception, "waited until 2026-03-02T12:00:00.000Z in vain: benefit \"coupon\" attempt 1: nothing is reserved yet")
+	row := b.wantState(refund, fact.Exception, "waited until 2026-03-02T12:00:00.000Z in vain: benefit \"coupon\" attempt 1: nothing is reserved yet")
 	if !row.Due.IsZero() {
 		t.Errorf("an exception is still due: %s", row.Due)
 	}
@@ -159,16 +156,16 @@ func TestDeadline(t *testing.T) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
 	b.must(reserve("o", "coupon", 100))
-	b.submit(says(fact.PaymentSucceeded, "o", "p1"))
-	b.is(refund, fact.Applied, "")
+	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
+	b.wantState(refund, fact.Applied, "")
 	b.money(940, 0, 100, 40)
 	if g, err := b.st.Jobs.FactGauges(ctx); err != nil || g != (jobs.FactGauges{Applied: 2}) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
 }
 
-// S4: a payment that comes after the hold has expired, or was released, is
-// counted or seen, by the budget's policy.
+// A payment that arrives after its hold expired or was released is counted or flagged, depending on the budget's
+// policy.
 func TestLatePayment(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -191,9 +188,9 @@ func TestLatePayment(t *testing.T) {
 			b.st.Clock.Advance(16 * time.Minute)
 			b.must(ledger.Command{Op: ledger.OpExpire, Key: key("expired", "coupon")})
 			for i, order := range []string{"expired", "released"} {
-				f := says(fact.PaymentSucceeded, order, "p-"+order)
+				f := makeFact(fact.PaymentSucceeded, order, "p-"+order)
 				b.submit(f, f)
-				if row := b.is(f, tc.state, ""); row.Code != tc.code[i] {
+				if row := b.wantState(f, tc.state, ""); row.Code != tc.code[i] {
 					t.Errorf("%s: code %q, want %q (%s)", order, row.Code, tc.code[i], row.Reason)
 				}
 			}
@@ -202,9 +199,9 @@ func TestLatePayment(t *testing.T) {
 			if err != nil || len(late) != tc.cases {
 				t.Errorf("%d cases, %v; want %d", len(late), err, tc.cases)
 			}
-			if tc.state == fact.Exception { // a person reclaims it
+			if tc.state == fact.Exception { // an operator reclaims it
 				b.must(ledger.Command{Op: ledger.OpReclaim, Key: key("expired", "coupon")})
-				f := says(fact.PaymentSucceeded, "expired", "p-expired")
+				f := makeFact(fact.PaymentSucceeded, "expired", "p-expired")
 				if row, err := b.Retry(context.Background(), f.ID); err != nil || row.State != fact.Applied {
 					t.Errorf("after the reclaim: %+v, %v", row, err)
 				}
@@ -214,15 +211,15 @@ func TestLatePayment(t *testing.T) {
 	}
 }
 
-// A cancellation before the reserve leaves a tombstone where the benefit is
-// named; where it is not, it waits for the reserve.
+// A cancellation that precedes the reserve leaves a tombstone if it specifies the benefit, and otherwise waits for
+// the reserve.
 func TestCancelBeforeReserve(t *testing.T) {
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	named, unnamed := says(fact.OrderCancelled, "a", "", line("coupon", 0)), says(fact.OrderCancelled, "b", "")
+	named, unnamed := makeFact(fact.OrderCancelled, "a", "", line("coupon", 0)), makeFact(fact.OrderCancelled, "b", "")
 	b.submit(named, unnamed)
-	b.is(named, fact.Applied, "")
-	b.is(unnamed, fact.Pending, "the order has no reservation yet")
+	b.wantState(named, fact.Applied, "")
+	b.wantState(unnamed, fact.Pending, "the order has no reservation yet")
 	if _, err := b.exec.Do(context.Background(), reserve("a", "coupon", 100)); code(err) != ledger.CancelledBeforeReserve {
 		t.Errorf("reserve after its cancellation: %v", err)
 	}
@@ -230,42 +227,41 @@ func TestCancelBeforeReserve(t *testing.T) {
 	if err := b.Settle(context.Background(), "t", "b"); err != nil {
 		t.Fatal(err)
 	}
-	b.is(unnamed, fact.Applied, "")
+	b.wantState(unnamed, fact.Applied, "")
 	b.money(1000, 0, 0, 0)
-	empty := says(fact.OrderCancelled, "c", "")
+	empty := makeFact(fact.OrderCancelled, "c", "")
 	b.submit(empty)
 	b.st.Clock.Advance(24 * time.Hour)
 	_ = b.Settle(context.Background(), "t", "c")
-	b.is(empty, fact.Applied, "the order has no benefits")
+	b.wantState(empty, fact.Applied, "the order has no benefits")
 	b.st.Audit()
 }
 
-// A payment that was counted with another amount is a contradiction, whoever
-// counted it; the same payment again, or one that names no amount, is not.
+// A payment that was already committed with a different amount is a contradiction. A duplicate or a payment without
+// an amount is not.
 func TestPaymentOfAnotherAmount(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
 	b.must(reserve("o", "coupon", 100))
 	b.must(ledger.Command{Op: ledger.OpCommit, Key: key("o", "coupon"), ID: "p1", Amount: 60})
-	more := says(fact.PaymentSucceeded, "o", "p1", line("coupon", 100))
+	more := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 100))
 	same, unsaid := more, more
 	same.Event, same.Lines = "same", []fact.Line{line("coupon", 60)}
 	unsaid.Event, unsaid.Lines = "unsaid", nil
 	b.submit(more, same, unsaid)
-	row := b.is(more, fact.Exception, `payment "p1" was counted with 0.60 BRL and is now said to be 1.00 BRL`)
+	row := b.wantState(more, fact.Exception, `payment "p1" was counted with 0.60 BRL and is now said to be 1.00 BRL`)
 	if row.Code != ledger.IdempotencyConflict {
 		t.Errorf("code %s", row.Code)
 	}
-	b.is(same, fact.Applied, "")
-	b.is(unsaid, fact.Applied, "")
+	b.wantState(same, fact.Applied, "")
+	b.wantState(unsaid, fact.Applied, "")
 	b.money(940, 0, 60, 0)
 	b.st.Audit()
 }
 
-// An order with more benefits than a plan looks at: a fact about all of them is
-// an exception and not applied to some; one that names its benefits is applied
-// where they were looked at.
+// If an order has more benefits than a plan examines, a fact about the whole order becomes an exception instead of
+// being partly applied. A fact that lists examined benefits is applied.
 func TestTooManyBenefits(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
@@ -273,50 +269,49 @@ func TestTooManyBenefits(t *testing.T) {
 	for i := range fact.MaxLines {
 		b.must(reserve("o", fmt.Sprintf("b%03d", i), 1))
 	}
-	all := says(fact.PaymentSucceeded, "o", "p1")
+	all := makeFact(fact.PaymentSucceeded, "o", "p1")
 	b.submit(all)
-	if row := b.is(all, fact.Applied, ""); len(row.Effects) != fact.MaxLines {
+	if row := b.wantState(all, fact.Applied, ""); len(row.Effects) != fact.MaxLines {
 		t.Errorf("%d effects", len(row.Effects))
 	}
 	b.must(reserve("o", "c", 1))
-	again := says(fact.PaymentSucceeded, "o", "p2")
-	last := says(fact.OrderCancelled, "o", "", line("c", 0))
-	first := says(fact.RefundSucceeded, "o", "r1", line("b000", 1))
+	again := makeFact(fact.PaymentSucceeded, "o", "p2")
+	last := makeFact(fact.OrderCancelled, "o", "", line("c", 0))
+	first := makeFact(fact.RefundSucceeded, "o", "r1", line("b000", 1))
 	b.submit(again, last, first)
-	b.is(again, fact.Exception, "the order has more than 128 benefits")
-	b.is(last, fact.Exception, "the order has more than 128 benefits")
-	b.is(first, fact.Applied, "")
+	b.wantState(again, fact.Exception, "the order has more than 128 benefits")
+	b.wantState(last, fact.Exception, "the order has more than 128 benefits")
+	b.wantState(first, fact.Applied, "")
 	b.money(872, 1, 128, 1)
 	b.st.Audit()
 }
 
-// A refund that cannot be is an exception, or waits: never more is refunded than
-// was committed (S5).
+// An impossible refund stays pending or becomes an exception. Refunds never exceed the committed amount.
 func TestRefundsAreBounded(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
 	b.must(reserve("o", "coupon", 100))
-	b.submit(says(fact.PaymentSucceeded, "o", "p1"))
-	r1, r2 := says(fact.RefundSucceeded, "o", "r1", line("coupon", 60)), says(fact.RefundSucceeded, "o", "r2", line("coupon", 60))
+	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
+	r1, r2 := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 60)), makeFact(fact.RefundSucceeded, "o", "r2", line("coupon", 60))
 	b.submit(r1, r2)
-	b.is(r1, fact.Applied, "")
-	if row := b.is(r2, fact.Pending, "REVERSE was refused: REFUND_EXCEEDS_COMMITTED"); row.Code != ledger.RefundExceedsCommit {
+	b.wantState(r1, fact.Applied, "")
+	if row := b.wantState(r2, fact.Pending, "REVERSE was refused: REFUND_EXCEEDS_COMMITTED"); row.Code != ledger.RefundExceedsCommit {
 		t.Errorf("code %s", row.Code)
 	}
-	other := says(fact.RefundSucceeded, "o", "r1", line("coupon", 50))
+	other := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 50))
 	other.Event = "another event"
 	b.submit(other)
-	b.is(other, fact.Exception, `refund "r1" was made with 0.60 BRL and is now said to be 0.50 BRL`)
-	wrong := says(fact.RefundSucceeded, "o", "r3", line("coupon", 1))
+	b.wantState(other, fact.Exception, `refund "r1" was made with 0.60 BRL and is now said to be 0.50 BRL`)
+	wrong := makeFact(fact.RefundSucceeded, "o", "r3", line("coupon", 1))
 	wrong.Currency = "USD"
 	b.submit(wrong)
-	if row := b.is(wrong, fact.Exception, "is in BRL, the fact says USD"); row.Code != ledger.CurrencyMismatch {
+	if row := b.wantState(wrong, fact.Exception, "is in BRL, the fact says USD"); row.Code != ledger.CurrencyMismatch {
 		t.Errorf("code %s", row.Code)
 	}
 	b.money(960, 0, 100, 60)
-	b.submit(says(fact.RefundCancelled, "o", "r1", line("coupon", 0)))
-	b.is(r2, fact.Applied, "")
+	b.submit(makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)))
+	b.wantState(r2, fact.Applied, "")
 	b.money(960, 0, 100, 60)
 	b.st.Audit()
 }
@@ -326,7 +321,7 @@ func TestResolve(t *testing.T) {
 	ctx := context.Background()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	f := says(fact.PaymentSucceeded, "o", "p1", line("coupon", 0))
+	f := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0))
 	b.submit(f)
 	if _, _, err := b.Resolve(ctx, f.ID, "paid back by hand"); code(err) != ledger.FactIllegalState {
 		t.Errorf("a fact that waits is resolved: %v", err)
@@ -347,7 +342,7 @@ func TestResolve(t *testing.T) {
 	}
 	b.must(reserve("o", "coupon", 100))
 	_ = b.Settle(ctx, "t", "o")
-	b.is(f, fact.Resolved, "")
+	b.wantState(f, fact.Resolved, "")
 	b.money(900, 100, 0, 0)
 	if _, _, err := b.Resolve(ctx, fact.ID{Tenant: "other", Source: "shop", Event: f.Event}, "x"); code(err) != ledger.FactNotFound {
 		t.Errorf("another tenant's fact: %v", err)
@@ -358,8 +353,8 @@ func TestSubmitRefusesOneByOne(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
-	bad := says(fact.RefundSucceeded, "o", "r1")
-	good := says(fact.PaymentFailed, "o", "p1", line("coupon", 0))
+	bad := makeFact(fact.RefundSucceeded, "o", "r1")
+	good := makeFact(fact.PaymentFailed, "o", "p1", line("coupon", 0))
 	got, err := b.Submit(context.Background(), []fact.Fact{bad, good, good})
 	if err != nil {
 		t.Fatal(err)
@@ -371,16 +366,15 @@ func TestSubmitRefusesOneByOne(t *testing.T) {
 		t.Errorf("%+v", got[1:])
 	}
 	for i := range fact.MaxPerOrder - 1 {
-		b.submit(says(fact.PaymentFailed, "o", fmt.Sprint(i), line("coupon", 0)))
+		b.submit(makeFact(fact.PaymentFailed, "o", fmt.Sprint(i), line("coupon", 0)))
 	}
-	got, err = b.Submit(context.Background(), []fact.Fact{says(fact.PaymentFailed, "o", "one more", line("coupon", 0)), good})
+	got, err = b.Submit(context.Background(), []fact.Fact{makeFact(fact.PaymentFailed, "o", "one more", line("coupon", 0)), good})
 	if err != nil || code(got[0].Err) != ledger.FactLimit || got[1].Err != nil {
 		t.Errorf("%v %+v", err, got)
 	}
 }
 
-// The largest facts there may be, with all names as long as names may be: they
-// are stored with what they did, also many of one order at once.
+// Facts of maximum size and name length are stored with their effects, even many at once for one order.
 func TestLargestFacts(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
@@ -398,13 +392,13 @@ func TestLargestFacts(t *testing.T) {
 	}
 	var facts []fact.Fact
 	for i := range 40 {
-		f := says(fact.PaymentSucceeded, order, long("p"), lines...)
+		f := makeFact(fact.PaymentSucceeded, order, long("p"), lines...)
 		f.Source, f.Event, f.Correlation = "shop", long(fmt.Sprint(i)), long("c")
 		facts = append(facts, f)
 	}
 	b.submit(facts...)
 	for _, f := range facts {
-		if row := b.is(f, fact.Applied, ""); len(row.Effects) != fact.MaxLines {
+		if row := b.wantState(f, fact.Applied, ""); len(row.Effects) != fact.MaxLines {
 			t.Fatalf("%d effects", len(row.Effects))
 		}
 	}

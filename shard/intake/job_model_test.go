@@ -15,11 +15,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// debtCap is what the model's wallet may owe.
+// debtCap is the maximum debt of the model's wallet.
 const debtCap = 20
 
-// naiveWallet is what the ledger should have of a wallet and its jobs, written
-// as plainly as can be.
+// naiveWallet is a simple reference model of a wallet and its charges.
 type naiveWallet struct {
 	granted int64
 	jobs    map[string]*naiveJob
@@ -29,7 +28,7 @@ type naiveJob struct {
 	state     string // "", held, charged, refunded, released, rejected
 	cost      int64
 	delivered bool
-	refunded  bool // ever
+	refunded  bool // refunded at least once
 	facts     []*naiveFact
 }
 
@@ -50,7 +49,7 @@ func (w *naiveWallet) totals() ledger.Balances {
 	return t
 }
 
-// deliver is the success of a job; false where it cannot be taken.
+// deliver applies a charge's success and reports whether it could.
 func (w *naiveWallet) deliver(j *naiveJob) bool {
 	switch j.state {
 	case "charged":
@@ -65,7 +64,7 @@ func (w *naiveWallet) deliver(j *naiveJob) bool {
 	return true
 }
 
-// refund is a refund that somebody asks for.
+// refund applies an explicit refund request.
 func (j *naiveJob) refund() bool {
 	if j.state == "charged" && !j.delivered {
 		j.state, j.refunded = "refunded", true
@@ -77,7 +76,7 @@ func (j *naiveJob) succeeded() bool {
 	return slices.ContainsFunc(j.facts, func(f *naiveFact) bool { return f.Kind == fact.JobSucceeded && f.state != fact.Resolved })
 }
 
-// try gives the state that a fact comes to.
+// try applies a fact and returns its resulting state.
 func (w *naiveWallet) try(j *naiveJob, f *naiveFact) fact.State {
 	if f.Kind == fact.JobSucceeded {
 		switch {
@@ -117,9 +116,8 @@ func (w *naiveWallet) settle(j *naiveJob, now time.Time) {
 	}
 }
 
-// Random orders of jobs' facts, with the callers' own commands, a wallet that
-// runs dry and the clock in between: after every step the facts and the wallet
-// are what a naive model says, and at the end the audit passes.
+// Random sequences of charge facts, direct commands, wallet exhaustion and clock advances must match the reference
+// model after every step and pass the final audit.
 func TestJobFactsFollowModel(t *testing.T) {
 	t.Parallel()
 	seen := map[string]int{}
@@ -142,7 +140,7 @@ func TestJobFactsFollowModel(t *testing.T) {
 	}
 }
 
-// step does one thing to a job, in both worlds.
+// step applies one random action to both the ledger and the model.
 func (w *naiveWallet) step(rt *rapid.T, b *bench, id string, n int) {
 	ctx := context.Background()
 	j := w.jobs[id]
@@ -155,8 +153,8 @@ func (w *naiveWallet) step(rt *rapid.T, b *bench, id string, n int) {
 	switch what := rapid.SampledFrom([]string{"fact", "fact", "fact", "charge", "hold", "settle", "release", "expire", "refund", "reclaim", "grant", "clock", "deadline", "resolve"}).Draw(rt, "step"); what {
 	case "fact":
 		k := rapid.SampledFrom([]fact.Kind{fact.JobSucceeded, fact.JobFailed}).Draw(rt, "kind")
-		f := says(k, id, fmt.Sprint(n)).Normalize()
-		got := b.submit(f, f) // at least once
+		f := makeFact(k, id, fmt.Sprint(n)).Normalize()
+		got := b.submit(f, f) // at-least-once delivery
 		if got[0].Replayed || !got[1].Replayed {
 			rt.Fatalf("a new fact, told twice: %v %v", got[0].Replayed, got[1].Replayed)
 		}

@@ -14,14 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// Every order in which five failures and five successes of one job can be told:
-// the net is the cost, in one row where a success is first, and in three (charge,
-// refund, reclaim) where a failure is.
+// For every ordering of five failures and five successes, the net charge equals the cost. It takes one entry if a
+// success comes first and three (charge, refund, reclaim) otherwise.
 func TestEveryOrderOfResults(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.wallet(10_000, 0)
-	jobs := map[int]int{} // by their rows
+	jobs := map[int]int{} // keyed by entry count
 	for mask := range 1 << 10 {
 		if bits.OnesCount(uint(mask)) != 5 {
 			continue
@@ -33,7 +32,7 @@ func TestEveryOrderOfResults(t *testing.T) {
 			if mask>>i&1 == 1 {
 				k = fact.JobSucceeded
 			}
-			if got := b.submit(says(k, id, fmt.Sprint(i)))[0]; got.State != fact.Applied || got.Replayed {
+			if got := b.submit(makeFact(k, id, fmt.Sprint(i)))[0]; got.State != fact.Applied || got.Replayed {
 				t.Fatalf("order %b, fact %d: %s is %s (%s)", mask, i, k, got.State, got.Reason)
 			}
 		}
@@ -53,34 +52,34 @@ func TestEveryOrderOfResults(t *testing.T) {
 	b.st.Audit()
 }
 
-// A delivered job is never free: however its success and failures come, and
-// also when the failure is applied by somebody who has not seen the success.
+// Delivered work is always charged, in any order of success and failure, even if the failure is applied by a node
+// that has not seen the success.
 func TestJobRefundAfterSuccess(t *testing.T) {
 	b := newBench(t, DefaultConfig())
 	b.wallet(1000, 0)
 	b.must(job(ledger.OpCharge, "j1", 70))
 	for i := range 5 { // five signals of one failure
-		b.submit(says(fact.JobFailed, "j1", fmt.Sprint(i)))
+		b.submit(makeFact(fact.JobFailed, "j1", fmt.Sprint(i)))
 	}
 	b.credits(1000, 0)
-	b.submit(says(fact.JobSucceeded, "j1", ""))
+	b.submit(makeFact(fact.JobSucceeded, "j1", ""))
 	b.credits(1000, 70)
-	b.submit(says(fact.JobFailed, "j1", "late"))
+	b.submit(makeFact(fact.JobFailed, "j1", "late"))
 	b.credits(1000, 70)
 	if n := b.rows("j1"); n != 3 {
 		t.Errorf("%d rows, want charge, refund and reclaim", n)
 	}
-	// A caller sends the refund by itself, after the success.
+	// A caller refunds directly after the success.
 	b.must(job(ledger.OpCharge, "j2", 70))
-	if row := b.submit(says(fact.JobSucceeded, "j2", ""))[0]; len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpReclaimCharge || row.Effects[0].Outcome.Seq != 0 {
+	if row := b.submit(makeFact(fact.JobSucceeded, "j2", ""))[0]; len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpReclaimCharge || row.Effects[0].Outcome.Seq != 0 {
 		t.Errorf("the delivery of a charged job: %+v", row.Effects)
 	}
 	if _, err := b.exec.Do(context.Background(), job(ledger.OpRefund, "j2", 0)); code(err) != ledger.JobDelivered {
 		t.Errorf("a refund after the success: %v", err)
 	}
-	late := says(fact.JobFailed, "j2", "")
+	late := makeFact(fact.JobFailed, "j2", "")
 	b.submit(late)
-	if row := b.is(late, fact.Applied, "the job was delivered, nothing is refunded"); len(row.Effects) != 0 {
+	if row := b.wantState(late, fact.Applied, "the job was delivered, nothing is refunded"); len(row.Effects) != 0 {
 		t.Errorf("a late failure did %+v", row.Effects)
 	}
 	b.credits(1000, 140)
@@ -90,8 +89,8 @@ func TestJobRefundAfterSuccess(t *testing.T) {
 	b.st.Audit()
 }
 
-// A refund whose answer was lost lands before the success is told, or would land
-// after it: the net is the cost either way.
+// A refund whose response was lost is applied before or after the success is reported. Either way, the net charge
+// equals the cost.
 func TestLostJobRefund(t *testing.T) {
 	t.Parallel()
 	for _, landsFirst := range []bool{true, false} {
@@ -101,13 +100,13 @@ func TestLostJobRefund(t *testing.T) {
 		release, done := make(chan struct{}), make(chan error, 1)
 		n := 0
 		late := func() embedded.Fault {
-			if n++; n != 2 { // the first stores the fact
+			if n++; n != 2 { // the first commit stores the fact
 				return embedded.Fault{}
 			}
 			return embedded.Fault{Kind: embedded.FaultTimeoutLate, Release: release, Landed: func(_ kv.Stamp, err error) { done <- err }}
 		}
 		b.st.OnCommit(late)
-		failed, succeeded := says(fact.JobFailed, "j", ""), says(fact.JobSucceeded, "j", "")
+		failed, succeeded := makeFact(fact.JobFailed, "j", ""), makeFact(fact.JobSucceeded, "j", "")
 		if got := b.submit(failed)[0]; got.State != fact.Pending || got.Code != ledger.OutcomeUnknown {
 			t.Errorf("the refund was not lost: %s %s", got.State, got.Reason)
 		}
@@ -119,17 +118,17 @@ func TestLostJobRefund(t *testing.T) {
 			}
 			b.credits(1000, 0)
 			b.submit(succeeded)
-			b.is(failed, fact.Applied, "")
+			b.wantState(failed, fact.Applied, "")
 		} else {
 			rows = 1
 			b.submit(succeeded)
-			b.is(failed, fact.Applied, "the job was delivered, nothing is refunded")
+			b.wantState(failed, fact.Applied, "the job was delivered, nothing is refunded")
 			close(release)
 			if err := <-done; !errors.Is(err, kv.ErrConflict) {
 				t.Errorf("the lost refund lands: %v", err)
 			}
 		}
-		b.is(succeeded, fact.Applied, "")
+		b.wantState(succeeded, fact.Applied, "")
 		b.credits(1000, 70)
 		if got := b.rows("j"); got != rows {
 			t.Errorf("landed first %v: %d rows, want %d", landsFirst, got, rows)
@@ -138,7 +137,7 @@ func TestLostJobRefund(t *testing.T) {
 	}
 }
 
-// racing delivers a job just before it is refunded, as another node would.
+// racing simulates another node that marks a charge delivered just before it is refunded.
 type racing struct {
 	Executor
 	refused []ledger.Code
@@ -160,8 +159,8 @@ func (r *racing) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Repl
 	return replies
 }
 
-// The success lands between a plan and its refund: the refund is refused, and
-// its fact is applied in the same pass.
+// If the success arrives between planning and refunding, the refund is rejected and its fact is applied in the same
+// pass.
 func TestRefundRacesWithDelivery(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
@@ -172,9 +171,9 @@ func TestRefundRacesWithDelivery(t *testing.T) {
 	if b.Intake, err = New(DefaultConfig(), b.st.Jobs, r, b.log); err != nil {
 		t.Fatal(err)
 	}
-	failed := says(fact.JobFailed, "j", "")
+	failed := makeFact(fact.JobFailed, "j", "")
 	b.submit(failed)
-	b.is(failed, fact.Applied, "the job was delivered, nothing is refunded")
+	b.wantState(failed, fact.Applied, "the job was delivered, nothing is refunded")
 	if len(r.refused) != 1 || r.refused[0] != ledger.JobDelivered {
 		t.Errorf("refused: %v", r.refused)
 	}
@@ -185,8 +184,8 @@ func TestRefundRacesWithDelivery(t *testing.T) {
 	b.st.Audit()
 }
 
-// A success that the wallet may not owe waits, and is seen as a case; once the
-// wallet is funded it is applied, also after the deadline.
+// A success that would exceed the debt cap stays pending and appears as a case. It is applied once the wallet is
+// funded, even after the deadline.
 func TestDebtCap(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -194,14 +193,14 @@ func TestDebtCap(t *testing.T) {
 		b := newBench(t, DefaultConfig())
 		b.wallet(100, 20)
 		b.must(job(ledger.OpCharge, "j", 100))
-		b.submit(says(fact.JobFailed, "j", ""))
-		b.must(job(ledger.OpCharge, "other", 100)) // takes what was refunded
-		done := says(fact.JobSucceeded, "j", "")
+		b.submit(makeFact(fact.JobFailed, "j", ""))
+		b.must(job(ledger.OpCharge, "other", 100)) // spends the refunded amount
+		done := makeFact(fact.JobSucceeded, "j", "")
 		b.submit(done, done)
-		if row := b.is(done, fact.Pending, "RECLAIM_CHARGE was refused: DEBT_CAP"); row.Code != ledger.DebtCapReached || row.Due.IsZero() {
+		if row := b.wantState(done, fact.Pending, "RECLAIM_CHARGE was refused: DEBT_CAP"); row.Code != ledger.DebtCapReached || row.Due.IsZero() {
 			t.Errorf("%+v", row)
 		}
-		b.submit(says(fact.JobFailed, "j", "again"))
+		b.submit(makeFact(fact.JobFailed, "j", "again"))
 		b.credits(100, 100)
 		if c, err := b.st.Cases.Case(ctx, "t", "UNPAID_WORK/j"); err != nil || c.Amount != 100 {
 			t.Errorf("case %v %v", c, err)
@@ -211,7 +210,7 @@ func TestDebtCap(t *testing.T) {
 			if err := b.Settle(ctx, "t", "j"); err != nil {
 				t.Fatal(err)
 			}
-			b.is(done, fact.Exception, "in vain")
+			b.wantState(done, fact.Exception, "in vain")
 		}
 		b.grant("more", 79)
 		if row, err := b.Retry(ctx, done.ID); err != nil || row.State == fact.Applied {
@@ -229,50 +228,49 @@ func TestDebtCap(t *testing.T) {
 	}
 }
 
-// A hold by its facts: a failure releases it, a success waits for its
-// settlement, and takes it again where it was given up.
+// A failure fact releases a hold. A success fact waits for settlement, or reclaims the hold if it was released.
 func TestHoldsByFacts(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	b := newBench(t, DefaultConfig())
 	b.wallet(1000, 0)
 	b.must(job(ledger.OpHold, "failed", 100))
-	b.submit(says(fact.JobFailed, "failed", ""))
+	b.submit(makeFact(fact.JobFailed, "failed", ""))
 	b.credits(1000, 0)
 	if got := b.st.Totals(acme).Reserved; got != 0 {
 		t.Errorf("%d held after the failure", got)
 	}
-	b.submit(says(fact.JobSucceeded, "failed", "")) // after all
+	b.submit(makeFact(fact.JobSucceeded, "failed", "")) // succeeds after the failure
 	b.credits(1000, 100)
 
 	b.must(job(ledger.OpHold, "settled", 100))
-	done, failed := says(fact.JobSucceeded, "settled", ""), says(fact.JobFailed, "settled", "")
+	done, failed := makeFact(fact.JobSucceeded, "settled", ""), makeFact(fact.JobFailed, "settled", "")
 	b.submit(done, failed)
-	b.is(done, fact.Pending, "its hold is not settled yet")
-	b.is(failed, fact.Pending, "its hold is not settled yet")
+	b.wantState(done, fact.Pending, "its hold is not settled yet")
+	b.wantState(failed, fact.Pending, "its hold is not settled yet")
 	part := job(ledger.OpSettle, "settled", 30)
 	part.ID, part.Partial = "s1", true
 	b.must(part)
 	if err := b.Settle(ctx, "t", "settled"); err != nil {
 		t.Fatal(err)
 	}
-	b.is(done, fact.Pending, "its hold is not settled yet")
+	b.wantState(done, fact.Pending, "its hold is not settled yet")
 	last := job(ledger.OpSettle, "settled", 20)
 	last.ID = "s2"
 	b.must(last)
 	if err := b.Settle(ctx, "t", "settled"); err != nil {
 		t.Fatal(err)
 	}
-	if row := b.is(done, fact.Applied, ""); len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpSettle || row.Effects[0].Outcome.Amount != 20 {
+	if row := b.wantState(done, fact.Applied, ""); len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpSettle || row.Effects[0].Outcome.Amount != 20 {
 		t.Errorf("%+v", row.Effects)
 	}
-	b.is(failed, fact.Applied, "the job was delivered, nothing is refunded")
+	b.wantState(failed, fact.Applied, "the job was delivered, nothing is refunded")
 	b.credits(1000, 150)
 
 	b.must(job(ledger.OpHold, "expired", 100))
 	b.st.Clock.Advance(16 * time.Minute)
 	b.must(job(ledger.OpExpire, "expired", 0))
-	b.submit(says(fact.JobFailed, "expired", ""), says(fact.JobSucceeded, "expired", ""))
+	b.submit(makeFact(fact.JobFailed, "expired", ""), makeFact(fact.JobSucceeded, "expired", ""))
 	b.credits(1000, 250)
 	b.st.Audit()
 }

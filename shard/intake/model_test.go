@@ -15,16 +15,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// naive is what the ledger should have of one order with one benefit, and the
-// facts that came: written as plainly as can be, with no receipts, plans or
+// naive is a simple reference model of one order with one benefit and its facts. It has no receipts, plans or
 // versions.
 type naive struct {
 	state                     string // "", reserved, committed, released, expired, cancelled
-	amount                    int64  // asked for
+	amount                    int64  // requested amount
 	held, committed, reversed int64
-	returned                  int64            // unspent, and not taken again
+	returned                  int64            // unspent and not reclaimed
 	paid                      map[string]int64 // by payment
-	refunds                   map[string]int64 // made
+	refunds                   map[string]int64 // applied refunds
 	undone, void              map[string]bool
 	facts                     []*naiveFact
 	byEvent                   map[string]*naiveFact
@@ -45,7 +44,7 @@ func (n *naive) giveBack(state string) {
 	}
 }
 
-// pay counts a payment with what it says, or with all that there is.
+// pay commits a payment's amount, or the whole remainder if it has none.
 func (n *naive) pay(payment string, amount int64, from *int64) {
 	if amount == 0 || amount > *from {
 		amount = *from
@@ -58,7 +57,7 @@ func (n *naive) pay(payment string, amount int64, from *int64) {
 	}
 }
 
-// spent is what of the budget the order has used up.
+// spent returns the order's net use of the budget.
 func (n *naive) spent() int64 { return n.committed - n.reversed }
 
 func (n *naive) cancelledRefund(ref string) bool {
@@ -70,8 +69,8 @@ func (n *naive) cancelledRefund(ref string) bool {
 	return false
 }
 
-// aboutToBeUndone is what was refunded by refunds that are known to be cancelled: they
-// are undone before anybody says what became of the payments.
+// aboutToBeUndone returns the sum of refunds that are known to be canceled. They are reversed before payment outcomes
+// are evaluated.
 func (n *naive) aboutToBeUndone() (sum int64) {
 	for ref, amount := range n.refunds {
 		if !n.undone[ref] && n.cancelledRefund(ref) {
@@ -81,12 +80,12 @@ func (n *naive) aboutToBeUndone() (sum int64) {
 	return sum
 }
 
-// abandoned: a cancellation of the order was applied.
+// abandoned reports whether a cancellation of the order was applied.
 func (n *naive) abandoned() bool {
 	return slices.ContainsFunc(n.facts, func(f *naiveFact) bool { return f.Kind == fact.OrderCancelled && f.state == fact.Applied })
 }
 
-// try applies one fact if it can be: done, and whether something changed.
+// try applies one fact if possible and reports whether anything changed.
 func (n *naive) try(f *naiveFact, now time.Time) (changed bool) {
 	wait := func() bool {
 		if want := fact.Exception; !now.Before(f.received.Add(24*time.Hour)) && f.state != want {
@@ -154,7 +153,7 @@ func (n *naive) try(f *naiveFact, now time.Time) (changed bool) {
 		made, is := n.refunds[f.Ref]
 		switch {
 		case n.void[f.Ref]:
-			return done() // only ever made void once it was known to be cancelled
+			return done() // a refund is voided only after it is known to be canceled
 		case is && made != amount:
 			return never()
 		case is:
@@ -194,8 +193,7 @@ var naiveRank = map[fact.Kind]int{
 	fact.OrderCompleted: 6,
 }
 
-// settle goes through the facts again and again, from the first on whenever one
-// was applied.
+// settle applies facts until none changes, restarting from the first after each change.
 func (n *naive) settle(now time.Time) {
 	slices.SortStableFunc(n.facts, func(a, b *naiveFact) int {
 		return cmp.Or(cmp.Compare(naiveRank[a.Kind], naiveRank[b.Kind]), a.received.Compare(b.received), strings.Compare(a.Event, b.Event))
@@ -208,9 +206,8 @@ again:
 	}
 }
 
-// Random orders of facts, repeated, contradicting and late ones among them, with
-// commands and the clock in between: after every step the facts' states and the
-// budget are what a naive model says, and at the end the audit passes.
+// Random sequences of facts (including duplicate, contradictory and late ones), commands and clock advances must
+// match the reference model after every step and pass the final audit.
 func TestFactsFollowModel(t *testing.T) {
 	t.Parallel()
 	steps := 0
@@ -236,7 +233,7 @@ func TestFactsFollowModel(t *testing.T) {
 	t.Logf("%d steps", steps)
 }
 
-// step does one thing to an order, in both worlds.
+// step applies one random action to both the ledger and the model.
 func (n *naive) step(rt *rapid.T, b *bench, o string) {
 	ctx := context.Background()
 	command := func(op ledger.Op, legal bool, then func()) {
@@ -251,7 +248,7 @@ func (n *naive) step(rt *rapid.T, b *bench, o string) {
 	}
 	switch rapid.SampledFrom([]string{"fact", "fact", "fact", "fact", "again", "reserve", "release", "expire", "clock", "deadline", "resolve"}).Draw(rt, "step") {
 	case "fact":
-		n.tell(rt, b, o)
+		n.submitRandom(rt, b, o)
 	case "again":
 		if len(n.facts) > 0 {
 			f := rapid.SampledFrom(n.facts).Draw(rt, "again")
@@ -263,7 +260,7 @@ func (n *naive) step(rt *rapid.T, b *bench, o string) {
 		amount := rapid.Int64Range(1, 5).Draw(rt, "amount") * 20
 		_, err := b.exec.Do(ctx, reserve(o, "coupon", amount))
 		if (err == nil) != (n.state == "") {
-			if n.amount != amount || n.state == "cancelled" { // not the same reserve again
+			if n.amount != amount || n.state == "cancelled" { // not a duplicate of the reserve
 				if err == nil {
 					rt.Fatalf("reserved in state %q", n.state)
 				}
@@ -302,8 +299,8 @@ func (n *naive) step(rt *rapid.T, b *bench, o string) {
 	n.settle(b.st.Clock.Now())
 }
 
-// tell submits a new fact, or one whose event id was used with other content.
-func (n *naive) tell(rt *rapid.T, b *bench, o string) {
+// submitRandom submits a new fact, or reuses an event ID with different content.
+func (n *naive) submitRandom(rt *rapid.T, b *bench, o string) {
 	k := rapid.SampledFrom([]fact.Kind{
 		fact.PaymentSucceeded, fact.PaymentSucceeded, fact.PaymentFailed, fact.OrderCompleted, fact.OrderCancelled,
 		fact.RefundSucceeded, fact.RefundSucceeded, fact.RefundCancelled,
@@ -321,7 +318,7 @@ func (n *naive) tell(rt *rapid.T, b *bench, o string) {
 	case fact.RefundCancelled:
 		ref = rapid.SampledFrom([]string{"r1", "r2", "r3"}).Draw(rt, "refund")
 	}
-	f := says(k, o, ref, line("coupon", amount))
+	f := makeFact(k, o, ref, line("coupon", amount))
 	f.Event = fmt.Sprint(o, " ", rapid.IntRange(0, 60).Draw(rt, "event"))
 	got, err := b.Submit(context.Background(), []fact.Fact{f})
 	if err != nil {

@@ -7,66 +7,64 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// An order that is paid in two parts: each payment commits what it says, and the
-// rest stays held for the next one.
+// When an order is paid in two parts, each payment commits its own amount and the rest stays held.
 func TestPaymentInTwoParts(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(100, ledger.Policy{})
 	b.must(reserve("o", "coupon", 40))
-	first, second := says(fact.PaymentSucceeded, "o", "p1", line("coupon", 15)), says(fact.PaymentSucceeded, "o", "p2", line("coupon", 25))
+	first, second := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 15)), makeFact(fact.PaymentSucceeded, "o", "p2", line("coupon", 25))
 	b.submit(first)
 	b.money(60, 25, 15, 0)
 	b.submit(second)
-	b.is(first, fact.Applied, "")
-	b.is(second, fact.Applied, "")
+	b.wantState(first, fact.Applied, "")
+	b.wantState(second, fact.Applied, "")
 	b.money(60, 0, 40, 0)
 	b.st.Audit()
 }
 
-// A cancelled order whose coupon was paid in part is not settled by the release
-// of the rest: what was paid waits for its refund.
+// Releasing the remainder does not settle a canceled, partly paid order. The paid part waits for its refund.
 func TestCancellationAfterPartWasPaid(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(100, ledger.Policy{})
 	b.must(reserve("o", "coupon", 40))
 	b.must(ledger.Command{Op: ledger.OpCommit, Key: key("o", "coupon"), ID: "p1", Amount: 15, Partial: true})
-	cancelled := says(fact.OrderCancelled, "o", "")
+	cancelled := makeFact(fact.OrderCancelled, "o", "")
 	b.submit(cancelled)
 	b.money(85, 0, 15, 0)
-	b.is(cancelled, fact.Pending, "needs a refund")
-	b.submit(says(fact.RefundSucceeded, "o", "r1", line("coupon", 15)))
-	b.is(cancelled, fact.Applied, "")
+	b.wantState(cancelled, fact.Pending, "needs a refund")
+	b.submit(makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 15)))
+	b.wantState(cancelled, fact.Applied, "")
 	b.money(100, 0, 15, 15)
 	b.st.Audit()
 }
 
-// A payment that committed a part and is then said to have failed is a
-// contradiction for a person: neither is its part given back nor the rest.
+// A payment that committed a part and is then reported as failed needs manual review. Neither the part nor the
+// remainder is returned.
 func TestFailureOfPaymentThatPaidPart(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(100, ledger.Policy{})
 	b.must(reserve("o", "coupon", 40))
 	b.must(ledger.Command{Op: ledger.OpCommit, Key: key("o", "coupon"), ID: "p1", Amount: 15, Partial: true})
-	failed := says(fact.PaymentFailed, "o", "p1")
+	failed := makeFact(fact.PaymentFailed, "o", "p1")
 	b.submit(failed)
-	b.is(failed, fact.Exception, `was paid for by payment "p1", which is now said to have failed`)
+	b.wantState(failed, fact.Exception, `was paid for by payment "p1", which is now said to have failed`)
 	b.money(60, 25, 15, 0)
 	b.st.Audit()
 }
 
-// A late payment of a part takes that part back, and not all that was released.
+// A late partial payment reclaims only its own amount.
 func TestLatePaymentOfPart(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.budget(100, ledger.Policy{LateCommit: ledger.LateReclaim})
 	b.must(reserve("o", "coupon", 40))
 	b.must(ledger.Command{Op: ledger.OpRelease, Key: key("o", "coupon")})
-	part := says(fact.PaymentSucceeded, "o", "p1", line("coupon", 25))
+	part := makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 25))
 	b.submit(part)
-	b.is(part, fact.Applied, "")
+	b.wantState(part, fact.Applied, "")
 	b.money(75, 0, 25, 0)
 	b.st.Audit()
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// permutations calls each with every order of n things.
+// permutations calls each with every permutation of n elements.
 func permutations(n int, each func([]int)) {
 	p := make([]int, n)
 	for i := range p {
@@ -29,9 +29,8 @@ func permutations(n int, each func([]int)) {
 	rec(0)
 }
 
-// Every order of what happens to an order ends in one legal state, or in an
-// exception that everybody can see; no money is lost, and nothing is left
-// waiting after the deadline.
+// Every permutation of an order's events ends in a legal state or a visible exception. No money is lost, and nothing
+// is pending after the deadline.
 func TestEveryPermutation(t *testing.T) {
 	cfg := DefaultConfig()
 	coupon := reserve("o", "coupon", 100)
@@ -39,50 +38,50 @@ func TestEveryPermutation(t *testing.T) {
 		name  string
 		facts []fact.Fact
 		opens ledger.Command
-		want  ledger.Balances // where no fact ends as an exception
+		want  ledger.Balances // expected if no fact ends as an exception
 		clean int             // permutations without exception
 	}{
 		{"refund undone", []fact.Fact{
-			says(fact.PaymentSucceeded, "o", "p1", line("coupon", 0)),
-			says(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
-			says(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
+			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0)),
+			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
+			makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 24},
 		{"two refunds, one undone", []fact.Fact{
-			says(fact.PaymentSucceeded, "o", "p1"),
-			says(fact.RefundSucceeded, "o", "r1", line("coupon", 60)),
-			says(fact.RefundSucceeded, "o", "r2", line("coupon", 100)),
-			says(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
+			makeFact(fact.PaymentSucceeded, "o", "p1"),
+			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 60)),
+			makeFact(fact.RefundSucceeded, "o", "r2", line("coupon", 100)),
+			makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 1000, Committed: 100, Reversed: 100}, 120},
 		{"cancelled and refunded", []fact.Fact{
-			says(fact.PaymentSucceeded, "o", "p1"),
-			says(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
-			says(fact.OrderCancelled, "o", ""),
+			makeFact(fact.PaymentSucceeded, "o", "p1"),
+			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
+			makeFact(fact.OrderCancelled, "o", ""),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 1000, Committed: 100, Reversed: 100}, 24},
 		{"all", []fact.Fact{
-			says(fact.PaymentSucceeded, "o", "p1", line("coupon", 0)),
-			says(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
-			says(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
-			says(fact.OrderCancelled, "o", "", line("coupon", 0)),
+			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 0)),
+			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 100)),
+			makeFact(fact.RefundCancelled, "o", "r1", line("coupon", 0)),
+			makeFact(fact.OrderCancelled, "o", "", line("coupon", 0)),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, -1},
 		{"first payment failed", []fact.Fact{
-			says(fact.PaymentFailed, "o", "p1"),
-			says(fact.PaymentSucceeded, "o", "p2"),
+			makeFact(fact.PaymentFailed, "o", "p1"),
+			makeFact(fact.PaymentSucceeded, "o", "p2"),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 6},
 		{"paid in two parts and completed", []fact.Fact{
-			says(fact.PaymentSucceeded, "o", "p1", line("coupon", 40)),
-			says(fact.PaymentSucceeded, "o", "p2", line("coupon", 60)),
-			says(fact.OrderCompleted, "o", ""),
+			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 40)),
+			makeFact(fact.PaymentSucceeded, "o", "p2", line("coupon", 60)),
+			makeFact(fact.OrderCompleted, "o", ""),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 24},
 		{"paid in part, cancelled and refunded", []fact.Fact{
-			says(fact.PaymentSucceeded, "o", "p1", line("coupon", 40)),
-			says(fact.RefundSucceeded, "o", "r1", line("coupon", 40)),
-			says(fact.OrderCancelled, "o", ""),
+			makeFact(fact.PaymentSucceeded, "o", "p1", line("coupon", 40)),
+			makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 40)),
+			makeFact(fact.OrderCancelled, "o", ""),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 1000, Committed: 40, Reversed: 40}, 24},
 		{"job failed, then succeeded", []fact.Fact{
-			says(fact.JobFailed, "job", "1"), says(fact.JobFailed, "job", "2"), says(fact.JobSucceeded, "job", ""),
+			makeFact(fact.JobFailed, "job", "1"), makeFact(fact.JobFailed, "job", "2"), makeFact(fact.JobSucceeded, "job", ""),
 		}, job(ledger.OpCharge, "job", 100), ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 24},
 		{"hold failed, then succeeded", []fact.Fact{
-			says(fact.JobFailed, "job", "1"), says(fact.JobFailed, "job", "2"), says(fact.JobSucceeded, "job", ""),
+			makeFact(fact.JobFailed, "job", "1"), makeFact(fact.JobFailed, "job", "2"), makeFact(fact.JobSucceeded, "job", ""),
 		}, job(ledger.OpHold, "job", 100), ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 10},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

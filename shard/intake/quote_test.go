@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// A refund by amount of a benefit that was priced with a quote: it is divided
-// over the quote's lines and funders, and its cancellation gives back just that.
+// A refund by amount of a quoted benefit is split across the quote's lines and funders, and canceling it restores the
+// same amounts.
 func TestRefundOfQuotedBenefit(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
@@ -37,23 +37,23 @@ func TestRefundOfQuotedBenefit(t *testing.T) {
 			t.Errorf("refunded by line and funder: %v, want %v", got, want)
 		}
 	}
-	first, rest := says(fact.RefundSucceeded, "o", "r1", line("coupon", 50)), says(fact.RefundSucceeded, "o", "r2", line("coupon", 50))
-	b.submit(first) // before the payment: it waits
-	b.submit(says(fact.PaymentSucceeded, "o", "p1"))
-	if row := b.is(first, fact.Applied, ""); len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpReverse || row.Effects[0].Outcome.Amount != 50 {
+	first, rest := makeFact(fact.RefundSucceeded, "o", "r1", line("coupon", 50)), makeFact(fact.RefundSucceeded, "o", "r2", line("coupon", 50))
+	b.submit(first) // pending until the payment arrives
+	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
+	if row := b.wantState(first, fact.Applied, ""); len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpReverse || row.Effects[0].Outcome.Amount != 50 {
 		t.Errorf("%+v", row.Effects)
 	}
 	b.money(950, 0, 100, 50)
-	refunded([2][2]int64{{23, 7}, {15, 5}}) // 30 of 60 is 22.5 and 7.5, the first of equal remainders takes the unit
+	refunded([2][2]int64{{23, 7}, {15, 5}}) // 30 of 60 splits into 22.5 and 7.5; on equal remainders, the first gets the extra unit
 	b.submit(rest, rest)
-	b.is(rest, fact.Applied, "")
+	b.wantState(rest, fact.Applied, "")
 	b.money(1000, 0, 100, 100)
 	refunded([2][2]int64{{45, 15}, {30, 10}})
-	above := says(fact.RefundSucceeded, "o", "r3", line("coupon", 1))
+	above := makeFact(fact.RefundSucceeded, "o", "r3", line("coupon", 1))
 	b.submit(above)
-	b.is(above, fact.Pending, "all of it is refunded already")
-	b.submit(says(fact.RefundCancelled, "o", "r1"))
-	b.is(above, fact.Applied, "")
+	b.wantState(above, fact.Pending, "all of it is refunded already")
+	b.submit(makeFact(fact.RefundCancelled, "o", "r1"))
+	b.wantState(above, fact.Applied, "")
 	b.money(951, 0, 100, 51)
 	b.st.Audit()
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// note keeps in mind which orders have facts that are not settled in the store,
-// so that a command of such an order settles it at once.
-func (in *Intake) note(o order, facts []fact.Row) {
+// updateWatch watches or unwatches an order depending on whether it has open facts. A command for a watched order
+// triggers settling immediately.
+func (in *Intake) updateWatch(o order, facts []fact.Row) {
 	waiting := slices.ContainsFunc(facts, func(f fact.Row) bool { return f.State.Open() })
 	in.mu.RLock()
 	_, known := in.watched[o]
@@ -27,11 +27,11 @@ func (in *Intake) note(o order, facts []fact.Row) {
 	case known == waiting:
 	case !waiting:
 		delete(in.watched, o)
-		in.room.Give(share, 1)
+		in.watchLimit.Give(share, 1)
 	default:
-		share, full := in.room.Take(o.tenant, 1)
+		share, full := in.watchLimit.Take(o.tenant, 1)
 		if full != nil {
-			share = in.forget(o.tenant)
+			share = in.evict(o.tenant)
 		}
 		if share != nil {
 			in.watched[o] = share
@@ -39,98 +39,96 @@ func (in *Intake) note(o order, facts []fact.Row) {
 	}
 }
 
-// forget stops watching some order of a tenant and gives its slot, nil where it
-// finds none soon: one whose facts another node has settled would stay for ever.
-// What is forgotten too early, the scan finds. The caller holds mu.
-func (in *Intake) forget(tenant string) *admission.Share {
-	looks := 0
-	for o, share := range in.watched { // in no order, and from anywhere
+// evict unwatches an arbitrary order of tenant and returns its slot, or nil if it finds none within
+// maxEvictionProbes. Without eviction, orders settled by another node would stay watched forever. Orders evicted too
+// early are left to the scan. The caller must hold mu.
+func (in *Intake) evict(tenant string) *admission.Share {
+	probes := 0
+	for o, share := range in.watched { // map iteration starts at a random entry
 		if o.tenant == tenant {
 			delete(in.watched, o)
 			return share
 		}
-		if looks++; looks == maxLooks {
+		if probes++; probes == maxEvictionProbes {
 			break
 		}
 	}
 	return nil
 }
 
-// wakes are watched orders that wait to be settled, in turns of their tenants: one
-// with many of them does not keep the others waiting.
-type wakes struct {
-	mu   sync.Mutex
-	line admission.FairQueue[order]
-	some chan struct{} // has a token where there may be some
+// settleQueue holds watched orders that are waiting to be settled, round-robin by tenant.
+type settleQueue struct {
+	mu     sync.Mutex
+	orders admission.FairQueue[order]
+	notify chan struct{} // signaled when the queue may be non-empty
 }
 
-// add never waits. What is too much for its tenant, the scan finds.
-func (w *wakes) add(o order) {
+// add queues an order without blocking. If the tenant's queue is full, the order is left to the scan.
+func (w *settleQueue) add(o order) {
 	w.mu.Lock()
-	w.line.Add(o.tenant, o, maxWaiting)
+	w.orders.Add(o.tenant, o, maxWaiting)
 	w.mu.Unlock()
 	select {
-	case w.some <- struct{}{}:
+	case w.notify <- struct{}{}:
 	default:
 	}
 }
 
-func (w *wakes) take() (o order, ok bool) {
+func (w *settleQueue) take() (o order, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.line.Take()
+	return w.orders.Take()
 }
 
-// Run settles watched orders after their commands, until ctx ends.
+// Run settles watched orders after their commands, until ctx is done.
 func (in *Intake) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
-		o, ok := in.wakes.take()
+		o, ok := in.queue.take()
 		if !ok {
 			select {
 			case <-ctx.Done():
-			case <-in.wakes.some:
+			case <-in.queue.notify:
 			}
 			continue
 		}
 		if _, err := in.settle(ctx, o); err != nil && ctx.Err() == nil {
-			in.log.Debug().Err(err).Str("tenant", o.tenant).Str("order", o.id).Msg("facts of an order wait for the scan")
+			in.log.Debug().Err(err).Str("tenant", o.tenant).Str("order", o.id).Msg("cannot settle order; the scan will retry")
 		}
 	}
 	return nil
 }
 
-// Wrap is the executor, but that an accepted command of an order whose facts
-// wait has that order settled soon after. It adds a look into a map to each
-// command, and never waits.
-func (in *Intake) Wrap(next Executor) Executor { return watching{next, in} }
+// Wrap returns an executor that calls next and schedules an order for settling when one of its commands succeeds
+// while it has pending facts. It adds one map lookup per command and never blocks.
+func (in *Intake) Wrap(next Executor) Executor { return watchingExecutor{next, in} }
 
-type watching struct {
+type watchingExecutor struct {
 	next Executor
 	in   *Intake
 }
 
 // DoAll implements Executor.
-func (w watching) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+func (w watchingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	replies := w.next.DoAll(ctx, cmds)
 	for i := range replies {
 		if replies[i].Err == nil {
-			w.in.saw(&cmds[i], replies[i].Result.Outcome.Amount)
+			w.in.onAccepted(&cmds[i], replies[i].Result.Outcome.Amount)
 		}
 	}
 	return replies
 }
 
-// saw wakes the order of an accepted command that moved an amount. A reclaim wakes it even if it is not watched: no scan
-// looks at exceptions, and this process may not be the one that met them.
-func (in *Intake) saw(c *ledger.Command, moved int64) {
+// onAccepted schedules the order of an accepted command if it is watched. A reclaim that moved funds schedules it
+// regardless, because the scan skips exceptions and another process may have recorded them.
+func (in *Intake) onAccepted(c *ledger.Command, moved int64) {
 	if c.Op.OnBudget() {
 		return
 	}
 	o := order{c.Key.Tenant, c.Key.Order}
 	in.mu.RLock()
-	_, waits := in.watched[o]
+	_, watched := in.watched[o]
 	in.mu.RUnlock()
-	if waits || moved > 0 && (c.Op == ledger.OpReclaim || c.Op == ledger.OpReclaimCharge) {
-		in.wakes.add(o)
+	if watched || moved > 0 && (c.Op == ledger.OpReclaim || c.Op == ledger.OpReclaimCharge) {
+		in.queue.add(o)
 	}
 }

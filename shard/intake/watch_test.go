@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// A tenant whose facts wait by the hundred thousand neither keeps the orders of
-// others from being watched nor makes them wait behind its own.
+// A tenant with a huge backlog of pending facts neither prevents other tenants' orders from being watched nor delays
+// them.
 func TestWatchedOrdersTakeTurns(t *testing.T) {
 	in, err := New(DefaultConfig(), nil, nil, zerolog.Nop())
 	if err != nil {
@@ -22,16 +22,16 @@ func TestWatchedOrdersTakeTurns(t *testing.T) {
 	pending, applied := []fact.Row{{State: fact.Pending}}, []fact.Row{{State: fact.Applied}}
 	hot := func(i int) order { return order{"hot", fmt.Sprint(i)} }
 	for i := range maxWatched {
-		in.note(hot(i), pending)
-		in.note(hot(i), pending) // again, which takes no second slot
+		in.updateWatch(hot(i), pending)
+		in.updateWatch(hot(i), pending) // a duplicate takes no second slot
 	}
 	if n := len(in.watched); n != maxWatched/2 {
 		t.Errorf("%d orders of the hot tenant are watched, want %d", n, maxWatched/2)
 	}
 	quiet := order{"quiet", "1"}
-	in.note(quiet, pending)
+	in.updateWatch(quiet, pending)
 	saw := func(o order) {
-		in.saw(&ledger.Command{Op: ledger.OpCommit, Key: ledger.OrderKey{Tenant: o.tenant, Order: o.id}}, 0)
+		in.onAccepted(&ledger.Command{Op: ledger.OpCommit, Key: ledger.OrderKey{Tenant: o.tenant, Order: o.id}}, 0)
 	}
 	for o := range in.watched {
 		if o != quiet {
@@ -39,28 +39,27 @@ func TestWatchedOrdersTakeTurns(t *testing.T) {
 		}
 	}
 	saw(quiet)
-	first, _ := in.wakes.take()
-	second, _ := in.wakes.take()
+	first, _ := in.queue.take()
+	second, _ := in.queue.take()
 	if first.tenant != "hot" || second != quiet {
 		t.Errorf("first %v, then %v are settled; want an order of each tenant", first, second)
 	}
 	rest := 0
-	for _, ok := in.wakes.take(); ok; _, ok = in.wakes.take() {
+	for _, ok := in.queue.take(); ok; _, ok = in.queue.take() {
 		rest++
 	}
 	if rest != maxWaiting-1 {
 		t.Errorf("%d more wait, want %d", rest, maxWaiting-1)
 	}
 	for o := range in.watched {
-		in.note(o, applied)
+		in.updateWatch(o, applied)
 	}
-	if n, slots := len(in.watched), in.room.Taken(); n != 0 || slots != 0 {
+	if n, slots := len(in.watched), in.watchLimit.Taken(); n != 0 || slots != 0 {
 		t.Errorf("%d orders are watched, and %d slots taken, when all is applied", n, slots)
 	}
 }
 
-// Where another node settles the facts of an order, this one does not hear of it.
-// Such orders make room for new ones of their tenant, and of no other.
+// Orders settled by another node stay watched here. Only new orders of the same tenant evict them.
 func TestWatchedOrdersMakeRoom(t *testing.T) {
 	in, err := New(DefaultConfig(), nil, nil, zerolog.Nop())
 	if err != nil {
@@ -68,10 +67,10 @@ func TestWatchedOrdersMakeRoom(t *testing.T) {
 	}
 	pending := []fact.Row{{State: fact.Pending}}
 	for i := range maxWatched {
-		in.note(order{"hot", fmt.Sprint(i)}, pending)
+		in.updateWatch(order{"hot", fmt.Sprint(i)}, pending)
 	}
 	for i := range maxWatched / 8 {
-		in.note(order{"quiet", fmt.Sprint(i)}, pending)
+		in.updateWatch(order{"quiet", fmt.Sprint(i)}, pending)
 	}
 	hot := func() (n int) {
 		for o := range in.watched {
@@ -83,7 +82,7 @@ func TestWatchedOrdersMakeRoom(t *testing.T) {
 	}
 	for i := range 1000 {
 		o := order{"hot", fmt.Sprint("new ", i)}
-		in.note(o, pending)
+		in.updateWatch(o, pending)
 		if _, ok := in.watched[o]; !ok {
 			t.Fatalf("new order %d is not watched", i)
 		}
@@ -91,19 +90,18 @@ func TestWatchedOrdersMakeRoom(t *testing.T) {
 	if n := hot(); n != maxWatched/2 {
 		t.Errorf("%d orders of the hot tenant are watched, want %d", n, maxWatched/2)
 	}
-	if n, want := len(in.watched), maxWatched/2+maxWatched/8; n != want || in.room.Taken() != int64(want) {
-		t.Errorf("%d orders are watched and %d slots taken, want %d", n, in.room.Taken(), want)
+	if n, want := len(in.watched), maxWatched/2+maxWatched/8; n != want || in.watchLimit.Taken() != int64(want) {
+		t.Errorf("%d orders are watched and %d slots taken, want %d", n, in.watchLimit.Taken(), want)
 	}
 	for o := range in.watched {
-		in.note(o, nil)
+		in.updateWatch(o, nil)
 	}
-	if st := in.room.Stats(); st.Taken != 0 || st.Tenants != 0 {
+	if st := in.watchLimit.Stats(); st.Taken != 0 || st.Tenants != 0 {
 		t.Errorf("after all: %+v", st)
 	}
 }
 
-// The commands of facts take slots of their tenant, as everybody's do: a fact of
-// one that has none is kept, and applied when there are some again.
+// Commands for facts count against their tenant. If the tenant has no slots, the fact is stored and applied later.
 func TestFactsTakePlacesOfTheirTenant(t *testing.T) {
 	b := newBench(t, DefaultConfig())
 	b.budget(1000, ledger.Policy{})
@@ -118,7 +116,7 @@ func TestFactsTakePlacesOfTheirTenant(t *testing.T) {
 		t.Fatal(err)
 	}
 	var cmds []ledger.Command
-	for i := range 100 { // uses up the rate of 100 seconds
+	for i := range 100 { // uses up 100 seconds of the rate limit
 		cmds = append(cmds, reserve(fmt.Sprint("o", i), "coupon", 1))
 	}
 	for _, r := range exec.DoAll(t.Context(), cmds) {
@@ -126,7 +124,7 @@ func TestFactsTakePlacesOfTheirTenant(t *testing.T) {
 			t.Fatal(r.Err)
 		}
 	}
-	paid := says(fact.PaymentSucceeded, "o7", "p1")
+	paid := makeFact(fact.PaymentSucceeded, "o7", "p1")
 	got, err := busy.Submit(context.Background(), []fact.Fact{paid})
 	if err != nil || got[0].Err != nil || got[0].State != fact.Pending {
 		t.Fatalf("submitted: %+v, %v", got, err)
@@ -137,7 +135,7 @@ func TestFactsTakePlacesOfTheirTenant(t *testing.T) {
 	if err := b.Settle(context.Background(), "t", "o7"); err != nil { // as the scan does
 		t.Fatal(err)
 	}
-	b.is(paid, fact.Applied, "")
+	b.wantState(paid, fact.Applied, "")
 	b.money(900, 99, 1, 0)
 	b.st.Audit()
 }

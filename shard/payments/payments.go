@@ -1,14 +1,14 @@
-// Package payments takes what is said of payments, and does what follows: facts are settled at once, the
-// holds of an order live as long as a payment of it is open, and channels are asked what nobody has told. It
-// imports ledger, ledger/payment and ledger/store; commands go through an executor, as everybody's do.
+// Package payments processes payment events. It applies the resulting facts, extends an order's holds while one of
+// its payments is open, and polls channels for missing outcomes. It imports ledger, ledger/payment and ledger/store.
+// Its commands go through the executor like any others.
 //
-//	Start, Report, Refund ──▶ store: payment, facts, cases ──▶ settle the order's facts ──▶ Executor
-//	due-index ──▶ Look ──▶ store: unknown, next rung ──▶ the same, and: ask the channel ──▶ Report
-//	holds that are about to expire ──▶ Keep ──▶ extend them ──▶ Executor
+//	Start, Report, Refund ──▶ store payment, facts, cases ──▶ settle the order ──▶ Executor
+//	due-index ──▶ Look ──▶ mark unknown, schedule next poll ──▶ query the channel ──▶ Report
+//	expiring holds ──▶ Keep ──▶ extend ──▶ Executor
 //
-// That facts are settled at once may fail, and is no part of an answer: they are due in the index by themselves. Holds
-// are extended when they would expire, and not before: an overdue hold is a hold until somebody expires it.
-// So no outage ends one whose payment may still succeed.
+// Settling is best effort and does not affect the response, because facts are also scheduled in the due-index. Holds
+// are extended only once they are due. An overdue hold stays valid until it is explicitly expired, so an outage
+// cannot end a hold whose payment may still succeed.
 package payments
 
 import (
@@ -28,18 +28,18 @@ import (
 )
 
 const (
-	// asking is how many channels one Look waits for at once.
-	asking = 16
-	// resting is how soon a channel in maintenance is thought of again.
-	resting = 5 * time.Minute
-	// extension is the least that a hold is extended by.
-	extension = 5 * time.Minute
-	// latency is what an extension keeps of a hold's longest life, so that it is not refused for
-	// the time that it takes to arrive.
-	latency = 5 * time.Second
+	// concurrency is the number of payments that one Look or BookAll call processes concurrently.
+	concurrency = 16
+	// pausedRetry is the delay before a payment on a paused channel is checked again.
+	pausedRetry = 5 * time.Minute
+	// minExtension is the minimum duration by which a hold is extended.
+	minExtension = 5 * time.Minute
+	// lifetimeMargin is subtracted from a hold's maximum lifetime, so that an extension is not rejected because of
+	// the time it spends in flight.
+	lifetimeMargin = 5 * time.Second
 )
 
-// Store keeps payments; *jobs.Jobs is one.
+// Store persists payments. It is implemented by *jobs.Jobs.
 type Store interface {
 	Now() time.Time
 	StartPayment(ctx context.Context, r payment.Request) (payment.Change, error)
@@ -53,31 +53,31 @@ type Store interface {
 	HoldsAsked(ctx context.Context, holds []schema.DueKey) ([]jobs.Asked, error)
 
 	BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error)
-	TryBookings(ctx context.Context, tenant, channel string, all []payment.Booking) (would []payment.Change, refused []*ledger.Rejection, err error)
+	TryBookings(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error)
 	PutStatement(ctx context.Context, st payment.Statement) error
 	MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []jobs.PaymentKey, next string, err error)
 	MissPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
 }
 
-// Settler drives the facts of an order; *intake.Intake is one.
+// Settler applies the facts of an order. It is implemented by *intake.Intake.
 type Settler interface {
 	Settle(ctx context.Context, tenant, order string) error
 }
 
-// Executor runs commands; *shard.Executor is one.
+// Executor runs commands. It is implemented by *shard.Executor.
 type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Asker asks channels that have an endpoint.
+// Asker queries payment status from channels that have an endpoint.
 type Asker interface {
-	// Wait is how long the channel is not to be asked yet; 0: it may be asked now.
+	// Wait returns the time until the channel may be queried, or 0 if it may be queried now.
 	Wait(c *payment.Channel) time.Duration
-	// Ask puts a question, and reports the answer; also one that says nothing.
+	// Ask sends a status query and returns the response as a report, which may be inconclusive.
 	Ask(ctx context.Context, c *payment.Channel, q *payment.Question) payment.Report
 }
 
-// Payments takes what is said of payments. It is safe for concurrent use.
+// Payments is the payment service. It is safe for concurrent use.
 type Payments struct {
 	store Store
 	facts Settler
@@ -86,70 +86,71 @@ type Payments struct {
 	log   zerolog.Logger
 }
 
-// New makes it.
+// New returns a payment service backed by st.
 func New(st Store, facts Settler, exec Executor, asker Asker, log zerolog.Logger) *Payments {
 	return &Payments{store: st, facts: facts, exec: exec, asker: asker, log: log}
 }
 
-// Start takes a payment before it is sent to its channel.
+// Start records a payment before it is sent to its channel.
 func (p *Payments) Start(ctx context.Context, r payment.Request) (payment.Change, error) {
 	r = r.Normalize()
 	if rej := r.Validate(); rej != nil {
 		return payment.Change{}, rej
 	}
-	return p.follow(ctx)(p.store.StartPayment(ctx, r))
+	return p.settleAfter(ctx)(p.store.StartPayment(ctx, r))
 }
 
-// Report takes what somebody says about a payment, or about one of its refunds.
+// Report records a status report for a payment or one of its refunds.
 func (p *Payments) Report(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error) {
-	return p.follow(ctx)(p.store.ReportPayment(ctx, k, r))
+	return p.settleAfter(ctx)(p.store.ReportPayment(ctx, k, r))
 }
 
-// Settle takes the word of a person about a payment, or about one of its refunds, which others may have to agree to.
+// Settle records an operator's decision on a payment or one of its refunds. The decision may require approval.
 func (p *Payments) Settle(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error) {
-	return p.follow(ctx)(p.store.SettlePayment(ctx, k, r, by))
+	return p.settleAfter(ctx)(p.store.SettlePayment(ctx, k, r, by))
 }
 
-// Redo takes the word of a person that others have agreed to.
+// Redo applies an operator's decision after it has been approved.
 func (p *Payments) Redo(ctx context.Context, r *approval.Request) error {
-	_, err := p.follow(ctx)(p.store.RedoSettlement(ctx, r))
+	_, err := p.settleAfter(ctx)(p.store.RedoSettlement(ctx, r))
 	return err
 }
 
-// Refund takes a refund before it is sent, or a chargeback.
+// Refund records a chargeback, or a refund before it is sent to the channel.
 func (p *Payments) Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error) {
-	return p.follow(ctx)(p.store.RefundPayment(ctx, k, r))
+	return p.settleAfter(ctx)(p.store.RefundPayment(ctx, k, r))
 }
 
-// follow does what follows a change, and hands its answer on.
-func (p *Payments) follow(ctx context.Context) func(payment.Change, error) (payment.Change, error) {
+// settleAfter returns a function that settles the order affected by a store call and passes the call's results
+// through.
+func (p *Payments) settleAfter(ctx context.Context) func(payment.Change, error) (payment.Change, error) {
 	return func(c payment.Change, err error) (payment.Change, error) {
 		if err != nil {
 			return c, err
 		}
 		if pay := &c.Payment; !c.Replayed && len(pay.Facts()) > 0 {
 			if err := p.facts.Settle(ctx, pay.Tenant, pay.Order); err != nil {
-				p.log.Debug().Err(err).Str("tenant", pay.Tenant).Str("order", pay.Order).Msg("what follows a payment waits for the scan")
+				p.log.Debug().Err(err).Str("tenant", pay.Tenant).Str("order", pay.Order).Msg("cannot settle order after payment change; the scan will retry")
 			}
 		}
 		return c, nil
 	}
 }
 
-// Keep extends those of some holds, which are about to expire, whose order has a payment that may still succeed: up to the
-// budget's longest life of a hold.
+// Keep extends each expiring hold whose order has a payment that may still succeed, up to the budget's maximum hold
+// lifetime.
 func (p *Payments) Keep(ctx context.Context, holds []schema.DueKey) error {
-	asked, err := p.store.HoldsAsked(ctx, holds)
+	candidates, err := p.store.HoldsAsked(ctx, holds)
 	if err != nil {
 		return err
 	}
 	var cmds []ledger.Command
-	for i := range asked {
-		h := &asked[i]
-		if d := longer(p.store.Now(), h); d > 0 {
+	for i := range candidates {
+		h := &candidates[i]
+		if d := extensionTTL(p.store.Now(), h); d > 0 {
 			cmds = append(cmds, ledger.Command{
 				Op: ledger.OpExtend, Key: h.Key, Attempt: h.Attempt.Number, Budget: h.Budget.ID, TTL: d, Correlation: h.Payment.Correlation,
-				ID: fmt.Sprintf("payment:%d", h.Attempt.Expires.UnixMilli()), // one for each expiry that is put off
+				ID: fmt.Sprintf("payment:%d", h.Attempt.Expires.UnixMilli()), // unique per postponed expiry
 			})
 		}
 	}
@@ -158,22 +159,22 @@ func (p *Payments) Keep(ctx context.Context, holds []schema.DueKey) error {
 	}
 	for _, r := range p.exec.DoAll(ctx, cmds) {
 		var rej *ledger.Rejection
-		if r.Err != nil && (!errors.As(r.Err, &rej) || rej.Code.SendAgain()) { // other refusals are final: it is held no more, or was extended
+		if r.Err != nil && (!errors.As(r.Err, &rej) || rej.Code.SendAgain()) { // other rejections are final: the hold has ended or was already extended
 			err = errors.Join(err, r.Err)
 		}
 	}
 	return err
 }
 
-// longer is how long a hold has to live from now on; 0: it has lived as long as it may. Its age doubles, so that a hold of
-// a year takes some ten extensions.
-func longer(now time.Time, h *jobs.Asked) time.Duration {
+// extensionTTL returns the new TTL of a hold, or 0 if it is not due or cannot be extended. Each extension doubles the
+// hold's age, so a year takes few extensions.
+func extensionTTL(now time.Time, h *jobs.Asked) time.Duration {
 	a := &h.Attempt
 	if h.Budget == nil || a.Expires.After(now) {
 		return 0
 	}
-	until := now.Add(max(extension, now.Sub(a.Created)))
-	if last := a.Created.Add(h.Budget.Policy.MaxLifetime - latency); until.After(last) {
+	until := now.Add(max(minExtension, now.Sub(a.Created)))
+	if last := a.Created.Add(h.Budget.Policy.MaxLifetime - lifetimeMargin); until.After(last) {
 		until = last
 	}
 	if !until.After(now) {
@@ -182,48 +183,48 @@ func longer(now time.Time, h *jobs.Asked) time.Duration {
 	return until.Sub(now).Truncate(time.Millisecond)
 }
 
-// Look does what is due for up to n payments of a tenant. It returns once their channels have answered, or
-// have not in time.
+// Look processes up to n due payments of a tenant and polls their channels. It returns when all channels have
+// responded or timed out.
 func (p *Payments) Look(ctx context.Context, tenant string, n int) (done int, err error) {
 	due, err := p.store.DuePayments(ctx, tenant, n)
 	if err != nil {
 		return 0, err
 	}
-	faults := make([]error, len(due)) // one keeps none of the others waiting
+	errs := make([]error, len(due)) // one failure does not stop the others
 	var g errgroup.Group
-	g.SetLimit(asking)
+	g.SetLimit(concurrency)
 	for i := range due {
 		g.Go(func() error {
-			if err := p.look(ctx, &due[i]); err != nil {
-				faults[i] = fmt.Errorf("payment %s: %w", due[i].ID, err)
+			if err := p.poll(ctx, &due[i]); err != nil {
+				errs[i] = fmt.Errorf("payment %s: %w", due[i].ID, err)
 			}
 			return nil
 		})
 	}
 	_ = g.Wait()
-	return len(due), errors.Join(faults...)
+	return len(due), errors.Join(errs...)
 }
 
-func (p *Payments) look(ctx context.Context, due *jobs.PaymentView) error {
+func (p *Payments) poll(ctx context.Context, due *jobs.PaymentView) error {
 	k, ch := jobs.PaymentKey{Tenant: due.Tenant, ID: due.ID}, &due.Channel
 	wait := time.Duration(0)
 	switch {
 	case ch.Paused:
-		wait = resting
+		wait = pausedRetry
 	case ch.URL != "":
 		wait = p.asker.Wait(ch)
 	}
 	if wait > 0 {
-		_, err := p.follow(ctx)(p.store.PostponePayment(ctx, k, wait))
+		_, err := p.settleAfter(ctx)(p.store.PostponePayment(ctx, k, wait))
 		return err
 	}
-	c, err := p.follow(ctx)(p.store.LookAtPayment(ctx, k))
+	c, err := p.settleAfter(ctx)(p.store.LookAtPayment(ctx, k))
 	if err != nil || ch.URL == "" {
 		return err
 	}
 	for i := range c.Questions {
-		_, fault := p.Report(ctx, k, p.asker.Ask(ctx, ch, &c.Questions[i]))
-		err = errors.Join(err, fault)
+		_, reportErr := p.Report(ctx, k, p.asker.Ask(ctx, ch, &c.Questions[i]))
+		err = errors.Join(err, reportErr)
 	}
 	return err
 }

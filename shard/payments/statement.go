@@ -11,34 +11,34 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 )
 
-// Booked is what became of one booking.
+// Booked is the result of one booking.
 type Booked struct {
 	payment.Change
 	Err error
 }
 
-// batchBooker is a Store that books several bookings of a payment in one transaction, as *jobs.Jobs does.
+// batchBooker is implemented by stores that can record several bookings of a payment in one transaction.
 type batchBooker interface {
-	BookPayments(ctx context.Context, tenant, channel string, all []payment.Booking) ([]payment.Change, []*ledger.Rejection, error)
+	BookPayments(ctx context.Context, tenant, channel string, bookings []payment.Booking) ([]payment.Change, []*ledger.Rejection, error)
 }
 
 var _ batchBooker = (*jobs.Jobs)(nil)
 
-// BookAll takes bookings of a channel's statement, those of one payment as a unit. With dry nothing is written.
-func (p *Payments) BookAll(ctx context.Context, tenant, channel string, all []payment.Booking, dry bool) []Booked {
-	out, byPayment := make([]Booked, len(all)), map[string][]int{}
-	for i := range all {
-		byPayment[all[i].Payment] = append(byPayment[all[i].Payment], i)
+// BookAll records the bookings of a channel statement, grouped by payment. If dryRun is set, nothing is written.
+func (p *Payments) BookAll(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {
+	out, byPayment := make([]Booked, len(bookings)), map[string][]int{}
+	for i := range bookings {
+		byPayment[bookings[i].Payment] = append(byPayment[bookings[i].Payment], i)
 	}
 	var g errgroup.Group
-	g.SetLimit(asking)
+	g.SetLimit(concurrency)
 	for _, indexes := range byPayment {
 		g.Go(func() error {
-			own := make([]payment.Booking, len(indexes))
+			group := make([]payment.Booking, len(indexes))
 			for n, i := range indexes {
-				own[n] = all[i]
+				group[n] = bookings[i]
 			}
-			for n, got := range p.book(ctx, tenant, channel, own, dry) {
+			for n, got := range p.book(ctx, tenant, channel, group, dryRun) {
 				out[indexes[n]] = got
 			}
 			return nil
@@ -48,36 +48,36 @@ func (p *Payments) BookAll(ctx context.Context, tenant, channel string, all []pa
 	return out
 }
 
-// book takes the bookings of one payment.
-func (p *Payments) book(ctx context.Context, tenant, channel string, all []payment.Booking, dry bool) []Booked {
-	out, book := make([]Booked, len(all)), p.store.TryBookings
-	if batch, ok := p.store.(batchBooker); ok && !dry {
+// book records the bookings of one payment.
+func (p *Payments) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {
+	out, book := make([]Booked, len(bookings)), p.store.TryBookings
+	if batch, ok := p.store.(batchBooker); ok && !dryRun {
 		book = batch.BookPayments
-	} else if !dry {
-		for i, k := range all {
-			out[i].Change, out[i].Err = p.follow(ctx)(p.store.BookPayment(ctx, tenant, channel, k))
+	} else if !dryRun {
+		for i, k := range bookings {
+			out[i].Change, out[i].Err = p.settleAfter(ctx)(p.store.BookPayment(ctx, tenant, channel, k))
 		}
 		return out
 	}
-	each, refused, err := book(ctx, tenant, channel, all)
-	for i := range all {
+	changes, rejections, err := book(ctx, tenant, channel, bookings)
+	for i := range bookings {
 		switch {
 		case err != nil:
 			out[i].Err = err
-		case refused[i] != nil:
-			out[i].Err = refused[i]
+		case rejections[i] != nil:
+			out[i].Err = rejections[i]
 		default:
-			out[i].Change = each[i]
+			out[i].Change = changes[i]
 		}
 	}
-	if i := slices.IndexFunc(out, func(b Booked) bool { return b.Err == nil && !b.Replayed }); i >= 0 && !dry {
-		_, _ = p.follow(ctx)(out[i].Change, nil)
+	if i := slices.IndexFunc(out, func(b Booked) bool { return b.Err == nil && !b.Replayed }); i >= 0 && !dryRun {
+		_, _ = p.settleAfter(ctx)(out[i].Change, nil)
 	}
 	return out
 }
 
-// CloseStatement notes that all of a statement was taken, and looks for payments that it should have had. It looks at a
-// number of payments; token leads on where there are more.
+// CloseStatement marks a statement as fully imported and flags payments that are missing from it. It checks one page
+// of payments; pass next as token to continue.
 func (p *Payments) CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error) {
 	if rej := st.Validate(); rej != nil {
 		return 0, "", rej
@@ -89,7 +89,7 @@ func (p *Payments) CloseStatement(ctx context.Context, st payment.Statement, tok
 	}
 	found, next, err := p.store.MissingPayments(ctx, &st, token)
 	for _, k := range found {
-		c, err := p.follow(ctx)(p.store.MissPayment(ctx, k))
+		c, err := p.settleAfter(ctx)(p.store.MissPayment(ctx, k))
 		if err != nil {
 			return missing, "", err
 		}

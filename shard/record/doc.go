@@ -1,16 +1,13 @@
-// Package record notes which commands callers repeat and which are refused, for people who look
-// at an order later (ledger/store/calls) and in the log. It imports ledger, ledger/store/calls,
-// schema and shard/admission.
+// Package record logs duplicate and rejected commands and stores them for order histories (see ledger/store/calls).
+// It imports ledger, ledger/store/calls, schema and shard/admission.
 //
 //	DoAll ──▶ next executor ──▶ replies ──▶ caller
 //	                               │
-//	                               └─ replayed or refused? ──▶ counted in memory ──▶ every second: store, log
+//	                               └─ replayed or rejected? ──▶ buffer ──▶ every second: store, log
 //
-// A command that took effect costs one comparison. What is noted is what an order's story lacks
-// otherwise: not the first refusal of a reserve, which has a receipt; not what was refused since
-// the node was busy or the caller a stranger, which says nothing about the order; and no
-// questions (Resolve).
+// A successful command costs only one comparison. The package records only information that the order's history would
+// otherwise lack. It skips the first rejection of a reserve, which has a receipt; overload and authorization errors,
+// which are unrelated to the order; and Resolve commands.
 //
-// What waits to be written is bounded, and divided among the tenants. What is too much is counted
-// and forgotten.
+// The buffer is bounded and shared fairly among tenants. Overflow is counted and dropped.
 package record

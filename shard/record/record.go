@@ -17,116 +17,115 @@ import (
 )
 
 const (
-	// interval is the time from one write to the next.
+	// interval is the time between flushes.
 	interval = time.Second
-	// maxWaiting is how many rows wait to be written.
-	maxWaiting = 4096
-	// maxLines is how many of them the log tells one by one.
+	// maxPending is the maximum number of buffered rows.
+	maxPending = 4096
+	// maxLines is the maximum number of rows logged individually per flush.
 	maxLines = 10
-	// maxDetail is the longest text of a refusal that is kept, in bytes.
+	// maxDetail is the maximum stored length of a rejection message, in bytes.
 	maxDetail = 200
 )
 
-// Executor runs commands; *shard.Executor is one.
+// Executor runs commands. It is implemented by *shard.Executor.
 type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Store keeps the record; *calls.Calls is one.
+// Store persists recorded calls. It is implemented by *calls.Calls.
 type Store interface {
 	Add(ctx context.Context, calls []schema.Calls) error
 }
 
-// Record is what callers repeated and what was refused. Make it with New; it is safe for
-// concurrent use. Run writes it.
+// Record buffers duplicate and rejected commands until Run writes them. Create one with New. It is safe for
+// concurrent use.
 type Record struct {
-	store Store
-	now   func() time.Time
-	log   zerolog.Logger
-	see   func(c *ledger.Command, r *ledger.Reply)
+	store   Store
+	now     func() time.Time
+	log     zerolog.Logger
+	observe func(c *ledger.Command, r *ledger.Reply)
 
 	mu      sync.Mutex
-	waiting map[schema.CallKey]*waiting
-	room    *admission.Limit
+	pending map[schema.CallKey]*pendingRow
+	limit   *admission.Limit
 	dropped uint64
 }
 
-// waiting are calls that are not written yet, and the slot that they take.
-type waiting struct {
+// pendingRow is a buffered row and its admission slot.
+type pendingRow struct {
 	schema.Calls
 	share *admission.Share
 }
 
-// New makes a record. now is the ledger's time.
+// New returns a Record that writes to st. now returns the ledger time.
 func New(st Store, now func() time.Time, log zerolog.Logger) *Record {
 	return &Record{
-		store: st, now: now, log: log, see: func(*ledger.Command, *ledger.Reply) {}, waiting: map[schema.CallKey]*waiting{},
-		room: admission.New(admission.Config{Name: "recorded", Things: "calls", Slots: maxWaiting}),
+		store: st, now: now, log: log, observe: func(*ledger.Command, *ledger.Reply) {}, pending: map[schema.CallKey]*pendingRow{},
+		limit: admission.New(admission.Config{Name: "recorded", Things: "calls", Slots: maxPending}),
 	}
 }
 
-// Watch has see look at each command that changed nothing, too. It must be called before commands come.
-func (r *Record) Watch(see func(c *ledger.Command, reply *ledger.Reply)) { r.see = see }
+// Watch sets a callback for every duplicate or rejected command. It must be called before the first command.
+func (r *Record) Watch(observe func(c *ledger.Command, reply *ledger.Reply)) { r.observe = observe }
 
-// Dropped counts the commands since the start that were too many to be written.
+// Dropped returns the number of commands dropped because the buffer was full.
 func (r *Record) Dropped() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.dropped
 }
 
-// Wrap is the executor, but that its answers are noted. It never waits for the store.
-func (r *Record) Wrap(next Executor) Executor { return noting{next, r} }
+// Wrap returns an executor that calls next and records its replies. It never waits for the store.
+func (r *Record) Wrap(next Executor) Executor { return recordingExecutor{next, r} }
 
-type noting struct {
-	next Executor
-	to   *Record
+type recordingExecutor struct {
+	next     Executor
+	recorder *Record
 }
 
 // DoAll implements Executor.
-func (n noting) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+func (n recordingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	replies := n.next.DoAll(ctx, cmds)
 	for i := range replies {
 		if replies[i].Err != nil || replies[i].Result.Replayed {
-			n.to.note(&cmds[i], replies[i].Err)
-			n.to.see(&cmds[i], &replies[i])
+			n.recorder.record(&cmds[i], replies[i].Err)
+			n.recorder.observe(&cmds[i], &replies[i])
 		}
 	}
 	return replies
 }
 
-// note counts a command that changed nothing, if it belongs to an order's story.
-func (r *Record) note(c *ledger.Command, err error) {
-	if c.Op.OnBudget() || c.Op == ledger.OpResolve || !named(c) {
+// record buffers a duplicate or rejected command if it is relevant to an order's history.
+func (r *Record) record(c *ledger.Command, err error) {
+	if c.Op.OnBudget() || c.Op == ledger.OpResolve || !hasValidIDs(c) {
 		return
 	}
 	now := r.now()
-	one := schema.Calls{
+	row := schema.Calls{
 		CallKey: schema.CallKey{OrderKey: c.Key, Attempt: max(c.Attempt, 1), Op: c.Op, ID: c.ID},
 		Count:   1, First: now, Last: now,
 	}
 	if err != nil {
-		var refusal *ledger.Rejection
-		if !errors.As(err, &refusal) || !tells(c, refusal) {
+		var rej *ledger.Rejection
+		if !errors.As(err, &rej) || !worthRecording(c, rej) {
 			return
 		}
-		one.Reason, one.Detail = refusal.Code, ledger.Cut(refusal.InWords(), maxDetail)
+		row.Reason, row.Detail = rej.Code, ledger.Cut(rej.InWords(), maxDetail)
 	}
 	if c.Correlation != "" {
-		one.Correlations = []string{c.Correlation}
+		row.Correlations = []string{c.Correlation}
 	}
-	r.add(&one)
+	r.add(&row)
 }
 
-// named reports whether a command has the names of an order: one that was refused may have
-// others.
-func named(c *ledger.Command) bool {
+// hasValidIDs reports whether a command's identifiers are well formed, which may not be true of a rejected command.
+func hasValidIDs(c *ledger.Command) bool {
 	return ledger.CheckID("tenant", c.Key.Tenant) == nil && ledger.CheckID("order_id", c.Key.Order) == nil && ledger.CheckID("benefit_key", c.Key.Benefit) == nil &&
 		ledger.CheckOptionalID("id", c.ID) == nil && ledger.CheckOptionalID("correlation_id", c.Correlation) == nil
 }
 
-// tells reports whether a refusal says something about the order that no receipt does.
-func tells(c *ledger.Command, r *ledger.Rejection) bool {
+// worthRecording reports whether a rejection concerns the order and is not already recorded in a receipt.
+func worthRecording(c *ledger.Command, r *ledger.Rejection) bool {
 	info := r.Code.Info()
 	switch info.Class {
 	case ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState, ledger.ClassUnknown:
@@ -136,48 +135,48 @@ func tells(c *ledger.Command, r *ledger.Rejection) bool {
 	}
 }
 
-// add has calls written with the next ones.
+// add buffers calls for the next flush.
 func (r *Record) add(c *schema.Calls) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	w := r.waiting[c.CallKey]
+	w := r.pending[c.CallKey]
 	if w == nil {
-		share, full := r.room.Take(c.Tenant, 1)
+		share, full := r.limit.Take(c.Tenant, 1)
 		if full != nil {
 			r.dropped += c.Count
 			return
 		}
-		w = &waiting{schema.Calls{CallKey: c.CallKey}, share}
-		r.waiting[c.CallKey] = w
+		w = &pendingRow{schema.Calls{CallKey: c.CallKey}, share}
+		r.pending[c.CallKey] = w
 	}
 	w.Join(c)
 }
 
-// take gives what waits, the oldest first.
+// take empties the buffer and returns its rows, oldest first.
 func (r *Record) take() []schema.Calls {
 	r.mu.Lock()
-	all := make([]schema.Calls, 0, len(r.waiting))
-	for _, w := range r.waiting {
+	all := make([]schema.Calls, 0, len(r.pending))
+	for _, w := range r.pending {
 		all = append(all, w.Calls)
-		r.room.Give(w.share, 1)
+		r.limit.Give(w.share, 1)
 	}
-	clear(r.waiting)
+	clear(r.pending)
 	r.mu.Unlock()
 	slices.SortFunc(all, func(a, b schema.Calls) int { return a.First.Compare(b.First) })
 	return all
 }
 
-// Run writes the record about every second until ctx ends, and then what is left.
+// Run flushes the buffer about once a second, and a final time when ctx is done.
 func (r *Record) Run(ctx context.Context) error {
 	for more := true; more; {
 		more = pause.For(ctx, interval)
-		r.write(context.WithoutCancel(ctx))
+		r.flush(context.WithoutCancel(ctx))
 	}
 	return nil
 }
 
-// write has the store take what waits. What it does not take waits for the next time.
-func (r *Record) write(ctx context.Context) {
+// flush writes the buffer to the store. Rows that fail are buffered again.
+func (r *Record) flush(ctx context.Context) {
 	all, done := r.take(), 0
 	for done < len(all) {
 		next := min(done+calls.MaxAdded, len(all))
@@ -187,14 +186,14 @@ func (r *Record) write(ctx context.Context) {
 		}
 		done = next
 	}
-	r.tell(all[:done])
+	r.logCalls(all[:done])
 	for i := range all[done:] {
 		r.add(&all[done+i])
 	}
 }
 
-// tell logs calls: the first of them one by one, and how many more there are.
-func (r *Record) tell(all []schema.Calls) {
+// logCalls logs up to maxLines rows, followed by the number omitted.
+func (r *Record) logCalls(all []schema.Calls) {
 	for i := range all[:min(len(all), maxLines)] {
 		c := &all[i]
 		e := r.log.Info().Str("tenant", c.Tenant).Str("order", c.Order).Str("benefit", c.Benefit).Uint32("attempt", c.Attempt).

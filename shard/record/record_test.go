@@ -16,14 +16,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// shelf is a store that takes what it is given, unless it is broken.
-type shelf struct {
+// fakeStore is an in-memory Store that can be made to fail.
+type fakeStore struct {
 	rows   map[schema.CallKey]uint64
 	broken bool
 	adds   int
 }
 
-func (s *shelf) Add(_ context.Context, calls []schema.Calls) error {
+func (s *fakeStore) Add(_ context.Context, calls []schema.Calls) error {
 	s.adds++
 	if s.broken {
 		return errors.New("the store is away")
@@ -34,10 +34,10 @@ func (s *shelf) Add(_ context.Context, calls []schema.Calls) error {
 	return nil
 }
 
-// answers gives each command the same reply.
-type answers ledger.Reply
+// fixedReply is an Executor that returns the same reply for every command.
+type fixedReply ledger.Reply
 
-func (a answers) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
+func (a fixedReply) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
 	out := make([]ledger.Reply, len(cmds))
 	for i := range out {
 		out[i] = ledger.Reply(a)
@@ -45,16 +45,16 @@ func (a answers) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply 
 	return out
 }
 
-func rejects(code ledger.Code, replayed bool) answers {
-	return answers{Err: &ledger.Rejection{Code: code, Replayed: replayed}}
+func rejects(code ledger.Code, replayed bool) fixedReply {
+	return fixedReply{Err: &ledger.Rejection{Code: code, Replayed: replayed}}
 }
 
 func on(op ledger.Op, order string) ledger.Command {
 	return ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: "t", Order: order, Benefit: "b"}, ID: "i"}
 }
 
-// noted gives what the record of one command says, "nothing" where there is none.
-func noted(c ledger.Command, reply answers) string {
+// recorded describes the row recorded for a command, or returns "nothing".
+func recorded(c ledger.Command, reply fixedReply) string {
 	r := New(nil, time.Now, zerolog.Nop())
 	r.Wrap(reply).DoAll(context.Background(), []ledger.Command{c})
 	for _, c := range r.take() {
@@ -64,14 +64,14 @@ func noted(c ledger.Command, reply answers) string {
 }
 
 func TestWhatIsNoted(t *testing.T) {
-	replayed := answers{Result: ledger.Result{Replayed: true}}
+	replayed := fixedReply{Result: ledger.Result{Replayed: true}}
 	for _, tc := range []struct {
 		what  string
 		c     ledger.Command
-		reply answers
+		reply fixedReply
 		want  string
 	}{
-		{"a commit", on(ledger.OpCommit, "o"), answers{}, "nothing"},
+		{"a commit", on(ledger.OpCommit, "o"), fixedReply{}, "nothing"},
 		{"a commit again", on(ledger.OpCommit, "o"), replayed, "1 "},
 		{"a refused refund", on(ledger.OpReverse, "o"), rejects(ledger.RefundExceedsCommit, false), "1 REFUND_EXCEEDS_COMMITTED"},
 		{"another request with the same key", on(ledger.OpCommit, "o"), rejects(ledger.IdempotencyConflict, false), "1 IDEMPOTENCY_CONFLICT"},
@@ -88,20 +88,19 @@ func TestWhatIsNoted(t *testing.T) {
 		{"a budget funded again", ledger.Command{Op: ledger.OpFund, Budget: ledger.BudgetID{Tenant: "t", Key: "b"}}, replayed, "nothing"},
 		{"an order without a name", on(ledger.OpCommit, ""), rejects(ledger.InvalidArgument, false), "nothing"},
 	} {
-		if got := noted(tc.c, tc.reply); got != tc.want {
+		if got := recorded(tc.c, tc.reply); got != tc.want {
 			t.Errorf("of %s the record has %q, want %q", tc.what, got, tc.want)
 		}
 	}
 }
 
-// What is written leaves memory, what the store did not take is written later, and the rest is
-// written when the node ends.
+// Flushed rows leave the buffer, failed rows are retried, and the remainder is flushed at shutdown.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		st := &shelf{rows: map[schema.CallKey]uint64{}, broken: true}
+		st := &fakeStore{rows: map[schema.CallKey]uint64{}, broken: true}
 		var log bytes.Buffer
 		r := New(st, time.Now, zerolog.New(&log))
-		again := r.Wrap(answers{Result: ledger.Result{Replayed: true}})
+		again := r.Wrap(fixedReply{Result: ledger.Result{Replayed: true}})
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- r.Run(ctx) }()
@@ -115,16 +114,16 @@ func TestRun(t *testing.T) {
 		send()
 		time.Sleep(interval + time.Millisecond)
 		synctest.Wait()
-		if st.adds != 1 || len(r.waiting) != 12 || strings.Contains(log.String(), "repeated\"") {
-			t.Errorf("the store refused %d times, %d rows wait; the log has %s", st.adds, len(r.waiting), &log)
+		if st.adds != 1 || len(r.pending) != 12 || strings.Contains(log.String(), "repeated\"") {
+			t.Errorf("the store refused %d times, %d rows wait; the log has %s", st.adds, len(r.pending), &log)
 		}
 		st.broken = false
 		send()
 		time.Sleep(interval)
 		synctest.Wait()
-		if n := strings.Count(log.String(), `"count":4,"correlation_id":"c-1","message":"command repeated"`); len(st.rows) != 12 || len(r.waiting) != 0 || n != maxLines ||
+		if n := strings.Count(log.String(), `"count":4,"correlation_id":"c-1","message":"command repeated"`); len(st.rows) != 12 || len(r.pending) != 0 || n != maxLines ||
 			!strings.Contains(log.String(), `"more":2`) {
-			t.Errorf("the store has %d rows, %d wait, and the log tells of %d: %s", len(st.rows), len(r.waiting), n, &log)
+			t.Errorf("the store has %d rows, %d wait, and the log tells of %d: %s", len(st.rows), len(r.pending), n, &log)
 		}
 		send()
 		cancel()
@@ -139,17 +138,17 @@ func TestRun(t *testing.T) {
 	})
 }
 
-// A tenant that repeats everything leaves room for the others.
+// A tenant that sends many duplicates leaves buffer space for other tenants.
 func TestMemoryIsBounded(t *testing.T) {
 	r := New(nil, time.Now, zerolog.Nop())
-	again := r.Wrap(answers{Result: ledger.Result{Replayed: true}})
-	for i := range 2 * maxWaiting {
+	again := r.Wrap(fixedReply{Result: ledger.Result{Replayed: true}})
+	for i := range 2 * maxPending {
 		again.DoAll(t.Context(), []ledger.Command{on(ledger.OpCommit, fmt.Sprint(i))})
 	}
 	other := on(ledger.OpCommit, "o")
 	other.Key.Tenant = "other"
 	again.DoAll(t.Context(), []ledger.Command{other})
-	if all := r.take(); len(all) != maxWaiting/2+1 || r.Dropped() != 2*maxWaiting-maxWaiting/2 {
+	if all := r.take(); len(all) != maxPending/2+1 || r.Dropped() != 2*maxPending-maxPending/2 {
 		t.Errorf("%d rows wait, %d commands were dropped", len(all), r.Dropped())
 	}
 	again.DoAll(t.Context(), []ledger.Command{other})

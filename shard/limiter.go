@@ -1,0 +1,51 @@
+package shard
+
+import (
+	"math"
+	"sync"
+
+	"github.com/coffer-ledger/coffer/ledger/invariant"
+	"github.com/coffer-ledger/coffer/shard/admission"
+)
+
+// maxBatches is the maximum number of concurrent batches per node. Additional batches would only spend their commit
+// timeout waiting in the store.
+const maxBatches = 512
+
+// batchLimiter limits the number of concurrent batches. Waiting batches run round-robin by tenant, so a tenant with
+// work in thousands of buckets delays others by only one batch at a time. A batch is formed after it acquires a slot,
+// so waiting produces larger batches.
+//
+// A batch acquires its slot before the budget lock, so the holder of that lock never waits for a slot.
+type batchLimiter struct {
+	limit   int
+	mu      sync.Mutex
+	running int
+	waiting admission.FairQueue[chan struct{}]
+}
+
+// acquire waits for a slot. The caller must call release afterwards.
+func (l *batchLimiter) acquire(tenant string) {
+	l.mu.Lock()
+	if l.running < l.limit {
+		l.running++
+		l.mu.Unlock()
+		return
+	}
+	granted := make(chan struct{})
+	l.waiting.Add(tenant, granted, math.MaxInt) // bounded by the limit on pending commands
+	l.mu.Unlock()
+	<-granted
+}
+
+// release frees a slot or passes it to the next waiter.
+func (l *batchLimiter) release() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if next, ok := l.waiting.Take(); ok {
+		close(next)
+	} else {
+		l.running--
+	}
+	invariant.Check(l.running >= 0, "%d more batch slots were released than acquired", -l.running)
+}
