@@ -11,11 +11,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// adoptedAtOnce is how many rows one transaction of AdoptCases looks at.
-const adoptedAtOnce = 256
+// adoptBatchSize is the number of rows that AdoptCases migrates per transaction.
+const adoptBatchSize = 256
 
-// AdoptCases gives what has waited for a person since an earlier version its case: late commits, facts that fit no
-// rule, dead letters and parked events. It reads much, once for a store, and nothing after that.
+// AdoptCases creates cases for items that older releases left awaiting manual review: late commits, fact exceptions,
+// dead letters and parked events. The migration scans several tables but runs only once per store.
 func (s *Store) AdoptCases(ctx context.Context) error {
 	mark, done := s.keys.Meta(schema.MetaCases), false
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -25,15 +25,15 @@ func (s *Store) AdoptCases(ctx context.Context) error {
 	if err != nil || done {
 		return err
 	}
-	for _, from := range []struct {
+	for _, source := range []struct {
 		table string
 		adopt func(tx kv.Tx, row kv.KeyValue) error
 	}{{schema.TableCase, s.adoptCase}, {schema.TableFact, s.adoptFact}, {schema.TableDead, s.adoptDead}} {
-		err := s.db.Scan(ctx, s.keys.Table(from.table).All(), func(rows []kv.KeyValue) error {
-			for part := range slices.Chunk(rows, adoptedAtOnce) {
+		err := s.db.Scan(ctx, s.keys.Table(source.table).All(), func(rows []kv.KeyValue) error {
+			for part := range slices.Chunk(rows, adoptBatchSize) {
 				err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 					for _, row := range part {
-						if err := from.adopt(tx, row); err != nil {
+						if err := source.adopt(tx, row); err != nil {
 							return err
 						}
 					}
@@ -58,7 +58,7 @@ func (s *Store) AdoptCases(ctx context.Context) error {
 	})
 }
 
-// adoptCase writes the case of a late commit as today's are, and another one into the lists that it stands in.
+// adoptCase rewrites a legacy late-commit case in the current format. Any other case is added to its list indexes.
 func (s *Store) adoptCase(tx kv.Tx, row kv.KeyValue) error {
 	k, attempt, opened, late := s.keys.EarlierCase(row.Key)
 	if !late {

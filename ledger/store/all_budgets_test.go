@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// All budgets of all tenants come up once, those that are wanted with their
-// buckets; one that cannot be read keeps none of the others away.
+// Every budget of every tenant is visited once, with buckets if requested. A corrupt budget does not hide the others.
 func TestAllBudgets(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -51,7 +50,7 @@ func TestAllBudgets(t *testing.T) {
 			t.Fatal("the pages do not end")
 		}
 	}
-	if looked != 37 || len(seen) != 24-2 || seen[bad] != 0 || seen[torn] != 0 { // every third has one bucket
+	if looked != 37 || len(seen) != 24-2 || seen[bad] != 0 || seen[torn] != 0 { // every third budget has one bucket
 		t.Errorf("looked at %d, read %d", looked, len(seen))
 	}
 	if len(broken) != 2 || !broken[bad] || broken[torn] {

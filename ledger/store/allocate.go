@@ -7,8 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// allocState is the allocation of one attempt in a batch, and the splits that
-// were read or made.
+// allocState caches the allocation of one attempt and the splits that the batch has read or created.
 type allocState struct {
 	key    schema.Key
 	alloc  *ledger.Allocation
@@ -27,8 +26,8 @@ type allocKey struct {
 	attempt uint32
 }
 
-// allocate gives a decision on a quoted attempt what it asked for.
-func (b *batch) allocate(c *ledger.Command, v *ledger.View) error {
+// loadAllocation loads a quoted attempt's allocation into v, plus the refund's split for a reinstatement.
+func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
 	st := b.allocOf(c.Key, c.Attempt)
 	var state, split kv.Value
 	sp := st.splits[c.ID]
@@ -78,16 +77,16 @@ func (b *batch) allocOf(k ledger.OrderKey, attempt uint32) *allocState {
 	return st
 }
 
-// allowQuote refuses a commit with a quote below format 3, where the audit knows only the reserve's quote.
-func (b *batch) allowQuote(c *ledger.Command, d *ledger.Decision) error {
+// checkQuoteFormat rejects a commit with a quote below format 3, because older audits know only the reserve's quote.
+func (b *batch) checkQuoteFormat(c *ledger.Command, d *ledger.Decision) error {
 	if b.format3 || c.Op != ledger.OpCommit || d.Allocation == nil {
 		return nil
 	}
 	return b.s.db.RequireFormat3(b.tx, "a commit with a quote")
 }
 
-// keepAllocation applies what a decision says of lines and funders.
-func (b *batch) keepAllocation(c *ledger.Command, d *ledger.Decision) {
+// applyAllocation applies a decision's allocation and split to the overlay.
+func (b *batch) applyAllocation(c *ledger.Command, d *ledger.Decision) {
 	if d.Allocation == nil {
 		return
 	}

@@ -10,38 +10,33 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Applied is what became of one command of a batch.
+// Applied is the result of one command in a batch.
 type Applied struct {
 	ledger.Reply
-	// Reroute: nothing was done, the command works on this bucket.
+	// Reroute, if not nil, is the bucket that the command belongs to. The command did not run.
 	Reroute *ledger.BucketID
-	// Budget is that of a command on an order, as the transaction read it; nil where there is
-	// none. It must not be changed.
+	// Budget is the budget that the transaction read for an order command, or nil if there is none. Callers must not
+	// modify it.
 	Budget *ledger.Budget
-	// Attempts is how often the transaction was tried, the same for all
-	// commands of the batch.
+	// Attempts is the number of transaction attempts, which is the same for all commands in the batch.
 	Attempts int
 }
 
-// Apply runs commands in order in one transaction: it loads what they need,
-// lets the domain decide, and writes. Each command sees what the ones before
-// it did; a refused one, or one that panics, leaves no trace in the others. Where
-// one is rerouted, later ones on the same benefit go with it, so that they do
-// not overtake it.
+// Apply runs commands in order in one transaction: it loads their rows, lets package ledger decide, and writes the
+// results. Each command sees the effects of earlier ones. A command that is rejected or panics does not affect the
+// others. If a command is rerouted, so are later commands for the same benefit, which preserves their order.
 //
-// at are the buckets that the commands work on; none for commands on orders that have
-// no bucket (a cancellation before the reservation, a resolve of nothing). A command of
-// another bucket is rerouted.
-// Commands must be normalized and valid. The store only reads them, and keeps none.
+// at lists the buckets that the batch may modify; commands for other buckets are rerouted. Commands for orders
+// without a bucket, such as a release before the reserve, need none. Commands must be normalized and valid. Apply
+// neither modifies nor retains them.
 //
-// The error is nil when the transaction committed, and then every command has
-// its answer. Otherwise it is a *ledger.Rejection that holds for all of them:
-// OUTCOME_UNKNOWN, or one that means nothing was done. kv.ErrTxTooLarge in its
-// chain says that a smaller batch may fit.
+// If the transaction commits, the error is nil and every command has a result. Otherwise the error is a
+// *ledger.Rejection that applies to all commands. Unless its code is OUTCOME_UNKNOWN, nothing was written. If it
+// wraps kv.ErrTxTooLarge, a smaller batch may succeed.
 func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command) ([]Applied, error) {
 	now := s.db.Now()
 	var out []Applied
-	var maybe []attempted
+	var marks []attemptMark
 	attempts := 0
 	err := s.db.Run(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		attempts = a.Number
@@ -49,12 +44,12 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 			s.retries.Add(1)
 		}
 		if a.MayHaveCommitted {
-			landed, err := s.landed(tx, maybe)
+			committed, err := s.findCommitted(tx, marks)
 			if err != nil {
 				return err
 			}
-			if landed != nil {
-				out = landed
+			if committed != nil {
+				out = committed
 				return nil
 			}
 		}
@@ -62,7 +57,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 		if err := b.load(at, cmds); err != nil {
 			return err
 		}
-		out = make([]Applied, len(cmds)) // anew, since an attempt that may have landed keeps its answers
+		out = make([]Applied, len(cmds)) // a new slice, because earlier attempts retain their results
 		for i, c := range cmds {
 			if err := b.run(c, &out[i]); err != nil {
 				return err
@@ -70,7 +65,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 		}
 		mark := b.flush()
 		mark.replies = out
-		maybe = append(maybe, mark)
+		marks = append(marks, mark)
 		return nil
 	})
 	if err != nil {
@@ -82,34 +77,32 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	return out, nil
 }
 
-// attempted remembers what an attempt of the transaction would write, so that
-// a later one can tell whether it landed.
-type attempted struct {
-	// blocks are all that it writes: the end of a move in another bucket says
-	// too little to tell this attempt by.
+// attemptMark records the writes of a transaction attempt, so that a retry can detect whether the attempt committed.
+type attemptMark struct {
+	// blocks lists every block of the attempt. One is not enough, because the donor side of a move does not identify
+	// the attempt.
 	blocks []blockMark
-	// rows are the reservation rows it writes, where it writes no block
-	// (tombstones, voids, recorded refusals).
+	// rows holds the reservation rows of an attempt that writes no block (tombstones, voids and recorded rejections).
 	rows    []kv.KeyValue
 	replies []Applied
 }
 
-// blockMark is a block's place and hash.
+// blockMark is the key and hash of a block.
 type blockMark struct {
 	key  []byte
 	hash [32]byte
 }
 
-// landed looks whether an earlier attempt, whose outcome was unknown, is in
-// the store. A block is written once, and its hash covers writer, time and
-// every entry: the same hashes in the same places are the same attempt. Its
-// callers then get their first answers, not replays of them. An attempt
-// without a block landed if all its rows are just as it would have left them;
-// should another writer have made the very same rows, its answers are as true.
-func (s *Store) landed(tx kv.Tx, maybe []attempted) ([]Applied, error) {
-	for _, m := range maybe {
+// findCommitted returns the results of an earlier attempt with an unknown outcome that turns out to have committed,
+// or nil. Callers then get the original results instead of replays.
+//
+// Blocks are immutable and their hash covers the writer, time and entries, so matching hashes at the same keys
+// identify the attempt. An attempt without blocks committed if all its rows match. If another writer wrote identical
+// rows, the results are equally valid.
+func (s *Store) findCommitted(tx kv.Tx, marks []attemptMark) ([]Applied, error) {
+	for _, m := range marks {
 		if len(m.blocks) == 0 {
-			same, err := allThere(tx, m.rows)
+			same, err := rowsMatch(tx, m.rows)
 			if err != nil {
 				return nil, err
 			}
@@ -135,9 +128,8 @@ func (s *Store) landed(tx kv.Tx, maybe []attempted) ([]Applied, error) {
 	return nil, nil
 }
 
-// allThere says whether all rows are stored as they are here, and there is at
-// least one.
-func allThere(tx kv.Tx, rows []kv.KeyValue) (bool, error) {
+// rowsMatch reports whether rows is non-empty and every row is stored with the given value.
+func rowsMatch(tx kv.Tx, rows []kv.KeyValue) (bool, error) {
 	values := make([]kv.Value, len(rows))
 	for i := range rows {
 		values[i] = tx.Get(rows[i].Key)

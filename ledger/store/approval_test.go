@@ -19,14 +19,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// asked is a command by a person.
-func asked(c ledger.Command, person string) ledger.Command {
+// byPerson returns c as sent by person.
+func byPerson(c ledger.Command, person string) ledger.Command {
 	c.By.Person = person
 	return c
 }
 
-// withRule is a bench whose tenant has refunds above 50 and all changes of budgets approved by others, and an order
-// with 1000 to refund.
+// withRule returns a bench whose tenant requires approval for refunds above 50 and for all budget changes, with an
+// order that has 1000 to refund.
 func withRule(t *testing.T) *bench {
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 10_000), reserve("spring", "a", 1000), on(ledger.OpCommit, "a", "p", 0))
@@ -37,7 +37,7 @@ func withRule(t *testing.T) *bench {
 	return b
 }
 
-// agree has somebody approve the request of a command.
+// agree approves a command's request as person.
 func (b *bench) agree(c ledger.Command, person string) *approval.Request {
 	b.Helper()
 	q, err := b.Approvals.Get(context.Background(), "t1", approval.IDOf(&c))
@@ -50,12 +50,12 @@ func (b *bench) agree(c ledger.Command, person string) *approval.Request {
 	return q
 }
 
-// In one batch, commands see what the ones before them have asked for, and a refused one stops no other.
+// Commands in a batch see approval requests created earlier in the batch, and a rejection does not affect the others.
 func TestApprovalsInOneBatch(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
 	refund := on(ledger.OpReverse, "a", "r", 100)
-	got := b.Batch(ledger.BucketID{Budget: budgetID("spring")}, asked(refund, "ana"), asked(refund, "ben"), asked(on(ledger.OpReverse, "a", "r", 200), "ben"), reserve("spring", "b", 10))
+	got := b.Batch(ledger.BucketID{Budget: budgetID("spring")}, byPerson(refund, "ana"), byPerson(refund, "ben"), byPerson(on(ledger.OpReverse, "a", "r", 200), "ben"), reserve("spring", "b", 10))
 	for _, g := range got[:3] {
 		if r := wantCode(t, ledger.ApprovalRequired, g.Err); r.Approval != approval.IDOf(&refund) {
 			t.Errorf("%+v", r)
@@ -71,14 +71,15 @@ func TestApprovalsInOneBatch(t *testing.T) {
 	b.Audit()
 }
 
-// A change of what it is about voids an approval, also of a budget: of its definition, and not of its money.
+// Changing its target voids an approval. For a budget, only changes to the definition count, not changes to the
+// balance.
 func TestApprovalsOfBudgets(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
-	fund := asked(onBudget(ledger.OpFund, "spring", "f2", 500), "ana")
+	fund := byPerson(onBudget(ledger.OpFund, "spring", "f2", 500), "ana")
 	b.Refused(ledger.ApprovalRequired, fund)
 	b.agree(fund, "ben")
-	b.Refused(ledger.ApprovalRequired, fund) // it takes two
+	b.Refused(ledger.ApprovalRequired, fund) // two approvers are required
 	b.agree(fund, "carla")
 	b.Must(reserve("spring", "b", 10))
 	b.Must(onBudget(ledger.OpFreeze, "spring", "stop", 0))
@@ -94,11 +95,11 @@ func TestApprovalsOfBudgets(t *testing.T) {
 	b.Audit()
 }
 
-// Where a refund goes to is part of what people agree to: once its budget is closed, that is the sink.
+// An approval covers the destination of a refund, which becomes the sink once the budget is closed.
 func TestApprovalsOfRefundsIntoSinks(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
-	refund := asked(on(ledger.OpReverse, "a", "r", 100), "ana")
+	refund := byPerson(on(ledger.OpReverse, "a", "r", 100), "ana")
 	b.Refused(ledger.ApprovalRequired, refund)
 	b.agree(refund, "ben")
 	b.Must(onBudget(ledger.OpClose, "spring", "end", 0))
@@ -108,12 +109,12 @@ func TestApprovalsOfRefundsIntoSinks(t *testing.T) {
 	b.Audit()
 }
 
-// A refund that is undone in the ledger may have reached the customer, so it counts with those that follow.
+// A reinstated refund may have reached the customer, so it still counts toward the approval threshold.
 func TestRefundsThatWereUndoneCount(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
 	b.Must(on(ledger.OpReverse, "a", "r1", 50), on(ledger.OpReinstate, "a", "r1", 0))
-	if r := b.Refused(ledger.ApprovalRequired, asked(on(ledger.OpReverse, "a", "r2", 1), "ana")); r.Approval == "" {
+	if r := b.Refused(ledger.ApprovalRequired, byPerson(on(ledger.OpReverse, "a", "r2", 1), "ana")); r.Approval == "" {
 		t.Errorf("%+v", r)
 	}
 	if q := b.agree(on(ledger.OpReverse, "a", "r2", 1), "ben"); q.Amount != 1 || q.Total != 51 {
@@ -122,8 +123,8 @@ func TestRefundsThatWereUndoneCount(t *testing.T) {
 	b.Audit()
 }
 
-// Who divides money for a budget into small parts gains nothing: they count together for as long as a request is good, and
-// for each person and each direction by itself.
+// Splitting a funding does not evade approval. The parts are summed over a request's lifetime, per user and
+// direction.
 func TestFundingsInSmallParts(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -133,7 +134,7 @@ func TestFundingsInSmallParts(t *testing.T) {
 		t.Fatal(err)
 	}
 	put := func(op ledger.Op, budget, id string, amount int64, who string) ledger.Command {
-		return asked(onBudget(op, budget, id, amount), who)
+		return byPerson(onBudget(op, budget, id, amount), who)
 	}
 	got := b.Batch(ledger.BucketID{Budget: budgetID("spring")}, put(ledger.OpFund, "spring", "f1", 60, "ana"), put(ledger.OpFund, "spring", "f2", 41, "ana"))
 	if got[0].Err != nil {
@@ -144,14 +145,14 @@ func TestFundingsInSmallParts(t *testing.T) {
 		t.Errorf("%+v", q)
 	}
 	b.Must(put(ledger.OpFund, "spring", "f3", 40, "ana"), put(ledger.OpFund, "spring", "f4", 100, "ben"), put(ledger.OpFund, "other", "f5", 100, "ana"), put(ledger.OpDefund, "spring", "d1", 100, "ana"))
-	b.Must(put(ledger.OpFund, "spring", "f3", 40, "ana")) // sent again it counts once
+	b.Must(put(ledger.OpFund, "spring", "f3", 40, "ana")) // a duplicate counts once
 	b.Refused(ledger.ApprovalRequired, put(ledger.OpFund, "spring", "f6", 1, "ana"))
 	b.Clock.Advance(approval.DefaultValid)
 	b.Must(put(ledger.OpFund, "spring", "f7", 100, "ana"))
 	b.Audit()
 }
 
-// What a node does by itself waits for nobody.
+// Internal commands need no approval.
 func TestNodesNeedNoApproval(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -170,7 +171,7 @@ func TestNodesNeedNoApproval(t *testing.T) {
 	}
 }
 
-// Where nobody is known to have asked, it takes one person more.
+// A request with an unknown proposer needs one extra approver.
 func TestApprovalWithoutAProposer(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
@@ -183,11 +184,11 @@ func TestApprovalWithoutAProposer(t *testing.T) {
 	b.Audit()
 }
 
-// The ledger of the budget is told of all that happens to a request.
+// Every change to a request is recorded in the budget's ledger.
 func TestApprovalsAreTold(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
-	refund := asked(on(ledger.OpReverse, "a", "r", 100), "ana")
+	refund := byPerson(on(ledger.OpReverse, "a", "r", 100), "ana")
 	b.Refused(ledger.ApprovalRequired, refund)
 	b.Clock.Advance(time.Second)
 	b.agree(refund, "ben")
@@ -223,7 +224,7 @@ ben approved refund r of 1.00 BRL (request ID)`, "ID", approval.IDOf(&refund)); 
 	}
 }
 
-// A preview needs nobody, and leaves nothing.
+// A preview needs no approval and creates no request.
 func TestPreviewsNeedNoApproval(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
@@ -236,7 +237,7 @@ func TestPreviewsNeedNoApproval(t *testing.T) {
 	}
 }
 
-// Every field of a command that can need approval comes back from the store, and the digest is of all of it.
+// Every field of an approvable command round-trips and is covered by the digest.
 func TestApprovalCodec(t *testing.T) {
 	t.Parallel()
 	at := time.UnixMilli(1_770_000_000_000).UTC()
@@ -269,7 +270,7 @@ func TestApprovalCodec(t *testing.T) {
 	}
 }
 
-// The audit finds a request that was changed by hand, and one that says it is done and is not.
+// The audit detects a tampered request and a request falsely marked as done.
 func TestAuditOfApprovals(t *testing.T) {
 	t.Parallel()
 	for words, change := range map[string]func(q *approval.Request){
@@ -280,7 +281,7 @@ func TestAuditOfApprovals(t *testing.T) {
 		"is REJECTED and has another place, t": func(q *approval.Request) { q.State = approval.Rejected },
 	} {
 		b := withRule(t)
-		refund := asked(on(ledger.OpReverse, "a", "r", 100), "ana")
+		refund := byPerson(on(ledger.OpReverse, "a", "r", 100), "ana")
 		b.Refused(ledger.ApprovalRequired, refund)
 		q := b.agree(refund, "ben")
 		b.Audit()
@@ -293,7 +294,7 @@ func TestAuditOfApprovals(t *testing.T) {
 	}
 }
 
-// A request is a case for as long as somebody may approve it.
+// A request has an open case while it can be approved.
 func TestCasesOfApprovals(t *testing.T) {
 	t.Parallel()
 	b := withRule(t)
@@ -310,7 +311,7 @@ func TestCasesOfApprovals(t *testing.T) {
 		b.Audit()
 		return ids
 	}
-	refund := asked(on(ledger.OpReverse, "a", "r", 100), "ana")
+	refund := byPerson(on(ledger.OpReverse, "a", "r", 100), "ana")
 	b.Refused(ledger.ApprovalRequired, refund)
 	asks := approval.IDOf(&refund) + " 100: ana asks for REVERSE, which other people have to approve (1)"
 	if got := waiting(); !slices.Equal(got, []string{asks}) {
@@ -318,7 +319,7 @@ func TestCasesOfApprovals(t *testing.T) {
 	}
 	b.agree(refund, "ben")
 	b.Must(refund)
-	other := asked(on(ledger.OpReverse, "a", "s", 90), "ana")
+	other := byPerson(on(ledger.OpReverse, "a", "s", 90), "ana")
 	b.Refused(ledger.ApprovalRequired, other)
 	if got := waiting(); len(got) != 1 || got[0] == asks {
 		t.Errorf("one is done, and one waits: %q", got)

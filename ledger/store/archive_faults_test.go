@@ -22,8 +22,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// proved has all of a budget's first bucket verified, as the integrity scanner does.
-func (s *shelf) proved(budget string) ledger.BucketID {
+// proved fully verifies a budget's first bucket, as the integrity scanner does.
+func (s *archiveBench) proved(budget string) ledger.BucketID {
 	s.Helper()
 	id := ledger.BucketID{Budget: budgetID(budget)}
 	for more := true; more; {
@@ -36,7 +36,7 @@ func (s *shelf) proved(budget string) ledger.BucketID {
 	return id
 }
 
-// What was changed after it was verified is evidence: it stays, and keeps no other budget's entries from leaving.
+// Entries modified after verification are kept as evidence and do not block archiving of other budgets.
 func TestArchiveLeavesEvidence(t *testing.T) {
 	t.Parallel()
 	for _, changed := range []string{"first", "last"} {
@@ -66,7 +66,7 @@ func TestArchiveLeavesEvidence(t *testing.T) {
 	}
 }
 
-// Two leaders at once, while callers refund: each refund that is taken counts once, and there is one file.
+// With two concurrent leaders and concurrent refunds, each accepted refund counts once and one file is written.
 func TestArchiveByTwoLeaders(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -105,7 +105,7 @@ func TestArchiveByTwoLeaders(t *testing.T) {
 	s.Audit()
 }
 
-// A file that is lost for good before anything was taken away is written anew.
+// A file that is lost before any rows were deleted is written again.
 func TestArchiveWritesLostFileAgain(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -119,7 +119,7 @@ func TestArchiveWritesLostFileAgain(t *testing.T) {
 		t.Fatal(storetest.Causes(err))
 	}
 	s.files.Lose(s.files.Names()[0])
-	s.Must(on(ledger.OpReverse, "a", "r-1", 10)) // so the file becomes another one
+	s.Must(on(ledger.OpReverse, "a", "r-1", 10)) // changes the file's content
 	if _, err := s.step(t.Context()); err == nil {
 		t.Error("blocks are taken away without a file")
 	}
@@ -132,7 +132,7 @@ func TestArchiveWritesLostFileAgain(t *testing.T) {
 	s.Must(on(ledger.OpReverse, "a", "r-2", 10))
 }
 
-// A place without the file before, such as a folder on which nothing is mounted, gets no file.
+// No file is written to a location that lacks the previous file, such as an empty mount point.
 func TestArchiveNeedsThePlaceOfTheOthers(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -155,13 +155,13 @@ func TestArchiveNeedsThePlaceOfTheOthers(t *testing.T) {
 	s.Audit()
 }
 
-// A store that was restored without another incarnation meets the files of the one that it was copied from. It takes nothing
-// away, and goes on once it has one.
+// A store restored without a new incarnation finds the original's files. It deletes nothing until its incarnation is
+// raised.
 func TestArchiveOfACopy(t *testing.T) {
 	t.Parallel()
 	live, copied := newShelf(t), newShelf(t)
 	copied.Store = copied.base.Beside(copied.base.Engine, store.Options{Archive: live.files})
-	for i, s := range []*shelf{live, copied} {
+	for i, s := range []*archiveBench{live, copied} {
 		s.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", fmt.Sprint("f", i), 1000))
 		s.Clock.Advance(time.Hour)
 	}
@@ -190,7 +190,7 @@ func TestArchiveOfACopy(t *testing.T) {
 	}
 }
 
-// A budget that cannot be read keeps the refused orders of no other one.
+// A corrupt budget does not block archiving of other budgets' rejected orders.
 func TestArchiveSweepsPastDamage(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -208,7 +208,7 @@ func TestArchiveSweepsPastDamage(t *testing.T) {
 	}
 }
 
-// forgetful are files that have lost what belongs to orders.
+// forgetful is an archive that has lost its order data.
 type forgetful struct{ *storetest.Files }
 
 type forgetfulFile struct{ archive.File }
@@ -231,7 +231,7 @@ func (f forgetfulFile) Orders(ctx context.Context, prefix []byte) iter.Seq2[*arc
 	}
 }
 
-// Of an order nothing is taken away that is not in the file, and so all of it stays.
+// An order stays in the store unless all its data is in the file.
 func TestArchiveTakesOnlyWhatItHas(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -253,7 +253,7 @@ func TestArchiveTakesOnlyWhatItHas(t *testing.T) {
 	s.Must(on(ledger.OpReverse, "a", "r-1", 10))
 }
 
-// A statement whose next page has left meanwhile says so.
+// A statement returns an error if its next page has been archived in the meantime.
 func TestStatementWhileEntriesLeave(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)

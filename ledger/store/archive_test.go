@@ -22,22 +22,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// shelf is a store with an archive.
-type shelf struct {
+// archiveBench is a store with an archive.
+type archiveBench struct {
 	*storetest.Store
-	base  *storetest.Store // whose commits can fail
+	base  *storetest.Store // supports fault injection
 	files *storetest.Files
 }
 
-func newShelf(t *testing.T) *shelf {
+func newShelf(t *testing.T) *archiveBench {
 	t.Helper()
 	files := &storetest.Files{}
 	b := storetest.New(t)
-	return &shelf{Store: b.Beside(b.Engine, store.Options{Archive: files}), base: b, files: files}
+	return &archiveBench{Store: b.Beside(b.Engine, store.Options{Archive: files}), base: b, files: files}
 }
 
-// plan says what leaves of a budget that is older than keep.
-func (s *shelf) plan(ctx context.Context, budget string, keep time.Duration) (*archiver.Plan, error) {
+// plan returns the plan for archiving a budget's data older than keep.
+func (s *archiveBench) plan(ctx context.Context, budget string, keep time.Duration) (*archiver.Plan, error) {
 	a, before := s.Archiver(), s.Now().Add(-keep)
 	if err := a.Trim(ctx, before, archiver.Followers{}); err != nil {
 		return nil, err
@@ -45,8 +45,8 @@ func (s *shelf) plan(ctx context.Context, budget string, keep time.Duration) (*a
 	return a.Plan(ctx, budgetID(budget), before, true)
 }
 
-// step does the next step of the file that is under way, as a leader that knows nothing but the store; false: there is none.
-func (s *shelf) step(ctx context.Context) (bool, error) {
+// step runs the next step of the current file, as a newly started leader would. It returns false if no step remains.
+func (s *archiveBench) step(ctx context.Context) (bool, error) {
 	a := s.Archiver()
 	f, err := a.UnderWay(ctx)
 	if err != nil || f == nil {
@@ -66,8 +66,8 @@ func (s *shelf) step(ctx context.Context) (bool, error) {
 
 func atOnce(context.Context, int) error { return nil }
 
-// begin writes down what leaves next of a budget that is older than keep. No step of it is done.
-func (s *shelf) begin(budget string, keep time.Duration) (*archiver.Plan, error) {
+// begin stores the plan for a budget's data older than keep, without running any step.
+func (s *archiveBench) begin(budget string, keep time.Duration) (*archiver.Plan, error) {
 	p, err := s.plan(context.Background(), budget, keep)
 	if err == nil && len(p.Cuts) > 0 {
 		_, err = s.Archiver().Start(context.Background(), p)
@@ -75,16 +75,16 @@ func (s *shelf) begin(budget string, keep time.Duration) (*archiver.Plan, error)
 	return p, err
 }
 
-// finish does all steps that are left.
-func (s *shelf) finish() (err error) {
+// finish runs all remaining steps.
+func (s *archiveBench) finish() (err error) {
 	for more := true; more && err == nil; {
 		more, err = s.step(context.Background())
 	}
 	return err
 }
 
-// archive takes all away of a budget that is older than keep. An audit passes after each step.
-func (s *shelf) archive(budget string, keep time.Duration) {
+// archive archives a budget's data older than keep and audits after each step.
+func (s *archiveBench) archive(budget string, keep time.Duration) {
 	s.Helper()
 	p, err := s.begin(budget, keep)
 	for more := err == nil; more; {
@@ -98,7 +98,8 @@ func (s *shelf) archive(budget string, keep time.Duration) {
 	}
 }
 
-// S41, S45: entries and settled orders leave. What is left adds up, what has left can be read and is refused a second effect.
+// Entries and settled orders are archived. The remainder balances, and archived orders stay readable and cannot take
+// effect twice.
 func TestArchive(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -133,11 +134,11 @@ func TestArchive(t *testing.T) {
 			t.Errorf("%s is refused with %v", c.Op, r)
 		}
 	}
-	s.Must(on(ledger.OpCommit, "held", "", 0)) // it holds money, and stays
+	s.Must(on(ledger.OpCommit, "held", "", 0)) // still holds funds, so it is not archived
 	s.Must(on(ledger.OpReverse, "young", "r-1", 7))
 	s.Audit()
 
-	// What was there is read through the archive.
+	// Archived data is read transparently.
 	if got := s.replay("spring", middle); got.Total != then.Total || !got.OK() {
 		t.Errorf("at %s the budget had %+v, now it had %+v, %+v", middle, then.Total, got.Total, got.Buckets)
 	}
@@ -169,7 +170,7 @@ func TestArchive(t *testing.T) {
 		t.Errorf("%d orders are looked at again", len(late))
 	}
 
-	// A file that is missing is named as missing.
+	// A missing file is reported as missing.
 	found := s.files.Lose(s.files.Names()[0])
 	if rep := s.Audit(); len(rep.Missing) != 1 || !strings.Contains(rep.Missing[0], "file 1 of the archive (t1/spring/00000001-1) is missing") {
 		t.Errorf("missing are %q", rep.Missing)
@@ -184,7 +185,7 @@ func TestArchive(t *testing.T) {
 	}
 	found()
 
-	// The next file goes on where this one ended, and takes the CHECKPOINT with it.
+	// The next file continues where this one ended and includes the CHECKPOINT.
 	s.Clock.Advance(20 * time.Minute)
 	s.archive("spring", 10*time.Minute)
 	s.Refused(ledger.Gone, on(ledger.OpReverse, "young", "r-2", 1))
@@ -196,7 +197,7 @@ func TestArchive(t *testing.T) {
 	}
 }
 
-func (s *shelf) replay(budget string, cutoff time.Time) *audit.Replay {
+func (s *archiveBench) replay(budget string, cutoff time.Time) *audit.Replay {
 	s.Helper()
 	r, err := s.Auditor().Replay(context.Background(), budgetID(budget), cutoff)
 	if err != nil {
@@ -205,8 +206,8 @@ func (s *shelf) replay(budget string, cutoff time.Time) *audit.Replay {
 	return r
 }
 
-// explain is the story of an order, a line each.
-func (s *shelf) explain(order string) string {
+// explain returns an order's history, one line per item.
+func (s *archiveBench) explain(order string) string {
 	s.Helper()
 	ex, err := s.Explain(context.Background(), "t1", order, "")
 	if err != nil {
@@ -223,8 +224,8 @@ func (s *shelf) explain(order string) string {
 	return b.String()
 }
 
-// S44: killed at any commit, while that landed or was lost, and run again by another leader, there is one file and one
-// CHECKPOINT, and nothing is lost.
+// After a crash at any commit, applied or not, another leader finishes with one file, one CHECKPOINT and no data
+// loss.
 func TestArchiveKilled(t *testing.T) {
 	t.Parallel()
 	for n := 1; ; n++ {
@@ -281,7 +282,7 @@ func TestArchiveKilled(t *testing.T) {
 	}
 }
 
-// A file that is lost before anything was taken away costs nothing.
+// Losing a file before any rows were deleted loses no data.
 func TestArchiveNeedsItsFile(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -308,8 +309,8 @@ func TestArchiveNeedsItsFile(t *testing.T) {
 	s.Audit()
 }
 
-// A refused order has no entry, and leaves with its budget's next file. So do the messages about an order, with its last
-// benefit.
+// A rejected order has no entry and is archived with its budget's next file. An order's messages are archived with
+// its last benefit.
 func TestArchiveTakesWhatHasNoEntry(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -352,7 +353,7 @@ func TestArchiveTakesWhatHasNoEntry(t *testing.T) {
 	s.Audit()
 }
 
-// What is in motion stays, however old it is, and leaves once it is settled.
+// Unsettled orders stay regardless of age and are archived once settled.
 func TestArchiveLeavesWhatMoves(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
@@ -372,13 +373,13 @@ func TestArchiveLeavesWhatMoves(t *testing.T) {
 		t.Fatal(storetest.Causes(err))
 	}
 	s.Clock.Advance(time.Hour)
-	s.archive("closing", time.Minute) // its CHECKPOINT, and what was late
+	s.archive("closing", time.Minute) // archives its CHECKPOINT and the late entries
 	s.Refused(ledger.Gone, on(ledger.OpReclaim, "case", "", 0))
 	s.Audit()
 }
 
-// Whatever the commands were and whenever their orders leave, the ledger goes on as the model does, and can be proved. What
-// has left has no second effect.
+// For random commands and archive runs, the ledger matches the model and passes the audit. Archived commands never
+// take effect twice.
 func TestArchiveFollowsModel(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// tailed is a store with a bucket whose last block has 20 entries.
+// tailed returns a store with a bucket whose last block has 20 entries.
 func tailed(t *testing.T) (b *bench, id ledger.BucketID) {
 	t.Helper()
 	b = newBench(t)
@@ -39,7 +39,7 @@ func (b *bench) block20(id ledger.BucketID, order string) {
 	}
 }
 
-// dropOrders drops the rows of a block20.
+// dropOrders deletes the reservation rows written by block20.
 func (b *bench) dropOrders(order string) {
 	b.Helper()
 	for i := range 20 {
@@ -47,13 +47,12 @@ func (b *bench) dropOrders(order string) {
 	}
 }
 
-// The end of a bucket's ledger is lost, and what is left of the bucket is in
-// order by itself: only rows that name what was lost can tell.
+// The tail of a bucket's ledger is lost but the rest is self-consistent, so only dangling references reveal the loss.
 func TestAuditFindsLostTail(t *testing.T) {
 	const pointer, receipt = "outbox_complete", "one_entry_per_transition"
 	for _, tc := range []struct {
 		name   string
-		checks map[string][]string // and what the example says
+		checks map[string][]string // check name to expected words in its example
 		plant  func(b *bench, id ledger.BucketID)
 	}{
 		{
@@ -87,8 +86,7 @@ func TestAuditFindsLostTail(t *testing.T) {
 	}
 }
 
-// wantChecks requires exactly these checks to have problems, one that says all
-// of the given words.
+// wantChecks asserts that exactly the given checks fail, each with a problem that contains all the given words.
 func wantChecks(t *testing.T, rep *audit.Report, want map[string][]string) {
 	t.Helper()
 	for _, c := range rep.Checks {
@@ -103,8 +101,8 @@ func wantChecks(t *testing.T, rep *audit.Report, want map[string][]string) {
 	}
 }
 
-// What is lost or doubled above the cut while the audit runs. The story goes
-// on after the cut, then during happens, before receipts are read.
+// The audit detects rows lost or duplicated after its cutoff. Traffic continues after the cutoff, and during runs
+// before receipts are read.
 func TestAuditLooksAboveTheCut(t *testing.T) {
 	const pointer, receipt = "outbox_complete", "one_entry_per_transition"
 	for _, tc := range []struct {
@@ -163,7 +161,7 @@ func TestAuditLooksAboveTheCut(t *testing.T) {
 	}
 }
 
-// again adds rows beside the pointer that has a value.
+// again inserts rows next to the pointer that has the given value.
 func (b *bench) again(beside, value []byte, times int) {
 	b.Helper()
 	for _, r := range b.Rows(b.Keys.Table(schema.TableOutbox).All()) {

@@ -34,7 +34,7 @@ func (b *bench) pays(id, part string, results ...payment.Result) {
 	}
 }
 
-// paymentStory leaves payments in several states: one on its way, one paid and refunded, one paid after all.
+// paymentStory creates payments in several states: in flight, paid and refunded, and paid late.
 func paymentStory(b *bench) {
 	b.pays("open", "a")
 	b.pays("paid", "b", payment.SaysUnknown, payment.SaysSucceeded)
@@ -118,7 +118,8 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 			b := newBench(t)
 			paymentStory(b)
 			if rep := b.Audit(); checkOf(rep, "payments").Checked != 22 || checkOf(rep, "cases_match").Checked != 5 {
-				// 4 payments, each by its name, status, channel and cart, one that is due and one that has a past; 2 differences and 3 cases.
+				// 4 payments, each indexed by name, status, channel and cart; one due, one with history; 2
+				// differences and 3 cases.
 				t.Errorf("checked %d rows of payments and %d cases", checkOf(rep, "payments").Checked, checkOf(rep, "cases_match").Checked)
 			}
 			tc.plant(b)
@@ -133,7 +134,7 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 	}
 }
 
-// What is stored of payments is read again, to the last field; what is cut short or longer is refused.
+// Payment rows round-trip every field, and truncated or overlong values are rejected.
 func TestPaymentCodecs(t *testing.T) {
 	t.Parallel()
 	at := storetest.Start

@@ -342,17 +342,17 @@ func TestAuditFindsPlantedCorruption(t *testing.T) {
 	}
 }
 
-// resharded gives spring a life in several epochs.
+// resharded takes budget spring through several epochs.
 func resharded(b *bench) {
 	b.Must(reshard("spring", "up", 7), reshard("spring", "down", 3), moveOf("spring", "m1", 1, 0, 5))
 }
 
-// updated gives spring another policy.
+// updated changes the policy of budget spring.
 func updated(b *bench) {
 	b.Must(update("spring", "u1", ledger.ChangeLateCommit, ledger.Policy{LateCommit: ledger.LateCase}))
 }
 
-// recause gives both ends of a move another reason.
+// recause changes the cause on both sides of a move.
 func (b *bench) recause(cause string) {
 	resharded(b)
 	for i := range uint16(2) {
@@ -386,7 +386,7 @@ func (b *bench) sunkTo() uint16 {
 	return 0
 }
 
-// An empty store is in order too.
+// An empty store passes the audit.
 func TestAuditOfNothing(t *testing.T) {
 	t.Parallel()
 	if rep := newBench(t).Audit(); rep.Budgets != 0 || !rep.OK() {
@@ -394,8 +394,7 @@ func TestAuditOfNothing(t *testing.T) {
 	}
 }
 
-// Commands of all kinds, over budgets that sink into each other, go on while
-// audits run; none may call anything a problem.
+// Audits find no problems during mixed traffic on budgets that are each other's sinks.
 func TestAuditUnderTraffic(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -411,9 +410,8 @@ func TestAuditUnderTraffic(t *testing.T) {
 	b.Audit()
 }
 
-// auditsWhile runs audits while two workers do their rounds. They get so many
-// rounds an audit, so that what there is to audit does not grow with the
-// slowness of the machine.
+// auditsWhile runs audits while two workers run rounds. The rounds per audit are capped, so that a slow machine does
+// not accumulate more data.
 func (b *bench) auditsWhile(audits int, round func(worker, i int)) {
 	b.Helper()
 	rounds := make(chan struct{}, 20)
@@ -445,8 +443,8 @@ func (b *bench) auditsWhile(audits int, round func(worker, i int)) {
 	wg.Wait()
 }
 
-// traffic is one order's life: an attempt on one budget, given up, another on
-// another budget, paid, closed, refunded into the sink and taken back.
+// traffic runs one order: a released attempt on one budget and a committed one on another, then a close, a refund
+// into the sink and a reinstatement.
 func (b *bench) traffic(order string, i int) {
 	first, second := fmt.Sprintf("b%02d", i%12), fmt.Sprintf("b%02d", (i*7+5)%12)
 	own := "own-" + order

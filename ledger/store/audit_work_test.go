@@ -20,8 +20,8 @@ import (
 
 func factID(event string) fact.ID { return fact.ID{Tenant: "t1", Source: "shop", Event: event} }
 
-// told stores a fact of order o and brings it into a state.
-func (b *bench) told(event string, st fact.State, effects ...fact.Effect) {
+// storeFact stores a fact for order o in the given state.
+func (b *bench) storeFact(event string, st fact.State, effects ...fact.Effect) {
 	b.Helper()
 	ctx := context.Background()
 	f := fact.Fact{ID: factID(event), Kind: fact.PaymentSucceeded, Order: "o", Ref: event}.Normalize()
@@ -46,7 +46,7 @@ func (b *bench) told(event string, st fact.State, effects ...fact.Effect) {
 	}
 }
 
-// workStory leaves jobs and facts in each of their states, in two tenants.
+// workStory creates tasks and facts in every state, in two tenants.
 func workStory(b *bench) {
 	ctx := context.Background()
 	dead := func(id string) {
@@ -84,10 +84,10 @@ func workStory(b *bench) {
 		b.Fatal(storetest.Causes(err))
 	}
 	paid := fact.Effect{Op: ledger.OpCommit, Benefit: "coupon", Attempt: 1, Outcome: res.Attempts[0].Receipts[1].Outcome}
-	b.told("paid", fact.Applied, paid)
-	b.told("waits", fact.Pending)
-	b.told("wrong", fact.Exception)
-	b.told("settled", fact.Resolved)
+	b.storeFact("paid", fact.Applied, paid)
+	b.storeFact("waits", fact.Pending)
+	b.storeFact("wrong", fact.Exception)
+	b.storeFact("settled", fact.Resolved)
 }
 
 func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
@@ -204,7 +204,7 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 	}
 }
 
-// What the audit looked at, by check: nothing of the story is left out.
+// The audit's per-check counts cover every row of the scenario.
 func TestAuditCountsWork(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -213,8 +213,8 @@ func TestAuditCountsWork(t *testing.T) {
 	for _, c := range b.Audit().Checks {
 		got[c.Name] = c.Checked
 	}
-	// 6 jobs and as many places; 4 facts, 4 rows of lists, 1 of the due-index, 4
-	// of the inbox; the counters of 2 tenants and 4 for each of 2 queues, 4 gauges of facts and 6 of sagas.
+	// 6 tasks and 6 index rows; 4 facts, 4 list rows, 1 due-index row, 4 inbox rows; counters for 2 tenants, 4 for
+	// each of 2 queues, 4 fact gauges and 6 saga gauges.
 	for name, want := range map[string]uint64{"queue_jobs": 12, "facts_kept": 13, "fact_effects": 1, "work_counters": 20} {
 		if got[name] != want {
 			t.Errorf("%s checked %d, want %d", name, got[name], want)
@@ -222,8 +222,7 @@ func TestAuditCountsWork(t *testing.T) {
 	}
 }
 
-// Queues and facts are worked on while audits run; none may call anything a
-// problem.
+// Audits find no problems during queue and fact traffic.
 func TestAuditUnderWork(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -232,8 +231,8 @@ func TestAuditUnderWork(t *testing.T) {
 	b.Audit()
 }
 
-// workTraffic is one job's life, with another one's lease that runs out, and one
-// fact's. A fault of a call is none here: the other worker may have been faster.
+// workTraffic runs one task, lets another task's lease expire and processes one fact. Errors are ignored because the
+// other worker may win a race.
 func (b *bench) workTraffic(ctx context.Context, id string) {
 	p := work.Place{Tenant: "t1", Queue: "busy"}
 	r := work.Request{Key: work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}, Policy: work.Policy{MaxAttempts: 2, Base: time.Millisecond, Keep: work.MinKeep}}.Normalize()
@@ -263,7 +262,7 @@ func (b *bench) workTraffic(ctx context.Context, id string) {
 	_, _, _ = b.Jobs.ResolveFact(ctx, f.ID, "by hand")
 }
 
-// However wrong the counters are, a recount makes them what the rows say.
+// A recount restores any wrong counters from the rows.
 func TestRecount(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// batch is one transaction's view of the ledger: what was read, overlaid with
-// what the commands so far have changed.
+// batch is one transaction's view of the ledger: the rows it has read, overlaid with the changes of the commands so
+// far.
 type batch struct {
 	s   *Store
 	tx  kv.Tx
@@ -24,55 +24,55 @@ type batch struct {
 	buckets  map[ledger.BucketID]*bucketState
 	rows     map[ledger.OrderKey]*rowState
 	receipts map[receiptID]*receiptState
-	read     []pending                // all rows and receipts, in the order of their keys; flush goes by it
-	allocs   map[allocKey]*allocState // nil: none was needed
+	read     []pendingRead            // rows and receipts in key order, which flush follows
+	allocs   map[allocKey]*allocState // allocated on first use
 	limits   limitsState
-	order    []*bucketState // touched buckets, in the order they were touched
+	order    []*bucketState // modified buckets, in order of first modification
 	due      []dueGroup
-	// moved are the benefits whose commands were rerouted, nil for none.
-	moved map[ledger.OrderKey]*Applied
-	// approvals are rows that say what people have agreed to, nil where no command can need that.
+	// rerouted maps each rerouted benefit to its first rerouted command. It is allocated on first use.
+	rerouted map[ledger.OrderKey]*Applied
+	// approvals caches reads of approval rows by key. It is allocated on first use.
 	approvals map[string]kv.Value
-	// incarnation is the store's as this transaction read it: one that was
-	// raised while a node runs counts from the next commit on.
+	// incarnation is the store's incarnation. Every transaction reads it, so a change takes effect from the next
+	// commit.
 	incarnation uint64
 	// format3 reports whether the batch may write format 3; see [db.DB.Format3].
 	format3 bool
-	// leader is who leads as this transaction read it, if a command has a term.
+	// leader is the current leader. It is read only if a command has a term.
 	leader schema.Leader
-	// applying: a decision is half written; a panic now must end the attempt.
+	// applying is set while a decision is partly applied, when a panic must abort the attempt.
 	applying bool
-	// previews: nothing will be written, so nobody has to agree to it.
-	previews bool
+	// dryRun is set for previews, which write nothing and need no approval.
+	dryRun bool
 }
 
 type budgetState struct {
-	budget *ledger.Budget // nil: there is none
+	budget *ledger.Budget // nil if the budget does not exist
 	dirty  bool
-	// whole: all buckets of the budget are loaded; wholePinned: and a bucket
-	// that another transaction adds makes this one fail.
-	whole, wholePinned bool
+	// allLoaded is set once all buckets of the budget are loaded. allPinned is set once their range has a read
+	// conflict, which also covers new buckets.
+	allLoaded, allPinned bool
 }
 
 type bucketState struct {
 	ledger.Bucket
 	key schema.Key
-	// last is the time of the bucket's last block as it is stored.
+	// last is the stored timestamp of the bucket's last block.
 	last   time.Time
 	exists bool
-	// home: commands of this batch may work on the bucket.
-	home bool
-	// peeked: read by snapshot only, so that the read adds no conflict.
+	// inBatch is set if order commands of this batch may use the bucket.
+	inBatch bool
+	// peeked is set if the row was read only at snapshot isolation, without a read conflict.
 	peeked bool
 	dirty  bool
-	// attributes: a command with attributes has written an entry, so its blocks are not plain.
+	// attributes is set once a command with attributes has written an entry, which rules out plain outbox pointers.
 	attributes bool
 	writer     schema.BlockWriter
-	full       []schema.BlockWriter // blocks before writer's that have no room left
+	full       []schema.BlockWriter // full blocks that precede writer's
 }
 
-// sealed is a finished block.
-type sealed struct {
+// sealedBlock is an encoded and hashed block.
+type sealedBlock struct {
 	key, value []byte
 	first      uint64
 	hash       [32]byte
@@ -84,13 +84,13 @@ type rowState struct {
 	dirty bool
 }
 
-// receiptID names the receipt of a command on a budget.
+// receiptID identifies the receipt of a budget command.
 type receiptID struct{ tenant, command string }
 
 type receiptState struct {
 	id      receiptID
 	key     schema.Key
-	receipt *ledger.BudgetReceipt // nil: the command did not run yet
+	receipt *ledger.BudgetReceipt // nil if the command has not run yet
 	dirty   bool
 }
 
@@ -110,18 +110,18 @@ func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 	}
 }
 
-// pending is a row that the engine was asked for, and which of the two it is.
-type pending struct {
+// pendingRead is an issued read of either a reservation row or a receipt.
+type pendingRead struct {
 	key     schema.Key
 	stored  kv.Value
 	row     *rowState
 	receipt *receiptState
-	// unescaped: key is where release 0.1.0 stored the receipt of a key that is escaped now.
+	// unescaped is set if key is the legacy location of the receipt: release 0.1.0 did not escape idempotency keys.
 	unescaped bool
 }
 
-// load issues all reads the batch surely needs at once, then waits: the
-// incarnation, the buckets with their budgets, and one row a command.
+// load reads the rows that the batch is certain to need: the incarnation, the buckets and their budgets, and one row
+// per command. It issues all reads before waiting for any.
 func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 	incarnation := b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation))
 	var leader kv.Value
@@ -133,7 +133,7 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 		}
 		buckets[i] = b.tx.Get(b.s.keys.Bucket(id))
 	}
-	reads := make([]pending, 0, len(cmds))
+	reads := make([]pendingRead, 0, len(cmds))
 	b.rows = make(map[ledger.OrderKey]*rowState, len(cmds))
 	b.receipts = map[receiptID]*receiptState{}
 	for _, c := range cmds {
@@ -141,9 +141,9 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 			leader = b.tx.Get(b.s.keys.Leader())
 		}
 		if c.Approvable() {
-			b.askApproval(c)
-		} else if target := resolved(c); target != nil {
-			b.askApproval(target)
+			b.prefetchApproval(c)
+		} else if target := resolveTarget(c); target != nil {
+			b.prefetchApproval(target)
 		}
 		if c.Op.OnBudget() {
 			reads = b.appendReceipt(reads, c)
@@ -154,15 +154,15 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 		}
 		r := &rowState{Reservation: ledger.Reservation{Key: c.Key}, key: b.s.keys.Reservation(c.Key)}
 		b.rows[c.Key] = r
-		reads = append(reads, pending{key: r.key, row: r})
+		reads = append(reads, pendingRead{key: r.key, row: r})
 	}
-	// The embedded engine finds a key sooner after its neighbour, to read it and to write it.
-	slices.SortFunc(reads, func(a, b pending) int { return bytes.Compare(a.key, b.key) })
+	// The embedded engine reads and writes keys faster in sorted order.
+	slices.SortFunc(reads, func(a, b pendingRead) int { return bytes.Compare(a.key, b.key) })
 	b.read = reads
 	for i := range reads {
 		reads[i].stored = b.tx.Get(reads[i].key)
 	}
-	if err := b.keepIncarnation(incarnation); err != nil {
+	if err := b.loadIncarnation(incarnation); err != nil {
 		return err
 	}
 	if leader != nil {
@@ -172,40 +172,40 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 		}
 	}
 	for id, v := range budgets {
-		if _, err := b.keepBudget(id, v); err != nil {
+		if _, err := b.decodeBudget(id, v); err != nil {
 			return err
 		}
 	}
 	for i, id := range at {
-		st, err := b.keepBucket(id, b.s.keys.Bucket(id), buckets[i])
+		st, err := b.decodeBucket(id, b.s.keys.Bucket(id), buckets[i])
 		if err != nil {
 			return err
 		}
-		st.home = true
+		st.inBatch = true
 	}
-	if err := keepRows(reads); err != nil {
+	if err := decodeRows(reads); err != nil {
 		return err
 	}
-	return b.askLimits(cmds)
+	return b.prefetchLimits(cmds)
 }
 
-// appendReceipt adds the reads of a budget command's receipt, unless the batch has them.
-func (b *batch) appendReceipt(reads []pending, c *ledger.Command) []pending {
+// appendReceipt appends the reads of a budget command's receipt, unless they were already added.
+func (b *batch) appendReceipt(reads []pendingRead, c *ledger.Command) []pendingRead {
 	id := receiptID{c.Budget.Tenant, c.ID}
 	if c.Op == ledger.OpCreate || b.receipts[id] != nil {
 		return reads
 	}
 	r := &receiptState{id: id, key: b.s.keys.Receipt(id.tenant, id.command)}
 	b.receipts[id] = r
-	reads = append(reads, pending{key: r.key, receipt: r})
+	reads = append(reads, pendingRead{key: r.key, receipt: r})
 	if c.CallerKey != "" {
-		reads = append(reads, pending{key: b.s.keys.Receipt(id.tenant, c.CallerKey), receipt: r, unescaped: true})
+		reads = append(reads, pendingRead{key: b.s.keys.Receipt(id.tenant, c.CallerKey), receipt: r, unescaped: true})
 	}
 	return reads
 }
 
-// keepRows takes the rows that a batch has read.
-func keepRows(reads []pending) error {
+// decodeRows waits for the reads and decodes them into the batch's state.
+func decodeRows(reads []pendingRead) error {
 	for _, p := range reads {
 		v, ok, err := p.stored.Wait()
 		if err != nil {
@@ -226,14 +226,14 @@ func keepRows(reads []pending) error {
 		if err != nil {
 			return schema.Corrupt("budget receipt", err)
 		}
-		if !p.unescaped || receipt.FromFormat1() { // else it is the ledger's own
+		if !p.unescaped || receipt.FromFormat1() { // otherwise the receipt belongs to an internal command
 			p.receipt.receipt = receipt
 		}
 	}
 	return nil
 }
 
-func (b *batch) keepBudget(id ledger.BudgetID, v kv.Value) (*budgetState, error) {
+func (b *batch) decodeBudget(id ledger.BudgetID, v kv.Value) (*budgetState, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return nil, err
@@ -248,15 +248,15 @@ func (b *batch) keepBudget(id ledger.BudgetID, v kv.Value) (*budgetState, error)
 	return st, nil
 }
 
-// budget gives a budget, reading it if it was not read yet.
+// budget returns a budget's state, reading it on first use.
 func (b *batch) budget(id ledger.BudgetID) (*budgetState, error) {
 	if st := b.budgets[id]; st != nil {
 		return st, nil
 	}
-	return b.keepBudget(id, b.tx.Get(b.s.keys.Budget(id)))
+	return b.decodeBudget(id, b.tx.Get(b.s.keys.Budget(id)))
 }
 
-func (b *batch) keepBucket(id ledger.BucketID, k schema.Key, v kv.Value) (*bucketState, error) {
+func (b *batch) decodeBucket(id ledger.BucketID, k schema.Key, v kv.Value) (*bucketState, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return nil, err
@@ -272,8 +272,7 @@ func (b *batch) keepBucket(id ledger.BucketID, k schema.Key, v kv.Value) (*bucke
 	return st, nil
 }
 
-// bucket gives a bucket, read so that a concurrent change of it makes this
-// transaction fail.
+// bucket returns a bucket's state and adds a read conflict on it.
 func (b *batch) bucket(id ledger.BucketID) (*bucketState, error) {
 	if st := b.buckets[id]; st != nil {
 		b.pin(st)
@@ -283,10 +282,10 @@ func (b *batch) bucket(id ledger.BucketID) (*bucketState, error) {
 		return nil, err
 	}
 	k := b.s.keys.Bucket(id)
-	return b.keepBucket(id, k, b.tx.Get(k))
+	return b.decodeBucket(id, k, b.tx.Get(k))
 }
 
-// pin turns a peeked bucket into one read for good.
+// pin adds a read conflict on a bucket that was read at snapshot isolation.
 func (b *batch) pin(st *bucketState) {
 	if st.peeked {
 		b.tx.AddReadConflict(kv.KeyRange(st.key))
@@ -294,15 +293,15 @@ func (b *batch) pin(st *bucketState) {
 	}
 }
 
-// wholeBudget loads all buckets of a budget, in the order of their indexes.
-// With peek it adds no read conflicts: a refusal that rests on them is true
-// at the transaction's read version, and what is taken is pinned first.
-func (b *batch) wholeBudget(id ledger.BudgetID, peek bool) ([]*bucketState, error) {
+// allBuckets loads all buckets of a budget in index order. If peek is set, it adds no read conflicts. A rejection
+// based on such a read is valid at the transaction's read version, and callers pin a bucket before taking funds from
+// it.
+func (b *batch) allBuckets(id ledger.BudgetID, peek bool) ([]*bucketState, error) {
 	st, err := b.budget(id)
 	if err != nil {
 		return nil, err
 	}
-	if !st.whole {
+	if !st.allLoaded {
 		reader := kv.Reader(b.tx)
 		if peek {
 			reader = b.tx.Snapshot()
@@ -318,7 +317,7 @@ func (b *batch) wholeBudget(id ledger.BudgetID, peek bool) ([]*bucketState, erro
 				return nil, schema.Corrupt("bucket key", err)
 			}
 			if b.buckets[bid] != nil {
-				continue // the overlay is newer
+				continue // the overlay is more recent
 			}
 			bk, err := schema.DecodeBucket(bid, row.Value)
 			if err != nil {
@@ -327,11 +326,11 @@ func (b *batch) wholeBudget(id ledger.BudgetID, peek bool) ([]*bucketState, erro
 			b.buckets[bid] = &bucketState{Bucket: bk, key: b.s.keys.Bucket(bid), exists: true, peeked: peek}
 			b.setClock(b.buckets[bid])
 		}
-		st.whole = true
+		st.allLoaded = true
 	}
-	if !peek && !st.wholePinned {
+	if !peek && !st.allPinned {
 		b.tx.AddReadConflict(b.s.keys.BucketsOf(id))
-		st.wholePinned = true
+		st.allPinned = true
 	}
 	var out []*bucketState
 	for i := range uint16(ledger.MaxBuckets + 1) {
@@ -345,10 +344,9 @@ func (b *batch) wholeBudget(id ledger.BudgetID, peek bool) ([]*bucketState, erro
 	return out, nil
 }
 
-// run executes one command over the overlay. Its error is the engine's and
-// ends the attempt; everything else is the command's own answer. A panic is
-// the command's answer too, since a decision changes nothing; a panic while a
-// decision is being applied ends the attempt, and nothing is written.
+// run executes one command against the overlay. It returns only engine errors, which abort the attempt; other
+// failures are stored in out. A panic during the decision fails only the command, because deciding has no side
+// effects. A panic while applying the decision aborts the attempt.
 func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -375,8 +373,8 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 	return b.runOrder(c, out)
 }
 
-// keepIncarnation takes the incarnation and the format that a batch has read.
-func (b *batch) keepIncarnation(v kv.Value) error {
+// loadIncarnation decodes the store's incarnation and format from v.
+func (b *batch) loadIncarnation(v kv.Value) error {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return err
@@ -386,7 +384,7 @@ func (b *batch) keepIncarnation(v kv.Value) error {
 	}
 	var format uint64
 	if b.incarnation, format, err = schema.DecodeIncarnation(raw); format > schema.MaxFormat {
-		return err // this node is too old for the store: the caller tries another one
+		return err // this node is too old for the store; the caller can retry on another
 	} else if err != nil {
 		return schema.Corrupt("incarnation", err)
 	}

@@ -8,12 +8,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// entrySize is what an encoded entry of a common order takes, about.
+// entrySize is the approximate encoded size of a typical entry, in bytes.
 const entrySize = 64
 
-// touch marks a bucket as changed and applies an entry to it: its balances
-// become the entry's, and the entry joins the bucket's next block.
-func (b *batch) touch(st *bucketState, en *ledger.Entry) {
+// appendEntry marks a bucket as modified, sets its balances from the entry and appends the entry to its next block.
+func (b *batch) appendEntry(st *bucketState, en *ledger.Entry) {
 	if !st.dirty {
 		st.dirty = true
 		st.Time = ledger.Later(b.now, st.Time)
@@ -32,23 +31,23 @@ func (b *batch) touch(st *bucketState, en *ledger.Entry) {
 	}
 }
 
-// seal closes the bucket's blocks and chains them.
-func (b *batch) seal(st *bucketState) []sealed {
+// seal encodes the bucket's new blocks and extends its hash chain.
+func (b *batch) seal(st *bucketState) []sealedBlock {
 	if st.writer.Count > 0 {
 		st.full = append(st.full, st.writer)
 	}
-	blocks := make([]sealed, len(st.full))
+	blocks := make([]sealedBlock, len(st.full))
 	for i := range st.full {
 		w := &st.full[i]
 		k, first := b.s.keys.Block(st.ID, w.First), w.First
 		v := w.Seal(st.Hash, st.Time, b.s.writer)
 		st.Hash = schema.BlockHash(b.s.keys.Relative(k), v)
-		blocks[i] = sealed{key: k, value: v, first: first, hash: st.Hash}
+		blocks[i] = sealedBlock{key: k, value: v, first: first, hash: st.Hash}
 	}
 	return blocks
 }
 
-// addDue puts a hold into the expiry index.
+// addDue adds a hold to the expiry index.
 func (b *batch) addDue(a *ledger.Attempt, k ledger.OrderKey, seq uint64) {
 	due := schema.DueAt(b.now, a.Expires)
 	item := schema.DueItem{Order: k.Order, Benefit: k.Benefit, Attempt: a.Number}
@@ -61,10 +60,10 @@ func (b *batch) addDue(a *ledger.Attempt, k ledger.OrderKey, seq uint64) {
 	b.due = append(b.due, dueGroup{due: due, bucket: a.Leg.Bucket, seq: seq, items: []schema.DueItem{item}})
 }
 
-// flush writes the overlay. It returns the mark by which a later attempt can
-// tell that this one landed.
-func (b *batch) flush() attempted {
-	var mark attempted
+// flush writes the overlay to the transaction. It returns a mark with which a retry can detect that this attempt
+// committed.
+func (b *batch) flush() attemptMark {
+	var mark attemptMark
 	var v []byte
 	for _, p := range b.read {
 		r := p.row
@@ -75,7 +74,7 @@ func (b *batch) flush() attempted {
 		b.tx.Set(r.key, v)
 		if len(b.order) == 0 {
 			mark.rows = append(mark.rows, kv.KeyValue{Key: r.key, Value: v})
-			v = nil // the mark keeps it
+			v = nil // the mark retains the buffer
 		}
 	}
 	for id, st := range b.budgets {
@@ -116,7 +115,7 @@ func (b *batch) flush() attempted {
 		}
 		if !signals[partition] {
 			signals[partition] = true
-			b.tx.Set(b.s.keys.Signal(partition), st.Hash[:8]) // a value that it never had
+			b.tx.Set(b.s.keys.Signal(partition), st.Hash[:8]) // a new value each time, so that watches fire
 		}
 	}
 	return mark

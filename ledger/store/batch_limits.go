@@ -9,11 +9,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// limitsState is what a batch knows of limits: nothing where no budget of it has any.
+// limitsState caches the limits used by a batch. It stays empty if no budget in the batch has limits.
 type limitsState struct {
 	defs   map[limitID]*limitState
-	views  map[*ledger.Command][]ledger.LimitView // of opening commands
-	counts map[string]*countState                 // by key, as the pools
+	views  map[*ledger.Command][]ledger.LimitView // per opening command
+	counts map[string]*countState                 // counts and pools are keyed by store key
 	pools  map[string]*poolState
 }
 
@@ -21,38 +21,37 @@ type limitID struct{ tenant, name string }
 
 type limitState struct {
 	stored kv.Value
-	limit  *ledger.Limit // nil: there is none
+	limit  *ledger.Limit // nil if the limit does not exist
 	read   bool
 }
 
-// countState is a counter of what a subject has taken. One of which nothing is taken anew is
-// not read.
+// countState is one subject's usage counter. The counter is read only if the batch increases it.
 type countState struct {
 	key    schema.Key
 	stored kv.Value
-	taken  int64 // as it was stored
+	taken  int64 // stored value
 	read   bool
 	change int64
-	// peeked: read by snapshot only, so that the read adds no conflict.
+	// peeked is set if the row was read only at snapshot isolation, without a read conflict.
 	peeked bool
 }
 
-// at is the value of a key in a map that is made when it is needed.
-func at[K comparable, V any](m *map[K]*V, k K, first func() *V) *V {
+// getOrCreate returns the value for k, creating the map and the value if necessary.
+func getOrCreate[K comparable, V any](m *map[K]*V, k K, create func() *V) *V {
 	v := (*m)[k]
 	if v == nil {
 		if *m == nil {
 			*m = map[K]*V{}
 		}
-		v = first()
+		v = create()
 		(*m)[k] = v
 	}
 	return v
 }
 
-// askLimits issues the reads of limits and counters that opening commands surely need: the
-// limits first, since they say which counters.
-func (b *batch) askLimits(cmds []*ledger.Command) error {
+// prefetchLimits issues the reads of the limits and counters that opening commands need. Limits are read first
+// because they determine the counters.
+func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 	var limited []*ledger.Command
 	for _, c := range cmds {
 		if !c.Op.Opens() {
@@ -74,23 +73,23 @@ func (b *batch) askLimits(cmds []*ledger.Command) error {
 			return err
 		}
 		if r != nil {
-			continue // it is told when its turn comes
+			continue // reported when the command runs
 		}
 		for i := range views {
 			if u := &views[i].Use; u.Of != 0 {
-				b.count(u, u.Subject(c.Attributes), c.Budget.Tenant).ask(b.tx, false)
+				b.count(u, u.Subject(c.Attributes), c.Budget.Tenant).prefetch(b.tx, false)
 			}
 		}
 	}
 	return nil
 }
 
-// limit issues the read of a limit, once.
+// limit returns a limit's state, issuing the read on first use.
 func (b *batch) limit(tenant, name string) *limitState {
-	return at(&b.limits.defs, limitID{tenant, name}, func() *limitState { return &limitState{stored: b.tx.Get(b.s.keys.Limit(tenant, name))} })
+	return getOrCreate(&b.limits.defs, limitID{tenant, name}, func() *limitState { return &limitState{stored: b.tx.Get(b.s.keys.Limit(tenant, name))} })
 }
 
-// wait gives the limit, nil for none.
+// wait returns the limit, or nil if it does not exist.
 func (st *limitState) wait(tenant, name string) (*ledger.Limit, error) {
 	if st.read {
 		return st.limit, nil
@@ -108,7 +107,7 @@ func (st *limitState) wait(tenant, name string) (*ledger.Limit, error) {
 	return st.limit, nil
 }
 
-// viewOf says which limits of a budget count an opening command.
+// viewOf returns the budget's limits that apply to an opening command.
 func (b *batch) viewOf(bg *ledger.Budget, c *ledger.Command) ([]ledger.LimitView, *ledger.Rejection, error) {
 	if views := b.limits.views[c]; views != nil {
 		return views, nil, nil
@@ -128,7 +127,7 @@ func (b *batch) viewOf(bg *ledger.Budget, c *ledger.Command) ([]ledger.LimitView
 	return views, r, nil
 }
 
-// limitsNamed reads limits together; nil where there is none.
+// limitsNamed reads the named limits concurrently. Missing limits are nil in the result.
 func (b *batch) limitsNamed(tenant string, names []string) ([]*ledger.Limit, error) {
 	for _, name := range names {
 		b.limit(tenant, name)
@@ -143,9 +142,9 @@ func (b *batch) limitsNamed(tenant string, names []string) ([]*ledger.Limit, err
 	return defs, nil
 }
 
-// list notes that a command has a budget list limits, for those who want to delete one. What the
-// batch knew of opening commands may be wrong then.
-func (b *batch) list(c *ledger.Command) {
+// markListed records that a command attaches limits to a budget, so that a concurrent deletion of a limit notices. It
+// also invalidates the cached limit views.
+func (b *batch) markListed(c *ledger.Command) {
 	if c.Op == ledger.OpCreate || c.Changes&ledger.ChangeLimits != 0 {
 		for _, name := range c.Limits {
 			b.tx.Add(b.s.keys.Listed(c.Budget.Tenant, name), schema.One)
@@ -154,10 +153,10 @@ func (b *batch) list(c *ledger.Command) {
 	}
 }
 
-// seeLimits gives a decision the limits that it asked for.
-func (b *batch) seeLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
+// loadLimits loads the limits that a decision needs into v.
+func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
 	if !c.Op.Opens() {
-		return b.seeTaken(c, bucket, d, v)
+		return b.loadRetakenLimits(c, bucket, d, v)
 	}
 	views, r, err := b.viewOf(v.Budget, c)
 	if err != nil {
@@ -168,7 +167,7 @@ func (b *batch) seeLimits(c *ledger.Command, bucket *bucketState, d *ledger.Deci
 	}
 	for i := range views {
 		want := views[i].Use.Count(&ledger.Leg{Held: c.Amount})
-		if views[i].Left, err = b.leftOf(&views[i], c.Attributes, bucket.ID, want, false); err != nil {
+		if views[i].Left, err = b.remaining(&views[i], c.Attributes, bucket.ID, want, false); err != nil {
 			return err
 		}
 	}
@@ -176,9 +175,9 @@ func (b *batch) seeLimits(c *ledger.Command, bucket *bucketState, d *ledger.Deci
 	return nil
 }
 
-// seeTaken looks at the limits of which an attempt takes again what it had returned, in the
-// period that it belongs to.
-func (b *batch) seeTaken(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
+// loadRetakenLimits loads the limits from which an attempt takes usage again after returning it. The usage counts in
+// the attempt's original period.
+func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
 	a := v.Row.Attempt(c.Attempt)
 	views := make([]ledger.LimitView, len(a.Uses))
 	for i := range a.Uses {
@@ -191,11 +190,11 @@ func (b *batch) seeTaken(c *ledger.Command, bucket *bucketState, d *ledger.Decis
 			return err
 		}
 		if l == nil || !l.Created.Equal(a.Uses[i].Created) {
-			continue // it was deleted
+			continue // the limit was deleted
 		}
 		views[i].Limit = l
-		must := c.Op == ledger.OpReclaimCharge || !l.Counts(b.now) // no decision refuses it
-		if views[i].Left, err = b.leftOf(&views[i], a.Attributes, bucket.ID, d.Counts[i], must); err != nil {
+		force := c.Op == ledger.OpReclaimCharge || !l.Counts(b.now) // the limit cannot reject this command
+		if views[i].Left, err = b.remaining(&views[i], a.Attributes, bucket.ID, d.Counts[i], force); err != nil {
 			return err
 		}
 	}
@@ -203,19 +202,19 @@ func (b *batch) seeTaken(c *ledger.Command, bucket *bucketState, d *ledger.Decis
 	return nil
 }
 
-// leftOf is what the command's subject may still take of a limit, where it wants something; with
-// must it takes that in any case.
-func (b *batch) leftOf(v *ledger.LimitView, attributes []ledger.Attribute, bucket ledger.BucketID, want int64, must bool) (int64, error) {
+// remaining returns how much of a limit the command's subject may still use. want is the requested amount; if force
+// is set, it is granted even above the limit.
+func (b *batch) remaining(v *ledger.LimitView, attributes []ledger.Attribute, bucket ledger.BucketID, want int64, force bool) (int64, error) {
 	if v.Use.Of == 0 {
-		return b.leftOfAll(v, bucket, want, must)
+		return b.remainingGlobal(v, bucket, want, force)
 	}
 	subject := v.Use.Subject(attributes)
 	taken, err := b.count(&v.Use, subject, bucket.Budget.Tenant).wait(b.tx, false)
 	return v.Limit.MaxOf(subject) - taken, err
 }
 
-// takeOfLimits counts what a command took of limits, or returned.
-func (b *batch) takeOfLimits(a *ledger.Attempt, counts []int64) {
+// addUsage adds a command's usage to the limit counters. Negative counts return usage.
+func (b *batch) addUsage(a *ledger.Attempt, counts []int64) {
 	for i, n := range counts {
 		if u := &a.Uses[i]; n != 0 {
 			b.count(u, schema.SubjectOf(u, a), a.Leg.Bucket.Budget.Tenant).change += n
@@ -223,14 +222,14 @@ func (b *batch) takeOfLimits(a *ledger.Attempt, counts []int64) {
 	}
 }
 
-// count is the counter of a subject in the period of a use.
+// count returns a subject's counter for the period of u.
 func (b *batch) count(u *ledger.Use, subject, tenant string) *countState {
 	k := b.s.keys.Count(tenant, u, subject)
-	return at(&b.limits.counts, string(k), func() *countState { return &countState{key: k} })
+	return getOrCreate(&b.limits.counts, string(k), func() *countState { return &countState{key: k} })
 }
 
-// ask issues the read of a counter, once. With peek it adds no conflict.
-func (st *countState) ask(tx kv.Tx, peek bool) {
+// prefetch issues the read of a counter on first use. It adds a read conflict unless peek is set.
+func (st *countState) prefetch(tx kv.Tx, peek bool) {
 	switch {
 	case st.stored == nil && peek:
 		st.stored, st.peeked = tx.Snapshot().Get(st.key), true
@@ -242,9 +241,9 @@ func (st *countState) ask(tx kv.Tx, peek bool) {
 	}
 }
 
-// wait is what is taken, with what this batch takes.
+// wait returns the counter's value, including this batch's changes.
 func (st *countState) wait(tx kv.Tx, peek bool) (int64, error) {
-	st.ask(tx, peek)
+	st.prefetch(tx, peek)
 	if !st.read {
 		raw, _, err := st.stored.Wait()
 		if err != nil {
@@ -259,7 +258,7 @@ func (l *limitsState) flush(tx kv.Tx) {
 	for _, st := range l.counts {
 		switch {
 		case st.change == 0:
-		case st.read && !st.peeked: // nobody else has changed it, or the transaction fails
+		case st.read && !st.peeked: // the read conflict guarantees that the stored value is unchanged
 			tx.Set(st.key, schema.Plus(st.taken+st.change))
 		default:
 			tx.Add(st.key, schema.Plus(st.change))

@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// addCurrency gives a refusal that names amounts the currency of its budget. Either argument may be nil.
+// addCurrency sets the budget's currency on a rejection that contains amounts. Either argument may be nil.
 func addCurrency(r *ledger.Rejection, b *ledger.Budget) {
 	if r != nil && b != nil && (r.Requested != 0 || r.Spent != nil || strings.HasSuffix(r.Field, "_minor")) {
 		r.Currency = b.Currency

@@ -10,40 +10,40 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// runOrder decides and applies one command on an order.
+// runOrder decides and applies an order command.
 func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
-	if first := b.moved[c.Key]; first != nil {
+	if first := b.rerouted[c.Key]; first != nil {
 		out.Reroute, out.Budget = first.Reroute, first.Budget
 		return nil
 	}
 	row := b.rows[c.Key]
 	v := ledger.View{Now: b.now, Row: &row.Reservation, Format3: b.format3}
-	bucket, reroute, err := b.place(c, row, &v)
+	bucket, reroute, err := b.findBucket(c, row, &v)
 	if err != nil {
-		return answer(err, out)
+		return rejectOrAbort(err, out)
 	}
 	out.Budget = v.Budget
 	if reroute != nil {
 		out.Reroute = reroute
-		if b.moved == nil {
-			b.moved = map[ledger.OrderKey]*Applied{}
+		if b.rerouted == nil {
+			b.rerouted = map[ledger.OrderKey]*Applied{}
 		}
-		b.moved[c.Key] = out
+		b.rerouted[c.Key] = out
 		return nil
 	}
 	if bucket != nil {
 		v.Bucket = &bucket.Bucket
 	}
 	var sink *bucketState
-	for range 5 { // limits, an allocation, a pull and a sink at most, then a decision
+	for range 5 { // at most four loads (limits, allocation, pull, sink), then the decision
 		d := ledger.Decide(&v, c)
 		switch d.Need {
 		case ledger.NeedLimits:
-			err = b.seeLimits(c, bucket, &d, &v)
+			err = b.loadLimits(c, bucket, &d, &v)
 		case ledger.NeedPull:
 			err = b.pull(bucket, d.Short, &v)
 		case ledger.NeedAllocation:
-			err = b.allocate(c, &v)
+			err = b.loadAllocation(c, &v)
 		case ledger.NeedSink:
 			sink, err = b.sink(&v, &d)
 			if sink != nil {
@@ -51,24 +51,24 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 			}
 		default:
 			if c.Approvable() && d.Rejection == nil && !d.Result.Replayed {
-				if err := b.approved(c, v.Budget, versionOf(row, &d), d.Result.Outcome.Amount, totalOf(c, row, &d.Result.Outcome)); err != nil {
-					return answer(err, out)
+				if err := b.checkApproval(c, v.Budget, versionOf(row, &d), d.Result.Outcome.Amount, totalOf(c, row, &d.Result.Outcome)); err != nil {
+					return rejectOrAbort(err, out)
 				}
 			}
 			if err := b.endRequest(c, d.Rejection, d.Result.Void); err != nil {
-				return answer(err, out)
+				return rejectOrAbort(err, out)
 			}
 			addCurrency(d.Rejection, v.Budget)
 			if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
 				if d.Rejection, err = b.s.Regions.Direct(b.tx.Snapshot(), r); err != nil {
-					return answer(err, out)
+					return rejectOrAbort(err, out)
 				}
 			}
-			if err := b.allowQuote(c, &d); err != nil {
-				return answer(err, out)
+			if err := b.checkQuoteFormat(c, &d); err != nil {
+				return rejectOrAbort(err, out)
 			}
 			if err := b.changeCases(row, &d); err != nil {
-				return answer(err, out)
+				return rejectOrAbort(err, out)
 			}
 			b.applying = true
 			b.write(c, row, bucket, sink, &d, out)
@@ -76,16 +76,15 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 			return nil
 		}
 		if err != nil {
-			return answer(err, out)
+			return rejectOrAbort(err, out)
 		}
 	}
 	out.Err = &ledger.Rejection{Code: ledger.Internal, Message: "the command could not be decided"}
 	return nil
 }
 
-// answer makes a rejection met while loading the command's own answer; an
-// engine's error ends the attempt.
-func answer(err error, out *Applied) error {
+// rejectOrAbort stores a rejection in out and returns nil. It returns any other error, which aborts the attempt.
+func rejectOrAbort(err error, out *Applied) error {
 	var r *ledger.Rejection
 	if errors.As(err, &r) {
 		out.Err = r
@@ -94,9 +93,9 @@ func answer(err error, out *Applied) error {
 	return err
 }
 
-// place finds the bucket the command works on, or names it when it is none of
-// this batch's. A command whose receipt is there needs no bucket.
-func (b *batch) place(c *ledger.Command, row *rowState, v *ledger.View) (st *bucketState, reroute *ledger.BucketID, err error) {
+// findBucket returns the command's bucket, or the ID to reroute to if that bucket is not part of the batch. It
+// returns neither if the command needs no bucket.
+func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st *bucketState, reroute *ledger.BucketID, err error) {
 	a := row.Attempt(c.Attempt)
 	var id ledger.BudgetID
 	var want ledger.BucketID
@@ -123,7 +122,7 @@ func (b *batch) place(c *ledger.Command, row *rowState, v *ledger.View) (st *buc
 	if want.Budget.IsZero() {
 		want = bs.budget.Route(c.Key)
 	}
-	if st = b.buckets[want]; st == nil || !st.home {
+	if st = b.buckets[want]; st == nil || !st.inBatch {
 		elsewhere := want
 		return nil, &elsewhere, nil
 	}
@@ -134,7 +133,7 @@ func (b *batch) place(c *ledger.Command, row *rowState, v *ledger.View) (st *buc
 	return st, nil, nil
 }
 
-// pull brings money from the budget's other buckets for a command on this one.
+// pull moves the missing funds from the budget's other buckets into to, and updates v.
 func (b *batch) pull(to *bucketState, missing int64, v *ledger.View) (err error) {
 	v.Pulled = true
 	v.TotalAvailable = to.Available
@@ -145,11 +144,10 @@ func (b *batch) pull(to *bucketState, missing int64, v *ledger.View) (err error)
 	return err
 }
 
-// fill brings what is missing in a bucket from its budget's other buckets,
-// if all of them together have it: one MOVE_OUT and one MOVE_IN a donor, in
-// this very transaction. It returns what the whole budget has.
+// fill moves the missing amount into a bucket if the budget's other buckets can cover it, writing one MOVE_OUT and
+// one MOVE_IN entry per donor in this transaction. It returns the budget's total available amount.
 func (b *batch) fill(to *bucketState, missing int64) (total int64, err error) {
-	all, err := b.wholeBudget(to.ID.Budget, true)
+	all, err := b.allBuckets(to.ID.Budget, true)
 	if err != nil {
 		return 0, err
 	}
@@ -169,16 +167,15 @@ func (b *batch) fill(to *bucketState, missing int64) (total int64, err error) {
 			return 0, r
 		}
 		b.applying = true
-		b.touch(from, &out)
-		b.touch(to, &in)
+		b.appendEntry(from, &out)
+		b.appendEntry(to, &in)
 		b.applying = false
 	}
 	return total, nil
 }
 
-// sink finds the bucket that takes the money of a reversal into a closed
-// budget, or that gave it and has to give it back: the latter from its
-// budget's other buckets where it has it no more.
+// sink returns the bucket that receives a reversal for a closed budget, or that must repay a reinstated one. In the
+// latter case, it pulls any shortfall from the sink budget's other buckets.
 func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 	if d.SinkBucket != nil {
 		st, err := b.bucket(*d.SinkBucket)
@@ -202,8 +199,8 @@ func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 	return b.bucket(v.Budget.SinkBucket(sink, v.Row.Key))
 }
 
-// changeCases opens the case of money that was refused to somebody who had a right to it, and closes it once that
-// was taken.
+// changeCases opens a case when a rightful claim to funds is rejected, and closes the case once the funds have been
+// taken.
 func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
 	if d.Attempt == nil || !d.Attempt.CaseOpened {
 		return nil
@@ -216,15 +213,15 @@ func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
 func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketState, d *ledger.Decision, out *Applied) {
 	if d.Entry != nil {
 		for i := range d.Restored {
-			b.touch(bucket, &d.Restored[i])
+			b.appendEntry(bucket, &d.Restored[i])
 		}
-		b.touch(bucket, d.Entry)
-		b.keepGrants(bucket, d.Grants, d.Lapsed)
+		b.appendEntry(bucket, d.Entry)
+		b.applyGrants(bucket, d.Grants, d.Lapsed)
 		bucket.attributes = bucket.attributes || len(c.Attributes) > 0
 		row.EventSeq++
 	}
 	if d.SinkEntry != nil {
-		b.touch(sink, d.SinkEntry)
+		b.appendEntry(sink, d.SinkEntry)
 		row.EventSeq++
 	}
 	if d.Attempt != nil {
@@ -238,9 +235,9 @@ func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketStat
 			b.addDue(d.Attempt, c.Key, d.Entry.Seq)
 		}
 	}
-	b.keepAllocation(c, d)
+	b.applyAllocation(c, d)
 	if d.Counts != nil {
-		b.takeOfLimits(d.Attempt, d.Counts)
+		b.addUsage(d.Attempt, d.Counts)
 	}
 	if d.Rejection != nil {
 		out.Err = d.Rejection
@@ -249,12 +246,12 @@ func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketStat
 	out.Result = d.Result
 }
 
-// runBudget decides and applies one command on a budget.
+// runBudget decides and applies a budget command.
 func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	v := ledger.BudgetView{Now: b.now, Format3: b.format3}
 	st, err := b.budget(c.Budget)
 	if err != nil {
-		return answer(err, out)
+		return rejectOrAbort(err, out)
 	}
 	v.Budget = st.budget
 	rs := b.receipts[receiptID{c.Budget.Tenant, c.ID}]
@@ -264,43 +261,43 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	if sink := c.Policy.ReversalSink; !sink.IsZero() {
 		ss, err := b.budget(sink)
 		if err != nil {
-			return answer(err, out)
+			return rejectOrAbort(err, out)
 		}
 		v.Sink = ss.budget
 	}
 	if v.Limits, err = b.limitsNamed(c.Budget.Tenant, c.Limits); err != nil {
-		return answer(err, out)
+		return rejectOrAbort(err, out)
 	}
 	if c.Op != ledger.OpCreate && st.budget != nil && v.Receipt == nil {
 		if v.Buckets, err = b.bucketsFor(c, st.budget); err != nil {
-			return answer(err, out)
+			return rejectOrAbort(err, out)
 		}
 	}
 	d := ledger.DecideBudget(&v, c)
 	if d.Rejection != nil {
 		addCurrency(d.Rejection, st.budget)
 		out.Err = d.Rejection
-		return answer(b.endRequest(c, d.Rejection, false), out)
+		return rejectOrAbort(b.endRequest(c, d.Rejection, false), out)
 	}
 	if !d.Result.Replayed {
 		if err := b.s.Regions.Sent(b.tx, c); err != nil {
-			return answer(err, out)
+			return rejectOrAbort(err, out)
 		}
 	}
 	if c.Approvable() && !d.Result.Replayed {
-		if err := b.approved(c, st.budget, st.budget.Version, c.Amount, c.Amount); err != nil {
-			return answer(err, out)
+		if err := b.checkApproval(c, st.budget, st.budget.Version, c.Amount, c.Amount); err != nil {
+			return rejectOrAbort(err, out)
 		}
 	}
 	b.applying = true
 	if err := b.writeBudget(c, st, rs, &d, out); err != nil {
-		return err // half written: the whole attempt must end
+		return err // partly applied, so the attempt must abort
 	}
 	b.applying = false
 	return nil
 }
 
-// bucketsFor loads the buckets that a command on a budget looks at.
+// bucketsFor loads the buckets that a budget command needs.
 func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Bucket, error) {
 	var out []*ledger.Bucket
 	if c.Op == ledger.OpMove {
@@ -315,10 +312,10 @@ func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Buck
 		}
 		return out, nil
 	}
-	all, err := b.wholeBudget(bg.ID, false)
+	all, err := b.allBuckets(bg.ID, false)
 	if (c.Op == ledger.OpFreeze || c.Op == ledger.OpNote) && (schema.IsCorrupt(err) || (err == nil && len(all) < bg.Made())) {
-		// Where something is wrong a budget must freeze, and say so, all the same. Its totals
-		// are those of the first bucket then.
+		// Freezing or annotating a budget must work even if its buckets are corrupt. The totals then cover only the
+		// first bucket.
 		first, err := b.bucket(ledger.BucketID{Budget: bg.ID})
 		if err != nil || !first.exists {
 			return nil, schema.Corrupt("budget "+bg.ID.String(), errors.Join(err, errors.New("its first bucket has no row that can be read")))
@@ -343,15 +340,15 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 			if err := b.newBuckets(d.Budget); err != nil {
 				return err
 			}
-			st.whole = true
+			st.allLoaded = true
 		}
 		if c.Op == ledger.OpReshard {
-			if err := b.moreBuckets(d.Budget, st.budget.Made()); err != nil {
+			if err := b.addBuckets(d.Budget, st.budget.Made()); err != nil {
 				return err
 			}
 		}
 		st.budget, st.dirty = d.Budget, true
-		b.list(c)
+		b.markListed(c)
 	}
 	for i := range d.Entries {
 		en := &d.Entries[i]
@@ -359,9 +356,9 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 		if err != nil {
 			return err
 		}
-		b.touch(k, &en.Entry)
+		b.appendEntry(k, &en.Entry)
 		if i == len(d.Entries)-1 {
-			b.keepGrants(k, d.Grants, d.Lapsed)
+			b.applyGrants(k, d.Grants, d.Lapsed)
 		}
 	}
 	if d.Receipt != nil {
@@ -379,10 +376,9 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 	return nil
 }
 
-// moreBuckets makes the empty buckets that a budget gets when it is resharded;
-// it has the first have of them.
-func (b *batch) moreBuckets(bg *ledger.Budget, have int) error {
-	for i := have; i < bg.Made(); i++ {
+// addBuckets creates the empty buckets added by a reshard, starting at index existing.
+func (b *batch) addBuckets(bg *ledger.Budget, existing int) error {
+	for i := existing; i < bg.Made(); i++ {
 		st, err := b.bucket(ledger.BucketID{Budget: bg.ID, Index: uint16(i)})
 		if err != nil {
 			return err
@@ -396,8 +392,8 @@ func (b *batch) moreBuckets(bg *ledger.Budget, have int) error {
 	return nil
 }
 
-// newBuckets makes the empty buckets of a new budget. A row that is there
-// already belongs to nobody: nothing is overwritten.
+// newBuckets creates the empty buckets of a new budget. An existing bucket row is reported as corruption and is never
+// overwritten.
 func (b *batch) newBuckets(bg *ledger.Budget) error {
 	rows, _, err := b.tx.Range(b.s.keys.BucketsOf(bg.ID), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {

@@ -6,48 +6,48 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Everybody's limit is as hot as the budgets that list it. So it is divided into shares, and a bucket
-// takes of one of them, which hardly any other bucket does:
+// A global limit (one counter for all subjects) would be a hot key for every budget that lists it. It is therefore
+// divided into shares, and each bucket uses a share that few other buckets use:
 //
-//	maximum ── given to shares, in all ──▶ a share ── taken, a counter
-//	   └─ the rest: for the next share        └─ the rest: gathered once nothing is left to give
+//	maximum ──▶ allocated to shares ──▶ one share ──▶ used (a counter)
+//	   └─ unallocated: for later requests   └─ unused: reclaimed when the maximum is fully allocated
 //
-// A share gets an eighth of what is left to give, so near the end shares are small, and what others
-// have not taken is gathered. Nobody is refused while one is left, and no more is taken than the
-// maximum. Where that was changed a share gives back its rest before it is taken of again.
+// A share receives an eighth of the unallocated amount, so shares shrink as the limit fills up, and finally the
+// unused parts of other shares are reclaimed. No command is rejected while capacity remains, and usage never exceeds
+// the maximum. After the limit changes, a share returns its unused part before its next use.
 
-// shareOf divides what is left to give.
-const shareOf = 8
+// shareDivisor determines the fraction of the unallocated amount that a share receives.
+const shareDivisor = 8
 
-// poolState is everybody's limit in one period, as far as a batch knows it.
+// poolState caches the shares of a global limit for one period.
 type poolState struct {
-	use    ledger.Use
-	tenant string
-	all    shareState // what the shares have got in all
-	shares [schema.Shares]*shareState
-	whole  bool // all shares were read
+	use       ledger.Use
+	tenant    string
+	all       shareState // total allocated to all shares
+	shares    [schema.Shares]*shareState
+	allLoaded bool // all shares have been read
 }
 
 type shareState struct {
 	key schema.Key
 	schema.Share
-	taken *countState // nil of what they have in all
-	// peeked: read by snapshot only, so that the read adds no conflict.
+	taken *countState // nil for the pool's total
+	// peeked is set if the row was read only at snapshot isolation, without a read conflict.
 	read, peeked, dirty bool
 }
 
 func (b *batch) pool(u *ledger.Use, tenant string) *poolState {
 	k := b.s.keys.Shares(tenant, u)
-	return at(&b.limits.pools, string(k), func() *poolState { return &poolState{use: *u, tenant: tenant, all: shareState{key: k}} })
+	return getOrCreate(&b.limits.pools, string(k), func() *poolState { return &poolState{use: *u, tenant: tenant, all: shareState{key: k}} })
 }
 
-// leftOfAll is how much of everybody's limit a bucket may take, once its share has got what it wants,
-// if there is so much. With must it gets that in any case, and then nobody else gets anything until as
-// much was returned.
-func (b *batch) leftOfAll(v *ledger.LimitView, bucket ledger.BucketID, want int64, must bool) (int64, error) {
+// remainingGlobal tops up a bucket's share of a global limit to cover want, if possible, and returns the amount that
+// the bucket may use. If force is set, want is granted even above the limit, and other buckets get nothing until the
+// excess has been returned.
+func (b *batch) remainingGlobal(v *ledger.LimitView, bucket ledger.BucketID, want int64, force bool) (int64, error) {
 	p := b.pool(&v.Use, bucket.Budget.Tenant)
 	own := b.share(p, schema.ShareOf(bucket))
-	own.taken.ask(b.tx, false)
+	own.taken.prefetch(b.tx, false)
 	if err := own.pin(b.tx); err != nil {
 		return 0, err
 	}
@@ -62,29 +62,29 @@ func (b *batch) leftOfAll(v *ledger.LimitView, bucket ledger.BucketID, want int6
 		return 0, err
 	}
 	if own.Version != v.Limit.Version {
-		own.give(p, taken)
+		own.setGiven(p, taken)
 	}
 	if want > own.Given-taken+v.Limit.Max-p.all.Given {
-		left, err := b.gather(p, v.Limit.Max, want, must)
-		if err != nil || (left < want && !must) {
+		left, err := b.reclaimShares(p, v.Limit.Max, want, force)
+		if err != nil || (left < want && !force) {
 			return left, err
 		}
 	}
-	rest := v.Limit.Max - p.all.Given
-	own.give(p, own.Given+max(want-(own.Given-taken), rest/shareOf))
+	unallocated := v.Limit.Max - p.all.Given
+	own.setGiven(p, own.Given+max(want-(own.Given-taken), unallocated/shareDivisor))
 	own.Version = v.Limit.Version
 	return own.Given - taken, nil
 }
 
-// gather takes back what was not taken of the shares, if all of it is enough or must be, and
-// tells how much there is. What it only looked at adds no conflicts: a refusal is true at the
-// moment at which it was read.
-func (b *batch) gather(p *poolState, most, want int64, must bool) (left int64, err error) {
+// reclaimShares returns the total unused capacity of the limit. If that covers want, or force is set, it also takes
+// the unused part of each share back into the pool. Shares that are only inspected add no read conflicts; a rejection
+// is valid at the read version.
+func (b *batch) reclaimShares(p *poolState, maximum, want int64, force bool) (left int64, err error) {
 	if err := b.readShares(p); err != nil {
 		return 0, err
 	}
 	var taken [schema.Shares]int64
-	left = most - p.all.Given
+	left = maximum - p.all.Given
 	for i, st := range p.shares {
 		if st != nil {
 			if taken[i], err = st.taken.wait(b.tx, true); err != nil {
@@ -93,7 +93,7 @@ func (b *batch) gather(p *poolState, most, want int64, must bool) (left int64, e
 			left += st.Given - taken[i]
 		}
 	}
-	if left < want && !must {
+	if left < want && !force {
 		return left, nil
 	}
 	for i, st := range p.shares {
@@ -101,16 +101,16 @@ func (b *batch) gather(p *poolState, most, want int64, must bool) (left int64, e
 			if err := st.pin(b.tx); err != nil {
 				return 0, err
 			}
-			st.taken.ask(b.tx, false)
-			st.give(p, taken[i])
+			st.taken.prefetch(b.tx, false)
+			st.setGiven(p, taken[i])
 		}
 	}
 	return left, nil
 }
 
-// readShares peeks at all shares that the batch does not know yet, and at what was taken of them.
+// readShares reads all uncached shares and their counters at snapshot isolation.
 func (b *batch) readShares(p *poolState) error {
-	if p.whole {
+	if p.allLoaded {
 		return nil
 	}
 	rows, _, err := b.tx.Snapshot().Range(p.all.key.All(), kv.RangeOptions{}).Wait()
@@ -127,14 +127,14 @@ func (b *batch) readShares(p *poolState) error {
 				return err
 			}
 			st.read, st.peeked = true, true
-			st.taken.ask(b.tx, true)
+			st.taken.prefetch(b.tx, true)
 		}
 	}
-	p.whole = true
+	p.allLoaded = true
 	return nil
 }
 
-// share is one of the shares, which may not be read yet.
+// share returns the state of share i, which may not have been read yet.
 func (b *batch) share(p *poolState, i int) *shareState {
 	if p.shares[i] == nil {
 		p.shares[i] = &shareState{key: b.s.keys.Share(p.tenant, &p.use, i), taken: b.count(&p.use, schema.ShareSubject(i), p.tenant)}
@@ -142,7 +142,7 @@ func (b *batch) share(p *poolState, i int) *shareState {
 	return p.shares[i]
 }
 
-// pin reads a share, or makes a peek at it a read for good.
+// pin reads a share with a read conflict, or adds the conflict to an earlier snapshot read.
 func (st *shareState) pin(tx kv.Tx) (err error) {
 	switch {
 	case !st.read:
@@ -155,8 +155,8 @@ func (st *shareState) pin(tx kv.Tx) (err error) {
 	return err
 }
 
-// give changes what a share has got, and with it what all have.
-func (st *shareState) give(p *poolState, given int64) {
+// setGiven sets a share's allocation and adjusts the pool's total.
+func (st *shareState) setGiven(p *poolState, given int64) {
 	if given != st.Given {
 		p.all.Given += given - st.Given
 		st.Given, st.dirty, p.all.dirty = given, true, true

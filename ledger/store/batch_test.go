@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Commands of one batch see each other.
+// Commands in a batch see each other's effects.
 func TestDuplicatesInOneBatch(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -35,7 +35,7 @@ func TestDuplicatesInOneBatch(t *testing.T) {
 	b.Audit()
 }
 
-// A batch takes what is left exactly, whatever the order.
+// A batch spends exactly the remaining funds, in any order.
 func TestBatchNeverOversells(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -83,8 +83,7 @@ func TestRerouteSaysWhereTo(t *testing.T) {
 	b.Audit()
 }
 
-// A command that panics inside the domain is answered alone; its neighbours go
-// on.
+// A panic in one command's decision does not affect the other commands.
 func TestPanicHarmsNoNeighbour(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -109,8 +108,7 @@ func TestPanicHarmsNoNeighbour(t *testing.T) {
 	b.Audit()
 }
 
-// Rows that cannot be read are a defect that is named, not a panic, and harm
-// no other command but those that need the row.
+// A corrupt row causes a descriptive error, not a panic, and fails only the commands that need it.
 func TestCorruptRowsAreNamed(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -128,7 +126,7 @@ func TestCorruptRowsAreNamed(t *testing.T) {
 	b.Refused(ledger.Corrupt, onBudget(ledger.OpFund, "spring", "f2", 1))
 }
 
-// A batch of the largest entries is cut into blocks that fit a value.
+// A batch of maximum-size entries is split into blocks that fit the value size limit.
 func TestLargeBatchesAreCutIntoBlocks(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// BenchmarkApply runs batches of reserves on one bucket in memory, without
-// queues: load, decide, encode, hash and the engine's commit, but no disk.
+// BenchmarkApply measures batches of reserves on one in-memory bucket: load, decide, encode, hash and commit, without
+// queues or disk.
 func BenchmarkApply(bb *testing.B) {
 	for _, size := range []int{1, 16, 128} {
 		bb.Run(fmt.Sprintf("batch=%d", size), func(bb *testing.B) {

@@ -23,7 +23,7 @@ func update(budget, id string, parts ledger.Changes, p ledger.Policy) ledger.Com
 	return ledger.Command{Op: ledger.OpUpdate, Budget: budgetID(budget), ID: id, Changes: parts, Policy: p}
 }
 
-// history is what changed a budget, a line a change, the newest first.
+// history returns a budget's changes, one per line, newest first.
 func (b *bench) history(budget string, size int) (lines []string) {
 	b.Helper()
 	for p := (db.Page{Size: size}); ; {
@@ -44,8 +44,7 @@ func (b *bench) history(budget string, size int) (lines []string) {
 	}
 }
 
-// A budget is changed while it is in use: what is reserved goes on by the new policy, and what
-// was changed can be told for ever.
+// When a budget changes while in use, existing holds follow the new policy and the change history is kept.
 func TestBudgetIsChangedWhileInUse(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -58,13 +57,13 @@ func TestBudgetIsChangedWhileInUse(t *testing.T) {
 		t.Errorf("the refusal says %q, want %q", r.Error(), want)
 	}
 	b.Clock.Advance(time.Hour)
-	b.Refused(ledger.BudgetNotStarted, reserve("spring", "early", 10)) // it was recorded
+	b.Refused(ledger.BudgetNotStarted, reserve("spring", "early", 10)) // the rejection was recorded
 	b.Must(withAttempt(reserve("spring", "early", 10), 2), reserve("spring", "late", 20), reserve("spring", "held", 30), reserve("spring", "gone", 40))
 	b.Clock.Advance(16 * time.Minute)
 	b.Must(on(ledger.OpExpire, "late", "", 0))
 	b.Refused(ledger.LateCommitRejected, on(ledger.OpCommit, "late", "p", 0))
 
-	// Only what is given changes, and it counts at once.
+	// Only the given fields change, with immediate effect.
 	got := b.Must(update("spring", "u1", ledger.ChangeLateCommit|ledger.ChangeOverCommit, ledger.Policy{LateCommit: ledger.LateReclaim, OverCommit: ledger.OverCommit{Percent: 50}, DisplayName: "no"}))
 	if d := got.Definition; d.Version != 1 || d.Policy.LateCommit != ledger.LateReclaim || d.Policy.DisplayName != "Spring sale" || !d.Policy.Starts.Equal(starts) || got.Totals.Funded != 1000 {
 		t.Errorf("the update leaves %+v", d)
@@ -75,7 +74,7 @@ func TestBudgetIsChangedWhileInUse(t *testing.T) {
 	b.Refused(ledger.BudgetEnded, reserve("spring", "after", 10))
 	b.Must(on(ledger.OpReverse, "held", "r", 5), on(ledger.OpRelease, "gone", "", 0), onBudget(ledger.OpFreeze, "spring", "z", 0))
 
-	// Repeats give their first answers, with the policy of then.
+	// Duplicates return the original result with the original policy.
 	if r := b.Must(onBudget(ledger.OpFund, "spring", "f1", 1000)); !r.Replayed || r.Definition.Version != 0 || r.Definition.Policy.LateCommit != ledger.LateReject {
 		t.Errorf("the first funding is answered with %+v", r.Definition)
 	}
@@ -97,7 +96,7 @@ func TestBudgetIsChangedWhileInUse(t *testing.T) {
 			t.Errorf("in pages of %d the history is\n%s\nwant\n%s", size, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}
-	b.Audit() // also of a commit that today's over-commit would not allow
+	b.Audit() // passes even with a commit that the current over-commit policy forbids
 	if r := b.replay(budgetID("spring"), time.Time{}); !r.OK() || r.Total != b.Totals(budgetID("spring")) {
 		t.Errorf("replay: %+v", r)
 	}
@@ -144,7 +143,7 @@ func TestUpdatesThatAreRefused(t *testing.T) {
 	b.Audit()
 }
 
-// A budget's limits are changed as the rest: what was taken of the old ones goes back to them.
+// When a budget's limits change, usage is returned to the limits it was taken from.
 func TestLimitsOfABudgetAreChanged(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -178,8 +177,7 @@ func TestLimitsOfABudgetAreChanged(t *testing.T) {
 	b.Audit()
 }
 
-// Two people change one budget at once: what they change stays apart, and of two changes that
-// are based on the same version one is refused.
+// Concurrent updates to different fields both apply. Of two updates based on the same version, one is rejected.
 func TestUpdatesAtOnce(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -227,12 +225,12 @@ func TestUpdatesAtOnce(t *testing.T) {
 	b.Audit()
 }
 
-// allRows are all rows of the store.
+// allRows returns all rows of the store.
 func (b *bench) allRows() []kv.KeyValue {
 	return b.Rows(kv.Range{Begin: b.Keys.Prefix, End: append(slices.Clone(b.Keys.Prefix), 0xff)})
 }
 
-// text is all of an answer.
+// text formats every field of a reply.
 func (b *bench) text(r ledger.Reply) string {
 	b.Helper()
 	out, err := json.Marshal(r.Result)
@@ -242,8 +240,7 @@ func (b *bench) text(r ledger.Reply) string {
 	return fmt.Sprintf("%s %v", out, r.Err)
 }
 
-// previewed says what a command will do, without a trace, and then has it done: it must do just
-// that.
+// previewed previews a command, checks that nothing was written, then runs it and compares the results.
 func (b *bench) previewed(c ledger.Command) ledger.Reply {
 	b.Helper()
 	rows := b.allRows()
@@ -289,8 +286,7 @@ func TestPreview(t *testing.T) {
 	b.Audit()
 }
 
-// TestChangedWalletKeepsItsGrants: a change of a wallet leaves its grants and what only its
-// creation can set.
+// Updating a wallet preserves its grants and its create-only fields.
 func TestChangedWalletKeepsItsGrants(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -319,7 +315,7 @@ func TestChangedWalletKeepsItsGrants(t *testing.T) {
 	}
 	b.Must(grant("i", 7, 0, time.Minute))
 	b.Clock.Advance(2 * time.Minute)
-	b.previewed(onBudget(ledger.OpFund, "acme", "late", 1)) // what has expired counts no more
-	b.breakOff()
+	b.previewed(onBudget(ledger.OpFund, "acme", "late", 1)) // expired grants are excluded
+	b.expireGrants()
 	b.Audit()
 }

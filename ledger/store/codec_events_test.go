@@ -14,7 +14,7 @@ import (
 
 var samplePosition = event.Position{Incarnation: 2, Partition: 3, Stamp: [12]byte{0, 0, 0, 0, 0, 0, 7, 1, 0, 2, 0, 5}, Index: 9}
 
-// Keys of event delivery are stored, too.
+// The key encoding of event delivery rows must never change.
 func TestEventKeysAreFixed(t *testing.T) {
 	t.Parallel()
 	s := bare()
@@ -49,8 +49,7 @@ func TestEventKeysAreFixed(t *testing.T) {
 	}
 }
 
-// What is stored is read again, to the last field; what is cut short or longer is
-// refused.
+// Event rows round-trip every field, and truncated or overlong values are rejected.
 func TestEventCodecs(t *testing.T) {
 	t.Parallel()
 	sink := schema.Sink{

@@ -20,10 +20,10 @@ import (
 
 func encodeReservation(r *ledger.Reservation) []byte { return schema.AppendReservation(nil, r) }
 
-// bare makes keys without a store.
+// bare returns a key builder without a store.
 func bare() *schema.Keys { return &schema.Keys{Prefix: []byte("coffer")} }
 
-// Generators of values as the ledger makes them.
+// Generators of valid ledger values.
 
 var (
 	genID    = rapid.StringN(1, 32, ledger.MaxIDBytes)
@@ -128,7 +128,7 @@ func genEntry(t *rapid.T, tenant string) ledger.Entry {
 	return en
 }
 
-// genPolicy makes a policy of a promotion budget.
+// genPolicy generates a promotion budget policy.
 func genPolicy(t *rapid.T) ledger.Policy {
 	p := ledger.Policy{
 		LateCommit: ledger.LateCommit(rapid.IntRange(0, 2).Draw(t, "late")), Exhaustion: ledger.Exhaustion(rapid.IntRange(0, 1).Draw(t, "exhaustion")),
@@ -160,8 +160,7 @@ func TestCodecsRoundTrip(t *testing.T) {
 		got, err := schema.DecodeReservation(r.Key, encodeReservation(r))
 		same(t, r, got, err)
 	}))
-	// A reader that reads row after row into one reservation sees nothing of the
-	// rows before.
+	// Decoding into a reused reservation leaves no data from earlier rows.
 	t.Run("reservations in one place", rapid.MakeCheck(func(t *rapid.T) {
 		var place ledger.Reservation
 		shared := schema.Names{}
@@ -243,7 +242,7 @@ func TestCodecsRoundTrip(t *testing.T) {
 	t.Run("block", rapid.MakeCheck(func(t *rapid.T) { blockRoundTrip(t, s) }))
 }
 
-// blockRoundTrip reads a block with both decoders: they must agree.
+// blockRoundTrip checks that both block decoders agree.
 func blockRoundTrip(t *rapid.T, s *schema.Keys) {
 	b := &ledger.Block{
 		Bucket: genBucketID(t, genID.Draw(t, "tenant")), First: rapid.Uint64Range(1, 1<<40).Draw(t, "first"), Prev: genHash(t),
@@ -287,7 +286,7 @@ func blockRoundTrip(t *rapid.T, s *schema.Keys) {
 	}
 }
 
-// What is cut short, goes on too long or has another form is refused.
+// Truncated values, overlong values and unknown encodings are rejected.
 func TestCodecsRefuse(t *testing.T) {
 	t.Parallel()
 	b := ledger.Bucket{ID: ledger.BucketID{Budget: budgetID("b")}, Balances: ledger.Balances{Funded: 300, Available: 300}, Seq: 7, Time: storetest.Start}
@@ -310,8 +309,7 @@ func TestCodecsRefuse(t *testing.T) {
 	}
 }
 
-// fuzz runs a decoder on anything: no panic, and what it reads it writes so
-// that it reads the same again.
+// fuzz checks that a decoder never panics and that decoded values round-trip.
 func fuzz[T any](f *testing.F, seeds [][]byte, decode func([]byte) (T, error), encode func(T) []byte) {
 	for _, s := range seeds {
 		f.Add(s)
@@ -328,7 +326,7 @@ func fuzz[T any](f *testing.F, seeds [][]byte, decode func([]byte) (T, error), e
 	})
 }
 
-// seeds are stored values of one table, out of a store with rows of all kinds.
+// seeds returns one table's values from a store that has rows of all kinds.
 func seeds(f *testing.F, table string) [][]byte {
 	b := newBench(f)
 	story(b)

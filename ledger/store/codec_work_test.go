@@ -39,8 +39,7 @@ func sampleFact() fact.Row {
 	}
 }
 
-// What is stored is read again, to the last field; what is cut short, longer, or
-// of another form is refused and does no harm.
+// Rows round-trip every field. Truncated values, overlong values and unknown encodings are rejected.
 func TestWorkCodecs(t *testing.T) {
 	t.Parallel()
 	j, f := sampleJob(), sampleFact()

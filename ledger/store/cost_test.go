@@ -15,7 +15,7 @@ func TestCostOfReserves(t *testing.T) {
 	for _, tc := range []struct {
 		n             int
 		reads, writes int64
-	}{{1, 4, 6}, {100, 103, 110}} { // incarnation, budget, bucket, and a row each
+	}{{1, 4, 6}, {100, 103, 110}} { // incarnation, budget, bucket and one row per command
 		b, engine := newCounted(t)
 		b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 10_000))
 		cmds := make([]ledger.Command, tc.n)
@@ -42,7 +42,7 @@ func TestCostOfReserves(t *testing.T) {
 	}
 }
 
-// A replayed command and one that is refused by the state write nothing.
+// Replayed commands and commands rejected for their state write nothing.
 func TestReplaysWriteNothing(t *testing.T) {
 	t.Parallel()
 	b, engine := newCounted(t)
@@ -56,7 +56,7 @@ func TestReplaysWriteNothing(t *testing.T) {
 	b.Refused(ledger.IllegalState, on(ledger.OpRelease, "a", "", 0))
 	b.Refused(ledger.IdempotencyConflict, reserve("spring", "a", 11))
 	b.Refused(ledger.NotDue, on(ledger.OpExpire, b.heldOrder(), "", 0))
-	if w := engine.writes.Load(); w != 6 { // the six of heldOrder's reserve
+	if w := engine.writes.Load(); w != 6 { // the six writes of heldOrder's reserve
 		t.Errorf("replays and refusals wrote %d keys, want none beside one reserve", w)
 	}
 }

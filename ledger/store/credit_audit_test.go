@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// What is planted in the rows of wallets, jobs and quoted benefits is found.
+// The audit detects corruption injected into wallets, charges and quoted benefits.
 func TestAuditFindsPlantedCreditCorruption(t *testing.T) {
 	t.Parallel()
 	id := ledger.BucketID{Budget: budgetID("acme")}
@@ -66,7 +66,7 @@ func TestAuditFindsPlantedCreditCorruption(t *testing.T) {
 			b.editBudget("spring", func(v *ledger.Budget) { v.Kind = ledger.KindWallet })
 		}},
 		{"reservation_state", "a refund after the success", func(b *bench) {
-			editJob(b, func(r *ledger.Reservation) { // the success before the refund it took back
+			editJob(b, func(r *ledger.Reservation) { // puts the success before the refund that it reclaimed
 				rs := r.Attempts[0].Receipts
 				rs[1], rs[2] = rs[2], rs[1]
 			})
@@ -143,9 +143,8 @@ func TestAuditFindsPlantedCreditCorruption(t *testing.T) {
 	}
 }
 
-// Random commands on jobs and quoted orders, many of them illegal or sent
-// before, over the store: the net of each job is its cost or nothing, and the
-// audit, which follows the receipts by rules of its own, agrees with every row.
+// After random commands on charges and quoted orders, including illegal and duplicate ones, each charge nets to its
+// cost or zero, and the independent audit passes.
 func TestStoreAgainstNets(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -170,7 +169,7 @@ func TestStoreAgainstNets(t *testing.T) {
 	})
 }
 
-// net is what the plainest model knows of a job.
+// net is a minimal model of a charge.
 type net struct {
 	cost, net int64
 	refunded  bool
@@ -201,7 +200,7 @@ func jobStep(rt *rapid.T, b *bench, nets map[string]*net) {
 		want = ledger.ReservationNotFound
 	case op == ledger.OpCharge:
 		if want = ledger.IdempotencyConflict; n.cost == 0 {
-			want = code // which of the two depends on the amount that was refused
+			want = code // either code is possible, depending on the rejected amount
 		} else if c.Amount == n.cost {
 			want = ""
 		}
@@ -281,8 +280,7 @@ func TestAllocationCodecs(t *testing.T) {
 	})
 }
 
-// The largest quote, and the largest refund of it, stay well below what a store
-// takes as one value.
+// The largest quote and its largest refund stay well below the value size limit.
 func TestLargestQuote(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -35,14 +35,14 @@ func job(op ledger.Op, id string, amount int64) ledger.Command {
 	return c
 }
 
-// newAcme is a bench with wallet acme, which has 100 and may owe 50.
+// newAcme returns a bench with wallet acme, which has a balance of 100 and a debt cap of 50.
 func newAcme(t testing.TB) *bench {
 	b := newBench(t)
 	b.Must(wallet("acme", ledger.Policy{LateCommit: ledger.LateReclaim, DebtCap: 50, OverCommit: ledger.OverCommit{Percent: 50}}), onBudget(ledger.OpFund, "acme", "grant", 100))
 	return b
 }
 
-// rows are the entries of a job.
+// jobRows returns the entry types of a charge.
 func (b *bench) jobRows(id string) (types []ledger.EntryType) {
 	for _, en := range b.AllEntries(budgetID("acme")) {
 		if en.Order == id {
@@ -52,8 +52,8 @@ func (b *bench) jobRows(id string) (types []ledger.EntryType) {
 	return types
 }
 
-// S1, S13 for credits: many workers signal at once that the same job failed and
-// that it succeeded. Whoever is first, the net is the cost: three rows or one.
+// Workers concurrently report both failure and success for one charge. In any order, it nets to its cost, in one
+// entry or three.
 func TestConcurrentSignals(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
@@ -90,7 +90,7 @@ func TestConcurrentSignals(t *testing.T) {
 	b.Audit()
 }
 
-// A hundred callers charge one job at once: one charge, one row.
+// A hundred concurrent duplicates of a charge write one entry.
 func TestConcurrentCharges(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
@@ -119,8 +119,7 @@ func TestConcurrentCharges(t *testing.T) {
 	b.Audit()
 }
 
-// The answer is lost between the commit and the caller, who sends the command
-// again. Whether it had landed or not: one effect.
+// A command whose response was lost is retried. It takes effect once, whether or not the first commit was applied.
 func TestLostAnswersOfCredits(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -169,7 +168,7 @@ func TestLostAnswersOfCredits(t *testing.T) {
 						t.Errorf("retry %d is replayed: %v", i+1, r.Result.Replayed)
 					}
 				}
-				if !landsFirst { // what was lost comes at last, and finds that it was done
+				if !landsFirst { // the delayed commit finally runs and has no effect
 					close(release)
 					if err := <-done; !errors.Is(err, kv.ErrConflict) {
 						t.Errorf("the late landing ends with %v, want a conflict", err)
@@ -191,8 +190,8 @@ func TestLostAnswersOfCredits(t *testing.T) {
 	}
 }
 
-// loseNext makes the next writing commit answer as timed out. It lands, if it
-// still can, when release is closed; done tells.
+// loseNext makes the next writing commit time out. When release is closed, the commit is applied if still possible,
+// and done receives the result.
 func (b *bench) loseNext() (release chan struct{}, done chan error) {
 	release, done = make(chan struct{}), make(chan error, 1)
 	var first atomic.Bool
@@ -212,8 +211,7 @@ func byLine(order, refund, line string, n int64) ledger.Command {
 	return c
 }
 
-// S5: refunds of one line from all sides at once never exceed what was paid on
-// it, and end exact to the unit.
+// Concurrent refunds of one line never exceed the amount paid for it, and add up exactly.
 func TestConcurrentRefundsByLine(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -243,8 +241,7 @@ func TestConcurrentRefundsByLine(t *testing.T) {
 	b.Audit()
 }
 
-// A hold of a job expires as any hold does (S3, S7), and the late settlement
-// is not thrown away (S4).
+// A charge's hold expires like any other, and a late settlement is still applied.
 func TestHoldOfAJobExpires(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
@@ -289,8 +286,7 @@ func TestHoldOfAJobExpires(t *testing.T) {
 	}
 }
 
-// Delivered work that the wallet may not owe is refused, seen by a person, and
-// paid once the wallet was funded.
+// A reclaim above the debt cap is rejected and opens a case. It succeeds once the wallet is funded.
 func TestReclaimAboveTheDebtCap(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
@@ -316,7 +312,7 @@ func TestReclaimAboveTheDebtCap(t *testing.T) {
 	b.Audit()
 }
 
-// S10: another cost under the same key is a conflict that names the field.
+// Reusing a key with a different cost returns a conflict that identifies the field.
 func TestAnotherCost(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
@@ -331,9 +327,7 @@ func TestAnotherCost(t *testing.T) {
 	}
 }
 
-// S1, S2, S6 for credits: settlements of one hold from all sides at once, whole
-// and in parts, take together what was held and what the policy allows above
-// it, once.
+// Concurrent full and partial settlements of one hold total the held amount plus one over-commit allowance.
 func TestConcurrentSettlements(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
@@ -361,8 +355,7 @@ func TestConcurrentSettlements(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	// Four parts fit into the hold; the fifth takes what is left of it and 5
-	// above, and ends it.
+	// Four parts fit in the hold. The fifth takes the remainder plus 5 and ends the hold.
 	if got := b.Totals(budgetID("acme")); parts != 5 || got != (ledger.Balances{Funded: 100, Available: 40, Committed: 60}) {
 		t.Errorf("%d parts, %+v", parts, got)
 	}

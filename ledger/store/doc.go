@@ -1,62 +1,57 @@
-// Package store runs the domain's commands on a [kv.Store]. It imports ledger, ledger/kv
-// and its own parts, which are listed below.
+// Package store runs ledger commands on a [kv.Store]. It imports ledger, ledger/kv and the subpackages listed below.
 //
-//	commands of a budget's buckets
-//	      │ Apply: one transaction
-//	      ▼
-//	 load ───────▶ decide (ledger.Decide) ───▶ overlay ───▶ flush
-//	 budget, buckets,  one command after          │          n rows · bucket · block ·
-//	 n rows, at once   the other, purely          └ next     outbox pointer · signal ·
-//	                                                command  expiry rows
+// Apply runs a batch of commands in one transaction:
 //
-// Apply is the only path that changes a balance. Preview goes the same way up to the flush, and
-// gives the transaction up. The parts of a store have packages of
-// their own, from the bottom up:
+//	load     read the budget, the buckets and one row per command, concurrently
+//	decide   call the pure function ledger.Decide for each command in turn
+//	overlay  apply each decision in memory, where the next command sees it
+//	flush    write rows, buckets, blocks, outbox pointers, signals and expiry rows
 //
-//	schema      keys and codecs: the only place that knows bytes
-//	db          transactions behind the leader's fence, pages, scans, the clock
-//	cluster     who leads, who lives, the incarnation
-//	jobs        queues and facts: all that waits until it is due
+// Apply is the only way to change a balance. Preview takes the same steps but aborts instead of flushing. The
+// subpackages are, from the bottom up:
+//
+//	schema      keys and codecs; the only package that knows the stored bytes
+//	db          fenced transactions, paging, scans and the clock
+//	cluster     leadership, membership and the incarnation
+//	jobs        queues, facts and other scheduled work
 //	outbox      events, sinks and their cursors
-//	calls       commands that were repeated or refused, and wrote nothing
-//	views       what was written, read back for people and services
-//	limits      definitions of limits, and what was taken of them
-//	approvals   what other people have to agree to, and what they have said
-//	regions     other regions, what they have of shared budgets, and money on its way to them
-//	lists       orders by budget, state and age, and by the ids that came with them
-//	reconciler  orders compared with what is said of them, and the cases of what differs
-//	audit       what was written, proved; what can be derived from it, made again
+//	calls       duplicate and rejected commands
+//	views       read models for operators and services
+//	limits      limit definitions and usage
+//	approvals   approval policies, requests and decisions
+//	regions     other regions, their parts of shared budgets, and transfers
+//	lists       order indexes by budget, state, age and external ID
+//	reconciler  comparison of orders with external records, and the resulting cases
+//	audit       verification of stored data and rebuilding of derived data
 //
-// The ledger block is the outbox: its entries carry all that an event needs,
-// and a pointer in commit order names the block. So an event exists if and only
-// if its transition committed.
+// # Events
 //
-// The expiry index is a hint, the reservation row is the truth: the index can be
-// dropped and rebuilt at any time, and a row of it that names a reservation
-// which was committed, released or extended does nothing.
+// Ledger blocks double as the outbox: entries contain all event data, and pointers list the blocks in commit order.
+// An event therefore exists if and only if its transition committed.
 //
-// The leader's row is the fence: transactions made with a context that has a
-// term (db.WithTerm), and commands that have one, read it and are refused unless
-// the term is the current one. It only rises.
+// # Expiry
 //
-// Time enters the ledger in one place, [db.Clock]: the wall clock of the node that
-// runs a command, which the monotonic clock has to bear out. Decisions about what
-// is due use it as it is. An entry never has an earlier time than the one before it
-// in its bucket, even where another node's clock is a little ahead, up to
-// db.MaxClockLead. What is further ahead than that was stamped by a wrong clock: the
-// next entry has the right time again, and a mark (table U) says that the times of
-// the bucket go back there.
+// The reservation row is authoritative and the expiry index is only a hint. The index can be dropped and rebuilt at
+// any time. Index rows for committed, released or extended reservations have no effect.
 //
-// A cutoff stands for the entries up to the last one whose time is not after it.
-// To make that final, who reads at a cutoff first writes it into the budget's row
-// (Budget.Final), and from then on no entry of the budget is of that time or before.
-// Each batch reads that row anyway: it costs nothing more, batches under way fail
-// and run again, and clocks may be up to a day apart. Cutoffs are rounded up to
-// seconds there, so that a budget's batches are disturbed once a second at most, and
-// one whose second is not over is refused for so long. Where a clock was hours ahead
-// while money was moved between buckets, a cutoff within these hours may count one
-// end of the move and not the other.
+// # Fencing
 //
-// Nothing here assumes that this process is alone: what a transaction read is
-// checked again when it commits.
+// Commands with a term, and transactions whose context has one (db.WithTerm), read the leader row and are rejected
+// unless the term is current. Terms only increase.
+//
+// # Time
+//
+// All timestamps come from [db.Clock], the executing node's wall clock checked against its monotonic clock. Due times
+// are compared with it directly. Timestamps within a bucket never decrease, even if another node's clock is ahead by
+// up to db.MaxClockLead. A timestamp further ahead is treated as wrong: the next entry gets the correct time, and a
+// rewind mark (table U) records the backward step.
+//
+// A cutoff selects all entries up to the last one whose time is not after the cutoff. To make the result final, a
+// reader first stores the cutoff in the budget row (Budget.Final), and all later entries get a later time. Every
+// batch reads that row anyway, so this costs nothing, batches in flight conflict and retry, and clocks may differ by
+// up to a day. Stored cutoffs are rounded up to whole seconds, so they cause at most one conflict per second, and a
+// cutoff is rejected until its second has passed. If a clock was hours ahead during a move between buckets, a cutoff
+// within those hours may include only one side of the move.
+//
+// Multiple processes may share a store, because every transaction's reads are validated at commit.
 package store

@@ -16,18 +16,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Each has all rows of the story's ledger as a version wrote them: in hex, a key without
-// the prefix and a value a line. The files are never written again: what they have is in
-// somebody's store.
+// Each file holds the rows of the test scenario as an older release wrote them: one hex key (without prefix) and
+// value per line. Never regenerate the files, because real stores contain these encodings.
 var (
 	//go:embed testdata/story-first-form.txt
 	firstForm []byte
-	// secondForm has the shorter forms of reservations, blocks and expiry rows.
+	// secondForm has the compact encodings of reservations, blocks and expiry rows.
 	//go:embed testdata/story-second-form.txt
 	secondForm []byte
 )
 
-// A ledger that an earlier version wrote is whole, and goes on.
+// A ledger written by an older release passes the audit and accepts new commands.
 func TestLedgerOfAnEarlierVersionGoesOn(t *testing.T) {
 	t.Parallel()
 	testengine.OnlyEmbedded(t, "the rows have the stamps of that engine")
@@ -46,7 +45,7 @@ func goesOn(t *testing.T, rows []byte) {
 	b.Clock.Advance(16 * time.Minute)
 	b.Audit()
 
-	// Repeats find their receipts, whose requests are as they were.
+	// Duplicates match their stored receipts.
 	held := b.Must(reserve("spring", "held", 500))
 	if !held.Replayed || held.Outcome.Held != 500 {
 		t.Errorf("a repeated reserve is answered with %+v", held)
@@ -57,13 +56,13 @@ func goesOn(t *testing.T, rows []byte) {
 	if got, want := b.Totals(budgetID("spring")), (ledger.Balances{Funded: 9001, Available: 7726, Reserved: 35, Committed: 1390, Reversed: 150}); got != want {
 		t.Errorf("spring has %+v, want %+v", got, want)
 	}
-	// Its budgets can be changed, and their histories begin with that.
+	// Old budgets can be updated, and their history starts with that update.
 	b.Must(update("spring", "u1", ledger.ChangeLateCommit, ledger.Policy{LateCommit: ledger.LateCase}))
 	if got := b.history("spring", 10); len(got) != 1 || got[0] != "1 u1 UPDATE policy.late_commit:RECLAIM>CASE" {
 		t.Errorf("the history of spring is %q", got)
 	}
 	b.Clock.Advance(time.Hour)
-	for range 2 { // the second time does nothing
+	for range 2 { // the second run is a no-op
 		if err := b.AdoptCases(context.Background()); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
@@ -76,7 +75,7 @@ func goesOn(t *testing.T, rows []byte) {
 		t.Errorf("the audit counted %d reservations, want 11", rep.Reservations)
 	}
 
-	// What a command touched has the new form now, and says the same.
+	// Modified rows have the new encoding and the same content.
 	for _, order := range []string{"held", "paid"} {
 		v := b.Rows(kv.KeyRange(b.Keys.Reservation(orderKey(order))))[0].Value
 		r, err := schema.DecodeReservation(orderKey(order), v)

@@ -42,7 +42,7 @@ func (b *bench) everything(f *event.Filter) (events []*event.Event) {
 	return events
 }
 
-// spring is a budget with orders that were reserved, half of them committed.
+// spring creates a budget, reserves orders and commits half of them.
 func (b *bench) spring(name string, orders int) {
 	b.Helper()
 	b.Must(create(name, 4, ledger.Policy{}), onBudget(ledger.OpFund, name, name+"-f", 1_000_000))
@@ -60,7 +60,7 @@ func (b *bench) orders(budget, prefix string, n int) {
 	}
 }
 
-// Every entry is an event, once, with its reservation's events in order.
+// Every entry yields exactly one event, in order per reservation.
 func TestEventsAreTheEntries(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -93,7 +93,7 @@ func TestEventsAreTheEntries(t *testing.T) {
 	}
 }
 
-// A cursor may be any event's position: what comes after is what came after.
+// Reading can resume from the position of any event.
 func TestEventsResumeAnywhere(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -142,7 +142,7 @@ func (b *bench) route(budget string, k ledger.OrderKey) ledger.BucketID {
 	return def.Route(k)
 }
 
-// A page of full blocks ends early, and the next one goes on behind it.
+// A page of full blocks ends early, and the next page continues after it.
 func TestEventPagesAreBounded(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -208,7 +208,7 @@ func TestEventFilters(t *testing.T) {
 	}
 }
 
-// Moves are events of an internal kind.
+// Moves are internal events.
 func TestInternalEventsOnlyWhenAsked(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -222,8 +222,8 @@ func TestInternalEventsOnlyWhenAsked(t *testing.T) {
 	}
 }
 
-// All of an older incarnation comes before the next, also where the new stamps
-// are lower, and a cursor that this store never gave is refused.
+// Events of an older incarnation come first, even if newer stamps are lower. A cursor that this store did not issue
+// is rejected.
 func TestEventsAcrossIncarnations(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -260,7 +260,7 @@ func TestEventsAcrossIncarnations(t *testing.T) {
 		wantCode(t, ledger.BadCursor, err)
 	}
 	old := after[0].At
-	old.Incarnation, old.Stamp[0] = 1, 0xFF // of the time that the restored copy does not know
+	old.Incarnation, old.Stamp[0] = 1, 0xFF // a position that the restored copy never reached
 	part, _ := b.readAll(old, ofT1, 64)
 	if len(part) == 0 || part[0].At != after[0].At {
 		t.Errorf("a cursor of the lost time goes on with %v, want %s", part, after[0].At)
@@ -297,7 +297,7 @@ func TestEventsAtATime(t *testing.T) {
 	}
 }
 
-// A read sees all that was committed before it, and a wait ends with a commit.
+// A read sees all earlier commits, and a commit ends a wait.
 func TestWaitEvents(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -322,7 +322,7 @@ func TestWaitEvents(t *testing.T) {
 	}
 }
 
-// A block that a pointer names and that is not there is corruption, not silence.
+// A pointer to a missing block is reported as corruption.
 func TestEventsOfALostBlock(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

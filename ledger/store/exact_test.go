@@ -7,8 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// EXACT reserves to the last unit over all buckets and then refuses with what
-// the whole budget has.
+// EXACT reserves the last unit across all buckets, then rejects with the budget's total balance.
 func TestExactToTheLastUnit(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -40,7 +39,7 @@ func TestExactToTheLastUnit(t *testing.T) {
 	b.Audit()
 }
 
-// One reserve of all there is pulls from every bucket.
+// A reserve of the entire balance pulls from every bucket.
 func TestExactPullsFromAll(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -60,7 +59,7 @@ func TestExactPullsFromAll(t *testing.T) {
 	b.Audit()
 }
 
-// STRICT refuses as soon as the order's own bucket is short, and moves nothing.
+// STRICT rejects as soon as the order's bucket is short, and moves no funds.
 func TestStrictRefusesEarly(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -75,7 +74,7 @@ func TestStrictRefusesEarly(t *testing.T) {
 			t.Errorf("STRICT moved money: %+v", en)
 		}
 	}
-	// A refusal is recorded: the same key stays refused when there is money.
+	// The rejection is recorded, so the same key is still rejected after funding.
 	b.Must(onBudget(ledger.OpFund, "spring", "f2", 4000))
 	if r := b.Refused(ledger.InsufficientBudget, reserve("spring", "a", 101)); !r.Replayed || r.Available != 100 || r.Requested != 101 {
 		t.Errorf("the refusal again: %+v", r)
@@ -84,8 +83,7 @@ func TestStrictRefusesEarly(t *testing.T) {
 	b.Audit()
 }
 
-// What an over-commit, a reclaim or a reinstatement needs beyond its bucket is
-// pulled as well.
+// Over-commits, reclaims and reinstatements also pull from other buckets.
 func TestLaterCommandsPull(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -103,8 +101,8 @@ func TestLaterCommandsPull(t *testing.T) {
 	b.Audit()
 }
 
-// Refunds of a closed budget: to the sink it names, to its own unallocated
-// bucket when the sink is closed too, and back again.
+// Refunds of a closed budget go to its sink, or to its own unallocated bucket if the sink is closed too, and can be
+// reinstated.
 func TestReversalSink(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -126,16 +124,16 @@ func TestReversalSink(t *testing.T) {
 	if own.Balances != (ledger.Balances{Funded: 30, Available: 30}) {
 		t.Errorf("the unallocated bucket has %+v", own.Balances)
 	}
-	// The sink closes too: the next refund stays in the budget.
+	// After the sink closes, the next refund stays in the budget.
 	b.Must(onBudget(ledger.OpClose, "sink", "c-sink", 0), on(ledger.OpReverse, "shut", "r2", 10))
 	want("sink", ledger.Balances{Funded: 30, Available: 30})
 	want("shut", ledger.Balances{Funded: 70, Available: 30, Committed: 80, Reversed: 40})
-	// A reinstatement takes it from where it went.
+	// A reinstatement takes the funds from the bucket that received them.
 	b.Must(on(ledger.OpReinstate, "shut", "r1", 0), on(ledger.OpReinstate, "own", "r1", 0))
 	want("sink", ledger.Balances{})
 	want("shut", ledger.Balances{Funded: 100, Available: 30, Committed: 80, Reversed: 10})
 	want("own", ledger.Balances{Funded: 100, Available: 20, Committed: 80})
-	// What left the sink cannot be taken from it.
+	// Funds that have left the sink cannot be reinstated.
 	b.Must(create("sink2", 1, ledger.Policy{}), create("shut2", 1, ledger.Policy{ReversalSink: budgetID("sink2")}), onBudget(ledger.OpFund, "shut2", "f3", 50),
 		reserve("shut2", "x", 50), on(ledger.OpCommit, "x", "", 0), onBudget(ledger.OpClose, "shut2", "c3", 0), on(ledger.OpReverse, "x", "r", 50),
 		onBudget(ledger.OpDefund, "sink2", "d3", 20))

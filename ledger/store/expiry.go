@@ -11,22 +11,20 @@ import (
 )
 
 const (
-	// maxDuePages bounds how far DueBlocks reads past unreadable rows.
+	// maxDuePages limits the pages that DueBlocks reads while skipping undecodable rows.
 	maxDuePages = 16
 )
 
-// DueBlocks reads up to limit rows of a slot that are due by now, the oldest
-// first: those behind a row that it gave before, or with the zero row from the
-// first on. Fewer than limit are the last. A row that cannot be read is left where
-// it is and passed over: it must not keep the others from expiring. OldestDue goes
-// on reporting it, so it is seen, and RebuildExpiry removes it.
-func (s *Store) DueBlocks(ctx context.Context, slot uint64, behind schema.DueBlock, limit int) ([]schema.DueBlock, error) {
+// DueBlocks returns up to limit due rows of an expiry slot, oldest first. It starts after the given row, or at the
+// beginning if that is zero. Fewer than limit rows indicate the end. Undecodable rows are skipped so that they cannot
+// block expiry; OldestDue keeps reporting them until RebuildExpiry removes them.
+func (s *Store) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error) {
 	var blocks []schema.DueBlock
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		blocks = nil
 		from := s.keys.ExpiryDue(slot, s.db.Now())
-		if len(behind.Key) > 0 {
-			from.Begin = kv.After(behind.Key)
+		if len(after.Key) > 0 {
+			from.Begin = kv.After(after.Key)
 		}
 		for range maxDuePages {
 			if bytes.Compare(from.Begin, from.End) >= 0 { // the clock was set back
@@ -51,8 +49,8 @@ func (s *Store) DueBlocks(ctx context.Context, slot uint64, behind schema.DueBlo
 	return blocks, err
 }
 
-// DropDue clears rows that DueBlocks gave, once all they name is settled. A
-// row's key is never used again, so clearing one that is gone does no harm.
+// DropDue deletes rows returned by DueBlocks. Call it once all their items are settled. It is idempotent, because row
+// keys are never reused.
 func (s *Store) DropDue(ctx context.Context, blocks []schema.DueBlock) error {
 	for len(blocks) > 0 {
 		n := min(len(blocks), db.MaxClears)
@@ -70,9 +68,8 @@ func (s *Store) DropDue(ctx context.Context, blocks []schema.DueBlock) error {
 	return nil
 }
 
-// OldestDue is the earliest time that any row of the expiry index is due, and
-// false where the index is empty. A time in the future means that nothing is
-// overdue.
+// OldestDue returns the earliest due time in the expiry index, or false if the index is empty. A future time means
+// that nothing is overdue.
 func (s *Store) OldestDue(ctx context.Context) (time.Time, bool, error) {
 	var oldest time.Time
 	found := false

@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// due reads what is due in all slots.
+// due returns the due rows of all slots.
 func (b *bench) due() []schema.DueBlock {
 	b.Helper()
 	var out []schema.DueBlock
@@ -26,7 +26,7 @@ func (b *bench) due() []schema.DueBlock {
 		if rest, err := b.DueBlocks(context.Background(), slot, schema.DueBlock{Key: []byte{0xff}}, 100); err != nil || len(rest) > 0 {
 			b.Errorf("slot %d: %d rows behind one that is not due yet, %v", slot, len(rest), err)
 		}
-		for i := range blocks { // those behind each are the others
+		for i := range blocks { // resuming after any row returns the remaining rows
 			rest, err := b.DueBlocks(context.Background(), slot, blocks[i], 100)
 			if err != nil || !slices.EqualFunc(rest, blocks[i+1:], func(x, y schema.DueBlock) bool { return bytes.Equal(x.Key, y.Key) }) {
 				b.Errorf("slot %d: %d rows behind number %d of %d, %v", slot, len(rest), i, len(blocks), err)
@@ -42,7 +42,7 @@ func (b *bench) due() []schema.DueBlock {
 	return out
 }
 
-// expireAll does what the expiry loop does, and returns how many expired.
+// expireAll simulates the expiry scanner and returns the number of expired holds.
 func (b *bench) expireAll() (n int) {
 	b.Helper()
 	blocks := b.due()
@@ -98,8 +98,7 @@ func TestDueBlocksAppearWhenDue(t *testing.T) {
 	b.Audit()
 }
 
-// The expiry rounds up to a grain that grows with the time to live, never
-// down: money never goes back before its hold ends.
+// Due times are rounded up, more coarsely for longer TTLs, so a hold never expires early.
 func TestDueAtRoundsUp(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ ttl, want time.Duration }{
@@ -141,7 +140,7 @@ func TestUnreadableDueRowDoesNotBlockItsSlot(t *testing.T) {
 	}
 }
 
-// Losing the whole index loses no expiry.
+// The expiry index can be rebuilt after a total loss.
 func TestRebuildExpiry(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -157,7 +156,7 @@ func TestRebuildExpiry(t *testing.T) {
 	}
 	b.Must(on(ledger.OpCommit, "o1", "", 0), on(ledger.OpRelease, "o2", "", 0), on(ledger.OpExtend, "o3", "e", 0))
 	b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.Table(schema.TableExpiry).All()) })
-	for range 2 { // again does the same
+	for range 2 { // rebuilding is idempotent
 		var scanned, written uint64
 		if err := b.Auditor().RebuildExpiry(context.Background(), func(s, w uint64) { scanned, written = s, w }); err != nil {
 			t.Fatal(storetest.Causes(err))
@@ -182,8 +181,7 @@ func TestRebuildExpiry(t *testing.T) {
 	b.Audit()
 }
 
-// A rebuild while holds are made, extended and settled leaves every hold in
-// the index.
+// A rebuild during traffic leaves every hold in the index.
 func TestRebuildExpiryUnderTraffic(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -210,7 +208,7 @@ func TestRebuildExpiryPassesOverUnreadableRows(t *testing.T) {
 	}
 }
 
-// No two rows of a batch share a key, however many holds it makes.
+// The expiry rows of a batch have distinct keys, for any number of holds.
 func TestExpiryRowsOfOneBatch(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

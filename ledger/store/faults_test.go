@@ -14,9 +14,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Whatever befalls the first commits, a batch takes effect once, and its
-// callers get their first answers: none is told "replayed" of what its own
-// attempt did.
+// Under any commit fault, a batch takes effect once and callers get original results, never replays of their own
+// attempt.
 func TestUnknownOutcomes(t *testing.T) {
 	t.Parallel()
 	const conflict, landed, lost = embedded.FaultConflict, embedded.FaultUnknownLanded, embedded.FaultUnknownLost
@@ -67,8 +66,7 @@ func TestUnknownOutcomes(t *testing.T) {
 	}
 }
 
-// The same for commands that write no entry, so that no block tells whether
-// the attempt landed.
+// Like TestUnknownOutcomes, for commands that write no block by which to detect the commit.
 func TestUnknownOutcomeWithoutEntries(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct {
@@ -101,8 +99,8 @@ func TestUnknownOutcomeWithoutEntries(t *testing.T) {
 	}
 }
 
-// A commit that times out may land later. The caller is told that nothing is
-// known, and Resolve settles it either way.
+// A commit that times out may still be applied. The caller gets an unknown outcome, and Resolve determines the
+// result.
 func TestLateLanding(t *testing.T) {
 	t.Parallel()
 	for _, landsFirst := range []bool{true, false} {
@@ -155,8 +153,7 @@ func TestLateLanding(t *testing.T) {
 	}
 }
 
-// Conflicts without end, and a store that is gone, are refusals that say that
-// nothing was done.
+// Persistent conflicts and an unavailable store are reported as not committed.
 func TestNotCommitted(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -168,7 +165,7 @@ func TestNotCommitted(t *testing.T) {
 		t.Errorf("%s, after %d retries", storetest.Causes(r), impatient.Retries())
 	}
 	b.Must(reserve("spring", "a", 1))
-	// Unknown first, certainly not afterwards: still unknown.
+	// An unknown outcome followed by definite failures is still unknown.
 	b.NextCommits(embedded.FaultUnknownLost, embedded.FaultConflict, embedded.FaultConflict, embedded.FaultConflict)
 	impatient.Refused(ledger.OutcomeUnknown, reserve("spring", "b", 1))
 	ctx, cancel := context.WithCancel(context.Background())
@@ -178,7 +175,7 @@ func TestNotCommitted(t *testing.T) {
 	b.Audit()
 }
 
-// damaged is an engine that meets a damaged file after some transactions.
+// damaged is an engine that reports a damaged file after a number of transactions.
 type damaged struct {
 	kv.Store
 	after int
@@ -191,7 +188,7 @@ func (d *damaged) Begin(ctx context.Context) (kv.Tx, error) {
 	return nil, &kv.Error{Code: kv.CodeIO, Op: "get", Cause: fmt.Errorf("%w: data/000005.sst", kv.ErrDamaged)}
 }
 
-// What a damaged store did not do is a defect, and not to be sent again.
+// Errors from a damaged store are not retryable.
 func TestDamagedStore(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -212,8 +209,7 @@ func TestDamagedStore(t *testing.T) {
 	}
 }
 
-// An audit that meets a damaged file ends there, wherever it is, and calls no row
-// a finding, nor the ledger right.
+// An audit that hits a damaged file stops with an error. It neither reports findings nor passes.
 func TestAuditOfADamagedStore(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -223,7 +219,7 @@ func TestAuditOfADamagedStore(t *testing.T) {
 	for n := 0; ; n++ {
 		engine.after = n
 		rep, err := b.Auditor().Audit(context.Background(), nil)
-		if err == nil && engine.after >= -1 { // the last transaction only tells the archive to go on, which it does anyway
+		if err == nil && engine.after >= -1 { // the last transaction only resumes the archiver, which resumes anyway
 			break
 		}
 		if !errors.Is(err, kv.ErrDamaged) {

@@ -31,7 +31,7 @@ func TestFenceOnlyRises(t *testing.T) {
 	}
 	claim(0, "n1", ledger.Fenced)
 	claim(5, "n1", "")
-	claim(5, "n1", "") // an answer that was lost
+	claim(5, "n1", "") // a retry after a lost response
 	claim(5, "n2", ledger.Fenced)
 	claim(4, "n1", ledger.Fenced)
 	claim(1, "", ledger.InvalidArgument)
@@ -51,7 +51,7 @@ func TestFenceOnlyRises(t *testing.T) {
 	}
 }
 
-// A refusal says who leads, and which terms there still are.
+// A rejection identifies the leader and the allowed terms.
 func TestFenceSaysWhoLeads(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -67,7 +67,7 @@ func TestFenceSaysWhoLeads(t *testing.T) {
 	if err := b.Cluster.Claim(ctx, 3, "solo"); err != nil {
 		t.Fatal(err)
 	}
-	// The same term, which elections and a node outside of them gave to two.
+	// An elected node and a standalone node claim the same term.
 	says(b.Cluster.Claim(ctx, 3, "n1"), `FENCED: term 3 is not above the current one, in which "solo" leads (allowed: above 3)`)
 	says(b.Cluster.Claim(ctx, 2, "n1"), `FENCED: term 2 is not above the current one, in which "solo" leads (allowed: above 3)`)
 	says(b.Cluster.Claim(ctx, 2, "solo"), `FENCED: term 2 is not above the current one, in which "solo" leads (allowed: above 3)`)
@@ -76,7 +76,7 @@ func TestFenceSaysWhoLeads(t *testing.T) {
 	says(r, `FENCED: term 2 is not the current one, in which "solo" leads (allowed: 3)`)
 }
 
-// Nodes that claim the next term at the same moment get terms of their own.
+// Concurrent claims get distinct terms.
 func TestClaimsAtOnce(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -102,7 +102,7 @@ func TestClaimsAtOnce(t *testing.T) {
 	}
 }
 
-// A claim whose outcome is unknown still ends with a term of its own.
+// A claim with an unknown outcome still gets a unique term.
 func TestClaimWithFaults(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []embedded.FaultKind{embedded.FaultConflict, embedded.FaultUnknownLanded, embedded.FaultUnknownLost} {
@@ -116,7 +116,7 @@ func TestClaimWithFaults(t *testing.T) {
 	}
 }
 
-// In a batch only the commands of the old term are refused.
+// Only the commands with a stale term are rejected from a batch.
 func TestFencedCommand(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -155,8 +155,7 @@ func TestFencedCommand(t *testing.T) {
 	}
 }
 
-// A claim that commits between a scanner's reads and its commit makes the
-// commit fail, and nothing of it is written.
+// A claim between a scanner's reads and its commit aborts the commit.
 func TestClaimInTheMiddle(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -185,7 +184,7 @@ func TestClaimInTheMiddle(t *testing.T) {
 	b.Must(ledger.Command{Op: ledger.OpExpire, Key: key, Budget: id, Term: 2})
 }
 
-// What a scanner does besides commands is behind the fence, too.
+// A scanner's other transactions are fenced too.
 func TestFencedSweeps(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -7,10 +7,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// keepGrants gives a wallet its grants as a decision leaves them; nil changes nothing. Each one
-// that is new, or expires at another time than before, gets a row in the expiry index, named by
-// the decision's entry. So a grant has its row until its BREAKAGE.
-func (b *batch) keepGrants(st *bucketState, grants, lapsed []ledger.Grant) {
+// applyGrants replaces a wallet's grants with those of a decision, unless grants is nil. Each grant that is new or
+// has a new expiry time gets an expiry index row, keyed by the decision's entry. A grant therefore has an index row
+// until its BREAKAGE entry.
+func (b *batch) applyGrants(st *bucketState, grants, lapsed []ledger.Grant) {
 	if grants == nil {
 		return
 	}

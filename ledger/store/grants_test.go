@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// genGrants draws at least so many grants.
+// genGrants generates at least the given number of grants.
 func genGrants(t *rapid.T, least int) []ledger.Grant {
 	grants := []ledger.Grant{}
 	for range rapid.IntRange(least, 4).Draw(t, "how many grants") {
@@ -31,7 +31,7 @@ func genGrants(t *rapid.T, least int) []ledger.Grant {
 	return grants
 }
 
-// grant makes a grant of wallet acme.
+// grant returns a command that adds a grant to wallet acme.
 func grant(id string, amount int64, priority uint16, life time.Duration, kinds ...string) ledger.Command {
 	c := onBudget(ledger.OpFund, "acme", id, amount)
 	c.Priority, c.TTL, c.Kinds = priority, life, kinds
@@ -45,7 +45,7 @@ func ofKind(c ledger.Command, kind ...string) ledger.Command {
 	return c
 }
 
-// grants are those of wallet acme, as a reader sees them.
+// grants formats the visible grants of wallet acme.
 func (b *bench) grants() (s string) {
 	b.Helper()
 	v, err := b.Wallet(context.Background(), budgetID("acme"))
@@ -58,8 +58,8 @@ func (b *bench) grants() (s string) {
 	return s
 }
 
-// breakOff does what the expiry scanner does.
-func (b *bench) breakOff() {
+// expireGrants simulates the expiry scanner.
+func (b *bench) expireGrants() {
 	b.Helper()
 	for slot := range uint64(schema.ExpirySlots) {
 		blocks, err := b.DueBlocks(context.Background(), slot, schema.DueBlock{}, 100)
@@ -72,7 +72,7 @@ func (b *bench) breakOff() {
 				if k.Grants() {
 					c = ledger.Command{Op: ledger.OpBreakage, Budget: bl.Bucket.Budget}
 				}
-				_ = b.Do(c) // refused where another row of the wallet, or the job itself, has done it
+				_ = b.Do(c) // rejected if another index row or the charge already expired the grant
 			}
 		}
 		if err := b.DropDue(context.Background(), blocks); err != nil {
@@ -81,7 +81,7 @@ func (b *bench) breakOff() {
 	}
 }
 
-// What is planted in the grants of a wallet, and in what says who paid, is found.
+// The audit detects corruption injected into a wallet's grants and into the records of which grants paid.
 func TestAuditFindsPlantedGrants(t *testing.T) {
 	t.Parallel()
 	id := ledger.BucketID{Budget: budgetID("acme")}
@@ -124,7 +124,7 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 			b := newAcme(t)
 			b.Must(grant("short", 5, 0, time.Minute), grant("gpu", 50, 1, 24*time.Hour, "gpu"), grant("plan", 50, 2, 48*time.Hour))
 			b.Clock.Advance(time.Hour)
-			b.breakOff()
+			b.expireGrants()
 			b.Must(ofKind(job(ledger.OpCharge, "j", 70), "gpu"))
 			if got := b.grants(); got != "gpu 0 plan 30 " {
 				t.Fatalf("the wallet has %s", got)
@@ -142,7 +142,7 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 	}
 }
 
-// S7 for grants: the index is lost and made again, and all that has expired is found.
+// A rebuilt expiry index includes all expired grants.
 func TestRebuiltExpiryHasGrants(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
@@ -155,21 +155,20 @@ func TestRebuiltExpiryHasGrants(t *testing.T) {
 	}
 	b.Audit()
 	b.Clock.Advance(time.Hour)
-	b.breakOff()
+	b.expireGrants()
 	if got := b.grants(); got != "bonus 7 " {
 		t.Errorf("the wallet has %s", got)
 	}
-	b.Must(job(ledger.OpRelease, "j", 0)) // into an expired grant, whose row is gone
+	b.Must(job(ledger.OpRelease, "j", 0)) // releases into an expired grant that has no index row
 	b.Audit()
-	b.breakOff()
+	b.expireGrants()
 	if got := b.Totals(budgetID("acme")); got != (ledger.Balances{Funded: 107, Available: 107}) {
 		t.Errorf("%+v", got)
 	}
 	b.Audit()
 }
 
-// A wallet that never had grants costs what it did, and its rows are what they were; one that has
-// them needs no more reads.
+// Grants add no cost or row changes for wallets without them, and no reads for wallets with them.
 func TestCostOfGrants(t *testing.T) {
 	t.Parallel()
 	b, engine := newCounted(t)
@@ -193,7 +192,7 @@ func TestCostOfGrants(t *testing.T) {
 	b.Audit()
 }
 
-// A command on a wallet that comes again is told of the same grants as the first time.
+// A duplicate wallet command reports the same grants as the original.
 func TestRepeatsTellOfGrants(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -208,13 +207,13 @@ func TestRepeatsTellOfGrants(t *testing.T) {
 	b.Audit()
 }
 
-// A statement says which grants paid and what was lost.
+// A statement shows which grants paid and how much expired.
 func TestStatementOfGrants(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
 	b.Must(grant("gift", 10, 0, time.Hour), job(ledger.OpCharge, "a", 15), job(ledger.OpCharge, "b", 5), job(ledger.OpRefund, "a", 0))
 	b.Clock.Advance(time.Hour)
-	b.breakOff()
+	b.expireGrants()
 	v, _, err := b.Statement(context.Background(), budgetID("acme"), time.Time{}, time.Time{}, db.Page{})
 	if err != nil {
 		t.Fatal(storetest.Causes(err))
@@ -232,8 +231,8 @@ func TestStatementOfGrants(t *testing.T) {
 	}
 }
 
-// Money that comes back late to a grant lasts longer each time: the parts of such a grant expire one
-// by one, and an audit knows all of them, also where the scanner has not been there yet.
+// Each late refund to a grant gets its own expiry. The parts expire separately, and the audit accounts for all of
+// them even before the scanner runs.
 func TestLateRefundsOfOneGrant(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -243,14 +242,13 @@ func TestLateRefundsOfOneGrant(t *testing.T) {
 		b.Clock.Advance(4 * time.Hour)
 		b.Must(job(ledger.OpRefund, name, 0))
 	}
-	if got := b.grants(); got != "g 3 " { // what has not expired
+	if got := b.grants(); got != "g 3 " { // the unexpired part
 		t.Errorf("the wallet has %s", got)
 	}
 	b.Audit()
 }
 
-// Random grants and jobs with a clock that goes on and a scanner that comes at times: an audit
-// agrees with every row.
+// The audit passes after random grants, charges, clock advances and scanner runs.
 func TestAuditOfRandomGrants(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
@@ -272,7 +270,7 @@ func TestAuditOfRandomGrants(t *testing.T) {
 				b.Clock.Advance(time.Hour)
 				continue
 			case 4:
-				b.breakOff()
+				b.expireGrants()
 				continue
 			case 5:
 				c = onBudget(ledger.OpDefund, "acme", fmt.Sprint("d", step), amount/3+1)

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Commands of tests.
+// Shorthands for building test commands.
 var (
 	budgetID = storetest.Budget
 	orderKey = storetest.Order
@@ -23,15 +23,15 @@ var (
 	wantCode = storetest.WantCode
 )
 
-// bench is a store with what the tests of this package do with it.
+// bench is a store with test helpers.
 type bench struct {
 	*storetest.Store
-	older []byte // a row as it was, for tests that put it back
+	older []byte // a saved row, for tests that restore it
 }
 
 func newBench(t testing.TB) *bench { t.Helper(); return &bench{Store: storetest.New(t)} }
 
-// newCounted is a bench with what counts the calls of its engine.
+// newCounted returns a bench and a counter of its engine calls.
 func newCounted(t testing.TB) (*bench, *counting) {
 	t.Helper()
 	b := storetest.New(t)
@@ -39,7 +39,7 @@ func newCounted(t testing.TB) (*bench, *counting) {
 	return &bench{Store: b.Beside(engine, store.Options{})}, engine
 }
 
-// checkOf is what a report says of one check.
+// checkOf returns the named check from a report.
 func checkOf(rep *audit.Report, name string) audit.Check {
 	for _, c := range rep.Checks {
 		if c.Name == name {
@@ -54,7 +54,7 @@ func withAttempt(c ledger.Command, n uint32) ledger.Command {
 	return c
 }
 
-// counting counts what a store asks of its engine.
+// counting is an engine wrapper that counts operations.
 type counting struct {
 	kv.Store
 	reads, writes, commits atomic.Int64

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Keys are stored: their bytes are fixed for ever.
+// The key encoding must never change.
 func TestKeysAreFixed(t *testing.T) {
 	t.Parallel()
 	s := bare()
@@ -42,7 +42,7 @@ func TestKeysAreFixed(t *testing.T) {
 	}
 }
 
-// Keys sort as their elements do, so that ranges and pages are what they seem.
+// Encoded keys sort in the order of their elements, which ranges and paging rely on.
 func TestKeyOrder(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -89,7 +89,7 @@ func TestKeyRoundTrip(t *testing.T) {
 	})
 }
 
-// The rows due by now are exactly those of the second and before.
+// The due range covers exactly the current second and earlier.
 func TestExpiryDueRange(t *testing.T) {
 	t.Parallel()
 	s := bare()

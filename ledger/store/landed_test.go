@@ -10,9 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// A pull's end in the bucket that gives says nothing of the order. Another batch
-// that pulls just as much, at the same time and by a node of the same name, must
-// not be taken for an attempt that was lost.
+// The donor side of a pull does not identify the order. Another batch with the same amount, time and writer must not
+// be mistaken for a lost attempt.
 func TestAnotherBatchWithTheSamePullHasNotLanded(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// story drives every command once, over three budgets, and leaves rows of all
-// kinds: holds, commits, refunds, sinks, refusals, tombstones, voids, a case.
+// story runs every command once on three budgets and leaves rows of all kinds: holds, commits, refunds, sinks,
+// rejections, tombstones, voids and a case.
 func story(b *bench) {
 	b.Must(
 		create("sink", 2, ledger.Policy{}),
@@ -78,7 +78,8 @@ func TestLifecycle(t *testing.T) {
 		t.Errorf("the audit's total is %+v, want %+v", got, want)
 	}
 	for _, c := range rep.Checks {
-		// TestAuditCountsWork, those of payments, of sagas, of approvals, of grants, of regions and of package limits check the others.
+		// The other checks are covered by TestAuditCountsWork and the tests of payments, sagas, approvals, grants,
+		// regions and limits.
 		if others := []string{"queue_jobs", "wallet_grants", "limit_counts", "payments", "sagas", "approvals", "region_transfers"}; c.Checked == 0 && !slices.Contains(others, c.Name) && !strings.HasPrefix(c.Name, "fact") {
 			t.Errorf("check %s checked nothing", c.Name)
 		}
@@ -164,7 +165,7 @@ func TestExplainManyBenefits(t *testing.T) {
 	}
 }
 
-// One correlation id runs from the reserve to the last entry, also of what nobody called for.
+// All entries of a reservation inherit its correlation ID, including those of internal commands.
 func TestEntriesInheritTheCorrelationID(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

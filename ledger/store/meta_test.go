@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// incarnations are those of the outbox pointers, in the order of their keys.
+// incarnations returns the incarnations of the outbox pointers in key order.
 func (b *bench) incarnations() []uint64 {
 	b.Helper()
 	var out []uint64
@@ -24,9 +24,8 @@ func (b *bench) incarnations() []uint64 {
 	return out
 }
 
-// A store that was restored into another cluster goes on under a new
-// incarnation, also on a node that was not told: every later event stands
-// after all earlier ones, whatever the new cluster's stamps are.
+// After a restore, all nodes use the new incarnation, so new events sort after old ones regardless of the new
+// cluster's stamps.
 func TestIncarnation(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -71,15 +70,14 @@ func TestIncarnation(t *testing.T) {
 	b.Audit()
 }
 
-// A change of the incarnation makes a batch that read the old one fail, so
-// that no event of the old one is written after the change.
+// An incarnation change conflicts with batches in flight, so no event is written with the old value afterwards.
 func TestIncarnationConflictsWithBatch(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	calls := 0
 	*b.Hook() = func(*ledger.Command) {
-		if calls++; calls != 2 { // the first only finds the bucket
+		if calls++; calls != 2 { // the first call only finds the bucket
 			return
 		}
 		if _, err := b.Cluster.SetIncarnation(context.Background(), 2); err != nil {
@@ -94,8 +92,8 @@ func TestIncarnationConflictsWithBatch(t *testing.T) {
 	b.Audit()
 }
 
-// An older copy does not know which incarnations there were after it: the next one
-// is above them all, at the same time, too, or after a clock that was ahead.
+// An old copy cannot know later incarnations. The next one must exceed them all, even in the same second or after a
+// fast clock.
 func TestNextIncarnationWasNeverThere(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

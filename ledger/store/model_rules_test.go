@@ -7,8 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// decide is the model's answer to a command that comes for the first time; an
-// empty code accepts it.
+// decide returns the model's result for a new command. An empty code means accepted.
 func (m *model) decide(c *ledger.Command) ledger.Code {
 	if c.Op.OnBudget() {
 		return m.control(c)
@@ -124,7 +123,7 @@ func (m *model) put(c *ledger.Command, a *modelAttempt) {
 	m.attempts[c.Key.Order][c.Attempt] = a
 }
 
-// other says whether an attempt of the order other than n holds money.
+// other reports whether another attempt of the order holds funds.
 func (m *model) other(c *ledger.Command) bool {
 	for n, a := range m.attempts[c.Key.Order] {
 		if n != c.Attempt && a.state.HoldsMoney() {
@@ -189,7 +188,7 @@ func (m *model) commit(c *ledger.Command, a *modelAttempt) ledger.Code {
 			return ledger.InsufficientBudget
 		}
 	}
-	rest := a.held - amount // what goes back, or below zero what comes
+	rest := a.held - amount // the amount returned; negative for an over-commit
 	if rest > 0 && c.Partial {
 		a.held, rest = rest, 0
 		b.reserved -= amount
@@ -246,10 +245,9 @@ func (m *model) spendAgain(c *ledger.Command, a *modelAttempt, amount int64) led
 	return ""
 }
 
-// spendable is what an order can take of a budget that it has a leg in. Of a STRICT
-// one that is what is in its bucket, and so not what refunds have left in the
-// unallocated one since it was closed. The model does not follow buckets, so it
-// takes the ledger's word for that.
+// spendable returns the amount that an order can take from a budget in which it has a leg. For a STRICT budget, that
+// is its bucket's balance, excluding refunds to the unallocated bucket after closing. The model does not track
+// buckets, so it asks the ledger.
 func (m *model) spendable(budget string) int64 {
 	b := m.budgets[budget]
 	if b.policy.Exhaustion != ledger.Strict {
@@ -304,7 +302,7 @@ func (m *model) reverse(c *ledger.Command, a *modelAttempt) ledger.Code {
 	return ""
 }
 
-// refund moves money from what a committed to a budget's available, or back.
+// refund moves funds from a's committed amount to a budget's available balance, or back.
 func (m *model) refund(a *modelAttempt, to string, amount int64) {
 	own := m.budgets[a.budget]
 	own.net -= amount

@@ -12,9 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// The model keeps, for each budget, five numbers, and for each attempt its
-// amounts: no buckets, no receipts, no entries. It knows the rules of the state
-// machine in the plainest form, and what each key was first used for.
+// The model tracks five numbers per budget, the amounts of each attempt and the first use of each key. It implements
+// the state machine without buckets, receipts or entries.
 
 type modelBudget struct {
 	state                         ledger.BudgetState
@@ -26,9 +25,9 @@ type modelAttempt struct {
 	state                                     ledger.State
 	budget                                    string
 	amount, held, lapsed, committed, reversed int64
-	released                                  int64 // and not reclaimed yet
+	released                                  int64 // not yet reclaimed
 	expires                                   time.Time
-	refunds                                   map[string]int64 // by id, 0 once undone
+	refunds                                   map[string]int64 // by ID; 0 once reinstated
 	sinks                                     map[string]string
 }
 
@@ -36,8 +35,8 @@ type model struct {
 	b        *bench
 	budgets  map[string]*modelBudget
 	attempts map[string]map[uint32]*modelAttempt
-	done     map[string]string // key of an accepted or recorded command → its request and answer
-	// eras begin the names of orders, left are those that are in the archive.
+	done     map[string]string // request and result of each accepted or recorded command, by key
+	// eras holds the order name prefixes, and left holds the archived ones.
 	eras []string
 	left map[string]bool
 }
@@ -128,7 +127,7 @@ func (m *model) controlStep(t *rapid.T) {
 	m.send(t, c)
 }
 
-// updateStep changes a part of a budget's policy, or ends it and begins it again.
+// updateStep changes part of a budget's policy, or ends and restarts the budget.
 func (m *model) updateStep(t *rapid.T) {
 	budget := rapid.SampledFrom([]string{"exact", "single", "sinker", "unalloc"}).Draw(t, "budget")
 	parts := []ledger.Changes{ledger.ChangeLateCommit, ledger.ChangeOverCommit, ledger.ChangeReversalSink, ledger.ChangeEnds, ledger.ChangeEnds}
@@ -144,8 +143,7 @@ func (m *model) updateStep(t *rapid.T) {
 	m.send(t, c)
 }
 
-// bucketStep reshards a budget or moves money between its buckets. To the model
-// neither changes anything; only of the EXACT budgets is that true.
+// bucketStep reshards an EXACT budget or moves funds between its buckets. Neither affects the model.
 func (m *model) bucketStep(t *rapid.T) {
 	budget := rapid.SampledFrom([]string{"exact", "sinker", "unalloc"}).Draw(t, "budget")
 	c := onBudget(ledger.OpReshard, budget, fmt.Sprint("b", rapid.IntRange(0, 60).Draw(t, "key")), 0)
@@ -170,7 +168,7 @@ func (m *model) bucketStep(t *rapid.T) {
 	m.send(t, c)
 }
 
-// last is the latest attempt of an order, and its number.
+// last returns the latest attempt of an order and its number.
 func (m *model) last(order string) (*modelAttempt, uint32) {
 	n := uint32(0)
 	for k := range m.attempts[order] {
@@ -179,7 +177,7 @@ func (m *model) last(order string) (*modelAttempt, uint32) {
 	return m.of(order, n), n
 }
 
-// usual lists what tends to come next.
+// usual returns the likely next operations for an attempt.
 func usual(a *modelAttempt) []ledger.Op {
 	if a == nil {
 		return []ledger.Op{ledger.OpReserve, ledger.OpReserve, ledger.OpReserve, ledger.OpReserve, ledger.OpRelease}
@@ -198,7 +196,7 @@ func usual(a *modelAttempt) []ledger.Op {
 	}
 }
 
-// send compares the ledger's answer with the model's.
+// send runs a command and compares the ledger's result with the model's.
 func (m *model) send(t *rapid.T, c ledger.Command) {
 	key, req := m.key(c), fmt.Sprintf("%s %s %d %s %v %d %d %d", c.Op, c.Budget, c.Amount, c.TTL, c.Partial, c.Buckets, c.From, c.To)
 	if c.Op != ledger.OpReserve && !c.Op.OnBudget() {
@@ -281,7 +279,7 @@ func (m *model) resolve(t *rapid.T, c ledger.Command) {
 	key := fmt.Sprint(c.Key, c.Attempt, c.Target, c.ID)
 	first, known := m.done[key]
 	if m.left[c.Key.Order] || !known && m.of(c.Key.Order, c.Attempt) == nil {
-		return // the model does not follow attempts that are only void
+		return // the model does not track attempts that contain only voids
 	}
 	got := m.b.Must(c)
 	if void := !known || first == "void"; got.Void != void {

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// callerFund is a funding of 10 as the API passes it on.
+// callerFund returns a funding of 10 as the API would submit it.
 func callerFund(t *testing.T, key string) ledger.Command {
 	t.Helper()
 	c := onBudget(ledger.OpFund, "spring", key, 10)
@@ -21,7 +21,7 @@ func callerFund(t *testing.T, key string) ledger.Command {
 	return c
 }
 
-// ownCommands has one command of each kind whose key has a prefix that callers may use.
+// ownCommands returns one internal command for each key prefix that callers may also use.
 func ownCommands() []ledger.Command {
 	id := budgetID("spring")
 	note := ledger.Noted{Budget: id, What: "case.opened", About: "c", At: storetest.Start}
@@ -60,7 +60,7 @@ func TestCallerKeysWithSharedPrefixes(t *testing.T) {
 	s.Audit()
 }
 
-// A caller and the ledger may use the same text as a key, in either order, also across the raise.
+// Caller keys and internal keys never collide, in either order, even across a format raise.
 func TestOwnKeysAreSeparateFromCallers(t *testing.T) {
 	t.Parallel()
 	s := storetest.NewFormat2(t)
@@ -80,7 +80,7 @@ func TestOwnKeysAreSeparateFromCallers(t *testing.T) {
 	s.Audit()
 }
 
-// Release 0.1.0 stored every key as it came, with a receipt that has no policy.
+// Release 0.1.0 stored keys unescaped, with receipts that have no policy.
 func TestKeyStoredByFormat1IsReplayed(t *testing.T) {
 	t.Parallel()
 	const key = "transfer:checking>savings:7"
@@ -108,10 +108,10 @@ func TestSharedPrefixesDoNotBypassApprovals(t *testing.T) {
 	if _, err := s.Approvals.SetPolicy(t.Context(), p, ledger.Caller{Person: "ana"}); err != nil {
 		t.Fatal(err)
 	}
-	s.Refused(ledger.UpgradeRequired, asked(callerFund(t, "note:1"), "ana"))
+	s.Refused(ledger.UpgradeRequired, byPerson(callerFund(t, "note:1"), "ana"))
 	s.RaiseFormat()
 	for _, key := range []string{"note:1", "transfer:eu>us:1", ownCommands()[0].ID} {
-		s.Refused(ledger.ApprovalRequired, asked(callerFund(t, key), "ana"))
+		s.Refused(ledger.ApprovalRequired, byPerson(callerFund(t, key), "ana"))
 	}
 	s.Audit()
 }

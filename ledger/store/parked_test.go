@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// A skip whose commit was not heard of skips no second event.
+// Retrying a skip with an unknown outcome does not skip a second event.
 func TestSkipWithUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []embedded.FaultKind{embedded.FaultUnknownLanded, embedded.FaultUnknownLost} {
@@ -35,8 +35,7 @@ func TestSkipWithUnknownOutcome(t *testing.T) {
 	}
 }
 
-// A skip that names its event skips that one or none, and once however often
-// it is sent and whatever was heard of it.
+// A skip that specifies an event skips only that event, at most once, even with retries and unknown outcomes.
 func TestSkipOfANamedEvent(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []embedded.FaultKind{embedded.FaultNone, embedded.FaultUnknownLanded, embedded.FaultUnknownLost} {

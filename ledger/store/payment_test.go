@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// A commit whose outcome the store did not say loses no question for the channel, and counts no report twice.
+// A commit with an unknown outcome neither loses a channel query nor counts a report twice.
 func TestPaymentOfALostCommit(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -47,7 +47,7 @@ func TestPaymentOfALostCommit(t *testing.T) {
 	b.Audit()
 }
 
-// A case that is open says how much money is in it now.
+// An open case shows its current amount.
 func TestCaseFollowsTheMoney(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -70,7 +70,7 @@ func TestCaseFollowsTheMoney(t *testing.T) {
 	b.Audit()
 }
 
-// An order's story tells of its payments in words, also where nothing was ever reserved for it.
+// An order's history describes its payments, even if it has no reservation.
 func TestStoryOfPayments(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -122,7 +122,7 @@ func TestStoryOfPayments(t *testing.T) {
 	}
 }
 
-// The figures of payments follow them, and can be counted again.
+// Payment gauges track the payments and can be recounted.
 func TestPaymentGauges(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

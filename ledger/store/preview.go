@@ -13,33 +13,30 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Preview is what a command would do now.
+// Preview describes the effect that a command would have now.
 type Preview struct {
 	ledger.Reply
-	// Before and After are the budget that the command works on, without its buckets: as it is,
-	// and as the command would leave it. Both are nil for an order that has no budget yet, and
-	// Before for a budget that the command would make.
+	// Before and After are the command's budget, without buckets, before and after the command. Both are nil for an
+	// order that has no budget yet, and Before is nil if the command creates the budget.
 	Before, After *views.Budget
-	// Limits are those that the command would take from or give back to.
+	// Limits lists the limits whose usage would change.
 	Limits []LimitChange
-	// Events are those of the command's entries, without internal ones. They have no position yet.
+	// Events lists the command's non-internal events. They have no position.
 	Events []event.Event
 }
 
-// LimitChange is what is taken of a limit before and after a command, in the period that the
-// command's attempt belongs to.
+// LimitChange is a limit's usage before and after a command, in the period of the command's attempt.
 type LimitChange struct {
 	Before, After limits.Usage
-	// Attributes are the attempt's. They say whose use it is.
+	// Attributes are the attempt's attributes, which identify the limit's subject.
 	Attributes []ledger.Attribute
 }
 
-// errGivenUp ends the transaction of a preview.
-var errGivenUp = errors.New("the transaction was for a preview")
+// errPreviewAbort aborts the transaction of a preview.
+var errPreviewAbort = errors.New("preview transaction aborted")
 
-// Preview says what a command would do, and writes nothing, not even the refusal that Apply
-// would record. The same code decides on the same rows as in Apply, in a transaction that is
-// then given up. Others may change the budget before the command itself comes.
+// Preview returns the effect that a command would have. It runs the same code as Apply in a transaction that it then
+// aborts, so it writes nothing, not even a recorded rejection. The budget may change before the real command runs.
 func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err error) {
 	c = c.Normalize()
 	if r := c.Validate(); r != nil {
@@ -49,29 +46,29 @@ func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err e
 		if p, err = s.newBatch(tx, s.db.Now()).preview(&c); err != nil {
 			return err
 		}
-		return errGivenUp
+		return errPreviewAbort
 	})
-	if !errors.Is(err, errGivenUp) {
+	if !errors.Is(err, errPreviewAbort) {
 		return Preview{}, db.Rejection(err)
 	}
 	return p, nil
 }
 
 func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
-	b.previews = true
+	b.dryRun = true
 	if err := b.load(nil, []*ledger.Command{c}); err != nil {
 		return p, err
 	}
 	id, out := c.Budget, Applied{}
-	if !c.Op.OnBudget() { // the batch has no bucket yet, so the command says which one it works on
+	if !c.Op.OnBudget() { // the batch has no buckets yet, so the first run only finds the command's bucket
 		if err := b.run(c, &out); err != nil || out.Reroute == nil {
 			return Preview{Reply: out.Reply}, err
 		}
-		home, err := b.bucket(*out.Reroute)
+		bucket, err := b.bucket(*out.Reroute)
 		if err != nil {
 			return p, err
 		}
-		id, home.home, b.moved, out = out.Reroute.Budget, true, nil, Applied{}
+		id, bucket.inBatch, b.rerouted, out = out.Reroute.Budget, true, nil, Applied{}
 	}
 	if p.Before, err = b.view(id); err != nil {
 		return p, err
@@ -92,8 +89,8 @@ func (b *batch) preview(c *ledger.Command) (p Preview, err error) {
 	return p, err
 }
 
-// limitChanges says what the batch would change of the limits that count an attempt, which may
-// be nil. The batch must not have been flushed.
+// limitChanges returns the batch's changes to the limits of attempt a, which may be nil. It must be called before
+// flush.
 func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitChange, err error) {
 	if a == nil {
 		return nil, nil
@@ -122,8 +119,8 @@ func (b *batch) limitChanges(tenant string, a *ledger.Attempt) (changes []LimitC
 	return changes, nil
 }
 
-// events seals the blocks that the batch would write and reads their events, as the outbox
-// would. The batch cannot be flushed afterwards.
+// events seals the batch's blocks and returns the events that the outbox would read from them. The batch cannot be
+// flushed afterwards.
 func (b *batch) events(currency string) (all []event.Event, err error) {
 	for _, st := range b.order {
 		for _, row := range b.seal(st) {
@@ -142,19 +139,19 @@ func (b *batch) events(currency string) (all []event.Event, err error) {
 	return all, nil
 }
 
-// view is a budget as the commands so far have left it, nil where there is none.
+// view returns a budget's current state in the overlay, or nil if it does not exist.
 func (b *batch) view(id ledger.BudgetID) (*views.Budget, error) {
 	st, err := b.budget(id)
 	if err != nil || st.budget == nil {
 		return nil, err
 	}
-	all, err := b.wholeBudget(id, true)
+	all, err := b.allBuckets(id, true)
 	if err != nil {
 		return nil, err
 	}
 	v := &views.Budget{Budget: *st.budget}
 	for _, k := range all {
-		v.Total, _ = v.Total.Add(k.Current(b.now).Balances) // their sums are bounded so that it fits
+		v.Total, _ = v.Total.Add(k.Current(b.now).Balances) // budget totals are bounded, so this cannot overflow
 	}
 	return v, nil
 }

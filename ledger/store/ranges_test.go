@@ -20,7 +20,7 @@ func (c *rangeCounter) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 	return c.Reader.Range(r, opt)
 }
 
-// Each range has its own rows, and ranges that have no row among or between them cost one read.
+// Each range returns its own rows, and a set of ranges over an empty span costs one read.
 func TestRanges(t *testing.T) {
 	t.Parallel()
 	s := storetest.New(t)

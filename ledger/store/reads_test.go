@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// lists are the paged lists, each as a function of tenant and page.
+// lists returns a function for each paged list.
 func (b *bench) lists() map[string]func(tenant string, p db.Page) (int, string, error) {
 	ctx := context.Background()
 	return map[string]func(string, db.Page) (int, string, error){
@@ -74,8 +74,7 @@ func TestPagesAddUp(t *testing.T) {
 	}
 }
 
-// A token that the list did not give is refused: made up, of another list, of
-// another tenant, changed by a bit.
+// Forged, corrupted, other-list and other-tenant page tokens are rejected.
 func TestMadeUpPageTokens(t *testing.T) {
 	t.Parallel()
 	b := paged(t)
@@ -117,7 +116,7 @@ func TestMadeUpPageTokens(t *testing.T) {
 	}
 }
 
-// Another tenant's rows are answered exactly as rows that do not exist.
+// Another tenant's rows are indistinguishable from missing rows.
 func TestTenantsAreApart(t *testing.T) {
 	t.Parallel()
 	b := paged(t)
@@ -157,7 +156,7 @@ func TestEntriesOfOneBucket(t *testing.T) {
 	}
 }
 
-// A bucket that never was is refused; one that was retired keeps its entries.
+// A nonexistent bucket is rejected, but a retired bucket keeps its entries.
 func TestEntriesOfNoBucket(t *testing.T) {
 	t.Parallel()
 	b := paged(t)

@@ -18,7 +18,7 @@ import (
 
 var hook = schema.SinkID{Tenant: "t1", Name: "hook"}
 
-// newSink adds the sink "hook" from the beginning.
+// newSink adds the sink "hook", starting at the first event.
 func (b *bench) newSink() schema.Sink {
 	b.Helper()
 	s, _, err := b.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: hook, Config: []byte("{}")}, outbox.From{})
@@ -28,7 +28,7 @@ func (b *bench) newSink() schema.Sink {
 	return s
 }
 
-// take gives a relay all partitions.
+// take leases all partitions to a relay.
 func (b *bench) take(token string) []outbox.Fence {
 	b.Helper()
 	v, err := b.Outbox.RelayView(context.Background())
@@ -55,7 +55,7 @@ func (b *bench) cursor(p uint64) schema.Cursor {
 	return c
 }
 
-// A relay that lost its lease moves no cursor, and parks and trims nothing.
+// A relay that lost its lease cannot advance cursors, park or trim.
 func TestAdvanceChecksTheLease(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -96,7 +96,7 @@ func TestAdvanceChecksTheLease(t *testing.T) {
 	}
 }
 
-// A lease that changed since it was seen is not taken.
+// A lease that changed since it was read cannot be acquired.
 func TestLeaseTakenOnceOnly(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -167,7 +167,7 @@ func TestParkedKeys(t *testing.T) {
 	if again, err := b.Outbox.ParkedRetries(ctx, hook, p, 4); err != nil || len(again) != 1 || again[0] != (outbox.Retry{Key: name, Asked: 1}) {
 		t.Fatalf("to be tried again: %v (%v)", again, err)
 	}
-	if err := b.Outbox.RetryParked(ctx, hook, p, name); err != nil { // while the first is under way
+	if err := b.Outbox.RetryParked(ctx, hook, p, name); err != nil { // while the first is in flight
 		t.Fatal(err)
 	}
 	if err := b.Outbox.ReleaseParked(ctx, f[p], hook, outbox.Released{Retry: outbox.Retry{Key: name, Asked: 1}, Failed: true, GiveUp: true}); err != nil {
@@ -200,8 +200,7 @@ func TestParkedKeys(t *testing.T) {
 	wantCode(t, ledger.ParkedNotFound, err)
 }
 
-// An event joins the others of its key only while that key is parked, and the
-// bound holds the cursor.
+// An event is parked behind its key only while the key is parked, and the cursor stops at the parking limit.
 func TestParkingIsChecked(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -262,9 +261,9 @@ func TestTrimOutbox(t *testing.T) {
 	if err := b.Outbox.RewindSink(ctx, slow.SinkID, outbox.From{Cursors: []event.Position{all[300].At}}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	trim(b.Now(), 0) // too young
+	trim(b.Now(), 0) // too recent
 	trim(soon, 256)
-	trim(soon, 0) // the next page is not behind the slow one
+	trim(soon, 0) // the slow sink has not passed the next page
 	if rest, _ := b.readAll(outbox.StartOfEvents(p), ofT1, 64); len(rest) != len(all)-256 || rest[0].At != all[256].At {
 		t.Fatalf("%d events are left", len(rest))
 	}
@@ -276,7 +275,7 @@ func TestTrimOutbox(t *testing.T) {
 	wantCode(t, ledger.EventsTrimmed, b.Outbox.RewindSink(ctx, hook, outbox.From{Cursors: []event.Position{all[10].At}}))
 	b.Audit()
 	id := ledger.BucketID{Budget: budgetID("a")}
-	b.Tamper(func(tx kv.Tx) { // a pointer that was not trimmed is lost
+	b.Tamper(func(tx kv.Tx) { // delete a pointer that was not trimmed
 		rows, _, err := tx.Range(b.Keys.PointersOf(1, p).All(), kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(rows) != 1 {
 			t.Errorf("%d pointers (%v)", len(rows), err)
@@ -293,7 +292,7 @@ func TestTrimOutbox(t *testing.T) {
 	}
 }
 
-// What is trimmed while an audit runs is no loss.
+// An audit does not report concurrently trimmed pointers as lost.
 func TestAuditWhileTrimming(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -325,7 +324,7 @@ func TestAuditWhileTrimming(t *testing.T) {
 			t.Errorf("%s: %v", c.Name, c.Examples)
 		}
 	}
-	b.Tamper(func(tx kv.Tx) { // a sink behind what is trimmed
+	b.Tamper(func(tx kv.Tx) { // move a sink's cursor before the trim mark
 		c := schema.Cursor{At: event.Position{Incarnation: 1, Partition: p}}
 		tx.Set(b.Keys.Cursor(hook, p), schema.EncodeCursor(&c))
 	})
@@ -338,8 +337,7 @@ func TestAuditWhileTrimming(t *testing.T) {
 	}
 }
 
-// Where all of a partition's pointers were trimmed, the beginning is behind the
-// mark and not before it: readers and sinks wait there for what comes.
+// A fully trimmed partition begins at its trim mark, where readers and sinks wait for new events.
 func TestBeginningOfATrimmedPartition(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -365,7 +363,7 @@ func TestBeginningOfATrimmedPartition(t *testing.T) {
 	if _, _, err := b.Outbox.CreateSink(ctx, schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "new"}, Config: []byte("{}")}, outbox.From{}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	b.Audit() // a new sink at the beginning is not behind what was trimmed
+	b.Audit() // a new sink does not start before the trim mark
 	page, err := b.Outbox.ReadEvents(ctx, outbox.StartOfEvents(p), ofT1, 64)
 	if err != nil || len(page.Events) != 0 {
 		t.Fatalf("%d events of a trimmed partition (%v)", len(page.Events), storetest.Causes(err))
@@ -379,8 +377,7 @@ func TestBeginningOfATrimmedPartition(t *testing.T) {
 	}
 }
 
-// A relay that still delivers to a sink that was deleted and made again under the
-// same name moves the cursor of neither.
+// A relay of a deleted sink cannot advance the cursor of a new sink with the same name.
 func TestAdvanceOfADeletedSink(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

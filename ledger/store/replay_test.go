@@ -143,8 +143,7 @@ func TestReplayNamesBucketSeqAndValues(t *testing.T) {
 	}
 }
 
-// A ledger of many pages and blocks replays while it grows, and a walk over it
-// never takes a transaction that is too large.
+// A large ledger can be replayed while it grows, without exceeding transaction limits.
 func TestReplayOfManyPages(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -164,7 +163,7 @@ func TestReplayOfManyPages(t *testing.T) {
 	}
 }
 
-// fill makes a budget with n holds of one minor unit, in batches of 128.
+// fill creates a budget with n holds of one minor unit, in batches of 128.
 func (b *bench) fill(key string, buckets, n int) {
 	b.Helper()
 	b.Must(create(key, buckets, ledger.Policy{}), onBudget(ledger.OpFund, key, "fund-"+key, 1<<40))

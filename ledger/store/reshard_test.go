@@ -20,8 +20,7 @@ func moveOf(key, id string, from, to uint16, amount int64) ledger.Command {
 	return ledger.Command{Op: ledger.OpMove, Budget: budgetID(key), ID: id, From: from, To: to, Amount: amount}
 }
 
-// routed sends a command first to the bucket that the budget's epoch gives, as
-// an executor does with one that names its budget.
+// routed sends a command to the bucket given by the budget's current epoch first, as the executor does.
 func (b *bench) routed(key string, c ledger.Command) ledger.Reply {
 	b.Helper()
 	def, err := b.Definition(context.Background(), budgetID(key))
@@ -40,9 +39,8 @@ func (b *bench) routed(key string, c ledger.Command) ledger.Reply {
 	return ledger.Reply{}
 }
 
-// Every operation, once in the first epoch: each of them repeated in a later
-// one finds its reservation in its old bucket and gets its first answer, and
-// each operation that comes only then works there, too.
+// Every operation runs in the first epoch. In later epochs, duplicates return the original results and new operations
+// use the reservation's original bucket.
 func TestRetriesFindTheirBucketInEveryEpoch(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -91,9 +89,9 @@ func TestRetriesFindTheirBucketInEveryEpoch(t *testing.T) {
 		}
 		wantCode(t, ledger.CancelledBeforeReserve, b.routed("spring", reserve("spring", "tomb", 5).Normalize()).Err)
 		wantCode(t, ledger.Voided, b.routed("spring", reserve("spring", "void", 5).Normalize()).Err)
-		// Another value under the old key is a conflict, not a second reservation.
+		// Reusing the key with another amount is a conflict, not a second reservation.
 		wantCode(t, ledger.IdempotencyConflict, b.routed("spring", reserve("spring", "held", 101).Normalize()).Err)
-		// What comes only now works in the old bucket.
+		// New operations use the original bucket.
 		old := b.legOf("refunded")
 		if got := b.Must(on(ledger.OpReverse, "refunded", fmt.Sprint("r", epoch+2), 10)); got.Outcome.Bucket != old {
 			t.Errorf("a refund of bucket %s went to %s", old, got.Outcome.Bucket)
@@ -113,7 +111,7 @@ func TestRetriesFindTheirBucketInEveryEpoch(t *testing.T) {
 			t.Errorf("%s works in %s, the reservation is in %s", c.Op, got.Outcome.Bucket, last)
 		}
 	}
-	// A further attempt is a reservation of its own: it goes to a living bucket.
+	// A new attempt is a separate reservation and goes to an active bucket.
 	again := withAttempt(reserve("spring", "released", 60), 2)
 	if got := b.Must(again); got.Outcome.Bucket.Index != 0 {
 		t.Errorf("attempt 2 went to %s of a budget with one bucket", got.Outcome.Bucket)
@@ -124,8 +122,7 @@ func TestRetriesFindTheirBucketInEveryEpoch(t *testing.T) {
 	b.Audit()
 }
 
-// A reshard in the middle of a batch: what comes after it in the batch is sent
-// on to where it belongs, in the order it came, and nothing is refused for it.
+// Commands that follow a reshard in the same batch are rerouted in order, not rejected.
 func TestReshardInTheMiddleOfABatch(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -159,8 +156,7 @@ func TestReshardInTheMiddleOfABatch(t *testing.T) {
 	b.Audit()
 }
 
-// What retired buckets get back is the budget's: an EXACT budget spends it, a
-// STRICT one after it was moved.
+// Funds returned to retired buckets stay usable: directly in an EXACT budget, and after a move in a STRICT one.
 func TestRetiredBucketsCount(t *testing.T) {
 	t.Parallel()
 	for _, p := range []ledger.Exhaustion{ledger.Exact, ledger.Strict} {
@@ -200,8 +196,7 @@ func TestRetiredBucketsCount(t *testing.T) {
 	}
 }
 
-// RESHARD and MOVE take effect once whatever befalls their commits, and their
-// callers get their first answers.
+// RESHARD and MOVE take effect once under any commit fault and return the original results.
 func TestUnknownOutcomesOfReshardAndMove(t *testing.T) {
 	t.Parallel()
 	const conflict, landed, lost = embedded.FaultConflict, embedded.FaultUnknownLanded, embedded.FaultUnknownLost
@@ -233,7 +228,7 @@ func TestUnknownOutcomesOfReshardAndMove(t *testing.T) {
 	}
 }
 
-// A create that is repeated after a reshard gives its first answer.
+// A duplicate create after a reshard returns the original result.
 func TestCreateAgainAfterReshard(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -245,8 +240,7 @@ func TestCreateAgainAfterReshard(t *testing.T) {
 	b.Audit()
 }
 
-// The largest change fits one transaction: 1 to 256 buckets and back, with
-// every cutoff in between.
+// Resharding from 1 to 256 buckets and back fits in one transaction each, and every cutoff in between balances.
 func TestReshardToTheMostBuckets(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -280,9 +274,8 @@ func TestReshardToTheMostBuckets(t *testing.T) {
 	b.Audit()
 }
 
-// All blocks of a transaction are of one time, also where a bucket it moves
-// money to was last written by a node whose clock is ahead: no cutoff falls
-// between the two ends of a move.
+// All blocks of a transaction share one timestamp, even if a fast clock last wrote the destination bucket, so a
+// cutoff cannot split a move.
 func TestMovesAreOfOneTime(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -307,14 +300,12 @@ func TestMovesAreOfOneTime(t *testing.T) {
 	b.Audit()
 }
 
-// A budget is resharded and its money moved while audits and customers go on:
-// no audit calls anything a problem.
+// Audits find no problems during reshards, moves and client traffic.
 func TestAuditUnderReshards(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 2, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1_000_000))
-	// In a store without queues, two writers may keep each other from
-	// committing for longer than one call tries.
+	// Without the executor's queues, conflicts between two writers can outlast the retries of one call.
 	may := func(c ledger.Command) {
 		var r *ledger.Rejection
 		if got := b.Do(c); errors.As(got.Err, &r) && r.Code != ledger.Unavailable && r.Code != ledger.BudgetIllegalState && r.Code != ledger.InsufficientBudget {

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Events that were lost get their place back, and sinks that are past it get them before what waits behind them.
-// Each comes once, whatever becomes of the commit that makes it.
+// Restored events return to their positions, and sinks already past them receive them before newer events. Each is
+// delivered once under any commit fault.
 func TestRestoreEvents(t *testing.T) {
 	t.Parallel()
 	for name, faults := range map[string][]embedded.FaultKind{

@@ -12,8 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// However long all names are, and however many grants pay, an attempt that was let in can be settled:
-// its row fits a value of the store.
+// With maximum name lengths and grant counts, an accepted attempt can still be settled within the value size limit.
 func TestLargestReservation(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", ledger.MaxIDBytes-4)
@@ -45,7 +44,7 @@ func TestLargestReservation(t *testing.T) {
 		}
 		return b.Do(c).Err
 	}
-	last := 0 // no attempt may come after more than this one
+	last := 0 // the largest attempt after which another is still allowed
 	for !errors.Is(do("first", last+1, ledger.OpHold, 0, all+1), &ledger.Rejection{Code: ledger.OperationLimit}) {
 		last++
 	}
@@ -53,7 +52,7 @@ func TestLargestReservation(t *testing.T) {
 		_ = do("last", i+1, ledger.OpHold, 0, all+1)
 	}
 	for id, err := 1, do("last", last, ledger.OpHold, 0, all); err == nil; id++ {
-		err = do("last", last, ledger.OpResolve, id, 0) // as many operations as there may be
+		err = do("last", last, ledger.OpResolve, id, 0) // the maximum number of operations
 	}
 	for _, op := range []ledger.Op{ledger.OpRelease, ledger.OpReclaimCharge} {
 		if err := do("last", last, op, 0, 0); err != nil {

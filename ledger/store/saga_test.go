@@ -34,7 +34,7 @@ func sampleSaga(t *testing.T) *saga.Saga {
 	}
 }
 
-// What is stored is read again, to the last field; what is cut short or longer is refused.
+// Saga rows round-trip every field, and truncated or overlong values are rejected.
 func TestSagaCodec(t *testing.T) {
 	t.Parallel()
 	s := sampleSaga(t)
@@ -68,8 +68,7 @@ func TestSagaCodec(t *testing.T) {
 	}
 }
 
-// Sagas are listed by status and by id; the audit finds one that nobody would go on with, or would
-// not find.
+// Sagas are listed by status and ID, and the audit detects unscheduled or unindexed ones.
 func TestAuditOfSagas(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -112,8 +111,7 @@ func TestAuditOfSagas(t *testing.T) {
 	}
 }
 
-// A saga whose answer is awaited by a clock that was a day ahead is looked at as soon as by one
-// that is right.
+// A saga timeout set by a clock that was a day ahead does not delay the saga.
 func TestSagaAfterAClockThatWasAhead(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// A session is there until it ends or is closed, and one that has ended is removed by and by.
+// A session is valid until it expires or is closed, and expired sessions are eventually removed.
 func TestSession(t *testing.T) {
 	t.Parallel()
 	s, ctx := storetest.New(t), context.Background()

@@ -10,15 +10,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Every order in which two workers' signals can come, five failures and five
-// successes, over the store: each job in one batch, so that its commands see
-// each other before anything is written, and the last signals once more alone.
+// Every ordering of five failures and five successes is tested. Each charge runs in one batch, so its commands
+// interact in the overlay, and the last signals are then resent separately.
 func TestEveryOrderOfSignals(t *testing.T) {
 	t.Parallel()
 	b := newAcme(t)
 	b.Must(onBudget(ledger.OpFund, "acme", "more", 900))
 	id := ledger.BucketID{Budget: budgetID("acme")}
-	seen := map[int]int{} // jobs by their rows
+	seen := map[int]int{} // number of charges by entry count
 	for mask := range 1 << 10 {
 		if bits.OnesCount(uint(mask)) != 5 {
 			continue
@@ -75,7 +74,7 @@ func TestEveryOrderOfSignals(t *testing.T) {
 	b.Audit()
 }
 
-// must is a value that has to come without an error.
+// must returns a function that yields v, or fails the test if err is not nil.
 func must[T any](v T, err error) func(testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()

@@ -10,8 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// A history has what the budget had at each moment, over all of its buckets, from before the
-// first entry to after the last.
+// A history shows the budget's totals across all buckets, from before the first entry to after the last.
 func TestHistory(t *testing.T) {
 	t.Parallel()
 	s := storetest.New(t)

@@ -29,7 +29,7 @@ func TestStatement(t *testing.T) {
 		name             string
 		from, cutoff     time.Time
 		opening, closing int64
-		rows             []int64 // the balance after each
+		rows             []int64 // the balance after each entry
 	}{
 		{"all", time.Time{}, time.Time{}, 0, 60, []int64{100, 70, 100, 70, 30, 60}},
 		{"one hour", hour(1), hour(1), 100, 100, []int64{70, 100}},
@@ -69,7 +69,7 @@ func TestStatement(t *testing.T) {
 			}
 		}
 	}
-	// What is written meanwhile is on no page of a statement that has begun.
+	// Entries written after a statement's first page do not appear on later pages.
 	v, next, err := b.Statement(ctx, id, time.Time{}, time.Time{}, db.Page{Size: 4})
 	if err != nil || len(v.Rows) != 4 || next == "" {
 		t.Fatalf("%d rows, %v", len(v.Rows), err)
@@ -80,7 +80,7 @@ func TestStatement(t *testing.T) {
 	}
 	_, _, err = b.Statement(ctx, id, time.Time{}, hour(99), db.Page{})
 	wantCode(t, ledger.CutoffInFuture, err)
-	for _, cutoff := range []time.Time{hour(1), {}} { // none is now
+	for _, cutoff := range []time.Time{hour(1), {}} { // a zero cutoff means now
 		_, _, err = b.Statement(ctx, id, hour(98), cutoff, db.Page{})
 		if r := wantCode(t, ledger.InvalidArgument, err); r.Field != "from_time" || r.Message != "lies after the cutoff" {
 			t.Errorf("%+v", r)
@@ -97,7 +97,7 @@ func TestStatement(t *testing.T) {
 	wantCode(t, ledger.ReservationNotFound, err)
 }
 
-// Wallets and promotion budgets have lists of their own.
+// Wallets and promotion budgets are listed separately.
 func TestListsByKind(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -130,8 +130,7 @@ func TestListsByKind(t *testing.T) {
 	}
 }
 
-// The row of a budget that was written before there were wallets is read as it
-// was, and written as it was.
+// A budget row that predates wallets round-trips unchanged.
 func TestOldBudgetRow(t *testing.T) {
 	t.Parallel()
 	b := &ledger.Budget{

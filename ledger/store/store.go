@@ -26,38 +26,35 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Options of a Store.
+// Options configures a Store.
 type Options struct {
-	// Prefix is put before every key. Default "coffer".
+	// Prefix is prepended to every key. The default is "coffer".
 	Prefix []byte
-	// Writer is the id of this node; it stands in every block it writes.
+	// Writer is the node ID recorded in every block that this Store writes.
 	Writer string
-	// Now is the server's clock. Default: that of a Clock.
+	// Now returns the current time. The default uses a new db.Clock.
 	Now func() time.Time
-	// Tx bounds one transaction.
+	// Tx sets the limits of each transaction.
 	Tx kv.Options
-	// ReadOnly opens a store that exists and writes nothing at all.
+	// ReadOnly opens an existing store without writing to it.
 	ReadOnly bool
-	// EventSource is the Source of all events that are read, empty for
-	// event.DefaultSource.
+	// EventSource is the Source of returned events. The default is event.DefaultSource.
 	EventSource string
-	// Work bounds the queues of one tenant; fields that are zero have their
-	// default.
+	// Work limits each tenant's queues. Zero fields take their defaults.
 	Work jobs.WorkLimits
-	// Archive is where files of the archive are; nil: nothing that has left can be read.
+	// Archive provides the archive files. If nil, archived data cannot be read.
 	Archive archive.Files
-	// MaxFormat is the format of a new store, and the highest that this process lets an
-	// existing one be raised to. Default schema.MaxFormat. Open never raises a format.
+	// MaxFormat is the format of a new store and the highest format that this process allows an existing store to be
+	// raised to. The default is schema.MaxFormat. Open never raises the format.
 	MaxFormat uint64
 }
 
-// Store runs commands on a kv.Store and reads what they wrote. It is safe for
-// concurrent use, also together with other Stores, in other processes, over
-// the same data: correctness comes from the transactions alone.
+// Store runs commands on a kv.Store and reads the results. It is safe for concurrent use. Stores in other processes
+// may share the same data, because correctness relies only on transactions.
 type Store struct {
-	// Views read back what commands wrote.
+	// Views provides the read methods.
 	*views.Views
-	// Cluster, Cases, Jobs, Outbox, Calls, Lists, Limits, Approvals and Regions are the parts of the store that have their own rows.
+	// The following components each manage their own tables.
 	Cluster   *cluster.Cluster
 	Cases     *cases.Cases
 	Jobs      *jobs.Jobs
@@ -67,24 +64,22 @@ type Store struct {
 	Limits    *limits.Limits
 	Approvals *approvals.Approvals
 	Regions   *regions.Regions
-	// Reconciler compares orders with what is said of them.
+	// Reconciler compares orders with external records.
 	Reconciler *reconciler.Reconciler
 
 	db      *db.DB
 	keys    *schema.Keys
 	writer  string
 	retries atomic.Uint64
-	// hook, if not nil, sees each command before it is decided; tests make it
-	// panic.
+	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
 	hook func(*ledger.Command)
 }
 
-// Retries counts the attempts of command transactions that followed a first
-// one: conflicts with other writers, and what the engine asked to repeat.
+// Retries returns the number of command transaction retries, caused by conflicts or other retryable engine errors.
 func (s *Store) Retries() uint64 { return s.retries.Load() }
 
-// Open prepares the data under the prefix, making an empty ledger where there
-// is none. The kv.Store stays the caller's to close.
+// Open opens the ledger under opt.Prefix, creating an empty one if necessary. The caller remains responsible for
+// closing engine.
 func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	if opt.Prefix == nil {
 		opt.Prefix = []byte("coffer")
@@ -106,36 +101,36 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	if opt.Work.Leases <= 0 {
 		opt.Work.Leases = def.Leases
 	}
-	at := &db.DB{KV: engine, Keys: schema.Keys{Prefix: opt.Prefix}, Tx: opt.Tx, Clock: opt.Now, ReadOnly: opt.ReadOnly, MaxFormat: opt.MaxFormat}
-	told, files := calls.New(at), cases.New(at)
-	asked := approvals.New(at, files)
-	waits := jobs.New(at, files, asked, opt.Work)
+	database := &db.DB{KV: engine, Keys: schema.Keys{Prefix: opt.Prefix}, Tx: opt.Tx, Clock: opt.Now, ReadOnly: opt.ReadOnly, MaxFormat: opt.MaxFormat}
+	callLog, caseStore := calls.New(database), cases.New(database)
+	approvalStore := approvals.New(database, caseStore)
+	jobStore := jobs.New(database, caseStore, approvalStore, opt.Work)
 	s := &Store{
-		Views: views.New(at, told, files, waits, opt.Archive), Calls: told, Cases: files, Cluster: cluster.New(at), Jobs: waits,
-		Outbox: outbox.New(at, files, opt.EventSource),
-		db:     at, keys: &at.Keys, writer: opt.Writer,
+		Views: views.New(database, callLog, caseStore, jobStore, opt.Archive), Calls: callLog, Cases: caseStore, Cluster: cluster.New(database), Jobs: jobStore,
+		Outbox: outbox.New(database, caseStore, opt.EventSource),
+		db:     database, keys: &database.Keys, writer: opt.Writer,
 	}
-	s.Reconciler = reconciler.New(at, s.Cases, s.Outbox)
+	s.Reconciler = reconciler.New(database, s.Cases, s.Outbox)
 	s.Reconciler.UseArchive(s.Views)
 	s.Jobs.UseArchive(s.Views)
-	s.Lists, s.Limits, s.Approvals = lists.New(at, s.Views, s.Outbox, s.Calls), limits.New(at, asked), asked
-	s.Regions = regions.New(at, files, s.Views, s.Limits)
+	s.Lists, s.Limits, s.Approvals = lists.New(database, s.Views, s.Outbox, s.Calls), limits.New(database, approvalStore), approvalStore
+	s.Regions = regions.New(database, caseStore, s.Views, s.Limits)
 	var in cluster.Info
-	err := at.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+	err := database.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		in, err = s.Cluster.Prepare(tx)
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open ledger store: %w", err)
 	}
-	at.ObserveFormat(in.Format)
+	database.ObserveFormat(in.Format)
 	return s, nil
 }
 
-// Archiver takes out of the store what is old.
+// Archiver returns an archiver that moves old data out of the store.
 func (s *Store) Archiver() *archiver.Archiver {
 	return archiver.New(s.db, s.Views, s.Jobs, s.Outbox, s.Lists, s.Auditor())
 }
 
-// Auditor proves what is stored.
+// Auditor returns an auditor that verifies the stored data.
 func (s *Store) Auditor() *audit.Auditor { return audit.New(s.db, s.Views, s.Cases, s.Jobs, s.Outbox) }

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// tampering helpers: each changes one stored row below the ledger.
+// The helpers in this file modify stored rows directly, bypassing the ledger.
 
 func (b *bench) editRow(order string, fn func(r *ledger.Reservation)) {
 	b.Helper()
@@ -48,9 +48,8 @@ func (b *bench) editBudget(name string, fn func(v *ledger.Budget)) {
 	b.Set(b.Keys.Budget(v.ID), schema.EncodeBudget(v))
 }
 
-// cutTail drops a bucket's last block and sets its row back to the state
-// before it, so that what is left is in order by itself: what a disk or a
-// restore that lost the end of a table would leave.
+// cutTail deletes a bucket's last block and rolls its row back, leaving a self-consistent bucket. It simulates a disk
+// or restore that lost the end of a table.
 func (b *bench) cutTail(id ledger.BucketID) (lost *ledger.Block) {
 	b.Helper()
 	rows := b.Rows(b.Keys.Table(schema.TableBlock).Bucket(id).All())
@@ -81,8 +80,7 @@ func (b *bench) dropPointers(id ledger.BucketID, first uint64) {
 	}
 }
 
-// rewrite changes a bucket's entries and writes its whole ledger anew, one
-// block an entry, with a chain that holds: what a forger would do.
+// rewrite modifies a bucket's entries and rewrites its ledger with a valid hash chain, as a forger would.
 func (b *bench) rewrite(id ledger.BucketID, fn func(es []ledger.Entry) []ledger.Entry) {
 	b.Helper()
 	var es []ledger.Entry
@@ -100,7 +98,7 @@ func (b *bench) rewrite(id ledger.BucketID, fn func(es []ledger.Entry) []ledger.
 	b.Tamper(func(tx kv.Tx) {
 		var prev [32]byte
 		tx.ClearRange(rng)
-		for _, row := range blocks { // the same blocks, so that pointers still match
+		for _, row := range blocks { // keep the block boundaries, so that pointers still match
 			bl, _ := b.Keys.DecodeBlock(row.Key, row.Value)
 			var w schema.BlockWriter
 			for range bl.Entries {

@@ -19,19 +19,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// beside is another node over the same store, whose clock is off by as much.
-func (b *bench) beside(off time.Duration) *bench {
+// newPeer returns another node on the same store whose clock is offset by off.
+func (b *bench) newPeer(off time.Duration) *bench {
 	b.Helper()
 	return &bench{Store: b.Beside(b.Engine, store.Options{Writer: "n2", Now: func() time.Time { return b.Now().Add(off) }})}
 }
 
-// Whatever is written after a replay, by nodes whose clocks are behind too, the
-// cutoff has the totals that it had.
+// A cutoff's totals never change after a replay, even if nodes with slow clocks write later.
 func TestCutoffIsFinal(t *testing.T) {
 	t.Parallel()
 	for _, behind := range []time.Duration{0, time.Second, 3 * time.Hour} {
 		b := newBench(t)
-		other := b.beside(-behind)
+		other := b.newPeer(-behind)
 		b.Must(create("spring", 4, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 		b.Clock.Advance(time.Minute)
 		for i := range 20 {
@@ -40,7 +39,7 @@ func TestCutoffIsFinal(t *testing.T) {
 			first := b.replay(budgetID("spring"), cutoff)
 			other.Must(reserve("spring", fmt.Sprint("o", i), 1))
 			if i == 10 {
-				other.Must(reshard("spring", "r", 8)) // new buckets have no time of their own
+				other.Must(reshard("spring", "r", 8)) // new buckets have no timestamp yet
 			}
 			if again := b.replay(budgetID("spring"), cutoff); again.Total != first.Total || !again.OK() {
 				t.Errorf("clocks %s apart: %+v at a cutoff of now, %+v a moment later", behind, first.Total, again.Total)
@@ -50,14 +49,13 @@ func TestCutoffIsFinal(t *testing.T) {
 	}
 }
 
-// A node that starts with its clock years ahead is asked for a cutoff of that time. It
-// dates no later entry, and cutoffs of the right time are final again.
+// A cutoff from a clock that is years ahead does not affect later timestamps, and correct cutoffs are still final.
 func TestCutoffOfAClockYearsAheadCountsForNothing(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	b.Clock.Advance(time.Hour)
-	wrong := b.beside(10 * 365 * 24 * time.Hour)
+	wrong := b.newPeer(10 * 365 * 24 * time.Hour)
 	wrong.replay(budgetID("spring"), storetest.Start.Add(9*365*24*time.Hour))
 	b.Must(reserve("spring", "o1", 1))
 	entries := b.AllEntries(budgetID("spring"))
@@ -67,14 +65,14 @@ func TestCutoffOfAClockYearsAheadCountsForNothing(t *testing.T) {
 	b.Clock.Advance(time.Second)
 	cutoff := b.Now()
 	first := b.replay(budgetID("spring"), cutoff)
-	b.beside(-time.Minute).Must(reserve("spring", "o2", 1))
+	b.newPeer(-time.Minute).Must(reserve("spring", "o2", 1))
 	if again := b.replay(budgetID("spring"), cutoff); again.Total != first.Total {
 		t.Errorf("%+v at a cutoff, %+v a moment later", first.Total, again.Total)
 	}
 	b.Audit()
 }
 
-// A batch whose time was taken before the cutoff commits after the replay.
+// A batch that read the clock before the cutoff commits after the replay.
 func TestCutoffIsFinalForWhatIsUnderWay(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -113,12 +111,11 @@ func (b *bench) statement(name string, from, cutoff time.Time) *views.Statement 
 	return v
 }
 
-// A node whose clock was hours ahead leaves its time to none of the entries that
-// follow, and cutoffs after them count what it wrote.
+// Entries written after those of a clock that was hours ahead get the correct time, and later cutoffs include both.
 func TestEntriesAfterAWrongClockHaveTheRightTime(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	wrong := b.beside(2 * time.Hour)
+	wrong := b.newPeer(2 * time.Hour)
 	b.Must(wallet("acme", ledger.Policy{}), onBudget(ledger.OpFund, "acme", "f1", 1000))
 	b.Clock.Advance(time.Minute)
 	wrong.Must(job(ledger.OpCharge, "a", 30), job(ledger.OpCharge, "b", 5))
@@ -148,11 +145,11 @@ func TestEntriesAfterAWrongClockHaveTheRightTime(t *testing.T) {
 	}
 }
 
-// Clocks that are a little apart, as they are, take no entry back in time.
+// Small clock skew never makes a bucket's timestamps decrease.
 func TestTimesOfABucketDoNotGoBack(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	ahead := b.beside(db.MaxClockLead)
+	ahead := b.newPeer(db.MaxClockLead)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	last := ahead.Must(reserve("spring", "a", 1)).Outcome.At
 	if at := b.Must(reserve("spring", "b", 1)).Outcome.At; !at.Equal(last) {
@@ -191,7 +188,7 @@ func TestCutoffOfThisSecondIsTooRecent(t *testing.T) {
 	if r := b.replay(budgetID("acme"), time.Time{}); !r.Snapshot {
 		t.Errorf("%+v", r)
 	}
-	// However many cutoffs are asked for, the budget's row changes once a second.
+	// The budget row changes at most once per second, for any number of cutoffs.
 	writes := engine.writes.Load()
 	for i := range 100 {
 		b.replay(budgetID("acme"), storetest.Start.Add(time.Second+time.Duration(i)*time.Millisecond))
@@ -201,13 +198,12 @@ func TestCutoffOfThisSecondIsTooRecent(t *testing.T) {
 	}
 }
 
-// What a clock far ahead has put off by hours comes back when the indexes of what
-// is due are made again; what waits for good reason stays.
+// Rebuilding the due indexes reschedules work that a fast clock postponed, and leaves legitimate delays alone.
 func TestRebuildRecallsWork(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	ctx := context.Background()
-	wrong := b.beside(2 * time.Hour)
+	wrong := b.newPeer(2 * time.Hour)
 	patient := queued("patient")
 	patient.Delay = 90 * time.Minute
 	b.enqueue(queued("failing"), queued("leased"), patient)
@@ -241,12 +237,12 @@ func TestRebuildRecallsWork(t *testing.T) {
 	b.Audit()
 }
 
-// A node that begins before its machine knows the date (1970, or that of its board)
-// dates no entry before its budget: all cutoffs since then would count it.
+// A node that boots with an unset clock does not date entries before the budget's creation, which would change past
+// cutoffs.
 func TestEntriesOfAClockBeforeTheBudget(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	dateless := b.beside(time.Unix(0, 0).Sub(storetest.Start))
+	dateless := b.newPeer(time.Unix(0, 0).Sub(storetest.Start))
 	b.Must(wallet("acme", ledger.Policy{}), onBudget(ledger.OpFund, "acme", "f1", 1000))
 	b.Clock.Advance(time.Hour)
 	b.Must(job(ledger.OpCharge, "a", 30))

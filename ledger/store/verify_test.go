@@ -20,7 +20,7 @@ import (
 
 const everyDay = 24 * time.Hour
 
-// verify steps over a bucket until it is through.
+// verify runs verification steps until the bucket is done.
 func (b *bench) verify(id ledger.BucketID, r schema.Round) audit.Verification {
 	b.Helper()
 	for range 1000 {
@@ -36,8 +36,7 @@ func (b *bench) verify(id ledger.BucketID, r schema.Round) audit.Verification {
 	return audit.Verification{}
 }
 
-// Each step goes on where the last one stopped, also in another process; RoundAll
-// begins again once its time has come.
+// Each step resumes from the last, even in another process. RoundAll restarts when it is due.
 func TestVerifyGoesOnWhereItStopped(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -78,7 +77,7 @@ func TestVerifyGoesOnWhereItStopped(t *testing.T) {
 	if got, err := b.Auditor().VerifyNext(context.Background(), ledger.BucketID{Budget: budgetID("none")}, 0, schema.RoundNew, everyDay); err != nil || got.Problem != "bucket none#0 has no row" {
 		t.Errorf("a bucket that is not there: %+v, %v", got, err)
 	}
-	// A record that is lost, or cannot be read, only costs time.
+	// A missing or corrupt progress record only causes repeated work.
 	b.Set(b.Keys.VerifiedKey(schema.RoundNew, id), []byte{77})
 	if got := b.verify(id, schema.RoundNew); got.Problem != "" || got.To != head+1 {
 		t.Errorf("after a bad record: %+v", got)
@@ -137,14 +136,14 @@ func TestVerifyFindsWhatWasChanged(t *testing.T) {
 	}
 }
 
-// spoil changes one byte of a block that says nothing of its form.
+// spoil changes one byte of a block without breaking its encoding.
 func (b *bench) spoil(id ledger.BucketID, first uint64) {
 	b.Helper()
 	r := b.Rows(kv.KeyRange(b.Keys.Block(id, first)))[0]
 	b.Set(r.Key, []byte(strings.Replace(string(r.Value), "n1", "n2", 1)))
 }
 
-// A record that is wrong is found out by the whole bucket, and forgotten.
+// A wrong progress record is detected by a full pass and discarded.
 func TestVerifyWithAWrongRecord(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -162,7 +161,7 @@ func TestVerifyWithAWrongRecord(t *testing.T) {
 	}
 }
 
-// Verification beside traffic, moves and reshards never finds anything.
+// Verification finds no problems during traffic, moves and reshards.
 func TestVerifyUnderTraffic(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -196,7 +195,7 @@ func TestVerifyUnderTraffic(t *testing.T) {
 	}
 }
 
-// A scanner of a term that has passed records nothing.
+// A scanner with a stale term records nothing.
 func TestVerifyBehindTheFence(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
@@ -212,7 +211,7 @@ func TestVerifyBehindTheFence(t *testing.T) {
 	}
 }
 
-// A budget freezes although one of its buckets cannot be read.
+// A budget can be frozen even if one of its buckets is corrupt.
 func TestFreezeWithABrokenBucket(t *testing.T) {
 	t.Parallel()
 	for _, broken := range [][]byte{{9}, nil} {

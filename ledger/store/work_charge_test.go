@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// facts are those about a job of a wallet, by the time they came.
+// factsOf returns the fact kinds of a charge in arrival order.
 func (b *bench) factsOf(job string) (kinds []fact.Kind) {
 	b.Helper()
 	all, _, err := b.Jobs.Facts(context.Background(), "t1", 0, db.Page{})
@@ -29,7 +29,7 @@ func (b *bench) factsOf(job string) (kinds []fact.Kind) {
 	return kinds
 }
 
-// The end of paid work is told once, whatever becomes of the answer and of the worker.
+// A paid task's completion is reported once, despite lost responses and worker crashes.
 func TestEndOfPaidWorkIsToldOnce(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -43,7 +43,7 @@ func TestEndOfPaidWorkIsToldOnce(t *testing.T) {
 	}
 	b.Clock.Advance(time.Minute)
 	b.NextCommits(embedded.FaultUnknownLost, embedded.FaultUnknownLanded)
-	for range 3 { // one did nothing, one did it and lost the answer
+	for range 3 { // one commit is lost, and one is applied but its response is lost
 		_, _ = b.Jobs.LapseJobs(ctx, mail, 10)
 	}
 	if got := b.factsOf("j"); len(got) != 1 || got[0] != fact.JobFailed {
@@ -62,7 +62,7 @@ func TestEndOfPaidWorkIsToldOnce(t *testing.T) {
 	}
 	b.Audit()
 
-	// One that is lost is found.
+	// The audit detects a missing fact.
 	j, err := b.Jobs.QueueJob(ctx, paid.Key)
 	if err != nil {
 		t.Fatal(storetest.Causes(err))
@@ -78,14 +78,14 @@ func TestEndOfPaidWorkIsToldOnce(t *testing.T) {
 	}
 }
 
-// One charge may pay for more work than an order may have facts, and for work of a name that was
-// forgotten: all of it tells the same two facts.
+// One charge may pay for more tasks than the per-order fact limit, and for reused task names, because all of them
+// report the same two facts.
 func TestChargeThatPaysForMuchWork(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	b := newBench(t)
 	for i := range fact.MaxPerOrder + 2 {
-		paid := queued(fmt.Sprint("frame", i%fact.MaxPerOrder)) // the first two come again
+		paid := queued(fmt.Sprint("frame", i%fact.MaxPerOrder)) // the first two names are reused
 		paid.Charge = work.Charge{Job: "film", Attempt: 1}
 		if got := b.enqueue(paid)[0]; got.Err != nil || got.Replayed {
 			t.Fatalf("%d: %+v", i, got)
@@ -111,7 +111,7 @@ func TestChargeThatPaysForMuchWork(t *testing.T) {
 	b.Audit()
 }
 
-// What a job says of its charge is part of its request, and has to make sense.
+// A task's charge reference is part of its request and is validated.
 func TestChargeOfAJob(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

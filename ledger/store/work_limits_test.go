@@ -17,9 +17,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// A flood of one tenant keeps nobody else waiting: another tenant's job is
-// leased by its first call, found by the first sweep, and reads no more rows
-// than without the flood.
+// One tenant's backlog does not delay another tenant's task, which is leased by the first call and found by the first
+// sweep with no extra reads.
 func TestFloodStarvesNobody(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -107,8 +106,8 @@ func TestWorkLimits(t *testing.T) {
 	b.checkWork()
 }
 
-// Whatever befalls the first commits: a job is enqueued once, leased once, and
-// ended once, and the call's own answers are no replays.
+// Under any commit fault, a task is enqueued, leased and finished once, and callers get original results, not
+// replays.
 func TestWorkUnknownOutcomes(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -146,7 +145,7 @@ func TestWorkUnknownOutcomes(t *testing.T) {
 	}
 }
 
-// Many workers of two processes: every job goes to one of them.
+// With many workers in two processes, each task is leased to exactly one.
 func TestLeasesAreExclusive(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()

@@ -12,17 +12,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// naiveJob is what a queue should have of a job.
+// naiveJob is the reference model of a task.
 type naiveJob struct {
 	state  string
 	failed int
-	due    time.Time // of a lease, or not before
+	due    time.Time // lease expiry or earliest start
 	token  string
 }
 
-// Random operations on a queue, with workers that die, stale tokens and the
-// clock in between: every job is where a naive model says, nobody holds a job
-// that another holds, and the index and counters agree with the rows.
+// After random queue operations, worker crashes, stale tokens and clock advances, tasks match the model, leases are
+// exclusive, and the indexes and counters match the rows.
 func TestQueueFollowsModel(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -79,7 +78,7 @@ func TestQueueFollowsModel(t *testing.T) {
 					given[j.Key.ID] = j
 				}
 				lapsed := 0
-				for _, m := range jobs { // a call looks at no more run-out leases than it wants jobs
+				for _, m := range jobs { // a call examines at most n expired leases
 					if m.state == "LEASED" && !m.due.After(b.Now()) {
 						lapsed++
 					}
@@ -89,7 +88,7 @@ func TestQueueFollowsModel(t *testing.T) {
 					j, leased := given[id]
 					if m.state == "LEASED" && !m.due.After(b.Now()) && (leased || lapsed <= n) {
 						end(m, false, b.Now())
-					} else if m.state == "LEASED" && !m.due.After(b.Now()) { // beyond the n it looked at
+					} else if m.state == "LEASED" && !m.due.After(b.Now()) { // beyond the n leases examined
 						if row, _ := b.Jobs.QueueJob(ctx, work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}); row.State == work.Dead {
 							end(m, false, b.Now())
 						}

@@ -58,7 +58,7 @@ func (b *bench) stats(p work.Place) jobs.QueueStats {
 	return st
 }
 
-// checkWork compares every index and counter of the queues with the jobs.
+// checkWork checks every queue index and counter against the task rows.
 func (b *bench) checkWork() {
 	b.Helper()
 	want := map[string]string{}
@@ -159,8 +159,7 @@ func TestQueueLife(t *testing.T) {
 	}
 }
 
-// A worker that dies in the middle of a job: its lease runs out, another worker
-// gets the job, and what the first one says later is refused.
+// When a worker dies, its lease expires, another worker gets the task, and late calls from the first are rejected.
 func TestWorkerDies(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
@@ -195,8 +194,7 @@ func TestWorkerDies(t *testing.T) {
 
 func last[T any](_ T, err error) error { return err }
 
-// Nobody has to ask for a lease that ran out: the sweep ends it, and after the
-// last attempt makes it a dead letter.
+// The sweep ends expired leases, and dead-letters a task after its last attempt.
 func TestSweeps(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()

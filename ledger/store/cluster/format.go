@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Format3 reports whether format 3 may be written. It is [db.DB.Format3] for code outside a
-// transaction, and starts none once this process has seen format 3. True stays true.
+// Format3 reports whether format 3 may be written. It is [db.DB.Format3] for code outside a transaction. A true
+// result is permanent and cached.
 func (s *Cluster) Format3(ctx context.Context) (raised bool, err error) {
 	if s.db.KnownFormat3() {
 		return true, nil
@@ -29,13 +29,13 @@ func (s *Cluster) RequireFormat3(ctx context.Context, feature string) error {
 	return s.db.Read(ctx, func(r kv.Reader) error { return s.db.RequireFormat3(r, feature) })
 }
 
-// FormatStatus describes the store's format and the nodes that it depends on.
+// FormatStatus describes the formats of the store and its nodes.
 type FormatStatus struct {
 	// Format is the store's format.
 	Format uint64
-	// Nodes are all nodes with a heartbeat, ordered by id.
+	// Nodes lists all nodes that have a heartbeat, ordered by ID.
 	Nodes []schema.NodeFormat
-	// Steps says what an operator must do before the format is raised; empty if nothing.
+	// Steps describes what an operator must do before the format can be raised, if anything.
 	Steps string
 }
 
@@ -60,21 +60,21 @@ func (s *Cluster) formatStatus(r kv.Reader) (FormatStatus, error) {
 	return FormatStatus{Format: schema.Format2, Nodes: nodes, Steps: s.db.UpgradeSteps(nodes)}, nil
 }
 
-// RaiseFormat raises the store to schema.MaxFormat in one transaction, if this process and
-// every node with a heartbeat allow it. It returns the resulting status. From the commit on,
-// older releases refuse to open the store, and their running nodes cannot execute commands.
+// RaiseFormat raises the store to schema.MaxFormat in one transaction, if this process and every node with a
+// heartbeat allow it, and returns the resulting status. After the commit, older releases cannot open the store or
+// execute commands.
 func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if st, err = s.formatStatus(tx); err != nil || st.Format == schema.MaxFormat || st.Steps != "" {
 			return err
 		}
-		in, err := s.Prepare(tx)
+		info, err := s.Prepare(tx)
 		if err != nil {
 			return err
 		}
 		st.Format = schema.MaxFormat
 		tx.Set(s.keys.Meta(schema.MetaFormat), schema.EncodeFormat(st.Format))
-		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(in.Incarnation, st.Format))
+		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(info.Incarnation, st.Format))
 		return nil
 	})
 	if err != nil {
@@ -84,15 +84,15 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 	return st, nil
 }
 
-// advertise writes this process's formats beside its heartbeat m.
+// advertise stores this process's supported formats alongside heartbeat m.
 func (s *Cluster) advertise(tx kv.Tx, m *schema.Member) {
 	f := schema.NodeFormat{Run: m.Run, Reads: schema.MaxFormat, Allows: s.db.AllowedFormat()}
 	tx.Set(s.keys.Member(schema.MemberFormat, m.Node), schema.EncodeNodeFormat(f))
 }
 
-// EvictOutdated takes the id of every node that cannot read the store's format, and returns
-// those ids. Such a node was paused during the raise, or was just starting. Its commands fail
-// already; at its next heartbeat it finds another run under its id and exits.
+// EvictOutdated overwrites the heartbeat of every node that cannot read the store's format, and returns their IDs.
+// Such a node was paused or starting during the raise, and its commands already fail. At its next heartbeat, it finds
+// another run under its ID and exits.
 func (s *Cluster) EvictOutdated(ctx context.Context) (evicted []string, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		evicted = nil
@@ -108,7 +108,7 @@ func (s *Cluster) EvictOutdated(ctx context.Context) (evicted []string, err erro
 	return evicted, err
 }
 
-// evictedAddress appears in the last error of an evicted node, in place of an address.
+// evictedAddress replaces the address in the error with which an evicted node exits.
 const evictedAddress = "a newer version of coffer (the store's format was raised: upgrade this node)"
 
 // Outdated returns the nodes that cannot read the store's format.

@@ -10,19 +10,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Cluster is what the nodes over one store know of each other, and what they agree
-// on: who leads, who lives, and the store's incarnation.
+// Cluster provides access to leadership, membership, sessions and store metadata.
 type Cluster struct {
 	db   *db.DB
 	keys *schema.Keys
 }
 
-// New makes the part of a store that keeps its nodes.
+// New returns a Cluster backed by d.
 func New(d *db.DB) *Cluster { return &Cluster{db: d, keys: &d.Keys} }
 
-// Claim makes node the leader of a term. The fence only rises: a term below
-// the current one is refused with FENCED, and so is the current one where
-// another node has it. From its commit on nothing of an earlier term commits.
+// Claim makes node the leader for term. It fails with FENCED if term is lower than the current term, or equal to it
+// and held by another node. After the claim commits, no transaction of an earlier term can commit.
 func (s *Cluster) Claim(ctx context.Context, term uint64, node string) error {
 	return s.claim(ctx, node, func(cur schema.Leader) (uint64, error) {
 		if term == 0 || term < cur.Term || (term == cur.Term && node != cur.Node) {
@@ -32,8 +30,7 @@ func (s *Cluster) Claim(ctx context.Context, term uint64, node string) error {
 	})
 }
 
-// ClaimNext makes node the leader of the term after the current one, and
-// returns it.
+// ClaimNext makes node the leader for the next term and returns that term.
 func (s *Cluster) ClaimNext(ctx context.Context, node string) (term uint64, err error) {
 	err = s.claim(ctx, node, func(cur schema.Leader) (uint64, error) {
 		term = cur.Term + 1
@@ -64,7 +61,7 @@ func (s *Cluster) claim(ctx context.Context, node string, next func(schema.Leade
 	})
 }
 
-// Beat sends a heartbeat of the leader whose term the context has.
+// Beat records a leader heartbeat, fenced by the term of ctx.
 func (s *Cluster) Beat(ctx context.Context) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.Add(s.keys.LeaderBeat(), schema.One)
@@ -72,7 +69,7 @@ func (s *Cluster) Beat(ctx context.Context) error {
 	})
 }
 
-// Leader reads who leads.
+// Leader returns the current leader.
 func (s *Cluster) Leader(ctx context.Context) (l schema.Leader, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		row, beats := r.Get(s.keys.Leader()), r.Get(s.keys.LeaderBeat())

@@ -9,12 +9,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Heartbeat writes a node's heartbeat and returns the one that stands then.
-// It stands in for one of the same run, for none at all, and for dead, which the
-// caller has watched in vain; any other is of another process with the same id,
-// and is returned instead. A node that is not there yet is refused when
-// MaxMembers others are.
-func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stands schema.Member, err error) {
+// Heartbeat writes heartbeat m and returns the heartbeat that is stored afterwards. It overwrites only a heartbeat of
+// the same run or one equal to dead, which the caller has observed to be stale. Any other heartbeat belongs to a live
+// process with the same ID and is returned unchanged. A new node is rejected if the cluster already has MaxMembers
+// nodes.
+func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored schema.Member, err error) {
 	if m.Node == "" || len(m.Node) > ledger.MaxIDBytes || len(m.Address) > schema.MaxAddress || len(m.Sees) > schema.MaxMembers {
 		return schema.Member{}, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "node", Value: fmt.Sprintf("%.40q", m.Node),
@@ -23,12 +22,12 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stands 
 		}
 	}
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		now, known, err := s.member(tx, m.Node)
+		cur, known, err := s.member(tx, m.Node)
 		if err != nil {
 			return err
 		}
-		if known && now.Run != m.Run && (now.Run != dead.Run || now.Beat != dead.Beat) {
-			stands = now
+		if known && cur.Run != m.Run && (cur.Run != dead.Run || cur.Beat != dead.Beat) {
+			stored = cur
 			return nil
 		}
 		if !known {
@@ -43,7 +42,7 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stands 
 				}
 			}
 		}
-		stands = m
+		stored = m
 		tx.Set(s.keys.Member(schema.MemberRows, m.Node), schema.EncodeMember(&m))
 		s.advertise(tx, &m)
 		return nil
@@ -51,7 +50,7 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stands 
 	if err != nil {
 		return schema.Member{}, err
 	}
-	return stands, nil
+	return stored, nil
 }
 
 // member reads the heartbeat of one node.
@@ -66,10 +65,10 @@ func (s *Cluster) member(tx kv.Tx, node string) (m schema.Member, known bool, er
 	return m, true, nil
 }
 
-// Leave removes the heartbeat of a run of a node, and none of another run.
+// Leave removes a node's heartbeat if it belongs to the given run.
 func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if now, known, err := s.member(tx, node); err != nil || !known || now.Run != run {
+		if cur, known, err := s.member(tx, node); err != nil || !known || cur.Run != run {
 			return err
 		}
 		tx.Clear(s.keys.Member(schema.MemberRows, node))
@@ -78,15 +77,14 @@ func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 	})
 }
 
-// Forget removes a node's heartbeat and its mark, unless it has given another
-// one than m since.
+// Forget removes a node's heartbeat and drain request, unless the heartbeat has changed since m.
 func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		now, known, err := s.member(tx, m.Node)
+		cur, known, err := s.member(tx, m.Node)
 		if err != nil || !known {
 			return err
 		}
-		if now.Run == m.Run && now.Beat == m.Beat {
+		if cur.Run == m.Run && cur.Beat == m.Beat {
 			tx.Clear(s.keys.Member(schema.MemberRows, m.Node))
 			tx.Clear(s.keys.Member(schema.MemberDrain, m.Node))
 			tx.Clear(s.keys.Member(schema.MemberFormat, m.Node))
@@ -95,7 +93,7 @@ func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 	})
 }
 
-// MarkDrain asks a node to drain, or takes that back.
+// MarkDrain sets or clears a node's drain request.
 func (s *Cluster) MarkDrain(ctx context.Context, node string, drain bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if k := s.keys.Member(schema.MemberDrain, node); drain {
@@ -107,8 +105,7 @@ func (s *Cluster) MarkDrain(ctx context.Context, node string, drain bool) error 
 	})
 }
 
-// Members reads the heartbeats of all nodes, in the order of their ids, and
-// which of them an operator has asked to drain.
+// Members returns the heartbeats of all nodes, ordered by ID, and the set of nodes with a drain request.
 func (s *Cluster) Members(ctx context.Context) (members []schema.Member, drain map[string]bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		members, drain = nil, map[string]bool{}

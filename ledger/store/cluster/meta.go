@@ -11,35 +11,35 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Info is what a store says of itself.
+// Info is the store's metadata.
 type Info struct {
 	Format      uint64 `json:"format"`
 	Incarnation uint64 `json:"incarnation"`
-	// Quiet: the store is a copy that reaches out to nobody; see [db.DB.Quiet].
+	// Quiet reports whether the store is a restored copy in standby; see [db.DB.Quiet].
 	Quiet bool `json:"quiet"`
 }
 
-// Prepare checks the store's own rows, writing those of an empty ledger.
+// Prepare validates and returns the store's metadata, initializing it for a new ledger.
 func (s *Cluster) Prepare(tx kv.Tx) (Info, error) {
-	var in Info
+	var info Info
 	raw, err := s.meta(tx, schema.MetaFormat, schema.EncodeFormat(s.db.AllowedFormat()))
 	if err != nil {
-		return in, err
+		return info, err
 	}
-	if in.Format, err = schema.DecodeFormat(raw); err != nil {
-		return in, err
+	if info.Format, err = schema.DecodeFormat(raw); err != nil {
+		return info, err
 	}
-	if raw, err = s.meta(tx, schema.MetaIncarnation, schema.EncodeIncarnation(1, in.Format)); err != nil {
-		return in, err
+	if raw, err = s.meta(tx, schema.MetaIncarnation, schema.EncodeIncarnation(1, info.Format)); err != nil {
+		return info, err
 	}
-	if in.Incarnation, _, err = schema.DecodeIncarnation(raw); err != nil {
-		return in, err
+	if info.Incarnation, _, err = schema.DecodeIncarnation(raw); err != nil {
+		return info, err
 	}
-	in.Quiet, err = s.db.Quiet(tx)
-	return in, err
+	info.Quiet, err = s.db.Quiet(tx)
+	return info, err
 }
 
-// meta reads a row of the store's own, writing the default where there is none.
+// meta reads a metadata row, writing def if the row is absent.
 func (s *Cluster) meta(tx kv.Tx, name string, def []byte) ([]byte, error) {
 	k := s.keys.Meta(name)
 	v, ok, err := tx.Get(k).Wait()
@@ -53,20 +53,19 @@ func (s *Cluster) meta(tx kv.Tx, name string, def []byte) ([]byte, error) {
 	return def, nil
 }
 
-// Info reads what the store says of itself.
-func (s *Cluster) Info(ctx context.Context) (in Info, err error) {
+// Info returns the store's metadata.
+func (s *Cluster) Info(ctx context.Context) (info Info, err error) {
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		in, err = s.Prepare(tx)
+		info, err = s.Prepare(tx)
 		return err
 	})
 	if err != nil {
-		return Info{}, fmt.Errorf("read the store's own rows: %w", err)
+		return Info{}, fmt.Errorf("read store metadata: %w", err)
 	}
-	return in, nil
+	return info, nil
 }
 
-// Probe writes a row of the store's own that means nothing, and reads it back
-// in another transaction. It returns how long each took.
+// Probe writes a scratch row, reads it back in another transaction and returns the latency of each step.
 func (s *Cluster) Probe(ctx context.Context) (write, read time.Duration, err error) {
 	mark := binary.BigEndian.AppendUint64(nil, uint64(time.Now().UnixNano()))
 	start := time.Now()
@@ -75,7 +74,7 @@ func (s *Cluster) Probe(ctx context.Context) (write, read time.Duration, err err
 		return nil
 	})
 	if err != nil {
-		return 0, 0, fmt.Errorf("write a row: %w", err)
+		return 0, 0, fmt.Errorf("write probe row: %w", err)
 	}
 	write, start = time.Since(start), time.Now()
 	var found bool
@@ -85,69 +84,67 @@ func (s *Cluster) Probe(ctx context.Context) (write, read time.Duration, err err
 	})
 	switch {
 	case err != nil:
-		return 0, 0, fmt.Errorf("read the row that was written: %w", err)
+		return 0, 0, fmt.Errorf("read probe row: %w", err)
 	case !found:
-		return 0, 0, fmt.Errorf("read the row that was written: %w", errLost)
+		return 0, 0, fmt.Errorf("read probe row: %w", errProbeMissing)
 	}
 	return write, time.Since(start), nil
 }
 
-var errLost = errors.New("it is not there")
+var errProbeMissing = errors.New("row not found")
 
-// SetIncarnation raises the store's incarnation, which leads the key of every
-// outbox pointer. It is needed when the store's stamps may begin again below
-// those already given: after a restore from a backup, or a move to another
-// cluster. Every transaction reads it, so running nodes follow at once.
+// SetIncarnation raises the store's incarnation, which prefixes the key of every outbox pointer, and returns the
+// previous value. It is required whenever commit stamps may restart lower: after a restore from backup or a move to
+// another cluster. Running nodes pick up the change with their next transaction.
 //
-// The store is quiet from then on, until GoLive. Setting the present value does nothing; a lower one
-// is refused.
-func (s *Cluster) SetIncarnation(ctx context.Context, n uint64) (was uint64, err error) {
+// The store is then in standby until GoLive is called. Setting the current value has no effect, and a lower value is
+// rejected.
+func (s *Cluster) SetIncarnation(ctx context.Context, n uint64) (prev uint64, err error) {
 	if n < 1 || n > schema.MaxIncarnation {
 		return 0, fmt.Errorf("incarnation is %d (allowed: 1 to %d)", n, uint64(schema.MaxIncarnation))
 	}
-	was, _, err = s.raise(ctx, func(uint64) uint64 { return n })
-	return was, err
+	prev, _, err = s.raise(ctx, func(uint64) uint64 { return n })
+	return prev, err
 }
 
-// NextIncarnation is SetIncarnation to one that the ledger never had. An older copy
-// cannot know which those were, so it is taken from the clock: the seconds since 1970.
-func (s *Cluster) NextIncarnation(ctx context.Context) (was, now uint64, err error) {
-	return s.raise(ctx, func(was uint64) uint64 { return max(was+1, uint64(max(0, s.db.Now().Unix()))) })
+// NextIncarnation is like SetIncarnation but picks an unused value. An old copy cannot know which values were used
+// later, so the value is based on the current Unix time in seconds.
+func (s *Cluster) NextIncarnation(ctx context.Context) (prev, cur uint64, err error) {
+	return s.raise(ctx, func(prev uint64) uint64 { return max(prev+1, uint64(max(0, s.db.Now().Unix()))) })
 }
 
-func (s *Cluster) raise(ctx context.Context, to func(was uint64) uint64) (was, now uint64, err error) {
+func (s *Cluster) raise(ctx context.Context, to func(prev uint64) uint64) (prev, cur uint64, err error) {
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		in, err := s.Prepare(tx)
+		info, err := s.Prepare(tx)
 		if err != nil {
 			return err
 		}
-		if was, now = in.Incarnation, to(in.Incarnation); now < was {
-			return fmt.Errorf("incarnation is %d (allowed: more than %d, which the store has; it never goes back)", now, was)
+		if prev, cur = info.Incarnation, to(info.Incarnation); cur < prev {
+			return fmt.Errorf("incarnation is %d (allowed: more than %d, which the store has; it never goes back)", cur, prev)
 		}
-		if _, err := s.meta(tx, schema.MetaLive, binary.BigEndian.AppendUint64(nil, was)); err != nil {
+		if _, err := s.meta(tx, schema.MetaLive, binary.BigEndian.AppendUint64(nil, prev)); err != nil {
 			return err
 		}
-		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(now, in.Format))
-		tx.Add(s.keys.SinkChanges(), schema.One) // has relays look whether they may deliver
+		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(cur, info.Format))
+		tx.Add(s.keys.SinkChanges(), schema.One) // makes relays recheck whether they may deliver
 		return nil
 	})
 	if err != nil {
 		return 0, 0, fmt.Errorf("set the store's incarnation: %w", err)
 	}
-	return was, now, nil
+	return prev, cur, nil
 }
 
-// GoLive says that this store is the live one, and no copy of it: it is quiet no more. It reports
-// whether it was.
-func (s *Cluster) GoLive(ctx context.Context) (was bool, err error) {
+// GoLive takes the store out of standby and reports whether it was in standby.
+func (s *Cluster) GoLive(ctx context.Context) (wasStandby bool, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		in, err := s.Prepare(tx)
-		if was = in.Quiet; err != nil || !was {
+		info, err := s.Prepare(tx)
+		if wasStandby = info.Quiet; err != nil || !wasStandby {
 			return err
 		}
-		tx.Set(s.keys.Meta(schema.MetaLive), binary.BigEndian.AppendUint64(nil, in.Incarnation))
+		tx.Set(s.keys.Meta(schema.MetaLive), binary.BigEndian.AppendUint64(nil, info.Incarnation))
 		tx.Add(s.keys.SinkChanges(), schema.One)
 		return nil
 	})
-	return was, err
+	return wasStandby, err
 }

@@ -7,16 +7,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// sweptSessions is how many sessions a new one looks at, to remove those that have ended.
-const sweptSessions = 256
+// sessionSweepSize is the number of sessions that OpenSession checks for expiry.
+const sessionSweepSize = 256
 
-// OpenSession keeps a person's session under the hash of its secret, so that who reads the
-// store cannot use it. Of the sessions behind the new one in the order of hashes it removes
-// those that have ended: hashes are random, so each has its turn.
+// OpenSession stores a login session under the hash of its secret, so that read access to the store does not allow
+// using it. It also removes expired sessions among those that follow in hash order. Hashes are random, so every
+// session is eventually checked.
 func (s *Cluster) OpenSession(ctx context.Context, hash [32]byte, v schema.Session) error {
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		rows, _, err := tx.Snapshot().Range(s.keys.SessionsFrom(hash), kv.RangeOptions{Limit: sweptSessions}).Wait()
+		rows, _, err := tx.Snapshot().Range(s.keys.SessionsFrom(hash), kv.RangeOptions{Limit: sessionSweepSize}).Wait()
 		if err != nil {
 			return err
 		}
@@ -30,7 +30,7 @@ func (s *Cluster) OpenSession(ctx context.Context, hash [32]byte, v schema.Sessi
 	})
 }
 
-// Session reads a session; known is false where there is none, or none any more.
+// Session returns a session. known is false if the session does not exist or has expired.
 func (s *Cluster) Session(ctx context.Context, hash [32]byte) (v schema.Session, known bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		var raw []byte
@@ -45,7 +45,7 @@ func (s *Cluster) Session(ctx context.Context, hash [32]byte) (v schema.Session,
 	return v, known && s.db.Now().Before(v.Ends), err
 }
 
-// CloseSession ends a session.
+// CloseSession deletes a session.
 func (s *Cluster) CloseSession(ctx context.Context, hash [32]byte) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.Clear(s.keys.Session(hash))

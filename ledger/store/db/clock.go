@@ -7,69 +7,62 @@ import (
 )
 
 const (
-	// ClockTolerance is the largest step of the machine's clock that is taken as
-	// it comes: what keeps clocks right moves them by less.
+	// ClockTolerance is the largest wall clock step that is accepted immediately. Normal time synchronization makes
+	// smaller steps.
 	ClockTolerance = time.Second
-	// ClockPatience is how long a larger step must last before it is believed.
+	// ClockPatience is how long a larger step must persist before it is accepted.
 	ClockPatience = time.Minute
-	// MaxClockLead is how far the last block of a bucket may be ahead of this
-	// node's clock for the next one to keep that time. What is further ahead was
-	// stamped by a clock that was wrong.
+	// MaxClockLead is how far a bucket's last block may be ahead of the local clock and still be a lower bound for
+	// the next timestamp. A block further ahead is assumed to come from a wrong clock.
 	MaxClockLead = time.Minute
-	// MaxFinalLead is how far a budget's Final may be ahead of this node's clock and
-	// still count. Clocks that are further apart are not two opinions: the one ahead
-	// was wrong, and entries must not be dated after its cutoffs until that time has
-	// come.
+	// MaxFinalLead is how far a budget's Final may be ahead of the local clock and still be honored. A cutoff further
+	// ahead is assumed to come from a wrong clock and must not push entries into the future.
 	MaxFinalLead = 24 * time.Hour
 )
 
-// Clock tells the ledger's time in one process: the machine's wall clock, as long
-// as the monotonic clock bears it out. A wall clock that jumps is not followed
-// until it has kept its new time for ClockPatience; until then the time goes on
-// from where it was, by the monotonic clock. So a machine that was hours ahead for
-// some seconds leaves no trace in what is written.
+// Clock provides the ledger time of a process: the wall clock, checked against the monotonic clock. After a wall
+// clock jump, the ledger time keeps advancing with the monotonic clock until the new time has been stable for
+// ClockPatience. A brief jump therefore never affects stored data.
 //
-// It is safe for concurrent use. Everything in a process that writes times, or
-// compares with written ones, shares one.
+// A Clock is safe for concurrent use. All code in a process that writes or compares stored times must share one.
 type Clock struct {
 	read func() (wall time.Time, mono time.Duration)
-	// slept is how long the machine has slept since it booted. Its monotonic clock
-	// stands still then, and its wall clock is right all the same.
+	// slept returns the total time that the machine has been suspended since boot. During a suspend, the monotonic
+	// clock stops but the wall clock stays correct.
 	slept func() time.Duration
 
 	mu sync.Mutex
-	// asleep is what slept said when the ledger's time took it into account.
-	asleep time.Duration
-	// zero is the ledger's time when the monotonic clock was 0, doubted the same
-	// by a wall clock that jumped, and since when it has been there.
-	zero, doubted time.Time
-	since         time.Duration
-	status        ClockStatus
+	// lastSlept is the suspend time already included in the ledger time.
+	lastSlept time.Duration
+	// epoch is the ledger time at monotonic time 0. candidate is the epoch implied by an unconfirmed wall clock jump,
+	// first seen at monotonic time since.
+	epoch, candidate time.Time
+	since            time.Duration
+	status           ClockStatus
 }
 
-// ClockStatus is how a Clock stands to the machine's wall clock.
+// ClockStatus describes how a Clock differs from the wall clock.
 type ClockStatus struct {
-	// Off is how far the wall clock is ahead of the ledger's time (behind, where
-	// it is negative), while it is not believed; 0 while it is.
+	// Off is the wall clock minus the ledger time during an unconfirmed jump, and 0 otherwise.
 	Off time.Duration
-	// Jumps is how often it jumped, Followed how often it stayed where it was then.
+	// Jumps counts wall clock jumps, and Followed counts those that were eventually accepted.
 	Jumps, Followed uint64
 }
 
-// Err is nil while the wall clock is believed.
+// Err returns an error during an unconfirmed jump, and nil otherwise.
 func (s ClockStatus) Err() error {
 	if s.Off == 0 {
 		return nil
 	}
-	way := "ahead"
+	direction := "ahead"
 	if s.Off < 0 {
-		way = "back"
+		direction = "back"
 	}
 	return fmt.Errorf("the clock of this machine jumped %s by %s, which its monotonic clock contradicts; the ledger's time goes on without it, and follows once it has stayed there for %s",
-		way, s.Off.Abs().Round(time.Millisecond), ClockPatience)
+		direction, s.Off.Abs().Round(time.Millisecond), ClockPatience)
 }
 
-// NewClock makes a clock that reads those of the machine.
+// NewClock returns a Clock that reads the system clocks.
 func NewClock() *Clock {
 	start := time.Now()
 	return NewClockOf(func() (time.Time, time.Duration) {
@@ -78,49 +71,47 @@ func NewClock() *Clock {
 	})
 }
 
-// NewClockOf makes a clock over one that read gives: its wall time, and the time
-// since any fixed moment by a clock that nobody sets.
+// NewClockOf returns a Clock that gets the wall time and a monotonic reading from read.
 func NewClockOf(read func() (wall time.Time, mono time.Duration)) *Clock {
 	return ClockOver(read, machineSlept)
 }
 
-// ClockOver is NewClockOf with what tells how long the machine has slept since it
-// booted.
+// ClockOver is like NewClockOf but also takes a function that returns the total suspend time since boot.
 func ClockOver(read func() (time.Time, time.Duration), slept func() time.Duration) *Clock {
-	return &Clock{read: read, slept: slept, asleep: slept()}
+	return &Clock{read: read, slept: slept, lastSlept: slept()}
 }
 
-// Now is the ledger's time.
+// Now returns the ledger time.
 func (c *Clock) Now() time.Time {
-	now, _ := c.look()
+	now, _ := c.update()
 	return now
 }
 
-// Status compares the ledger's time with the machine's clock.
+// Status compares the ledger time with the wall clock.
 func (c *Clock) Status() ClockStatus {
-	_, s := c.look()
+	_, s := c.update()
 	return s
 }
 
-func (c *Clock) look() (time.Time, ClockStatus) {
+func (c *Clock) update() (time.Time, ClockStatus) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	wall, mono := c.read()
-	zero := wall.Add(-mono)
-	if !c.zero.IsZero() && zero.Sub(c.zero) > ClockTolerance {
-		if d := c.slept() - c.asleep; d > ClockTolerance {
-			c.zero, c.asleep = c.zero.Add(d), c.asleep+d
+	epoch := wall.Add(-mono)
+	if !c.epoch.IsZero() && epoch.Sub(c.epoch) > ClockTolerance {
+		if d := c.slept() - c.lastSlept; d > ClockTolerance {
+			c.epoch, c.lastSlept = c.epoch.Add(d), c.lastSlept+d
 		}
 	}
-	switch off := zero.Sub(c.zero); {
-	case c.zero.IsZero(), off.Abs() <= ClockTolerance:
-		c.zero, c.doubted, c.status.Off = zero, time.Time{}, 0
-	case c.doubted.IsZero(), zero.Sub(c.doubted).Abs() > ClockTolerance:
-		c.doubted, c.since, c.status.Off = zero, mono, off
+	switch off := epoch.Sub(c.epoch); {
+	case c.epoch.IsZero(), off.Abs() <= ClockTolerance:
+		c.epoch, c.candidate, c.status.Off = epoch, time.Time{}, 0
+	case c.candidate.IsZero(), epoch.Sub(c.candidate).Abs() > ClockTolerance:
+		c.candidate, c.since, c.status.Off = epoch, mono, off
 		c.status.Jumps++
 	case mono-c.since >= ClockPatience:
-		c.zero, c.doubted, c.status.Off = zero, time.Time{}, 0
+		c.epoch, c.candidate, c.status.Off = epoch, time.Time{}, 0
 		c.status.Followed++
 	}
-	return c.zero.Add(mono), c.status
+	return c.epoch.Add(mono), c.status
 }

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// machineSlept is how long this machine has slept since it booted: the difference
-// between the clock that goes on meanwhile and the one that the runtime reads.
+// machineSlept returns the total suspend time since boot: the difference between a clock that runs during suspend and
+// the runtime's monotonic clock.
 func machineSlept() time.Duration {
 	boot, awake := int32(7), int32(1) // CLOCK_BOOTTIME, CLOCK_MONOTONIC
 	if runtime.GOOS == "darwin" {

@@ -4,5 +4,5 @@ package db
 
 import "time"
 
-// machineSlept is not known here: the time after a sleep counts as a jump.
+// machineSlept returns 0 on this platform, so resuming from suspend counts as a clock jump.
 func machineSlept() time.Duration { return 0 }

@@ -9,8 +9,7 @@ import (
 
 var began = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// machine has a wall clock that somebody sets, and a monotonic one that nobody
-// can.
+// machine is a fake with a settable wall clock and a monotonic clock.
 type machine struct{ wall, mono time.Duration }
 
 func (m *machine) read() (time.Time, time.Duration) { return began.Add(m.wall), m.mono }
@@ -48,7 +47,7 @@ func TestClockFollowsWhatStays(t *testing.T) {
 	m := &machine{}
 	c := NewClockOf(m.read)
 	c.Now()
-	m.wall -= time.Hour // set right after a start with the wrong time
+	m.wall -= time.Hour // the clock is corrected after starting with the wrong time
 	for range ClockPatience / time.Second {
 		if got := c.Now().Sub(began); got != m.mono {
 			t.Fatalf("after %s the time is %s", m.mono, got)
@@ -63,7 +62,7 @@ func TestClockFollowsWhatStays(t *testing.T) {
 	}
 }
 
-// A clock that is jumping about has no time that could be followed.
+// A wall clock that keeps jumping is never followed.
 func TestClockWaitsForOneThatIsSteady(t *testing.T) {
 	m := &machine{}
 	c := NewClockOf(m.read)
@@ -79,28 +78,27 @@ func TestClockWaitsForOneThatIsSteady(t *testing.T) {
 	}
 }
 
-// While a machine sleeps its monotonic clock stands still. The time that it wakes up
-// to is no jump: a hold that is made then would expire a minute later.
+// Resuming from suspend is not a jump. Otherwise a hold created on resume would expire a minute later.
 func TestClockOfAMachineThatSlept(t *testing.T) {
 	m := &machine{}
-	slept := 3 * time.Hour // since it booted
+	slept := 3 * time.Hour // since boot
 	c := ClockOver(m.read, func() time.Duration { return slept })
 	c.Now()
 	for range 2 {
 		m.wall += 8 * time.Hour
-		slept += 8*time.Hour + time.Millisecond // not read at quite the same moment
+		slept += 8*time.Hour + time.Millisecond // the clocks are not read at exactly the same moment
 		if got := c.Now().Sub(began); got != m.wall || c.Status() != (ClockStatus{}) {
 			t.Fatalf("awake again the time is %s, the machine's %s; %+v", got, m.wall, c.Status())
 		}
 		m.pass(time.Second)
 	}
-	m.wall += 2 * time.Hour // a jump, which no sleep explains
+	m.wall += 2 * time.Hour // a jump without a matching suspend
 	if got := m.wall - c.Now().Sub(began); got != 2*time.Hour {
 		t.Errorf("after a jump the time is %s behind the machine's", got)
 	}
 }
 
-// What is slewed is followed at once.
+// Small adjustments are followed immediately.
 func TestClockFollowsSmallSteps(t *testing.T) {
 	m := &machine{}
 	c := NewClockOf(m.read)

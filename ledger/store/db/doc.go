@@ -1,7 +1,6 @@
-// Package db is a ledger's place in an engine: it runs transactions behind the leader's
-// fence, reads long ranges in several of them, pages lists, and tells the ledger's time.
-// It imports ledger, ledger/kv and ledger/store/schema.
+// Package db wraps a kv.Store with fencing, multi-transaction scans, paging and a clock. It imports ledger, ledger/kv
+// and ledger/store/schema.
 //
-// What fails in the engine leaves this package as a *ledger.Rejection that says whether
-// the transaction certainly did not commit, or that nobody knows.
+// Engine errors are returned as a *ledger.Rejection whose code distinguishes a transaction that did not commit from
+// one with an unknown outcome.
 package db

@@ -9,23 +9,20 @@ import (
 
 type termKey struct{}
 
-// WithTerm puts what is done with the context behind the fence: every
-// read-write transaction of the Store made with it, and every command an
-// executor takes with it, is refused with FENCED once another term is claimed.
-// Term 0 is no fence.
+// WithTerm returns a context fenced by a leader term. Read-write transactions and commands that use the context are
+// rejected with FENCED once another term has been claimed. Term 0 disables fencing.
 func WithTerm(ctx context.Context, term uint64) context.Context {
 	return context.WithValue(ctx, termKey{}, term)
 }
 
-// TermOf is the term of the context, 0 where it has none.
+// TermOf returns the leader term of ctx, or 0 if it has none.
 func TermOf(ctx context.Context) uint64 {
 	t, _ := ctx.Value(termKey{}).(uint64)
 	return t
 }
 
-// fence makes a transaction read the leader's row, serializably, before all
-// else where the context has a term: a claim of another term that commits
-// first makes it fail, and when it runs again it finds that term.
+// fence wraps fn to check the term of ctx, if any, against the leader row. The read is serializable, so a concurrent
+// claim causes a conflict and the retry sees the new term.
 func (s *DB) fence(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) func(kv.Tx, kv.Attempt) error {
 	term := TermOf(ctx)
 	if term == 0 {
@@ -43,7 +40,7 @@ func (s *DB) fence(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) func(k
 	}
 }
 
-// LeaderIn decodes the leader's row; where there is none the term is 0.
+// LeaderIn waits for a read of the leader row and decodes it. The term is 0 if the row is absent.
 func LeaderIn(v kv.Value) (schema.Leader, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {

@@ -9,24 +9,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Format3 asks whether a transaction may write format 3. It is the one gate for all stored
-// forms that release 0.2.0 cannot read or that its audit calls corrupt: until the store's
-// format is raised, nodes of that release may run beside this one.
+// Format3 starts checking whether a transaction may write format 3. It is the single gate for all encodings that
+// release 0.2.0 cannot read or audit, because nodes of that release may be running until the store's format is
+// raised.
 //
-// An existing call keeps its format 2 behavior below the gate. Issue the question with the
-// transaction's other reads:
+// Existing operations keep their format 2 behavior until then. Issue the check together with the transaction's other
+// reads:
 //
 //	gate, row := s.db.Format3(tx), tx.Get(key)
 //	raised, err := gate.Wait()
 //
-// A new feature calls [DB.RequireFormat3] instead. A batch of commands has the answer in its
-// format3 field, and code outside a transaction asks cluster.Cluster.
+// New features call [DB.RequireFormat3] instead. Command batches use their format3 field, and code outside a
+// transaction uses cluster.Cluster.
 //
-// A format only rises, so the gate reads nothing once this process has seen format 3. Before
-// that it reads one row; unless r is a snapshot, the transaction then conflicts with the raise.
-// Decoders do not ask: they accept both formats, since the raise rewrites no data.
+// The format never decreases, so the gate reads nothing once this process has seen format 3. Until then it reads one
+// row, which conflicts with the raise unless r is a snapshot. Decoders accept both formats, because the raise
+// rewrites no data.
 //
-// New stores start at format 3. Tests get one at format 2 from storetest.NewFormat2 or
+// New stores start at format 3. Tests can create a format 2 store with storetest.NewFormat2 or
 // store.Options.MaxFormat, and raise it with cluster.Cluster.RaiseFormat.
 func (s *DB) Format3(r kv.Reader) Gate {
 	if s.format3.Load() {
@@ -35,7 +35,7 @@ func (s *DB) Format3(r kv.Reader) Gate {
 	return Gate{db: s, row: r.Get(s.Keys.Meta(schema.MetaFormat))}
 }
 
-// Gate is the pending answer of [DB.Format3]. The rules of kv.Value apply.
+// Gate is the pending result of [DB.Format3]. The rules of kv.Value apply.
 type Gate struct {
 	db  *DB
 	row kv.Value // nil if the store is known to have format 3
@@ -57,7 +57,7 @@ func (g Gate) Wait() (bool, error) {
 	return g.db.ObserveFormat(format), nil
 }
 
-// ObserveFormat caches a committed format of the store, and reports whether it is 3 or higher.
+// ObserveFormat caches a committed store format and reports whether it is 3 or higher.
 func (s *DB) ObserveFormat(format uint64) bool {
 	if format >= schema.Format3 && !s.format3.Load() {
 		s.format3.Store(true)
@@ -69,9 +69,9 @@ func (s *DB) ObserveFormat(format uint64) bool {
 // may be out of date.
 func (s *DB) KnownFormat3() bool { return s.format3.Load() }
 
-// RequireFormat3 returns nil if format 3 may be written. Otherwise it returns an
-// UPGRADE_REQUIRED *ledger.Rejection that names the nodes to upgrade, or the error of a read.
-// feature is the subject of the message, such as "a payment with line items".
+// RequireFormat3 returns nil if format 3 may be written. Otherwise it returns a read error or an UPGRADE_REQUIRED
+// *ledger.Rejection that lists the nodes to upgrade. feature is the subject of the message, such as "a payment with
+// line items".
 func (s *DB) RequireFormat3(r kv.Reader, feature string) error {
 	if raised, err := s.Format3(r).Wait(); err != nil || raised {
 		return err
@@ -90,30 +90,30 @@ func (s *DB) RequireFormat3(r kv.Reader, feature string) error {
 	}
 }
 
-// UpgradeSteps says what an operator must do before the store can be raised to
-// schema.MaxFormat. It is empty if neither the nodes nor this process hold the store back.
+// UpgradeSteps describes what an operator must do before the store can be raised to schema.MaxFormat. It returns ""
+// if nothing blocks the raise.
 func (s *DB) UpgradeSteps(nodes []schema.NodeFormat) string {
-	var old, held, steps []string
+	var old, capped, steps []string
 	for _, n := range nodes {
 		switch {
 		case n.Reads < schema.MaxFormat:
 			old = append(old, n.Node)
 		case n.Allows < schema.MaxFormat:
-			held = append(held, n.Node)
+			capped = append(capped, n.Node)
 		}
 	}
 	if len(old) > 0 {
 		steps = append(steps, "upgrade these nodes: "+strings.Join(old, ", "))
 	}
-	if len(held) > 0 {
-		steps = append(steps, "remove cluster.max_format from these nodes: "+strings.Join(held, ", "))
+	if len(capped) > 0 {
+		steps = append(steps, "remove cluster.max_format from these nodes: "+strings.Join(capped, ", "))
 	} else if s.AllowedFormat() < schema.MaxFormat {
 		steps = append(steps, "remove cluster.max_format from this node")
 	}
 	return strings.Join(steps, "; ")
 }
 
-// AllowedFormat is the highest format that this process creates a store with or raises it to.
+// AllowedFormat returns the highest format that this process may create or raise a store to.
 func (s *DB) AllowedFormat() uint64 {
 	if s.MaxFormat == 0 {
 		return schema.MaxFormat
@@ -121,8 +121,8 @@ func (s *DB) AllowedFormat() uint64 {
 	return min(max(s.MaxFormat, schema.Format2), schema.MaxFormat)
 }
 
-// NodeFormats returns the formats of all nodes that have a heartbeat, ordered by id. A node
-// that advertises none for its current run is of release 0.2.0 or earlier.
+// NodeFormats returns the formats of all nodes that have a heartbeat, ordered by ID. A node that advertises no format
+// for its current run is assumed to run release 0.2.0 or earlier.
 func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
 	heartbeats := r.Range(s.Keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
 	formats := r.Range(s.Keys.MembersOf(schema.MemberFormat).All(), kv.RangeOptions{})

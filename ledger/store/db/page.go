@@ -9,27 +9,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Page asks for one page of a list.
+// Page is a request for one page of a list.
 type Page struct {
-	// Size is the number of items; 0 means DefaultPageSize, and
-	// MaxPageSize is the most.
+	// Size is the number of items, at most MaxPageSize; 0 means DefaultPageSize.
 	Size int
-	// Token is the NextToken of the page before; empty for the first. A token
-	// is bound to the list and the tenant it came from; any other is refused
-	// with BAD_PAGE_TOKEN.
+	// Token is the NextToken of the previous page, or empty for the first page. A token from another list or tenant
+	// is rejected with BAD_PAGE_TOKEN.
 	Token string
 }
 
-// Bounds of a page.
+// The default and maximum page sizes.
 const (
 	DefaultPageSize = 100
 	MaxPageSize     = 1000
 )
 
-// PageToken is the token of a list's next page: the key this one ended with, without the store's
-// prefix, and a checksum that binds it to its list, so that a made-up token,
-// or one of another list or tenant, is refused. What it can reach is bounded
-// by the list's own range in any case.
+// PageToken returns the token for the page after key k. It contains the key without the store prefix and a checksum
+// that binds it to list, so that malformed tokens and tokens from other lists or tenants are rejected. In any case, a
+// token cannot reach outside the list's key range.
 func (s *DB) PageToken(list string, k []byte) string {
 	body := s.Keys.Relative(k)
 	sum := crc32.NewIEEE()
@@ -39,7 +36,7 @@ func (s *DB) PageToken(list string, k []byte) string {
 	return base64.RawURLEncoding.EncodeToString(append(sum.Sum(nil), body...))
 }
 
-// OpenPage returns the rest of rng after the page's token.
+// OpenPage returns the part of rng after the page token, and the page size.
 func (s *DB) OpenPage(p Page, list string, rng kv.Range) (kv.Range, int, error) {
 	last, size, err := s.PageBefore(p, list, rng)
 	if err == nil && last != nil {
@@ -48,8 +45,7 @@ func (s *DB) OpenPage(p Page, list string, rng kv.Range) (kv.Range, int, error) 
 	return rng, size, err
 }
 
-// PageBefore returns the key in rng that the page before ended with, nil where this is the
-// first one, and the size of this page.
+// PageBefore returns the last key of the previous page (nil for the first page) and the page size.
 func (s *DB) PageBefore(p Page, list string, rng kv.Range) (last []byte, size int, err error) {
 	size = p.Size
 	switch {
@@ -75,7 +71,7 @@ func (s *DB) PageBefore(p Page, list string, rng kv.Range) (last []byte, size in
 	return k, size, nil
 }
 
-// BadToken refuses a page token that was not given by its list.
+// BadToken returns the rejection for a page token that the list did not issue.
 func BadToken(t string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.BadPageToken, Field: "page_token", Value: fmt.Sprintf("%.40q", t),

@@ -8,20 +8,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Bounds of one page of a scan. A page is one transaction; pages are sized by
-// what the last one weighed, so that each stays well below a second and a
-// megabyte whatever the rows are like.
+// Limits on a scan page. Each page is one transaction, and its row count adapts to the size of the previous page so
+// that it stays well below one second and one megabyte.
 const (
 	scanFirstRows = 64
 	scanMaxRows   = 4096
 	ScanBytes     = 256 << 10
 )
 
-// Scan reads a range page by page, each in a transaction of its own, and
-// hands the pages to visit outside of them. So visit sees each row that was
-// there all along exactly once, but not one state of the whole range: what a
-// caller concludes from rows of different pages must hold while others write.
-// The rows belong to scan; visit must not keep them.
+// Scan reads a range with one transaction per page and calls visit outside the transactions. Each row that exists
+// throughout the scan is visited exactly once, but the pages do not form a consistent snapshot. visit must not retain
+// the rows.
 func (s *DB) Scan(ctx context.Context, rng kv.Range, visit func(rows []kv.KeyValue) error) error {
 	limit := scanFirstRows
 	var arena []byte
@@ -73,15 +70,15 @@ func copyRows(arena []byte, page, rows []kv.KeyValue) ([]byte, []kv.KeyValue) {
 	return arena, page
 }
 
-// Ranges issues the reads of one small range for each key, all in one table, such as the payments of some orders. It first
-// looks whether there is any row from the lowest range to the highest, so a table that is not used costs one read.
-// That look is waited for. Unless r is a snapshot, it conflicts with every write before the first row that it finds.
-func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, of func(K) kv.Range) []kv.Rows {
+// Ranges issues one small range read per key, all within one table, such as the payments of several orders. It first
+// probes the span of all ranges and waits for the result, so an unused table costs one read. Unless r is a snapshot,
+// the probe conflicts with any write before the first row it finds.
+func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, rangeOf func(K) kv.Range) []kv.Rows {
 	n := len(keys)
 	ranges, out := make([]kv.Range, n), make([]kv.Rows, n)
 	var all kv.Range
 	for i := range ranges {
-		ranges[i] = of(keys[i])
+		ranges[i] = rangeOf(keys[i])
 		if i == 0 || bytes.Compare(ranges[i].Begin, all.Begin) < 0 {
 			all.Begin = ranges[i].Begin
 		}
@@ -92,7 +89,7 @@ func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, of func(K) kv.Ran
 	if n > 1 {
 		first := r.Range(all, kv.RangeOptions{Limit: 1})
 		if rows, _, err := first.Wait(); err != nil || len(rows) == 0 {
-			return slices.Repeat([]kv.Rows{first}, n) // its error, or its lack of rows, is the answer to each
+			return slices.Repeat([]kv.Rows{first}, n) // the error or empty result applies to every range
 		}
 	}
 	for i := range ranges {

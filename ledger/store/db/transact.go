@@ -10,16 +10,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxClears bounds the rows that one transaction clears or corrects.
+// MaxClears is the maximum number of rows that one transaction deletes or repairs.
 const MaxClears = 1000
 
-// Rejection turns an engine's error into the rejection callers get: certainly not
-// done, or unknown. What a damaged store did not do is not to be sent again. A
-// rejection passes as it is.
+// Rejection converts an engine error to a rejection that distinguishes "not committed" from "outcome unknown". Errors
+// from a damaged store are not retryable. An existing rejection is returned unchanged.
 func Rejection(err error) *ledger.Rejection {
 	var r *ledger.Rejection
 	if kv.OutcomeOf(err) == kv.Unknown {
-		return &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the store did not say whether the command took effect", Cause: err, RetryAfter: 50 * time.Millisecond}
+		return &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the store did not confirm whether the command took effect", Cause: err, RetryAfter: 50 * time.Millisecond}
 	}
 	if errors.As(err, &r) {
 		return r
@@ -30,7 +29,7 @@ func Rejection(err error) *ledger.Rejection {
 	if errors.Is(err, kv.ErrDamaged) {
 		return &ledger.Rejection{Code: ledger.Corrupt, Message: "the store is damaged, and nothing was done", Cause: err}
 	}
-	return &ledger.Rejection{Code: ledger.Unavailable, Message: "the store did not take the command", Cause: err, RetryAfter: 50 * time.Millisecond}
+	return &ledger.Rejection{Code: ledger.Unavailable, Message: "the store did not accept the command", Cause: err, RetryAfter: 50 * time.Millisecond}
 }
 
 // Read runs a read-only transaction.
@@ -41,8 +40,7 @@ func (s *DB) Read(ctx context.Context, fn func(kv.Reader) error) error {
 	return nil
 }
 
-// Wanted is the value of a row that another row says is there. What names the row
-// in the error.
+// Wanted waits for a row that must exist and reports corruption if it is absent. what describes the row in the error.
 func Wanted(v kv.Value, what string) ([]byte, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
@@ -54,15 +52,13 @@ func Wanted(v kv.Value, what string) ([]byte, error) {
 	return raw, nil
 }
 
-// Run runs a read-write transaction without a look at the fence. Its error is the
-// engine's own.
+// Run runs an unfenced read-write transaction and returns the engine's error unconverted.
 func (s *DB) Run(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
 	_, err := kv.Transact(ctx, s.KV, s.Tx, fn)
 	return err
 }
 
-// Transact runs a read-write transaction, behind the fence where ctx has a
-// term. Its error is a *ledger.Rejection.
+// Transact runs a read-write transaction, fenced by the term of ctx if it has one. The error is a *ledger.Rejection.
 func (s *DB) Transact(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
 	if err := s.Run(ctx, s.fence(ctx, fn)); err != nil {
 		return Rejection(err)
@@ -70,11 +66,11 @@ func (s *DB) Transact(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) err
 	return nil
 }
 
-// Count reads a counter without a conflict with those who move it.
+// Count reads a counter without adding a read conflict.
 func (s *DB) Count(tx kv.Tx, k schema.Key) (int64, error) {
 	v, _, err := tx.Snapshot().Get(k).Wait()
 	return schema.DecodeCount(v), err
 }
 
-// Now is the clock in whole milliseconds, the ledger's resolution.
+// Now returns the current time in UTC, truncated to the ledger's resolution of one millisecond.
 func (s *DB) Now() time.Time { return s.Clock().UTC().Truncate(time.Millisecond) }

@@ -1,7 +1,6 @@
-// Package limits keeps the definitions of limits, and tells what was taken of them. It imports
-// ledger, ledger/approval, ledger/kv and ledger/store/approvals, db and schema.
+// Package limits stores limit definitions and reports their usage. It imports ledger, ledger/approval, ledger/kv, and
+// the approvals, db and schema packages of ledger/store.
 //
-// What counts against a limit is written with the commands, in package store, which read the
-// definition in their own transaction: a change made through one node counts at once on all. A
-// limit that a budget or wallet lists cannot be deleted.
+// Package store updates usage as part of each command. Commands read the definition in their own transaction, so a
+// change applies immediately on all nodes. A limit cannot be deleted while a budget or wallet lists it.
 package limits

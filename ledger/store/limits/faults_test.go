@@ -14,8 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Transactions whose outcome is unknown, of which some have landed, leave counters, shares and grants
-// that agree with the reservations.
+// Counters, shares and grants stay consistent with the reservations under unknown commit outcomes.
 func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
 	kinds := []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -53,7 +52,7 @@ func TestLimitsAndGrantsWithUnknownOutcomes(t *testing.T) {
 	})
 }
 
-// A new limit is not called a repeated one because the answer to its own commit was lost.
+// A new limit is not reported as replayed when the response to its own commit was lost.
 func TestCreateWithUnknownOutcome(t *testing.T) {
 	for _, fault := range []embedded.FaultKind{embedded.FaultUnknownLost, embedded.FaultUnknownLanded} {
 		w := open(t)

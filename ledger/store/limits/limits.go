@@ -15,23 +15,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Limits keeps the limits of all tenants. It is safe for concurrent use.
+// Limits manages the limits of all tenants. It is safe for concurrent use.
 type Limits struct {
 	db        *db.DB
 	keys      *schema.Keys
 	approvals *approvals.Approvals
-	sharing   Sharing // nil: no budget is shared
+	sharing   Sharing // nil if no budget is shared
 }
 
-// New makes the part of a store that keeps limits.
+// New returns a Limits backed by d.
 func New(d *db.DB, a *approvals.Approvals) *Limits {
 	return &Limits{db: d, keys: &d.Keys, approvals: a}
 }
 
-// asked is the request for a limit to be as next says; old and next are nil where there is none.
-func asked(tenant, name string, by ledger.Caller, old, next *ledger.Limit) *approval.Request {
+// changeRequest returns the approval request for changing a limit from old to next. old is nil for a creation, and
+// next is nil for a deletion.
+func changeRequest(tenant, name string, by ledger.Caller, old, next *ledger.Limit) *approval.Request {
 	subject, change := uint64(0), []byte(nil)
-	if old != nil { // it rises with each change, also where a limit was made again
+	if old != nil { // the subject increases with every change, even if the limit is recreated
 		subject = uint64(old.Created.UnixMilli()) + old.Version //nolint:gosec // after 1970
 	}
 	if next != nil {
@@ -42,26 +43,26 @@ func asked(tenant, name string, by ledger.Caller, old, next *ledger.Limit) *appr
 	return approval.Beside(ledger.OpLimit, tenant, "", name, by, subject, change)
 }
 
-// missing is the answer to a limit that is not there.
-func missing(name string) *ledger.Rejection {
+// notFound returns the rejection for a limit that does not exist.
+func notFound(name string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.LimitNotFound, Field: "limit", Value: name, Message: "does not exist"}
 }
 
-// Find waits for a limit; one that is not there is refused.
+// Find waits for a read of a limit and decodes it. It returns a rejection if the limit does not exist.
 func Find(v kv.Value, tenant, name string) (*ledger.Limit, error) {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, missing(name)
+		return nil, notFound(name)
 	}
 	return schema.DecodeLimit(tenant, name, raw)
 }
 
-// Create makes a limit. Where there is one of that name with the same values, that is the
-// answer; replayed says so. Other people may have to agree to it, and to each change, by who asks for it.
-func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) (made *ledger.Limit, replayed bool, err error) {
+// Create creates a limit on behalf of by. If an identical limit exists, Create returns it with replayed set. Creating
+// or changing a limit may require approval.
+func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) (created *ledger.Limit, replayed bool, err error) {
 	if r := ledger.CheckTenant("tenant", l.Tenant); r != nil {
 		return nil, false, r
 	}
@@ -80,22 +81,22 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		if err != nil {
 			return nil, nil, err
 		}
-		n := *l // created after all others of that name, whose counters are not its own
+		n := *l // Created must follow that of any deleted limit with this name, so that old counters are not inherited
 		n.Created, n.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(last)+1)), 1
-		if made, replayed = &n, ok && (!wrote || !a.MayHaveCommitted); !ok {
+		if created, replayed = &n, ok && (!wrote || !a.MayHaveCommitted); !ok {
 			if r := checkPortable(l.Zone); r != nil {
 				return nil, nil, r
 			}
-			return asked(l.Tenant, l.Name, by, nil, &n), func() error {
+			return changeRequest(l.Tenant, l.Name, by, nil, &n), func() error {
 				tx.Set(k, schema.EncodeLimit(&n))
 				wrote = true
 				return nil
 			}, nil
 		}
-		if made, err = schema.DecodeLimit(l.Tenant, l.Name, raw); err != nil {
+		if created, err = schema.DecodeLimit(l.Tenant, l.Name, raw); err != nil {
 			return nil, nil, err
 		}
-		n.Created, n.Version = made.Created, made.Version
+		n.Created, n.Version = created.Created, created.Version
 		if string(schema.EncodeLimit(&n)) != string(raw) {
 			return nil, nil, &ledger.Rejection{
 				Code: ledger.IdempotencyConflict, Field: "limit", Value: l.Name, Message: "exists with other values",
@@ -104,20 +105,20 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		}
 		return nil, nil, nil
 	})
-	return made, replayed, err
+	return created, replayed, err
 }
 
-// Change is what Update changes of a limit; nil leaves a field as it is.
+// Change lists the fields for Update to modify. Nil fields are left unchanged.
 type Change struct {
 	Max          *int64
 	Paused       *bool
 	Starts, Ends *time.Time
-	// Exceptions replace those of the same subjects; one with a negative maximum is removed.
+	// Exceptions replace existing exceptions with the same subjects. A negative maximum removes the exception.
 	Exceptions []ledger.Exception
 }
 
-// Update changes a limit. What is held stays held, also above a lower maximum. If a shared budget lists the limit,
-// the change and the result are those of all regions together; see [Sharing].
+// Update modifies a limit. Existing holds are kept even if they exceed a lowered maximum. If a shared budget lists
+// the limit, the change and the result cover all regions combined; see [Sharing].
 func (s *Limits) Update(ctx context.Context, tenant, name string, c Change, by ledger.Caller) (l *ledger.Limit, err error) {
 	return s.update(ctx, tenant, name, by, c.apply)
 }
@@ -133,7 +134,7 @@ func (s *Limits) update(ctx context.Context, tenant, name string, by ledger.Call
 		if l, err = Find(tx.Get(k), tenant, name); err != nil {
 			return nil, nil, err
 		}
-		split, err := s.whole(tx, shared, l)
+		split, err := s.combine(tx, shared, l)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -147,15 +148,15 @@ func (s *Limits) update(ctx context.Context, tenant, name string, by ledger.Call
 			return nil, nil, r
 		}
 		if string(schema.EncodeLimit(l)) == before {
-			return nil, nil, nil // it is so already
+			return nil, nil, nil // no change
 		}
 		l.Version++
-		return asked(tenant, name, by, &old, l), func() error { tx.Set(k, schema.EncodeLimit(split(*l))); return nil }, nil
+		return changeRequest(tenant, name, by, &old, l), func() error { tx.Set(k, schema.EncodeLimit(split(*l))); return nil }, nil
 	})
 	return l, err
 }
 
-// Redo makes the change that a request asks for, once enough people have agreed.
+// Redo applies the change in an approved request.
 func (s *Limits) Redo(ctx context.Context, r *approval.Request) error {
 	name, by := r.Command.ID, r.Command.By
 	if r.Change == nil {
@@ -202,14 +203,14 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 	return nil
 }
 
-// Delete removes a limit that no budget and no wallet lists, but for closed ones. A tenant may have
-// more of them than one transaction can read, so they are looked through before, and again where
-// one began to list the limit meanwhile.
+// Delete removes a limit, unless a budget or wallet that is not closed lists it. A tenant may have more budgets than
+// one transaction can read, so Delete scans them first and starts over if the limit was attached to a budget in the
+// meantime.
 func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Caller) error {
 	k, listed := s.keys.Limit(tenant, name), s.keys.Listed(tenant, name)
 	for {
 		var l *ledger.Limit
-		var before, now int64
+		var before, after int64
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 			if l, err = Find(r.Get(k), tenant, name); err != nil {
 				return err
@@ -219,37 +220,37 @@ func (s *Limits) Delete(ctx context.Context, tenant, name string, by ledger.Call
 			return err
 		})
 		if err == nil {
-			err = s.unlisted(ctx, tenant, name)
+			err = s.checkUnused(ctx, tenant, name)
 		}
 		if err != nil {
 			return err
 		}
 		err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 			v, _, err := tx.Get(listed).Wait()
-			if now = schema.DecodeCount(v); err != nil || now != before {
+			if after = schema.DecodeCount(v); err != nil || after != before {
 				return nil, nil, err
 			}
 			if l, err = Find(tx.Get(k), tenant, name); err != nil {
 				if a.MayHaveCommitted && errors.Is(err, &ledger.Rejection{Code: ledger.LimitNotFound}) {
-					err = nil // the attempt before has removed it
+					err = nil // the previous attempt deleted it
 				}
 				return nil, nil, err
 			}
-			return asked(tenant, name, by, l, nil), func() error {
+			return changeRequest(tenant, name, by, l, nil), func() error {
 				tx.Clear(k)
 				tx.Clear(s.keys.LimitSettings(tenant, name))
 				tx.Set(s.keys.Deleted(tenant, name), schema.Plus(schema.UnixMilli(l.Created)))
 				return nil
 			}, nil
 		})
-		if err != nil || now == before {
+		if err != nil || after == before {
 			return err
 		}
 	}
 }
 
-// unlisted refuses a limit that a budget or wallet lists.
-func (s *Limits) unlisted(ctx context.Context, tenant, name string) error {
+// checkUnused returns a rejection if a budget or wallet lists the limit.
+func (s *Limits) checkUnused(ctx context.Context, tenant, name string) error {
 	b, err := s.ListedBy(ctx, tenant, name, func(*ledger.Budget) bool { return true })
 	if err != nil || b == nil {
 		return err
@@ -257,7 +258,7 @@ func (s *Limits) unlisted(ctx context.Context, tenant, name string) error {
 	return &ledger.Rejection{Code: ledger.LimitInUse, Field: "limit", Value: name, State: b.State.String(), Message: fmt.Sprintf("is listed by %s", b.ID)}
 }
 
-// Get reads a limit.
+// Get returns a limit.
 func (s *Limits) Get(ctx context.Context, tenant, name string) (l *ledger.Limit, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		l, err = Find(r.Get(s.keys.Limit(tenant, name)), tenant, name)
@@ -266,7 +267,7 @@ func (s *Limits) Get(ctx context.Context, tenant, name string) (l *ledger.Limit,
 	return l, err
 }
 
-// List lists the limits of a tenant by name.
+// List returns one page of a tenant's limits, ordered by name.
 func (s *Limits) List(ctx context.Context, tenant string, p db.Page) (all []*ledger.Limit, next string, err error) {
 	list := "limits/" + tenant
 	from, size, err := s.db.OpenPage(p, list, s.keys.Limits(tenant).All())
@@ -296,17 +297,17 @@ func (s *Limits) List(ctx context.Context, tenant string, p db.Page) (all []*led
 	return all, next, err
 }
 
-// Usage is what a subject has taken of a limit in a period.
+// Usage is a subject's usage of a limit in one period.
 type Usage struct {
 	Limit *ledger.Limit
-	// Taken of Max: uses, or minor units.
+	// Taken is the usage and Max is the allowed maximum, both in uses or in minor units.
 	Taken, Max int64
-	// Start and End are the period's; zero: it never starts anew.
+	// Start and End delimit the period. They are zero if the limit never resets.
 	Start, End time.Time
 }
 
-// Usage tells what the subject that attributes name has taken of a limit, in the period of a
-// time; zero is now.
+// Usage returns the usage of the subject identified by attributes, in the period that contains at. A zero time means
+// now.
 func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []ledger.Attribute, at time.Time) (*Usage, error) {
 	if r := ledger.CheckAttributes(attributes); r != nil {
 		return nil, r
@@ -320,9 +321,9 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 		if err != nil {
 			return err
 		}
-		always := *l // also of a limit that counts nothing now
-		always.Paused, always.Starts, always.Ends = false, time.Time{}, time.Time{}
-		views, rej := ledger.ViewOf([]*ledger.Limit{&always}, attributes, at)
+		unconditional := *l // report usage even if the limit is currently inactive
+		unconditional.Paused, unconditional.Starts, unconditional.Ends = false, time.Time{}, time.Time{}
+		views, rej := ledger.ViewOf([]*ledger.Limit{&unconditional}, attributes, at)
 		if rej != nil {
 			return rej
 		}
@@ -332,7 +333,7 @@ func (s *Limits) Usage(ctx context.Context, tenant, name string, attributes []le
 	return u, err
 }
 
-// UsageIn reads what the subject of a use has taken of a limit, in the period of that use.
+// UsageIn returns the usage for the subject and period of use.
 func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attributes []ledger.Attribute) (u *Usage, err error) {
 	subject := use.Subject(attributes)
 	u = &Usage{Limit: l, Max: l.MaxOf(subject)}
@@ -346,13 +347,13 @@ func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attribut
 	return u, err
 }
 
-// TakenByAll is what was taken of everybody's limit, in the period of a time.
+// TakenByAll returns the usage of a global limit in the period that contains at.
 func (s *Limits) TakenByAll(r kv.Reader, l *ledger.Limit, at time.Time) (int64, error) {
 	start, _ := l.Window(at)
 	return s.takenByAll(r, l.Tenant, &ledger.Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != ""})
 }
 
-// takenByAll adds up what was taken of the shares of everybody's limit.
+// takenByAll sums the usage of all shares of a global limit.
 func (s *Limits) takenByAll(r kv.Reader, tenant string, u *ledger.Use) (taken int64, err error) {
 	rows, _, err := r.Range(s.keys.Shares(tenant, u).All(), kv.RangeOptions{}).Wait()
 	if err != nil {

@@ -21,11 +21,11 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// world is a store with limits, and what a naive model says that was taken of them.
+// world is a store with limits and a reference model of their usage.
 type world struct {
 	*storetest.Store
 	limits []*ledger.Limit
-	// orders are the legs of all attempts, with what each had to count when it was reserved.
+	// orders holds the leg of each attempt and the limit uses recorded when it was reserved.
 	orders map[string]*taken
 }
 
@@ -44,16 +44,16 @@ func open(t testing.TB, all ...ledger.Limit) *world {
 	w := &world{Store: storetest.New(t), orders: map[string]*taken{}}
 	for _, l := range all {
 		l.Tenant = "t1"
-		made, replayed, err := w.Limits.Create(context.Background(), &l, ledger.Caller{})
+		created, replayed, err := w.Limits.Create(context.Background(), &l, ledger.Caller{})
 		if err != nil || replayed {
 			t.Fatal(storetest.Causes(err), replayed)
 		}
-		w.limits = append(w.limits, made)
+		w.limits = append(w.limits, created)
 	}
 	return w
 }
 
-// budget makes a budget that lists limits.
+// budget creates a budget that lists the named limits.
 func (w *world) budget(key string, buckets int, names ...string) {
 	w.Helper()
 	c := storetest.Create(key, buckets, ledger.Policy{LateCommit: ledger.LateReclaim})
@@ -61,7 +61,7 @@ func (w *world) budget(key string, buckets int, names ...string) {
 	w.Must(c, storetest.OnBudget(ledger.OpFund, key, "fund-"+key, 1<<40))
 }
 
-// reserve asks for a customer's order.
+// reserve returns a reserve command for a customer's order.
 func reserve(budget, order, customer string, amount int64) ledger.Command {
 	c := storetest.Reserve(budget, order, amount)
 	if customer != "" {
@@ -83,8 +83,8 @@ func (w *world) taken(name, customer string) int64 {
 	return u.Taken
 }
 
-// All limits that refuse are named, with whose they are, what is left, and when they start anew;
-// a refused order counts for none.
+// A rejection lists every exceeded limit with its subject, remainder and reset time. A rejected order uses none of
+// them.
 func TestRefusalNamesEveryLimit(t *testing.T) {
 	w := open(t,
 		ledger.Limit{Name: "daily", By: []string{"customer"}, Max: 3, Per: ledger.PerDay, Zone: "America/Sao_Paulo"},
@@ -98,7 +98,7 @@ func TestRefusalNamesEveryLimit(t *testing.T) {
 		{Limit: "monthly", Left: 40, Max: 100, Currency: "BRL", Renews: time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC), Subject: again.Attributes},
 		{Limit: "once", Left: 0, Max: 1, Subject: again.Attributes},
 	}
-	for _, replayed := range []bool{false, true} { // the refusal stays, with its figures
+	for _, replayed := range []bool{false, true} { // the rejection is replayed with the same figures
 		r := w.Refused(ledger.LimitReachedCode, again)
 		if r.Replayed != replayed || fmt.Sprint(r.Limits) != fmt.Sprint(want) || !strings.Contains(r.Message, "limit monthly of customer c1 has 40 of 100 minor units of BRL left until 2026-04-01T00:00:00Z") {
 			t.Errorf("replayed %t: %+v", replayed, r)
@@ -110,12 +110,11 @@ func TestRefusalNamesEveryLimit(t *testing.T) {
 	if r := w.Refused(ledger.InvalidArgument, reserve("spring", "o3", "", 1)); r.Field != "attributes.customer" || !strings.Contains(r.Message, "is missing: limit daily counts by it") {
 		t.Errorf("%+v", r)
 	}
-	w.Must(reserve("spring", "o3", "c2", 1)) // it was not recorded
+	w.Must(reserve("spring", "o3", "c2", 1)) // the rejection was not recorded
 	w.Audit()
 }
 
-// What is returned goes back to the period that it was taken from; what is spent again is taken
-// of that one, too, where it has room.
+// Returned usage goes back to its original period, and retaken usage comes from that period if it has capacity.
 func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "daily", By: []string{"customer"}, Max: 10, Currency: "BRL", Per: ledger.PerDay})
 	w.budget("spring", 1, "daily")
@@ -141,7 +140,7 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 		t.Errorf("after the refund was undone: %d", at(yesterday))
 	}
 	w.Must(storetest.On(ledger.OpRelease, "o2", "", 0), reserve("spring", "o3", "c1", 10))
-	for _, renews := range []time.Time{time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC), {}} { // a day that has passed does not come again
+	for _, renews := range []time.Time{time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC), {}} { // a past period has no reset time
 		r := w.Refused(ledger.LimitReachedCode, storetest.On(ledger.OpReclaim, "o2", "", 0))
 		if len(r.Limits) != 1 || r.Limits[0].Left != 0 || !r.Limits[0].Renews.Equal(renews) || !strings.HasPrefix(r.Next(), "take less, or ") {
 			t.Errorf("%+v", r)
@@ -151,8 +150,7 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 	w.Audit()
 }
 
-// Everybody's limit over many buckets and two budgets: none is refused before the last one, and
-// none is accepted after it.
+// A global limit shared by many buckets and two budgets accepts exactly its maximum.
 func TestEverybodysLimitIsExact(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "first", Max: 1000})
 	w.budget("spring", 16, "first")
@@ -167,7 +165,7 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 		if (r.Err == nil) != (i < 1000) {
 			t.Fatalf("order %d: %v; %d taken", i, r.Err, w.taken("first", ""))
 		}
-		if i == 400 { // a place becomes free, wherever it was
+		if i == 400 { // a released use becomes available to any bucket
 			w.Must(storetest.On(ledger.OpRelease, "o7", "", 0), storetest.On(ledger.OpCommit, "o8", "", 0))
 			w.Must(reserve("summer", "instead", "", 1))
 		}
@@ -175,7 +173,7 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 	if n := w.taken("first", ""); accepted != 1000 || n != 1000 {
 		t.Errorf("%d accepted, %d taken", accepted, n)
 	}
-	// A higher maximum counts at once; a lower one refuses all, and returns nothing.
+	// A higher maximum applies immediately. A lower one rejects new orders but releases nothing.
 	up, down := int64(1002), int64(500)
 	if _, err := w.Limits.Update(t.Context(), "t1", "first", limits.Change{Max: &up}, ledger.Caller{}); err != nil {
 		t.Fatal(err)
@@ -200,7 +198,7 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 	w.Audit()
 }
 
-// What a limit has counted follows from the reservations, whatever happened.
+// A limit's counters always match the reservations.
 func TestLimitsAgainstAModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := open(t,
@@ -238,7 +236,7 @@ func TestLimitsAgainstAModel(t *testing.T) {
 	})
 }
 
-// The audit finds counters and shares that somebody has changed.
+// The audit detects tampered counters and shares.
 func TestAuditFindsWrongCounters(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "all", Max: 9}, ledger.Limit{Name: "uses", By: []string{"customer"}, Max: 3})
 	w.budget("spring", 2, "all", "uses")
@@ -278,7 +276,7 @@ func (w *world) change(t *rapid.T) {
 	w.limits[i] = l
 }
 
-// count is what the model says that was taken.
+// count returns the usage according to the model.
 func (w *world) count(limit string, u use) (n int64) {
 	for _, o := range w.orders {
 		if o.uses[limit] == u {
@@ -292,7 +290,7 @@ func (w *world) count(limit string, u use) (n int64) {
 	return n
 }
 
-// reserves sends a reserve, and checks the answer against the model.
+// reserves sends a reserve and checks the result against the model.
 func (w *world) reserves(t *rapid.T, c ledger.Command) {
 	if w.orders[c.Key.Order] != nil {
 		return
@@ -342,7 +340,7 @@ func (w *world) reserves(t *rapid.T, c ledger.Command) {
 	w.orders[c.Key.Order] = o
 }
 
-// follows sends what comes after a reserve, and takes over what the answer says.
+// follows sends a follow-up command and updates the model from the result.
 func (w *world) follows(t *rapid.T, c ledger.Command) {
 	o := w.orders[c.Key.Order]
 	if o == nil || o.uses == nil {
@@ -354,7 +352,7 @@ func (w *world) follows(t *rapid.T, c ledger.Command) {
 	}
 }
 
-// compare holds all counters against the model.
+// compare checks all counters against the model.
 func (w *world) compare(t *rapid.T) {
 	for _, l := range w.limits {
 		for _, o := range w.orders {

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// A preview names the limits that a command changes, in the period that its order belongs to, and the command's events.
+// A preview lists the command's events and the limits that it changes in the order's period.
 func TestPreviewShowsLimitsAndEvents(t *testing.T) {
 	w := open(t,
 		ledger.Limit{Name: "all", Max: 1000, Currency: "BRL"},
@@ -23,8 +23,8 @@ func TestPreviewShowsLimitsAndEvents(t *testing.T) {
 		want    string
 	}{
 		{0, reserve("spring", "o1", "c1", 60), "[all 100>160 daily 0>1 coffer.reservation.reserved.v1]"},
-		{0, reserve("spring", "o1", "c1", 60), "[]"}, // It is a replay.
-		{0, reserve("spring", "o2", "c1", 60), "[]"}, // It is refused.
+		{0, reserve("spring", "o1", "c1", 60), "[]"}, // A replay changes nothing.
+		{0, reserve("spring", "o2", "c1", 60), "[]"}, // A rejection changes nothing.
 		{0, storetest.On(ledger.OpCommit, "o1", "", 0), "[coffer.reservation.committed.v1]"},
 		{0, storetest.On(ledger.OpReverse, "o1", "r1", 10), "[all 160>150 coffer.reservation.reversed.v1]"},
 		{48 * time.Hour, storetest.On(ledger.OpReverse, "o1", "r2", 50), "[all 150>100 daily 1>0 coffer.reservation.reversed.v1]"},

@@ -15,12 +15,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// lists makes a command that has a budget list other limits.
+// lists returns a command that replaces a budget's limits.
 func lists(budget, id string, names ...string) ledger.Command {
 	return ledger.Command{Op: ledger.OpUpdate, Budget: storetest.Budget(budget), ID: id, Changes: ledger.ChangeLimits, Limits: names}
 }
 
-// wallet makes a wallet that lists a limit, and may owe for delivered work.
+// wallet creates a wallet that lists a limit and may go into debt.
 func (w *world) wallet(key, limit string) {
 	w.Helper()
 	c := storetest.Create(key, 1, ledger.Policy{DebtCap: 1000})
@@ -36,7 +36,7 @@ func job(op ledger.Op, wallet, id string, amount int64) ledger.Command {
 	return c
 }
 
-// Orders that are in one batch with a change of their budget's limits are held against the new ones.
+// Orders batched with a change to their budget's limits are checked against the new limits.
 func TestChangedLimitsCountInTheirBatch(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "many", By: []string{"customer"}, Max: 5}, ledger.Limit{Name: "once", By: []string{"customer"}, Max: 1})
 	w.budget("spring", 1, "many")
@@ -50,8 +50,7 @@ func TestChangedLimitsCountInTheirBatch(t *testing.T) {
 	w.Audit()
 }
 
-// Delivered work is counted also where everybody's limit is full, and then nobody else gets what had
-// been left for others.
+// Delivered work counts even above a global limit, and other shares then lose their unused capacity.
 func TestDeliveredWorkAboveTheLimit(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "all", Currency: "BRL", Max: 100})
 	for _, key := range []string{"w1", "w2", "w3"} {
@@ -72,8 +71,7 @@ func TestDeliveredWorkAboveTheLimit(t *testing.T) {
 	w.Audit()
 }
 
-// However many wallets list everybody's limit, it has a bounded number of shares, and the last use is
-// found.
+// A global limit has a bounded number of shares for any number of wallets, and its last use is still available.
 func TestManyWalletsShareALimit(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "all", Max: 400})
 	for i := range 400 {
@@ -89,7 +87,7 @@ func TestManyWalletsShareALimit(t *testing.T) {
 	w.Audit()
 }
 
-// Several buckets of one batch take of everybody's limit: each sees what those before it took.
+// Buckets in one batch see each other's usage of a global limit.
 func TestBucketsOfABatchShareALimit(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "all", Max: 20})
 	w.budget("spring", 8, "all")
@@ -116,7 +114,7 @@ func TestBucketsOfABatchShareALimit(t *testing.T) {
 	w.Audit()
 }
 
-// Batches that meet at everybody's limit take no more than it has, and leave none.
+// Concurrent batches use exactly the maximum of a global limit.
 func TestEverybodysLimitAtOnce(t *testing.T) {
 	w := open(t, ledger.Limit{Name: "all", Max: 100})
 	w.budget("spring", 4, "all")
@@ -145,8 +143,8 @@ func TestEverybodysLimitAtOnce(t *testing.T) {
 	w.Audit()
 }
 
-// A limit can be deleted once no budget lists it that still takes orders. One of the same name begins
-// anew, also in the same millisecond.
+// A limit can be deleted once only closed budgets list it. A new limit with the same name starts at zero, even within
+// the same millisecond.
 func TestDeleteLimit(t *testing.T) {
 	ctx := t.Context()
 	w := open(t, ledger.Limit{Name: "once", Max: 1})
@@ -173,7 +171,7 @@ func TestDeleteLimit(t *testing.T) {
 	w.Audit()
 }
 
-// meanwhile does something before one of the transactions of a store.
+// meanwhile runs a callback before one of a store's transactions.
 type meanwhile struct {
 	kv.Store
 	before int
@@ -187,7 +185,7 @@ func (m *meanwhile) Begin(ctx context.Context) (kv.Tx, error) {
 	return m.Store.Begin(ctx)
 }
 
-// A budget that begins to list a limit while it is deleted is seen, whenever that is.
+// A deletion detects a budget that attaches the limit concurrently, at any point.
 func TestDeleteLimitThatIsListedMeanwhile(t *testing.T) {
 	for at := 1; at <= 3; at++ {
 		w := open(t, ledger.Limit{Name: "once", Max: 1})

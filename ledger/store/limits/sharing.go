@@ -10,16 +10,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Sharing makes the changes to a limit apply to all regions of a shared budget that lists it.
+// Sharing propagates changes to a limit to all regions of a shared budget that lists it.
 type Sharing interface {
 	// SharedBudget returns a shared budget that lists the limit, or the zero id.
 	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
-	// Whole turns the stored limit l into the limit of all regions together. split records a change to that for
-	// the other regions, and returns the limit to store here. If split is nil, l is unchanged and changes stay local.
+	// Whole converts the local limit l, in place, to the combined limit of all regions. The returned split function
+	// records a change to the combined limit for the other regions and returns the limit to store locally. If split
+	// is nil, l is unchanged and changes stay local.
 	Whole(tx kv.Tx, budget ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error)
 }
 
-// Share sets the Sharing. It must be called before any other method.
+// Share sets the Sharing implementation. It must be called before any other method.
 func (s *Limits) Share(with Sharing) { s.sharing = with }
 
 func (s *Limits) sharedBudget(ctx context.Context, tenant, name string) (ledger.BudgetID, error) {
@@ -29,8 +30,8 @@ func (s *Limits) sharedBudget(ctx context.Context, tenant, name string) (ledger.
 	return s.sharing.SharedBudget(ctx, tenant, name)
 }
 
-// whole is Sharing.Whole for any limit; split is never nil.
-func (s *Limits) whole(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limit) (split func(ledger.Limit) *ledger.Limit, err error) {
+// combine is like Sharing.Whole but also accepts unshared limits, and never returns a nil split.
+func (s *Limits) combine(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limit) (split func(ledger.Limit) *ledger.Limit, err error) {
 	if !shared.IsZero() {
 		split, err = s.sharing.Whole(tx, shared, l)
 	}
@@ -43,8 +44,8 @@ func (s *Limits) whole(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limit) (split
 // errFound ends a scan early.
 var errFound = errors.New("found")
 
-// ListedBy returns the first budget or wallet that lists a limit, is not closed and matches, or nil. It scans the
-// tenant's budgets.
+// ListedBy scans the tenant's budgets and wallets and returns the first that lists the limit, is not closed and
+// satisfies matches. It returns nil if there is none.
 func (s *Limits) ListedBy(ctx context.Context, tenant, name string, matches func(*ledger.Budget) bool) (found *ledger.Budget, err error) {
 	err = s.db.Scan(ctx, s.keys.Table(schema.TableBudget).Str(tenant).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {

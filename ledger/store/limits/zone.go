@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// checkPortable refuses a time zone whose meaning depends on the host: its own zone, or a name that only
-// some hosts have. Only new limits are checked, so stored ones can still be changed.
+// checkPortable rejects time zones whose meaning depends on the host: the local zone, and names that only some hosts
+// have. Only new limits are checked, so existing ones can still be updated.
 func checkPortable(zone string) *ledger.Rejection {
 	first, _, _ := strings.Cut(zone, "/")
 	switch first {
