@@ -1,27 +1,21 @@
-// Package kv is the storage contract of Coffer: an ordered, transactional
-// key-value store with strict serializability, shaped after FoundationDB's
-// transaction. It imports nothing of Coffer's.
+// Package kv defines Coffer's storage interface: an ordered, transactional key-value store with strict
+// serializability, modeled on FoundationDB's transaction API. It does not depend on the ledger's domain packages.
 //
-// An engine implements [Store]; everything above talks to it through
-// [Transact] and [Read], so there is exactly one retry loop and one meaning of
-// "committed", "not committed" and "unknown" for all engines. The package
-// kvtest holds the conformance suite that every engine passes.
+// An engine implements [Store]. Higher layers use it through [Transact] and [Read], so all engines share one retry
+// loop and the same three commit outcomes:
 //
-//	          Begin                   Commit
-//	Store ───────────▶ Tx (reads, ──────────▶ nil            committed
-//	                   buffered writes)       not committed  safe to run again
-//	                                          unknown        may have landed, or
-//	                                                         may still land
+//	committed      the writes are durable and visible
+//	not committed  nothing was written; it is safe to retry
+//	unknown        the writes may have been applied, or may be applied later
 //
-// Semantics every engine provides:
+// Package kvtest contains the conformance suite. Every engine guarantees the following:
 //
-//   - A transaction reads from one consistent snapshot, its read version, and
-//     sees its own writes over it.
-//   - Commit succeeds only if nothing in the transaction's read conflict
-//     ranges was written by a transaction that committed after the read
-//     version. Plain reads add read conflicts, snapshot reads do not. Writes
-//     never conflict with writes.
-//   - Stamps (see [Stamp]) grow in commit order, also across a restart.
-//   - A transaction may live five seconds ([MaxTxAge]) and hold ten megabytes
-//     ([MaxTxBytes]); keys and values are bounded as well.
+//   - A transaction reads a consistent snapshot at its read version,
+//     overlaid with its own writes.
+//   - Commit succeeds only if no transaction that committed after the read
+//     version wrote to the read conflict ranges. Plain reads add read
+//     conflicts; snapshot reads do not. Writes never conflict with writes.
+//   - Stamps (see [Stamp]) increase in commit order, even across restarts.
+//   - A transaction is limited to five seconds ([MaxTxAge]) and ten megabytes
+//     ([MaxTxBytes]). Keys and values also have size limits.
 package kv

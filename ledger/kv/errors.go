@@ -6,12 +6,11 @@ import (
 	"fmt"
 )
 
-// Code identifies what went wrong, by FoundationDB's error numbers so that
-// its documentation applies on every engine.
+// Code identifies an engine error. All engines use FoundationDB's error numbers, so its documentation applies.
 type Code int
 
-// The codes an engine may return. The outcome of each is in its table row in
-// this file.
+// Error codes that an engine may return. The codes table defines whether each is retryable and which commit outcome
+// it implies.
 const (
 	CodeTooOld           Code = 1007
 	CodeFutureVersion    Code = 1009
@@ -37,34 +36,33 @@ const (
 	CodeRetriesExhausted Code = 9001
 )
 
-// Outcome says what a failed transaction did to the store.
+// Outcome describes the effect of a failed transaction.
 type Outcome int
 
 const (
-	// NotCommitted: the transaction certainly had no effect and never will.
+	// NotCommitted means that the transaction had no effect and never will.
 	NotCommitted Outcome = iota
-	// Unknown: the transaction may have taken effect, or may yet do so. Only
-	// a later transaction that reads what it would have written, and writes
-	// there itself, can settle it.
+	// Unknown means that the transaction may have taken effect or may still do so. Only a later transaction that both
+	// reads and writes the same keys can resolve it.
 	Unknown
 )
 
-// Error is the error of an engine.
+// Error is an error returned by an engine.
 type Error struct {
 	Code Code
-	// Op is what was being done, for people: "commit", "get".
+	// Op is the operation that failed, such as "commit" or "get".
 	Op string
-	// Detail names the value and limit where there is one.
+	// Detail describes the offending value and the limit, if any.
 	Detail string
 	// Cause is the underlying error, if any.
 	Cause error
 }
 
-// codeInfo is one row of the table of codes.
+// codeInfo describes an error code.
 type codeInfo struct {
 	name  string
-	retry bool // a fresh attempt may succeed
-	// unknown: when returned by a commit, the outcome is unknown.
+	retry bool // a retry may succeed
+	// unknown is set if a commit that returns this code has an unknown outcome.
 	unknown bool
 }
 
@@ -113,12 +111,11 @@ var (
 	ErrRetriesExhausted = &Error{Code: CodeRetriesExhausted}
 )
 
-// ErrDamaged is in the errors of an engine that met data of its own which is
-// damaged, and in those of commits that it refuses for it since. The error
-// names what is damaged. No retry helps; a copy has to be restored.
+// ErrDamaged is wrapped by the errors of an engine that has detected corruption, including its rejection of later
+// commits. The error identifies the damaged data. Retrying does not help; restore the store from a backup.
 var ErrDamaged = errors.New("store is damaged")
 
-// Error is lower case, names the operation and the code's number.
+// Error returns a message with the operation, description and numeric code.
 func (e *Error) Error() string {
 	s := codes[e.Code].name
 	if s == "" {
@@ -146,10 +143,10 @@ func (e *Error) Is(target error) bool {
 	return ok && t.Code == e.Code
 }
 
-// Retryable says whether a fresh attempt of the transaction may succeed.
+// Retryable reports whether a retry of the transaction may succeed.
 func (e *Error) Retryable() bool { return codes[e.Code].retry }
 
-// CommitOutcome is the outcome when the error came out of a commit.
+// CommitOutcome returns the outcome of a commit that failed with e.
 func (e *Error) CommitOutcome() Outcome {
 	if codes[e.Code].unknown {
 		return Unknown
@@ -157,15 +154,14 @@ func (e *Error) CommitOutcome() Outcome {
 	return NotCommitted
 }
 
-// TxError is what [Transact] returns when it gives up: the last error and
-// what is known about the effect of all attempts together.
+// TxError is returned when [Transact] gives up. It holds the last error and the combined outcome of all attempts.
 type TxError struct {
 	Outcome  Outcome
 	Attempts int
 	Cause    error
 }
 
-// Error says the outcome first.
+// Error returns a message with the outcome, the number of attempts and the cause.
 func (e *TxError) Error() string {
 	word := "not committed"
 	if e.Outcome == Unknown {
@@ -177,8 +173,8 @@ func (e *TxError) Error() string {
 // Unwrap returns the last attempt's error.
 func (e *TxError) Unwrap() error { return e.Cause }
 
-// OutcomeOf says what a failed [Transact] did to the store. Errors that are
-// not a *TxError never left the closure and count as NotCommitted.
+// OutcomeOf returns the outcome of a failed [Transact]. Errors other than *TxError come from the callback and count
+// as NotCommitted.
 func OutcomeOf(err error) Outcome {
 	var te *TxError
 	if errors.As(err, &te) {
@@ -187,8 +183,8 @@ func OutcomeOf(err error) Outcome {
 	return NotCommitted
 }
 
-// ContextError turns the end of a context into the engine error that says the
-// same: CodeTimedOut for a deadline, CodeCancelled else.
+// ContextError converts the error of a finished context to an engine error: CodeTimedOut for a deadline, and
+// CodeCancelled otherwise.
 func ContextError(ctx context.Context, op string) *Error {
 	e := &Error{Code: CodeCancelled, Op: op, Cause: context.Cause(ctx)}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {

@@ -9,18 +9,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// Options bound [Transact].
+// Options configures the retries of [Transact].
 type Options struct {
-	// Timeout bounds all attempts together. Default 4 s.
+	// Timeout is the total time for all attempts. The default is 4 s.
 	Timeout time.Duration
-	// Retries is how many attempts may follow the first. Default 32.
+	// Retries is the maximum number of retries. The default is 32.
 	Retries int
-	// MaxBackoff caps the pause between attempts, which starts at 1 ms,
-	// doubles and is jittered over its full width. Default 100 ms.
+	// MaxBackoff caps the exponential backoff, which starts at 1 ms and uses full jitter. The default is 100 ms.
 	MaxBackoff time.Duration
 }
 
-// DefaultOptions are the bounds used where an Options field is zero.
+// DefaultOptions returns the values used for zero Options fields.
 func DefaultOptions() Options {
 	return Options{Timeout: 4 * time.Second, Retries: 32, MaxBackoff: 100 * time.Millisecond}
 }
@@ -39,26 +38,23 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Attempt tells the closure of [Transact] where it stands.
+// Attempt describes the current attempt to the callback of [Transact].
 type Attempt struct {
-	// Number counts from 1.
+	// Number is the attempt number, starting at 1.
 	Number int
-	// MayHaveCommitted: an earlier attempt of this call ended with an unknown
-	// outcome, so its writes may be there.
+	// MayHaveCommitted reports whether an earlier attempt had an unknown outcome, in which case its writes may be
+	// visible.
 	MayHaveCommitted bool
 }
 
-// Transact runs fn in a transaction and commits it. It retries what is safe to
-// retry: fn may run several times and must have no effect outside the
-// transaction; what it read or made belongs to that attempt alone.
+// Transact runs fn in a transaction and commits it, retrying on retryable errors. Because fn may run several times,
+// it must have no side effects and must not reuse values read by an earlier attempt.
 //
-// An error that fn returns by itself ends the call: nothing of that attempt is
-// written. If an earlier attempt's outcome was unknown the error is wrapped in
-// a *TxError that says so; with no such attempt it is returned as it is.
+// If fn returns an error of its own, Transact stops and discards that attempt. It returns the error unchanged, or
+// wrapped in a *TxError with outcome Unknown if an earlier attempt may have committed.
 //
-// Otherwise the error is a *TxError: NotCommitted (nothing happened and nothing
-// will) or Unknown (some attempt may have landed, or may still land after this
-// call has returned).
+// All other errors are a *TxError. With outcome Unknown, an attempt may have committed or may still commit after
+// Transact returns.
 func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) error) (Stamp, error) {
 	opt = opt.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, opt.Timeout)
@@ -71,7 +67,7 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 		}
 		var ke *Error
 		if !errors.As(err, &ke) {
-			if inCommit || outcome == Unknown { // an engine that does not say what happened
+			if inCommit || outcome == Unknown { // the outcome cannot be determined from a foreign error
 				return Stamp{}, &TxError{Outcome: Unknown, Attempts: n, Cause: err}
 			}
 			return Stamp{}, err
@@ -85,14 +81,14 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 		if n > opt.Retries {
 			return Stamp{}, &TxError{Outcome: outcome, Attempts: n, Cause: &Error{Code: CodeRetriesExhausted, Op: "transact", Cause: err}}
 		}
-		// Transactions that conflict part best where the whole pause is random.
+		// Full jitter separates conflicting transactions best.
 		if !pause.For(ctx, rand.N(pause.Ceiling(time.Millisecond, opt.MaxBackoff, n-1)+1)) {
 			return Stamp{}, &TxError{Outcome: outcome, Attempts: n, Cause: ContextError(ctx, "retry")}
 		}
 	}
 }
 
-// attempt runs fn once. inCommit says whether the error came from the commit.
+// attempt runs fn once. inCommit reports whether the error came from the commit.
 func attempt(ctx context.Context, s Store, a Attempt, fn func(Tx, Attempt) error) (stamp Stamp, inCommit bool, err error) {
 	if ctx.Err() != nil {
 		return Stamp{}, false, ContextError(ctx, "begin")
@@ -105,15 +101,14 @@ func attempt(ctx context.Context, s Store, a Attempt, fn func(Tx, Attempt) error
 	if err := fn(tx, a); err != nil {
 		return Stamp{}, false, err
 	}
-	if ctx.Err() != nil { // nothing was sent yet: certainly not committed
+	if ctx.Err() != nil { // nothing was sent, so the outcome is not in doubt
 		return Stamp{}, false, ContextError(ctx, "commit")
 	}
 	stamp, err = tx.Commit(ctx)
 	return stamp, err != nil, err
 }
 
-// Read runs fn in a transaction that writes nothing and retries as [Transact]
-// does. fn must not write.
+// Read runs fn in a read-only snapshot transaction, with the same retries as [Transact].
 func Read(ctx context.Context, s Store, opt Options, fn func(Reader) error) error {
 	_, err := Transact(ctx, s, opt, func(tx Tx, _ Attempt) error { return fn(tx.Snapshot()) })
 	return err

@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// scripted is a store whose commits answer by a script; after its end they
-// succeed.
+// scripted is a store whose commits return a scripted sequence of errors and then succeed.
 type scripted struct {
 	commits []func(context.Context) error
 	begins  int
@@ -58,7 +57,7 @@ func TestTransactOutcomes(t *testing.T) {
 	for name, c := range map[string]struct {
 		script   []Code
 		fnErr    map[int]error // by attempt
-		want     error         // nil: committed
+		want     error         // nil if the commit succeeds
 		outcome  Outcome
 		attempts int
 		bare     bool // not a *TxError

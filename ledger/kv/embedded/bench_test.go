@@ -16,9 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The block layout of a bucket's group commit: one row read and one row
-// written a command, and one block, one expiry block, one pointer and one
-// balance row a batch.
+// These constants mimic a bucket's batch: one row read and written per command, plus one block, expiry row, pointer
+// and balance row per batch.
 const (
 	benchBatch = 128
 	benchRow   = 250
@@ -32,7 +31,7 @@ func benchKey(b []byte) []byte {
 	return b[:24]
 }
 
-// sink takes the reads and writes of one batch.
+// sink receives the reads and writes of one batch.
 type sink interface {
 	get(key []byte)
 	set(key, value []byte)
@@ -95,8 +94,7 @@ func benchRun(b *testing.B, buckets int, commit func(val []byte, bucket, seq int
 	return float64(b.N*benchBatch) / (b.Elapsed() - start).Seconds()
 }
 
-// BenchmarkBlock measures raw Pebble and the engine one after the other with
-// the same batches, and reports both rates and their ratio.
+// BenchmarkBlock runs the same batches on raw Pebble and on the engine, and reports both rates and their ratio.
 func BenchmarkBlock(b *testing.B) {
 	for _, buckets := range []int{1, 16} {
 		b.Run(fmt.Sprintf("buckets=%d", buckets), func(b *testing.B) {
@@ -149,9 +147,8 @@ func benchEngine(b *testing.B, buckets int) float64 {
 	})
 }
 
-// BenchmarkAbsent reads keys that are not there, as each new reservation does,
-// from a store that is larger than its cache: a few of them, and a batch's
-// worth, in one transaction.
+// BenchmarkAbsent reads absent keys, as new reservations do, from a store larger than its cache, in small and
+// batch-sized transactions.
 func BenchmarkAbsent(b *testing.B) {
 	s, err := Open(Options{Dir: b.TempDir()})
 	if err != nil {

@@ -8,22 +8,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// arena holds copies of many small byte slices in few allocations. What it
-// hands out stays valid until reset: a full chunk is left alone and a new one
-// begun, so slices are never moved.
+// arena copies many small byte slices into few allocations. Returned slices never move and stay valid until reset.
 type arena struct {
 	chunk []byte
 	size  int
 }
 
-// arenaChunk is the first chunk's size: what a batch of a few commands reads
-// fits in. Further ones double.
+// arenaChunk is the size of the first chunk, enough for the reads of a small batch. Each later chunk doubles in size.
 const arenaChunk = 1 << 10
 
-// maxArenaChunk is the size up to which they do.
+// maxArenaChunk is the size at which chunks stop doubling.
 const maxArenaChunk = 64 << 10
 
-const _ = uint(maxPooledBytes - maxArenaChunk) // does not compile where no full arena is used again
+const _ = uint(maxPooledBytes - maxArenaChunk) // compile-time check: a maximum-size chunk must be reusable
 
 // grow returns a slice of n bytes for the caller to fill.
 func (a *arena) grow(n int) []byte {
@@ -43,8 +40,8 @@ func (a *arena) copy(b []byte) []byte {
 	return c
 }
 
-// reset forgets all slices handed out; the last chunk is used again. Where invariants
-// are checked, whoever still reads a slice of it finds other bytes.
+// reset invalidates all returned slices and reuses the last chunk. With invariants enabled, it poisons the chunk to
+// expose stale reads.
 func (a *arena) reset() {
 	if invariant.Enabled {
 		for i := range a.chunk {
@@ -68,7 +65,7 @@ func (s span) overlaps(t span) bool {
 	return bytes.Compare(s.begin, t.end) < 0 && bytes.Compare(t.begin, s.end) < 0
 }
 
-// isPoint says whether the range holds one key, its beginning, and no other.
+// isPoint reports whether r contains exactly one key, r.Begin.
 func isPoint(r kv.Range) bool {
 	n := len(r.Begin)
 	return len(r.End) == n+1 && r.End[n] == 0 && bytes.Equal(r.Begin, r.End[:n])
@@ -96,7 +93,7 @@ func (s spanSet) contains(key []byte) bool {
 	return i < len(s) && s[i].contains(key)
 }
 
-// add inserts sp, merged with what it overlaps or touches.
+// add inserts sp and merges it with overlapping or adjacent spans.
 func (s spanSet) add(sp span) spanSet {
 	i := 0
 	if len(s) > 0 {

@@ -13,8 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// What a transaction read stays what it was after its end, though its buffers serve
-// others then.
+// Values stay intact after their transaction ends and its buffers are reused.
 func TestValuesOutliveTheirTransaction(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
 	set(t, s, "stored", []byte("in the store"))
@@ -34,7 +33,7 @@ func TestValuesOutliveTheirTransaction(t *testing.T) {
 	}
 }
 
-// A commit whose caller no longer waits lands as it was made, whoever commits meanwhile.
+// A queued commit is applied unchanged even if its caller stops waiting.
 func TestCallerLeavesACommitThatIsQueued(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opt := memOptions(vfs.NewMem())

@@ -10,13 +10,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// request is a transaction on its way through the pipeline. It owns the read
-// and write sets; the caller may have stopped waiting.
+// request is a transaction in the commit pipeline. It owns the read and write sets, because the caller may stop
+// waiting.
 type request struct {
 	reads  *readSet // nil when nothing was read
 	writes *writeSet
-	// at is held until the answer, so that the log of recent writes reaches
-	// back far enough. nil for a blind write.
+	// at is the read version, or nil for a blind write. It is held until the reply so that the conflict history
+	// covers it.
 	at     *readVersion
 	readAt time.Time
 	stamp  kv.Stamp
@@ -30,8 +30,8 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 		return kv.Stamp{}, &kv.Error{Code: kv.CodeUsedTx, Op: "commit"}
 	}
 	defer t.Cancel()
-	if t.fault != nil {
-		return kv.Stamp{}, t.fault
+	if t.err != nil {
+		return kv.Stamp{}, t.err
 	}
 	if t.writes == nil || t.writes.empty() {
 		return kv.Stamp{}, nil
@@ -46,7 +46,7 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if ctx.Err() != nil {
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")
 	}
-	return s.faults.commit(ctx, s, t.hand())
+	return s.faults.commit(ctx, s, t.toRequest())
 }
 
 func (t *tx) checkSize() error {
@@ -63,14 +63,14 @@ func (t *tx) checkSize() error {
 	return nil
 }
 
-// hand makes a request of the transaction, which no longer owns its buffers then.
-func (t *tx) hand() *request {
+// toRequest transfers the transaction's buffers to a new request.
+func (t *tx) toRequest() *request {
 	r := &request{reads: t.reads, writes: t.writes, at: t.at, readAt: t.readAt, done: make(chan struct{})}
 	t.reads, t.writes, t.at = nil, nil, nil
 	return r
 }
 
-// run puts a request into the pipeline and waits for the answer.
+// run submits a request to the pipeline and waits for the result.
 func (s *Store) run(ctx context.Context, r *request) (kv.Stamp, error) {
 	if err := s.submit(ctx, r); err != nil {
 		s.drop(r)
@@ -83,7 +83,7 @@ func (s *Store) run(ctx context.Context, r *request) (kv.Stamp, error) {
 	return stamp, err
 }
 
-// wait waits for the answer to r.
+// wait waits for the result of r.
 func (s *Store) wait(ctx context.Context, r *request) (kv.Stamp, error) {
 	select {
 	case <-r.done:
@@ -96,7 +96,7 @@ func (s *Store) wait(ctx context.Context, r *request) (kv.Stamp, error) {
 	case <-ctx.Done():
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")
 	case <-s.failed:
-		// The pipeline may be stuck in the engine, so it is not waited for.
+		// The pipeline may be stuck in Pebble, so do not wait for it.
 		select {
 		case <-r.done:
 			return r.stamp, r.err
@@ -106,14 +106,14 @@ func (s *Store) wait(ctx context.Context, r *request) (kv.Stamp, error) {
 	}
 }
 
-// submit queues r, or says why it certainly will not be committed.
+// submit queues r. If it returns an error, r will never commit.
 func (s *Store) submit(ctx context.Context, r *request) error {
 	s.closing.RLock()
 	defer s.closing.RUnlock()
 	if s.closed {
 		return &kv.Error{Code: kv.CodeClosed, Op: "commit"}
 	}
-	if err := s.refusal(); err != nil {
+	if err := s.rejectIfFailed(); err != nil {
 		return err
 	}
 	select {
@@ -122,13 +122,13 @@ func (s *Store) submit(ctx context.Context, r *request) error {
 	case <-ctx.Done():
 		return kv.ContextError(ctx, "commit")
 	case <-s.failed:
-		return s.refusal()
+		return s.rejectIfFailed()
 	}
 }
 
-// refusal is the error of commits after the store has failed, or nil. They
-// have certainly no effect, hence not the code of the failure itself.
-func (s *Store) refusal() error {
+// rejectIfFailed returns the error for commits after the store has failed, or nil. Such commits definitely have no
+// effect, so the code is not CodeIO, which implies an unknown outcome.
+func (s *Store) rejectIfFailed() error {
 	if err := s.Failure(); err != nil {
 		return &kv.Error{Code: kv.CodeDatabaseLocked, Op: "commit", Cause: err}
 	}
@@ -146,12 +146,12 @@ func (s *Store) drop(r *request) {
 	r.writes.release()
 }
 
-// answer ends a request. The log of recent writes keeps the write set of a commit.
-func (s *Store) answer(r *request) {
+// complete releases a request's reads and wakes its caller. A committed write set stays in the conflict history.
+func (s *Store) complete(r *request) {
 	if invariant.Enabled && r.err == nil {
 		published := s.versions.latest()
 		invariant.Check(r.stamp.Version() > 0 && r.stamp.Version() <= published,
-			"a commit at version %d is acknowledged, published is %d", r.stamp.Version(), published)
+			"commit at version %d is acknowledged, but the published version is %d", r.stamp.Version(), published)
 	}
 	if r.at != nil {
 		s.versions.release(r.at)
@@ -164,8 +164,8 @@ func (s *Store) answer(r *request) {
 	close(r.done)
 }
 
-// Failure is why the store refuses commits, or nil while it is well. Restart
-// the process to recover: everything acknowledged is on disk.
+// Failure returns the reason the store rejects commits, or nil if it is healthy. Restart the process to recover; all
+// acknowledged commits are on disk.
 func (s *Store) Failure() error {
 	if err := s.failure.Load(); err != nil {
 		return *err
@@ -173,11 +173,11 @@ func (s *Store) Failure() error {
 	return nil
 }
 
-// Failed is closed when the store fails; Failure then says why.
+// Failed returns a channel that is closed when the store fails. Failure then returns the reason.
 func (s *Store) Failed() <-chan struct{} { return s.failed }
 
-// fail stops all commits for good. The first reason stays. A commit that waits for a
-// flush or merge may wait for ever now, so the engine is left to it.
+// fail permanently stops commits and records the first reason. If a commit is stalled on a flush or compaction that
+// may now never finish, it also abandons Pebble.
 func (s *Store) fail(err error) {
 	reason := fmt.Errorf("%w: %w; commits are refused until the process is restarted", ErrFailed, err)
 	if !s.failure.CompareAndSwap(nil, &reason) {
@@ -189,15 +189,15 @@ func (s *Store) fail(err error) {
 	}
 }
 
-// abandon stops all commits, and leaves the engine as it is for good.
+// abandon fails the store and marks Pebble as unusable, so that it is never closed or waited for.
 func (s *Store) abandon(err error) {
-	s.abandonIt.Do(func() {
+	s.abandonOnce.Do(func() {
 		s.versions.frozen.Store(true)
-		s.fault = err
+		s.abandonErr = err
 		close(s.abandoned)
 	})
 	s.fail(err)
 }
 
-// ErrFailed is the reason of all refusals after the disk has failed.
+// ErrFailed is wrapped by the error of every commit after a disk failure.
 var ErrFailed = errors.New("store stopped after a disk failure")

@@ -16,13 +16,13 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv(alone) != "" { // stores that were failed keep goroutines
+	if os.Getenv(isolatedEnv) != "" { // failed stores leak goroutines
 		os.Exit(m.Run())
 	}
 	goleak.VerifyTestMain(m)
 }
 
-// testCache keeps the many stores of the tests small.
+// testCache and testMemTable keep test stores small.
 const testCache, testMemTable = 1 << 20, 1 << 20
 
 // harness opens stores for the suite.
@@ -85,8 +85,7 @@ func (h *harness) reopen(t *testing.T) kv.Store {
 	return h.store
 }
 
-// crash opens a clone of the file system as it is after a loss of power:
-// everything synced, and a random part of the rest.
+// crash opens a clone of the file system after a simulated power loss: all synced data and a random part of the rest.
 func (h *harness) crash(t *testing.T) kv.Store {
 	cfg := vfs.CrashCloneCfg{}
 	h.opt.Faults.mu.Lock()

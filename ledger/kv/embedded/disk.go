@@ -11,49 +11,49 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// engineFS is the file system as the engine sees it while a store is open for writing.
+// engineFS wraps the file system that Pebble uses while a store is open for writing.
 //
-// The engine takes most faults of a disk well: it returns them, tells onBackgroundError,
-// or calls Fatalf. Two kinds would make it panic where nothing can recover, and so end
-// the process. engineFS does not answer those: the store fails, and the goroutine that
-// met the fault ends, or waits for good with none of the engine's locks that a read needs.
+// Pebble handles most disk faults by returning them, calling onBackgroundError or calling Fatalf. Two kinds would
+// cause an unrecoverable panic instead:
 //
-//   - A fault where one log ends and the next begins, or of the folder that names them.
-//   - In an open, any fault after the engine has begun to write tables: it would close
-//     its files and return the error while it is still merging them.
+//   - a fault during WAL rotation, or while syncing the directory
+//   - any fault during Open after Pebble has started writing tables, because
+//     it would close its files while a compaction is still running
+//
+// engineFS never returns those faults. It fails the store and then exits or permanently blocks the goroutine, holding
+// none of the locks that reads need.
 type engineFS struct {
 	vfs.FS
 	s *Store
 }
 
-// own says whether a file belongs to the engine's folder. What it writes elsewhere is a
-// snapshot: a fault there is no fault of the store, and is returned.
-func (fs engineFS) own(name string) bool {
+// inDataDir reports whether a file is in Pebble's directory. Other files belong to snapshots, and their faults are
+// returned without failing the store.
+func (fs engineFS) inDataDir(name string) bool {
 	data := fs.s.folder.Data()
 	return name == data || fs.PathDir(name) == data
 }
 
-// openStage is how far an open has come.
+// openStage tracks the progress of Open.
 type openStage = int32
 
 const (
-	stageReading openStage = iota // the engine reads what there is
-	stageMerging                  // it has begun to write tables, and may merge them
-	stageOpen                     // it is open
+	stageReading    openStage = iota // Pebble is reading existing files
+	stageCompacting                  // Pebble has started writing tables and may be compacting
+	stageOpen                        // Pebble is open
 )
 
 // Unwrap implements vfs.FS.
 func (fs engineFS) Unwrap() vfs.FS { return fs.FS }
 
-// Lock takes the engine's own lock, which a store that was left behind holds until
-// its process ends.
+// Lock acquires Pebble's own lock, which an abandoned store holds until its process exits.
 func (fs engineFS) Lock(name string) (io.Closer, error) {
 	l, err := fs.FS.Lock(name)
 	return l, folder.LockFault(err)
 }
 
-// GetDiskUsage reports a fault as "not supported", which the engine does not mind: it
-// asks only to pace its merges.
+// GetDiskUsage reports errors as "not supported". Pebble tolerates that because it uses the result only to pace
+// compactions.
 func (fs engineFS) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 	u, err := fs.FS.GetDiskUsage(path)
 	if err != nil {
@@ -64,115 +64,113 @@ func (fs engineFS) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 
 func (fs engineFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := fs.FS.Create(name, c)
-	return fs.watch(name, f, err)
+	return fs.wrapFile(name, f, err)
 }
 
 func (fs engineFS) ReuseForWrite(oldname, newname string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := fs.FS.ReuseForWrite(oldname, newname, c)
-	return fs.watch(newname, f, err)
+	return fs.wrapFile(newname, f, err)
 }
 
 func (fs engineFS) OpenDir(name string) (vfs.File, error) {
 	f, err := fs.FS.OpenDir(name)
-	if !fs.own(name) {
+	if !fs.inDataDir(name) {
 		return f, err
 	}
 	if err != nil {
-		return nil, fs.returns(err)
+		return nil, fs.handleErr(err)
 	}
-	return watchedFile{f, fs.s.folderFault}, nil
+	return watchedFile{f, fs.s.handleDirErr}, nil
 }
 
 func (fs engineFS) List(dir string) ([]string, error) {
 	names, err := fs.FS.List(dir)
-	return names, fs.returns(err)
+	return names, fs.handleErr(err)
 }
 
 func (fs engineFS) Remove(name string) error {
 	if strings.HasSuffix(name, ".log") && fs.s.oldLogs.keep(name) {
 		return nil
 	}
-	return fs.returns(fs.FS.Remove(name))
+	return fs.handleErr(fs.FS.Remove(name))
 }
 
 func (fs engineFS) Rename(oldname, newname string) error {
-	return fs.returns(fs.FS.Rename(oldname, newname))
+	return fs.handleErr(fs.FS.Rename(oldname, newname))
 }
 
-// returns is err, and does not return while an open may be merging tables.
-func (fs engineFS) returns(err error) error {
-	if fs.s.stage.Load() == stageMerging {
-		return fs.s.stay(err)
+// handleErr returns err, or blocks forever on an error while Open may be compacting.
+func (fs engineFS) handleErr(err error) error {
+	if fs.s.stage.Load() == stageCompacting {
+		return fs.s.blockOnErr(err)
 	}
 	return err
 }
 
-// watch is the new file f, with what its faults need beyond being returned.
-func (fs engineFS) watch(name string, f vfs.File, err error) (vfs.File, error) {
+// wrapFile adds fault handling to the result of creating a file.
+func (fs engineFS) wrapFile(name string, f vfs.File, err error) (vfs.File, error) {
 	isLog := strings.HasSuffix(name, ".log")
 	switch {
-	case !fs.own(name):
+	case !fs.inDataDir(name):
 		return f, err
 	case err != nil && isLog:
-		return nil, fs.s.stay(err)
+		return nil, fs.s.blockOnErr(err)
 	case err != nil:
-		return nil, fs.returns(err)
+		return nil, fs.handleErr(err)
 	case isLog:
 		return fs.newLog(f)
 	}
-	return watchedFile{f, fs.returns}, nil
+	return watchedFile{f, fs.handleErr}, nil
 }
 
-// watchedFile gives the faults of a file to a function, and returns what that returns.
+// watchedFile passes each error of a file through a handler.
 type watchedFile struct {
 	vfs.File
-	fault func(error) error
+	onErr func(error) error
 }
 
 func (f watchedFile) Write(p []byte) (int, error) {
 	n, err := f.File.Write(p)
-	return n, f.fault(err)
+	return n, f.onErr(err)
 }
 
-func (f watchedFile) Sync() error { return f.fault(f.File.Sync()) }
+func (f watchedFile) Sync() error { return f.onErr(f.File.Sync()) }
 
-func (f watchedFile) SyncData() error { return f.fault(f.File.SyncData()) }
+func (f watchedFile) SyncData() error { return f.onErr(f.File.SyncData()) }
 
 func (f watchedFile) SyncTo(length int64) (bool, error) {
 	full, err := f.File.SyncTo(length)
-	return full, f.fault(err)
+	return full, f.onErr(err)
 }
 
 func (f watchedFile) Stat() (vfs.FileInfo, error) {
 	info, err := f.File.Stat()
-	return info, f.fault(err)
+	return info, f.onErr(err)
 }
 
-func (f watchedFile) Close() error { return f.fault(f.File.Close()) }
+func (f watchedFile) Close() error { return f.onErr(f.File.Close()) }
 
-// stay stops the store at a fault from which the engine could not go on, and never
-// returns then.
-func (s *Store) stay(fault error) error {
-	if fault != nil {
-		s.abandon(fault)
+// blockOnErr returns nil if its argument is nil. Otherwise it abandons Pebble, which could not recover from the
+// error, and blocks forever.
+func (s *Store) blockOnErr(err error) error {
+	if err != nil {
+		s.abandon(err)
 		select {}
 	}
 	return nil
 }
 
-// folderFault stops the store at a fault of a folder. Where the engine's own work met
-// it, that work ends and gives its locks back: the engine syncs a folder while it holds
-// the lock of its manifest, which whoever ends a snapshot waits for.
-func (s *Store) folderFault(fault error) error {
-	if fault != nil && onEngineGoroutine() {
-		s.stop(fault)
+// handleDirErr fails the store on a directory error. On a Pebble goroutine, it exits the goroutine instead of
+// blocking it: Pebble syncs directories while holding the manifest lock, which closing a snapshot needs.
+func (s *Store) handleDirErr(err error) error {
+	if err != nil && onEngineGoroutine() {
+		s.stop(err)
 	}
-	return s.stay(fault)
+	return s.blockOnErr(err)
 }
 
-// readOnlyFS refuses everything that would change the file system, so that
-// opening for reading cannot. The engine's lock is not taken: the store's own
-// stands for it.
+// readOnlyFS rejects all modifications, so a read-only Open cannot change any file. It skips Pebble's lock, because
+// the store's own lock is sufficient.
 type readOnlyFS struct{ vfs.FS }
 
 type noLock struct{}

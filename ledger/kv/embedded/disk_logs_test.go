@@ -15,27 +15,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// alone is set in the process in which a test runs alone.
-const alone = "COFFER_TEST_ALONE"
+// isolatedEnv is the environment variable set in the subprocess of an isolated test.
+const isolatedEnv = "COFFER_TEST_ALONE"
 
-// runsAlone runs the test in a process of its own, in which it is true: a fault
-// of the disk may end the process, and the stores that one fails keep some
-// goroutines for good.
+// runsAlone reruns the test in a subprocess and returns true only there. A disk fault may crash the process, and
+// failed stores leak goroutines.
 func runsAlone(t *testing.T) bool {
 	t.Helper()
-	if os.Getenv(alone) != "" {
+	if os.Getenv(isolatedEnv) != "" {
 		return true
 	}
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=2m")
-	cmd.Env = append(os.Environ(), alone+"=1")
+	cmd.Env = append(os.Environ(), isolatedEnv+"=1")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	return false
 }
 
-// TestFaultWhereALogBegins lets each operation on the disk fail once that ends
-// a log or begins the next.
+// TestFaultWhereALogBegins fails each disk operation of a WAL rotation in turn.
 func TestFaultWhereALogBegins(t *testing.T) {
 	if !runsAlone(t) {
 		return
@@ -44,7 +42,7 @@ func TestFaultWhereALogBegins(t *testing.T) {
 		"its buffer is full": 20 << 10,
 		"a batch is large":   testMemTable * 3 / 4,
 	} {
-		enough := 2*testMemTable/size + 1 // commits that surely change the log
+		enough := 2*testMemTable/size + 1 // enough commits to force a WAL rotation
 		t.Run(name, func(t *testing.T) {
 			n := 0
 			for failAt(t, n, size, enough) {
@@ -63,27 +61,26 @@ func TestFaultWhereALogBegins(t *testing.T) {
 					t.Fatal(err)
 				}
 				opt.Faults.BreakDisk()
-				stopsWell(t, s, fill(t, s, size, 1))
+				checkFailedCleanly(t, s, fill(t, s, size, 1))
 			}
 		})
 	}
 }
 
-// failAt fails the nth operation of those that end a log and begin another, if
-// there are as many, and checks what comes of it.
+// failAt fails the nth operation of a WAL rotation, if there is one, and checks the result.
 func failAt(t *testing.T, n, size, enough int) bool {
 	t.Helper()
 	var armed atomic.Bool
 	var seen atomic.Int32
 	mem := vfs.NewCrashableMem()
 	opt := memOptions(faultyFS{errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if armed.Load() && below(rotation) && seen.Add(1) == int32(n)+1 {
+		if armed.Load() && onStack(rotation) && seen.Add(1) == int32(n)+1 {
 			return syscall.ENOSPC
 		}
 		return nil
 	}))})
 	s := mustOpen(t, opt)
-	for i := range 3 { // logs to use again
+	for i := range 3 { // create WAL files to recycle
 		if err := errors.Join(put(t, s, fmt.Sprint("old", i)), s.db.Flush()); err != nil {
 			t.Fatal(err)
 		}
@@ -103,7 +100,7 @@ func failAt(t *testing.T, n, size, enough int) bool {
 	if !errors.As(err, &ke) || ke.CommitOutcome() != kv.Unknown || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("operation %d: %v (allowed: unknown, with its cause)", n, err)
 	}
-	stopsWell(t, s, err)
+	checkFailedCleanly(t, s, err)
 	restarted := mustOpen(t, memOptions(mem.CrashClone(vfs.CrashCloneCfg{})))
 	if !holds(t, restarted, "a") || holds(t, restarted, "b") {
 		t.Errorf("operation %d: after a restart a is there: %v, b: %v", n, holds(t, restarted, "a"), holds(t, restarted, "b"))
@@ -114,7 +111,7 @@ func failAt(t *testing.T, n, size, enough int) bool {
 	return true
 }
 
-// fill commits rows of a size until one fails.
+// fill commits rows of the given size until a commit fails.
 func fill(t *testing.T, s *Store, size, rows int) error {
 	t.Helper()
 	for n := range rows {
@@ -133,9 +130,8 @@ func fill(t *testing.T, s *Store, size, rows int) error {
 	return nil
 }
 
-// stopsWell checks what is promised of a store that the disk failed: err is of
-// the commit that met it.
-func stopsWell(t *testing.T, s *Store, err error) {
+// checkFailedCleanly checks a store's guarantees after a disk failure. err is the error of the affected commit.
+func checkFailedCleanly(t *testing.T, s *Store, err error) {
 	t.Helper()
 	if !errors.Is(err, ErrFailed) {
 		t.Errorf("commit that met the fault, or came right after a flush that did: %v", err)

@@ -21,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// failing is a disk on which the operations fail that the function picks.
+// failing returns a file system that fails the operations selected by pick.
 func failing(fs vfs.FS, err error, pick func(errorfs.Op) bool) vfs.FS {
 	return faultyFS{errorfs.Wrap(fs, errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if pick(op) {
@@ -31,7 +31,7 @@ func failing(fs vfs.FS, err error, pick func(errorfs.Op) bool) vfs.FS {
 	}))}
 }
 
-// A disk that has room for logs alone stops the store.
+// The store fails if the disk has room only for the WAL.
 func TestNoRoomForTables(t *testing.T) {
 	if !runsAlone(t) {
 		return
@@ -60,9 +60,8 @@ func TestNoRoomForTables(t *testing.T) {
 	})
 }
 
-// TestFaultWhileOpening fails the operations on the disk of an open one after
-// the other, once or from then on: it says so, the process lives, and a later
-// open finds all that was acknowledged.
+// TestFaultWhileOpening fails each disk operation of Open in turn, once or persistently. Open must return an error
+// without crashing, and a later Open must find all acknowledged data.
 func TestFaultWhileOpening(t *testing.T) {
 	if !runsAlone(t) {
 		return
@@ -82,11 +81,10 @@ func TestFaultWhileOpening(t *testing.T) {
 	}
 }
 
-// mergeable is for a store that has so many tables that an open begins to merge
-// them, once it has made one of what is in the log.
+// mergeable selects a store with enough tables that Open starts a compaction after flushing the WAL.
 const mergeable = -1
 
-// storeOf is the disk of a store that was not closed: with a log of that many rows.
+// storeOf returns the disk of a crashed store with the given number of rows in its WAL.
 func storeOf(t *testing.T, rows int) *vfs.MemFS {
 	t.Helper()
 	mem := vfs.NewCrashableMem()
@@ -98,11 +96,10 @@ func storeOf(t *testing.T, rows int) *vfs.MemFS {
 	if err := errors.Join(put(t, s, "a"), put(t, s, "k/000/x"), put(t, s, "k/099/x"), fill(t, s, 20<<10, rows)); err != nil {
 		t.Fatal(err)
 	}
-	return mem.CrashClone(vfs.CrashCloneCfg{}) // with its log
+	return mem.CrashClone(vfs.CrashCloneCfg{}) // includes the WAL
 }
 
-// failOpen fails the nth operation of an open, if there are as many, and with
-// lasting all that follow.
+// failOpen fails the nth operation of Open, if there is one, and all later ones if lasting is set.
 func failOpen(t *testing.T, n, rows int, lasting bool) bool {
 	t.Helper()
 	mem := vfs.NewCrashableMem()
@@ -113,15 +110,15 @@ func failOpen(t *testing.T, n, rows int, lasting bool) bool {
 	var what atomic.Value
 	var tabled atomic.Bool
 	broken := make(chan struct{})
-	goOn := sync.OnceFunc(func() { close(broken) })
+	resume := sync.OnceFunc(func() { close(broken) })
 	fs := failing(mem, syscall.ENOSPC, func(op errorfs.Op) bool {
 		switch {
-		case op.Kind == errorfs.OpFileReadAt && below(compacting):
-			<-broken // the merge is in the midst of its work
+		case op.Kind == errorfs.OpFileReadAt && onStack(compacting):
+			<-broken // the compaction is in progress
 		case op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".sst"):
 			tabled.Store(true)
 		case op.Kind == errorfs.OpList && tabled.Load():
-			goOn() // the open waits for it next
+			resume() // Open waits for the compaction next
 		}
 		if op.Kind.ReadOrWrite() != errorfs.OpIsWrite && (op.Kind != errorfs.OpList || !tabled.Load()) {
 			return false
@@ -129,13 +126,13 @@ func failOpen(t *testing.T, n, rows int, lasting bool) bool {
 		at := seen.Add(1) - 1
 		if at == int64(n) {
 			what.Store(fmt.Sprintf("%v of %s", op.Kind, op.Path))
-			goOn()
+			resume()
 		}
 		return at == int64(n) || lasting && at > int64(n)
 	})
 	within(t, fmt.Sprintf("open with operation %d failing", n), func() {
 		s, err := Open(memOptions(fs))
-		goOn()
+		resume()
 		if err == nil {
 			_ = s.Close()
 			return
@@ -158,7 +155,7 @@ func failOpen(t *testing.T, n, rows int, lasting bool) bool {
 	return true
 }
 
-// Close waits for a flush whose end nobody will see.
+// Close returns even if it is waiting for a flush that fails.
 func TestFaultWhileClosing(t *testing.T) {
 	if !runsAlone(t) {
 		return
@@ -175,7 +172,7 @@ func TestFaultWhileClosing(t *testing.T) {
 	if err := put(t, s, "a"); err != nil {
 		t.Fatal(err)
 	}
-	began = s.ended // Close is about to wait for the engine
+	began = s.ended // Close is about to wait for Pebble
 	closing.Store(true)
 	if _, err := s.db.AsyncFlush(); err != nil {
 		t.Fatal(err)
@@ -187,7 +184,7 @@ func TestFaultWhileClosing(t *testing.T) {
 	})
 }
 
-// A disk that does not say how full it is can be written to all the same.
+// The store works on a disk that does not report its usage.
 func TestNoDiskUsage(t *testing.T) {
 	if !runsAlone(t) {
 		return
@@ -200,8 +197,7 @@ func TestNoDiskUsage(t *testing.T) {
 	}
 }
 
-// The engine reads statistics of tables until it has them. It does not try again
-// at once, which would cost a processor, and the store goes on meanwhile.
+// Pebble's retries of unreadable table statistics back off instead of spinning, and the store keeps working.
 func TestStatisticsCannotBeRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := vfs.NewMem()
@@ -210,7 +206,7 @@ func TestStatisticsCannotBeRead(t *testing.T) {
 		reads, read := 0, make(chan struct{})
 		start := time.Now()
 		s := mustOpen(t, memOptions(failing(mem, syscall.EIO, func(op errorfs.Op) bool {
-			if op.Kind != errorfs.OpFileReadAt || !below(statistics) || reads > fails {
+			if op.Kind != errorfs.OpFileReadAt || !onStack(statistics) || reads > fails {
 				return false
 			}
 			if reads++; reads > fails {
@@ -232,8 +228,7 @@ func TestStatisticsCannotBeRead(t *testing.T) {
 	})
 }
 
-// A table that the disk does not give fails the reads that need it, and no others:
-// it may give it again. Whoever runs the store hears of it, and which file it is.
+// An unreadable table fails only the reads that need it, and the error is reported with the file name.
 func TestTableThatTheDiskDoesNotGive(t *testing.T) {
 	mem := vfs.NewMem()
 	writeTables(t, mem, 1)
@@ -276,20 +271,20 @@ func TestTableThatTheDiskDoesNotGive(t *testing.T) {
 	}
 }
 
-// An open that the disk does not let read says what to do.
+// An Open that hits a read error returns advice.
 func TestOpenOnADiskThatDoesNotRead(t *testing.T) {
 	mem := storeOf(t, 20)
 	_, err := Open(memOptions(failing(mem, syscall.EIO, func(op errorfs.Op) bool {
 		return op.Kind == errorfs.OpFileRead && strings.HasSuffix(op.Path, ".log")
 	})))
 	var oe *OpenError
-	if !errors.Is(err, syscall.EIO) || errors.Is(err, ErrCorrupt) || !errors.As(err, &oe) || !strings.HasPrefix(oe.Advice, "see that the disk of /s is well, then try again") {
+	if !errors.Is(err, syscall.EIO) || errors.Is(err, ErrCorrupt) || !errors.As(err, &oe) || !strings.HasPrefix(oe.Advice, "check the disk of /s, then try again") {
 		t.Errorf("open: %v", err)
 	}
 }
 
-// A commit that the pipeline could not apply says why, whether its caller hears
-// that from the pipeline or from the store's failure, which come at once.
+// A commit that cannot be applied returns the cause, whether the pipeline or the store failure wakes the caller
+// first.
 func TestReadFailsInTheMidstOfACommit(t *testing.T) {
 	mem := vfs.NewMem()
 	writeTables(t, mem, 1)
@@ -303,7 +298,7 @@ func TestReadFailsInTheMidstOfACommit(t *testing.T) {
 	}
 	began.Add([]byte("k/050/0"), []byte{1})
 	broken.Store(true)
-	r := began.(*tx).hand()
+	r := began.(*tx).toRequest()
 	if err := s.submit(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
@@ -317,15 +312,14 @@ func TestReadFailsInTheMidstOfACommit(t *testing.T) {
 	}
 }
 
-// Close waits for no commit that waits for a merge that will never be: of tables
-// one of which is damaged, while there are too many.
+// Close does not wait for a commit that is stalled on the compaction of a damaged table.
 func TestDamageWhileCommitsWaitForTheMerge(t *testing.T) {
 	if !runsAlone(t) {
 		return
 	}
 	merge := make(chan struct{})
 	s := mustOpen(t, memOptions(failing(vfs.NewMem(), pebble.ErrCorruption, func(op errorfs.Op) bool {
-		if op.Kind != errorfs.OpFileReadAt || !below(compacting) {
+		if op.Kind != errorfs.OpFileReadAt || !onStack(compacting) {
 			return false
 		}
 		<-merge
@@ -334,7 +328,7 @@ func TestDamageWhileCommitsWaitForTheMerge(t *testing.T) {
 	filled := make(chan error)
 	go func() {
 		var err error
-		for err == nil { // the same rows again: tables that overlap
+		for err == nil { // rewrite the same rows to create overlapping tables
 			err = fill(t, s, 20<<10, 20)
 		}
 		filled <- err
@@ -355,8 +349,7 @@ func TestDamageWhileCommitsWaitForTheMerge(t *testing.T) {
 	}
 }
 
-// The engine that a store leaves behind still holds a lock of its own. Whoever
-// comes before its process has ended is told that, and what to do.
+// An abandoned Pebble keeps its lock. An Open before its process exits explains that and gives advice.
 func TestOpenWhileAFailedStoreEnds(t *testing.T) {
 	if !runsAlone(t) {
 		return

@@ -16,21 +16,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// engineLog receives the engine's log messages. It drops all but the fatal ones, since
-// the engine also returns what matters as an error. A fatal message stops the store, and
-// not the process.
+// engineLog is Pebble's logger. It drops non-fatal messages, because Pebble also returns important problems as
+// errors. A fatal message stops the store but not the process.
 type engineLog struct{ s *Store }
 
 func (engineLog) Infof(string, ...any)  {}
 func (engineLog) Errorf(string, ...any) {}
 
-// Fatalf stops the store. It must not return: the engine would go on as if
-// nothing had happened and might delete files that its broken manifest still
-// needs.
+// Fatalf stops the store. It must not return, or Pebble would continue and might delete files that its broken
+// manifest still needs.
 //
-// Ending a goroutine in the midst of a compaction's read makes the engine's
-// own clean-up panic. The only cause for that is a damaged file, which is
-// therefore kept from coming here: see onCorruption.
+// Exiting a goroutine during a compaction read makes Pebble's cleanup panic. Only a damaged file can cause that, so
+// onCorruption handles that case instead.
 func (l engineLog) Fatalf(format string, args ...any) {
 	e := fatalError{text: fmt.Sprintf(format, args...)}
 	for _, a := range args {
@@ -41,26 +38,25 @@ func (l engineLog) Fatalf(format string, args ...any) {
 	l.s.stop(e)
 }
 
-// fatalError has the engine's words and its cause, which they do not wrap.
+// fatalError is a fatal Pebble message together with its cause.
 type fatalError struct {
 	text  string
 	cause error
 }
 
-// Error gives the engine's words.
+// Error returns Pebble's message.
 func (e fatalError) Error() string { return e.text }
 
-// Unwrap returns the cause, nil where none was given.
+// Unwrap returns the cause, if any.
 func (e fatalError) Unwrap() error { return e.cause }
 
-// stop abandons the engine in the midst of a call, and never returns:
+// stop abandons Pebble from inside one of its calls and never returns.
 //
-//   - on a caller's goroutine stop panics, and guard makes an error of the panic. The
-//     caller waits for an answer, and would wait for ever if the goroutine ended;
-//   - on a goroutine of the engine nobody recovers a panic, which would end the process.
-//     So stop ends the goroutine. That runs the deferred unlocks, which blocking the
-//     goroutine would not: the engine reports a broken manifest while it holds its
-//     central mutex, and reads of published versions need that mutex free.
+// On a caller's goroutine, stop panics and guard converts the panic to an error. Exiting the goroutine would leave
+// the caller waiting forever.
+//
+// On a Pebble goroutine, a panic would crash the process, so stop exits the goroutine. Unlike blocking, that runs
+// deferred unlocks. Pebble reports a broken manifest while holding its main mutex, which reads need.
 func (s *Store) stop(err error) {
 	s.abandon(err)
 	if onEngineGoroutine() {
@@ -69,13 +65,11 @@ func (s *Store) stop(err error) {
 	panic(err)
 }
 
-// enginePath leads the full names of the engine's functions.
+// enginePath is the prefix of Pebble's function names.
 var enginePath = reflect.TypeFor[pebble.DB]().PkgPath()
 
-// onEngineGoroutine says whether the engine started this goroutine: whether the
-// outermost function on the stack is the engine's. Nothing else tells a caller, who
-// waits for an answer, from the engine's own work, which a panic would end together
-// with the process.
+// onEngineGoroutine reports whether Pebble started the current goroutine, judging by the outermost function on the
+// stack. There is no other way to tell Pebble's background work from a caller.
 func onEngineGoroutine() bool {
 	pcs := make([]uintptr, 512)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(1, pcs)])
@@ -89,37 +83,33 @@ func onEngineGoroutine() bool {
 	return strings.HasPrefix(outermost, enginePath)
 }
 
-// onMerged remembers the error of a flush or merge. The engine reports it a second
-// time as a background error, which does not say what failed.
-func (s *Store) onMerged(err error) {
+// onCompactionDone records the error of a flush or compaction. Pebble reports it again as a background error, which
+// does not identify the operation.
+func (s *Store) onCompactionDone(err error) {
 	if err != nil {
-		s.mergeFault.Store(&err)
+		s.compactionErr.Store(&err)
 	}
 }
 
-// onBackgroundError is told what the engine's own work met: a flush, a merge, or the
-// statistics of tables.
+// onBackgroundError handles errors from flushes, compactions and table statistics.
 //
-// A flush or merge that fails stops the store: the engine would try again at once and
-// for ever, at the cost of a processor, while commits and Close wait for it. The engine
-// puts a merge that met damage off by itself, and can be closed.
+// A failed flush or compaction stops the store, because Pebble would retry in a tight loop while commits and Close
+// wait. A compaction that finds corruption is the exception: Pebble postpones it and can still be closed.
 //
-// Nobody waits for statistics, which the engine tries again at once, too. So that work
-// pauses, and the store goes on.
+// Pebble also retries statistics immediately, but nothing waits for them, so a pause is enough.
 func (s *Store) onBackgroundError(err error) {
-	merge := s.mergeFault.Load()
+	compactionErr := s.compactionErr.Load()
 	switch {
-	case pebble.IsCorruptionError(err): // onCorruption has heard of it
-	case merge != nil && errors.Is(err, *merge):
-		s.stop(s.found(err))
+	case pebble.IsCorruptionError(err): // already handled by onCorruption
+	case compactionErr != nil && errors.Is(err, *compactionErr):
+		s.stop(s.checkCorruption(err))
 	default:
 		s.pause()
 	}
 }
 
-// onStall is told that a commit waits for a flush or merge. In a store that has failed
-// there may never be one, so the engine is left as it is. The same holds for a store
-// that fails while a commit waits: see fail.
+// onStall is called when a commit starts waiting for a flush or compaction. In a failed store, that may never finish,
+// so onStall abandons Pebble. fail handles the opposite order of events.
 func (s *Store) onStall(pebble.WriteStallBeginInfo) {
 	s.stalled.Store(true)
 	if err := s.Failure(); err != nil {
@@ -127,10 +117,10 @@ func (s *Store) onStall(pebble.WriteStallBeginInfo) {
 	}
 }
 
-// enginePause is how long the engine's own work pauses at what it cannot read.
+// enginePause is the delay before Pebble's background work retries a failed read.
 const enginePause = time.Second
 
-// pause holds the engine's own work up, unless the store is being closed.
+// pause sleeps for enginePause or until the store starts closing.
 func (s *Store) pause() {
 	select {
 	case <-time.After(enginePause):
@@ -138,9 +128,8 @@ func (s *Store) pause() {
 	}
 }
 
-// onCorruption is told of a damaged file before the reader of the file gets the error.
-// By default the engine would call Fatalf here, though its state is sound: the read
-// fails in good order, a merge is given up and put off, and the engine can be closed.
+// onCorruption is called for a damaged file before the reader gets the error. Pebble's default is to call Fatalf,
+// which is unnecessary: the read fails cleanly, any compaction is postponed, and Pebble can be closed.
 func (s *Store) onCorruption(info pebble.DataCorruptionInfo) {
 	s.fail(corruption(info.Path, info.Details))
 	if onEngineGoroutine() {
@@ -152,15 +141,15 @@ func corruption(path string, err error) error {
 	return fmt.Errorf("%w: %s: %w", ErrCorrupt, path, err)
 }
 
-// damaged says whether an error of the engine tells of a damaged file. That includes a
-// file that ends too early: it was cut short, since a disk that fails reports no end.
+// damaged reports whether a Pebble error indicates a damaged file. An early EOF counts as truncation, because a
+// failing disk returns other errors.
 func damaged(err error) bool {
 	return pebble.IsCorruptionError(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// found looks at an error of the engine. If the error tells of a damaged file, found
-// stops the store and returns an ErrCorrupt that names the file; else it returns err.
-func (s *Store) found(err error) error {
+// checkCorruption returns err unchanged unless it indicates a damaged file. In that case, it fails the store and
+// returns an ErrCorrupt that identifies the file.
+func (s *Store) checkCorruption(err error) error {
 	if !damaged(err) {
 		return err
 	}
@@ -175,42 +164,41 @@ func (s *Store) found(err error) error {
 	return err
 }
 
-// logPlace is where the engine says which record of which log it could not read.
-var logPlace = regexp.MustCompile(`\((\S.*\.log): (\d+)\)`)
+// walLocation matches the file and offset of an unreadable WAL record in Pebble's error details.
+var walLocation = regexp.MustCompile(`\((\S.*\.log): (\d+)\)`)
 
-// damagedLog names the log that an error of the engine is about, with the position of
-// the record, or is empty. The engine gives both only in the error's details, as text.
+// damagedLog returns the WAL file and record offset that a Pebble error refers to, or "". Pebble provides them only
+// as text in the error's details.
 func damagedLog(err error) string {
 	var more interface{ ErrorDetail() string }
 	if !errors.As(err, &more) {
 		return ""
 	}
-	if m := logPlace.FindStringSubmatch(more.ErrorDetail()); m != nil {
+	if m := walLocation.FindStringSubmatch(more.ErrorDetail()); m != nil {
 		return m[1] + ", record at byte " + m[2]
 	}
 	return ""
 }
 
-// ioError is the error of a read that the engine answered with err.
+// ioError converts and reports a Pebble read error.
 func (s *Store) ioError(op string, err error) error {
-	e := &kv.Error{Code: kv.CodeIO, Op: op, Cause: s.found(err)}
+	e := &kv.Error{Code: kv.CodeIO, Op: op, Cause: s.checkCorruption(err)}
 	if !damaged(err) {
 		s.stats.readFaults.Add(1)
 		select {
 		case s.readFaults <- e:
-		default: // another error is still to be fetched
+		default: // the previous error has not been received yet
 		}
 	}
 	return e
 }
 
-// ReadFaults gives the errors of reads that the disk did not answer, for whoever runs
-// the store: a caller of one read cannot mend a disk. Each error names the file. While
-// one is not fetched yet, further ones are dropped.
+// ReadFaults returns a channel of disk read errors, so that they can be reported to an operator. Each error
+// identifies the file. The channel buffers one error and drops the rest.
 func (s *Store) ReadFaults() <-chan error { return s.readFaults }
 
-// callEngine opens or closes the engine, on a goroutine of its own: one that was
-// abandoned is not waited for. The error is then the reason.
+// callEngine runs a Pebble call on a separate goroutine. If Pebble is abandoned, it stops waiting and returns the
+// reason.
 func (s *Store) callEngine(call func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- call() }()
@@ -221,19 +209,18 @@ func (s *Store) callEngine(call func() error) error {
 		}
 	case <-s.abandoned:
 	}
-	return folder.WriteFault(s.fault)
+	return folder.WriteFault(s.abandonErr)
 }
 
-// guard is deferred by functions that call the engine. In a store that has failed it
-// turns a panic into the store's failure: the panic is the one of stop, or one that the
-// engine's clean-up raised after it. In a store that works the panic goes on.
+// guard must be deferred by functions that call Pebble. In a failed store, it converts a panic from stop or from
+// Pebble's cleanup to the store's failure. In a healthy store, the panic propagates.
 func (s *Store) guard(err *error) {
 	if p := recover(); p != nil {
 		*err = s.recovered(p)
 	}
 }
 
-// guardRead is guard for the reads of transactions.
+// guardRead is like guard for transaction reads.
 func (s *Store) guardRead(op string, err *error) {
 	if p := recover(); p != nil {
 		*err = &kv.Error{Code: kv.CodeIO, Op: op, Cause: s.recovered(p)}

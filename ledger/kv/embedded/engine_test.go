@@ -28,7 +28,7 @@ func within(t *testing.T, what string, f func()) {
 	}
 }
 
-// writeTables makes a store whose rows are in tables, and closes it.
+// writeTables creates and closes a store whose rows are in tables.
 func writeTables(t *testing.T, fs vfs.FS, tables int) {
 	t.Helper()
 	s := mustOpen(t, memOptions(fs))
@@ -54,7 +54,7 @@ func writeTables(t *testing.T, fs vfs.FS, tables int) {
 	}
 }
 
-// damage changes bytes of every table, at the given share of its length.
+// damage corrupts every table at the fraction num/den of its length.
 func damage(t *testing.T, fs vfs.FS, num, den int) {
 	t.Helper()
 	names, err := fs.List("/s/data")
@@ -138,14 +138,14 @@ func TestDamagedTables(t *testing.T) {
 	}
 }
 
-// TestDamagedTableMeetsCompaction lets only the engine itself read a damaged
-// table: it must end neither the process nor Close.
+// TestDamagedTableMeetsCompaction checks that a compaction of a damaged table neither crashes the process nor blocks
+// Close.
 func TestDamagedTableMeetsCompaction(t *testing.T) {
 	fs := vfs.NewMem()
 	writeTables(t, fs, 2)
 	damage(t, fs, 1, 2)
 	s := mustOpen(t, memOptions(fs))
-	for _, key := range []string{"k/000/x", "k/099/x"} { // around all that is in the table
+	for _, key := range []string{"k/000/x", "k/099/x"} { // these keys span the whole table
 		if err := put(t, s, key); err != nil {
 			t.Fatal(err)
 		}
@@ -165,7 +165,7 @@ func TestDamagedTableMeetsCompaction(t *testing.T) {
 	within(t, "close", func() { _ = s.Close() })
 }
 
-// TestFatalBelowACall takes the engine's fatal report where a caller waits.
+// TestFatalBelowACall triggers Pebble's Fatalf on a caller's goroutine.
 func TestFatalBelowACall(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
 	call := func() (err error) {
@@ -179,7 +179,7 @@ func TestFatalBelowACall(t *testing.T) {
 	if !errors.As(err, &ke) || ke.Code != kv.CodeIO || !strings.Contains(err.Error(), "table 7 is odd") {
 		t.Fatalf("got %v", err)
 	}
-	s.abandoned = make(chan struct{}) // it is well, and the test leaks nothing
+	s.abandoned = make(chan struct{}) // Pebble is actually healthy, so let Close clean it up
 	s.versions.frozen.Store(false)
 	within(t, "close", func() { _ = s.Close() })
 }
@@ -198,7 +198,7 @@ func TestDataMissing(t *testing.T) {
 				}
 				opt := memOptions(fs)
 				opt.ReadOnly = ro
-				for range 2 { // refusing must not pave the way
+				for range 2 { // a rejected Open must not make the next one succeed
 					_, err := Open(opt)
 					var oe *OpenError
 					if !errors.Is(err, ErrDataMissing) || !errors.As(err, &oe) || !strings.Contains(oe.Advice, "restore /s/data from") {
@@ -221,8 +221,8 @@ func TestDataWithoutMarkerIsForeign(t *testing.T) {
 	}
 }
 
-// TestCrashInTheFirstOpen cuts the power before each operation on the disk of
-// a creation: the next Open always takes it up.
+// TestCrashInTheFirstOpen simulates a power loss before each disk operation of a store's creation. The next Open must
+// succeed.
 func TestCrashInTheFirstOpen(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// Reasons why a store cannot be opened, for errors.Is.
+// Errors returned by Open, for use with errors.Is.
 var (
 	ErrLocked      = folder.ErrLocked
 	ErrNotAStore   = folder.ErrNotAStore
@@ -22,45 +22,44 @@ var (
 	ErrSnapshot    = folder.ErrSnapshot
 )
 
-// ErrCorrupt is in the errors of Open and of reads that met a damaged file,
-// and in the failure of the store that follows. It is the contract's word for
-// that, so that those above can tell it without knowing the engine.
+// ErrCorrupt is wrapped by errors from Open and from reads that find a damaged file, and by the resulting store
+// failure. It equals kv.ErrDamaged, so callers can detect it on any engine.
 var ErrCorrupt = kv.ErrDamaged
 
-// ErrLost is an ErrCorrupt: a log was cut short or is gone, with commits that were
-// acknowledged.
+// ErrLost means that acknowledged commits are missing because a WAL file was truncated or deleted. It wraps
+// ErrCorrupt.
 var ErrLost = fmt.Errorf("%w: commits that were acknowledged are missing", ErrCorrupt)
 
-// advice is what to do about each reason; DIR stands for the directory.
+// advice lists the remedy for each error. DIR is replaced by the directory.
 var advice = []struct {
 	reason error
 	text   string
 }{
 	{ErrLocked, "stop that process, or choose another directory"},
-	{ErrSnapshot, "restore it to a directory of its own (coffer store restore DIR NEW), or open it read-only"}, // before ErrNotAStore, which these two are, too
+	{ErrSnapshot, "restore it to a directory of its own (coffer store restore DIR NEW), or open it read-only"}, // this and ErrNoStore wrap ErrNotAStore, so they come first
 	{ErrNoStore, "name the directory of a store"},
 	{ErrNotAStore, "choose an empty or absent directory for a new store; nothing was changed here"},
-	{syscall.ENOSPC, noRoom},
-	{syscall.EDQUOT, noRoom},
+	{syscall.ENOSPC, adviceNoSpace},
+	{syscall.EDQUOT, adviceNoSpace},
 	{ErrReadOnly, "make the directory writable, or open the store read-only"},
 	{ErrNewerFormat, "use the version that wrote it or a later one; nothing was changed"},
 	{ErrDataMissing, "restore DIR/data from a backup or mount; to start over, remove DIR"},
 	{ErrLost, "put the whole log back, or restore DIR from a backup; to go on without what is missing, remove DIR/" + syncedName},
 	{ErrCorrupt, "restore DIR from a backup"},
-	{syscall.EIO, "see that the disk of DIR is well, then try again; if it stays so, restore DIR from a backup on another disk"},
+	{syscall.EIO, "check the disk of DIR, then try again; if the error persists, restore DIR from a backup on another disk"},
 	{os.ErrPermission, "run as a user who may read all files in DIR"},
 }
 
-const noRoom = "make room on the disk of DIR; nothing is lost"
+const adviceNoSpace = "make room on the disk of DIR; nothing is lost"
 
-// OpenError says why a store cannot be opened and what to do.
+// OpenError describes why a store cannot be opened and how to fix it.
 type OpenError struct {
 	Dir    string
-	Advice string // empty where there is none
+	Advice string // may be empty
 	Cause  error
 }
 
-// Error names the directory, the reason and the advice.
+// Error returns a message with the directory, the cause and the advice.
 func (e *OpenError) Error() string {
 	s := fmt.Sprintf("open store %s: %v", e.Dir, e.Cause)
 	if e.Advice != "" {
@@ -69,20 +68,18 @@ func (e *OpenError) Error() string {
 	return s
 }
 
-// Unwrap returns the reason.
+// Unwrap returns the cause.
 func (e *OpenError) Unwrap() error { return e.Cause }
 
-// otherSize is what the engine says of a table that was cut off or grew. It has
-// no error for that which could be told by anything else.
-const otherSize = "object size mismatch"
+// sizeMismatch is Pebble's message for a table of the wrong size. Pebble has no sentinel error for it.
+const sizeMismatch = "object size mismatch"
 
-// openError explains an error of Open. What is not there by then, although the
-// store is, are files that it consists of.
+// openError adds advice to an error from Open. At this point, a missing file means missing store data.
 func openError(dir string, err error) error {
 	switch {
 	case errors.Is(err, os.ErrNotExist) && !errors.Is(err, ErrDataMissing):
 		err = fmt.Errorf("%w: %w", ErrDataMissing, err)
-	case strings.Contains(err.Error(), otherSize):
+	case strings.Contains(err.Error(), sizeMismatch):
 		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	e := &OpenError{Dir: dir, Cause: err}

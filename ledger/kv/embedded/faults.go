@@ -15,43 +15,41 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// FaultKind is what befalls a commit.
+// FaultKind is a kind of injected commit fault.
 type FaultKind int
 
 const (
 	FaultNone FaultKind = iota
-	// FaultConflict: answered as a conflict; nothing is written.
+	// FaultConflict returns a conflict and writes nothing.
 	FaultConflict
-	// FaultUnknownLanded: committed and answered as unknown (1021).
+	// FaultUnknownLanded commits and returns an unknown outcome (1021).
 	FaultUnknownLanded
-	// FaultUnknownLost: answered as unknown (1021); nothing is written.
+	// FaultUnknownLost returns an unknown outcome (1021) and writes nothing.
 	FaultUnknownLost
-	// FaultTimeoutLate: answered as timed out (1031) at once; the commit
-	// enters the pipeline when Release is closed, and lands if it is then
-	// still free of conflicts and young enough.
+	// FaultTimeoutLate returns a timeout (1031) immediately and submits the commit when Release is closed. The commit
+	// can still conflict or be too old at that point.
 	FaultTimeoutLate
 )
 
-// Fault is the fate of one commit.
+// Fault describes the fault to inject into one commit.
 type Fault struct {
 	Kind FaultKind
-	// Latency passes before anything else happens.
+	// Latency delays the start of the commit.
 	Latency time.Duration
-	// Release lets a FaultTimeoutLate land.
+	// Release, when closed, submits a FaultTimeoutLate commit.
 	Release <-chan struct{}
-	// Landed, if not nil, is called with the outcome of a late landing.
+	// Landed, if not nil, is called with the result of the delayed commit.
 	Landed func(kv.Stamp, error)
 }
 
-// Faults inject faults into a store, for tests. The hooks are set before the
-// store is opened and called by many goroutines. A nil *Faults injects none.
+// Faults injects faults into a store for tests. Set the hooks before opening the store; they are called concurrently.
+// A nil *Faults injects nothing.
 type Faults struct {
-	// OnCommit decides the fate of each commit that writes.
+	// OnCommit returns the fault for each write commit.
 	OnCommit func() Fault
-	// OnRead may fail a read, by the name of its operation.
+	// OnRead can fail a read. op is the name of the operation.
 	OnRead func(op string) error
-	// BeforeSync is called when a group is applied and before its sync is
-	// waited for.
+	// BeforeSync is called after a group is applied and before waiting for its sync.
 	BeforeSync func()
 
 	diskBroken atomic.Bool
@@ -62,8 +60,8 @@ type Faults struct {
 // BreakDisk makes every write and sync of the disk fail from now on.
 func (f *Faults) BreakDisk() { f.diskBroken.Store(true) }
 
-// HoldSync makes syncs of the disk wait until release is called: what is
-// committed meanwhile is not durable, and so not acknowledged.
+// HoldSync blocks disk syncs until release is called, so commits are neither durable nor acknowledged in the
+// meantime.
 func (f *Faults) HoldSync() (release func()) {
 	ch := make(chan struct{})
 	f.mu.Lock()
@@ -86,8 +84,7 @@ func (f *Faults) wrap(fs vfs.FS) vfs.FS {
 	return faultyFS{errorfs.Wrap(fs, errorfs.InjectorFunc(f.disk))}
 }
 
-// faultyFS has faults in files that are used again, too: errorfs hands those
-// out bare, and the engine's logs are such. It makes them anew.
+// faultyFS recreates recycled files, such as Pebble's WAL files, because errorfs does not inject faults into them.
 type faultyFS struct{ vfs.FS }
 
 func (fs faultyFS) ReuseForWrite(oldname, newname string, c vfs.DiskWriteCategory) (vfs.File, error) {
@@ -97,7 +94,7 @@ func (fs faultyFS) ReuseForWrite(oldname, newname string, c vfs.DiskWriteCategor
 	return fs.Create(newname, c)
 }
 
-// disk is asked before every operation on the file system.
+// disk is called before every file system operation.
 func (f *Faults) disk(op errorfs.Op) error {
 	switch op.Kind {
 	case errorfs.OpFileSync, errorfs.OpFileSyncData, errorfs.OpFileSyncTo:
@@ -127,18 +124,18 @@ func (f *Faults) beforeSync() {
 	}
 }
 
-// commit runs r with the fate that the hook decides.
+// commit runs r with the fault that OnCommit returns.
 func (f *Faults) commit(ctx context.Context, s *Store, r *request) (kv.Stamp, error) {
 	if f == nil || f.OnCommit == nil {
 		return s.run(ctx, r)
 	}
-	fate := f.OnCommit()
-	if fate.Latency > 0 && !pause.For(ctx, fate.Latency) {
+	fault := f.OnCommit()
+	if fault.Latency > 0 && !pause.For(ctx, fault.Latency) {
 		s.drop(r)
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")
 	}
 	unknown := &kv.Error{Code: kv.CodeCommitUnknown, Op: "commit", Detail: "injected"}
-	switch fate.Kind {
+	switch fault.Kind {
 	case FaultConflict:
 		s.drop(r)
 		return kv.Stamp{}, &kv.Error{Code: kv.CodeConflict, Op: "commit", Detail: "injected"}
@@ -151,14 +148,14 @@ func (f *Faults) commit(ctx context.Context, s *Store, r *request) (kv.Stamp, er
 		}
 		return kv.Stamp{}, unknown
 	case FaultTimeoutLate:
-		s.landLate(r, fate)
+		s.commitLate(r, fault)
 		return kv.Stamp{}, &kv.Error{Code: kv.CodeTimedOut, Op: "commit", Detail: "injected"}
 	}
 	return s.run(ctx, r)
 }
 
-// landLate commits r when it is released, unless the store closes first.
-func (s *Store) landLate(r *request, fate Fault) {
+// commitLate commits r when the fault is released, unless the store closes first.
+func (s *Store) commitLate(r *request, fault Fault) {
 	s.closing.RLock()
 	defer s.closing.RUnlock()
 	if s.closed {
@@ -171,27 +168,27 @@ func (s *Store) landLate(r *request, fate Fault) {
 		var stamp kv.Stamp
 		var err error
 		select {
-		case <-fate.Release:
+		case <-fault.Release:
 			stamp, err = s.run(context.Background(), r)
 		case <-s.ending:
 			s.drop(r)
 			err = &kv.Error{Code: kv.CodeClosed, Op: "commit"}
 		}
-		if fate.Landed != nil {
-			fate.Landed(stamp, err)
+		if fault.Landed != nil {
+			fault.Landed(stamp, err)
 		}
 	}()
 }
 
-// FaultRates are probabilities, in thousandths of commits.
+// FaultRates holds fault probabilities per thousand commits.
 type FaultRates struct {
 	Conflict, UnknownLanded, UnknownLost, Late int
-	// LateBy and Latency are the longest delays drawn.
+	// LateBy and Latency are the upper bounds of the random delays.
 	LateBy, Latency time.Duration
 }
 
-// RandomFaults returns a hook for Faults.OnCommit that draws fates with the
-// given rates; the same seed draws the same sequence.
+// RandomFaults returns a Faults.OnCommit hook that injects faults at the given rates. The same seed yields the same
+// sequence.
 func RandomFaults(seed uint64, rates FaultRates) func() Fault {
 	var mu sync.Mutex
 	rng := rand.New(rand.NewPCG(seed, 0))

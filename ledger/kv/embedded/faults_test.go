@@ -16,11 +16,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// TestReceiptsUnderFaults lets workers count under random conflicts, unknown
-// outcomes, late landings and latency. Each command has a receipt, read and
-// written by every attempt: whatever is reported, it takes effect at most
-// once, what is acknowledged took effect, and what is reported as not
-// committed did not.
+// TestReceiptsUnderFaults increments counters under random conflicts, unknown outcomes, late commits and latency.
+// Every attempt reads and writes its command's receipt. Each command must take effect at most once, consistently with
+// the reported outcome.
 func TestReceiptsUnderFaults(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -39,7 +37,7 @@ func TestReceiptsUnderFaults(t *testing.T) {
 				for i := range 50 {
 					key := fmt.Sprintf("receipt/%d/%d", w, i)
 					var err error
-					for range 3 { // the caller asks again while in doubt
+					for range 3 { // retry while the outcome is unknown
 						if err = count(s, key); kv.OutcomeOf(err) != kv.Unknown {
 							break
 						}
@@ -51,7 +49,7 @@ func TestReceiptsUnderFaults(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		time.Sleep(10 * time.Second) // all that is late lands
+		time.Sleep(10 * time.Second) // let all delayed commits finish
 		synctest.Wait()
 		opt.Faults.OnCommit = nil
 		tx, _ := s.Begin(context.Background())
@@ -93,10 +91,9 @@ func count(s *Store, receipt string) error {
 	return err
 }
 
-// The engine writes into logs that it used before, once it has flushed them:
-// faults of the disk must befall those as well.
+// Injected disk faults also affect recycled WAL files.
 func TestFaultsOfLogsUsedAgain(t *testing.T) {
-	if !runsAlone(t) { // tables are merged while the disk breaks
+	if !runsAlone(t) { // compactions run while the disk breaks
 		return
 	}
 	opt := memOptions(vfs.NewMem())

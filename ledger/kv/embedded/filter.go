@@ -6,45 +6,42 @@ import (
 	"sync/atomic"
 )
 
-// filter says of a key whether it may have been written since the filter was made. A
-// key that was written is always named; a few are named that were not. One goroutine
-// adds keys, while any number of others ask.
+// filter tracks the keys written since its creation, with false positives but no false negatives. It supports one
+// writer and concurrent readers.
 //
-// Single keys are two bits in one word each: a Bloom filter whose blocks are
-// words (Putze, Sanders, Singler: Cache-, Hash- and Space-Efficient Bloom
-// Filters, 2007), so that asking costs one access to memory. The filter is never full:
-// with more keys it names more of them for nothing.
+// Point keys use a blocked Bloom filter with two bits in one word (Putze, Sanders, Singler: Cache-, Hash- and
+// Space-Efficient Bloom Filters, 2007), so a lookup costs one memory access. Adding more keys only raises the false
+// positive rate.
 type filter struct {
-	words  []atomic.Uint64 // a power of two of them
+	words  []atomic.Uint64 // the length is a power of two
 	ranges atomic.Pointer[spanSet]
 }
 
-// filterShare is how many bytes of a write buffer there are to a byte of its
-// filter. Rows take a hundred bytes of the buffer and more, so that is at least
-// 25 bits a key: one key in a hundred is named for nothing, or fewer.
-const filterShare = 32
+// filterDivisor is the ratio of memtable size to filter size. A row takes at least 100 bytes of memtable, which gives
+// at least 25 bits per key and a false positive rate of at most 1%.
+const filterDivisor = 32
 
-const _ = uint(minMemTableBytes/filterShare/8 - 1) // a filter has a word
+const _ = uint(minMemTableBytes/filterDivisor/8 - 1) // compile-time check: a filter has at least one word
 
-// maxFilterRanges is how many cleared ranges a filter tells apart. With more it keeps
-// one range, from the first to the last.
+// maxFilterRanges is the maximum number of cleared ranges in a filter. Beyond that, they are merged into one covering
+// range.
 const maxFilterRanges = 256
 
-// newFilter makes a filter for the keys of a write buffer of so many bytes.
+// newFilter returns a filter for a memtable of the given size in bytes.
 func newFilter(buffer uint64) *filter {
 	n := uint64(1)
-	for n < buffer/filterShare/8 {
+	for n < buffer/filterDivisor/8 {
 		n *= 2
 	}
 	return &filter{words: make([]atomic.Uint64, n)}
 }
 
-// at is the word of a key's hash, and its bits there.
+// at returns the word and bit mask for a key's hash.
 func (f *filter) at(hash uint64) (word *atomic.Uint64, bits uint64) {
 	return &f.words[hash>>12&uint64(len(f.words)-1)], 1<<(hash&63) | 1<<(hash>>6&63)
 }
 
-// add adds what w writes.
+// add adds the keys and ranges that w writes.
 func (f *filter) add(w *writeSet) {
 	w.eachPoint(func(p point) {
 		word, bits := f.at(p.hash)
@@ -59,8 +56,7 @@ func (f *filter) add(w *writeSet) {
 	}
 }
 
-// addRange puts a new set of ranges in the place of the old one, which others
-// may be reading.
+// addRange adds a cleared range. It copies the set, because readers may be using it.
 func (f *filter) addRange(sp span) {
 	var old spanSet
 	if p := f.ranges.Load(); p != nil {
@@ -73,7 +69,7 @@ func (f *filter) addRange(sp span) {
 	f.ranges.Store(&next)
 }
 
-// mayHold says whether key may have been written.
+// mayHold reports whether key may have been written.
 func (f *filter) mayHold(hash uint64, key []byte) bool {
 	word, bits := f.at(hash)
 	if word.Load()&bits == bits {

@@ -9,7 +9,7 @@ import (
 func TestFilter(t *testing.T) {
 	f := newFilter(1 << 20)
 	rng := rand.New(rand.NewPCG(3, 4))
-	in := make([]uint64, 10_000) // a hundred bytes of the buffer each
+	in := make([]uint64, 10_000) // a hundred bytes of memtable each
 	for i := range in {
 		in[i] = rng.Uint64()
 		var w writeSet
@@ -57,7 +57,7 @@ func TestFilterRanges(t *testing.T) {
 	for i := range maxFilterRanges {
 		clearRange(fmt.Sprintf("m%04d", 2*i), fmt.Sprintf("m%04d", 2*i+1))
 	}
-	holds("m0003", true) // too many to tell apart
+	holds("m0003", true) // the ranges were merged
 	holds("a", false)
 	holds("c", true)
 	holds("y", false)

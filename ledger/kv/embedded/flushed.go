@@ -10,24 +10,21 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// flushed is the part of the store that is in tables, and a filter of what was
-// written after it. See the package comment for why it may be read in the
-// place of a snapshot.
+// flushed holds the data that is in tables and filters of the keys written since. The package comment explains when
+// it can replace a snapshot read.
 //
-// This second way to read earns its place: without it the executor takes 0.6 times the
-// commands in batches of 100, BenchmarkBlock 0.4 to 0.6 times, and a key that is not
-// there takes 3 times as long to look for (BenchmarkAbsent).
+// Without this read path, executor throughput with batches of 100 falls to 0.6 times, BenchmarkBlock falls to 0.4 to
+// 0.6 times, and absent keys take 3 times as long (BenchmarkAbsent).
 type flushed struct {
-	// since is the last version that is in the tables with all before it. What
-	// was written after it is in the filters.
+	// since is the version up to which all writes are in the tables. Later writes are in the filters.
 	since   kv.Version
-	written []*filter // one, and during a flush a second
+	written []*filter // one filter, or two during a flush
 	tables  *tables
 }
 
-// tells says whether the tables alone tell what a reader at a version finds at key.
-func (f *flushed) tells(at kv.Version, hash uint64, key []byte) bool {
-	if at < f.since || len(key) == 0 { // an engine built with -race cannot seek to an empty key
+// covers reports whether the tables alone determine the value of key at the given version.
+func (f *flushed) covers(at kv.Version, hash uint64, key []byte) bool {
+	if at < f.since || len(key) == 0 { // Pebble built with -race cannot seek to an empty key
 		return false
 	}
 	for _, w := range f.written {
@@ -38,22 +35,20 @@ func (f *flushed) tells(at kv.Version, hash uint64, key []byte) bool {
 	return true
 }
 
-// tables are iterators over the engine's tables as they were at one time. Each read
-// takes one and gives it back: to open one costs as much as several reads.
+// tables is a pool of iterators over a fixed set of Pebble tables. Iterators are reused because opening one costs as
+// much as several reads.
 type tables struct {
-	mu   sync.Mutex
-	all  *pebble.Iterator // the one that others are cloned from
-	idle []*pebble.Iterator
-	over bool
+	mu     sync.Mutex
+	all    *pebble.Iterator // the template that other iterators are cloned from
+	idle   []*pebble.Iterator
+	closed bool
 }
 
-// openTables opens the tables as they are now.
+// openTables returns an iterator pool over the current tables.
 //
-// The iterators use the Bloom filters of all levels. A point read of the
-// engine's own looks into the lowest one without, and so loads an index block
-// and a data block for each key that is not there, as the key of every new
-// reservation: in a store larger than its cache that is a read from disk and a
-// decompression a command.
+// The iterators use the Bloom filters of all levels. Pebble's own point reads skip the filter on the lowest level, so
+// every absent key, such as that of a new reservation, loads an index block and a data block. In a store larger than
+// its cache, that costs a disk read and a decompression per command.
 func openTables(db *pebble.DB) (*tables, error) {
 	it, err := db.NewIter(&pebble.IterOptions{OnlyReadGuaranteedDurable: true, UseL6Filters: true})
 	if err != nil {
@@ -62,12 +57,11 @@ func openTables(db *pebble.DB) (*tables, error) {
 	return &tables{all: it}, nil
 }
 
-// take returns an iterator that is the caller's until give, or nil when newer tables
-// have taken the place of these.
+// take returns an iterator that the caller must pass to put, or nil if the pool has been replaced.
 func (ts *tables) take() (*pebble.Iterator, error) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	if ts.over {
+	if ts.closed {
 		return nil, nil
 	}
 	if n := len(ts.idle); n > 0 {
@@ -78,25 +72,25 @@ func (ts *tables) take() (*pebble.Iterator, error) {
 	return ts.all.Clone(pebble.CloneOptions{})
 }
 
-// give takes an iterator back.
-func (ts *tables) give(it *pebble.Iterator) {
+// put returns an iterator to the pool.
+func (ts *tables) put(it *pebble.Iterator) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if invariant.Enabled {
-		invariant.Check(!slices.Contains(ts.idle, it), "an iterator is given back twice")
+		invariant.Check(!slices.Contains(ts.idle, it), "iterator is returned to the pool twice")
 	}
-	if ts.over {
+	if ts.closed {
 		_ = it.Close()
 		return
 	}
 	ts.idle = append(ts.idle, it)
 }
 
-// end closes the iterators that no read has now; give closes the others.
+// end closes the idle iterators. put closes the rest.
 func (ts *tables) end() {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	ts.over = true
+	ts.closed = true
 	for _, it := range ts.idle {
 		_ = it.Close()
 	}
@@ -104,89 +98,82 @@ func (ts *tables) end() {
 	ts.idle, ts.all = nil, nil
 }
 
-// flusher decides when the write buffer is flushed, and keeps the store's
-// flushed part up to date. It belongs to the committer's goroutine: nothing is
-// written while it works.
+// flusher schedules memtable flushes and keeps Store.flushed up to date. It runs on the committer goroutine, so no
+// writes happen concurrently.
 type flusher struct {
 	s *Store
-	// written is the filter of the buffer that is being filled; size is how
-	// full that is.
+	// written is the filter of the active memtable, and size is that memtable's estimated size.
 	written *filter
 	size    uint64
-	// done is closed when the buffer before it is in tables, which then hold all
-	// up to version upTo. nil while none is being flushed.
+	// done is closed when the previous memtable has been flushed, after which the tables cover version upTo. It is
+	// nil if no flush is running.
 	done <-chan struct{}
 	upTo kv.Version
 }
 
-// rowOverhead is about what the write buffer takes for a row, besides what the
-// row takes in a batch.
+// rowOverhead is the approximate memtable overhead per row, beyond the row's size in a batch.
 const rowOverhead = 48
 
-// turn is called before each group is applied; last is the version applied last. It
-// begins a flush or takes notice that one has ended. In a store without commits nothing
-// of that happens, and files that a merge has replaced stay until the next commit.
-func (f *flusher) turn(last kv.Version) error {
+// poll starts a flush or picks up a finished one. It is called before each group, with the last applied version. An
+// idle store never polls, so files replaced by a compaction remain until the next commit.
+func (f *flusher) poll(last kv.Version) error {
 	if f.written == nil {
-		// Nothing is written yet. What the engine replays from its logs it puts
-		// into tables before it opens.
+		// Nothing has been written yet, and Pebble flushes the replayed WAL during Open.
 		f.written = newFilter(f.s.opt.MemTableBytes)
-		return f.show(last, f.written)
+		return f.publish(last, f.written)
 	}
 	select {
 	case <-f.done:
 		f.done = nil
-		return f.show(f.upTo, f.written)
+		return f.publish(f.upTo, f.written)
 	default:
 	}
-	// The engine also flushes by itself, at its own size. That does no harm: the
-	// filter then names keys that are in tables already.
+	// Pebble may also flush on its own. That is harmless and only adds false positives.
 	if f.done == nil && f.size >= f.s.opt.MemTableBytes/8*7 {
 		return f.flush(last)
 	}
-	// Iterators keep the files of their time from being removed. The engine
-	// tells of a compaction before iterators can see it, both under the mutex
-	// that a snapshot takes.
+	// Open iterators pin obsolete files, so reopen them after a compaction. Pebble reports a compaction before it is
+	// visible to iterators, under a mutex that taking a snapshot waits for.
 	if f.s.compacted.CompareAndSwap(true, false) {
 		if err := f.s.db.NewSnapshot().Close(); err != nil {
 			return err
 		}
-		now := f.s.flushed.Load()
-		return f.show(now.since, now.written...)
+		cur := f.s.flushed.Load()
+		return f.publish(cur.since, cur.written...)
 	}
 	return nil
 }
 
-// flush begins to flush the buffer. The next filter takes what goes to the
-// next buffer; until the flush is done both hold what may not be in tables.
+// flush starts flushing the memtable and creates a filter for the next one. Readers check both filters until the
+// flush is done.
 func (f *flusher) flush(last kv.Version) error {
 	f.written, f.size, f.upTo = newFilter(f.s.opt.MemTableBytes), 0, last
-	now := f.s.flushed.Load()
-	written := append(now.written[:1:1], f.written)
-	f.s.flushed.Store(&flushed{since: now.since, written: written, tables: now.tables})
+	cur := f.s.flushed.Load()
+	written := append(cur.written[:1:1], f.written)
+	f.s.flushed.Store(&flushed{since: cur.since, written: written, tables: cur.tables})
 	var err error
 	f.done, err = f.s.db.AsyncFlush()
 	return err
 }
 
-// show lets transactions read the tables as they are now. They hold all that was
-// written up to version since; written are the filters of what came after.
-func (f *flusher) show(since kv.Version, written ...*filter) error {
+// publish makes the current tables available to transactions. The tables cover version since, and the filters in
+// written cover later writes.
+func (f *flusher) publish(since kv.Version, written ...*filter) error {
 	ts, err := openTables(f.s.db)
 	if err != nil {
-		return f.s.found(err)
+		return f.s.checkCorruption(err)
 	}
 	if old := f.s.flushed.Swap(&flushed{since: since, written: written, tables: ts}); old != nil {
-		invariant.Check(since >= old.since, "tables hold all up to version %d, and held all up to %d", since, old.since)
+		invariant.Check(since >= old.since, "flushed version %d is lower than the previous %d", since, old.since)
 		old.tables.end()
 	}
 	return nil
 }
 
-// note adds the keys of w to the filter of the buffer that is being filled.
-func (f *flusher) note(w *writeSet) { f.written.add(w) }
+// addKeys adds the keys of w to the active memtable's filter.
+func (f *flusher) addKeys(w *writeSet) { f.written.add(w) }
 
-// count adds a batch to the buffer's size.
+// count adds a batch to the estimated memtable size.
 func (f *flusher) count(b *pebble.Batch) {
 	f.size += uint64(b.Len()) + rowOverhead*uint64(b.Count())
 }

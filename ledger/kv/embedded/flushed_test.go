@@ -15,9 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// settle writes until all that was committed before is in tables, and the
-// store knows it.
-func settle(t *testing.T, s *Store) {
+// flushAll writes until all earlier commits are in the published tables.
+func flushAll(t *testing.T, s *Store) {
 	t.Helper()
 	before := publishedVersion(s)
 	for range 4 + s.opt.MemTableBytes/kv.MaxValueBytes {
@@ -53,16 +52,16 @@ func write(t *testing.T, s *Store, f func(kv.Tx)) {
 	}
 }
 
-// reading begins a transaction whose version the tables tell of.
+// reading begins a transaction that can read from the tables.
 func reading(t *testing.T, s *Store) *tx {
 	t.Helper()
 	tx := begin(t, s)
-	for i := range 10 { // a filter may name a key for nothing, not ten in a row
+	for i := range 10 { // a false positive is possible, but not ten in a row
 		key := fmt.Appendf(nil, "absent-%d", i)
 		if _, ok, err := tx.Get(key).Wait(); ok || err != nil {
 			t.Fatal(ok, err)
 		}
-		if s.flushed.Load().tells(tx.at.version, s.hash(key), key) {
+		if s.flushed.Load().covers(tx.at.version, s.hash(key), key) {
 			return tx
 		}
 	}
@@ -92,10 +91,8 @@ func want(t *testing.T, r kv.Reader, key, value string) {
 	}
 }
 
-// A transaction reads some keys from the tables and others from its snapshot.
-// The two must agree on one state of the store, whatever is written and
-// flushed meanwhile: on what is there and what is not, on keys that begin
-// alike, on the empty key and on the transaction's own writes.
+// Table reads and snapshot reads form one consistent state during writes and flushes, including absent keys, shared
+// prefixes, the empty key and the transaction's own writes.
 func TestReadsFromTables(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
 	fill := func(value string) {
@@ -107,7 +104,7 @@ func TestReadsFromTables(t *testing.T) {
 		})
 	}
 	fill("old")
-	settle(t, s)
+	flushAll(t, s)
 	tx := reading(t, s)
 	defer tx.Cancel()
 	want(t, tx, "k0", "old0")
@@ -126,9 +123,9 @@ func TestReadsFromTables(t *testing.T) {
 		tx.Set([]byte("k7"), []byte("own"))
 		fill(fmt.Sprint("new", round))
 		write(t, s, func(tx kv.Tx) { tx.ClearRange(kv.PrefixRange([]byte("k1"))) })
-		settle(t, s)
+		flushAll(t, s)
 	}
-	set(t, s, "", []byte("empty")) // last: an engine built with -race cannot flush it
+	set(t, s, "", []byte("empty")) // last, because Pebble built with -race cannot flush the empty key
 	want(t, tx, "", "")
 	other := reading(t, s)
 	defer other.Cancel()
@@ -139,7 +136,7 @@ func TestReadsFromTables(t *testing.T) {
 	want(t, other, "", "empty")
 }
 
-// What came after the last flush is found, in each of the ways it can come.
+// Every kind of write after the last flush is visible.
 func TestWritesAfterAFlushAreSeen(t *testing.T) {
 	for name, f := range map[string]func(kv.Tx){
 		"set":           func(tx kv.Tx) { tx.Set([]byte("k"), []byte("after")) },
@@ -152,7 +149,7 @@ func TestWritesAfterAFlushAreSeen(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := mustOpen(t, memOptions(vfs.NewMem()))
 			set(t, s, "k", []byte("before"))
-			settle(t, s)
+			flushAll(t, s)
 			write(t, s, f)
 			tx := reading(t, s)
 			defer tx.Cancel()
@@ -174,21 +171,20 @@ func TestWritesAfterAFlushAreSeen(t *testing.T) {
 	}
 }
 
-// A transaction whose version is older than what the filter covers reads its
-// snapshot, as does one whose tables ended between the choice and the read.
+// A transaction falls back to its snapshot if its version predates the filter or the tables were just replaced.
 func TestTablesOfAnotherTime(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
 	set(t, s, "k", []byte("before"))
-	settle(t, s)
+	flushAll(t, s)
 	tell := func(f *flushed, tx *tx, key string) bool {
-		return f.tells(tx.at.version, s.hash([]byte(key)), []byte(key))
+		return f.covers(tx.at.version, s.hash([]byte(key)), []byte(key))
 	}
 	early, old := begin(t, s), s.flushed.Load()
 	if !tell(old, early, "absent") {
 		t.Fatal("tables do not tell of a transaction at the current version")
 	}
 	set(t, s, "k", []byte("after"))
-	settle(t, s)
+	flushAll(t, s)
 	now := s.flushed.Load()
 	if !tell(old, early, "absent") || tell(old, early, "k") {
 		t.Fatal("the old filter names what was not written, or not what was")
@@ -207,14 +203,13 @@ func TestTablesOfAnotherTime(t *testing.T) {
 	}
 	want(t, late, "k", "after")
 
-	s.flushed.Store(old) // a transaction that read it right before it was replaced
+	s.flushed.Store(old) // simulate a transaction that loaded it just before the swap
 	want(t, late, "k", "after")
 	want(t, late, "absent", "")
 	s.flushed.Store(now)
 }
 
-// The version that tables are known to hold is the one before the group that
-// came next: with an earlier one, readers of it would find what came after it.
+// The flushed version is the one just before the next group. A lower one would expose later writes to older readers.
 func TestVersionOfAFlush(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
 	commit := func() kv.Version {
@@ -252,13 +247,12 @@ func TestVersionOfAFlush(t *testing.T) {
 	t.Fatal("no flush")
 }
 
-// While a buffer is being flushed, what is in it is found as well as what is
-// written after it.
+// During a flush, writes to both the old and the new memtable are visible.
 func TestReadsDuringAFlush(t *testing.T) {
 	opt := memOptions(vfs.NewMem())
 	s := mustOpen(t, opt)
 	set(t, s, "k", []byte("before"))
-	settle(t, s)
+	flushAll(t, s)
 	set(t, s, "old", nil)
 	since := s.flushed.Load().since
 	f := flusher{s: s, written: s.flushed.Load().written[0]} // the committer is idle
@@ -267,18 +261,18 @@ func TestReadsDuringAFlush(t *testing.T) {
 	}
 	var w writeSet
 	w.set(s.hash([]byte("during")), []byte("during"), nil)
-	f.note(&w)
+	f.addKeys(&w)
 	now := s.flushed.Load()
 	if now.since != since || len(now.written) != 2 || now.written[1] != f.written || now.tables == nil {
 		t.Fatalf("during a flush: %+v, want version %d and two filters", now, since)
 	}
 	for key, tells := range map[string]bool{"k": true, "old": false, "during": false} {
-		if got := now.tells(publishedVersion(s), s.hash([]byte(key)), []byte(key)); got != tells {
+		if got := now.covers(publishedVersion(s), s.hash([]byte(key)), []byte(key)); got != tells {
 			t.Errorf("tables tell of %s: %t, want %t", key, got, tells)
 		}
 	}
 	<-f.done
-	if err := f.turn(0); err != nil {
+	if err := f.poll(0); err != nil {
 		t.Fatal(err)
 	}
 	now = s.flushed.Load()
@@ -287,8 +281,7 @@ func TestReadsDuringAFlush(t *testing.T) {
 	}
 }
 
-// Readers compare each key that the tables tell of with the engine's own
-// answer at the same version, while writers write and buffers are flushed.
+// Table reads match snapshot reads at the same version during concurrent writes and flushes.
 func TestTablesAgreeWithSnapshots(t *testing.T) {
 	opt := memOptions(vfs.NewMem())
 	opt.MemTableBytes = 1 << 16
@@ -347,7 +340,7 @@ func TestTablesAgreeWithSnapshots(t *testing.T) {
 				}
 				for range 1 + rng.IntN(30) {
 					k := key(rng)
-					if f := s.flushed.Load(); f != nil && f.tells(tx.at.version, s.hash(k), k) {
+					if f := s.flushed.Load(); f != nil && f.covers(tx.at.version, s.hash(k), k) {
 						told.Add(1)
 						if f.tables != last {
 							last = f.tables
@@ -376,7 +369,7 @@ func TestTablesAgreeWithSnapshots(t *testing.T) {
 	}
 }
 
-// compare compares an answer with the snapshot's.
+// compare checks a read result against the snapshot.
 func compare(t *testing.T, tx *tx, key, got []byte, ok bool) {
 	t.Helper()
 	v, closer, err := tx.at.snap.Get(key)
@@ -396,8 +389,7 @@ func compare(t *testing.T, tx *tx, key, got []byte, ok bool) {
 	_ = closer.Close()
 }
 
-// What a store finds in its logs when it is opened is in tables then: a row that
-// is in neither the filter nor the tables would be lost to readers.
+// Open flushes replayed WAL data. A row in neither the filter nor the tables would be invisible.
 func TestRowsOfAnUnflushedStore(t *testing.T) {
 	fs := vfs.NewMem()
 	for life := range 3 {
@@ -417,14 +409,14 @@ func TestRowsOfAnUnflushedStore(t *testing.T) {
 	}
 }
 
-// Files that a compaction has replaced are not kept for the readers of before.
+// Idle iterators do not pin files that a compaction has replaced.
 func TestCompactedTablesGo(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
 	for range 3 {
 		for i := range 10 {
 			set(t, s, fmt.Sprint("k", i), make([]byte, 1000))
 		}
-		settle(t, s)
+		flushAll(t, s)
 	}
 	tx := reading(t, s)
 	if err := s.db.Compact(t.Context(), []byte("a"), []byte("z"), false); err != nil {
@@ -434,7 +426,7 @@ func TestCompactedTablesGo(t *testing.T) {
 		t.Fatal("nothing was replaced: the test shows nothing")
 	}
 	set(t, s, "k", nil)
-	set(t, s, "k", nil) // the first may begin a flush instead
+	set(t, s, "k", nil) // the first commit may start a flush instead
 	want(t, tx, "k1", string(make([]byte, 1000)))
 	if n := s.db.Metrics().Table.ZombieCount; n != 0 {
 		t.Fatalf("%d replaced files are kept", n)

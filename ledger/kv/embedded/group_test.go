@@ -15,9 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// TestGroupMembersMeet makes many transactions share few groups by holding
-// the disk's sync, and then replays them by stamp: members of one group and
-// groups not yet synced must count for each other as if one by one.
+// TestGroupMembersMeet blocks syncs to force large groups, then replays the transactions in stamp order. Members of
+// one group and of unsynced groups must behave as if they ran serially.
 func TestGroupMembersMeet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opt := memOptions(vfs.NewMem())
@@ -51,8 +50,7 @@ func TestGroupMembersMeet(t *testing.T) {
 			}
 			synctest.Wait()
 		}
-		// Some are in groups that wait for their sync. Then the pipeline is
-		// filled, so that all others gather in one group.
+		// The first third waits in unsynced groups. The pipeline then fills up, so the rest form one group.
 		start(0, n/3)
 		for i := range maxSyncing + 1 {
 			wg.Go(func() {
@@ -116,8 +114,7 @@ func TestGroupMembersMeet(t *testing.T) {
 	})
 }
 
-// TestAddsMeetAcrossALargeGroup lets the first and the last member of a group add
-// to one counter, however many others lie between them.
+// TestAddsMeetAcrossALargeGroup has the first and last members of a large group add to the same counter.
 func TestAddsMeetAcrossALargeGroup(t *testing.T) {
 	for _, members := range []int{2, maxGroupTxs/2 + 1, maxGroupTxs} {
 		t.Run(fmt.Sprint(members), func(t *testing.T) {
@@ -176,8 +173,8 @@ func TestAddsMeetAcrossALargeGroup(t *testing.T) {
 	}
 }
 
-// memberOp is what transaction i does: it adds, sets, clears one way or the
-// other, or reads and writes one key that all of its kind do.
+// memberOp runs the operation of transaction i: an add, a set, a point or range clear, or a read-modify-write of a
+// shared key.
 func memberOp(tx kv.Tx, i int) {
 	sum := []byte("sum")
 	switch i % 6 {

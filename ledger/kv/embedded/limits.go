@@ -7,17 +7,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// keysEnd is the end of the keys that users may have. The engine keeps its
-// own rows beyond it.
+// keysEnd is the end of the user key space. Internal rows are stored beyond it.
 var keysEnd = []byte{0xFF}
 
-// stampLen is how much of a stamp the engine fills in: eight bytes for the version and
-// two for the place in its group. The last two are the caller's.
+// stampLen is the length of the engine-assigned part of a stamp: eight bytes of version and two of position in the
+// group.
 const stampLen = kv.StampBytes - 2
 
-// What FoundationDB 7.3 counts against a transaction's size besides keys and values:
-// its client's sizeof(MutationRef) and sizeof(KeyRangeRef). It merges what repeats or
-// overlaps before it counts, which this engine does not.
+// FoundationDB 7.3 adds this overhead to a transaction's size: its client's sizeof(MutationRef) and
+// sizeof(KeyRangeRef). Unlike this engine, it merges duplicate and overlapping ranges first.
 const (
 	mutationBytes = 44
 	conflictBytes = 24
@@ -43,7 +41,7 @@ func checkWrite(op string, key, value []byte) error {
 	return nil
 }
 
-// checkStampedKey and checkStampedValue leave room for the offset of the stamp.
+// checkStampedKey validates a stamped key, counting the stamp offset toward its size.
 func checkStampedKey(op string, key, value []byte) error {
 	if len(key)+kv.StampOffsetBytes > kv.MaxKeyBytes {
 		return keyTooLarge(op, len(key)+kv.StampOffsetBytes)
@@ -72,8 +70,8 @@ func keyTooLarge(op string, n int) error {
 	}
 }
 
-// checkRange allows ends one byte longer than a key, since the range of one
-// key ends there, and the very end of the users' keys.
+// checkRange validates a range. Bounds may be one byte longer than the key limit, as in kv.KeyRange, and may equal
+// keysEnd.
 func checkRange(op string, r kv.Range) error {
 	if len(r.Begin) > kv.MaxKeyBytes+1 {
 		return keyTooLarge(op, len(r.Begin))
@@ -96,8 +94,8 @@ func checkRange(op string, r kv.Range) error {
 // clip shortens a key for a message.
 func clip(key []byte) []byte { return key[:min(len(key), 64)] }
 
-// checkOffset wants room for the ten bytes that the engine fills in. The
-// caller's user version behind them is the caller's affair.
+// checkOffset checks that the ten engine-assigned stamp bytes fit at offset. It does not require room for the user
+// version.
 func checkOffset(op string, offset, length int) error {
 	if offset < 0 || offset > length-stampLen {
 		return &kv.Error{

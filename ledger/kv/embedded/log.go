@@ -8,25 +8,24 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// logFile is a log. The engine gives the first fault of a write to the commits that
-// wait for it, and writes no more. But it still ends the log before it begins another,
-// and would panic at the fault then. Close of the store ends the last log, and may fail.
+// logFile wraps a WAL file. Pebble returns the first write error to the waiting commits and stops writing. However,
+// it still closes the file on rotation and would panic on the error then. Only the final close, by Store.Close, may
+// return an error.
 type logFile struct {
 	watchedFile
 	fs     engineFS
-	broken atomic.Pointer[error] // the first fault
-	// written is where the next record goes, and size where the file ends. One goroutine writes.
+	broken atomic.Pointer[error] // the first error
+	// written is the offset of the next record, and size is the file size. Only one goroutine writes.
 	written, size int64
 }
 
-// aheadShare sizes the zeros that are written ahead of a log: a 256th of a write buffer at a
-// time, which is 256 KiB by default.
-const aheadShare = 256
+// preallocDivisor is the ratio of memtable size to WAL preallocation step, which gives 256 KiB by default.
+const preallocDivisor = 256
 
-// newLog makes a log of a file that is new, or that the engine uses again.
+// newLog wraps a new or recycled WAL file.
 func (fs engineFS) newLog(f vfs.File) (vfs.File, error) {
 	log := &logFile{fs: fs}
-	log.watchedFile = watchedFile{f, log.wrote}
+	log.watchedFile = watchedFile{f, log.handleWriteErr}
 	info, err := log.Stat()
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
@@ -35,23 +34,22 @@ func (fs engineFS) newLog(f vfs.File) (vfs.File, error) {
 	return log, nil
 }
 
-// Write appends records. Where they make the file longer, it writes zeros behind them, which the
-// next records replace: a sync of a file that has grown must also write its size and where its
-// new blocks are, and takes twice as long. The engine saves that by using old logs again, but
-// only after it has filled five. It reads zeros as it reads what is left in an old log.
+// Write appends records. When the file grows, it preallocates space by writing zeros, because syncing a grown file
+// also writes metadata and takes twice as long. Pebble avoids that cost by recycling WAL files, but only after
+// filling five. It treats the zeros like stale data in a recycled file.
 func (f *logFile) Write(records []byte) (int, error) {
 	n, err := f.watchedFile.Write(records)
 	if f.written += int64(n); err != nil || f.written <= f.size {
 		return n, err
 	}
-	zeros, err := f.WriteAt(make([]byte, f.fs.s.opt.MemTableBytes/aheadShare), f.written)
+	zeros, err := f.WriteAt(make([]byte, f.fs.s.opt.MemTableBytes/preallocDivisor), f.written)
 	f.size = f.written + int64(zeros)
-	return n, f.wrote(err)
+	return n, f.handleWriteErr(err)
 }
 
-func (f *logFile) wrote(err error) error {
+func (f *logFile) handleWriteErr(err error) error {
 	if err != nil && f.broken.CompareAndSwap(nil, &err) {
-		return f.fs.returns(err)
+		return f.fs.handleErr(err)
 	}
 	return f.end(err)
 }
@@ -63,27 +61,26 @@ func (f *logFile) Stat() (vfs.FileInfo, error) {
 
 func (f *logFile) Close() error { return f.end(f.File.Close()) }
 
-// end returns the log's fault once the pipeline has ended, and stays at one before.
+// end returns the file's error if the pipeline has stopped. Before that, an error blocks forever.
 func (f *logFile) end(err error) error {
 	if first := f.broken.Load(); first != nil {
 		err = *first
 	}
-	if over(f.fs.s.ended) {
+	if chanClosed(f.fs.s.ended) {
 		return err
 	}
-	return f.fs.s.stay(err)
+	return f.fs.s.blockOnErr(err)
 }
 
-// oldLogs are the logs that an open has put into tables. The engine would remove them before it
-// begins the next one, and an open that ended in between would leave a folder without any log,
-// which reads as damage (needLog). So they stay until the open has succeeded.
+// oldLogs defers the removal of replayed WAL files until Open succeeds. Pebble removes them before creating the next
+// one, and a crash in between would leave no WAL file, which requireLog treats as damage.
 type oldLogs struct {
 	mu      sync.Mutex
 	names   []string
 	removed bool
 }
 
-// keep takes a log that the engine wants to remove, and reports whether the log has to stay for now.
+// keep reports whether the removal of a WAL file must be deferred, and if so records the file.
 func (l *oldLogs) keep(name string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,12 +90,12 @@ func (l *oldLogs) keep(name string) bool {
 	return !l.removed
 }
 
-// remove removes the logs that were kept. None is kept afterwards.
+// remove deletes the recorded files and stops deferring removals.
 func (l *oldLogs) remove(fs vfs.FS) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, name := range l.names {
-		_ = fs.Remove(name) // a log that stays does no harm, and the next open removes it
+		_ = fs.Remove(name) // a leftover file is harmless, and the next Open removes it
 	}
 	l.names, l.removed = nil, true
 }

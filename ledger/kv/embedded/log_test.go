@@ -15,7 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// readLog gives a log without the zeros at its end, and the size of its file.
+// readLog returns a WAL file's content without trailing zeros, and the file size.
 func readLog(t *testing.T, fs vfs.FS, name string) (records []byte, size int) {
 	t.Helper()
 	f, err := fs.Open(name)
@@ -29,9 +29,9 @@ func readLog(t *testing.T, fs vfs.FS, name string) (records []byte, size int) {
 	return bytes.TrimRight(b, "\x00"), len(b)
 }
 
-// Few commits make the log's file longer, and zeros replace no record, wherever power is lost.
+// Few commits grow the WAL file, and preallocation never overwrites a record, even after a power loss.
 func TestLogGrowsInSteps(t *testing.T) {
-	const commits, ahead = 200, testMemTable / aheadShare
+	const commits, ahead = 200, testMemTable / preallocDivisor
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, memOptions(fs))
 	var records []byte
@@ -62,7 +62,7 @@ func TestLogGrowsInSteps(t *testing.T) {
 	}
 }
 
-// A log that is used again has its blocks already, and gets zeros only beyond them.
+// A recycled WAL file is preallocated only beyond its existing size.
 func TestLogThatIsUsedAgainGetsNoZeros(t *testing.T) {
 	mem := vfs.NewMem()
 	fs := engineFS{mem, mustOpen(t, memOptions(mem))}
@@ -77,8 +77,8 @@ func TestLogThatIsUsedAgainGetsNoZeros(t *testing.T) {
 	}{
 		{"NEW ", "NEW  an earlier log has left", 28},
 		{"RECORDS UP TO ITS END...", "NEW RECORDS UP TO ITS END...", 28},
-		{"!", "NEW RECORDS UP TO ITS END...!", 29 + testMemTable/aheadShare},
-		{"!", "NEW RECORDS UP TO ITS END...!!", 29 + testMemTable/aheadShare},
+		{"!", "NEW RECORDS UP TO ITS END...!", 29 + testMemTable/preallocDivisor},
+		{"!", "NEW RECORDS UP TO ITS END...!!", 29 + testMemTable/preallocDivisor},
 	} {
 		if n, err := f.Write([]byte(step.write)); err != nil || n != len(step.write) {
 			t.Fatalf("write %q: %d bytes, %v", step.write, n, err)
@@ -92,15 +92,15 @@ func TestLogThatIsUsedAgainGetsNoZeros(t *testing.T) {
 	}
 }
 
-// An open puts what its logs have into tables before it begins the next log. A process that ends in
-// between must not leave a folder without any log, which the next open would take for damage.
+// A crash between flushing the old WAL and creating the next must leave at least one WAL file, or the next Open would
+// report damage.
 func TestOpenKeepsALogAtAllTimes(t *testing.T) {
 	mem := filled(t, closed)
 	var before []string
 	s := mustOpen(t, memOptions(errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".log") {
 			for range 100_000 {
-				runtime.Gosched() // so that the engine's removal of files comes first
+				runtime.Gosched() // let Pebble's file removal run first
 			}
 			before = logsOf(t, mem)
 		}

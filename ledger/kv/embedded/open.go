@@ -19,8 +19,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// reservedKey holds the highest version that may have been given away, eight
-// bytes big-endian. It is beyond the users' keys.
+// reservedKey stores the highest version that may have been issued, as eight big-endian bytes. It is outside the user
+// key space.
 var reservedKey = []byte("\xff\xff/versions")
 
 // Store is the embedded engine. It is safe for concurrent use.
@@ -34,42 +34,42 @@ type Store struct {
 	stats  counters
 
 	versions versions
-	mark     *syncedMark // nil where the store is read-only
-	// flushed is nil until the first commit. compacted is set when the engine has put
-	// tables in the place of others, stalled while it lets a commit wait.
-	flushed    atomic.Pointer[flushed]
-	stage      atomic.Int32
-	compacted  atomic.Bool
-	stalled    atomic.Bool
-	mergeFault atomic.Pointer[error] // of the flush or merge that failed last
-	watches    watches
-	oldLogs    oldLogs
+	mark     *syncedMark // nil if the store is read-only
+	// flushed is nil until the first commit. compacted is set after a compaction, and stalled is set during a write
+	// stall.
+	flushed       atomic.Pointer[flushed]
+	stage         atomic.Int32
+	compacted     atomic.Bool
+	stalled       atomic.Bool
+	compactionErr atomic.Pointer[error] // the last flush or compaction error
+	watches       watches
+	oldLogs       oldLogs
 
-	// closing is held shared to put something into queue.
-	closing sync.RWMutex
-	closed  bool
-	queue   chan *request
-	ending  chan struct{} // closed when Close begins
-	late    sync.WaitGroup
-	ended   chan struct{} // closed when the pipeline has ended
-	gone    chan struct{} // closed when the first Close has ended, with closeErr
+	// closing is read-locked while sending to queue.
+	closing   sync.RWMutex
+	closed    bool
+	queue     chan *request
+	ending    chan struct{} // closed when Close begins
+	late      sync.WaitGroup
+	ended     chan struct{} // closed when the pipeline has stopped
+	closeDone chan struct{} // closed once the first Close has set closeErr
 
 	closeErr error
 	copying  sync.Mutex // held while a snapshot is taken
 
 	readFaults chan error
 
-	failed    chan struct{}
-	failure   atomic.Pointer[error]
-	abandoned chan struct{} // closed when the engine is in no state to be closed
-	abandonIt sync.Once
-	fault     error // why it was abandoned
+	failed      chan struct{}
+	failure     atomic.Pointer[error]
+	abandoned   chan struct{} // closed when Pebble can no longer be closed safely
+	abandonOnce sync.Once
+	abandonErr  error // the reason Pebble was abandoned
 }
 
 var _ kv.Store = (*Store)(nil)
 
-// Open opens the store in opt.Dir, which it makes where there is none. Its
-// errors are of type *OpenError and name the directory and what to do.
+// Open opens the store in opt.Dir, creating it if necessary. Failures other than invalid options are reported as an
+// *OpenError.
 func Open(opt Options) (*Store, error) {
 	if err := opt.Validate(); err != nil {
 		return nil, fmt.Errorf("open store: %w", err)
@@ -79,7 +79,7 @@ func Open(opt Options) (*Store, error) {
 	s := &Store{
 		opt: opt, clock: opt.Clock, seed: maphash.MakeSeed(), faults: opt.Faults,
 		queue:  make(chan *request, maxQueued),
-		ending: make(chan struct{}), ended: make(chan struct{}), gone: make(chan struct{}),
+		ending: make(chan struct{}), ended: make(chan struct{}), closeDone: make(chan struct{}),
 		failed: make(chan struct{}), abandoned: make(chan struct{}), readFaults: make(chan error, 1),
 		watches: watches{limit: opt.MaxWatches, byHash: make(map[uint64]map[*watch]struct{})},
 	}
@@ -106,7 +106,7 @@ func Open(opt Options) (*Store, error) {
 	return s, nil
 }
 
-// finishOpen writes what stands beside the engine, once that is on disk.
+// finishOpen writes the marker files once Pebble's data is durable.
 func (s *Store) finishOpen() (err error) {
 	err = s.folder.Finish()
 	if err == nil && !s.opt.ReadOnly {
@@ -115,13 +115,13 @@ func (s *Store) finishOpen() (err error) {
 	return err
 }
 
-// openEngine opens the engine's folder and returns the last version that may
-// have been given away, by this store or by one that it is an older copy of.
+// openEngine opens Pebble and returns the highest version that may have been issued by this store or by the store it
+// was copied from.
 func (s *Store) openEngine() (last kv.Version, err error) {
 	defer s.guard(&err)
 	data := s.folder.Data()
 	if !s.folder.Fresh() {
-		if err := needLog(s.opt.FS, data); err != nil {
+		if err := requireLog(s.opt.FS, data); err != nil {
 			return 0, err
 		}
 		if err := s.checkSynced(data); err != nil {
@@ -138,12 +138,12 @@ func (s *Store) openEngine() (last kv.Version, err error) {
 	}
 	if err != nil {
 		close(s.ending)
-		return 0, errors.Join(s.found(err), s.db.Close())
+		return 0, errors.Join(s.checkCorruption(err), s.db.Close())
 	}
 	return last, nil
 }
 
-// openPebble opens the engine in its folder.
+// openPebble opens the Pebble database in data.
 func (s *Store) openPebble(data string, readOnly bool) (*pebble.DB, error) {
 	fs := vfs.FS(engineFS{s.opt.FS, s})
 	if readOnly {
@@ -162,13 +162,13 @@ func (s *Store) openPebble(data string, readOnly bool) (*pebble.DB, error) {
 		EventListener: &pebble.EventListener{
 			DataCorruption:  s.onCorruption,
 			BackgroundError: s.onBackgroundError,
-			FlushBegin:      func(pebble.FlushInfo) { s.stage.CompareAndSwap(stageReading, stageMerging) },
-			FlushEnd:        func(f pebble.FlushInfo) { s.onMerged(f.Err) },
+			FlushBegin:      func(pebble.FlushInfo) { s.stage.CompareAndSwap(stageReading, stageCompacting) },
+			FlushEnd:        func(f pebble.FlushInfo) { s.onCompactionDone(f.Err) },
 			WriteStallBegin: s.onStall,
 			WriteStallEnd:   func() { s.stalled.Store(false) },
 			CompactionEnd: func(c pebble.CompactionInfo) {
 				s.compacted.Store(true)
-				s.onMerged(c.Err)
+				s.onCompactionDone(c.Err)
 			},
 		},
 	}
@@ -177,11 +177,11 @@ func (s *Store) openPebble(data string, readOnly bool) (*pebble.DB, error) {
 		po.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 	}
 	db, err := pebble.Open(data, po)
-	if errors.Is(err, pebble.ErrDBDoesNotExist) || errors.Is(err, pebble.ErrDBNotPristine) { // one of its markers is gone
+	if errors.Is(err, pebble.ErrDBDoesNotExist) || errors.Is(err, pebble.ErrDBNotPristine) { // a Pebble marker file is missing
 		return nil, fmt.Errorf("%w: %w", ErrDataMissing, err)
 	}
 	if err != nil {
-		if err = s.found(err); !readOnly {
+		if err = s.checkCorruption(err); !readOnly {
 			err = folder.WriteFault(err)
 		}
 		return nil, err
@@ -193,8 +193,7 @@ func (s *Store) openPebble(data string, readOnly bool) (*pebble.DB, error) {
 	return db, nil
 }
 
-// reservedVersion reads the last version that may have been given away, 0 in a new
-// store.
+// reservedVersion returns the highest version that may have been issued, or 0 for a new store.
 func reservedVersion(db *pebble.DB) (kv.Version, error) {
 	b, closer, err := db.Get(reservedKey)
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -209,9 +208,9 @@ func reservedVersion(db *pebble.DB) (kv.Version, error) {
 	return kv.Version(binary.BigEndian.Uint64(b)), closer.Close()
 }
 
-// needLog refuses a folder without any log. The engine keeps at least one, and
-// where it found none it would go on without what is in no table yet.
-func needLog(fs vfs.FS, data string) error {
+// requireLog rejects a directory without a WAL file. Pebble always keeps one, and without it would silently lose
+// unflushed data.
+func requireLog(fs vfs.FS, data string) error {
 	names, err := fs.List(data)
 	if err != nil {
 		return err
@@ -232,11 +231,9 @@ func (s *Store) start(last kv.Version) {
 	go func() { defer close(s.ended); s.syncLoop(syncing) }()
 }
 
-// Close implements kv.Store. Commits that were queued are finished and
-// answered first. After a failure of the disk the engine may be stuck, and is
-// left as it is: only the end of the process frees all of it then. The directory's
-// lock is free at once. It may be called again, and by several at once: all return
-// when the store is closed.
+// Close implements kv.Store. It finishes queued commits first. After a disk failure, Pebble may be stuck, in which
+// case Close releases the directory lock but Pebble's resources remain until the process exits. Close may be called
+// repeatedly and concurrently; every call waits until the store is closed.
 func (s *Store) Close() error {
 	s.closing.Lock()
 	first := !s.closed
@@ -244,9 +241,9 @@ func (s *Store) Close() error {
 	s.closing.Unlock()
 	if first {
 		s.closeErr = s.close()
-		close(s.gone)
+		close(s.closeDone)
 	}
-	<-s.gone
+	<-s.closeDone
 	return s.closeErr
 }
 
@@ -257,29 +254,29 @@ func (s *Store) close() error {
 	s.watches.closeAll()
 	select {
 	case <-s.ended:
-	case <-s.abandoned: // the pipeline may be stuck in the engine
+	case <-s.abandoned: // the pipeline may be stuck in Pebble
 	}
 	if s.isAbandoned() {
-		return s.leave()
+		return s.closeAbandoned()
 	}
 	s.versions.closeAll()
 	if f := s.flushed.Load(); f != nil {
 		f.tables.end()
 	}
 	err := s.callEngine(s.closeEngine)
-	if s.isAbandoned() { // as by a flush that Close waits for
-		return s.leave()
+	if s.isAbandoned() { // for example, by a flush that Close waited for
+		return s.closeAbandoned()
 	}
 	return errors.Join(err, s.folder.Close())
 }
 
-// leave ends a store whose engine was abandoned.
-func (s *Store) leave() error {
+// closeAbandoned closes a store without closing Pebble.
+func (s *Store) closeAbandoned() error {
 	<-s.failed
 	return errors.Join(s.Failure(), s.folder.Close())
 }
 
-// closeEngine closes the engine; after a failure it may well panic.
+// closeEngine closes Pebble, which may panic after a failure.
 func (s *Store) closeEngine() (err error) {
 	defer s.guard(&err)
 	if err := s.db.Close(); err != nil {
@@ -288,19 +285,18 @@ func (s *Store) closeEngine() (err error) {
 	return nil
 }
 
-// Settle tells a store from a copy of one, such as a backup that was put in its place.
-// In a copy it calls copied; once that has returned nil, the copy is a store of its
-// own and the next Settle finds nothing. See [folder.Folder.Settle].
+// Settle detects whether the store is a copy, such as a restored backup, and if so calls copied. Once copied returns
+// nil, the store is no longer considered a copy. See [folder.Folder.Settle].
 func (s *Store) Settle(copied func() error) error { return s.folder.Settle(copied) }
 
 func (s *Store) hash(key []byte) uint64 { return maphash.Bytes(s.seed, key) }
 
-func (s *Store) isClosed() bool { return over(s.ending) }
+func (s *Store) isClosed() bool { return chanClosed(s.ending) }
 
-func (s *Store) isAbandoned() bool { return over(s.abandoned) }
+func (s *Store) isAbandoned() bool { return chanClosed(s.abandoned) }
 
-// over says whether ch is closed.
-func over(ch <-chan struct{}) bool {
+// chanClosed reports whether ch is closed.
+func chanClosed(ch <-chan struct{}) bool {
 	select {
 	case <-ch:
 		return true

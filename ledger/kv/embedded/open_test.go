@@ -60,7 +60,7 @@ func TestOpenRefusals(t *testing.T) {
 		prepare func(*testing.T, vfs.FS) vfs.FS
 		ro      bool
 		want    error
-		names   string // what the directory holds afterwards
+		names   string // expected directory contents afterwards
 	}{
 		"locked": {want: ErrLocked, names: "LOCK STORE data", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
 			mustOpen(t, memOptions(fs))
@@ -190,7 +190,7 @@ func TestDiskFailureStopsTheStore(t *testing.T) {
 
 func TestCloseEndsEverything(t *testing.T) {
 	s := mustOpen(t, memOptions(vfs.NewMem()))
-	settle(t, s)
+	flushAll(t, s)
 	tx := reading(t, s)
 	tx.Set([]byte("a"), nil)
 	w, err := s.Watch(context.Background(), []byte("a"))
@@ -228,7 +228,7 @@ func TestRunsInABubble(t *testing.T) {
 		if d := time.Since(start); d != time.Second {
 			t.Fatalf("commit took %v", d)
 		}
-		settle(t, s)
+		flushAll(t, s)
 		tx := reading(t, s)
 		time.Sleep(kv.MaxTxAge + time.Millisecond)
 		if _, _, err := tx.Get([]byte("a")).Wait(); !errors.Is(err, kv.ErrTooOld) {
@@ -245,7 +245,7 @@ func TestRunsInABubble(t *testing.T) {
 func TestLeakedTransactionIsReaped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := mustOpen(t, memOptions(vfs.NewMem()))
-		settle(t, s)
+		flushAll(t, s)
 		tx := reading(t, s)
 		for range 3 {
 			if err := put(t, s, "a"); err != nil {
@@ -274,8 +274,7 @@ func TestLeakedTransactionIsReaped(t *testing.T) {
 	})
 }
 
-// Damage in the midst of a log is no end of it: what follows was acknowledged.
-// The first log of a store is no other than the next.
+// Corruption in the middle of any WAL file, including the first, is not treated as a torn write.
 func TestDamagedLog(t *testing.T) {
 	for name, record := range map[string]int{"first log": 98969, "later log": 99037} {
 		t.Run(name, func(t *testing.T) {
@@ -326,8 +325,7 @@ func TestDamagedLog(t *testing.T) {
 	}
 }
 
-// Whoever closes a store that another closes already waits for that: it can be
-// opened again then.
+// A concurrent Close waits for the first, so the store can be reopened as soon as either returns.
 func TestCloseAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opt := memOptions(vfs.NewMem())

@@ -15,19 +15,17 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// othersFS is the file system as somebody sees it who may read all files and
-// write none.
+// othersFS simulates a user with read-only permissions.
 type othersFS struct{ readOnlyFS }
 
 func (othersFS) Lock(name string) (io.Closer, error) {
 	return nil, &os.PathError{Op: "open", Path: name, Err: syscall.EACCES}
 }
 
-// holder names, in a process of its own, the store that it is to hold open.
+// holder is the environment variable that tells a subprocess which store to hold open.
 const holder = "COFFER_TEST_HOLDER"
 
-// Whoever may only read a store's files does not read them while another process
-// writes them, and keeps none from writing once they are done.
+// A read-only user is locked out while another process writes, and does not block writers after closing.
 func TestReadersOfOthersFiles(t *testing.T) {
 	if dir := os.Getenv(holder); dir != "" {
 		s, err := Open(Options{Dir: dir, CacheBytes: testCache})
@@ -82,7 +80,7 @@ func TestReadersOfOthersFiles(t *testing.T) {
 	}
 }
 
-// hold has another process open the store, and gives what that says first.
+// hold opens the store in a subprocess and returns its first output.
 func hold(t *testing.T, dir string) (said string, end func()) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")

@@ -8,34 +8,30 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Options configure a Store. The zero value of every field but Dir stands for
-// its default. There is no option to turn fsync off: an acknowledged commit is
-// on disk.
+// Options configures a Store. Dir is required, and other zero fields take their defaults. fsync cannot be disabled:
+// every acknowledged commit is durable.
 type Options struct {
 	// Dir is the store's directory. It is created when absent, unless
 	// ReadOnly is set. Required.
 	Dir string
-	// FS is the file system Dir is on. Default: the machine's.
+	// FS is the file system that contains Dir. The default is the OS file system.
 	FS vfs.FS
-	// Clock says how old a transaction is, and where the versions of an opened store
-	// begin. Default: time.Now.
+	// Clock determines transaction ages and the first version after Open. The default is time.Now.
 	Clock func() time.Time
 	// CacheBytes is the size of the block cache. Default 256 MiB.
 	CacheBytes int64
-	// MemTableBytes is the size of one write buffer; up to four live at a
-	// time. Default 64 MiB.
+	// MemTableBytes is the size of one memtable; up to four exist at a time. Default 64 MiB.
 	MemTableBytes uint64
-	// ReadOnly opens the store for reading, for instance for an audit. It
-	// writes nothing to Dir and refuses commits that would.
+	// ReadOnly opens the store without writing to Dir, for example for an audit. Write commits are rejected.
 	ReadOnly bool
-	// MaxWatches bounds the watches. Default 10,000.
+	// MaxWatches is the maximum number of watches. Default 10,000.
 	MaxWatches int
 	// Faults injects faults, in tests only. It must not be shared by stores
 	// that are open at the same time.
 	Faults *Faults
 }
 
-// Bounds of the engine that are not the contract's.
+// Defaults and limits specific to this engine.
 const (
 	defaultCacheBytes    = 256 << 20
 	defaultMemTableBytes = 64 << 20
@@ -44,28 +40,26 @@ const (
 	minMemTableBytes = 1 << 16
 	maxMemTableBytes = 1 << 31
 
-	// maxQueued is how many commits may wait to be taken into a group.
+	// maxQueued is the capacity of the commit queue.
 	maxQueued = 1024
-	// maxGroupTxs and maxGroupBytes bound one group. A group holds at least
-	// one transaction whatever its size.
+	// maxGroupTxs and maxGroupBytes limit the size of a group. A group always holds at least one transaction.
 	maxGroupTxs   = 512
 	maxGroupBytes = 4 << 20
-	// maxSyncing is how many groups may be applied and not yet synced.
+	// maxSyncing is the maximum number of groups that are applied but not yet synced.
 	maxSyncing = 4
-	// versionBlock is how many versions are reserved on disk at once: as many
-	// microseconds as pass before a store can be opened again, or less.
+	// versionBlock is the number of versions reserved on disk at once. It must not exceed the microseconds it takes
+	// to reopen a store.
 	versionBlock = 1 << 14
 	// maxPooledBytes is the largest buffer kept for reuse.
 	maxPooledBytes = 1 << 20
-	// rowsPerAgeCheck is how many rows a range read takes between two looks
-	// at its age and context.
+	// rowsPerAgeCheck is the number of rows that a range read returns between checks of its age and context.
 	rowsPerAgeCheck = 256
 )
 
-// These do not compile where bounds that depend on each other do not fit.
+// Compile-time checks of related limits.
 const (
-	_ = uint16(maxGroupTxs - 1)       // the place in a group has two bytes of a stamp
-	_ = uint(maxQueued - maxGroupTxs) // a group takes only what waits
+	_ = uint16(maxGroupTxs - 1)       // the position in a group must fit in two stamp bytes
+	_ = uint(maxQueued - maxGroupTxs) // the queue must hold a full group
 	_ = uint(defaultMemTableBytes - minMemTableBytes)
 	_ = uint(maxMemTableBytes - defaultMemTableBytes)
 )
@@ -90,7 +84,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Validate joins all faults of the options.
+// Validate returns an error that lists every invalid option.
 func (o Options) Validate() error {
 	var errs []error
 	if o.Dir == "" {

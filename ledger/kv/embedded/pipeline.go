@@ -15,22 +15,21 @@ import (
 // group is a set of transactions that commit with one batch and one sync.
 type group struct {
 	version  kv.Version
-	requests []*request // all, in the order they came
-	wins     []*request // those that commit, in their order of commit
+	requests []*request // all requests, in arrival order
+	winners  []*request // requests that passed the conflict check, in commit order
 	batch    *pebble.Batch
 	snap     *pebble.Snapshot // the state after this group, before the next
 	bytes    int
 }
 
-// committer is the goroutine that orders commits: it owns the versions and
-// the log of recent writes. See the package comment for why the next group
-// may be applied while the last is being synced.
+// committer is the state of the goroutine that orders commits. It owns version assignment and the conflict history.
+// The package comment explains why it may apply a group before the previous one is synced.
 type committer struct {
 	s        *Store
 	recent   recentWrites
 	flusher  flusher
-	next     kv.Version // of the next group
-	last     kv.Version // of the last group that wrote
+	next     kv.Version // version of the next group
+	last     kv.Version // version of the last group that wrote data
 	reserved kv.Version // versions up to this one are reserved on disk
 }
 
@@ -40,8 +39,8 @@ func (c *committer) commitLoop(out chan<- *group) {
 	for first := range c.s.queue {
 		g := &group{requests: c.takeGroup(first), version: c.next}
 		c.recent.forget(c.s.versions.oldest())
-		if err := c.s.refusal(); err != nil {
-			g.refuse(err)
+		if err := c.s.rejectIfFailed(); err != nil {
+			g.reject(err)
 		} else if err := c.apply(g); err != nil {
 			c.s.fail(err)
 			g.unknown(c.s.Failure())
@@ -51,8 +50,8 @@ func (c *committer) commitLoop(out chan<- *group) {
 	}
 }
 
-// takeGroup takes the commits that wait in the queue, within the bounds of a group. It
-// never waits for more: the next group grows in the queue while the last one is synced.
+// takeGroup dequeues waiting commits up to the group limits. It never waits, because the queue fills naturally while
+// the previous group is synced.
 func (c *committer) takeGroup(first *request) []*request {
 	rs := []*request{first}
 	size := first.writes.bytes
@@ -71,9 +70,8 @@ func (c *committer) takeGroup(first *request) []*request {
 	return rs
 }
 
-// apply checks each transaction of the group against the log, writes those
-// that pass into one batch and gives it to the engine. Some faults the engine
-// reports with a panic, which becomes an error.
+// apply checks each transaction for conflicts and applies the winners in one Pebble batch. It converts Pebble panics
+// to errors.
 func (c *committer) apply(g *group) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -81,7 +79,7 @@ func (c *committer) apply(g *group) (err error) {
 			c.s.abandon(err)
 		}
 	}()
-	if err := c.flusher.turn(c.next - 1); err != nil {
+	if err := c.flusher.poll(c.next - 1); err != nil {
 		return err
 	}
 	g.batch = c.s.db.NewBatch()
@@ -95,9 +93,9 @@ func (c *committer) apply(g *group) (err error) {
 			return err
 		}
 		c.recent.record(r.writes)
-		c.flusher.note(r.writes)
+		c.flusher.addKeys(r.writes)
 	}
-	if len(g.wins) == 0 {
+	if len(g.winners) == 0 {
 		return nil
 	}
 	c.next++
@@ -108,9 +106,9 @@ func (c *committer) apply(g *group) (err error) {
 		}
 	}
 	invariant.Check(g.version > c.last && g.version <= c.reserved,
-		"a group at version %d follows version %d, and those up to %d are reserved", g.version, c.last, c.reserved)
+		"group version %d must be above %d and at most the reserved version %d", g.version, c.last, c.reserved)
 	if !g.batch.Empty() {
-		if err := follow(g.batch, c.last, g.version); err != nil {
+		if err := linkGroup(g.batch, c.last, g.version); err != nil {
 			return err
 		}
 		c.last = g.version
@@ -129,7 +127,7 @@ func (c *committer) apply(g *group) (err error) {
 	return nil
 }
 
-// check says whether r may commit now.
+// check returns an error if r is too old or conflicts.
 func (c *committer) check(r *request) error {
 	if r.at == nil {
 		return nil
@@ -143,14 +141,14 @@ func (c *committer) check(r *request) error {
 	return nil
 }
 
-// put writes r into the group's batch and gives it its stamp.
+// put adds r's writes to the group's batch and assigns its stamp.
 func (c *committer) put(g *group, r *request) error {
 	w := r.writes
 	invariant.Check(!w.idle, "a write set is committed after its release")
 	w.version = g.version
 	binary.BigEndian.PutUint64(r.stamp[:8], uint64(g.version))
-	binary.BigEndian.PutUint16(r.stamp[8:10], uint16(len(g.wins)))
-	g.wins = append(g.wins, r)
+	binary.BigEndian.PutUint16(r.stamp[8:10], uint16(len(g.winners)))
+	g.winners = append(g.winners, r)
 	for i := range w.ops {
 		o := &w.ops[i]
 		var err error
@@ -172,7 +170,7 @@ func (c *committer) put(g *group, r *request) error {
 		case opStampedKey:
 			k := w.keys.copy(o.key)
 			copy(k[o.offset:], r.stamp[:stampLen])
-			w.landed = append(w.landed, landedKey{point{c.s.hash(k), k}, i, o.value})
+			w.resolved = append(w.resolved, resolvedKey{point{c.s.hash(k), k}, i, o.value})
 			err = g.batch.Set(k, o.value, nil)
 		}
 		if err != nil {
@@ -182,11 +180,10 @@ func (c *committer) put(g *group, r *request) error {
 	return nil
 }
 
-// putAdd resolves an Add: over the store's state with all groups applied, and
-// the members of this group that come before.
+// putAdd resolves an Add against all applied groups and the earlier members of this group.
 func (c *committer) putAdd(g *group, w *writeSet, i int) error {
 	o := &w.ops[i]
-	base, err := c.before(g, w, i)
+	base, err := c.valueBefore(g, w, i)
 	if err != nil {
 		return err
 	}
@@ -195,12 +192,12 @@ func (c *committer) putAdd(g *group, w *writeSet, i int) error {
 	return g.batch.Set(o.key, sum, nil)
 }
 
-// before is the value that operation i of w, the last member of g so far,
-// finds at its key.
-func (c *committer) before(g *group, w *writeSet, i int) ([]byte, error) {
+// valueBefore returns the value of the key of operation i just before that operation. w must be the latest member of
+// g.
+func (c *committer) valueBefore(g *group, w *writeSet, i int) ([]byte, error) {
 	o := &w.ops[i]
-	for n := len(g.wins) - 1; n >= 0; n-- {
-		m, limit := g.wins[n].writes, len(g.wins[n].writes.ops)
+	for n := len(g.winners) - 1; n >= 0; n-- {
+		m, limit := g.winners[n].writes, len(g.winners[n].writes.ops)
 		if m == w {
 			limit = i
 		}
@@ -213,16 +210,16 @@ func (c *committer) before(g *group, w *writeSet, i int) ([]byte, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, c.s.found(err)
+		return nil, c.s.checkCorruption(err)
 	}
 	base := w.values.copy(v)
 	return base, closer.Close()
 }
 
-// syncLoop waits for each group's sync, publishes its version and answers.
+// syncLoop waits for each group's sync, publishes its version and completes its requests.
 func (s *Store) syncLoop(in <-chan *group) {
 	defer s.mark.end()
-	var due <-chan time.Time // when the mark is to be written
+	var due <-chan time.Time // fires when the SYNCED file is due for an update
 	for {
 		select {
 		case g, ok := <-in:
@@ -232,7 +229,7 @@ func (s *Store) syncLoop(in <-chan *group) {
 			s.finish(g)
 			s.stats.count(g)
 			for _, r := range g.requests {
-				s.answer(r)
+				s.complete(r)
 			}
 			if g.batch != nil && s.Failure() == nil {
 				_ = g.batch.Close()
@@ -247,9 +244,9 @@ func (s *Store) syncLoop(in <-chan *group) {
 	}
 }
 
-// finish makes a group durable and visible, or its outcome unknown.
+// finish waits for a group's sync and publishes the group. On failure, it marks the outcome as unknown.
 func (s *Store) finish(g *group) {
-	if len(g.wins) == 0 || g.snap == nil {
+	if len(g.winners) == 0 || g.snap == nil {
 		return
 	}
 	s.faults.beforeSync()
@@ -260,8 +257,7 @@ func (s *Store) finish(g *group) {
 	if err != nil {
 		s.fail(err)
 	}
-	// A failure found elsewhere leaves it open whether what is on disk will
-	// be read again, so nothing is acknowledged after it.
+	// After any failure, synced data may not be readable again, so nothing more is acknowledged.
 	if err := s.Failure(); err != nil {
 		g.unknown(err)
 		if !s.isAbandoned() {
@@ -272,20 +268,19 @@ func (s *Store) finish(g *group) {
 	if !g.batch.Empty() {
 		s.mark.synced = g.version
 	}
-	s.watches.during(g, func() {
+	s.watches.publishAndFire(g, func() {
 		s.versions.publish(&readVersion{version: g.version, snap: g.snap}, s.clock())
 	})
 }
 
-// refuse answers a group of which nothing was applied.
-func (g *group) refuse(err error) {
+// reject fails every request of a group that was not applied.
+func (g *group) reject(err error) {
 	for _, r := range g.requests {
 		r.err = err
 	}
 }
 
-// unknown answers those of a group that may have been applied: their callers cannot
-// know whether the commit took effect.
+// unknown reports an unknown outcome for every request that may have been applied.
 func (g *group) unknown(err error) {
 	for _, r := range g.requests {
 		var ke *kv.Error

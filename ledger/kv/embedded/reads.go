@@ -11,8 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// readSet is what a transaction read and must not have been written by
-// another one before it commits.
+// readSet holds a transaction's read conflict ranges.
 type readSet struct {
 	keys   arena
 	points []point
@@ -46,7 +45,7 @@ func (r *readSet) addRange(begin, end []byte) {
 	r.bytes += conflictBytes + len(begin) + len(end)
 }
 
-// touches says whether anything in the set lies in sp.
+// touches reports whether any key or range in the set overlaps sp.
 func (r *readSet) touches(sp span) bool {
 	for i := range r.points {
 		if sp.contains(r.points[i].key) {
@@ -61,14 +60,14 @@ func (r *readSet) touches(sp span) bool {
 	return false
 }
 
-// reader is one of the two ways to read in a transaction.
+// reader implements kv.Reader for serializable or snapshot reads.
 type reader struct {
 	tx       *tx
 	snapshot bool
 }
 
-// value is a point read that is already done: the engine is in this process,
-// so a read costs less than handing it to another goroutine would.
+// value is a completed point read. Reads are synchronous, because an in-process read is cheaper than a goroutine
+// handoff.
 type value struct {
 	bytes []byte
 	ok    bool
@@ -77,10 +76,10 @@ type value struct {
 
 func (v *value) Wait() ([]byte, bool, error) { return v.bytes, v.ok, v.err }
 
-// absent is the answer of every read that found nothing.
+// absent is the shared result for a missing key.
 var absent = &value{}
 
-// rows is a range read that is already done.
+// rows is a completed range read.
 type rows struct {
 	rows []kv.KeyValue
 	more bool
@@ -150,24 +149,24 @@ func (t *tx) get(key []byte, snapshot bool) ([]byte, bool, error) {
 	return base, ok, nil
 }
 
-// load reads key at the read version into the transaction's memory: from the
-// tables alone where they tell, else from the snapshot.
+// load copies the value of key at the read version into the transaction's arena. It reads only the tables if
+// possible, and the snapshot otherwise.
 func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 	defer t.store.guardRead("get", &err)
 	v := t.at
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	if v.snap == nil {
-		return nil, false, t.gone("get")
+		return nil, false, t.snapshotClosed("get")
 	}
-	// Read after the version was taken, so its filters have all that the version holds.
-	if f := t.store.flushed.Load(); f != nil && f.tells(v.version, hash, key) {
+	// flushed is loaded after the version was acquired, so its filters cover that version.
+	if f := t.store.flushed.Load(); f != nil && f.covers(v.version, hash, key) {
 		it, err := f.tables.take()
 		if err != nil {
 			return nil, false, t.store.ioError("get", err)
 		}
 		if it != nil {
-			defer f.tables.give(it)
+			defer f.tables.put(it)
 			b, ok, err = t.seek(it, key)
 			if invariant.Enabled && err == nil {
 				checkTables(v, key, b, ok)
@@ -186,7 +185,7 @@ func (t *tx) load(hash uint64, key []byte) (b []byte, ok bool, err error) {
 	return c, true, closer.Close()
 }
 
-// seek is load from the tables.
+// seek reads key from the tables.
 func (t *tx) seek(it *pebble.Iterator, key []byte) (b []byte, ok bool, err error) {
 	if !it.SeekPrefixGE(key) || !bytes.Equal(it.Key(), key) {
 		if err := it.Error(); err != nil {
@@ -201,19 +200,19 @@ func (t *tx) seek(it *pebble.Iterator, key []byte) (b []byte, ok bool, err error
 	return t.values.copy(got), true, nil
 }
 
-// checkTables compares what the tables told of key with the snapshot.
+// checkTables asserts that a value read from the tables matches the snapshot.
 func checkTables(v *readVersion, key, got []byte, found bool) {
 	want, closer, err := v.snap.Get(key)
 	if err != nil {
 		invariant.Check(!found || !errors.Is(err, pebble.ErrNotFound),
-			"tables have %q, which is not there at version %d", key, v.version)
+			"tables contain %q, which is absent at version %d", key, v.version)
 		return
 	}
-	invariant.Check(found && bytes.Equal(got, want), "tables tell of %q what it is not at version %d", key, v.version)
+	invariant.Check(found && bytes.Equal(got, want), "tables and snapshot disagree on %q at version %d", key, v.version)
 	_ = closer.Close()
 }
 
-// applyAdds is base under the transaction's own Adds.
+// applyAdds returns base with the transaction's own Adds applied.
 func (t *tx) applyAdds(o *ownKey, base []byte) []byte {
 	for _, n := range o.adds {
 		operand := t.writes.ops[n].value

@@ -8,30 +8,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// recentWrites is the log of what was written since the oldest live read
-// version. It belongs to the committer's goroutine alone.
+// recentWrites is the conflict history: all writes since the oldest live read version. Only the committer goroutine
+// uses it.
 //
-// Point reads meet point writes in one hash table from key hash to the last
-// version that wrote it, so a transaction of a hundred reads costs a hundred
-// lookups however long the log is. The hash has 64 bits and a seed that
-// differs by process: two keys that collide can only cause a conflict that
-// was not needed, never hide one. Ranges are rare and meet the keys
-// themselves, sorted per transaction at the first range that asks.
+// A map from key hash to last write version checks each point read with one lookup, regardless of the history's
+// length. The hash has 64 bits and a per-process seed; a collision can cause a false conflict but never hide a real
+// one. Range reads are rare and are checked against each write set's keys, which are sorted on demand.
 type recentWrites struct {
 	points map[uint64]kv.Version
 	log    []*writeSet // in version order
 	ranges []rangeWrite
-	// floor is the highest version forgotten. A transaction that read below
-	// it cannot be checked and is too old.
+	// floor is the highest version dropped from the history. A transaction with a lower read version is too old.
 	floor kv.Version
 }
 
-// maxLoggedValues is how many of the latest write sets in the log keep their values.
-// An Add finds its base in the write sets of its own group, so at least as many keep
-// theirs as a group has members. Older values serve nobody, and their memory is freed.
+// maxLoggedValues is the number of most recent write sets that keep their values. An Add looks up its base in its own
+// group, so this must cover a full group. Older values are freed.
 const maxLoggedValues = 512
 
-const _ = uint(maxLoggedValues - maxGroupTxs) // does not compile where a group is larger
+const _ = uint(maxLoggedValues - maxGroupTxs) // compile-time check: a full group must fit
 
 // rangeWrite is a range that a commit wrote.
 type rangeWrite struct {
@@ -39,10 +34,9 @@ type rangeWrite struct {
 	span
 }
 
-// conflicts says whether anything in the read set was written after the
-// version it was read at.
+// conflicts reports whether any part of the read set was written after version at.
 func (l *recentWrites) conflicts(r *readSet, at kv.Version) bool {
-	invariant.Check(at >= l.floor, "reads at version %d are checked, writes up to %d are forgotten", at, l.floor)
+	invariant.Check(at >= l.floor, "read version %d is below the conflict history floor %d", at, l.floor)
 	for i := range r.points {
 		if l.points[r.points[i].hash] > at {
 			return true
@@ -68,7 +62,7 @@ func (l *recentWrites) conflicts(r *readSet, at kv.Version) bool {
 	return false
 }
 
-// record adds what w wrote.
+// record adds w to the history.
 func (l *recentWrites) record(w *writeSet) {
 	if n := len(l.log); n > 0 {
 		invariant.Check(w.version >= l.log[n-1].version, "writes of version %d are logged after those of %d", w.version, l.log[n-1].version)
@@ -88,8 +82,7 @@ func (l *recentWrites) record(w *writeSet) {
 	}
 }
 
-// forget drops what no live transaction can conflict with: all that was
-// written at or below oldest.
+// forget drops writes at or below oldest, which no live transaction can conflict with.
 func (l *recentWrites) forget(oldest kv.Version) {
 	n := 0
 	for n < len(l.ranges) && l.ranges[n].version <= oldest {
@@ -110,20 +103,20 @@ func (l *recentWrites) forget(oldest kv.Version) {
 	l.floor = max(l.floor, oldest)
 }
 
-// eachPoint calls f for every single key that w wrote.
+// eachPoint calls f for every point key that w wrote.
 func (w *writeSet) eachPoint(f func(point)) {
 	for i := range w.own {
 		f(point{w.own[i].hash, w.own[i].key})
 	}
-	for i := range w.landed {
-		f(w.landed[i].point)
+	for i := range w.resolved {
+		f(w.resolved[i].point)
 	}
 	for i := range w.points {
 		f(w.points[i])
 	}
 }
 
-// writtenKeys are the single keys that w wrote, in order.
+// writtenKeys returns the sorted point keys that w wrote.
 func (w *writeSet) writtenKeys() [][]byte {
 	if len(w.byKey) == 0 {
 		w.eachPoint(func(p point) { w.byKey = append(w.byKey, p.key) })

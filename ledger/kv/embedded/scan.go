@@ -8,14 +8,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// merge walks the rows of the store and the transaction's own keys in one
-// order, forwards or backwards.
+// merge iterates over stored rows and the transaction's own writes in key order, forward or backward.
 type merge struct {
 	t       *tx
 	reverse bool
 	it      *pebble.Iterator
 	baseOK  bool
-	own     []int32 // what is left of the transaction's own keys in the range
+	own     []int32 // the transaction's remaining written keys in the range
 	rows    []kv.KeyValue
 }
 
@@ -42,10 +41,10 @@ func (t *tx) scan(r kv.Range, opt kv.RangeOptions, snapshot bool, out *rows) (er
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	if v.snap == nil {
-		return t.gone("range")
+		return t.snapshotClosed("range")
 	}
 	bounds := pebble.IterOptions{UpperBound: r.End}
-	if len(r.Begin) > 0 { // an engine built with -race cannot seek to an empty key
+	if len(r.Begin) > 0 { // Pebble built with -race cannot seek to an empty key
 		bounds.LowerBound = r.Begin
 	}
 	it, err := v.snap.NewIter(&bounds)
@@ -78,7 +77,7 @@ func (t *tx) ownBetween(r kv.Range) []int32 {
 	return all[lo:hi]
 }
 
-// lowerBound is the number of the sorted keys below key.
+// lowerBound returns the number of keys in sorted that are less than key.
 func (w *writeSet) lowerBound(sorted []int32, key []byte) int {
 	lo, hi := 0, len(sorted)
 	for lo < hi {
@@ -92,7 +91,7 @@ func (w *writeSet) lowerBound(sorted []int32, key []byte) int {
 	return lo
 }
 
-// run collects rows until the range or the limit ends; more says the latter.
+// run collects rows until the range ends or the limit is reached. more reports the latter.
 func (m *merge) run(limit int) (more bool, err error) {
 	if m.reverse {
 		m.baseOK = m.it.Last()
@@ -122,7 +121,7 @@ func (m *merge) run(limit int) (more bool, err error) {
 	return false, nil
 }
 
-// nextOwn is the transaction's own key that comes next, or nil.
+// nextOwn returns the transaction's next written key, or nil.
 func (m *merge) nextOwn() *ownKey {
 	if len(m.own) == 0 {
 		return nil
@@ -134,7 +133,7 @@ func (m *merge) nextOwn() *ownKey {
 	return &m.t.writes.own[n]
 }
 
-// step takes the nearer of the two sources' next keys, or both if equal.
+// step consumes the next key from whichever source comes first, or from both if the keys are equal.
 func (m *merge) step(own *ownKey) error {
 	var side int
 	switch {
@@ -168,8 +167,7 @@ func (m *merge) step(own *ownKey) error {
 	return nil
 }
 
-// takeOwn emits the transaction's own key; hasBase says that the store's next
-// row has the same key.
+// takeOwn emits a key written by the transaction. hasBase reports whether the next stored row has the same key.
 func (m *merge) takeOwn(own *ownKey, hasBase bool) error {
 	if m.reverse {
 		m.own = m.own[:len(m.own)-1]
@@ -214,9 +212,8 @@ func (m *merge) emit(key, value []byte) {
 	m.rows = append(m.rows, kv.KeyValue{Key: m.t.values.copy(key), Value: m.t.values.copy(value)})
 }
 
-// addRangeRead adds the read conflict of a range read: what it looked at, but
-// for the places whose content the transaction itself had fixed by a Set or
-// a Clear, for there another transaction's write changes nothing.
+// addRangeRead adds a read conflict for the scanned part of a range. It excludes keys that the transaction itself set
+// or cleared, because concurrent writes to those cannot affect the result.
 func (t *tx) addRangeRead(r kv.Range, reverse, more bool, got []kv.KeyValue) {
 	begin, end := r.Begin, r.End
 	if more {

@@ -12,19 +12,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// ErrSnapshotRuns says that another snapshot of the store is being taken.
+// ErrSnapshotRuns is returned if another snapshot of the store is in progress.
 var ErrSnapshotRuns = errors.New("another snapshot is being taken; wait for it")
 
-// Snapshot copies the store while it is in use, into a folder of its own in dir; where dir is
-// empty, that is the store's own path with -snapshots. All that was committed before the call is in
-// the copy. It gives the copy's path and size.
+// Snapshot copies the live store into a new subdirectory of dir and returns the copy's path and size. If dir is
+// empty, it defaults to the store's path plus "-snapshots". The copy contains everything committed before the call.
 //
-// Commits go on. On the file system of the store the tables are linked and take no room, and the rest
-// is small; elsewhere they are copied. Then all files are read once, for their checksums. progress is
-// told of the bytes read, of how many; it may be nil.
+// Commits continue meanwhile. Tables are hard-linked if dir is on the same file system, and copied otherwise. All
+// files are then read once to compute checksums. progress, if not nil, receives the bytes read and the total.
 //
-// The copy consists of tables, and of logs that are empty: a log that is copied while the engine writes
-// to it can have a hole, since the engine uses old logs again, and a hole reads as damage.
+// The copy contains only tables and empty WAL files. Pebble recycles WAL files, so a live copy of one can have a gap,
+// which would look like corruption.
 func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error) {
 	if !s.copying.TryLock() {
 		return "", 0, ErrSnapshotRuns
@@ -46,14 +44,14 @@ func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, to
 	return snap.Path, snap.Bytes, nil
 }
 
-// checkpoint copies the engine to a folder, once all that was committed is in tables.
+// checkpoint flushes all committed data and copies Pebble's files to a directory.
 func (s *Store) checkpoint(ctx context.Context, to string) error {
 	s.closing.RLock()
 	defer s.closing.RUnlock()
 	if s.closed {
 		return &kv.Error{Code: kv.CodeClosed, Op: "snapshot"}
 	}
-	if err := s.refusal(); err != nil {
+	if err := s.rejectIfFailed(); err != nil {
 		return err
 	}
 	err := s.callEngine(func() (err error) {
@@ -77,22 +75,22 @@ func (s *Store) checkpoint(ctx context.Context, to string) error {
 	return emptyLogs(s.opt.FS, to)
 }
 
-// guardCopy is guard, where a fault of the disk that the copy goes to is a panic of the engine's, too.
-// It comes from the marker that names a manifest; the engine itself is well, and holds no lock.
+// guardCopy is like guard but also recovers the panic that Pebble raises when it cannot write the manifest marker to
+// the destination disk. Pebble is still healthy then and holds no lock.
 func (s *Store) guardCopy(err *error) {
 	p := recover()
-	fault, ok := p.(error)
-	var defect runtime.Error
+	panicErr, ok := p.(error)
+	var runtimeErr runtime.Error
 	switch {
 	case p == nil:
-	case ok && s.Failure() == nil && !errors.As(fault, &defect):
-		*err = fault
+	case ok && s.Failure() == nil && !errors.As(panicErr, &runtimeErr):
+		*err = panicErr
 	default:
 		*err = s.recovered(p)
 	}
 }
 
-// emptyLogs replaces each log by one without rows. The engine wants at least one.
+// emptyLogs truncates every WAL file instead of deleting it, because a store must have at least one.
 func emptyLogs(fs vfs.FS, data string) error {
 	names, err := fs.List(data)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// restored opens the store that a snapshot is restored to.
+// restored restores a snapshot and opens the resulting store.
 func restored(t *testing.T, fs vfs.FS, path, dir string) *Store {
 	t.Helper()
 	snap, err := folder.OpenSnapshot(fs, path)
@@ -33,7 +33,7 @@ func restored(t *testing.T, fs vfs.FS, path, dir string) *Store {
 	return mustOpen(t, Options{Dir: dir, FS: fs, CacheBytes: testCache, MemTableBytes: testMemTable})
 }
 
-// numberAt is what a row holds that count has written.
+// numberAt returns the counter stored at key.
 func numberAt(t *testing.T, s *Store, key string) (n uint64) {
 	t.Helper()
 	if _, err := kv.Transact(t.Context(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
@@ -48,8 +48,7 @@ func numberAt(t *testing.T, s *Store, key string) (n uint64) {
 	return n
 }
 
-// What was committed before a snapshot is in it, and of each transaction all or nothing, while
-// commits go on and the engine uses its logs again.
+// A snapshot under load contains all earlier commits and no partial transactions, even with WAL recycling.
 func TestSnapshotUnderLoad(t *testing.T) {
 	top := t.TempDir()
 	s := mustOpen(t, Options{Dir: filepath.Join(top, "s"), CacheBytes: testCache, MemTableBytes: testMemTable})
@@ -107,8 +106,7 @@ func TestSnapshotUnderLoad(t *testing.T) {
 	}
 }
 
-// A snapshot that lacks a file, or has another one in its place, is not restored, and nothing is
-// written. The error names the file.
+// Restoring a snapshot with a missing or altered file writes nothing and reports the file.
 func TestSnapshotThatIsNotWhole(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, memOptions(fs))
@@ -180,8 +178,7 @@ func TestSnapshotThatIsNotWhole(t *testing.T) {
 	}
 }
 
-// A disk that is full or broken where a snapshot is to go does the store no harm, and no half of a
-// snapshot stays.
+// A full or broken destination disk neither harms the store nor leaves a partial snapshot.
 func TestSnapshotOnABadDisk(t *testing.T) {
 	mem := vfs.NewMem()
 	var left atomic.Int64

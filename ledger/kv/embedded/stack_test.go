@@ -5,16 +5,15 @@ import (
 	"strings"
 )
 
-// Functions of the engine in which tests let the disk fail.
+// Pebble functions in which tests inject disk faults.
 var (
 	compacting = enginePath + ".(*DB).compact"
 	statistics = enginePath + ".(*DB).collectTableStats"
-	rotation   = enginePath + ".(*DB).rotateWAL" // ends a log and begins the next
+	rotation   = enginePath + ".(*DB).rotateWAL" // WAL rotation
 )
 
-// below says whether this goroutine is in a function, at whatever depth, whose full
-// name begins so.
-func below(function string) bool {
+// onStack reports whether the current stack has a function whose full name has the given prefix.
+func onStack(function string) bool {
 	pcs := make([]uintptr, 512)
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(1, pcs)])
 	for {

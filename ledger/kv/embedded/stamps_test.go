@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// A store that was copied goes on with stamps above all that it gave afterwards.
+// A copy continues above all stamps that the original issued after it was copied.
 func TestOlderCopyGivesNoStampAgain(t *testing.T) {
 	top := t.TempDir()
 	dir, backup := filepath.Join(top, "store"), filepath.Join(top, "backup")

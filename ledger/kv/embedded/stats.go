@@ -7,29 +7,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Stats are counters of a store since it was opened, and gauges of now.
+// Stats holds counters since the store was opened, and current gauges.
 type Stats struct {
-	Commits   uint64 // acknowledged, writing
+	Commits   uint64 // acknowledged write transactions
 	Conflicts uint64
-	TooOld    uint64 // refused at commit for their age
-	Unknown   uint64 // answered as unknown after a disk failure
-	// ReadFaults are reads that the disk did not answer.
+	TooOld    uint64 // commits rejected as too old
+	Unknown   uint64 // commits with an unknown outcome after a disk failure
+	// ReadFaults counts disk read errors.
 	ReadFaults uint64
 	Groups     uint64 // batches written and synced
-	Bytes      uint64 // in those batches
+	Bytes      uint64 // total size of those batches
 
-	// LargestGroup is the most transactions that one group held.
+	// LargestGroup is the highest number of transactions committed in one group.
 	LargestGroup uint64
-	// LiveVersions is how many read versions are kept for transactions.
+	// LiveVersions is the number of read versions retained for transactions.
 	LiveVersions int
-	// RecentWrites is how many keys the conflict check remembers.
+	// RecentWrites is the number of keys in the conflict history.
 	RecentWrites int
 	Watches      int
-	// DiskBytes is the size of the store's files, as the engine counts it.
+	// DiskBytes is the size of the store's files, as reported by Pebble.
 	DiskBytes uint64
 }
 
-// counters are the live form of Stats.
+// counters holds the atomic values behind Stats.
 type counters struct {
 	commits, conflicts, tooOld, unknown, readFaults, groups, bytes, largest atomic.Uint64
 	recent                                                                  atomic.Int64
@@ -65,8 +65,8 @@ func (c *counters) count(g *group) {
 	}
 }
 
-// Stats returns the store's counters. It is safe for concurrent use, cheap
-// enough to be scraped, and answers zero gauges after Close.
+// Stats returns the store's statistics. It is safe for concurrent use and cheap enough to scrape. Gauges are zero
+// after Close.
 func (s *Store) Stats() Stats {
 	c := &s.stats
 	st := Stats{

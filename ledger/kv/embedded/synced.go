@@ -19,36 +19,33 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
-// What was acknowledged leaves two traces, by which an open sees that none of it is
-// gone. A log that ends early looks like one that a loss of power cut, and the engine
-// does not miss a log that is not there.
+// Pebble treats a truncated WAL as a torn write and does not notice a missing WAL file. Open uses two records to
+// detect the loss of acknowledged commits:
 //
-//   - Each group writes a row that is named after its version, and removes the row
-//     of the group before. So there is always one such row, that of the last group.
-//     Where groups in between are gone with their log, there are two.
-//   - The file SYNCED names a version up to which all was synced; the last group must
-//     not be older. The file is written over in place: at most once in markEvery and
-//     without a sync, and with one when the store is closed.
+//  - Each group writes a row keyed by its version and deletes its predecessor's
+//    row. Exactly one such row exists, unless groups in between were lost.
+//  - The SYNCED file holds a version up to which everything was synced, and
+//    the last group must not be older. It is overwritten in place at most
+//    once per markEvery, and synced only on Close.
 //
-// So after a clean stop nothing may be missing at all; after the end of the process,
-// nothing that was synced markEvery before it. After a loss of power the file is as
-// old as what the system had not written yet, usually half a minute, and proves that
-// much less. Without the file, as in stores of older versions, nothing is compared.
+// After a clean shutdown, any loss is detected. After a process crash, the check covers commits synced at least
+// markEvery earlier. After a power loss, it lags by the OS writeback delay, typically 30 seconds. If the file is
+// absent, as in stores from older releases, nothing is checked.
 
-// syncedName is the file that says what was synced.
+// syncedName is the file that records the last synced version.
 const syncedName = "SYNCED"
 
-// markEvery is how old the mark may be while the process runs.
+// markEvery is the interval between updates of the SYNCED file.
 const markEvery = time.Second
 
-// lastPrefix leads the row that is named after the last group.
+// lastPrefix is the key prefix of the row that records the last group's version.
 var lastPrefix = []byte("\xff\xff/last/")
 
 func lastKey(v kv.Version) []byte {
 	return binary.BigEndian.AppendUint64(slices.Clone(lastPrefix), uint64(v))
 }
 
-// lastGroups reads the versions of the groups whose row no other one removed.
+// lastGroups returns the versions of all rows under lastPrefix.
 func lastGroups(db *pebble.DB) (last []kv.Version, err error) {
 	end := slices.Clone(lastPrefix)
 	end[len(end)-1]++
@@ -62,13 +59,12 @@ func lastGroups(db *pebble.DB) (last []kv.Version, err error) {
 	return last, errors.Join(it.Error(), it.Close())
 }
 
-// follow adds the row of a group to b, and removes the row of the group before.
-func follow(b *pebble.Batch, before, version kv.Version) error {
+// linkGroup adds a group's row to b and deletes its predecessor's row.
+func linkGroup(b *pebble.Batch, before, version kv.Version) error {
 	return errors.Join(b.SingleDelete(lastKey(before), nil), b.Set(lastKey(version), nil, nil))
 }
 
-// beginGroups writes the row that the first group is to follow. at is the last
-// version that may have been given away.
+// beginGroups writes the row that the first group will replace. at is the highest version that may have been issued.
 func (s *Store) beginGroups(at kv.Version) error {
 	old, err := lastGroups(s.db)
 	if err != nil {
@@ -84,16 +80,14 @@ func (s *Store) beginGroups(at kv.Version) error {
 	if err := b.Commit(pebble.Sync); err != nil || len(old) > 0 {
 		return err
 	}
-	// The first row goes into a table, so that the loss of the first log is seen. In a
-	// new store the engine also began that log before it knew its format, without the
-	// marks of what was synced that tell damage from the torn end of a log.
+	// Flush the first row, so that the loss of the first WAL file is detected. Also, in a new store, Pebble creates
+	// that file in an older format, without the sync offsets that distinguish damage from a torn write.
 	return s.db.Flush()
 }
 
-// checkSynced says whether all that was marked as synced is in the store. It opens the
-// engine to read alone: an open for writing puts what it finds of the logs into
-// tables, after which a log that is put back is of no use. A file that cannot be read
-// is so told from a folder that cannot be written.
+// checkSynced verifies that the store contains everything recorded as synced. It opens Pebble read-only, because a
+// read-write open flushes the WAL, after which restoring a missing file would not help. This also distinguishes
+// unreadable files from an unwritable directory.
 func (s *Store) checkSynced(data string) error {
 	synced, marked, err := readSynced(s.opt.FS, s.opt.Dir)
 	if err != nil {
@@ -105,7 +99,7 @@ func (s *Store) checkSynced(data string) error {
 	}
 	last, err := lastGroups(db)
 	if err = errors.Join(err, db.Close()); err != nil {
-		return s.found(err)
+		return s.checkCorruption(err)
 	}
 	switch {
 	case !marked:
@@ -122,26 +116,25 @@ func (s *Store) checkSynced(data string) error {
 	return fmt.Errorf("%w: %s is cut short, or a log after it is gone: it ends at version %d of %d", ErrLost, newest, last[0], synced)
 }
 
-// newestLog is the path of the log that was begun last.
+// newestLog returns the path of the most recent WAL file.
 func newestLog(fs vfs.FS, data string) (string, error) {
 	names, err := fs.List(data)
 	if err != nil {
 		return "", err
 	}
 	names = slices.DeleteFunc(names, func(n string) bool { return !strings.HasSuffix(n, ".log") })
-	return fs.PathJoin(data, slices.Max(names)), nil // needLog has found one
+	return fs.PathJoin(data, slices.Max(names)), nil // requireLog has checked that one exists
 }
 
-// syncedForm is what the file reads: a version, and the checksum of the text before.
-const syncedForm = "synced %020d "
+// syncedFormat is the format of the SYNCED file. A checksum of the text follows it.
+const syncedFormat = "synced %020d "
 
 func syncedText(v kv.Version) []byte {
-	text := fmt.Appendf(nil, syncedForm, v)
+	text := fmt.Appendf(nil, syncedFormat, v)
 	return fmt.Appendf(text, "%08x\n", crc32.ChecksumIEEE(text))
 }
 
-// readSynced reads the mark of the store in dir. One that does not read as it should
-// is none: its creation was cut short.
+// readSynced reads the SYNCED file in dir. A malformed file comes from an interrupted creation and counts as absent.
 func readSynced(fs vfs.FS, dir string) (v kv.Version, marked bool, err error) {
 	f, err := fs.Open(fs.PathJoin(dir, syncedName))
 	if errors.Is(err, os.ErrNotExist) {
@@ -155,20 +148,19 @@ func readSynced(fs vfs.FS, dir string) (v kv.Version, marked bool, err error) {
 	if err != nil {
 		return 0, false, err
 	}
-	_, err = fmt.Sscanf(string(text), syncedForm, &v)
+	_, err = fmt.Sscanf(string(text), syncedFormat, &v)
 	return v, err == nil && bytes.Equal(text, syncedText(v)), nil
 }
 
-// syncedMark is the file SYNCED of a store that is open for writing. It belongs to
-// the goroutine that waits for syncs. That it cannot be written is no fault of the
-// store: an older mark proves less, and nothing wrong.
+// syncedMark is the SYNCED file of a writable store. Only the sync loop uses it. Write errors are ignored, because a
+// stale file only weakens the check.
 type syncedMark struct {
 	file vfs.File
-	// synced is the version up to which all is synced, written the one in the file.
+	// synced is the last synced version, and written is the version in the file.
 	synced, written kv.Version
 }
 
-// openMark opens the mark, or makes one that says that nothing was synced yet.
+// openMark opens the SYNCED file, creating it with version 0 if necessary.
 func openMark(fs vfs.FS, dir string) (*syncedMark, error) {
 	v, marked, err := readSynced(fs, dir)
 	if err != nil {
@@ -185,7 +177,7 @@ func openMark(fs vfs.FS, dir string) (*syncedMark, error) {
 	return &syncedMark{file: f}, nil
 }
 
-// behind says whether the file names an older version than the last that was synced.
+// behind reports whether the file is out of date.
 func (m *syncedMark) behind() bool { return m.written != m.synced }
 
 func (m *syncedMark) write() {
@@ -194,7 +186,7 @@ func (m *syncedMark) write() {
 	}
 }
 
-// end leaves the mark of a clean stop.
+// end writes, syncs and closes the file on a clean shutdown.
 func (m *syncedMark) end() {
 	m.write()
 	_ = m.file.Sync()

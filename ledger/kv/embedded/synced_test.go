@@ -18,7 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
-// logsOf lists the logs of the store in /s, the oldest first.
+// logsOf lists the WAL files of the store in /s, oldest first.
 func logsOf(t *testing.T, fs vfs.FS) []string {
 	t.Helper()
 	names, err := fs.List("/s/data")
@@ -33,16 +33,15 @@ func logsOf(t *testing.T, fs vfs.FS) []string {
 	return names
 }
 
-// cut leaves a share of a log's records.
+// cut truncates a WAL file to a fraction of its records.
 func cut(t *testing.T, fs vfs.FS, name string, share float64) {
 	t.Helper()
 	records, _ := readLog(t, fs, name)
 	writeFile(t, fs, name, string(records[:int(float64(len(records))*share)]))
 }
 
-// refusedAsLost checks that neither those who write nor those who read open a store,
-// that they say which file is short and what to do, and that nothing was changed:
-// with the file as it was the store opens.
+// refusedAsLost checks that read-write and read-only opens both fail with the file name and advice, and that the
+// store opens again once the file is restored.
 func refusedAsLost(t *testing.T, fs *vfs.MemFS, file string) {
 	t.Helper()
 	for _, readOnly := range []bool{true, false, false} {
@@ -61,7 +60,7 @@ func refusedAsLost(t *testing.T, fs *vfs.MemFS, file string) {
 	}
 }
 
-// filled is a store of 200 rows in one log. end says how its process ended.
+// filled returns a store with 200 rows in one WAL file. end simulates how its process ended.
 func filled(t *testing.T, end func(*Store, *vfs.MemFS) *vfs.MemFS) *vfs.MemFS {
 	t.Helper()
 	fs := vfs.NewCrashableMem()
@@ -77,7 +76,7 @@ func closed(s *Store, fs *vfs.MemFS) *vfs.MemFS {
 	return fs
 }
 
-// killed ends the process when its mark is as old as it may be; the system goes on.
+// killed simulates a process crash, without power loss, when the SYNCED file is at its maximum age.
 func killed(s *Store, fs *vfs.MemFS) *vfs.MemFS {
 	time.Sleep(markEvery)
 	synctest.Wait()
@@ -86,7 +85,7 @@ func killed(s *Store, fs *vfs.MemFS) *vfs.MemFS {
 	return after
 }
 
-// A log that lost its end, or that is gone, is told from one that a loss of power cut.
+// A truncated or missing WAL file is distinguished from a torn write.
 func TestLostLogIsNoTornEnd(t *testing.T) {
 	for name, end := range map[string]func(*Store, *vfs.MemFS) *vfs.MemFS{"clean stop": closed, "killed": killed} {
 		t.Run(name, func(t *testing.T) {
@@ -111,15 +110,14 @@ func TestLostLogIsNoTornEnd(t *testing.T) {
 	}
 }
 
-// A store that lost its oldest log keeps what is in the next one, and is no empty
-// ledger all the same.
+// Losing the oldest WAL file is detected even though later ones are intact.
 func TestLostLogBeforeOthers(t *testing.T) {
 	mem := vfs.NewCrashableMem()
 	var slow atomic.Bool
-	goOn := make(chan struct{})
+	resume := make(chan struct{})
 	s := mustOpen(t, memOptions(failing(mem, nil, func(op errorfs.Op) bool {
 		if slow.Load() && op.Kind == errorfs.OpCreate && strings.HasSuffix(op.Path, ".sst") {
-			<-goOn // the logs stay until their rows are in a table
+			<-resume // WAL files are kept until they are flushed
 		}
 		return false
 	})))
@@ -134,7 +132,7 @@ func TestLostLogBeforeOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := mem.CrashClone(vfs.CrashCloneCfg{})
-	close(goOn)
+	close(resume)
 	logs := logsOf(t, after)
 	if len(logs) != 2 {
 		t.Fatalf("there are the logs %v, want two", logs)
@@ -144,7 +142,7 @@ func TestLostLogBeforeOthers(t *testing.T) {
 	}
 	refusedAsLost(t, after, "/s/data lacks a log")
 
-	if err := after.Remove("/s/" + syncedName); err != nil { // as it says
+	if err := after.Remove("/s/" + syncedName); err != nil { // follow the error's advice
 		t.Fatal(err)
 	}
 	for range 2 {
@@ -158,8 +156,7 @@ func TestLostLogBeforeOthers(t *testing.T) {
 	}
 }
 
-// However much of what was not synced a loss of power takes, of the log and of the
-// mark, the store starts by itself with all that was acknowledged.
+// After any loss of unsynced data in the WAL or the SYNCED file, the store opens with all acknowledged commits.
 func TestLossOfPowerIsNoLoss(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -202,8 +199,7 @@ func TestLossOfPowerIsNoLoss(t *testing.T) {
 	})
 }
 
-// A log that this user may not read is no fault of writing, also in a store that has
-// no mark yet.
+// An unreadable WAL file is not reported as a write error, even without a SYNCED file.
 func TestUnreadableLog(t *testing.T) {
 	for _, marked := range []bool{true, false} {
 		fs := storeOf(t, 20)

@@ -15,18 +15,17 @@ type tx struct {
 	ctx   context.Context
 	ended bool
 
-	// at is the read version, taken at the first read; readAt is when.
+	// at is the read version, acquired at time readAt by the first read.
 	at     *readVersion
 	readAt time.Time
 
 	reads  *readSet
 	writes *writeSet
-	// values holds copies of what was read. It is never reused, so a value
-	// kept past the end of the transaction stays what it was.
+	// values holds copies of the values read. It is never reused, so values stay intact after the transaction ends.
 	values arena
 	slab   []value
-	// fault is the first fault in the arguments of a write.
-	fault error
+	// err is the first write error, which Commit returns.
+	err error
 }
 
 var _ kv.Tx = (*tx)(nil)
@@ -51,7 +50,7 @@ func (t *tx) Range(r kv.Range, opt kv.RangeOptions) kv.Rows { return reader{tx: 
 // Snapshot implements kv.Tx.
 func (t *tx) Snapshot() kv.Reader { return reader{tx: t, snapshot: true} }
 
-// newValue allocates point reads by the slab.
+// newValue returns a point read result, allocated from a slab.
 func (t *tx) newValue(b []byte) *value {
 	if len(t.slab) == 0 {
 		t.slab = make([]value, 16)
@@ -63,25 +62,24 @@ func (t *tx) newValue(b []byte) *value {
 }
 
 func (t *tx) readSet() *readSet {
-	invariant.Check(!t.ended, "a transaction notes a read after its end")
+	invariant.Check(!t.ended, "transaction records a read after it has ended")
 	if t.reads == nil {
-		t.reads, _ = readSets.Get().(*readSet) // the pool holds nothing else
+		t.reads, _ = readSets.Get().(*readSet) // the pool holds only this type
 		t.reads.idle = false
 	}
 	return t.reads
 }
 
 func (t *tx) writeSet() *writeSet {
-	invariant.Check(!t.ended, "a transaction takes a write after its end, which nobody will commit")
+	invariant.Check(!t.ended, "transaction buffers a write after it has ended")
 	if t.writes == nil {
-		t.writes, _ = writeSets.Get().(*writeSet) // the pool holds nothing else
+		t.writes, _ = writeSets.Get().(*writeSet) // the pool holds only this type
 		t.writes.idle = false
 	}
 	return t.writes
 }
 
-// readable makes sure that the transaction may read, and that it has a read
-// version.
+// readable checks that the transaction may read and acquires its read version if necessary.
 func (t *tx) readable(op string) error {
 	if t.ended {
 		return &kv.Error{Code: kv.CodeUsedTx, Op: op}
@@ -116,8 +114,8 @@ func tooOld(op string, age time.Duration) error {
 	}
 }
 
-// gone is the error of a read whose snapshot was closed under it.
-func (t *tx) gone(op string) error {
+// snapshotClosed returns the error for a read whose snapshot has been closed.
+func (t *tx) snapshotClosed(op string) error {
 	if t.store.isClosed() {
 		return &kv.Error{Code: kv.CodeClosed, Op: op}
 	}
@@ -132,22 +130,21 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 	return t.at.version, nil
 }
 
-// unreadable is the error of reading what the commit's stamp will be in. The
-// transaction can't commit any more: nobody may build on such a read.
+// unreadable returns the error for reading data that depends on the commit stamp. It also makes the commit fail.
 func (t *tx) unreadable(op string) error {
 	err := &kv.Error{Code: kv.CodeUnreadable, Op: op}
 	t.writable(err)
 	return err
 }
 
-// writable says whether a write is to be buffered; err is what is wrong with
-// its arguments, kept for Commit.
+// writable reports whether a write should be buffered. err is the result of validating its arguments and is saved for
+// Commit.
 func (t *tx) writable(err error) bool {
 	if t.ended {
 		return false
 	}
-	if err != nil && t.fault == nil {
-		t.fault = err
+	if err != nil && t.err == nil {
+		t.err = err
 	}
 	return err == nil
 }
@@ -255,7 +252,7 @@ func (t *tx) Cancel() {
 	}
 }
 
-// end marks the transaction ended and gives back what only reads needed.
+// end marks the transaction as ended and releases its read set and read version.
 func (t *tx) end() {
 	t.ended = true
 	if t.reads != nil {

@@ -11,15 +11,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Verify reads every table of a store that was opened read-only and compares
-// all checksums in it: those of rows that no key leads to any more and of
-// indexes, too. The logs were read when the store was opened. Tables are read
-// one after the other and past the cache, so it takes as long as the disk needs
-// to read them; progress, if not nil, is told of the bytes read after each, of
-// how many.
+// Verify checks every checksum in every table of a read-only store, including those of indexes and obsolete rows. The
+// WAL was already checked by Open. Tables are read sequentially, bypassing the cache. After each table, progress, if
+// not nil, receives the bytes read and the total.
 //
-// The error names the first damaged file ([ErrCorrupt]). It is the context's
-// when that ends, which is looked at between two tables.
+// Verify returns [ErrCorrupt] for the first damaged file. It checks ctx between tables.
 func (s *Store) Verify(ctx context.Context, progress func(done, total int64)) error {
 	if !s.opt.ReadOnly {
 		return errors.New("verify: the store is open for writing, and its tables change")
@@ -44,14 +40,14 @@ func (s *Store) Verify(ctx context.Context, progress func(done, total int64)) er
 	return nil
 }
 
-// table is a file of rows.
+// table is an SSTable file.
 type table struct {
 	path string
 	size int64
 }
 
-// tables lists the tables that the store consists of, each once, and adds up
-// their sizes. Several of the engine's tables may be parts of one file.
+// tables returns the store's table files and their total size. A file that backs several virtual tables is listed
+// once.
 func (s *Store) tables() (tables []table, total int64, err error) {
 	s.closing.RLock()
 	defer s.closing.RUnlock()
@@ -93,24 +89,24 @@ func (s *Store) verifyTable(path string) (err error) {
 	}
 	r, err := sstable.NewReader(context.Background(), file, tableOptions())
 	if err != nil {
-		return errors.Join(tableFault(path, err), file.Close())
+		return errors.Join(tableError(path, err), file.Close())
 	}
 	err = r.ValidateBlockChecksums()
 	if err != nil {
-		err = tableFault(path, err)
+		err = tableError(path, err)
 	}
 	return errors.Join(err, r.Close())
 }
 
-// tableOptions are the engine's own for reading a table.
+// tableOptions returns Pebble's default options for reading a table.
 func tableOptions() sstable.ReaderOptions {
 	var po pebble.Options
 	po.EnsureDefaults()
 	return po.MakeReaderOptions()
 }
 
-// tableFault tells damage from a disk that does not give the file.
-func tableFault(path string, err error) error {
+// tableError distinguishes corruption from an I/O error.
+func tableError(path string, err error) error {
 	if damaged(err) {
 		return corruption(path, err)
 	}

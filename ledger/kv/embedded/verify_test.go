@@ -48,7 +48,7 @@ func TestVerify(t *testing.T) {
 	}
 }
 
-// Wherever a table is damaged, it is found and named.
+// Damage anywhere in a table is detected and reported with the file name.
 func TestVerifyFindsDamage(t *testing.T) {
 	clean := vfs.NewMem()
 	writeTables(t, clean, 1)
@@ -89,7 +89,7 @@ func TestVerifyFindsDamage(t *testing.T) {
 	}
 }
 
-// oneTable is the path and content of the first table.
+// oneTable returns the path and content of the first table.
 func oneTable(t *testing.T, fs vfs.FS) (path, content string) {
 	t.Helper()
 	names, err := fs.List("/s/data")
@@ -116,8 +116,7 @@ func oneTable(t *testing.T, fs vfs.FS) (path, content string) {
 	return "", ""
 }
 
-// A table that is gone or was cut off is damage, and found when the store is
-// opened.
+// Open reports a missing or truncated table as damage.
 func TestTablesGoneOrCut(t *testing.T) {
 	for _, tc := range []struct {
 		harm func(fs vfs.FS, path, content string) error
@@ -147,8 +146,7 @@ func TestTablesGoneOrCut(t *testing.T) {
 	}
 }
 
-// A store that lost its logs, a marker, or what its marker says is no other
-// store: nobody is told to make a new one in its place.
+// If WAL or marker files are missing or damaged, the error never advises creating a new store.
 func TestSmallFilesGoneOrDamaged(t *testing.T) {
 	remove := func(suffix, prefix string) func(*testing.T, vfs.FS) {
 		return func(t *testing.T, fs vfs.FS) {
@@ -191,7 +189,7 @@ func TestSmallFilesGoneOrDamaged(t *testing.T) {
 	}
 }
 
-// A table that is cut off while the store is open is damage, too.
+// A table truncated while the store is open is reported as damage.
 func TestTableCutOffUnderTheStore(t *testing.T) {
 	for _, ro := range []bool{true, false} {
 		opt := Options{Dir: t.TempDir() + "/s", CacheBytes: testCache, MemTableBytes: testMemTable}
@@ -230,13 +228,13 @@ func TestTableCutOffUnderTheStore(t *testing.T) {
 	}
 }
 
-// The engine meets such a table where it merges it.
+// A compaction detects a truncated table.
 func TestTableCutOffMeetsCompaction(t *testing.T) {
 	if !runsAlone(t) {
 		return
 	}
 	mem := vfs.NewMem()
-	writeTables(t, mem, 1) // so few that the engine does not merge them by itself
+	writeTables(t, mem, 1) // too few to trigger an automatic compaction
 	var cut atomic.Bool
 	s := mustOpen(t, memOptions(failing(mem, io.EOF, func(op errorfs.Op) bool {
 		return cut.Load() && op.Kind == errorfs.OpFileReadAt && strings.HasSuffix(op.Path, ".sst")

@@ -16,7 +16,7 @@ import (
 type readVersion struct {
 	version kv.Version
 
-	// mu is held shared while the snapshot is read, exclusively to close it.
+	// mu is read-locked to use the snapshot and write-locked to close it.
 	mu   sync.RWMutex
 	snap *pebble.Snapshot // nil once closed
 
@@ -25,7 +25,7 @@ type readVersion struct {
 	superseded time.Time // zero while current
 }
 
-// close closes the snapshot once. Transactions that were never ended find it closed.
+// close closes the snapshot if it is open. Later reads of this version fail.
 func (v *readVersion) close() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -36,13 +36,12 @@ func (v *readVersion) close() {
 	v.snap = nil
 }
 
-// versions is the list of published versions that transactions may read, in
-// order; the last is current.
+// versions lists the readable published versions in order. The last is current.
 type versions struct {
 	mu   sync.Mutex
 	live []*readVersion
-	// frozen is set when the engine was abandoned. To close a snapshot takes the engine's
-	// central mutex and may begin a merge, so none is closed after that.
+	// frozen is set when Pebble is abandoned. Snapshots are not closed afterwards, because that takes Pebble's main
+	// mutex and may start a compaction.
 	frozen atomic.Bool
 }
 
@@ -59,7 +58,7 @@ func (vs *versions) acquire() *readVersion {
 	return v
 }
 
-// release drops a reference; an unused version that is not current closes.
+// release drops a reference and closes the version if it is unused and superseded.
 func (vs *versions) release(v *readVersion) {
 	vs.mu.Lock()
 	v.refs--
@@ -72,9 +71,8 @@ func (vs *versions) release(v *readVersion) {
 	}
 }
 
-// publish makes v the current version. Versions superseded longer ago than a
-// transaction may live are closed even if a transaction that was never ended
-// holds them: each of its operations would fail as too old anyhow.
+// publish makes v the current version. It closes versions superseded more than MaxTxAge ago even if they are still
+// referenced, because their transactions are too old anyway.
 func (vs *versions) publish(v *readVersion, now time.Time) {
 	var done []*readVersion
 	vs.mu.Lock()
@@ -101,7 +99,7 @@ func (vs *versions) publish(v *readVersion, now time.Time) {
 	}
 }
 
-// trim forgets unused versions at the front.
+// trim removes unused versions from the front of the list.
 func (vs *versions) trim() {
 	invariant.Locked(&vs.mu, "versions.trim")
 	n := 0
@@ -114,7 +112,7 @@ func (vs *versions) trim() {
 	}
 }
 
-// oldest is the oldest version that a transaction may hold.
+// oldest returns the oldest version that a transaction may hold.
 func (vs *versions) oldest() kv.Version {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
@@ -124,7 +122,7 @@ func (vs *versions) oldest() kv.Version {
 	return vs.live[0].version
 }
 
-// latest is the version that was published last.
+// latest returns the current version.
 func (vs *versions) latest() kv.Version {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
@@ -134,14 +132,14 @@ func (vs *versions) latest() kv.Version {
 	return vs.live[len(vs.live)-1].version
 }
 
-// count is the number of versions kept.
+// count returns the number of retained versions.
 func (vs *versions) count() int {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
 	return len(vs.live)
 }
 
-// closeAll closes every version and lets none be acquired any more.
+// closeAll closes every version and makes acquire return nil.
 func (vs *versions) closeAll() {
 	vs.mu.Lock()
 	live := vs.live

@@ -9,8 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// watches are the watches of a store, by the hash of their key: a collision
-// wakes a watch for nothing, which is legal.
+// watches indexes a store's watches by key hash. A collision causes a spurious wake-up, which is allowed.
 type watches struct {
 	mu     sync.Mutex
 	limit  int
@@ -21,18 +20,17 @@ type watches struct {
 
 // watch implements kv.Watch.
 type watch struct {
-	set  *watches
-	hash uint64
-	key  []byte
-	done chan struct{}
-	over bool        // guarded by set.mu
-	stop func() bool // detaches from the context
+	set    *watches
+	hash   uint64
+	key    []byte
+	done   chan struct{}
+	closed bool        // guarded by set.mu
+	stop   func() bool // detaches from the context
 }
 
 var _ kv.Watch = (*watch)(nil)
 
-// Watch implements kv.Store. A watch fires at any write of the key, also one
-// that leaves the value as it was.
+// Watch implements kv.Store. A watch fires on any write to the key, even if the value does not change.
 func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 	if ctx.Err() != nil {
 		return nil, kv.ContextError(ctx, "watch")
@@ -69,13 +67,13 @@ func (w *watch) Cancel() {
 	w.set.end(w)
 }
 
-// end closes w once. The caller holds mu.
+// end closes w if it is open. The caller must hold mu.
 func (ws *watches) end(w *watch) {
 	invariant.Locked(&ws.mu, "watches.end")
-	if w.over {
+	if w.closed {
 		return
 	}
-	w.over = true
+	w.closed = true
 	w.stop()
 	delete(ws.byHash[w.hash], w)
 	if len(ws.byHash[w.hash]) == 0 {
@@ -85,16 +83,15 @@ func (ws *watches) end(w *watch) {
 	close(w.done)
 }
 
-// during publishes a group and ends the watches of what it wrote. No watch is
-// made meanwhile: one made before is woken, and who makes one after reads the
-// published state. The write sets are looked at before, for once published
-// they may be reused; watches end after, so that who wakes reads the change.
-func (ws *watches) during(g *group, publish func()) {
+// publishAndFire calls publish and fires the watches on the group's writes. It holds mu throughout, so a new watch
+// either fires or sees the published state. Write sets are matched before publishing, after which they may be reused.
+// Watches fire afterwards, so that their readers see the change.
+func (ws *watches) publishAndFire(g *group, publish func()) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	var hit []*watch
 	if ws.n > 0 {
-		for _, r := range g.wins {
+		for _, r := range g.winners {
 			hit = ws.match(r.writes, hit)
 		}
 	}
@@ -104,7 +101,7 @@ func (ws *watches) during(g *group, publish func()) {
 	}
 }
 
-// match appends the watches of what w wrote.
+// match appends the watches that w triggers to hit.
 func (ws *watches) match(w *writeSet, hit []*watch) []*watch {
 	w.eachPoint(func(p point) {
 		for x := range ws.byHash[p.hash] {
@@ -127,7 +124,7 @@ func (ws *watches) match(w *writeSet, hit []*watch) []*watch {
 	return hit
 }
 
-// closeAll ends all watches and admits no more.
+// closeAll ends all watches and rejects new ones.
 func (ws *watches) closeAll() {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// opKind is what one buffered write does.
+// opKind is the type of a buffered write.
 type opKind uint8
 
 const (
@@ -22,8 +22,7 @@ const (
 	opStampedValue // offset is into value
 )
 
-// op is one buffered write. Writes are kept in the order they were made,
-// which is the order they take effect in.
+// op is one buffered write. Writes take effect in the order they were made.
 type op struct {
 	kind   opKind
 	offset int32
@@ -32,17 +31,17 @@ type op struct {
 	value  []byte
 }
 
-// keyState is what a transaction knows of a key it wrote.
+// keyState is the state of a key that the transaction has written.
 type keyState uint8
 
 const (
-	stateSet        keyState = iota // value is the value
+	stateSet        keyState = iota // value holds the result
 	stateAbsent                     // cleared
-	stateAdds                       // operands over a base that was not read
+	stateAdds                       // Adds on top of an unread base
 	stateUnreadable                 // holds the commit's stamp
 )
 
-// ownKey is the state of one key under a transaction's own writes.
+// ownKey is the combined effect of a transaction's writes to one key.
 type ownKey struct {
 	state keyState
 	hash  uint64
@@ -52,33 +51,30 @@ type ownKey struct {
 	adds []int32
 }
 
-// writeSet is all that a transaction wrote: the operations in order, and an
-// index by key of their combined effect for reads of the transaction's own
-// writes. It belongs to the transaction until commit, then to the committer,
-// and last to the log of recent writes, which needs the keys alone: hence one
-// arena for keys and one for values.
+// writeSet holds a transaction's writes in order, and an index by key for read-your-writes. Ownership passes from the
+// transaction to the committer and then to the conflict history. The history needs only the keys, so keys and values
+// use separate arenas.
 type writeSet struct {
 	keys   arena
 	values arena
 	ops    []op
 	own    []ownKey
-	slots  []int32 // hash table of own, by open addressing; index+1, 0 is free
+	slots  []int32 // open-addressing hash table of indexes into own, plus 1; 0 is empty
 	clears spanSet
-	// stamped are the places where stamped keys may land.
+	// stamped holds the key ranges that stamped keys may resolve to.
 	stamped []span
-	// points and ranges are the write conflicts that no operation implies.
+	// points and ranges are explicit write conflicts.
 	points []point
 	ranges []span
-	sorted []int32 // own in key order; valid while as long as own
+	sorted []int32 // indexes of own in key order; valid if the lengths match
 	bytes  int
 	idle   bool // in the pool
 
-	// landed are the stamped keys as written, with their operation's index.
-	// Set by the committer.
-	landed []landedKey
+	// resolved holds the stamped keys with their stamps filled in. Set by the committer.
+	resolved []resolvedKey
 	// version is the commit version. Set by the committer.
 	version kv.Version
-	// byKey are the written points in key order, made on demand by the log.
+	// byKey holds the sorted point keys, built on demand for conflict checks.
 	byKey [][]byte
 }
 
@@ -88,8 +84,8 @@ type point struct {
 	key  []byte
 }
 
-// landedKey is a stamped key with its stamp.
-type landedKey struct {
+// resolvedKey is a stamped key with its stamp filled in, and the index of its operation.
+type resolvedKey struct {
 	point
 	op    int
 	value []byte
@@ -97,7 +93,7 @@ type landedKey struct {
 
 var writeSets = sync.Pool{New: func() any { return new(writeSet) }}
 
-// release gives w back for reuse. Nothing may refer to its slices any more.
+// release returns w to the pool. Its slices must not be used afterwards.
 func (w *writeSet) release() {
 	invariant.Check(!w.idle, "a write set is released twice")
 	w.keys.reset()
@@ -105,11 +101,11 @@ func (w *writeSet) release() {
 	clear(w.ops)
 	clear(w.own)
 	clear(w.slots)
-	clear(w.landed)
+	clear(w.resolved)
 	clear(w.byKey)
 	w.ops, w.own, w.sorted = w.ops[:0], w.own[:0], w.sorted[:0]
 	w.clears, w.stamped, w.points, w.ranges = nil, nil, nil, nil
-	w.landed, w.byKey = w.landed[:0], w.byKey[:0]
+	w.resolved, w.byKey = w.resolved[:0], w.byKey[:0]
 	w.bytes, w.version = 0, 0
 	if len(w.slots) > 1<<14 {
 		*w = writeSet{}
@@ -118,7 +114,7 @@ func (w *writeSet) release() {
 	writeSets.Put(w)
 }
 
-// dropValues frees the memory of values when only the keys matter any more.
+// dropValues frees the values and keeps the keys.
 func (w *writeSet) dropValues() {
 	w.values = arena{}
 	for i := range w.ops {
@@ -129,8 +125,8 @@ func (w *writeSet) dropValues() {
 	for i := range w.own {
 		w.own[i].value, w.own[i].adds = nil, nil
 	}
-	for i := range w.landed {
-		w.landed[i].value = nil
+	for i := range w.resolved {
+		w.resolved[i].value = nil
 	}
 }
 
@@ -138,7 +134,7 @@ func (w *writeSet) empty() bool {
 	return len(w.ops) == 0 && len(w.points) == 0 && len(w.ranges) == 0
 }
 
-// find returns the state of key, or nil where no operation named it alone.
+// find returns the state of key, or nil if no point operation wrote it.
 func (w *writeSet) find(hash uint64, key []byte) *ownKey {
 	if len(w.own) == 0 {
 		return nil
@@ -155,9 +151,8 @@ func (w *writeSet) find(hash uint64, key []byte) *ownKey {
 	}
 }
 
-// enter returns the state of key, made if there was none. key must be in the
-// arena. isNew says that it was made.
-func (w *writeSet) enter(hash uint64, key []byte) (o *ownKey, isNew bool) {
+// findOrAdd returns the state of key and reports whether it was created. key must be in the arena.
+func (w *writeSet) findOrAdd(hash uint64, key []byte) (o *ownKey, isNew bool) {
 	if o := w.find(hash, key); o != nil {
 		return o, false
 	}
@@ -189,7 +184,7 @@ func (w *writeSet) set(hash uint64, key, value []byte) {
 	k, v := w.keys.copy(key), w.values.copy(value)
 	w.ops = append(w.ops, op{kind: opSet, hash: hash, key: k, value: v})
 	w.bytes += opBytes(key, value)
-	o, _ := w.enter(hash, k)
+	o, _ := w.findOrAdd(hash, k)
 	if o.state == stateUnreadable {
 		return
 	}
@@ -199,8 +194,8 @@ func (w *writeSet) set(hash uint64, key, value []byte) {
 func (w *writeSet) clear(hash uint64, key []byte) {
 	k := w.keys.copy(key)
 	w.ops = append(w.ops, op{kind: opClear, hash: hash, key: k})
-	w.bytes += opBytes(key, nil) + len(key) + 1 // as a range, which has an end
-	o, _ := w.enter(hash, k)
+	w.bytes += opBytes(key, nil) + len(key) + 1 // counted as a range, including its end key
+	o, _ := w.findOrAdd(hash, k)
 	o.state, o.value, o.adds = stateAbsent, nil, nil
 }
 
@@ -216,11 +211,11 @@ func (w *writeSet) clearRange(begin, end []byte) {
 	w.clears = w.clears.add(sp)
 }
 
-// add buffers an Add. Where the transaction knows the value, it becomes a Set.
+// add buffers an Add, or a Set if the transaction already knows the value.
 func (w *writeSet) add(hash uint64, key, operand []byte) {
 	k, v := w.keys.copy(key), w.values.copy(operand)
 	w.bytes += opBytes(key, operand)
-	o, isNew := w.enter(hash, k)
+	o, isNew := w.findOrAdd(hash, k)
 	if isNew {
 		o.state = stateAdds
 		if w.clears.contains(k) {
@@ -240,8 +235,8 @@ func (w *writeSet) add(hash uint64, key, operand []byte) {
 	}
 }
 
-// stampedKey buffers a SetStampedKey. after is the read version the
-// transaction has, if any: the key lands above it.
+// stampedKey buffers a SetStampedKey. after is the transaction's read version, if any, and is a lower bound for the
+// stamp.
 func (w *writeSet) stampedKey(key []byte, offset int, value []byte, after kv.Version) {
 	k, v := w.keys.copy(key), w.values.copy(value)
 	w.ops = append(w.ops, op{kind: opStampedKey, offset: int32(offset), key: k, value: v})
@@ -262,11 +257,11 @@ func (w *writeSet) stampedValue(hash uint64, key, value []byte, offset int) {
 	k, v := w.keys.copy(key), w.values.copy(value)
 	w.ops = append(w.ops, op{kind: opStampedValue, offset: int32(offset), hash: hash, key: k, value: v})
 	w.bytes += opBytes(key, value) + kv.StampOffsetBytes
-	o, _ := w.enter(hash, k)
+	o, _ := w.findOrAdd(hash, k)
 	o.state, o.value, o.adds = stateUnreadable, nil, nil
 }
 
-// unreadable says whether a stamped key may land on key.
+// unreadable reports whether a stamped key may resolve to key.
 func (w *writeSet) unreadable(key []byte) bool {
 	return slices.ContainsFunc(w.stamped, func(sp span) bool { return sp.contains(key) })
 }
@@ -283,15 +278,14 @@ func (w *writeSet) inOrder() []int32 {
 	return w.sorted
 }
 
-// opBytes is what a write of one key counts against the transaction's size:
-// the mutation, and the two ends of its write conflict range.
+// opBytes returns the size that a point write adds to a transaction: the mutation and both ends of its write conflict
+// range.
 func opBytes(key, value []byte) int {
 	return mutationBytes + conflictBytes + 3*len(key) + len(value) + 1
 }
 
-// addLittleEndian puts base+operand into sum, which has operand's length, and
-// returns it: base is cut or zero-extended to that length and the carry out
-// of it is lost. sum may be operand itself.
+// addLittleEndian stores base+operand in sum and returns it. sum must have the length of operand and may alias it.
+// base is truncated or zero-extended to that length, and overflow wraps.
 func addLittleEndian(sum, base, operand []byte) []byte {
 	carry := uint16(0)
 	for i := range operand {
@@ -305,19 +299,17 @@ func addLittleEndian(sum, base, operand []byte) []byte {
 	return sum
 }
 
-// effectAt is what the operations before index limit leave at key; known is
-// false where they do not touch it or only refer to what was there before.
-// Walking the operations backwards is for the few keys that are added to.
+// effectAt returns the value of key after the operations before index limit. known is false if they do not determine
+// it. The linear scan is acceptable because few keys are added to.
 func (w *writeSet) effectAt(hash uint64, key []byte, limit int) (value []byte, known bool) {
-	if w.find(hash, key) == nil && !w.clears.contains(key) && len(w.landed) == 0 {
+	if w.find(hash, key) == nil && !w.clears.contains(key) && len(w.resolved) == 0 {
 		return nil, false
 	}
 	for i := limit - 1; i >= 0; i-- {
 		o := &w.ops[i]
 		switch o.kind {
 		case opSet, opStampedValue, opAdd:
-			// The committer has put the stamp, and the sum of an Add, into
-			// the operation by now.
+			// The committer has already filled in the stamp or the sum.
 			if o.hash == hash && bytes.Equal(o.key, key) {
 				return o.value, true
 			}
@@ -330,7 +322,7 @@ func (w *writeSet) effectAt(hash uint64, key []byte, limit int) (value []byte, k
 				return nil, true
 			}
 		case opStampedKey:
-			for _, l := range w.landed {
+			for _, l := range w.resolved {
 				if l.op == i && l.hash == hash && bytes.Equal(l.key, key) {
 					return l.value, true
 				}

@@ -10,9 +10,8 @@ import (
 	"strings"
 )
 
-// readClusterFile checks the form of a cluster file, description:id@host:port,…
-// before the client library sees it: the library would wait for ever on some
-// wrong ones.
+// readClusterFile parses a cluster file (description:id@host:port,…) and returns its coordinators. Validating it
+// first matters because the client library hangs on some malformed files.
 func readClusterFile(path string) (coordinators []string, err error) {
 	raw, err := os.ReadFile(path)
 	switch {

@@ -49,8 +49,7 @@ func TestReadClusterFile(t *testing.T) {
 	}
 }
 
-// Both builds refuse a missing cluster file at once; the one without the tag
-// says how to get the engine.
+// Both builds reject a missing cluster file immediately. The build without the tag explains how to enable the engine.
 func TestOpenFailsAtOnce(t *testing.T) {
 	_, err := Open(context.Background(), Options{ClusterFile: filepath.Join(t.TempDir(), "none")})
 	if !errors.Is(err, ErrNotBuilt) && !errors.Is(err, ErrClusterFile) {

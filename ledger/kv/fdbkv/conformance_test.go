@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
 )
 
-// cluster is the cluster file of the cluster that tests may write to.
+// cluster returns the cluster file of the test cluster.
 func cluster(t *testing.T) string {
 	t.Helper()
 	path := os.Getenv("COFFER_TEST_FDB_CLUSTER")

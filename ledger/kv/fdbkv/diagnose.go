@@ -10,15 +10,14 @@ import (
 	"syscall"
 )
 
-// clientStatus is the part that matters here of what the client library says
-// of itself.
+// clientStatus holds the relevant fields of the client library's status document.
 type clientStatus struct {
 	State            string `json:"InitializationState"`
 	ProtocolVersion  string
 	AvailableClients []struct{ ProtocolVersion, ReleaseVersion string }
 }
 
-// clusterStatus is the part that matters here of the cluster's status.
+// clusterStatus holds the relevant fields of the cluster's status document.
 type clusterStatus struct {
 	Client struct {
 		Coordinators struct {
@@ -31,22 +30,21 @@ type clusterStatus struct {
 	}
 }
 
-// coordinator is one coordinator of the cluster file and what a connection to
-// it met; nil: it takes connections.
+// coordinator is a coordinator's address and the result of dialing it.
 type coordinator struct {
 	address string
 	err     error
 }
 
-// diagnosis is what is known about a cluster that does not answer.
+// diagnosis collects information about an unresponsive cluster.
 type diagnosis struct {
 	file            string
 	incompatible    bool   // the client library refused the cluster's protocol
-	client, cluster []byte // status documents; empty where there is none
+	client, cluster []byte // status documents; empty if unavailable
 	coordinators    []coordinator
 }
 
-// explain names the reason why the cluster does not answer, and what to do.
+// explain returns an error that describes why the cluster is unresponsive and how to fix it.
 func (d diagnosis) explain() error {
 	var cl clientStatus
 	haveClient := json.Unmarshal(d.client, &cl) == nil
@@ -80,7 +78,7 @@ func (d diagnosis) explain() error {
 	return fmt.Errorf("%w: %s; see fdbcli -C %s --exec status", ErrUnavailable, why, d.file)
 }
 
-// reached counts the coordinators that take connections.
+// reached returns the number of coordinators that accept connections.
 func (d diagnosis) reached() (n int) {
 	for _, c := range d.coordinators {
 		if c.err == nil {
@@ -90,7 +88,7 @@ func (d diagnosis) reached() (n int) {
 	return n
 }
 
-// list is the coordinators with what each said.
+// list formats the coordinators with their connection status.
 func (d diagnosis) list() string {
 	var out []string
 	for _, c := range d.coordinators {
@@ -99,7 +97,7 @@ func (d diagnosis) list() string {
 	return strings.Join(out, ", ")
 }
 
-// reason says in a word why a connection failed.
+// reason briefly describes the result of a connection attempt.
 func reason(err error) string {
 	var dns *net.DNSError
 	switch {
@@ -119,9 +117,8 @@ func reason(err error) string {
 	return "cannot be reached (" + err.Error() + ")"
 }
 
-// release is the release, such as 7.3, of a protocol version in hexadecimal,
-// such as fdb00b073000000. The client library's sources say: after the fixed
-// digits come those of the release.
+// release extracts the release, such as 7.3, from a hexadecimal protocol version, such as fdb00b073000000. According
+// to the client library's source, the release digits follow a fixed prefix.
 func release(protocol string) string {
 	if digits, ok := strings.CutPrefix(protocol, "fdb00b0"); ok && len(digits) >= 2 {
 		return digits[:1] + "." + digits[1:2]

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// The documents are as client libraries and clusters of version 7.3 give
-// them, shortened.
+// The documents are abridged output of 7.3 client libraries and clusters.
 func TestDiagnosis(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	const created = `{"AvailableClients":[{"ProtocolVersion":"fdb00b073000000","ReleaseVersion":"7.3.79"}],"InitializationState":"created","ProtocolVersion":"fdb00b073000000"}`

@@ -1,25 +1,22 @@
-// Package fdbkv is the FoundationDB engine of ledger/kv, on Apple's Go binding
-// at API version 730. It is built with the tag fdb and then needs the client
-// library libfdb_c and its headers, version 7.3 or later; without the tag,
-// [Open] fails with an error that says so.
+// Package fdbkv implements ledger/kv on FoundationDB, using Apple's Go binding at API version 730. It requires the
+// build tag fdb and libfdb_c 7.3 or later with its headers. Without the tag, [Open] returns [ErrNotBuilt].
 //
-//	kv.Transact ──▶ Begin ──▶ one FoundationDB transaction an attempt
-//	                  │        (no retry loop of the binding's: kv has the only one)
-//	                  └─ at most Options.MaxInFlight at a time
+// Each attempt of kv.Transact is one FoundationDB transaction, and at most Options.MaxInFlight are open at a time.
+// The binding's retry loop is not used.
 //
-// What the adapter holds to, from FoundationDB's documentation:
+// The adapter follows these rules, based on FoundationDB's documentation:
 //
-//   - commit_unknown_result (1021) may have committed; transaction_timed_out
-//     (1031) and a cancellation during commit may still land later. Both come
-//     back as an unknown outcome.
-//   - The defaults are no timeout and endless retries; every transaction gets
-//     a timeout and a size limit, and nothing here retries.
-//   - Faults in arguments are found here, before the client library sees them,
-//     and surface at Commit: the same codes as on every other engine.
-//   - A watch may be orphaned: each is raced with a poll.
-//   - Futures are freed by finalizers: what is in flight is bounded, and a
-//     transaction's futures are dropped with it.
+//   - After commit_unknown_result (1021), the transaction may have committed.
+//     After transaction_timed_out (1031) or a cancellation during commit, it
+//     may still commit later. All are reported as an unknown outcome.
+//   - FoundationDB defaults to no timeout and unlimited retries, so every
+//     transaction gets a timeout and a size limit, with retries disabled.
+//   - Arguments are validated before they reach the client library. Commit
+//     reports errors with the same codes as other engines.
+//   - Watches can be lost, so each is backed by polling.
+//   - Futures are freed by finalizers, so open transactions are bounded and
+//     drop their futures when they end.
 //
-// Not used, on purpose: automatic idempotency (experimental, and it does not
-// cover 1031), tenants, tag throttling, the cache of read versions.
+// The adapter deliberately does not use automatic idempotency (which is experimental and does not cover 1031),
+// tenants, tag throttling or the read version cache.
 package fdbkv

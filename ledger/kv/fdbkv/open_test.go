@@ -15,10 +15,10 @@ import (
 	"time"
 )
 
-// patience is far above what Open may take; a test that needs it has failed.
-const patience = time.Minute
+// hangTimeout is far longer than Open may take, so reaching it is a failure.
+const hangTimeout = time.Minute
 
-// clusterFile names coordinators that the test made.
+// clusterFile writes a cluster file that lists the test's fake coordinators.
 func clusterFile(t *testing.T, addresses ...string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "fdb.cluster")
@@ -28,7 +28,7 @@ func clusterFile(t *testing.T, addresses ...string) string {
 	return path
 }
 
-// listen takes connections and hands each to serve.
+// listen accepts connections and passes each to serve.
 func listen(t *testing.T, serve func(net.Conn)) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -48,7 +48,7 @@ func listen(t *testing.T, serve func(net.Conn)) string {
 	return ln.Addr().String()
 }
 
-// closedPort is an address on which nobody listens.
+// closedPort returns an address with no listener.
 func closedPort(t *testing.T) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -59,16 +59,16 @@ func closedPort(t *testing.T) string {
 	return ln.Addr().String()
 }
 
-// oldServer greets like a FoundationDB process of release 7.1.
+// oldServer sends the handshake of a FoundationDB 7.1 process.
 func oldServer(c net.Conn) {
 	defer c.Close() //nolint:errcheck // the test is over
 	var b []byte
-	b = binary.LittleEndian.AppendUint32(b, 40) // bytes that follow
+	b = binary.LittleEndian.AppendUint32(b, 40) // payload length
 	b = binary.LittleEndian.AppendUint64(b, 0x1FDB00B071010000)
 	_, port, _ := net.SplitHostPort(c.LocalAddr().String())
 	n, _ := net.LookupPort("tcp", port)
 	b = binary.LittleEndian.AppendUint16(b, uint16(n))
-	b = binary.LittleEndian.AppendUint64(b, 0) // connection
+	b = binary.LittleEndian.AppendUint64(b, 0) // connection ID
 	b = binary.LittleEndian.AppendUint32(b, 0x7f000001)
 	b = append(b, make([]byte, 2+16)...) // flags, no IPv6 address
 	if _, err := c.Write(b); err == nil {
@@ -76,7 +76,7 @@ func oldServer(c net.Conn) {
 	}
 }
 
-// Each fault of a cluster is told apart, within the caller's time.
+// Open distinguishes each kind of cluster failure within the caller's deadline.
 func TestOpenExplains(t *testing.T) {
 	silent := func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 	for name, tc := range map[string]struct {
@@ -93,7 +93,7 @@ func TestOpenExplains(t *testing.T) {
 		"no such file at all": {filepath.Join(t.TempDir(), "none"), ErrClusterFile, "does not exist"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // a third of it is for the diagnosis
+			ctx, cancel := context.WithTimeout(t.Context(), 6*time.Second) // a third is reserved for diagnosis
 			defer cancel()
 			done := make(chan error, 1)
 			go func() {
@@ -108,7 +108,7 @@ func TestOpenExplains(t *testing.T) {
 				if !errors.Is(err, tc.want) || !strings.Contains(err.Error(), tc.text) || !strings.Contains(err.Error(), tc.file) && tc.want != ErrProtocol { //nolint:errorlint // a table's own value
 					t.Errorf("got %v; want %v with %q", err, tc.want, tc.text)
 				}
-			case <-time.After(patience):
+			case <-time.After(hangTimeout):
 				t.Fatal("Open hangs")
 			}
 		})

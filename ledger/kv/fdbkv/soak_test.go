@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// resident is the memory of this process, in bytes.
+// resident returns the resident memory of this process in bytes.
 func resident(t *testing.T) int {
 	t.Helper()
 	raw, err := os.ReadFile("/proc/self/statm")
@@ -31,9 +31,8 @@ func resident(t *testing.T) int {
 	return pages * os.Getpagesize()
 }
 
-// The client library's memory is freed by finalizers, so by Go's garbage
-// collector, which does not see it: in a process with a large heap it runs
-// rarely. The memory of the process stays bounded all the same.
+// Memory stays bounded even with a large Go heap, where the garbage collector rarely runs the finalizers that free
+// the client library's memory.
 func TestSoakMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs many transactions")
@@ -46,7 +45,7 @@ func TestSoakMemory(t *testing.T) {
 	}
 	defer s.Close()
 	prefix := fmt.Appendf(nil, "soak/%016x/", rand.Uint64())
-	// As a node with caches would have: the collector waits for as much again.
+	// Simulate a node's caches. The collector now waits until the heap doubles.
 	ballast := bytes.Repeat([]byte{1}, 256<<20)
 	runtime.GC()
 	value := bytes.Repeat([]byte{7}, 400)

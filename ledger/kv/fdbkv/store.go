@@ -21,12 +21,12 @@ import (
 
 const apiVersion = 730
 
-// The client library has one network thread and wants each cluster opened
-// once a process; handles share databases by cluster file.
+// opened caches databases by cluster file. The client library has one network thread and expects each cluster to be
+// opened once per process.
 var opened = struct {
 	sync.Mutex
 	dbs     map[string]fdb.Database
-	network bool // its options are set
+	network bool // the network options have been set
 }{dbs: map[string]fdb.Database{}}
 
 func (o Options) withDefaults() Options {
@@ -55,16 +55,14 @@ type Store struct {
 	closed                                         chan struct{}
 	once                                           sync.Once
 
-	// held counts objects of the client library that only Go's garbage
-	// collector frees, since it was last run for them.
+	// held counts the client library objects released since the last forced garbage collection.
 	held       atomic.Int64
 	collecting atomic.Bool
 }
 
-// Open connects to a cluster. It checks the cluster file and asks for a read
-// version once, so that a cluster that does not answer is an error here, by
-// the end of ctx or of Options.Timeout, and not a hang later. The error then
-// says what is wrong, as far as that can be found out in a few seconds more.
+// Open connects to a cluster. It validates the cluster file and fetches a read version, so that an unresponsive
+// cluster fails here, within ctx's deadline or Options.Timeout, instead of hanging later. On failure, it spends a few
+// more seconds diagnosing the cause.
 func Open(ctx context.Context, opt Options) (kv.Store, error) {
 	s, err := open(opt)
 	if err != nil {
@@ -76,7 +74,7 @@ func Open(ctx context.Context, opt Options) (kv.Store, error) {
 	return s, nil
 }
 
-// Check says whether the cluster can be used, and if not, why.
+// Check returns an error that explains why the cluster is unusable, or nil if it is usable.
 func Check(ctx context.Context, opt Options) error {
 	_, err := Open(ctx, opt)
 	return err
@@ -103,9 +101,8 @@ func open(opt Options) (*Store, error) {
 	return &Store{db: db, opt: opt, slots: make(chan struct{}, opt.MaxInFlight), closed: make(chan struct{})}, nil
 }
 
-// connect opens a cluster for the first time in this process. The client
-// library is told to watch the cluster's protocol version, also where it is
-// the only one: a mismatch is then an error, and not silence.
+// connect opens a cluster for the first time in this process. It enables protocol version monitoring even with a
+// single client library, so that a mismatch causes an error instead of a hang.
 func connect(opt Options) (fdb.Database, error) {
 	if len(opened.dbs) == 0 && !opened.network {
 		n := fdb.Options()
@@ -129,14 +126,13 @@ func connect(opt Options) (fdb.Database, error) {
 	return db, nil
 }
 
-// Bounds of finding out why a cluster does not answer.
+// Timeouts for diagnosing an unresponsive cluster.
 const (
 	diagnosisTime = 3 * time.Second
 	dialTime      = time.Second
 )
 
-// ping asks the cluster for a read version. Where ctx ends, that gets two
-// thirds of its time and the search for the reason the rest.
+// ping fetches a read version. If ctx has a short deadline, a third of the time is reserved for diagnosis.
 func (s *Store) ping(ctx context.Context) error {
 	limit := s.opt.Timeout
 	end := time.Now().Add(limit + diagnosisTime)
@@ -145,10 +141,9 @@ func (s *Store) ping(ctx context.Context) error {
 	}
 	pctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	// The first contact with a cluster ends what waited for it with "the version
-	// of the cluster has changed", which means: ask again.
+	// The first contact with a cluster fails pending requests with the retryable error cluster_version_changed.
 	err := s.readVersion(pctx)
-	for again := (*kv.Error)(nil); errors.As(err, &again) && again.Retryable() && pctx.Err() == nil; {
+	for kvErr := (*kv.Error)(nil); errors.As(err, &kvErr) && kvErr.Retryable() && pctx.Err() == nil; {
 		err = s.readVersion(pctx)
 	}
 	switch {
@@ -174,12 +169,10 @@ func (s *Store) readVersion(ctx context.Context) error {
 	return err
 }
 
-// incompatibleClient is the client library's code for a cluster whose protocol
-// it does not speak.
+// incompatibleClient is the client library's error code for a protocol mismatch.
 const incompatibleClient = 2125
 
-// diagnose collects what is known about a cluster that gave err instead of a
-// read version.
+// diagnose gathers information about a cluster whose read version request failed with err.
 func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 	var fe fdb.Error
 	d := diagnosis{file: s.opt.ClusterFile, incompatible: errors.As(err, &fe) && fe.Code == incompatibleClient}
@@ -197,7 +190,7 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 			d.coordinators[i] = coordinator{a, err}
 		})
 	}
-	status := make(chan []byte, 1) // its goroutine may outlive ctx: nothing can cancel it
+	status := make(chan []byte, 1) // buffered, because the call cannot be canceled and may outlive ctx
 	go func() {
 		b, err := s.db.GetClientStatus()
 		if err != nil {
@@ -210,8 +203,8 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 	case <-ctx.Done():
 	}
 	wg.Wait()
-	// The binding reads the client library's status as another type than it is,
-	// and so may find none where there is one: then the coordinators decide.
+	// The binding reads the client status as the wrong type and may return none. In that case, rely on the
+	// coordinator probes.
 	var cl clientStatus
 	missing := json.Unmarshal(d.client, &cl) != nil
 	if cl.State == "created" || missing && !d.incompatible && 2*d.reached() > len(d.coordinators) {
@@ -220,14 +213,14 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 	return d
 }
 
-// clusterStatus reads the cluster's status, which its controller gives also
-// where the database is not available.
+// clusterStatus returns the cluster's status document, which the cluster controller serves even if the database is
+// unavailable.
 func (s *Store) clusterStatus(ctx context.Context) []byte {
 	tr, err := s.db.CreateTransaction()
 	if err != nil {
 		return nil
 	}
-	// A client library that never met the cluster knows no cancellation, only a timeout.
+	// Until it has connected, the client library ignores cancellation and honors only timeouts.
 	if d, ok := ctx.Deadline(); !ok || tr.Options().SetTimeout(max(1, time.Until(d).Milliseconds())) != nil {
 		return nil
 	}
@@ -240,7 +233,7 @@ func (s *Store) clusterStatus(ctx context.Context) []byte {
 	return b
 }
 
-// Version names the client library's release and the cluster's.
+// Version describes the releases of the client library and the cluster.
 func (s *Store) Version() string {
 	var cl clientStatus
 	if b, err := s.db.GetClientStatus(); err != nil || json.Unmarshal(b, &cl) != nil || len(cl.AvailableClients) == 0 {
@@ -278,7 +271,7 @@ func (s *Store) count(err error, inCommit bool) {
 
 // Begin waits for one of MaxInFlight slots, then starts a transaction.
 func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
-	if ctx.Err() != nil { // select would take a free slot as well
+	if ctx.Err() != nil { // select might pick a free slot even though ctx is done
 		return nil, kv.ContextError(ctx, "begin")
 	}
 	select {
@@ -301,8 +294,7 @@ func (s *Store) newTx(ctx context.Context) (*tx, error) {
 	if err != nil {
 		return nil, wrap("begin", err)
 	}
-	// Until the client library has met the cluster it does not know a cancelled
-	// transaction, only its timeout.
+	// Until it has connected, the client library ignores cancellation and honors only timeouts.
 	timeout := s.opt.Timeout
 	if d, ok := ctx.Deadline(); ok {
 		timeout = max(time.Millisecond, min(timeout, time.Until(d)))
@@ -318,18 +310,16 @@ func (s *Store) newTx(ctx context.Context) (*tx, error) {
 		return nil, fmt.Errorf("set transaction options: %w", err)
 	}
 	t := &tx{s: s, tr: tr, ctx: ctx}
-	// A blocked read of the binding does not know contexts: cancelling the
-	// transaction makes it return.
+	// The binding does not support contexts. Canceling the transaction unblocks its reads.
 	t.stop = context.AfterFunc(ctx, tr.Cancel)
 	return t, nil
 }
 
-// collectAfter is how many objects of the client library, each of a few
-// kilobytes, may wait for the garbage collector. It does not see their memory,
-// and in a process with a large heap would run far too rarely.
+// collectAfter is the number of released client library objects, a few kilobytes each, that triggers a garbage
+// collection. The collector does not see their memory and would run too rarely in a process with a large heap.
 const collectAfter = 10_000
 
-// collect counts n objects that are no longer used.
+// collect counts n released objects and triggers a garbage collection if necessary.
 func (s *Store) collect(n int64) {
 	if s.held.Add(n) < collectAfter || !s.collecting.CompareAndSwap(false, true) {
 		return
@@ -341,16 +331,14 @@ func (s *Store) collect(n int64) {
 	}()
 }
 
-// Close refuses new transactions. The connection itself lives as long as the
-// process, as the client library wants it.
+// Close rejects new transactions. The connection stays open until the process exits, as the client library requires.
 func (s *Store) Close() error {
 	s.once.Do(func() { close(s.closed) })
 	return nil
 }
 
-// wrap turns the binding's error into the contract's. Codes that only ask to
-// wait become CodeThrottled; those the contract does not know count as
-// internal, and so as an unknown outcome when they come from a commit.
+// wrap converts an error from the binding to a *kv.Error. Backoff codes become CodeThrottled. Unrecognized codes
+// become CodeInternal, which implies an unknown outcome for a commit.
 func wrap(op string, err error) error {
 	var fe fdb.Error
 	if !errors.As(err, &fe) {

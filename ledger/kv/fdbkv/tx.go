@@ -13,36 +13,35 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// tx is one attempt. It is used by one goroutine; Cancel of the underlying
-// transaction may come from the context's end at any time.
+// tx is one transaction attempt. It is used by one goroutine, but its context may cancel the underlying transaction
+// at any time.
 type tx struct {
 	s     *Store
 	tr    fdb.Transaction
 	ctx   context.Context
 	stop  func() bool
-	fault *kv.Error // the first fault in an argument; Commit returns it
+	err   *kv.Error // the first argument error, returned by Commit
 	wrote bool
 	ended bool
-	// held counts what the client library keeps for this transaction until the
-	// garbage collector finds it: itself and its futures.
+	// held counts the client library objects of this transaction that only the garbage collector frees.
 	held int64
 }
 
 // snapshot reads without read conflicts.
 type snapshot struct{ t *tx }
 
-// outside says whether a key belongs to the system.
-func outside(k []byte) bool { return len(k) > 0 && k[0] == 0xFF }
+// isSystemKey reports whether k is reserved for the system.
+func isSystemKey(k []byte) bool { return len(k) > 0 && k[0] == 0xFF }
 
 func checkKey(op string, k []byte) *kv.Error {
 	switch {
-	case outside(k):
+	case isSystemKey(k):
 		return &kv.Error{Code: kv.CodeKeyOutside, Op: op, Detail: fmt.Sprintf("key %.40q", k)}
 	}
 	return checkLength(op, kv.CodeKeyTooLarge, k, kv.MaxKeyBytes)
 }
 
-// checkLength bounds a key, a value, or one with the offset of its stamp.
+// checkLength checks the size of a key or value, including any stamp offset.
 func checkLength(op string, code kv.Code, b []byte, limit int) *kv.Error {
 	if len(b) > limit {
 		return &kv.Error{Code: code, Op: op, Detail: fmt.Sprintf("%d bytes (allowed: %d)", len(b), limit)}
@@ -54,24 +53,24 @@ func checkRange(op string, r kv.Range) *kv.Error {
 	switch {
 	case bytes.Compare(r.Begin, r.End) > 0:
 		return &kv.Error{Code: kv.CodeInvertedRange, Op: op, Detail: fmt.Sprintf("%.40q to %.40q", r.Begin, r.End)}
-	case outside(r.Begin) || bytes.Compare(r.End, []byte{0xFF}) > 0:
+	case isSystemKey(r.Begin) || bytes.Compare(r.End, []byte{0xFF}) > 0:
 		return &kv.Error{Code: kv.CodeKeyOutside, Op: op, Detail: fmt.Sprintf("range %.40q to %.40q", r.Begin, r.End)}
 	}
 	return nil
 }
 
-// keep remembers the first fault.
-func (t *tx) keep(e *kv.Error) bool {
+// check records the first error for Commit and reports whether the operation may proceed.
+func (t *tx) check(e *kv.Error) bool {
 	if e == nil && t.ended {
 		e = &kv.Error{Code: kv.CodeUsedTx, Op: "use"}
 	}
-	if e != nil && t.fault == nil {
-		t.fault = e
+	if e != nil && t.err == nil {
+		t.err = e
 	}
 	return e == nil
 }
 
-// usable is the error of a read on a transaction that cannot be used.
+// usable returns the error for a read if the transaction has ended or e is not nil.
 func (t *tx) usable(op string, e *kv.Error) error {
 	if t.ended {
 		return &kv.Error{Code: kv.CodeUsedTx, Op: op}
@@ -94,7 +93,7 @@ func (v *value) Wait() ([]byte, bool, error) {
 		return nil, false, v.err
 	}
 	b, err := v.f.Get()
-	if v.t.ctx.Err() != nil { // the cancellation may be a moment late
+	if v.t.ctx.Err() != nil { // the cancellation may not have reached the transaction yet
 		return nil, false, kv.ContextError(v.t.ctx, "get")
 	}
 	if err != nil {
@@ -103,7 +102,7 @@ func (v *value) Wait() ([]byte, bool, error) {
 	return b, b != nil, nil
 }
 
-// readError prefers the context's end over the cancellation it caused.
+// readError converts a read error, preferring the context's error to the cancellation that it caused.
 func (t *tx) readError(op string, err error) error {
 	if t.ctx.Err() != nil {
 		return kv.ContextError(t.ctx, op)
@@ -186,13 +185,13 @@ func (s snapshot) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
 
 func (t *tx) Snapshot() kv.Reader { return snapshot{t} }
 
-// write checks a key and value and reports whether the write may go on.
+// write validates a key and value and reports whether the write may proceed.
 func (t *tx) write(op string, k, v []byte) bool {
 	e := checkKey(op, k)
 	if e == nil {
 		e = checkLength(op, kv.CodeValueTooLarge, v, kv.MaxValueBytes)
 	}
-	if !t.keep(e) {
+	if !t.check(e) {
 		return false
 	}
 	t.wrote = true
@@ -212,7 +211,7 @@ func (t *tx) Clear(k []byte) {
 }
 
 func (t *tx) ClearRange(r kv.Range) {
-	if t.keep(checkRange("clear range", r)) {
+	if t.check(checkRange("clear range", r)) {
 		t.wrote = true
 		t.tr.ClearRange(rangeOf(r))
 	}
@@ -224,10 +223,10 @@ func (t *tx) Add(k, operand []byte) {
 	}
 }
 
-// stamped appends the offset as the client library wants it.
+// stamped appends the stamp offset in the format that the client library expects.
 func (t *tx) stamped(op string, b []byte, offset int) ([]byte, bool) {
 	if offset < 0 || offset+10 > len(b) {
-		return nil, t.keep(&kv.Error{Code: kv.CodeBadStampOffset, Op: op, Detail: fmt.Sprintf("offset %d in %d bytes", offset, len(b))})
+		return nil, t.check(&kv.Error{Code: kv.CodeBadStampOffset, Op: op, Detail: fmt.Sprintf("offset %d in %d bytes", offset, len(b))})
 	}
 	out := make([]byte, 0, len(b)+4)
 	return binary.LittleEndian.AppendUint32(append(out, b...), uint32(offset)), true
@@ -235,38 +234,38 @@ func (t *tx) stamped(op string, b []byte, offset int) ([]byte, bool) {
 
 func (t *tx) SetStampedKey(k []byte, offset int, v []byte) {
 	const op = "set stamped key"
-	if p, ok := t.stamped(op, k, offset); ok && t.keep(checkLength(op, kv.CodeKeyTooLarge, p, kv.MaxKeyBytes)) && t.write(op, k, v) {
+	if p, ok := t.stamped(op, k, offset); ok && t.check(checkLength(op, kv.CodeKeyTooLarge, p, kv.MaxKeyBytes)) && t.write(op, k, v) {
 		t.tr.SetVersionstampedKey(fdb.Key(p), v)
 	}
 }
 
 func (t *tx) SetStampedValue(k, v []byte, offset int) {
 	const op = "set stamped value"
-	if p, ok := t.stamped(op, v, offset); ok && t.keep(checkLength(op, kv.CodeValueTooLarge, p, kv.MaxValueBytes)) && t.write(op, k, v) {
+	if p, ok := t.stamped(op, v, offset); ok && t.check(checkLength(op, kv.CodeValueTooLarge, p, kv.MaxValueBytes)) && t.write(op, k, v) {
 		t.tr.SetVersionstampedValue(fdb.Key(k), p)
 	}
 }
 
 func (t *tx) AddReadConflict(r kv.Range) {
-	if t.keep(checkRange("add read conflict", r)) {
+	if t.check(checkRange("add read conflict", r)) {
 		if err := t.tr.AddReadConflictRange(rangeOf(r)); err != nil {
-			t.keepError("add read conflict", err)
+			t.recordError("add read conflict", err)
 		}
 	}
 }
 
 func (t *tx) AddWriteConflict(r kv.Range) {
-	if t.keep(checkRange("add write conflict", r)) {
+	if t.check(checkRange("add write conflict", r)) {
 		t.wrote = true
 		if err := t.tr.AddWriteConflictRange(rangeOf(r)); err != nil {
-			t.keepError("add write conflict", err)
+			t.recordError("add write conflict", err)
 		}
 	}
 }
 
-func (t *tx) keepError(op string, err error) {
+func (t *tx) recordError(op string, err error) {
 	if e, ok := wrap(op, err).(*kv.Error); ok { //nolint:errorlint // wrap makes it
-		t.keep(e)
+		t.check(e)
 	}
 }
 
@@ -281,15 +280,15 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 	return kv.Version(v), nil
 }
 
-// Commit commits. When ctx ends meanwhile the transaction is cancelled, which
-// may be too late: the outcome is unknown.
+// Commit implements kv.Tx. If ctx is done during the call, the cancellation may come too late, so the outcome is
+// unknown.
 func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if t.ended {
 		return kv.Stamp{}, &kv.Error{Code: kv.CodeUsedTx, Op: "commit"}
 	}
 	defer t.Cancel()
-	if t.fault != nil {
-		return kv.Stamp{}, t.fault
+	if t.err != nil {
+		return kv.Stamp{}, t.err
 	}
 	if ctx.Err() != nil { // nothing was sent
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")
@@ -316,7 +315,7 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	t.s.commits.Add(1)
 	ten, err := stamp.Get()
 	if err != nil {
-		// The commit is done; only its stamp could not be had.
+		// The commit succeeded, but its stamp is unavailable.
 		return kv.Stamp{}, nil
 	}
 	var out kv.Stamp
@@ -331,9 +330,8 @@ func (t *tx) Cancel() {
 	t.ended = true
 	t.stop()
 	t.tr.Cancel()
-	// The library's object lives until Go's garbage collector finds it; what it
-	// holds is freed now.
+	// The library's object lives until it is garbage collected, so free its contents now.
 	t.tr.Reset()
-	t.s.collect(t.held + 4) // itself, its read version, commit and stamp
+	t.s.collect(t.held + 4) // the transaction and its read version, commit and stamp futures
 	<-t.s.slots
 }

@@ -30,8 +30,7 @@ func (c *cgoImporter) Import(path string) (*types.Package, error) {
 		return c.other.Import(path)
 	}
 	if c.fdb == nil {
-		// Nothing that is built without the tag needs the module, so it may not
-		// be on the machine yet.
+		// Builds without the tag do not need the module, so it may not be downloaded yet.
 		out, err := exec.Command("go", "mod", "download", "-json", "github.com/apple/foundationdb/bindings/go").Output()
 		if err != nil {
 			return nil, fmt.Errorf("get the binding's source: %w: %s", err, out)
@@ -68,8 +67,7 @@ func check(t *testing.T, fset *token.FileSet, dir, path string, imp types.Import
 	return p
 }
 
-// The adapter is type-checked in every test run, so that it cannot rot where
-// FoundationDB is absent.
+// The adapter is type-checked in every test run, even on machines without FoundationDB.
 func TestTypeChecksWithoutTheLibrary(t *testing.T) {
 	fset := token.NewFileSet()
 	imp := &cgoImporter{t: t, fset: fset, other: importer.ForCompiler(fset, "source", nil)}

@@ -13,10 +13,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// maxWatches is what one connection may have, over all its handles.
+// maxWatches is the maximum number of watches per connection, across all handles.
 const maxWatches = 10_000
 
-// watch is one watch with its poll.
+// watch is a FoundationDB watch backed by polling.
 type watch struct {
 	done   chan struct{}
 	cancel context.CancelFunc
@@ -30,9 +30,8 @@ func (w *watch) Cancel() { w.cancel() }
 
 func (w *watch) fire() { w.once.Do(func() { close(w.done) }) }
 
-// Watch makes a watch in a read-only transaction of its own. A watch can be
-// lost when its server moves; a poll every Options.WatchPoll finds the change
-// all the same.
+// Watch implements kv.Store. It creates the watch in a separate read-only transaction. A watch can be lost when its
+// storage server changes, so the key is also polled every Options.WatchPoll.
 func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 	if e := checkKey("watch", key); e != nil {
 		return nil, e
@@ -84,8 +83,7 @@ func (s *Store) arm(ctx context.Context, key []byte) (fdb.FutureNil, []byte, err
 	return future, base, nil
 }
 
-// poll returns when the key's value is no longer base, when the watch fired or
-// was cancelled, or when the store was closed.
+// poll returns when the key's value differs from base, the watch fires or is canceled, or the store is closed.
 func (s *Store) poll(ctx context.Context, key, base []byte) {
 	tick := time.NewTicker(s.opt.WatchPoll)
 	defer tick.Stop()
@@ -97,16 +95,16 @@ func (s *Store) poll(ctx context.Context, key, base []byte) {
 			return
 		case <-tick.C:
 		}
-		var now []byte
+		var current []byte
 		err := kv.Read(ctx, s, kv.Options{}, func(r kv.Reader) error {
 			v, ok, err := r.Get(key).Wait()
-			now = nil
+			current = nil
 			if ok {
-				now = append([]byte{}, v...)
+				current = append([]byte{}, v...)
 			}
 			return err
 		})
-		if err == nil && (!bytes.Equal(now, base) || (now == nil) != (base == nil)) {
+		if err == nil && (!bytes.Equal(current, base) || (current == nil) != (base == nil)) {
 			return
 		}
 	}

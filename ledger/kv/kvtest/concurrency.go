@@ -20,11 +20,11 @@ var concurrencyCases = []testCase{
 		e.commit(two)
 		e.stored("n", "\x03\x00\x00\x00")
 
-		const workers, each = 8, 25
+		const workers, perWorker = 8, 25
 		var wg sync.WaitGroup
 		for i := range workers {
 			wg.Go(func() {
-				for range each {
+				for range perWorker {
 					tx, err := e.s.Begin(e.ctx)
 					if err != nil {
 						e.Error(err)
@@ -40,14 +40,14 @@ var concurrencyCases = []testCase{
 		}
 		wg.Wait()
 		sum := func(n uint32) string { return string(binary.LittleEndian.AppendUint32(nil, n)) }
-		e.stored("n", sum(3+workers*each), "n0", sum(workers*each/2), "n1", sum(workers*each/2))
+		e.stored("n", sum(3+workers*perWorker), "n0", sum(workers*perWorker/2), "n1", sum(workers*perWorker/2))
 	}},
 	{"concurrent read-modify-writes lose nothing", func(e *env) {
-		const workers, each = 6, 15
+		const workers, perWorker = 6, 15
 		var wg sync.WaitGroup
 		for range workers {
 			wg.Go(func() {
-				for range each {
+				for range perWorker {
 					opt := kv.Options{Timeout: time.Minute, Retries: 10_000, MaxBackoff: 2 * time.Millisecond}
 					_, err := kv.Transact(e.ctx, e.s, opt, func(tx kv.Tx, _ kv.Attempt) error {
 						v, _, err := tx.Get(e.key("n")).Wait()
@@ -68,11 +68,10 @@ var concurrencyCases = []testCase{
 			})
 		}
 		wg.Wait()
-		e.stored("n", string(binary.BigEndian.AppendUint64(nil, workers*each)))
+		e.stored("n", string(binary.BigEndian.AppendUint64(nil, workers*perWorker)))
 	}},
 	{"external consistency after an ack", func(e *env) {
-		// Readers that begin after an acknowledgement must see it: a number
-		// that only grows is never seen below what was acknowledged before.
+		// A reader that starts after a commit is acknowledged must see that commit.
 		const writes, readers = 150, 3
 		var acked atomic.Uint64
 		var wg sync.WaitGroup
@@ -125,9 +124,9 @@ var concurrencyCases = []testCase{
 			func(tx kv.Tx, a kv.Attempt) error {
 				attempts++
 				if a.Number != attempts || a.MayHaveCommitted {
-					e.Errorf("attempt %+v, want number %d and no doubt", a, attempts)
+					e.Errorf("attempt %+v, want number %d and MayHaveCommitted false", a, attempts)
 				}
-				return e.losing(tx)
+				return e.forceConflict(tx)
 			})
 		e.wantErr(err, kv.ErrRetriesExhausted)
 		e.wantErr(err, kv.ErrConflict)
@@ -139,7 +138,7 @@ var concurrencyCases = []testCase{
 	}},
 	{"timeout survives retries", func(e *env) {
 		_, err := kv.Transact(e.ctx, e.s, kv.Options{Retries: 1 << 30, Timeout: time.Second, MaxBackoff: time.Millisecond},
-			func(tx kv.Tx, _ kv.Attempt) error { return e.losing(tx) })
+			func(tx kv.Tx, _ kv.Attempt) error { return e.forceConflict(tx) })
 		var te *kv.TxError
 		if !errors.As(err, &te) {
 			e.Fatalf("got %v, want a *kv.TxError", err)
@@ -151,8 +150,8 @@ var concurrencyCases = []testCase{
 	}},
 }
 
-// losing makes tx lose a conflict: another transaction writes what it read.
-func (e *env) losing(tx kv.Tx) error {
+// forceConflict makes tx conflict by committing a write to a key that tx has read.
+func (e *env) forceConflict(tx kv.Tx) error {
 	if _, _, err := tx.Get(e.key("hot")).Wait(); err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ var conflictCases = []testCase{
 		e.want(tx, "a", "1")
 		tx.Set(e.key("b"), nil)
 		e.commit(tx)
-		// A write back to the value that was read conflicts all the same.
+		// Writing the same value still conflicts.
 		tx = e.begin()
 		e.want(tx, "a", "1")
 		tx.Set(e.key("b"), nil)
@@ -74,7 +74,7 @@ var conflictCases = []testCase{
 		e.stored("a", "1")
 		e.commit(three)
 		e.stored("a", absent)
-		// Having read something else changes nothing.
+		// Reading an unrelated key does not cause a conflict.
 		one = e.begin()
 		e.want(one, "other", absent)
 		one.Set(e.key("a"), []byte("3"))
@@ -137,7 +137,7 @@ var conflictCases = []testCase{
 		e.wantRows(tx.Snapshot(), e.all(), kv.RangeOptions{}, "a=1", false)
 		tx.Set(e.key("b"), []byte("b"))
 		e.set("a", "2", "none", "x")
-		// The snapshot stays where it was.
+		// The snapshot does not see the later commit.
 		e.want(tx.Snapshot(), "a", "1", "none", absent)
 		e.commit(tx)
 		e.stored("a", "2", "b", "b")
@@ -204,7 +204,7 @@ var conflictCases = []testCase{
 		e.want(tx, "n", "\x07")
 		e.set("n", "\x10")
 		e.fails(tx, kv.ErrConflict)
-		// Through a range read as well.
+		// A range read adds the conflict too.
 		tx = e.reading()
 		tx.Add(e.key("n"), []byte{2})
 		e.wantRows(tx, e.all(), kv.RangeOptions{}, "n=\x12", false)
@@ -225,42 +225,42 @@ var conflictCases = []testCase{
 	}},
 }
 
-// limited are the reads of the limited range cases: five rows r1 to r5.
-type limited struct {
+// limitedRead describes a limited range read over the rows r1 to r5.
+type limitedRead struct {
 	reverse bool
 	limit   int
 	rows    string
 	more    bool
-	// conflict and free are names whose write must, and must not, conflict.
+	// Writes to the names in conflict must conflict, and writes to those in free must not.
 	conflict, free []string
 }
 
 var rangeConflictCases = []testCase{
 	{"limited range read conflicts through the last key returned, forward", func(e *env) {
-		e.limitedConflicts(limited{
+		e.limitedConflicts(limitedRead{
 			limit: 2, rows: "r1=1 r2=2", more: true,
 			conflict: []string{"r", "r1", "r1x", "r2"}, free: []string{"r2\x00", "r3", "r9", "q"},
 		})
 	}},
 	{"limited range read conflicts through the last key returned, reverse", func(e *env) {
-		e.limitedConflicts(limited{
+		e.limitedConflicts(limitedRead{
 			reverse: true, limit: 2, rows: "r5=5 r4=4", more: true,
 			conflict: []string{"r4", "r4x", "r5", "r9"}, free: []string{"r", "r1", "r3", "r3\xff", "s"},
 		})
 	}},
 	{"limit that is not reached conflicts with the whole range", func(e *env) {
-		e.limitedConflicts(limited{
+		e.limitedConflicts(limitedRead{
 			limit: 6, rows: "r1=1 r2=2 r3=3 r4=4 r5=5",
 			conflict: []string{"r", "r6", "r9"}, free: []string{"q", "s"},
 		})
-		e.limitedConflicts(limited{
+		e.limitedConflicts(limitedRead{
 			limit: 6, reverse: true, rows: "r5=5 r4=4 r3=3 r2=2 r1=1",
 			conflict: []string{"r", "r6", "r9"}, free: []string{"q", "s"},
 		})
 	}},
 }
 
-func (e *env) limitedConflicts(l limited) {
+func (e *env) limitedConflicts(l limitedRead) {
 	e.Helper()
 	try := func(name string) kv.Tx {
 		reset := e.begin()

@@ -7,28 +7,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Counts are the calls that transactions made. A test of what an operation
-// costs subtracts two of them.
+// Counts holds the number of calls of each kind. Subtract two values to measure the cost of an operation.
 type Counts struct {
 	Begins, Commits, Cancels                  int64
 	Gets, Ranges, SnapshotGets, SnapshotRange int64
-	RowsRead                                  int64 // rows that range reads returned
+	RowsRead                                  int64 // rows returned by range reads
 	Sets, Clears, ClearRanges, Adds           int64
 	StampedKeys, StampedValues                int64
 	ReadConflicts, WriteConflicts             int64
-	BytesWritten                              int64 // keys and values given to writes
+	BytesWritten                              int64 // total size of written keys and values
 	Watches                                   int64
 }
 
-// Reads are the reads of all kinds.
+// Reads returns the total number of reads.
 func (c Counts) Reads() int64 { return c.Gets + c.Ranges + c.SnapshotGets + c.SnapshotRange }
 
-// Writes are the mutations of all kinds.
+// Writes returns the total number of mutations.
 func (c Counts) Writes() int64 {
 	return c.Sets + c.Clears + c.ClearRanges + c.Adds + c.StampedKeys + c.StampedValues
 }
 
-// Sub is what was counted since o.
+// Sub returns the difference c - o.
 func (c Counts) Sub(o Counts) Counts {
 	return Counts{
 		c.Begins - o.Begins, c.Commits - o.Commits, c.Cancels - o.Cancels,
@@ -41,7 +40,7 @@ func (c Counts) Sub(o Counts) Counts {
 	}
 }
 
-// Counter is a store that counts the calls made to another one.
+// Counter is a kv.Store wrapper that counts calls.
 type Counter struct {
 	kv.Store
 	begins, commits, cancels                  atomic.Int64
@@ -53,10 +52,10 @@ type Counter struct {
 	bytesWritten, watches                     atomic.Int64
 }
 
-// Counting wraps a store.
+// Counting returns a Counter that wraps s.
 func Counting(s kv.Store) *Counter { return &Counter{Store: s} }
 
-// Counts returns what was counted so far.
+// Counts returns the current counts.
 func (c *Counter) Counts() Counts {
 	return Counts{
 		c.begins.Load(), c.commits.Load(), c.cancels.Load(),

@@ -1,21 +1,13 @@
-// Package kvtest is the conformance suite of package kv: what it asserts is
-// what the words of the contract mean. Every engine passes it, so the code
-// above is right on each.
+// Package kvtest is the conformance suite for package kv. It defines the semantics that every engine must provide.
 //
-//	engine's test ──▶ Run(t, open) ──▶ for each case: open(t) ──▶ Harness
-//	                                     │                          Store, Prefix
-//	                                     ▼                          and what the engine
-//	                                  subtest, on keys under        can be made to do:
-//	                                  the prefix alone, which       reopen, age, fail,
-//	                                  it clears at its end          lose its power
+// An engine's test calls [Run], which opens a [Harness] for each case. A case uses only keys under the harness's
+// prefix and clears them afterwards.
 //
-// The cases of the core need a Store and no more, so they run on a cluster
-// that others use. A case that needs a capability which the harness lacks is
-// skipped and says so. No case waits for time to pass: age comes from
-// Harness.Advance, everything else is signalled.
+// The core cases need only a Store, so they can run on a shared cluster. Cases that reopen the store, advance its
+// clock, inject faults or simulate power loss are skipped if the harness lacks the capability. No case sleeps:
+// transactions age through Harness.Advance, and all other waits are signaled.
 //
-// [Counting] wraps a store to count calls, for tests of what a transaction
-// costs.
+// [Counting] wraps a store to measure the cost of transactions.
 //
-// The package may import package kv and test libraries. Only tests import it.
+// The package may import only package kv and test libraries. Only tests import it.
 package kvtest

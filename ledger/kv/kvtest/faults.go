@@ -17,7 +17,7 @@ var faultCases = []testCase{
 		tx.Set(e.key("a"), nil)
 		e.fails(tx, kv.ErrConflict)
 		e.stored("a", absent)
-		e.set("a", "1") // one fault, one commit
+		e.set("a", "1") // the fault affects only one commit
 	}},
 	{"injected 1021 that landed", func(e *env) {
 		e.needsFaults()
@@ -38,13 +38,12 @@ var faultCases = []testCase{
 	{"retry after 1021 takes effect once", func(e *env) {
 		e.needsFaults()
 		for i, f := range []Fault{UnknownLanded, UnknownLost} {
-			// A receipt is read and written by every attempt, so the second
-			// knows whether the first landed.
+			// Every attempt reads and writes a receipt, so the retry can tell whether the first attempt committed.
 			e.h.Inject(f)
 			receipt := fmt.Sprint("receipt", i)
-			var doubts []bool
+			var mayHaveCommitted []bool
 			_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, a kv.Attempt) error {
-				doubts = append(doubts, a.MayHaveCommitted)
+				mayHaveCommitted = append(mayHaveCommitted, a.MayHaveCommitted)
 				_, done, err := tx.Get(e.key(receipt)).Wait()
 				if err != nil || done {
 					return err
@@ -53,8 +52,8 @@ var faultCases = []testCase{
 				tx.Add(e.key("n"), []byte{1})
 				return nil
 			})
-			if err != nil || len(doubts) != 2 || doubts[0] || !doubts[1] {
-				e.Fatalf("doubts of the attempts %v, error %v; want [false true], none", doubts, err)
+			if err != nil || len(mayHaveCommitted) != 2 || mayHaveCommitted[0] || !mayHaveCommitted[1] {
+				e.Fatalf("MayHaveCommitted per attempt %v, error %v; want [false true], nil", mayHaveCommitted, err)
 			}
 			e.stored("n", string([]byte{byte(i + 1)}))
 		}
@@ -106,7 +105,7 @@ var faultCases = []testCase{
 				results <- err
 			}()
 		}
-		// Neither acknowledged nor visible while not durable.
+		// Commits are neither acknowledged nor visible until they are durable.
 		for range 100 {
 			e.stored("a", "1", "c", absent)
 		}
@@ -128,7 +127,7 @@ var faultCases = []testCase{
 			}
 		}
 		e.stored("a", "2", "c", "2")
-		// And the other life goes on with stamps that were never given.
+		// The recovered store continues with increasing stamps.
 		e.s = crashed
 		st := e.set("a", "3")
 		e.s = e.h.Crash(e.T)
@@ -155,9 +154,8 @@ func (e *env) needsFaults() {
 	}
 }
 
-// crashRound lets writers commit pairs of rows, cuts the power in the middle
-// and looks at what is left. It returns the highest stamp acknowledged; above
-// are all that this round gives away.
+// crashRound simulates a power loss while writers commit pairs of rows, then checks the surviving data. All stamps of
+// this round must exceed above. It returns the highest surviving stamp.
 func (e *env) crashRound(round int, above kv.Stamp) kv.Stamp {
 	e.Helper()
 	const workers = 4
@@ -209,7 +207,7 @@ func (e *env) crashRound(round int, above kv.Stamp) kv.Stamp {
 	return e.checkPairs(round, before, above)
 }
 
-// commitPair writes two rows with one stamp, and an index of a third.
+// commitPair writes two rows with the same stamp and increments a counter.
 func (e *env) commitPair(name string) (kv.Stamp, error) {
 	tx, err := e.s.Begin(e.ctx)
 	if err != nil {

@@ -15,23 +15,23 @@ import (
 // needs a capability whose field is nil is skipped.
 type Harness struct {
 	Store kv.Store
-	// Prefix begins all keys the suite touches. It must be free of rows and
-	// used by nobody else; the suite clears it at the end.
+	// Prefix is the prefix of all keys that the suite uses. It must be empty and unshared; the suite clears it
+	// afterwards.
 	Prefix []byte
 
-	// Reopen closes the store in good order and opens it again.
+	// Reopen closes the store cleanly and opens it again.
 	Reopen func(t *testing.T) kv.Store
 	// Advance moves the engine's clock.
 	Advance func(d time.Duration)
 	// HoldSync keeps commits from becoming durable until release is called.
 	HoldSync func() (release func())
-	// Crash cuts the power: it opens a store from what was durable at this
-	// moment. The old one goes on and is closed by the harness.
+	// Crash simulates a power loss by opening a new store from the data that is currently durable. The old store
+	// keeps running until the harness closes it.
 	Crash func(t *testing.T) kv.Store
-	// Inject arms a fault for the next commit that writes. land, for
-	// LateLanding, lets the commit land and returns when it has ended.
+	// Inject arms a fault for the next write commit. For LateLanding, land applies the delayed commit and returns its
+	// result.
 	Inject func(f Fault) (land func() error)
-	// MaxWatches is how many watches the store admits; 0 skips the case.
+	// MaxWatches is the store's watch limit; 0 skips that case.
 	MaxWatches int
 }
 
@@ -39,13 +39,13 @@ type Harness struct {
 type Fault int
 
 const (
-	// Conflict: the commit answers ErrConflict and writes nothing.
+	// Conflict makes the commit return ErrConflict without writing.
 	Conflict Fault = iota
-	// UnknownLanded: the commit writes and answers ErrCommitUnknown.
+	// UnknownLanded makes the commit write and return ErrCommitUnknown.
 	UnknownLanded
-	// UnknownLost: the commit answers ErrCommitUnknown and writes nothing.
+	// UnknownLost makes the commit return ErrCommitUnknown without writing.
 	UnknownLost
-	// LateLanding: the commit answers ErrTimedOut and writes later.
+	// LateLanding makes the commit return ErrTimedOut and write later.
 	LateLanding
 )
 
@@ -55,8 +55,7 @@ type testCase struct {
 	run  func(*env)
 }
 
-// Run runs the conformance suite, each case as a subtest on a harness of its
-// own.
+// Run runs each case of the conformance suite as a subtest with a new harness.
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	groups := [][]testCase{
 		conflictCases, rangeConflictCases, readCases, addCases, stampCases, stampOrderCases, limitCases,
@@ -74,8 +73,7 @@ func Run(t *testing.T, open func(t *testing.T) Harness) {
 	}
 }
 
-// env is what a case works with. Its helpers fail the test on any error that
-// is not expected.
+// env is the environment of a test case. Its helpers fail the test on unexpected errors.
 type env struct {
 	*testing.T
 	h   Harness
@@ -94,10 +92,10 @@ func (e *env) wipe() {
 	}
 }
 
-// key is name under the prefix.
+// key returns name with the prefix prepended.
 func (e *env) key(name string) []byte { return append(bytes.Clone(e.h.Prefix), name...) }
 
-// rng is the range of names [from, to).
+// rng returns the range of names [from, to).
 func (e *env) rng(from, to string) kv.Range { return kv.Range{Begin: e.key(from), End: e.key(to)} }
 
 func (e *env) begin() kv.Tx {
@@ -110,7 +108,7 @@ func (e *env) begin() kv.Tx {
 	return tx
 }
 
-// reading begins a transaction that has its read version.
+// reading begins a transaction and acquires its read version.
 func (e *env) reading() kv.Tx {
 	e.Helper()
 	tx := e.begin()
@@ -129,8 +127,7 @@ func (e *env) commit(tx kv.Tx) kv.Stamp {
 	return st
 }
 
-// fails wants the commit to fail with the error and to write nothing that it
-// might be asked for later.
+// fails asserts that the commit fails with want and returns no stamp.
 func (e *env) fails(tx kv.Tx, want error) {
 	e.Helper()
 	st, err := tx.Commit(e.ctx)
@@ -157,7 +154,7 @@ func (e *env) set(pairs ...string) kv.Stamp {
 	return e.commit(tx)
 }
 
-// absent stands for a key that is not there.
+// absent is the placeholder value for a missing key.
 const absent = "\x00absent"
 
 func (e *env) get(r kv.Reader, name string) string {
@@ -172,7 +169,7 @@ func (e *env) get(r kv.Reader, name string) string {
 	return string(v)
 }
 
-// want reads name=value pairs within r.
+// want asserts that r reads the given name and value pairs.
 func (e *env) want(r kv.Reader, pairs ...string) {
 	e.Helper()
 	for i := 0; i < len(pairs); i += 2 {
@@ -182,7 +179,7 @@ func (e *env) want(r kv.Reader, pairs ...string) {
 	}
 }
 
-// stored reads name=value pairs in a fresh transaction.
+// stored asserts that a new transaction reads the given name and value pairs.
 func (e *env) stored(pairs ...string) {
 	e.Helper()
 	tx := e.begin()
@@ -190,7 +187,7 @@ func (e *env) stored(pairs ...string) {
 	e.want(tx, pairs...)
 }
 
-// rows is a range read as "name=value name=value".
+// rows reads a range and formats it as "name=value name=value".
 func (e *env) rows(r kv.Reader, rg kv.Range, opt kv.RangeOptions) (string, bool) {
 	e.Helper()
 	rows, more, err := r.Range(rg, opt).Wait()
@@ -222,5 +219,5 @@ func (e *env) wantRows(r kv.Reader, rg kv.Range, opt kv.RangeOptions, want strin
 	}
 }
 
-// all is the range of all names the suite uses.
+// all returns the range of all keys under the prefix.
 func (e *env) all() kv.Range { return kv.PrefixRange(e.h.Prefix) }

@@ -9,13 +9,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// padded is a key under the prefix of exactly n bytes.
+// padded returns a key of exactly n bytes under the prefix.
 func (e *env) padded(n int) []byte {
 	return append(e.key(""), bytes.Repeat([]byte{'k'}, n-len(e.h.Prefix))...)
 }
 
-// writesSized are all ways to write a key of n bytes. The offset of a stamp counts
-// as part of the key it stands in.
+// writesSized returns every kind of write for a key of n bytes. A stamp's offset counts toward the key size.
 func writesSized(e *env, n int) map[string]func(kv.Tx) {
 	return writesKey(e.padded(n), e.padded(n-kv.StampOffsetBytes))
 }
@@ -62,7 +61,7 @@ var limitCases = []testCase{
 		tx := e.begin()
 		tx.Set(e.key("a"), at)
 		tx.Add(e.key("b"), at)
-		stamped := big[:kv.MaxValueBytes-kv.StampOffsetBytes] // its offset counts as part of it
+		stamped := big[:kv.MaxValueBytes-kv.StampOffsetBytes] // the offset counts toward the size
 		tx.SetStampedValue(e.key("c"), stamped, 0)
 		st := e.commit(tx)
 		e.stored("a", string(at), "b", string(at), "c", string(st[:10])+string(stamped[10:]))
@@ -78,7 +77,7 @@ var limitCases = []testCase{
 		}
 	}},
 	{"transaction size at and over its edge", func(e *env) {
-		// The edge is met from 1% on either side; the next case meets it to the byte.
+		// This case tests 1% on either side of the limit; the next tests the exact byte.
 		value := bytes.Repeat([]byte{7}, kv.MaxValueBytes)
 		write := func(n int) kv.Tx {
 			tx := e.begin()
@@ -101,7 +100,7 @@ var limitCases = []testCase{
 		e.stored("100", absent)
 	}},
 	{"transaction size counts every mutation and conflict range", func(e *env) {
-		// What FoundationDB 7.3 counts besides keys and values.
+		// FoundationDB 7.3's overhead per mutation and per conflict range.
 		const mutation, conflict = 44, 24
 		k := len(e.key("a"))
 		point, span := conflict+2*k+1, conflict+2*k
@@ -109,7 +108,7 @@ var limitCases = []testCase{
 		value := make([]byte, kv.MaxValueBytes)
 		stamp := value[:10]
 		stamped := len(stamp) + kv.StampOffsetBytes
-		// Nothing here overlaps or touches, for FoundationDB would merge it.
+		// No ranges overlap or touch, because FoundationDB would merge them.
 		ops := []struct {
 			size int
 			do   func(kv.Tx)
@@ -160,7 +159,7 @@ var limitCases = []testCase{
 		tx := e.begin()
 		tx.ClearRange(over)
 		e.fails(tx, kv.ErrKeyOutside)
-		// The end of the users' keys is a legal end.
+		// A range may end at the end of the user key space.
 		end := kv.Range{Begin: []byte{0xFE, 0xFF, 0xFF}, End: []byte{0xFF}}
 		if _, _, err := e.begin().Range(end, kv.RangeOptions{Limit: 1}).Wait(); err != nil {
 			e.Fatalf("range to the end of the keys: %v", err)
@@ -260,7 +259,7 @@ var lifeCases = []testCase{
 		e.h.Advance(200 * time.Millisecond)
 		e.set("c", "other")
 		e.fails(old, kv.ErrTooOld)
-		// One that read nothing has no read version to be too old.
+		// A transaction without reads has no read version and cannot be too old.
 		blind := e.begin()
 		blind.Set(e.key("d"), nil)
 		e.h.Advance(2 * kv.MaxTxAge)
@@ -274,10 +273,10 @@ var lifeCases = []testCase{
 		tx.Set(e.key("b"), nil)
 		e.set("a", "1")
 		e.h.Advance(kv.MaxTxAge / 2)
-		for range 20 { // the log of writes must reach back that far
+		for range 20 { // the conflict history must still cover the read version
 			e.set("c", "")
 		}
-		e.h.Advance(kv.MaxTxAge/2 - time.Second) // a slow disk may take of that
+		e.h.Advance(kv.MaxTxAge/2 - time.Second) // leave a second of slack for a slow disk
 		e.set("c", "")
 		e.fails(tx, kv.ErrConflict)
 	}},

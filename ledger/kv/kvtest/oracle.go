@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// model is the naive store: a map.
+// model is the reference implementation of a store.
 type model map[string]string
 
 func (m model) clone() model {
@@ -27,7 +27,7 @@ func (m model) clone() model {
 	return c
 }
 
-// show is a range of the model in the form of env.show.
+// show formats a range of the model like env.show.
 func (m model) show(from, to string, opt kv.RangeOptions) string {
 	var keys []string
 	for k := range m {
@@ -48,7 +48,7 @@ func (m model) show(from, to string, opt kv.RangeOptions) string {
 	return strings.Join(keys, " ")
 }
 
-// step is one operation of a random transaction and, for a read, its answer.
+// step is one operation of a random transaction, with its result if it is a read.
 type step struct {
 	op       string
 	a, b     string
@@ -57,10 +57,10 @@ type step struct {
 	got      string
 }
 
-// source draws the numbers a step is made of: from a seed, or from rapid.
+// source returns random numbers in [0, n), from a seed or from rapid.
 type source func(n int) int
 
-// draw makes a random step over few short names, so that steps meet.
+// draw returns a random step over a small key space, so that steps collide.
 func draw(n source) step {
 	name := func() string { return string(rune('a'+n(6))) + []string{"", "", "1", "\x00"}[n(4)] }
 	s := step{a: name(), b: name(), snapshot: n(4) == 0}
@@ -79,7 +79,7 @@ func draw(n source) step {
 	return s
 }
 
-// run does the step in tx and keeps the answer.
+// run executes the step in tx and records the result.
 func (s *step) run(e *env, tx kv.Tx) error {
 	var r kv.Reader = tx
 	if s.snapshot {
@@ -112,7 +112,7 @@ func (s *step) run(e *env, tx kv.Tx) error {
 	return nil
 }
 
-// replay does the step on the model; for a read it returns the right answer.
+// replay executes the step on the model and returns the expected result of a read.
 func (s *step) replay(m model) (want string, isRead bool) {
 	switch s.op {
 	case "get":
@@ -148,10 +148,10 @@ func (s *step) replay(m model) (want string, isRead bool) {
 	return "", false
 }
 
-// history is one transaction that ran.
+// history records one executed transaction.
 type history struct {
 	at    kv.Version
-	stamp kv.Stamp // zero for one that only read
+	stamp kv.Stamp // zero if read-only
 	steps []step
 }
 
@@ -191,13 +191,12 @@ var oracleCases = []testCase{
 	}},
 }
 
-// serialOracle lets workers run random transactions at the same time, and
-// then replays those that committed one by one in the order of their stamps:
-// every answer must be what the replay says.
+// serialOracle runs random transactions concurrently, then replays the committed ones serially in stamp order. Every
+// read must match the replay.
 func (e *env) serialOracle(seed uint64) {
 	e.Logf("seed %d", seed)
 	e.wipe()
-	const workers, each = 5, 60
+	const workers, perWorker = 5, 60
 	var mu sync.Mutex
 	var done []history
 	conflicts := 0
@@ -205,7 +204,7 @@ func (e *env) serialOracle(seed uint64) {
 	for w := range workers {
 		wg.Go(func() {
 			rng := rand.New(rand.NewPCG(seed, uint64(w)))
-			for range each {
+			for range perWorker {
 				h, err := e.randomTx(rng)
 				mu.Lock()
 				switch {
@@ -225,8 +224,8 @@ func (e *env) serialOracle(seed uint64) {
 		e.FailNow()
 	}
 	e.Logf("%d committed, %d conflicts", len(done), conflicts)
-	if conflicts == 0 || conflicts > workers*each*9/10 {
-		e.Logf("the workers hardly met: the case shows little")
+	if conflicts == 0 || conflicts > workers*perWorker*9/10 {
+		e.Logf("too few or too many conflicts for a meaningful run")
 	}
 	e.checkSerial(seed, done)
 }
@@ -267,7 +266,7 @@ func (e *env) checkSerial(seed uint64, done []history) {
 		m     model
 	}
 	states := []state{{m: model{}}}
-	// at is the state that a read version stands for.
+	// at returns the state at a read version.
 	at := func(v kv.Version) model {
 		i := sort.Search(len(states), func(i int) bool { return states[i].stamp.Version() > v })
 		return states[i-1].m

@@ -112,8 +112,7 @@ var readCases = []testCase{
 		e.wantRows(e.begin(), e.all(), kv.RangeOptions{}, "a\xff\xff=0 b=1 b\x00=2 b\x7f=3 b\xff=4", false)
 	}},
 	{"key selectors by limited ranges", func(e *env) {
-		// The contract offers no selectors; what they are needed for is the
-		// nearest key on either side.
+		// The interface has no key selectors. Limited range reads find the nearest key in either direction instead.
 		e.set("b", "1", "d", "2", "f", "3")
 		tx := e.begin()
 		from := func(name string) kv.Range { return kv.Range{Begin: e.key(name), End: e.all().End} }
@@ -177,12 +176,12 @@ var addCases = []testCase{
 			{"", "\x05", "\x05"},
 			{"\xff\xff", "\x01\x00", "\x00\x00"},                         // wraps
 			{"\xff\x00", "\x01\x00", "\x00\x01"},                         // carries
-			{"\xff\xff\xff", "\x02", "\x01"},                             // longer: cut to the operand
+			{"\xff\xff\xff", "\x02", "\x01"},                             // longer: truncated to the operand
 			{"\xff", "\x01\x00\x00", "\x00\x01\x00"},                     // shorter: extended by zeros
 			{"\x00\x01\x00\x00", "\xff\xff\xff\xff", "\xff\x00\x00\x00"}, // minus one
 			{"\x05\x06", "", ""},
 		} {
-			for _, seen := range []bool{false, true} { // also within the transaction
+			for _, seen := range []bool{false, true} { // with and without reading the sum before commit
 				tx := e.begin()
 				if c.base == absent {
 					tx.Clear(e.key("n"))

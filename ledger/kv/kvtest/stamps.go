@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// stamped is a key template: name, ten bytes for the stamp and a user version.
+// stamped returns a key template (name, ten stamp bytes and a user version) and the stamp's offset.
 func (e *env) stamped(name string, user uint16) (key []byte, offset int) {
 	key = e.key(name)
 	offset = len(key)
@@ -65,8 +65,7 @@ var stampCases = []testCase{
 		}
 	}},
 	{"stamp at either end", func(e *env) {
-		// The stamp may fill the key from its first byte only where no prefix
-		// is shared, so values show the first byte and keys the last.
+		// Keys must start with the prefix, so a value tests a stamp at the start and a key tests one at the end.
 		tx := e.begin()
 		tx.SetStampedValue(e.key("v"), make([]byte, 10), 0)
 		tx.SetStampedKey(append(e.key("k"), make([]byte, 10)...), len(e.key("k")), nil)
@@ -80,7 +79,7 @@ var stampCases = []testCase{
 		k, at := e.stamped("k/", 0)
 		tx.SetStampedKey(k, at, nil)
 		tx.SetStampedValue(e.key("v"), make([]byte, 12), 0)
-		land := bytes.Clone(k) // a place it may land in
+		land := bytes.Clone(k) // a key that the stamped key could become
 		binary.BigEndian.PutUint64(land[at:], uint64(version)+1)
 		for _, r := range []kv.Reader{tx, tx.Snapshot()} {
 			for _, key := range [][]byte{land, e.key("v")} {
@@ -91,11 +90,11 @@ var stampCases = []testCase{
 			e.wantErr(err, kv.ErrUnreadable)
 			_, _, err = r.Range(e.rng("v", "w"), kv.RangeOptions{}).Wait()
 			e.wantErr(err, kv.ErrUnreadable)
-			// Beside it all is well.
+			// Neighboring keys stay readable.
 			e.want(r, "k", "before", "l", "after")
 			e.wantRows(r, e.rng("l", "m"), kv.RangeOptions{}, "l=after", false)
 		}
-		e.fails(tx, kv.ErrUnreadable) // nothing may rest on such a read
+		e.fails(tx, kv.ErrUnreadable) // the failed read also fails the commit
 		e.stored("v", "old")
 	}},
 	{"bad offset is an error", func(e *env) {
@@ -178,8 +177,7 @@ var stampOrderCases = []testCase{
 		}
 	}},
 	{"same-batch order", func(e *env) {
-		// Whoever commits together still commits one after the other: the
-		// last stamp's writes win, everywhere.
+		// Transactions that commit together are still ordered: the one with the highest stamp wins on every key.
 		const n = 64
 		stamps := make([]kv.Stamp, n)
 		var wg sync.WaitGroup
@@ -215,11 +213,11 @@ var stampOrderCases = []testCase{
 		e.wantRows(e.begin(), e.rng("c/", "c0"), kv.RangeOptions{}, fmt.Sprintf("c/%d=", last), false)
 	}},
 	{"a tail reader misses no stamp at or below its read version", func(e *env) {
-		const writers, each = 6, 40
+		const writers, perWorker = 6, 40
 		done := make(chan struct{})
 		var wg sync.WaitGroup
 		for range writers {
-			wg.Go(func() { e.append(each) })
+			wg.Go(func() { e.append(perWorker) })
 		}
 		go func() { wg.Wait(); close(done) }()
 		type poll struct {
@@ -228,7 +226,7 @@ var stampOrderCases = []testCase{
 		}
 		var polls []poll
 		seen := map[kv.Stamp]bool{}
-		after := e.key("k/") // a cursor: what is behind it is not read again
+		after := e.key("k/") // cursor; earlier keys are not read again
 		for ended := false; !ended; {
 			select {
 			case <-done:
@@ -253,8 +251,8 @@ var stampOrderCases = []testCase{
 			tx.Cancel()
 		}
 		all := e.stamps(e.begin(), "k/")
-		if len(all) != writers*each {
-			e.Fatalf("%d stamps stored, want %d", len(all), writers*each)
+		if len(all) != writers*perWorker {
+			e.Fatalf("%d stamps stored, want %d", len(all), writers*perWorker)
 		}
 		for _, p := range polls {
 			for _, s := range all {
@@ -266,7 +264,7 @@ var stampOrderCases = []testCase{
 	}},
 }
 
-// append commits n stamped keys, one after the other.
+// append commits n stamped keys sequentially.
 func (e *env) append(n int) {
 	for range n {
 		_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {

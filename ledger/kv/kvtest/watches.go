@@ -7,8 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// wakeLimit is how long a watch may take to fire on the slowest engine. It is
-// no part of a test's time unless the test fails.
+// wakeLimit is how long a watch may take to fire on the slowest engine. Only failing tests wait this long.
 const wakeLimit = 2 * time.Minute
 
 func (e *env) watch(ctx context.Context, name string) kv.Watch {
@@ -49,7 +48,7 @@ var watchCases = []testCase{
 			e.Log(name)
 			e.fires(w)
 			if e.get(e.begin(), "w") == "1" {
-				e.Fatal("who wakes does not see the change")
+				e.Fatal("the change is not visible after the watch fired")
 			}
 		}
 	}},
@@ -88,7 +87,7 @@ var watchCases = []testCase{
 		}
 		_, err := e.s.Watch(e.ctx, e.key("x"))
 		e.wantErr(err, kv.ErrTooManyWatches)
-		ws[0].Cancel() // makes room for one
+		ws[0].Cancel() // frees one slot
 		e.fires(ws[0])
 		ws[0] = e.watch(e.ctx, "x")
 		_, err = e.s.Watch(e.ctx, e.key("x"))

@@ -1,8 +1,6 @@
-// Package testengine gives tests the engine that they run on: the embedded one
-// in memory, or, in a build with the tag fdb where COFFER_TEST_FDB_CLUSTER
-// names a cluster file, FoundationDB under a fresh prefix that is cleared at
-// the end. The tests of everything above ledger/kv open their engines here, so
-// that the same suites run on both and there is one switch.
+// Package testengine opens the storage engine for tests. The default is the embedded engine, in memory. With the
+// build tag fdb and COFFER_TEST_FDB_CLUSTER set to a cluster file, it uses FoundationDB under a unique prefix that is
+// cleared afterwards. All tests above ledger/kv use this package, so the same suites run on both engines.
 //
-// It imports the engines and is imported by tests only.
+// Only tests may import it.
 package testengine

@@ -16,10 +16,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// clusterEnv names the cluster file of a cluster that tests may write to.
+// clusterEnv is the environment variable that holds the path of the test cluster's cluster file.
 const clusterEnv = "COFFER_TEST_FDB_CLUSTER"
 
-// TB is what the harnesses of tests need of a testing.TB. A *rapid.T has it, too.
+// TB is the subset of testing.TB that test harnesses need. *rapid.T also implements it.
 type TB interface {
 	Helper()
 	Cleanup(f func())
@@ -30,8 +30,7 @@ type TB interface {
 	Skipf(format string, args ...any)
 }
 
-// Cluster is the cluster file of the cluster that tests run on, empty where
-// they run on the embedded engine.
+// Cluster returns the test cluster's cluster file, or "" if tests use the embedded engine.
 func Cluster() string {
 	if !built {
 		return ""
@@ -39,7 +38,7 @@ func Cluster() string {
 	return os.Getenv(clusterEnv)
 }
 
-// Name is the engine's: "embedded" or "fdb".
+// Name returns the name of the engine: "embedded" or "fdb".
 func Name() string {
 	if Cluster() != "" {
 		return "fdb"
@@ -47,8 +46,8 @@ func Name() string {
 	return "embedded"
 }
 
-// Open gives an empty store, and the prefix that all keys of the test must
-// have. It ends with the test; closing it earlier is allowed.
+// Open returns an empty store and the prefix that all the test's keys must use. The store is closed when the test
+// ends, but may be closed earlier.
 func Open(t TB) (s kv.Store, prefix []byte) {
 	t.Helper()
 	if Cluster() != "" {
@@ -57,18 +56,17 @@ func Open(t TB) (s kv.Store, prefix []byte) {
 	return Embedded(t, vfs.NewMem(), nil), []byte("coffer")
 }
 
-// slowdown is how much slower than time the age of transactions runs.
+// slowdown is the factor by which the engine's clock runs slower than real time.
 const slowdown = 20
 
-// Embedded opens an embedded store on a file system and with faults of the test's
-// own. It is patient and quick:
+// Embedded opens an embedded store on fs with the given faults. It is tuned for tests in two ways:
 //
-//   - A transaction may take a minute and more, where the contract says five seconds:
-//     a machine that is busy with other tests is no fault. The contract's own tests
-//     hold engines to the five seconds.
-//   - The write buffer is so large that a test hardly ever writes a table. With the
-//     race detector, Pebble keeps a stack for each table that a read opens, which took
-//     a fifth of the time of long tests.
+//   - Transactions may take over a minute instead of five seconds, so that a
+//     busy machine does not cause failures. The conformance suite checks the
+//     real limit.
+//   - The memtable is large enough that tests rarely write a table. Under the
+//     race detector, Pebble records a stack trace for each table that a read
+//     opens, which costs about a fifth of the time of long tests.
 func Embedded(t TB, fs vfs.FS, faults *embedded.Faults) *embedded.Store {
 	t.Helper()
 	start := time.Now()
@@ -87,8 +85,8 @@ func Embedded(t TB, fs vfs.FS, faults *embedded.Faults) *embedded.Store {
 	return s
 }
 
-// OnlyEmbedded skips a test that needs what only the embedded engine has, such
-// as injected faults, where tests run on another one.
+// OnlyEmbedded skips the test unless it runs on the embedded engine. Use it for tests that need features such as
+// fault injection.
 func OnlyEmbedded(t TB, why string) {
 	t.Helper()
 	if Name() != "embedded" {
@@ -96,32 +94,31 @@ func OnlyEmbedded(t TB, why string) {
 	}
 }
 
-// Main is the body of TestMain: it runs the tests and fails when goroutines are
-// left. Those that are about to end may take a while on a slow machine.
+// Main implements TestMain. It runs the tests and fails if goroutines leak, after giving them time to exit.
 //
-// It also turns DNS off, so that the example hosts of webhooks, channels and
-// regions fail to resolve without a packet leaving the machine.
+// It also disables DNS, so that the example hosts of webhooks, channels and regions fail to resolve without any
+// network traffic.
 func Main(m *testing.M) {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400) // the heaps of tests are small, so the default collects all the time
+		debug.SetGCPercent(400) // test heaps are small, so the default collects too often
 	}
 	net.DefaultResolver.PreferGo = true
 	net.DefaultResolver.Dial = func(context.Context, string, string) (net.Conn, error) {
 		return nil, errors.New("tests resolve only the names in the hosts file")
 	}
-	goleak.VerifyTestMain(patient{m}, leaks()...)
+	goleak.VerifyTestMain(leakWaiter{m}, leaks()...)
 }
 
-// patience bounds the wait for goroutines that end after the last test.
-const patience = time.Minute
+// leakTimeout is how long to wait for goroutines to exit after the last test.
+const leakTimeout = time.Minute
 
-type patient struct{ *testing.M }
+type leakWaiter struct{ *testing.M }
 
-// Run gives the exit code of the tests, once nothing of theirs is left.
-func (p patient) Run() int {
+// Run runs the tests, waits for their goroutines to exit and returns the exit code.
+func (p leakWaiter) Run() int {
 	code := p.M.Run()
-	for end := time.Now().Add(patience); code == 0 && time.Now().Before(end); {
-		if goleak.Find(leaks()...) == nil { // it looks more than once, for a second
+	for end := time.Now().Add(leakTimeout); code == 0 && time.Now().Before(end); {
+		if goleak.Find(leaks()...) == nil { // Find itself retries for about a second
 			break
 		}
 	}

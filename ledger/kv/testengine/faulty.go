@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// Faulty gives the commits that write to any engine the fates that the embedded
-// one gives its own with the hook of embedded.Faults. It ends with the test.
+// Faulty wraps any engine to inject faults into write commits, like embedded.Faults.OnCommit. Delayed commits are
+// abandoned when the test ends.
 func Faulty(t TB, s kv.Store, onCommit func() embedded.Fault) kv.Store {
 	t.Helper()
 	f := &faulty{Store: s, onCommit: onCommit, ending: make(chan struct{})}
@@ -22,14 +22,14 @@ type faulty struct {
 	kv.Store
 	onCommit func() embedded.Fault
 	ending   chan struct{}
-	late     sync.WaitGroup // commits that were answered and have not landed
+	late     sync.WaitGroup // delayed commits that have not been applied yet
 }
 
 func (f *faulty) Begin(ctx context.Context) (kv.Tx, error) {
-	// The caller's context ends with his call, a commit that lands late outlives it.
-	own, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	// A delayed commit must outlive the caller's context.
+	txCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, cancel)
-	tx, err := f.Store.Begin(own)
+	tx, err := f.Store.Begin(txCtx)
 	if err != nil {
 		stop()
 		cancel()
@@ -77,41 +77,41 @@ func (t *faultyTx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if !t.wrote {
 		return t.Tx.Commit(ctx)
 	}
-	fate := t.f.onCommit()
-	if fate.Latency > 0 && !pause.For(ctx, fate.Latency) {
+	fault := t.f.onCommit()
+	if fault.Latency > 0 && !pause.For(ctx, fault.Latency) {
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")
 	}
-	answer := func(c kv.Code) error { return &kv.Error{Code: c, Op: "commit", Detail: "injected"} }
-	switch fate.Kind {
+	injected := func(c kv.Code) error { return &kv.Error{Code: c, Op: "commit", Detail: "injected"} }
+	switch fault.Kind {
 	case embedded.FaultConflict:
-		return kv.Stamp{}, answer(kv.CodeConflict)
+		return kv.Stamp{}, injected(kv.CodeConflict)
 	case embedded.FaultUnknownLost:
-		return kv.Stamp{}, answer(kv.CodeCommitUnknown)
+		return kv.Stamp{}, injected(kv.CodeCommitUnknown)
 	case embedded.FaultUnknownLanded:
 		if _, err := t.Tx.Commit(ctx); err != nil {
 			return kv.Stamp{}, err
 		}
-		return kv.Stamp{}, answer(kv.CodeCommitUnknown)
+		return kv.Stamp{}, injected(kv.CodeCommitUnknown)
 	case embedded.FaultTimeoutLate:
 		t.stop()
 		t.late = true
-		t.f.late.Go(func() { t.land(fate) })
-		return kv.Stamp{}, answer(kv.CodeTimedOut)
+		t.f.late.Go(func() { t.commitLate(fault) })
+		return kv.Stamp{}, injected(kv.CodeTimedOut)
 	}
 	return t.Tx.Commit(ctx)
 }
 
-// land commits when the test says so, unless that ends first.
-func (t *faultyTx) land(fate embedded.Fault) {
+// commitLate commits when the test releases the fault, unless the test ends first.
+func (t *faultyTx) commitLate(fault embedded.Fault) {
 	defer t.end()
 	var stamp kv.Stamp
 	err := error(&kv.Error{Code: kv.CodeClosed, Op: "commit"})
 	select {
-	case <-fate.Release:
+	case <-fault.Release:
 		stamp, err = t.Tx.Commit(context.Background())
 	case <-t.f.ending:
 	}
-	if fate.Landed != nil {
-		fate.Landed(stamp, err)
+	if fault.Landed != nil {
+		fault.Landed(stamp, err)
 	}
 }

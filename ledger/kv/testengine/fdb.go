@@ -49,8 +49,8 @@ func Wipe(t TB, prefix []byte) {
 	}
 }
 
-// leaks are the goroutines that outlive every test: the client library's
-// network thread lives as long as the process.
+// leaks returns the goroutines to ignore in the leak check. The client library's network thread runs until the
+// process exits.
 func leaks() []goleak.Option {
 	return []goleak.Option{goleak.IgnoreAnyFunction("github.com/apple/foundationdb/bindings/go/src/fdb._Cfunc_fdb_run_network")}
 }

@@ -12,5 +12,5 @@ const built = false
 
 func openCluster(TB) (kv.Store, []byte) { panic("not built with the tag fdb") }
 
-// leaks are the goroutines that outlive every test.
+// leaks returns the goroutines to ignore in the leak check.
 func leaks() []goleak.Option { return nil }

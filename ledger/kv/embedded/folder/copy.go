@@ -9,22 +9,19 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// placeName is the file that says which file it is. A copy of the folder has it, too,
-// but there it is another file.
+// placeName is a file that stores its own file ID. In a copy of the directory, the stored and actual IDs differ.
 const placeName = "PLACE"
 
-// Settle tells a store from a copy of one, such as a backup that was put in its place.
-// In a copy it calls copied; once that has returned nil, the copy is a store of its
-// own and the next Settle finds nothing. A folder that is renamed stays what it was;
-// one that is moved to another file system was copied. Copies that are made below
-// the file system, as of a whole disk, are not seen, and on some systems none are.
+// Settle detects whether the store is a copy, such as a restored backup, and if so calls copied. Once copied returns
+// nil, the store is no longer considered a copy. A renamed directory is not a copy, but one moved to another file
+// system is. Block-level copies are not detected, and on some platforms no copies are.
 func (f *Folder) Settle(copied func() error) error {
 	name := f.fs.PathJoin(f.dir, placeName)
-	was, err := readPlace(f.fs, name)
+	storedID, err := readPlace(f.fs, name)
 	if err != nil {
 		return fmt.Errorf("settle store %s: %w", f.dir, err)
 	}
-	if was != "" && was != fileID(name) {
+	if storedID != "" && storedID != fileID(name) {
 		if err := copied(); err != nil {
 			return err
 		}
@@ -35,7 +32,7 @@ func (f *Folder) Settle(copied func() error) error {
 	return nil
 }
 
-// readPlace is empty where there is no such file.
+// readPlace returns the stored file ID, or "" if the file does not exist.
 func readPlace(fs vfs.FS, name string) (string, error) {
 	place, err := readFile(fs, name, 256)
 	if errors.Is(err, os.ErrNotExist) {
@@ -44,10 +41,10 @@ func readPlace(fs vfs.FS, name string) (string, error) {
 	return place, err
 }
 
-// writePlace makes the file anew each time: tools that copy only what has changed
-// would leave it alone where it is the same in a backup and in the store.
+// writePlace recreates the file every time. Otherwise an incremental restore would skip it as unchanged, and the copy
+// would go undetected.
 func writePlace(fs vfs.FS, dir, name string) error {
-	// The id is that of the file itself, so the file is there before its text.
+	// Create the file first, because its content is its own ID.
 	f, err := fs.Create(name+".new", vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err

@@ -6,9 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// fileID is the same for a file as long as it exists, and another one for its copies;
-// empty where the system does not tell. Numbers of files are given again, so the
-// time at which it was made belongs to it.
+// fileID returns an ID that is stable for the life of a file and differs for its copies, or "" if unavailable. It
+// includes the creation time because inode numbers are reused.
 func fileID(name string) string {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, name, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {

@@ -2,5 +2,5 @@
 
 package folder
 
-// fileID is empty: files are not told from their copies here.
+// fileID returns "" because this platform does not support copy detection.
 func fileID(string) string { return "" }

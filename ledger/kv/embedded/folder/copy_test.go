@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 )
 
-// A copy of a store is told from the store, once; a folder that was renamed is none.
+// A copy is detected exactly once, and a renamed directory is not a copy.
 func TestSettle(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("copies are not told from stores here")

@@ -1,18 +1,17 @@
-// Package folder is the directory that an embedded store lives in: it says whether a
-// directory is a store, lets one process at a time write there, and tells a store from
-// its copies. What the store holds is the engine's affair, in the folder data.
+// Package folder manages the directory of an embedded store. It recognizes store directories, allows one writing
+// process at a time, and detects copies. The layout is:
 //
-//	STORE     "coffer store\nformat 1\n": the store was created
-//	STORE.new the same, while it is being created
-//	LOCK      held by the process that has the store open
-//	PLACE     which file it is: another one in a copy of the store
-//	data/     the engine
+//	STORE      "coffer store\nformat 1\n"; marks a fully created store
+//	STORE.new  the same content, during creation
+//	LOCK       locked by the process that has the store open
+//	PLACE      its own file ID, for copy detection
+//	data/      the engine's files
 //
-// A snapshot is a copy that was taken while the store was open. It has SNAPSHOT in the
-// place of STORE, and is there to be read, and to be restored to a store of its own.
+// A snapshot is a copy taken while the store was open. It has SNAPSHOT instead of STORE, and can only be read or
+// restored to a new store.
 //
-// Other files belong to package embedded. The package imports Pebble's file systems, so
-// that tests can let a disk fail or lose its power, and package kv for an error.
+// All other files belong to package embedded. This package imports Pebble's vfs package, so that tests can simulate
+// disk faults and power loss, and package kv for one error.
 package folder
 
 import (
@@ -25,7 +24,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Reasons why a folder cannot be opened, for errors.Is.
+// Errors returned by Open, for use with errors.Is.
 var (
 	ErrLocked      = errors.New("store is open in another process")
 	ErrNotAStore   = errors.New("directory is not a store")
@@ -40,12 +39,12 @@ var (
 type Folder struct {
 	fs    vfs.FS
 	dir   string
-	lock  io.Closer // nil where nobody could write
+	lock  io.Closer // nil if no process can write to the store
 	fresh bool
 }
 
-// Open locks the store in dir, which it makes where there is none and readOnly is not
-// set. It checks the directory before it writes anything there.
+// Open locks the store in dir, creating it if it does not exist and readOnly is false. It validates the directory
+// before writing to it.
 func Open(fs vfs.FS, dir string, readOnly bool) (*Folder, error) {
 	f := &Folder{fs: fs, dir: dir}
 	format, exists, _, err := readMarker(fs, dir)
@@ -81,14 +80,13 @@ func Open(fs vfs.FS, dir string, readOnly bool) (*Folder, error) {
 	return f, nil
 }
 
-// Data is the path of the engine's folder.
+// Data returns the path of the engine's directory.
 func (f *Folder) Data() string { return f.fs.PathJoin(f.dir, dataName) }
 
-// Fresh says whether there was no store, so that the engine is to make its own folder.
-// Finish is due then.
+// Fresh reports whether the store is new. If so, the caller must create the engine's directory and then call Finish.
 func (f *Folder) Fresh() bool { return f.fresh }
 
-// Finish makes a fresh folder a store, once the engine's data is on disk.
+// Finish completes the creation of a new store. The engine's data must already be durable.
 func (f *Folder) Finish() error {
 	if !f.fresh {
 		return nil
@@ -96,7 +94,7 @@ func (f *Folder) Finish() error {
 	return finishMarker(f.fs, f.dir)
 }
 
-// Close lets other processes open the store.
+// Close releases the store's lock.
 func (f *Folder) Close() error {
 	if f.lock == nil {
 		return nil
@@ -104,8 +102,8 @@ func (f *Folder) Close() error {
 	return f.lock.Close()
 }
 
-// create begins the creation of a store, under the lock. It looks again: until
-// the lock was taken another process may have made and used a store here.
+// create starts creating a store. It checks the marker again under the lock, because another process may have created
+// a store in the meantime.
 func (f *Folder) create() error {
 	_, exists, begun, err := readMarker(f.fs, f.dir)
 	if err != nil || exists {
@@ -115,18 +113,17 @@ func (f *Folder) create() error {
 	if !begun {
 		return beginMarker(f.fs, f.dir)
 	}
-	// The engine cannot open every folder that a loss of power may leave of
-	// its own creation, and nothing was ever acknowledged there.
+	// A power loss during creation can leave data that the engine cannot open. Nothing was acknowledged yet, so start
+	// over.
 	if err := f.fs.RemoveAll(f.Data()); err != nil {
 		return err
 	}
 	return Sync(f.fs, f.dir)
 }
 
-// makeDir makes dir and what is missing above it, and makes all new names
-// durable: each is a row of the folder above.
+// makeDir creates dir and any missing parents, and syncs the parent of each new directory.
 func makeDir(fs vfs.FS, dir string) error {
-	var above []string
+	var parents []string
 	for at := dir; ; {
 		if _, err := fs.Stat(at); err == nil {
 			break
@@ -135,13 +132,13 @@ func makeDir(fs vfs.FS, dir string) error {
 		if parent == at {
 			break
 		}
-		above = append(above, parent)
+		parents = append(parents, parent)
 		at = parent
 	}
 	if err := fs.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for _, d := range above {
+	for _, d := range parents {
 		if err := Sync(fs, d); err != nil {
 			return err
 		}
@@ -149,7 +146,7 @@ func makeDir(fs vfs.FS, dir string) error {
 	return nil
 }
 
-// writeFile makes a file and its text durable, and Sync its name.
+// writeFile writes and syncs a file. The caller must Sync the directory to make its name durable.
 func writeFile(fs vfs.FS, name, text string) error {
 	f, err := fs.Create(name, vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -170,7 +167,7 @@ func readFile(fs vfs.FS, name string, limit int64) (string, error) {
 	return string(b), err
 }
 
-// Sync makes the names in dir durable.
+// Sync makes the entries of dir durable.
 func Sync(fs vfs.FS, dir string) error {
 	d, err := fs.OpenDir(dir)
 	if err != nil {
@@ -179,7 +176,7 @@ func Sync(fs vfs.FS, dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// WriteFault adds ErrReadOnly to an error that says that nothing can be written.
+// WriteFault wraps permission and read-only file system errors with ErrReadOnly.
 func WriteFault(err error) error {
 	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
 		return fmt.Errorf("%w: %w", ErrReadOnly, err)

@@ -11,9 +11,8 @@ import (
 
 const lockName = "LOCK"
 
-// lock takes the lock of a store. Those who may read the lock file and not write it
-// share a lock of their own. The lock is nil where the file system is read-only: nobody
-// can have the store open for writing.
+// lock acquires a store's lock. A read-only user who cannot write the lock file takes a shared lock instead. On a
+// read-only file system, no writer can exist, so lock returns nil.
 func lock(fs vfs.FS, name string, readOnly bool) (io.Closer, error) {
 	l, err := fs.Lock(name)
 	err = LockFault(err)
@@ -26,8 +25,8 @@ func lock(fs vfs.FS, name string, readOnly bool) (io.Closer, error) {
 	return readLock(fs, name)
 }
 
-// LockFault tells a lock that another process holds from a lock file that cannot be
-// made. The former comes as a bare error, the latter with the file's path.
+// LockFault classifies a locking error. An error without a path means that another process holds the lock. An error
+// with a path means that the lock file could not be created.
 func LockFault(err error) error {
 	if err == nil {
 		return nil
@@ -39,12 +38,11 @@ func LockFault(err error) error {
 	return lockedError{err}
 }
 
-// lockedError is ErrLocked without the system's words for it, which say
-// nothing more; its cause is kept.
+// lockedError is ErrLocked with a cause. The message omits the cause, which adds no information.
 type lockedError struct{ cause error }
 
-// Error gives the reason.
+// Error returns the message of ErrLocked.
 func (lockedError) Error() string { return ErrLocked.Error() }
 
-// Unwrap returns the reason and its cause.
+// Unwrap returns ErrLocked and the cause.
 func (e lockedError) Unwrap() []error { return []error{ErrLocked, e.cause} }

@@ -8,5 +8,5 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// readLock is no lock: there is none for those who may not write.
+// readLock does nothing, because this platform has no shared lock for read-only users.
 func readLock(vfs.FS, string) (io.Closer, error) { return nil, nil }

@@ -11,9 +11,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// readLock is the lock of those who may read the lock file and not write it.
-// They share it among themselves, and with nobody who writes. It is nil where
-// there is no lock file, and so no process that has the store open.
+// readLock takes a shared lock that excludes writers, for users who cannot write the lock file. It returns nil if
+// there is no lock file, in which case no process has the store open.
 func readLock(fs vfs.FS, name string) (io.Closer, error) {
 	f, err := fs.Open(name)
 	if errors.Is(err, os.ErrNotExist) {

@@ -13,32 +13,31 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// A creation goes in two steps, each durable before the next begins: STORE.new
-// is written, the engine makes its folder, STORE.new becomes STORE. So
+// A store is created in durable steps: STORE.new is written, the engine creates data/, and STORE.new is renamed to
+// STORE. Therefore:
 //
-//   - where STORE is, the engine's data must be too: if it is not, it was lost
-//     or is not mounted, and to start anew would pass for an empty ledger;
-//   - where only STORE.new is, no Open has returned and nothing was ever
-//     acknowledged: the creation starts over, whatever there is of data/;
-//   - where STORE is not readable beside data/, the store is damaged;
-//   - data/ without either is not ours to touch.
+//   - If STORE exists, data/ must exist. Otherwise it was lost or is not
+//     mounted, and starting over would look like an empty ledger.
+//   - If only STORE.new exists, no Open has succeeded, so creation restarts
+//     and discards data/.
+//   - If data/ exists and STORE cannot be parsed, the store is damaged.
+//   - If data/ exists without either marker, it is not a store and is left alone.
 const (
 	markerName  = "STORE"
 	markerTemp  = "STORE.new"
 	dataName    = "data"
 	markerMagic = "coffer store"
 
-	// formatVersion is the version of the layout that this build writes: of
-	// the directory, of the engine's own rows and of the engine's files.
+	// formatVersion is the on-disk format that this build writes. It covers the directory layout and the engine's
+	// internal rows and files.
 	formatVersion = 1
 )
 
 func markerText() string { return fmt.Sprintf("%s\nformat %d\n", markerMagic, formatVersion) }
 
-// readMarker returns the format version of the store in dir; exists is false
-// where dir may become a store: it is absent, empty, or holds no more than
-// what a creation that was cut short leaves. begun says that such a creation
-// got as far as the engine's folder; format is then that of STORE.new.
+// readMarker returns the format version of the store in dir. exists is false if a store can be created there: dir is
+// absent, empty, or contains only the remains of an interrupted creation. begun reports whether that creation reached
+// the engine's directory, in which case format comes from STORE.new.
 func readMarker(fs vfs.FS, dir string) (format int, exists, begun bool, err error) {
 	names, err := fs.List(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -78,7 +77,7 @@ func readMarker(fs vfs.FS, dir string) (format int, exists, begun bool, err erro
 	return format, false, begun, err
 }
 
-// parseMarker reads the format out of a marker; what is none is refused with bad.
+// parseMarker returns the format in a marker file. If the file is malformed, the error wraps bad.
 func parseMarker(fs vfs.FS, name string, bad error) (int, error) {
 	b, err := readFile(fs, name, 256)
 	if err != nil {
@@ -94,8 +93,7 @@ func parseMarker(fs vfs.FS, name string, bad error) (int, error) {
 	return format, nil
 }
 
-// beginMarker notes that dir is about to become a store. It must not be
-// called again once the engine's folder exists, for it overwrites the note.
+// beginMarker writes STORE.new. It overwrites the file, so it must not be called once the engine's directory exists.
 func beginMarker(fs vfs.FS, dir string) error {
 	if err := writeFile(fs, fs.PathJoin(dir, markerTemp), markerText()); err != nil {
 		return err
@@ -103,8 +101,7 @@ func beginMarker(fs vfs.FS, dir string) error {
 	return Sync(fs, dir)
 }
 
-// finishMarker makes dir a store, once its engine is on disk. The marker
-// appears as a whole or not at all.
+// finishMarker atomically renames STORE.new to STORE. The engine's data must already be durable.
 func finishMarker(fs vfs.FS, dir string) error {
 	if err := fs.Rename(fs.PathJoin(dir, markerTemp), fs.PathJoin(dir, markerName)); err != nil {
 		return err

@@ -10,11 +10,11 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Restore makes a store of the snapshot in dir, which must be empty or not there. It reads and
-// compares all files before it writes any. The store knows that it is a copy: see [Folder.Settle].
+// Restore creates a store from the snapshot in dir, which must be empty or absent. It verifies all files before
+// writing any. The new store is marked as a copy; see [Folder.Settle].
 //
-// Until the last step dir holds SNAPSHOT and no STORE. So what a restore leaves that was cut short is
-// no store.
+// dir contains SNAPSHOT instead of STORE until the last step, so an interrupted restore cannot be mistaken for a
+// store.
 func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, total int64)) (err error) {
 	names, err := s.fs.List(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -43,7 +43,7 @@ func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, 
 			return err
 		}
 	}
-	// No file has this text for its id, on any system.
+	// This text never matches a real file ID, so the copy is detected on every platform.
 	if err := writeFile(s.fs, s.fs.PathJoin(dir, placeName), "restored from a snapshot\n"); err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, 
 	return errors.Join(s.fs.Rename(s.fs.PathJoin(dir, snapshotName), s.fs.PathJoin(dir, markerName)), Sync(s.fs, dir))
 }
 
-// restore copies a file. The engine never changes a table, so that both may have the same one.
+// restore copies one file. Tables are immutable, so they are hard-linked if possible.
 func (s *Snapshot) restore(name, dir string) error {
 	to := s.fs.PathJoin(dir, path.Dir(name), path.Base(name))
 	if path.Ext(name) == ".sst" {
@@ -62,7 +62,7 @@ func (s *Snapshot) restore(name, dir string) error {
 	return vfs.Copy(s.fs, s.at(name), to)
 }
 
-// removeAll removes all that is in dir.
+// removeAll removes the contents of dir.
 func removeAll(fs vfs.FS, dir string) error {
 	names, err := fs.List(dir)
 	if errors.Is(err, os.ErrNotExist) {

@@ -17,28 +17,28 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// A snapshot is a copy of a store that nobody writes to:
+// A snapshot is a read-only copy of a store:
 //
-//	SNAPSHOT    what STORE is to a store, and when the copy was taken
-//	data/       the engine, as in the store
-//	SHA256SUMS  what each file was, in the form that sha256sum -c reads
+//	SNAPSHOT    the content of STORE, plus the time of the snapshot
+//	data/       the engine's files
+//	SHA256SUMS  checksums in the format of sha256sum -c
 //
-// SNAPSHOT is written first, so that no half of a copy passes for a store, and
-// SHA256SUMS last, so that a copy with it is complete.
+// SNAPSHOT is written first, so that a partial copy is never mistaken for a store. SHA256SUMS is written last and
+// marks the snapshot as complete.
 const (
 	snapshotName = "SNAPSHOT"
 	sumsName     = "SHA256SUMS"
-	takenForm    = "taken 2006-01-02T15:04:05.000Z"
+	takenLayout  = "taken 2006-01-02T15:04:05.000Z"
 )
 
-// maxSnapshots bounds those in one folder: each keeps files from being removed that the
-// store no longer needs, and a full disk stops the store.
+// maxSnapshots is the maximum number of snapshots per directory. Each retains files that the store has deleted, and a
+// full disk stops the store.
 const maxSnapshots = 100
 
-// maxSumsBytes bounds SHA256SUMS: a hundred bytes a table, of 2 MiB or more.
+// maxSumsBytes is the maximum size of SHA256SUMS, which takes about 100 bytes per table of 2 MiB or more.
 const maxSumsBytes = 64 << 20
 
-// Reasons why a snapshot cannot be taken or used, for errors.Is.
+// Errors from taking or using a snapshot, for use with errors.Is.
 var (
 	ErrNoSnapshot = errors.New("directory is not a snapshot of a store")
 	ErrIncomplete = errors.New("the snapshot is not complete")
@@ -51,17 +51,17 @@ var (
 type Snapshot struct {
 	Path  string
 	Taken time.Time
-	// Bytes is the size of its files, with those that the store has, too.
+	// Bytes is the total size of the files, including those shared with the store.
 	Bytes int64
-	files []summed
+	files []fileSum
 	fs    vfs.FS
 }
 
-// summed is a file of a snapshot, with slashes in its name, and its SHA-256.
-type summed struct{ name, sum string }
+// fileSum is the slash-separated name and SHA-256 of a snapshot file.
+type fileSum struct{ name, sum string }
 
-// BeginSnapshot makes the folder of a snapshot in dir. The engine is to be copied to its
-// Data then, and Finish to be called.
+// BeginSnapshot creates a snapshot directory in dir. The caller must copy the engine's files to Data and then call
+// Finish.
 func BeginSnapshot(fsys vfs.FS, dir string, now time.Time) (*Snapshot, error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -80,7 +80,7 @@ func BeginSnapshot(fsys vfs.FS, dir string, now time.Time) (*Snapshot, error) {
 	}
 	err = makeDir(fsys, s.Path)
 	if err == nil {
-		err = writeFile(fsys, s.at(snapshotName), markerText()+now.Format(takenForm)+"\n")
+		err = writeFile(fsys, s.at(snapshotName), markerText()+now.Format(takenLayout)+"\n")
 	}
 	if err == nil {
 		err = Sync(fsys, s.Path)
@@ -91,31 +91,31 @@ func BeginSnapshot(fsys vfs.FS, dir string, now time.Time) (*Snapshot, error) {
 	return s, nil
 }
 
-// Data is where the engine's folder belongs.
+// Data returns the path of the engine's directory within the snapshot.
 func (s *Snapshot) Data() string { return s.at(dataName) }
 
 func (s *Snapshot) at(name string) string { return s.fs.PathJoin(s.Path, filepath.FromSlash(name)) }
 
-// Remove removes what there is of the snapshot.
+// Remove deletes the snapshot, even if it is incomplete.
 func (s *Snapshot) Remove() error { return s.fs.RemoveAll(s.Path) }
 
-// Finish reads all files, once they are on disk, and says what they are. progress is told of
-// the bytes read, of how many.
+// Finish checksums all files, which must be durable, and writes SHA256SUMS. progress, if not nil, receives the bytes
+// read and the total.
 func (s *Snapshot) Finish(ctx context.Context, progress func(done, total int64)) error {
 	names, err := s.fs.List(s.Data())
 	if err != nil {
 		return err
 	}
 	slices.Sort(names)
-	s.files = []summed{{name: snapshotName}}
+	s.files = []fileSum{{name: snapshotName}}
 	for _, n := range names {
-		s.files = append(s.files, summed{name: path.Join(dataName, n)})
+		s.files = append(s.files, fileSum{name: path.Join(dataName, n)})
 	}
 	if err := s.measure(); err != nil {
 		return err
 	}
 	var text strings.Builder
-	err = s.read(ctx, progress, func(f *summed, sum string) error {
+	err = s.hashFiles(ctx, progress, func(f *fileSum, sum string) error {
 		f.sum = sum
 		fmt.Fprintf(&text, "%s  %s\n", sum, f.name)
 		return nil
@@ -129,8 +129,8 @@ func (s *Snapshot) Finish(ctx context.Context, progress func(done, total int64))
 	return errors.Join(s.fs.Rename(s.at(sumsName+".new"), s.at(sumsName)), Sync(s.fs, s.Path))
 }
 
-// OpenSnapshot reads what the snapshot in dir says of itself. Where a file is missing, the error
-// is an ErrIncomplete that names it, beside the snapshot. Verify also reads the files.
+// OpenSnapshot reads the metadata of the snapshot in dir. If a file is missing, it returns both the snapshot and an
+// ErrIncomplete that identifies the file. Use Verify to check the contents.
 func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 	s := &Snapshot{Path: dir, fs: fsys}
 	marker, err := readFile(fsys, s.at(snapshotName), 256)
@@ -141,7 +141,7 @@ func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 		return nil, err
 	}
 	lines := strings.Split(marker, "\n")
-	if s.Taken, err = time.Parse(takenForm, lines[max(0, len(lines)-2)]); err != nil {
+	if s.Taken, err = time.Parse(takenLayout, lines[max(0, len(lines)-2)]); err != nil {
 		return nil, fmt.Errorf("%s: %w: its file %s reads %.80q", dir, ErrNoSnapshot, snapshotName, marker)
 	}
 	sums, err := readFile(fsys, s.at(sumsName), maxSumsBytes)
@@ -156,12 +156,12 @@ func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 		if !ok || !filepath.IsLocal(filepath.FromSlash(name)) {
 			return s, fmt.Errorf("%s: %w: its file %s has the line %.80q", dir, ErrChanged, sumsName, line)
 		}
-		s.files = append(s.files, summed{name, sum})
+		s.files = append(s.files, fileSum{name, sum})
 	}
 	return s, s.measure()
 }
 
-// measure adds up the sizes of all files, and reports the first that is not there.
+// measure computes the total size of the files. It returns an error for the first missing file.
 func (s *Snapshot) measure() error {
 	s.Bytes = 0
 	for _, f := range s.files {
@@ -177,10 +177,9 @@ func (s *Snapshot) measure() error {
 	return nil
 }
 
-// Verify reads all files and compares them with what they were. The error names the first that is
-// another one.
+// Verify checks every file against its checksum and returns an error for the first mismatch.
 func (s *Snapshot) Verify(ctx context.Context, progress func(done, total int64)) error {
-	return s.read(ctx, progress, func(f *summed, sum string) error {
+	return s.hashFiles(ctx, progress, func(f *fileSum, sum string) error {
 		if sum != f.sum {
 			return fmt.Errorf("%s: %w: the SHA-256 of %s is %s, and was %s; use another snapshot", s.Path, ErrChanged, f.name, sum, f.sum)
 		}
@@ -188,8 +187,8 @@ func (s *Snapshot) Verify(ctx context.Context, progress func(done, total int64))
 	})
 }
 
-// read gives the SHA-256 of each file to see.
-func (s *Snapshot) read(ctx context.Context, progress func(done, total int64), see func(f *summed, sum string) error) error {
+// hashFiles calls visit with the SHA-256 of each file.
+func (s *Snapshot) hashFiles(ctx context.Context, progress func(done, total int64), visit func(f *fileSum, sum string) error) error {
 	var done int64
 	for i := range s.files {
 		f, err := s.fs.Open(s.at(s.files[i].name), vfs.SequentialReadsOption)
@@ -210,7 +209,7 @@ func (s *Snapshot) read(ctx context.Context, progress func(done, total int64), s
 		if err = errors.Join(err, f.Close()); err != nil {
 			return fmt.Errorf("read %s: %w", s.at(s.files[i].name), err)
 		}
-		if err := see(&s.files[i], fmt.Sprintf("%x", h.Sum(nil))); err != nil {
+		if err := visit(&s.files[i], fmt.Sprintf("%x", h.Sum(nil))); err != nil {
 			return err
 		}
 	}
@@ -221,9 +220,9 @@ type readerFunc func(p []byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// Snapshots gives those in dir, the newest first. What is wrong with one stands beside it; what is
-// none is left out.
-func Snapshots(fsys vfs.FS, dir string) (all []*Snapshot, faults []error, err error) {
+// Snapshots returns the snapshots in dir, newest first. problems[i] is the error for all[i], or nil. Entries that are
+// not snapshots are skipped.
+func Snapshots(fsys vfs.FS, dir string) (all []*Snapshot, problems []error, err error) {
 	names, err := fsys.List(dir)
 	if err != nil {
 		return nil, nil, err
@@ -231,9 +230,9 @@ func Snapshots(fsys vfs.FS, dir string) (all []*Snapshot, faults []error, err er
 	slices.Sort(names)
 	slices.Reverse(names)
 	for _, n := range names {
-		if s, fault := OpenSnapshot(fsys, fsys.PathJoin(dir, n)); s != nil {
-			all, faults = append(all, s), append(faults, fault)
+		if s, problem := OpenSnapshot(fsys, fsys.PathJoin(dir, n)); s != nil {
+			all, problems = append(all, s), append(problems, problem)
 		}
 	}
-	return all, faults, nil
+	return all, problems, nil
 }
