@@ -1,32 +1,23 @@
-// Package inbox makes the effect of an event on a consumer's own SQL database
-// happen once, however often the event is delivered. It imports nothing of
-// Coffer's, so that a consumer gets no server with it.
+// Package inbox applies an event's effect to a consumer's SQL database exactly once, however often the event is
+// delivered. It is public API, intended for applications, and imports no other Coffer package.
 //
-//	event ──▶ begin ──▶ insert (consumer, event id) ──┬─ first:  effect ──▶ commit ──▶ acknowledge
-//	                                                  └─ before: nothing ─▶ commit ──▶ acknowledge
+// The inbox inserts (consumer, event ID) in the same transaction as the effect. If the row exists, the effect is
+// skipped. Acknowledge the event after the commit.
 //
-// The guarantee: of all transactions that call First with one (consumer, event
-// id) and commit, exactly one was told true. It rests on the table's primary
-// key alone. It holds for effects inside that transaction and for nothing else:
-// an e-mail, or a call to another service, is not undone with it. For those use
-// something that is idempotent by the event's id itself, as Coffer's commands
-// are by theirs; an inbox behind a network could not do better, which is why
-// there is none.
+// Of all committed transactions that call [Inbox.First] with the same consumer and event ID, exactly one gets true.
+// This guarantee relies only on the table's primary key and covers only effects inside that transaction. Emails and
+// calls to other services are not rolled back, so make them idempotent by event ID. An inbox behind a network could
+// not do better, so Coffer does not offer one.
 //
-// Events that have an order go through [Inbox.DoInOrder]: a second table holds
-// which event of each key is next, moved on in the same transaction. What comes
-// too early is a [Gap], to be asked for again; nothing is acknowledged that was
-// not done, so nothing is lost where the sender gives up. That table has one row a
-// key, and they stay.
+// Use [Inbox.DoInOrder] for ordered events. A second table holds the next sequence number of each key and is updated
+// in the same transaction; its rows are never purged. An event that arrives too early fails with a [Gap] and must be
+// redelivered. It is not acknowledged, so it is not lost if the sender gives up.
 //
-// An event is acknowledged after the commit. When the commit's answer is lost,
-// the event is not acknowledged and comes again, and then the row says whether
-// it had been. Two deliveries at the same moment: the second waits for the first
-// to end, and is told true if that one was rolled back. (At the levels repeatable
-// read and serializable PostgreSQL ends the second with a serialization failure
-// instead; it comes again.)
+// If the result of a commit is lost, the event is not acknowledged, and on redelivery the row shows whether it was
+// applied. Of two concurrent deliveries, the second waits for the first and gets true only if the first rolled back.
+// (At the repeatable read and serializable isolation levels, PostgreSQL fails the second with a serialization error
+// instead, and it is redelivered.)
 //
-// Rows may be purged once their events cannot come again: keep them for longer
-// than whatever delivers the events goes on trying, replays by a person
-// included.
+// Purge rows only when their events cannot be redelivered: keep them longer than the sender retries, including manual
+// replays.
 package inbox

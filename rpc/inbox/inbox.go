@@ -11,29 +11,27 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds of names, in bytes.
+// Maximum name lengths, in bytes.
 const (
 	MaxConsumer = 128
 	MaxEventID  = 512
 	// maxPurge bounds the rows that one Purge removes.
 	maxPurge = 10_000
-	// maxName bounds each part of a table's name, so that what is named after
-	// it stays within the 63 bytes that PostgreSQL keeps.
+	// maxName bounds each part of a table name, so that derived names fit PostgreSQL's 63-byte limit.
 	maxName = 57
 )
 
-// Dialect is what differs between databases.
+// Dialect is an SQL dialect.
 type Dialect uint8
 
-// Dialects. Others are left out on purpose: the table's key must compare
-// strings byte by byte, and an insert that finds its key taken must say so
-// without failing the transaction.
+// Supported dialects. The inbox requires a database that compares keys byte by byte and reports an insert conflict
+// without aborting the transaction.
 const (
 	Postgres Dialect = iota
 	SQLite
 )
 
-// param is the n-th parameter, from 1.
+// param returns the placeholder for parameter n, counting from 1.
 func (d Dialect) param(n int) string {
 	if d == Postgres {
 		return "$" + strconv.Itoa(n)
@@ -41,26 +39,24 @@ func (d Dialect) param(n int) string {
 	return "?" + strconv.Itoa(n)
 }
 
-// DefaultTable is the table's name where Config has none.
+// DefaultTable is the table name used if Config.Table is empty.
 const DefaultTable = "coffer_inbox"
 
-// Config says whose inbox it is and where.
+// Config configures an Inbox.
 type Config struct {
-	// Consumer names the effect. Two effects of one event need two names, and so
-	// do the events of two installations, whose ids may be the same.
+	// Consumer identifies the effect. Use different names for different effects of the same event, and for events
+	// from different Coffer installations, whose IDs may collide.
 	Consumer string
-	// Table may be "schema.table"; letters, digits and underscores.
+	// Table is "table" or "schema.table", using letters, digits and underscores.
 	Table   string
 	Dialect Dialect
-	// FromStart: the consumer gets every event there has ever been of a key, so
-	// the first one it sees of a dense key has sequence 1, or is after a gap.
-	// Without it, and where Message.Midway says so, a key may begin anywhere. For
-	// DoInOrder.
+	// FromStart declares that the consumer receives every event of each key, so DoInOrder reports a gap if the first
+	// event of a consecutively numbered key does not have sequence 1. If FromStart is false or Message.Midway is set,
+	// a key may start at any sequence number.
 	FromStart bool
 }
 
-// Inbox records which events had their effect. It is safe for concurrent use
-// and holds nothing but its configuration.
+// Inbox records which events have been applied. It holds only its configuration and is safe for concurrent use.
 type Inbox struct {
 	cfg                   Config
 	insert, purge, create string
@@ -68,7 +64,7 @@ type Inbox struct {
 	order                 orderStatements
 }
 
-// New checks the configuration. It opens nothing.
+// New validates cfg and returns an Inbox. It does not access the database.
 func New(cfg Config) (*Inbox, error) {
 	if cfg.Table == "" {
 		cfg.Table = DefaultTable
@@ -76,7 +72,7 @@ func New(cfg Config) (*Inbox, error) {
 	if err := checkText("consumer", cfg.Consumer, MaxConsumer); err != nil {
 		return nil, err
 	}
-	if !tableName(cfg.Table) {
+	if !validTableName(cfg.Table) {
 		return nil, fmt.Errorf("inbox: table is %.80q (allowed: table or schema.table of letters, digits and underscores, each up to 57)", cfg.Table)
 	}
 	if cfg.Dialect > SQLite {
@@ -95,21 +91,20 @@ func New(cfg Config) (*Inbox, error) {
 	}
 	on := cfg.Table
 	in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", bare, on)
-	if ok && cfg.Dialect == SQLite { // there the index names the schema, and the table must not
+	if ok && cfg.Dialect == SQLite { // SQLite qualifies the index name with the schema, not the table name
 		in.index = fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s_seen ON %s (consumer, seen_ms)", cfg.Table, bare)
 	}
-	in.order = orderOf(cfg)
+	in.order = newOrderStatements(cfg)
 	return in, nil
 }
 
-// Schema is the tables as statements, to be run by whatever runs the consumer's
-// migrations. They do nothing where the tables are there.
+// Schema returns the statements that create the inbox's tables, for use in the consumer's migrations. They do nothing
+// if the tables exist.
 func (in *Inbox) Schema() []string { return []string{in.create, in.index, in.order.create} }
 
-// First records the event in the caller's transaction and reports whether it is
-// the first time. True: make the effect in the same transaction, and commit both.
-// False: it has been made; there is nothing to do but to acknowledge. After an
-// error the transaction must be rolled back.
+// First records the event in tx and reports whether it is new. If so, apply the effect in tx and commit. Otherwise
+// the effect was already applied, and the event only needs to be acknowledged. After an error, tx must be rolled
+// back.
 func (in *Inbox) First(ctx context.Context, tx *sql.Tx, eventID string) (bool, error) {
 	if err := checkText("event id", eventID, MaxEventID); err != nil {
 		return false, err
@@ -123,18 +118,16 @@ func (in *Inbox) First(ctx context.Context, tx *sql.Tx, eventID string) (bool, e
 	case err != nil:
 		return false, fmt.Errorf("inbox: record event: %w", err)
 	case n != 0 && n != 1:
-		return false, fmt.Errorf("inbox: recording one event changed %d rows: the driver does not say what an insert did", n)
+		return false, fmt.Errorf("inbox: recording one event changed %d rows: the driver does not report affected rows correctly", n)
 	}
 	return n == 1, nil
 }
 
-// Do runs the effect of an event in a transaction of its own, unless it has been
-// made before, and reports whether it ran. An error means that nothing was
-// changed, or, when it came from the commit, that this is not known: either way
-// do not acknowledge the event; when it comes again, the inbox knows.
+// Do runs effect in a new transaction unless the event was already applied, and reports whether effect ran. After an
+// error, either nothing changed or, if the commit failed, the outcome is unknown. In both cases do not acknowledge
+// the event; redelivery is safe.
 //
-// The effect must use the transaction for all it changes. It must neither commit
-// nor roll back.
+// effect must make all its changes in the transaction and must not commit or roll back.
 func (in *Inbox) Do(ctx context.Context, db *sql.DB, eventID string, effect func(context.Context, *sql.Tx) error) (ran bool, err error) {
 	err = transact(ctx, db, func(tx *sql.Tx) (err error) {
 		if ran, err = in.First(ctx, tx, eventID); err == nil && ran {
@@ -145,7 +138,7 @@ func (in *Inbox) Do(ctx context.Context, db *sql.DB, eventID string, effect func
 	return ran && err == nil, err
 }
 
-// transact commits what f did, unless it failed.
+// transact runs f in a transaction and commits if f succeeds.
 func transact(ctx context.Context, db *sql.DB, f func(*sql.Tx) error) (err error) {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
@@ -165,9 +158,8 @@ func transact(ctx context.Context, db *sql.DB, f func(*sql.Tx) error) (err error
 	return nil
 }
 
-// Purge forgets up to 10,000 events that were recorded before a time, and gives
-// how many; call it again while it gives as many. An event that comes after it
-// was forgotten has its effect again.
+// Purge deletes up to 10,000 events recorded before the given time and returns how many it deleted. Repeat the call
+// until it returns fewer. If a purged event is redelivered, its effect runs again.
 func (in *Inbox) Purge(ctx context.Context, db *sql.DB, before time.Time) (int64, error) {
 	res, err := db.ExecContext(ctx, in.purge, in.cfg.Consumer, before.UnixMilli())
 	if err != nil {
@@ -176,15 +168,15 @@ func (in *Inbox) Purge(ctx context.Context, db *sql.DB, before time.Time) (int64
 	return res.RowsAffected()
 }
 
-// checkText refuses what a database may refuse, cut or compare differently.
-func checkText(what, s string, limit int) error {
+// checkText rejects strings that a database might reject, truncate or compare differently.
+func checkText(field, s string, limit int) error {
 	if s == "" || len(s) > limit || !utf8.ValidString(s) || strings.ContainsRune(s, 0) {
-		return fmt.Errorf("inbox: %s is %.40q, %d bytes (allowed: 1 to %d bytes of UTF-8 without zero bytes)", what, s, len(s), limit)
+		return fmt.Errorf("inbox: %s is %.40q, %d bytes (allowed: 1 to %d bytes of UTF-8 without zero bytes)", field, s, len(s), limit)
 	}
 	return nil
 }
 
-func tableName(s string) bool {
+func validTableName(s string) bool {
 	parts := strings.Split(s, ".")
 	if len(parts) > 2 {
 		return false

@@ -30,7 +30,7 @@ func add(n int64) func(context.Context, *sql.Tx) error {
 	}
 }
 
-// An event that comes again has no second effect; another consumer has its own.
+// A duplicate event has no second effect; consumers are independent.
 func TestEffectOnce(t *testing.T) {
 	f, db := inboxtest.New()
 	defer db.Close()
@@ -49,7 +49,7 @@ func TestEffectOnce(t *testing.T) {
 	}
 }
 
-// A hundred deliveries at once.
+// A hundred concurrent deliveries have one effect.
 func TestEffectOnceAtOnce(t *testing.T) {
 	f, db := inboxtest.New()
 	defer db.Close()
@@ -73,8 +73,7 @@ func TestEffectOnceAtOnce(t *testing.T) {
 	}
 }
 
-// An effect that fails, or panics, leaves nothing behind: the next delivery, and
-// one that waited for it, has the effect.
+// An effect that fails or panics is rolled back, so the next delivery, or a waiting one, applies it.
 func TestFailedEffect(t *testing.T) {
 	f, db := inboxtest.New()
 	defer db.Close()
@@ -112,8 +111,7 @@ func TestFailedEffect(t *testing.T) {
 	}
 }
 
-// The answer of the commit is lost, whether it took effect or not: the event
-// comes again, and its effect is there once.
+// If the result of a commit is lost, redelivery applies the effect exactly once, whether or not the commit succeeded.
 func TestUnknownCommit(t *testing.T) {
 	for _, landed := range []bool{true, false} {
 		f, db := inboxtest.New()

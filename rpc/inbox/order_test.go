@@ -19,8 +19,7 @@ func logged(s string) func(context.Context, *sql.Tx) error {
 	}
 }
 
-// orderRun sends messages one after the other and writes down what became of
-// each: "seq/next verdict".
+// orderRun delivers messages sequentially and returns each result as "seq/next verdict".
 func orderRun(t *testing.T, in *Inbox, db *sql.DB, key string, messages ...[2]uint64) []string {
 	t.Helper()
 	var out []string
@@ -94,7 +93,7 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// What never comes is skipped, by a person.
+// An operator can skip events that will never arrive.
 func TestSkip(t *testing.T) {
 	f, db := inboxtest.New()
 	defer db.Close()
@@ -115,7 +114,7 @@ func TestSkip(t *testing.T) {
 	if want := []string{"k-1", "k-5", "k-3"}; !slices.Equal(f.Logged(), want) {
 		t.Errorf("effects %q, want %q", f.Logged(), want)
 	}
-	// A key that was never seen may be skipped ahead, too.
+	// Skip also works on a new key.
 	if moved, err := in.Skip(t.Context(), db, "new", 7); err != nil || !moved {
 		t.Errorf("%v, %v", moved, err)
 	}
@@ -124,8 +123,7 @@ func TestSkip(t *testing.T) {
 	}
 }
 
-// An effect that fails moves nothing, and a commit whose answer is lost is sorted
-// out when the event comes again.
+// A failed effect does not advance the key, and redelivery resolves a commit with an unknown result.
 func TestOrderAfterFailure(t *testing.T) {
 	f, db := inboxtest.New()
 	defer db.Close()

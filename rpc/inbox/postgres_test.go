@@ -15,8 +15,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib" // registers the driver "pgx"
 )
 
-// The same on a real PostgreSQL, where COFFER_TEST_POSTGRES names one that the
-// test may make a table in.
+// The inbox works on PostgreSQL. COFFER_TEST_POSTGRES must name a database in which the test may create tables.
 func TestPostgres(t *testing.T) {
 	dsn := os.Getenv("COFFER_TEST_POSTGRES")
 	if dsn == "" {
@@ -68,7 +67,7 @@ func TestPostgres(t *testing.T) {
 	}
 }
 
-// Five events of one key, each from many sides and in no order, with retries.
+// postgresOrder delivers five events of one key concurrently, out of order and with retries.
 func postgresOrder(t *testing.T, in *Inbox, db *sql.DB, effect func(context.Context, *sql.Tx) error) {
 	t.Helper()
 	var mu sync.Mutex

@@ -1,27 +1,26 @@
-// Package participant is for services that take part in sagas: what they promise, and the test of
-// it. It imports ledger/saga and rpc/receiver, so that a service gets no server with it.
+// Package participant defines the contract for services that take part in sagas, and verifies that a service meets
+// it. It is public API, intended for applications, and does not import the server.
 //
-// A saga posts its messages to one URL of the service, as JSON:
+// A saga posts JSON messages to a single URL of the service:
 //
 //	{"message": "try", "key": "o-17/payment", "saga": "o-17", "step": "payment", "with": {"amount": "1250"}}
 //
-//	try      do it, or hold what it needs. The answer's JSON, up to 2 KiB, is the step's result, which later steps may use.
-//	confirm  the saga is done: what was held is final now. Sent only where the definition asks for it.
-//	cancel   undo what the try with this key has done.
+// There are three messages:
 //
-// What a service promises:
+//   - try: perform the step or reserve its resources. The JSON response, up to 2 KiB, is the step's result and is
+//     available to later steps.
+//   - confirm: the saga has completed, so finalize the step. It is sent only if the saga's definition requests it.
+//   - cancel: undo the try with the same key.
 //
-//   - A message that comes again has the same answer and no second effect. The key is the same each
-//     time.
-//   - 2xx says that it was done. 409 or 422 say that it was not, and never will be. Anything else,
-//     and no answer, leaves it open: the message comes again.
-//   - A cancel without a try is taken (2xx), and so is one that comes again. A try that comes after
-//     its cancel is refused: it was late.
-//   - What is confirmed is not cancelled: such a cancel is refused.
-//   - Keys are those of one tenant. A service that several tenants use tells them apart by the URL
-//     that each has, or by the signing key.
-//   - Messages are signed as webhooks are ([receiver.Verifier] reads the signature). One that is
-//     not is refused.
+// A service must meet this contract:
 //
-// [Verify] tries all of it on a running service; "coffer saga verify" does so on the command line.
+//   - A repeated message has the same key, gets the same response and has no further effect.
+//   - Status 2xx means success. Status 409 or 422 means permanent rejection. After any other status, or no response,
+//     the outcome is unknown and the message is retried.
+//   - A cancel succeeds even if it is repeated or no try preceded it. A try that arrives after its cancel is rejected.
+//   - A cancel after a confirm is rejected.
+//   - Keys are unique only within a tenant. A service shared by tenants must distinguish them by URL or signing key.
+//   - Messages are signed like webhooks (see [receiver.Verifier]). A message without a valid signature is rejected.
+//
+// [Verify] tests a running service against the contract, as does the command "coffer saga verify".
 package participant

@@ -17,119 +17,119 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// Service is a participant that is verified.
+// Service describes the participant to verify.
 type Service struct {
 	URL string
 	// Key signs the messages.
 	Key receiver.Key
-	// With is what the tries ask for: something that the service can do and undo.
+	// With is the payload of each try. It must request something that the service can do and undo.
 	With json.RawMessage
-	// Confirms: the service takes confirmations, too. One try is confirmed then, and stays.
+	// Confirms enables the check of confirm messages. That check confirms one try, whose effect is permanent.
 	Confirms bool
-	// Client is http.DefaultClient where it is nil.
+	// Client is the HTTP client. If nil, http.DefaultClient is used.
 	Client *http.Client
 }
 
-// Finding is a part of the contract, and why it does not hold; a nil Err: it does.
+// Finding is the result of checking one requirement of the contract. Promise describes the requirement, and Err is
+// nil if the service meets it.
 type Finding struct {
 	Promise string
 	Err     error
 }
 
-// promise is a part of the contract. Each is tried under a key of its own.
-type promise struct {
-	says  string
-	holds func(*session) error
-	// confirms: it is only for services that take confirmations.
+// requirement is one part of the contract. Each is checked with its own key.
+type requirement struct {
+	description string
+	check       func(*session) error
+	// confirms is set if the requirement applies only to services that accept confirm messages.
 	confirms bool
 }
 
-var promises = []promise{
-	{says: "a try that comes again has the same answer", holds: func(s *session) error {
+var requirements = []requirement{
+	{description: "a repeated try gets the same response", check: func(s *session) error {
 		defer s.undo()
-		first, err := s.taken(saga.Try)
+		first, err := s.expectAccepted(saga.Try)
 		if err != nil {
 			return err
 		}
-		again, err := s.taken(saga.Try)
-		if err == nil && again != first {
-			err = fmt.Errorf("the first answer was %.80q, the second is %.80q", first, again)
+		second, err := s.expectAccepted(saga.Try)
+		if err == nil && second != first {
+			err = fmt.Errorf("the first response was %.80q, the second was %.80q", first, second)
 		}
 		return err
 	}},
-	{says: "a try that comes twice at once has one answer", holds: func(s *session) error {
+	{description: "concurrent duplicate tries get the same response", check: func(s *session) error {
 		defer s.undo()
-		var answers [2]string
+		var responses [2]string
 		var errs [2]error
 		var wg sync.WaitGroup
-		for i := range answers {
-			wg.Go(func() { answers[i], errs[i] = s.taken(saga.Try) })
+		for i := range responses {
+			wg.Go(func() { responses[i], errs[i] = s.expectAccepted(saga.Try) })
 		}
 		wg.Wait()
-		if errs[0] == nil && errs[1] == nil && answers[0] != answers[1] {
-			return fmt.Errorf("the answers are %.80q and %.80q", answers[0], answers[1])
+		if errs[0] == nil && errs[1] == nil && responses[0] != responses[1] {
+			return fmt.Errorf("the responses are %.80q and %.80q", responses[0], responses[1])
 		}
 		return errors.Join(errs[:]...)
 	}},
-	{says: "a cancel is taken, also when it comes again", holds: func(s *session) error {
-		return s.all(saga.Try, saga.Cancel, saga.Cancel)
+	{description: "a cancel is accepted, even if repeated", check: func(s *session) error {
+		return s.expectAllAccepted(saga.Try, saga.Cancel, saga.Cancel)
 	}},
-	{says: "a cancel is taken although there was no try", holds: func(s *session) error {
-		return s.all(saga.Cancel)
+	{description: "a cancel without a try is accepted", check: func(s *session) error {
+		return s.expectAllAccepted(saga.Cancel)
 	}},
-	{says: "a try that comes after its cancel is refused", holds: func(s *session) error {
-		if err := s.all(saga.Cancel); err != nil {
+	{description: "a try after its cancel is rejected", check: func(s *session) error {
+		if err := s.expectAllAccepted(saga.Cancel); err != nil {
 			return err
 		}
-		return s.refused(saga.Try)
+		return s.expectRejected(saga.Try)
 	}},
-	{says: "a try that comes again after its cancel is refused", holds: func(s *session) error {
-		if err := s.all(saga.Try, saga.Cancel); err != nil {
+	{description: "a try repeated after its cancel is rejected", check: func(s *session) error {
+		if err := s.expectAllAccepted(saga.Try, saga.Cancel); err != nil {
 			return err
 		}
-		return s.refused(saga.Try)
+		return s.expectRejected(saga.Try)
 	}},
-	{says: "a confirm is taken, also when it comes again, and no cancel after it", confirms: true, holds: func(s *session) error {
-		if err := s.all(saga.Try, saga.Confirm, saga.Confirm); err != nil {
+	{description: "a confirm is accepted, even if repeated, and a later cancel is rejected", confirms: true, check: func(s *session) error {
+		if err := s.expectAllAccepted(saga.Try, saga.Confirm, saga.Confirm); err != nil {
 			return err
 		}
-		return s.refused(saga.Cancel)
+		return s.expectRejected(saga.Cancel)
 	}},
-	{says: "a message with a wrong signature is refused", holds: func(s *session) error {
+	{description: "a message with a wrong signature is rejected", check: func(s *session) error {
 		s.key, _ = receiver.ParseKey(s.key.ID, receiver.NewSecret())
 		status, _, err := s.send(saga.Cancel)
 		if err == nil && (status < 400 || status >= 500) {
-			err = fmt.Errorf("it was answered with status %d (allowed: 401)", status)
+			err = fmt.Errorf("the response has status %d (allowed: 401)", status)
 		}
 		return err
 	}},
 }
 
-// Verify tries a service on its promises, each under a key that was never used before. It leaves
-// nothing behind but what was confirmed, and what a service does not undo though it should. An
-// error is one of the call, not of the service.
+// Verify checks s against each requirement of the contract, using a new key for each. It cancels every try except the
+// one it confirms. Contract violations are reported as findings; the error is non-nil only if ctx is done.
 func Verify(ctx context.Context, s Service) ([]Finding, error) {
 	if s.Client == nil {
 		s.Client = http.DefaultClient
 	}
-	asks := *s.Client // as a node does it
-	asks.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	s.Client = &asks
+	httpClient := *s.Client // do not follow redirects, like a Coffer node
+	httpClient.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	s.Client = &httpClient
 	var out []Finding
-	for _, p := range promises {
+	for _, p := range requirements {
 		if p.confirms && !s.Confirms {
 			continue
 		}
-		err := p.holds(&session{Service: s, ctx: ctx, key: s.Key, saga: "verify-" + strings.ToLower(rand.Text())})
+		err := p.check(&session{Service: s, ctx: ctx, key: s.Key, saga: "verify-" + strings.ToLower(rand.Text())})
 		if ctx.Err() != nil {
 			return out, ctx.Err()
 		}
-		out = append(out, Finding{p.says, err})
+		out = append(out, Finding{p.description, err})
 	}
 	return out, nil
 }
 
-// session is one saga with one step.
+// session simulates a saga with one step.
 type session struct {
 	Service
 	ctx  context.Context //nolint:containedctx // a session is a part of Verify
@@ -137,7 +137,7 @@ type session struct {
 	saga string
 }
 
-func (s *session) send(m saga.Message) (status int, answer string, err error) {
+func (s *session) send(m saga.Message) (status int, response string, err error) {
 	const step = "verify"
 	body, err := json.Marshal(saga.Body{Message: m, Key: s.saga + "/" + step, Saga: s.saga, Step: step, With: s.With})
 	if err != nil {
@@ -154,33 +154,33 @@ func (s *session) send(m saga.Message) (status int, answer string, err error) {
 		return 0, "", err
 	}
 	defer res.Body.Close() //nolint:errcheck // read only
-	said, err := io.ReadAll(io.LimitReader(res.Body, 64<<10))
-	return res.StatusCode, strings.TrimSpace(string(said)), err
+	data, err := io.ReadAll(io.LimitReader(res.Body, 64<<10))
+	return res.StatusCode, strings.TrimSpace(string(data)), err
 }
 
-// taken sends a message that has to be done.
-func (s *session) taken(m saga.Message) (string, error) {
-	status, answer, err := s.send(m)
+// expectAccepted sends a message that must succeed and returns the response body.
+func (s *session) expectAccepted(m saga.Message) (string, error) {
+	status, response, err := s.send(m)
 	if err == nil && (status < 200 || status >= 300) {
-		err = fmt.Errorf("%s was answered with status %d (allowed: 2xx): %.80q", m, status, answer)
+		err = fmt.Errorf("%s returned status %d (allowed: 2xx): %.80q", m, status, response)
 	}
-	return answer, err
+	return response, err
 }
 
-func (s *session) all(messages ...saga.Message) error {
+func (s *session) expectAllAccepted(messages ...saga.Message) error {
 	for _, m := range messages {
-		if _, err := s.taken(m); err != nil {
+		if _, err := s.expectAccepted(m); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// refused sends a message that must not be done.
-func (s *session) refused(m saga.Message) error {
-	status, answer, err := s.send(m)
+// expectRejected sends a message that must be rejected.
+func (s *session) expectRejected(m saga.Message) error {
+	status, response, err := s.send(m)
 	if err == nil && status != http.StatusConflict && status != http.StatusUnprocessableEntity {
-		err = fmt.Errorf("%s was answered with status %d (allowed: 409 or 422): %.80q", m, status, answer)
+		err = fmt.Errorf("%s returned status %d (allowed: 409 or 422): %.80q", m, status, response)
 	}
 	return err
 }

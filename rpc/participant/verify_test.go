@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 )
 
-// broken are the promises that do not hold of a service, by their first words.
+// broken returns the descriptions of the requirements that h violates.
 func broken(t *testing.T, h http.Handler) (out []string) {
 	t.Helper()
 	srv := httptest.NewServer(h)
@@ -30,12 +30,12 @@ func broken(t *testing.T, h http.Handler) (out []string) {
 	return out
 }
 
-// The contract test passes a service that keeps the contract, and finds each of the usual faults.
+// Verify passes a conforming service and detects each common violation.
 func TestVerify(t *testing.T) {
 	if got := broken(t, &participanttest.Service{}); got != nil {
 		t.Errorf("a good service breaks %q", got)
 	}
-	var mu sync.Mutex // of seen: some messages come at once
+	var mu sync.Mutex // guards seen; some messages arrive concurrently
 	seen := map[string]bool{}
 	for name, tc := range map[string]struct {
 		fault func(saga.Body) int
@@ -47,20 +47,20 @@ func TestVerify(t *testing.T) {
 			}
 			seen[b.Key] = true
 			return 0
-		}, "a cancel is taken although there was no try"},
+		}, "a cancel without a try is accepted"},
 		"a late try takes effect": {func(b saga.Body) int {
 			if b.Message == saga.Try {
 				return http.StatusOK
 			}
 			return 0
-		}, "a try that comes after its cancel is refused"},
+		}, "a try after its cancel is rejected"},
 		"a second cancel is an error": {func(b saga.Body) int {
 			if b.Message == saga.Cancel && seen["c"+b.Key] {
 				return http.StatusGone
 			}
 			seen["c"+b.Key] = b.Message == saga.Cancel
 			return 0
-		}, "a cancel is taken, also when it comes again"},
+		}, "a cancel is accepted, even if repeated"},
 	} {
 		fault := func(b saga.Body) int {
 			mu.Lock()

@@ -1,50 +1,44 @@
-// Package receiver is the other end of the sinks: what a consumer of events
-// needs. It imports ledger/event and rpc/inbox, so that a consumer gets no server
-// with it.
+// Package receiver verifies and handles Coffer's webhook events. It is public API, intended for applications, and
+// does not import the server.
 //
-//	POST ─▶ [Receiver]: signature ─▶ time ─▶ event ─▶ Handle ─┬─ nil ────────▶ 204, the event is done with
-//	                                                          ├─ *inbox.Gap ─▶ 425, again in a second
-//	                                                          ├─ ErrRefused ─▶ 422, never again
-//	                                                          └─ other ──────▶ 500, again later
+// [Receiver] verifies a request's signature and timestamp, parses the event and calls Config.Handle. The result
+// determines the response and what the sender does next:
 //
-// What the sender makes of an answer concerns the event's key alone, which is one
-// reservation or job: later events of that key wait, and all others are delivered.
+//	nil          204  The sender delivers the key's next event.
+//	*inbox.Gap   425  The event is early. The sender retries after Retry-After (1 s).
+//	ErrRefused   422  After five attempts (relay.tries) the key is parked until an
+//	                  operator retries or skips the event.
+//	other error  500  The sender retries with exponential backoff from 100 ms to 1 h,
+//	                  as it does after a panic or no response. After about six hours
+//	                  (relay.failing_tries) the key is parked.
 //
-//	2xx             the consumer has the event: its next one follows
-//	425             it came too early: it is sent again after Retry-After
-//	422             it will never be taken: after five tries (relay.tries) the key
-//	                waits for a person, who retries or skips the event
-//	500, a panic,   it may be taken later: it is sent again after 100 ms, then after
-//	no answer       twice as long each time, up to an hour; after some six hours
-//	                (relay.failing_tries) the key waits for a person
+// A failure affects only the event's key, which identifies one reservation or charge. Later events of that key wait;
+// all other keys are still delivered.
 //
-// So an ordinary error is the right one for what passes, such as a database that is
-// away, and ErrRefused for what does not, such as an order that never existed. A
-// consumer that fails on everything is left alone, and tried again every 30 s or
-// more often: nothing is lost, and no key is blamed.
+// Return an ordinary error for a temporary failure, such as a database outage, and [ErrRefused] for a permanent one,
+// such as an unknown order. If a consumer fails on every event, the sender pauses and retries at least every 30 s. No
+// event is lost and no key is parked.
 //
-// [InOrder] makes a Handle of an SQL effect: once per event, in order per key. It
-// and [Message] serve events that came another way, by NATS, Kafka or Subscribe,
-// just as well. An event of a type that is not known is acknowledged: it is of a
-// later version, or the ping that tests a webhook.
+// [InOrder] builds a handler that applies an SQL effect once per event, in order per key. InOrder and [Message] also
+// work for events from NATS, Kafka or Subscribe. Events of an unknown type, from a later version or a webhook ping,
+// are acknowledged.
 //
-// A sink that leaves types out leaves gaps: what relies on the order must get all
-// types but the internal ones.
+// A sink that filters out event types creates sequence gaps. A consumer that relies on order must receive all types
+// except the internal ones.
 //
 // # Signatures
 //
-// A webhook request is signed in the form of Standard Webhooks
-// (www.standardwebhooks.com), and any library of theirs verifies it:
+// Requests are signed according to Standard Webhooks (www.standardwebhooks.com), so any library for that standard can
+// verify them:
 //
-//	webhook-id:        the event's id, the same on every delivery
-//	webhook-timestamp: when this request was made, in seconds since 1970
-//	webhook-signature: v1,BASE64 of HMAC-SHA256(secret, "ID.TIMESTAMP.BODY"), once for each key
-//	webhook-key-id:    the key of the first signature, not part of that standard
+//	webhook-id:        the event ID, the same on every delivery
+//	webhook-timestamp: the time of this request, in Unix seconds
+//	webhook-signature: v1,BASE64 of HMAC-SHA256(secret, "ID.TIMESTAMP.BODY"), one per key
+//	webhook-key-id:    the key of the first signature (not part of the standard)
 //
-// A secret is "whsec_" and 24 to 64 random bytes in base64. To rotate: add the
-// new key to the sink's configuration after the old one, give it to the receiver,
-// and then remove the old one from the sink.
+// A secret is "whsec_" followed by 24 to 64 random bytes in base64. To rotate keys, add the new key to the sink after
+// the old one, add it to the receiver, and then remove the old key from the sink.
 //
-// The signature covers id and time, so a request that was listened to is of no
-// use after the tolerance, and within it the id says that it was seen before.
+// The signature covers the ID and the timestamp. A replayed request is rejected once the tolerance has passed; before
+// that, its ID identifies it as a duplicate.
 package receiver

@@ -15,13 +15,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// A service that gives points for what was paid, once and in order.
+// This example awards loyalty points for each payment, exactly once and in order.
 func Example() {
-	secret := receiver.NewSecret() // what "coffer events sinks create" printed
-	_, db := inboxtest.New()       // a PostgreSQL, in earnest
+	secret := receiver.NewSecret() // printed by "coffer events sinks create"
+	_, db := inboxtest.New()       // use PostgreSQL in production
 	defer db.Close()
 
-	key, err := receiver.ParseKey("1", secret) // the id it printed with it
+	key, err := receiver.ParseKey("1", secret) // the key ID printed with the secret
 	if err != nil {
 		panic(err)
 	}
@@ -29,8 +29,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	// in.Schema() has the statements that make its tables, for the migrations of
-	// the service.
+	// Add the statements from in.Schema() to the service's migrations.
 	hook, err := receiver.New(receiver.Config{
 		Keys: []receiver.Key{key},
 		Handle: receiver.InOrder(in, db, func(ctx context.Context, tx *sql.Tx, e *event.Event) error {
@@ -43,8 +42,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	// http.Handle("/coffer", hook); here a request that comes twice, and one that
-	// overtook another:
+	// A real service calls http.Handle("/coffer", hook). Here we send a duplicate and an out-of-order event.
 	for _, e := range []*event.Event{committed(7, 1), committed(7, 1), committed(7, 3)} {
 		body, err := e.MarshalJSON()
 		if err != nil {

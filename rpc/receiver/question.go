@@ -11,10 +11,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// Questions is the endpoint of a payment channel: it verifies each question and answers with what know says
-// of the payment, or of its refund where the question names one. An error says nothing about the money, and the
-// question comes again. keys are the active ones.
-func Questions(know func(context.Context, payment.Question) (payment.Answer, error), keys ...Key) (http.Handler, error) {
+// Questions returns the HTTP handler for a payment channel's status queries. The handler verifies each query with the
+// active keys and responds with the status that lookup returns for the payment, or for its refund if the query names
+// one. If lookup returns an error, the status stays unknown and Coffer retries.
+func Questions(lookup func(context.Context, payment.Question) (payment.Answer, error), keys ...Key) (http.Handler, error) {
 	v, err := NewVerifier(0, keys...)
 	if err != nil {
 		return nil, fmt.Errorf("questions: %w", err)
@@ -33,12 +33,12 @@ func Questions(know func(context.Context, payment.Question) (payment.Answer, err
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		a, err := know(req.Context(), q)
-		if err != nil { // what it is is not the sender's business
-			http.Error(w, "the channel cannot tell", http.StatusServiceUnavailable)
+		a, err := lookup(req.Context(), q)
+		if err != nil { // do not leak the error to the sender
+			http.Error(w, "the status lookup failed", http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(a) // who hung up asks again
+		_ = json.NewEncoder(w).Encode(a) // a sender that disconnected will retry
 	}), nil
 }

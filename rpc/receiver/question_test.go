@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// A small endpoint for a payment channel: it looks each payment up where the channel's own client would ask.
+// This example serves status queries for a payment channel by looking up each payment.
 func ExampleQuestions() {
 	key, err := receiver.ParseKey("1", "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz") // as in the channel's configuration
 	if err != nil {
@@ -32,7 +32,7 @@ func ExampleQuestions() {
 	if err != nil {
 		panic(err)
 	}
-	// http.ListenAndServe(":8080", endpoint) would serve it. This is what it answers:
+	// A real service calls http.ListenAndServe(":8080", endpoint). Here we print the responses.
 	for _, id := range []string{"p-1", "p-2", "p-3"} {
 		body := fmt.Appendf(nil, `{"payment_id":%q,"amount_minor":"9990","currency":"BRL"}`, id)
 		req := httptest.NewRequest(http.MethodPost, "/", bytes.NewReader(body))

@@ -16,31 +16,29 @@ import (
 )
 
 const (
-	// MaxBody bounds a request; an event is much smaller.
+	// MaxBody is the maximum request body size in bytes. Events are much smaller.
 	MaxBody = 256 << 10
-	// gapRetry is how soon an event that came too early is asked for again.
+	// gapRetry is the Retry-After delay for an event that arrived too early.
 	gapRetry = time.Second
 )
 
-// ErrRefused says, wrapped in the error of a Handle, that it will never take the
-// event: there is no use in sending it again. Its text is told to the sender.
+// ErrRefused indicates that an event is rejected permanently, so retrying is pointless. Wrap it in the error that
+// Config.Handle returns. The error's message is sent to the sender.
 var ErrRefused = errors.New("refused")
 
-// Config is a webhook's other end.
+// Config configures a Receiver.
 type Config struct {
-	// Keys are the active ones, 1 to MaxKeys.
+	// Keys are the active signing keys, 1 to MaxKeys.
 	Keys []Key
-	// Tolerance is how far a request's time may be from now; 0 means
+	// Tolerance is the maximum difference between a request's timestamp and the current time. Zero means
 	// DefaultTolerance.
 	Tolerance time.Duration
-	// Handle takes an event, for good, or returns an error. It is called
-	// concurrently, and may get an event it had: InOrder makes one that cares
-	// for that. While an event fails, later ones of its key wait, and no others.
-	// An error that will not pass should be ErrRefused: a person then learns of it
-	// in seconds, and not after hours of tries.
+	// Handle processes an event durably or returns an error. It is called concurrently and may receive duplicates;
+	// see [InOrder]. While an event fails, only later events of the same key wait. Wrap ErrRefused for permanent
+	// failures, so that operators find out in seconds rather than after hours of retries.
 	Handle func(context.Context, *event.Event) error
-	// Failed, if not nil, is told why a request was not taken; id is empty when
-	// the signature does not verify.
+	// Failed, if not nil, is called with the error of each failed request. id is empty if the signature was not
+	// verified.
 	Failed func(ctx context.Context, id string, err error)
 }
 
@@ -51,35 +49,35 @@ type Receiver struct {
 	verifier *Verifier
 }
 
-// New checks the configuration.
+// New validates cfg and returns a Receiver.
 func New(cfg Config) (*Receiver, error) {
 	v, err := NewVerifier(cfg.Tolerance, cfg.Keys...)
 	if err != nil {
 		return nil, fmt.Errorf("receiver: %w", err)
 	}
 	if cfg.Handle == nil {
-		return nil, errors.New("receiver: Handle is missing")
+		return nil, errors.New("receiver: Handle is required")
 	}
 	return &Receiver{cfg: cfg, verifier: v}, nil
 }
 
-// ServeHTTP takes one event, or says why not.
+// ServeHTTP handles the delivery of one event.
 func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	id, err := r.take(w, req)
-	var a *refusal
+	id, err := r.receive(w, req)
+	var statusErr *statusError
 	var gap *inbox.Gap
 	switch {
 	case err == nil:
 		w.WriteHeader(http.StatusNoContent)
 		return
-	case errors.As(err, &a):
-		http.Error(w, a.Error(), a.status)
+	case errors.As(err, &statusErr):
+		http.Error(w, statusErr.Error(), statusErr.status)
 	case errors.As(err, &gap):
 		w.Header().Set("Retry-After", strconv.Itoa(int(gapRetry.Seconds())))
 		http.Error(w, "an earlier event of this key is missing", http.StatusTooEarly)
 	case errors.Is(err, ErrRefused):
 		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
-	default: // what it is is not the sender's business
+	default: // do not leak the error to the sender
 		http.Error(w, "not taken", http.StatusInternalServerError)
 	}
 	if r.cfg.Failed != nil {
@@ -87,58 +85,56 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// refusal is an error that has a status of its own.
-type refusal struct {
+// statusError is an error with an HTTP status code.
+type statusError struct {
 	status int
 	err    error
 }
 
-func (r *refusal) Error() string { return r.err.Error() }
-func (r *refusal) Unwrap() error { return r.err }
+func (r *statusError) Error() string { return r.err.Error() }
+func (r *statusError) Unwrap() error { return r.err }
 
-func (r *Receiver) take(w http.ResponseWriter, req *http.Request) (id string, err error) {
+func (r *Receiver) receive(w http.ResponseWriter, req *http.Request) (id string, err error) {
 	if req.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
-		return "", &refusal{http.StatusMethodNotAllowed, fmt.Errorf("method is %.20q (allowed: POST)", req.Method)}
+		return "", &statusError{http.StatusMethodNotAllowed, fmt.Errorf("method is %.20q (allowed: POST)", req.Method)}
 	}
 	if t, _, err := mime.ParseMediaType(req.Header.Get("Content-Type")); err != nil || t != event.ContentType {
-		return "", &refusal{http.StatusUnsupportedMediaType, fmt.Errorf("content type is %.80q (allowed: %s)", t, event.ContentType)}
+		return "", &statusError{http.StatusUnsupportedMediaType, fmt.Errorf("content type is %.80q (allowed: %s)", t, event.ContentType)}
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, MaxBody))
-	var large *http.MaxBytesError
+	var tooLarge *http.MaxBytesError
 	switch {
-	case errors.As(err, &large):
-		return "", &refusal{http.StatusRequestEntityTooLarge, fmt.Errorf("the body is larger than %d bytes", MaxBody)}
+	case errors.As(err, &tooLarge):
+		return "", &statusError{http.StatusRequestEntityTooLarge, fmt.Errorf("the body is larger than %d bytes", MaxBody)}
 	case err != nil:
 		return "", fmt.Errorf("read the request: %w", err)
 	}
 	id, err = r.verifier.Verify(req.Header, body, time.Now())
 	if err != nil {
-		return "", &refusal{http.StatusUnauthorized, err}
+		return "", &statusError{http.StatusUnauthorized, err}
 	}
 	e, err := event.Parse(body)
 	switch {
 	case errors.Is(err, event.ErrUnknownType):
 		return id, nil
 	case err != nil:
-		return id, &refusal{http.StatusBadRequest, err}
+		return id, &statusError{http.StatusBadRequest, err}
 	case e.ID() != id:
-		return id, &refusal{http.StatusBadRequest, fmt.Errorf("%s is not the event's id %s", HeaderID, e.ID())}
+		return id, &statusError{http.StatusBadRequest, fmt.Errorf("%s is not the event's id %s", HeaderID, e.ID())}
 	}
 	return id, r.cfg.Handle(req.Context(), e)
 }
 
-// Message is an event as an inbox sees it. The order begins anew with the store's
-// incarnation: a store that was restored from an older copy numbers again what
-// the copy had not. What the copy had came under the incarnation before, so from
-// the second on a key may begin in its middle.
+// Message converts an event to an inbox message. The ordering key includes the store's incarnation, because a store
+// restored from an older copy reuses the sequence numbers issued after that copy. Earlier events belong to the
+// previous incarnation, so from the second incarnation on a key may start mid-sequence.
 func Message(e *event.Event) inbox.Message {
 	return inbox.Message{ID: e.ID(), Key: strconv.FormatUint(e.At.Incarnation, 10) + "/" + e.Key(), Seq: e.Sequence(), Next: e.Next(), Midway: e.At.Incarnation > 1}
 }
 
-// InOrder is a Handle whose effect runs once per event, in order per key, in a
-// transaction that it must use for all it changes. Internal events are left
-// alone.
+// InOrder returns a Config.Handle function that runs effect once per event, in order per key. effect must make all
+// its changes in the given transaction. Internal events are ignored.
 func InOrder(in *inbox.Inbox, db *sql.DB, effect func(context.Context, *sql.Tx, *event.Event) error) func(context.Context, *event.Event) error {
 	return func(ctx context.Context, e *event.Event) error {
 		if e.Internal() {

@@ -25,7 +25,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// committed is event seq of an order.
+// committed returns the event with sequence number seq of an order.
 func committed(order, seq int) *event.Event {
 	var at event.Position
 	at.Incarnation, at.Index = 1, uint32(order)
@@ -48,7 +48,7 @@ func keyOf(t testing.TB, id, secret string) receiver.Key {
 	return k
 }
 
-// request is a signed one for an event, made at a time.
+// request returns a request for e, signed at the given time.
 func request(t testing.TB, k receiver.Key, e *event.Event, at time.Time) *http.Request {
 	t.Helper()
 	body, err := e.MarshalJSON()
@@ -128,8 +128,8 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// faulty stands between sender and receiver. By a hash of the request and its
-// number it fails before, loses the answer, or passes the request on twice.
+// faulty is an unreliable proxy. Based on a hash of the request and its number, it drops the request, drops the
+// response or forwards the request twice.
 type faulty struct {
 	to    http.Handler
 	mu    sync.Mutex
@@ -147,7 +147,7 @@ func (f *faulty) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = fmt.Fprint(h, id, "/", n)
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		return // the sender went away
+		return // the sender disconnected
 	}
 	pass := func(w http.ResponseWriter) {
 		f.all.Add(1)
@@ -169,15 +169,14 @@ func (f *faulty) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Two relays that both think they own the events, a network that loses answers
-// and repeats requests, a database that loses commits: every effect is there
-// once, and in order per key.
+// Every effect is applied once and in order per key, despite two competing relays, lost responses, duplicate requests
+// and lost commits.
 func TestExactlyOnce(t *testing.T) {
 	const orders, each = 25, 8
 	secret := receiver.NewSecret()
 	f, db := inboxtest.New()
 	defer db.Close()
-	go func() { // nobody looks at who waits
+	go func() { // discard wait notifications
 		for range f.Waits {
 		}
 	}()
@@ -213,7 +212,7 @@ func TestExactlyOnce(t *testing.T) {
 			}
 			defer s.Close()
 			var left []*event.Event
-			for seq := each; seq >= 1; seq-- { // relay 0 begins backwards: gaps, too
+			for seq := each; seq >= 1; seq-- { // relay 0 starts in reverse order to create gaps
 				for o := range orders {
 					if relay == 0 {
 						left = append(left, committed(o, seq))
@@ -269,8 +268,8 @@ func TestMessage(t *testing.T) {
 	}
 }
 
-// A reservation goes on in a store that was restored from a copy: what the copy
-// had of it came under the incarnation before, so there it begins in the middle.
+// After a restore, a reservation's events continue mid-sequence, because its earlier events belong to the previous
+// incarnation.
 func TestInOrderAfterARestore(t *testing.T) {
 	f, db := inboxtest.New()
 	defer db.Close()

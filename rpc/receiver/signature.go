@@ -23,18 +23,18 @@ const (
 	HeaderKeyID     = "webhook-key-id"
 )
 
-// Bounds of keys and signatures.
+// Limits for keys and signatures.
 const (
-	// MaxKeys is how many keys may be active at once.
+	// MaxKeys is the maximum number of active keys.
 	MaxKeys = 8
-	// MaxKeyID is the longest name of a key, in bytes.
+	// MaxKeyID is the maximum length of a key ID, in bytes.
 	MaxKeyID = 64
-	// MinSecret and MaxSecret are the bytes of a secret, without its base64.
+	// MinSecret and MaxSecret bound the decoded length of a secret, in bytes.
 	MinSecret = 24
 	MaxSecret = 64
-	// DefaultTolerance is how far a request's time may be from now.
+	// DefaultTolerance is the default maximum clock difference for a request's timestamp.
 	DefaultTolerance = 5 * time.Minute
-	// maxSignatures bounds the signatures that one request may carry.
+	// maxSignatures is the maximum number of signatures checked per request.
 	maxSignatures = 8
 )
 
@@ -44,27 +44,27 @@ const (
 	newSecretSize = 32
 )
 
-// What Verify refuses a request for.
+// Errors returned by [Verifier.Verify].
 var (
-	// ErrSignature: no key that is known signed it, or it was changed.
+	// ErrSignature indicates that the request was modified or not signed by an active key.
 	ErrSignature = errors.New("the signature does not verify")
-	// ErrTimestamp: it was made too long ago, or by a clock that is ahead.
+	// ErrTimestamp indicates that the request's timestamp is too far in the past or future.
 	ErrTimestamp = errors.New("the timestamp is out of tolerance")
 )
 
-// Key signs and verifies. It does not print its secret.
+// Key is a signing key. Formatting a Key never prints its secret.
 type Key struct {
 	ID     string
 	secret []byte
 }
 
-// String is the key's id.
+// String returns the key's ID.
 func (k Key) String() string { return k.ID }
 
-// GoString is the key's id.
+// GoString returns the key's ID.
 func (k Key) GoString() string { return k.ID }
 
-// ParseKey makes a key of its name and its secret, "whsec_" and base64.
+// ParseKey returns the key with the given ID and secret. The secret is "whsec_" followed by base64.
 func ParseKey(id, secret string) (Key, error) {
 	if id == "" || len(id) > MaxKeyID || strings.ContainsFunc(id, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Key{}, fmt.Errorf("key id is %.80q (allowed: 1 to %d printable ASCII characters without spaces)", id, MaxKeyID)
@@ -76,15 +76,15 @@ func ParseKey(id, secret string) (Key, error) {
 	return Key{ID: id, secret: b}, nil
 }
 
-// NewSecret makes a random secret in the form that ParseKey reads.
+// NewSecret returns a random secret in the format that ParseKey accepts.
 func NewSecret() string {
 	b := make([]byte, newSecretSize)
 	_, _ = rand.Read(b) // never fails
 	return secretPrefix + base64.StdEncoding.EncodeToString(b)
 }
 
-// Sign sets the headers that sign a request made at a time. An id that would not survive a header
-// is percent-encoded.
+// Sign sets the signature headers of a request sent at the given time. An id that is not safe in a header is
+// percent-encoded.
 func (k Key) Sign(h http.Header, id string, at time.Time, body []byte) {
 	id, stamp := headerSafe(id), strconv.FormatInt(at.Unix(), 10)
 	h.Set(HeaderID, id)
@@ -117,14 +117,14 @@ func (k Key) mac(id, stamp string, body []byte) []byte {
 	return m.Sum(nil)
 }
 
-// Verifier verifies requests. It is safe for concurrent use.
+// Verifier verifies request signatures. It is safe for concurrent use.
 type Verifier struct {
 	keys      map[string]Key
 	tolerance time.Duration
 }
 
-// NewVerifier takes the active keys, 1 to MaxKeys with different ids, and the
-// tolerance; 0 means DefaultTolerance.
+// NewVerifier returns a Verifier for 1 to MaxKeys active keys with distinct IDs. A zero tolerance means
+// DefaultTolerance.
 func NewVerifier(tolerance time.Duration, keys ...Key) (*Verifier, error) {
 	if tolerance == 0 {
 		tolerance = DefaultTolerance
@@ -137,8 +137,8 @@ func NewVerifier(tolerance time.Duration, keys ...Key) (*Verifier, error) {
 	}
 	v := &Verifier{keys: map[string]Key{}, tolerance: tolerance}
 	for _, k := range keys {
-		if _, twice := v.keys[k.ID]; twice || len(k.secret) == 0 {
-			return nil, fmt.Errorf("key %q is there twice, or was not made by ParseKey", k.ID)
+		if _, duplicate := v.keys[k.ID]; duplicate || len(k.secret) == 0 {
+			return nil, fmt.Errorf("key %q is a duplicate or was not created by ParseKey", k.ID)
 		}
 		v.keys[k.ID] = k
 	}
@@ -149,36 +149,36 @@ func NewVerifier(tolerance time.Duration, keys ...Key) (*Verifier, error) {
 func signatures(h http.Header) (all [][]byte) {
 	fields := strings.Fields(h.Get(HeaderSignature))
 	for _, s := range fields[:min(len(fields), maxSignatures)] {
-		text, isV1 := strings.CutPrefix(s, schemePrefix)
-		if mac, err := base64.StdEncoding.DecodeString(text); isV1 && err == nil {
+		encoded, isV1 := strings.CutPrefix(s, schemePrefix)
+		if mac, err := base64.StdEncoding.DecodeString(encoded); isV1 && err == nil {
 			all = append(all, mac)
 		}
 	}
 	return all
 }
 
-// Verify returns the id of a request that one of the keys signed within the
-// tolerance of now. Its errors are ErrSignature and ErrTimestamp.
+// Verify checks that an active key signed the request and that its timestamp is within the tolerance of now, and
+// returns the request's ID. Errors wrap ErrSignature or ErrTimestamp.
 func (v *Verifier) Verify(h http.Header, body []byte, now time.Time) (id string, err error) {
 	id, stamp := h.Get(HeaderID), h.Get(HeaderTimestamp)
-	named, given := h.Get(HeaderKeyID), signatures(h)
-	cosigned := len(given) > 1 // the header names only the first of the keys
-	if _, ok := v.keys[named]; !ok && !cosigned {
-		return "", fmt.Errorf("%w: %s is %.80q, which is no active key", ErrSignature, HeaderKeyID, named)
+	keyID, sigs := h.Get(HeaderKeyID), signatures(h)
+	cosigned := len(sigs) > 1 // the header names only the first key
+	if _, ok := v.keys[keyID]; !ok && !cosigned {
+		return "", fmt.Errorf("%w: %s is %.80q, which is not an active key", ErrSignature, HeaderKeyID, keyID)
 	}
-	good := false
+	valid := false
 	for _, k := range v.keys {
-		if k.ID == named || cosigned {
+		if k.ID == keyID || cosigned {
 			want := k.mac(id, stamp, body)
-			good = good || slices.ContainsFunc(given, func(got []byte) bool { return hmac.Equal(got, want) })
+			valid = valid || slices.ContainsFunc(sigs, func(got []byte) bool { return hmac.Equal(got, want) })
 		}
 	}
-	if !good || id == "" {
-		return "", fmt.Errorf("%w with key %.80q", ErrSignature, named)
+	if !valid || id == "" {
+		return "", fmt.Errorf("%w with key %.80q", ErrSignature, keyID)
 	}
 	sec, err := strconv.ParseInt(stamp, 10, 64)
 	if err != nil {
-		return "", fmt.Errorf("%w: %s is %.40q, no number of seconds", ErrTimestamp, HeaderTimestamp, stamp)
+		return "", fmt.Errorf("%w: %s is %.40q, not a number of seconds", ErrTimestamp, HeaderTimestamp, stamp)
 	}
 	if d := now.Sub(time.Unix(sec, 0)); d.Abs() > v.tolerance {
 		return "", fmt.Errorf("%w: it is %s from now (allowed: %s)", ErrTimestamp, d.Round(time.Second), v.tolerance)

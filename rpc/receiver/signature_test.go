@@ -19,8 +19,7 @@ func key(t *testing.T, id, seed string) Key {
 	return k
 }
 
-// The example of the Standard Webhooks specification's reference libraries: what
-// they sign, we sign.
+// Signatures match the test vector of the Standard Webhooks reference libraries.
 func TestStandardVector(t *testing.T) {
 	k, err := ParseKey("k", "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package inboxtest has a database for tests of what consumers do with events:
-// in memory, with transactions, for the statements of rpc/inbox and two of its
-// own. It imports nothing of ours.
+// Package inboxtest provides an in-memory transactional database for testing event consumers. It is public API,
+// intended for application tests. It supports the statements of rpc/inbox plus [Add] and [Log], and imports no other
+// Coffer package.
 package inboxtest
 
 import (
@@ -13,24 +13,21 @@ import (
 	"sync"
 )
 
-// Statements for effects, each with one argument.
+// Statements for use in effects. Each takes one argument.
 const (
-	// Add adds an int64 to what Sum gives.
+	// Add adds an int64 to the total that Sum returns.
 	Add = "ADD"
-	// Log appends a string to what Logged gives.
+	// Log appends a string to the list that Logged returns.
 	Log = "LOG"
 )
 
-// DB is as much of a database as the inbox needs: two tables with primary keys,
-// whose writes wait for a transaction that holds the same row, and what effects
-// leave. What a transaction wrote is seen by others once it commits. It is safe
-// for concurrent use.
+// DB is a minimal database with the inbox's two tables and the state that effects change. A write waits for any
+// transaction that has locked the same row, and becomes visible on commit. DB is safe for concurrent use.
 type DB struct {
-	// OnCommit, if not nil, may say that the answer of a commit is lost, and
-	// whether it took effect. It is set while no transaction is under way.
-	OnCommit func() (lost, landed bool)
-	// Waits gets a value whenever a statement begins to wait for another
-	// transaction.
+	// OnCommit, if not nil, injects commit failures. If lost is true, Commit returns an error, and applied determines
+	// whether the transaction still took effect. Set it only while no transaction is open.
+	OnCommit func() (lost, applied bool)
+	// Waits receives a value whenever a statement starts waiting for another transaction.
 	Waits chan struct{}
 
 	mu     sync.Mutex
@@ -43,27 +40,27 @@ type DB struct {
 // row is a primary key: table, consumer, event id or event key.
 type row [3]string
 
-// New makes an empty database, and opens it.
+// New returns an empty database and an sql.DB connected to it.
 func New() (*DB, *sql.DB) {
 	f := &DB{rows: map[row]int64{}, locks: map[row]chan struct{}{}, Waits: make(chan struct{}, 100)}
 	return f, sql.OpenDB(f)
 }
 
-// Sum is what committed effects added up to.
+// Sum returns the total of all committed Add statements.
 func (f *DB) Sum() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.sum
 }
 
-// Logged is what committed effects logged, in the order of their commits.
+// Logged returns the strings of all committed Log statements, in commit order.
 func (f *DB) Logged() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return append([]string(nil), f.logged...)
 }
 
-// Events is the number of event ids that are recorded.
+// Events returns the number of recorded event IDs.
 func (f *DB) Events() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -76,10 +73,10 @@ func (f *DB) Events() int {
 	return n
 }
 
-// Connect begins a connection, for database/sql.
+// Connect implements [driver.Connector].
 func (f *DB) Connect(context.Context) (driver.Conn, error) { return &conn{db: f}, nil }
 
-// Driver is nil: nothing asks for it.
+// Driver implements [driver.Connector]. It returns nil.
 func (f *DB) Driver() driver.Driver { return nil }
 
 type conn struct {
@@ -100,11 +97,11 @@ func (c *conn) Begin() (driver.Tx, error) {
 }
 
 func (c *conn) Commit() error {
-	var lost, landed bool
+	var lost, applied bool
 	if c.db.OnCommit != nil {
-		lost, landed = c.db.OnCommit()
+		lost, applied = c.db.OnCommit()
 	}
-	c.end(!lost || landed)
+	c.end(!lost || applied)
 	if lost {
 		return errors.New("connection reset by peer")
 	}
@@ -113,10 +110,10 @@ func (c *conn) Commit() error {
 
 func (c *conn) Rollback() error { c.end(false); return nil }
 
-func (c *conn) end(keep bool) {
+func (c *conn) end(commit bool) {
 	c.db.mu.Lock()
 	defer c.db.mu.Unlock()
-	if keep {
+	if commit {
 		for k, v := range c.rows {
 			c.db.rows[k] = v
 		}
@@ -135,17 +132,17 @@ type result int64
 func (r result) LastInsertId() (int64, error) { return 0, errUnsupported }
 func (r result) RowsAffected() (int64, error) { return int64(r), nil }
 
-// ExecContext runs a statement, for database/sql.
+// ExecContext implements [driver.ExecerContext].
 func (c *conn) ExecContext(ctx context.Context, q string, args []driver.NamedValue) (driver.Result, error) {
 	text := func(i int) string { s, _ := args[i].Value.(string); return s }
 	number := func(i int) int64 { n, _ := args[i].Value.(int64); return n }
 	switch {
 	case strings.Contains(q, "ON CONFLICT (consumer, event_id) DO NOTHING"):
-		return c.write(ctx, row{"events", text(0), text(1)}, number(2), func(_ int64, there bool) bool { return !there })
+		return c.write(ctx, row{"events", text(0), text(1)}, number(2), func(_ int64, exists bool) bool { return !exists })
 	case strings.Contains(q, "ON CONFLICT (consumer, event_key) DO UPDATE"):
-		return c.write(ctx, row{"order", text(0), text(1)}, number(2), func(v int64, there bool) bool { return !there || v >= number(3) && v <= number(4) })
+		return c.write(ctx, row{"order", text(0), text(1)}, number(2), func(v int64, exists bool) bool { return !exists || v >= number(3) && v <= number(4) })
 	case strings.HasPrefix(q, "UPDATE") && strings.Contains(q, "event_key"):
-		return c.write(ctx, row{"order", text(0), text(1)}, number(2), func(v int64, there bool) bool { return there && v >= number(3) && v <= number(4) })
+		return c.write(ctx, row{"order", text(0), text(1)}, number(2), func(v int64, exists bool) bool { return exists && v >= number(3) && v <= number(4) })
 	case strings.HasPrefix(q, "DELETE") && strings.Contains(q, "seen_ms"):
 		c.db.mu.Lock()
 		defer c.db.mu.Unlock()
@@ -164,11 +161,11 @@ func (c *conn) ExecContext(ctx context.Context, q string, args []driver.NamedVal
 		c.logged = append(c.logged, text(0))
 		return result(1), nil
 	}
-	return nil, errors.New("inboxtest does not know: " + q)
+	return nil, errors.New("inboxtest: unsupported statement: " + q)
 }
 
-// write sets a row if its value, once no other transaction holds it, allows.
-func (c *conn) write(ctx context.Context, k row, v int64, allows func(v int64, there bool) bool) (driver.Result, error) {
+// write waits until no other transaction holds row k, then sets it to v if cond accepts its current value.
+func (c *conn) write(ctx context.Context, k row, v int64, cond func(v int64, exists bool) bool) (driver.Result, error) {
 	for {
 		c.db.mu.Lock()
 		lock := c.db.locks[k]
@@ -184,7 +181,7 @@ func (c *conn) write(ctx context.Context, k row, v int64, allows func(v int64, t
 		}
 	}
 	defer c.db.mu.Unlock()
-	if !allows(c.value(k)) {
+	if !cond(c.value(k)) {
 		return result(0), nil
 	}
 	if c.db.locks[k] == nil {
@@ -195,7 +192,7 @@ func (c *conn) write(ctx context.Context, k row, v int64, allows func(v int64, t
 	return result(1), nil
 }
 
-// value is a row's as this transaction sees it.
+// value returns the value of row k as seen by this transaction.
 func (c *conn) value(k row) (int64, bool) {
 	if v, ok := c.rows[k]; ok {
 		return v, true
@@ -204,31 +201,31 @@ func (c *conn) value(k row) (int64, bool) {
 	return v, ok
 }
 
-// QueryContext runs a query, for database/sql.
+// QueryContext implements [driver.QueryerContext].
 func (c *conn) QueryContext(_ context.Context, q string, args []driver.NamedValue) (driver.Rows, error) {
 	if !strings.HasPrefix(q, "SELECT next_seq") {
-		return nil, errors.New("inboxtest does not know: " + q)
+		return nil, errors.New("inboxtest: unsupported statement: " + q)
 	}
 	consumer, _ := args[0].Value.(string)
 	key, _ := args[1].Value.(string)
 	c.db.mu.Lock()
 	defer c.db.mu.Unlock()
 	v, ok := c.value(row{"order", consumer, key})
-	return &rows{v: v, left: ok}, nil
+	return &rows{v: v, hasNext: ok}, nil
 }
 
-// rows is one number, or nothing.
+// rows is a result set of at most one number.
 type rows struct {
-	v    int64
-	left bool
+	v       int64
+	hasNext bool
 }
 
 func (r *rows) Columns() []string { return []string{"next_seq"} }
 func (r *rows) Close() error      { return nil }
 func (r *rows) Next(dest []driver.Value) error {
-	if !r.left {
+	if !r.hasNext {
 		return io.EOF
 	}
-	r.left, dest[0] = false, r.v
+	r.hasNext, dest[0] = false, r.v
 	return nil
 }

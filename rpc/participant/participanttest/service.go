@@ -1,5 +1,5 @@
-// Package participanttest has a participant of sagas for tests: it keeps the contract, in memory,
-// and counts.
+// Package participanttest provides an in-memory saga participant that meets the contract and counts its effects. It
+// is public API, intended for application tests.
 package participanttest
 
 import (
@@ -15,10 +15,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// Secret is that of the key k1, which a Service knows.
+// Secret is the secret of the key "k1", which a Service accepts.
 const Secret = "whsec_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
 
-// Key is the key k1.
+// Key returns the signing key "k1".
 func Key() receiver.Key {
 	k, err := receiver.ParseKey("k1", Secret)
 	if err != nil {
@@ -27,30 +27,30 @@ func Key() receiver.Key {
 	return k
 }
 
-// Service is a participant. Its zero value is ready, and safe for concurrent use.
+// Service is a saga participant. The zero value is ready to use and safe for concurrent use.
 type Service struct {
-	// Before and After may answer a message in place of the service, before it takes effect and
-	// after; 0: they do not. They may take their time. Set them before the first message.
+	// Before and After are optional hooks that run before and after a message takes effect. A nonzero status replaces
+	// the service's response. Hooks may block. Set them before the first message.
 	Before, After func(b saga.Body) (status int)
 
 	mu      sync.Mutex
-	last    map[string]saga.Message // the message that counts, by key
+	last    map[string]saga.Message // the last effective message per key
 	effects map[string]int
 }
 
-// Take takes a message and gives the status and the body of the answer.
-func (s *Service) Take(b saga.Body) (status int, answer string) {
-	for _, instead := range []func(saga.Body) int{s.Before, func(saga.Body) int { status = s.take(b); return 0 }, s.After} {
-		if instead != nil {
-			if other := instead(b); other != 0 {
-				return other, "in place of an answer"
+// Take processes a message and returns the response's status and body.
+func (s *Service) Take(b saga.Body) (status int, body string) {
+	for _, hook := range []func(saga.Body) int{s.Before, func(saga.Body) int { status = s.apply(b); return 0 }, s.After} {
+		if hook != nil {
+			if override := hook(b); override != 0 {
+				return override, "in place of an answer"
 			}
 		}
 	}
 	return status, `{"ref":"r-` + b.Step + `"}`
 }
 
-func (s *Service) take(b saga.Body) int {
+func (s *Service) apply(b saga.Body) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.last == nil {
@@ -69,7 +69,7 @@ func (s *Service) take(b saga.Body) int {
 	return http.StatusOK
 }
 
-// ServeHTTP takes a signed message.
+// ServeHTTP verifies and processes a signed message.
 func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	raw, err := io.ReadAll(r.Body)
 	v, _ := receiver.NewVerifier(0, Key())
@@ -82,19 +82,19 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	status, answer := s.Take(b)
+	status, body := s.Take(b)
 	w.WriteHeader(status)
-	_, _ = io.WriteString(w, answer)
+	_, _ = io.WriteString(w, body)
 }
 
-// Standing are the keys whose effect stands, sorted.
+// Standing returns the sorted keys that were tried and not cancelled.
 func (s *Service) Standing() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.last)), func(key string) bool { return s.last[key] == saga.Cancel })
 }
 
-// Effects says how often each key took effect.
+// Effects returns the number of times each key took effect.
 func (s *Service) Effects() map[string]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
