@@ -15,44 +15,42 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// authorization is the header that brings a token, as "Bearer TOKEN".
+// authorization is the header that carries "Bearer TOKEN".
 const (
 	authorization = "Authorization"
 	bearer        = "Bearer "
 )
 
-// Tokens gives the tokens that are good now. It must be safe for concurrent use,
-// and cheap: every call asks.
+// Tokens returns the current token set. It is called on every request, so it must be cheap and safe for concurrent
+// use.
 type Tokens func() *access.Set
 
-// known says whose token the values of the header Authorization are. No refusal repeats
-// what was sent.
-func (t Tokens) known(values []string) (*access.Entry, *ledger.Rejection) {
-	refuse := func(value, message string) (*access.Entry, *ledger.Rejection) {
+// authenticate returns the token entry for the values of the Authorization header. Rejections never echo the header.
+func (t Tokens) authenticate(values []string) (*access.Entry, *ledger.Rejection) {
+	reject := func(value, message string) (*access.Entry, *ledger.Rejection) {
 		return nil, &ledger.Rejection{Code: ledger.Unauthenticated, Field: authorization, Value: value, Limit: "Bearer coffer_ID_SECRET", Message: message}
 	}
 	switch {
 	case len(values) == 0:
-		return refuse(`""`, "must be sent as a header")
+		return reject(`""`, "must be sent as a header")
 	case len(values) > 1:
-		return refuse(fmt.Sprint(len(values), " times"), "is given more than once")
+		return reject(fmt.Sprint(len(values), " times"), "is given more than once")
 	}
-	e := t().Find(tokenIn(values[0]))
+	e := t().Find(bearerToken(values[0]))
 	switch {
 	case e == nil:
-		return refuse("as sent", "has no token that this server knows")
+		return reject("as sent", "has no token that this server knows")
 	case e.Expired(time.Now()):
-		return refuse("of token "+e.ID, "has expired at "+e.NotAfter.Format(time.RFC3339))
+		return reject("of token "+e.ID, "has expired at "+e.NotAfter.Format(time.RFC3339))
 	}
 	return e, nil
 }
 
-// admit says whose token the values of the header Authorization are, or why they
-// admit nobody to what p is for.
+// admit authenticates the Authorization header and checks that its token has permission p.
 func (t Tokens) admit(values []string, procedure string, p permission) (*access.Entry, *ledger.Rejection) {
-	e, r := t.known(values)
+	e, r := t.authenticate(values)
 	if r == nil {
-		r = p.refuses(e, procedure)
+		r = p.check(e, procedure)
 	}
 	if r != nil {
 		return nil, r
@@ -60,53 +58,53 @@ func (t Tokens) admit(values []string, procedure string, p permission) (*access.
 	return e, nil
 }
 
-// refuses says why a token does not do for what p is for; nil where it does.
-func (p permission) refuses(e *access.Entry, procedure string) *ledger.Rejection {
+// check returns a rejection if token e lacks permission p, and nil otherwise.
+func (p permission) check(e *access.Entry, procedure string) *ledger.Rejection {
 	switch {
 	case e.Roles&(p.roles|access.Operator) == 0:
 		return &ledger.Rejection{
 			Code: ledger.PermissionDenied, Field: "role", Value: e.Roles.String(), Limit: (p.roles | access.Operator).String(),
 			Message: fmt.Sprintf("of token %s may not call %s", e.ID, procedure),
 		}
-	case p.everywhere && !e.Everywhere():
+	case p.allTenants && !e.Everywhere():
 		return &ledger.Rejection{
 			Code: ledger.PermissionDenied, Field: "tenant", Value: fmt.Sprintf("%q", e.Tenant), Limit: `a token for every tenant, "*"`,
-			Message: fmt.Sprintf("of token %s is one of those that %s is about", e.ID, procedure),
+			Message: fmt.Sprintf("of token %s is not sufficient: %s covers all tenants", e.ID, procedure),
 		}
 	}
 	return nil
 }
 
-// callerOf is the holder of a token that may make a call. He only proposes where no other role of his would do.
+// callerOf returns the caller for an authorized token. The caller is a proposer only if no other role permits the
+// call.
 func (p permission) callerOf(e *access.Entry, tenant string) *caller {
 	return &caller{tenant, ledger.Caller{Person: e.Holder(), Proposes: e.Roles&(p.roles&^access.Proposer|access.Operator) == 0}, e.Roles}
 }
 
-// mayCall says why a token's holder may not make a call; nil where he may. No row in
-// permissions admits nobody.
+// mayCall returns a rejection if token e may not call the procedure. Procedures that are missing from permissions are
+// denied.
 func mayCall(e *access.Entry, procedure string) *ledger.Rejection {
 	p, ok := permissions[procedure]
 	if !ok {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "procedure", Value: procedure, Message: "may be called by nobody"}
 	}
-	return p.refuses(e, procedure)
+	return p.check(e, procedure)
 }
 
-// tokenIn is the token in a header's value, as it was sent.
-func tokenIn(value string) string {
+// bearerToken returns the token in an Authorization header value, or "".
+func bearerToken(value string) string {
 	if len(value) < len(bearer) || !strings.EqualFold(value[:len(bearer)], bearer) {
 		return ""
 	}
 	return value[len(bearer):]
 }
 
-// caller says whose token a call's headers bring and which tenant the call acts
-// for, or why it is refused. A person's call has no token: it was looked up when the
-// session was.
+// caller authenticates and authorizes a call, and returns its token entry and tenant. A console call carries no
+// token; its entry comes from the session.
 func (t Tokens) caller(ctx context.Context, h *connect.Header, procedure, fallback string) (e *access.Entry, tenant string, r *ledger.Rejection) {
-	if a := actingIn(ctx); a.Person != nil {
+	if a := actorFrom(ctx); a.Person != nil {
 		e = a.entry
-	} else if e, r = t.known(h.Values(authorization)); r != nil {
+	} else if e, r = t.authenticate(h.Values(authorization)); r != nil {
 		return nil, "", r
 	}
 	if r = mayCall(e, procedure); r != nil {
@@ -116,8 +114,8 @@ func (t Tokens) caller(ctx context.Context, h *connect.Header, procedure, fallba
 	return e, tenant, r
 }
 
-// tenant is the tenant that a call acts for: the token's, which the header may
-// repeat, or for a token for every tenant the header's.
+// tenantFor returns a call's tenant: the token's tenant, which the header may repeat, or the header's tenant if the
+// token covers all tenants.
 func tenantFor(e *access.Entry, values []string, fallback string) (string, *ledger.Rejection) {
 	if e.Everywhere() {
 		return tenantFrom(values, fallback)
@@ -129,7 +127,7 @@ func tenantFor(e *access.Entry, values []string, fallback string) (string, *ledg
 	return tenant, r
 }
 
-// mayActFor refuses a tenant that is not the token's.
+// mayActFor returns a rejection if token e does not cover the tenant.
 func mayActFor(e *access.Entry, tenant string) *ledger.Rejection {
 	if e.Everywhere() || tenant == e.Tenant {
 		return nil
@@ -140,15 +138,14 @@ func mayActFor(e *access.Entry, tenant string) *ledger.Rejection {
 	}
 }
 
-// accessInterceptor lets a call pass whose token may make it, for its tenant.
-// Nothing of the payload has been read by then. It does the tenant interceptor's
-// work, too. What operators alone may do is logged with who does it.
-func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.Context, good bool), log zerolog.Logger) connect.ServerInterceptor {
+// accessInterceptor authorizes a call and determines its tenant before the payload is read. It replaces
+// tenantInterceptor. Operator-only calls are logged with the token's ID.
+func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.Context, valid bool), log zerolog.Logger) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 			info, ok := connect.CallInfoForServerContext(ctx)
 			if !ok {
-				return fmt.Errorf("%s: a call without its headers", spec.Procedure)
+				return fmt.Errorf("%s: the call has no headers", spec.Procedure)
 			}
 			e, tenant, r := tokens.caller(ctx, info.RequestHeader(), spec.Procedure, fallback)
 			if called != nil {
@@ -158,7 +155,7 @@ func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.C
 				return r
 			}
 			p := permissions[spec.Procedure]
-			if p.roles&^access.Proposer == nobodyElse {
+			if p.roles&^access.Proposer == operatorOnly {
 				log.Info().Str("procedure", spec.Procedure).Str("token", e.ID).Str("tenant", tenant).Msg("operator calls")
 			}
 			if spec.StreamType != connect.StreamTypeUnary {
@@ -176,23 +173,22 @@ func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.C
 	}
 }
 
-// admittedStream ends with the first message after its token did, or after that
-// became another tenant's: an event, or a heartbeat, which comes every few
-// seconds.
+// admittedStream reauthorizes a stream before each message. If the token is revoked, expires or changes tenant, the
+// stream ends at the next event or heartbeat.
 type admittedStream struct {
 	connect.ServerStream
-	still func() *ledger.Rejection
+	reauthorize func() *ledger.Rejection
 }
 
-// Send sends a message to a caller who may still have it.
+// Send sends msg if the caller is still authorized.
 func (s *admittedStream) Send(msg any) error {
-	if r := s.still(); r != nil {
+	if r := s.reauthorize(); r != nil {
 		return r
 	}
 	return s.ServerStream.Send(msg)
 }
 
-// anyTokenInterceptor lets those pass who have a token, whatever it is for.
+// anyTokenInterceptor admits any valid token, whatever its roles.
 func anyTokenInterceptor(tokens Tokens) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
@@ -208,8 +204,7 @@ func anyTokenInterceptor(tokens Tokens) connect.ServerInterceptor {
 	}
 }
 
-// GuardMetrics puts a handler that shows a node's figures behind the tokens; nil
-// tokens leave it open.
+// GuardMetrics wraps h to require a token that may read metrics. If tokens is nil, it returns h.
 func GuardMetrics(tokens Tokens, h http.Handler) http.Handler {
 	if tokens == nil {
 		return h

@@ -22,17 +22,17 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// ring is a set of tokens that tests change while a server uses it.
-type ring struct {
+// tokenStore is a token set that tests can change while a server uses it.
+type tokenStore struct {
 	t       testing.TB
 	entries []access.Entry
 	set     atomic.Pointer[access.Set]
 }
 
-func (r *ring) tokens() *access.Set { return r.set.Load() }
+func (r *tokenStore) tokens() *access.Set { return r.set.Load() }
 
-// add makes a token.
-func (r *ring) add(id, tenant string, roles access.Roles, notAfter time.Time) string {
+// add creates a token.
+func (r *tokenStore) add(id, tenant string, roles access.Roles, notAfter time.Time) string {
 	r.t.Helper()
 	token, sum, err := access.New(id)
 	if err != nil {
@@ -43,7 +43,7 @@ func (r *ring) add(id, tenant string, roles access.Roles, notAfter time.Time) st
 	return token
 }
 
-func (r *ring) load() {
+func (r *tokenStore) load() {
 	r.t.Helper()
 	text := "tokens:\n"
 	if len(r.entries) == 0 {
@@ -59,8 +59,8 @@ func (r *ring) load() {
 	r.set.Store(set)
 }
 
-// revoke takes a token out.
-func (r *ring) revoke(id string) {
+// revoke removes a token.
+func (r *tokenStore) revoke(id string) {
 	r.t.Helper()
 	var left []access.Entry
 	for _, e := range r.entries {
@@ -72,17 +72,17 @@ func (r *ring) revoke(id string) {
 	r.load()
 }
 
-// guarded is a world with tokens.
-func guarded(t *testing.T) (*world, *ring) {
+// newAuthEnv returns a test server that requires tokens.
+func newAuthEnv(t *testing.T) (*testEnv, *tokenStore) {
 	t.Helper()
-	r := &ring{t: t}
-	return newWorldWith(t, func(d *Deps) { d.Tokens = r.tokens }), r
+	r := &tokenStore{t: t}
+	return newEnvWithDeps(t, func(d *Deps) { d.Tokens = r.tokens }), r
 }
 
-// What admits nobody is refused before the payload is read, with a reason, and
-// without what was sent; the log has the token's id and never its secret.
+// Invalid credentials are rejected before the payload is read, with a reason and without echoing them. The log has
+// the token's ID but never its secret.
 func TestUnauthenticated(t *testing.T) {
-	w, r := guarded(t)
+	w, r := newAuthEnv(t)
 	good := r.add("checkout", "shop", access.Service, time.Time{})
 	gone := r.add("old", "shop", access.Service, time.Now().Add(-time.Minute))
 	secret := good[len(good)-43:]
@@ -135,9 +135,9 @@ func TestUnauthenticated(t *testing.T) {
 	}
 }
 
-// A token's tenant wins: the header may repeat it and name no other.
+// The header may repeat the token's tenant but not name another.
 func TestTenantOfToken(t *testing.T) {
-	w, r := guarded(t)
+	w, r := newAuthEnv(t)
 	shop, all := r.add("shop", "shop", access.Service, time.Time{}), r.add("all", "*", access.Operator, time.Time{})
 	release := &cofferv1.ReleaseRequest{OrderId: "o", BenefitKey: "b"}
 	for _, c := range []struct{ token, header, tenant string }{
@@ -179,11 +179,11 @@ func TestTenantOfToken(t *testing.T) {
 	}
 }
 
-// The log says who did what operators alone may, at a level that is on by default.
+// Operator-only calls are logged with their caller at a level that is enabled by default.
 func TestOperatorsAreLogged(t *testing.T) {
-	r := &ring{t: t}
+	r := &tokenStore{t: t}
 	logs := &syncBuffer{}
-	w := newWorldWith(t, func(d *Deps) { d.Tokens, d.Log = r.tokens, zerolog.New(logs).Level(zerolog.InfoLevel) })
+	w := newEnvWithDeps(t, func(d *Deps) { d.Tokens, d.Log = r.tokens, zerolog.New(logs).Level(zerolog.InfoLevel) })
 	c := w.client(t, client.WithToken(r.add("ops", "*", access.Operator, time.Time{})), client.WithTenant("shop"))
 	if _, err := c.FreezeBudget(t.Context(), &cofferv1.FreezeBudgetRequest{Budget: "spring", IdempotencyKey: "k"}); err != nil {
 		t.Fatal(err)
@@ -197,15 +197,14 @@ func TestOperatorsAreLogged(t *testing.T) {
 	}
 }
 
-// A token that was taken out admits nobody any more, and ends its streams with
-// their next message; another one of the same id is another token.
+// A revoked token is rejected and its streams end at the next message, even if a new token has the same ID.
 func TestRevoked(t *testing.T) {
-	r := &ring{t: t}
-	told, revoked := make(chan struct{}), make(chan struct{})
-	w := newWorldWith(t, func(d *Deps) { d.Tokens = r.tokens })
+	r := &tokenStore{t: t}
+	notified, revoked := make(chan struct{}), make(chan struct{})
+	w := newEnvWithDeps(t, func(d *Deps) { d.Tokens = r.tokens })
 	w.store.audit = func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error) {
 		progress("entries", 1)
-		close(told)
+		close(notified)
 		select {
 		case <-revoked:
 		case <-ctx.Done():
@@ -219,7 +218,7 @@ func TestRevoked(t *testing.T) {
 		_, err := c.Audit(t.Context(), nil)
 		ended <- err
 	}()
-	<-told
+	<-notified
 	r.revoke("night")
 	again := r.add("night", "*", access.Auditor, time.Time{})
 	close(revoked)
@@ -234,18 +233,17 @@ func TestRevoked(t *testing.T) {
 	}
 }
 
-// subscribed is an EventService that does as a test says.
+// subscribed is an EventService implemented by a function.
 type subscribed func(send func() error) error
 
 func (s subscribed) Subscribe(_ context.Context, _ *cofferv1.SubscribeRequest, to cofferv1connect.EventServiceSubscribeServerStream) error {
 	return s(func() error { return to.Send(&cofferv1.SubscribeResponse{}) })
 }
 
-// A stream brings what one tenant has, so it ends, too, when its token becomes
-// another tenant's.
+// A stream also ends when its token moves to another tenant.
 func TestStreamsEndWithTheirTenant(t *testing.T) {
 	for _, was := range []string{"shop", access.EveryTenant} {
-		r := &ring{t: t}
+		r := &tokenStore{t: t}
 		token := r.add("reader", was, access.Auditor, time.Time{})
 		moved := func(tenant string) {
 			r.entries[0].Tenant = tenant
@@ -265,7 +263,7 @@ func TestStreamsEndWithTheirTenant(t *testing.T) {
 		info := &connect.CallInfo{}
 		info.RequestHeader().Set(authorization, bearer+token)
 		info.RequestHeader().Set(client.TenantHeader, "shop")
-		err := s.Call(t.Context(), cofferv1connect.EventServiceSubscribeProcedure, info, &asked{})
+		err := s.Call(t.Context(), cofferv1connect.EventServiceSubscribeProcedure, info, &oneRequestStream{})
 		var rej *ledger.Rejection
 		if !errors.As(err, &rej) || rej.Code != ledger.PermissionDenied || rej.Field != client.TenantHeader || rej.Value != `"shop"` || sent != 3 {
 			t.Errorf("of %q: after %d messages the stream ended with %v", was, sent, err)
@@ -273,13 +271,13 @@ func TestStreamsEndWithTheirTenant(t *testing.T) {
 	}
 }
 
-// asked is a stream with one request, whose answers go nowhere.
-type asked struct {
-	deaf
+// oneRequestStream is a stream that yields one request and discards responses.
+type oneRequestStream struct {
+	emptyStream
 	read bool
 }
 
-func (o *asked) Receive(any) error {
+func (o *oneRequestStream) Receive(any) error {
 	if o.read {
 		return io.EOF
 	}
@@ -287,10 +285,9 @@ func (o *asked) Receive(any) error {
 	return nil
 }
 
-// Health is open, reflection takes any token, and metrics one that may see all
-// tenants' figures.
+// Health checks need no token, reflection accepts any, and metrics require a token for all tenants.
 func TestBesideTheAPI(t *testing.T) {
-	w, r := guarded(t)
+	w, r := newAuthEnv(t)
 	ask := func(h http.Handler, path, contentType, token string) int {
 		t.Helper()
 		req := httptest.NewRequestWithContext(t.Context(), http.MethodPost, path, strings.NewReader("{}"))
@@ -339,13 +336,12 @@ func TestBesideTheAPI(t *testing.T) {
 	}
 }
 
-// A server with tokens takes commands of other nodes only if it can tell them
-// from strangers.
+// A server with tokens accepts forwarded commands only if it can authenticate other nodes.
 func TestNodesAndTokens(t *testing.T) {
-	r := &ring{t: t}
+	r := &tokenStore{t: t}
 	deps := allServices(r)
 	deps.Peers = &Peers{Here: &fakeExec{}, Run: 5}
-	if _, err := NewServer(DefaultConfig(), deps); err == nil || !strings.Contains(err.Error(), "no way to tell other nodes from strangers") {
+	if _, err := NewServer(DefaultConfig(), deps); err == nil || !strings.Contains(err.Error(), "no way to authenticate other nodes") {
 		t.Errorf("got %v", err)
 	}
 	exec, node := &fakeExec{}, false

@@ -14,19 +14,17 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// callLimits say how many calls are open at once, by kind: those that bring commands,
-// which take slots in the executor as well; each kind of long calls; and all others,
-// which go to the store at once. So neither tenants nor kinds of calls keep each other
-// out. A call about all tenants counts as a tenant's without a name, so that an operator
-// gets in although the tenant that the call names has its part. The service for other
-// nodes has no limit here: another node has admitted what comes through it.
+// callLimits limits concurrent calls by kind, so that neither tenants nor kinds can starve each other. The kinds are
+// command calls (which also take executor slots), each kind of long-running call, and all other calls. Calls that
+// cover all tenants count under the empty tenant name, so that an operator gets in even if the named tenant is at its
+// limit. Forwarded calls are not limited, because the forwarding node has admitted them.
 type callLimits struct {
 	others *admission.Limit
 	of     map[string]*admission.Limit // by procedure
-	memory *admission.Limit            // bytes, of the messages of all kinds of calls
+	memory *admission.Limit            // message bytes, across all kinds of calls
 }
 
-// commandProcedures are the calls whose work the executor does.
+// commandProcedures lists the procedures that run on the executor.
 var commandProcedures = []string{
 	cofferv1connect.BudgetServiceCreateBudgetProcedure,
 	cofferv1connect.BudgetServiceFundBudgetProcedure,
@@ -61,26 +59,26 @@ var commandProcedures = []string{
 
 func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 	f := promauto.With(reg)
-	limit := func(kind, things string, n int, retry time.Duration) *admission.Limit {
-		p := admission.New(admission.Config{Name: "open", Things: things, Slots: int64(n), Retry: retry})
+	limit := func(kind, unit string, n int, retry time.Duration) *admission.Limit {
+		p := admission.New(admission.Config{Name: "open", Things: unit, Slots: int64(n), Retry: retry})
 		label := prometheus.Labels{"kind": kind}
 		f.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coffer_rpc_open_calls", Help: "Calls open now, by kind.", ConstLabels: label,
 		}, func() float64 { return float64(p.Taken()) })
 		registerPlacesTaken(f, label, p)
 		f.NewCounterFunc(prometheus.CounterOpts{
-			Name: "coffer_rpc_tenant_limited_total", Help: "Calls refused because their tenant had its part of the node's slots, by kind.", ConstLabels: label,
+			Name: "coffer_rpc_tenant_limited_total", Help: "Calls rejected because their tenant had used its share of the node's slots, by kind.", ConstLabels: label,
 		}, func() float64 { return float64(p.Held()) })
 		return p
 	}
-	const soon, later = 100 * time.Millisecond, time.Second
-	events := limit("event_stream", "event streams", cfg.MaxEventStreams, later)
-	work := limit("work_stream", "work streams", cfg.MaxWorkStreams, later)
-	scans := limit("scan", "replays, verifications and audits", cfg.MaxScans, later)
-	commands := limit("command", "calls with commands", cfg.MaxCommandCalls, soon)
+	const shortRetry, longRetry = 100 * time.Millisecond, time.Second
+	events := limit("event_stream", "event streams", cfg.MaxEventStreams, longRetry)
+	work := limit("work_stream", "work streams", cfg.MaxWorkStreams, longRetry)
+	scans := limit("scan", "replays, verifications and audits", cfg.MaxScans, longRetry)
+	commands := limit("command", "calls with commands", cfg.MaxCommandCalls, shortRetry)
 	d := &callLimits{
-		memory: newMemory(f, "message", "bytes of messages", cfg.MaxMessageMemory, memoryPart(4)),
-		others: limit("other", "calls", cfg.MaxCalls, soon),
+		memory: newMemoryLimit(f, "message", "bytes of messages", cfg.MaxMessageMemory, memoryFraction(4)),
+		others: limit("other", "calls", cfg.MaxCalls, shortRetry),
 		of: map[string]*admission.Limit{
 			cofferv1connect.EventServiceSubscribeProcedure:        events,
 			cofferv1connect.QueueServiceWorkProcedure:             work,
@@ -100,28 +98,27 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 	return d
 }
 
-// newMemory divides memory among tenants, in bytes: limit, or where that is 0 what
-// is usual.
-func newMemory(f promauto.Factory, kind, things string, limit int, usual int64) *admission.Limit {
+// newMemoryLimit returns a limit in bytes that is shared fairly among tenants. If limit is 0, it uses defaultSize.
+func newMemoryLimit(f promauto.Factory, kind, unit string, limit int, defaultSize int64) *admission.Limit {
 	size := int64(limit)
 	if size == 0 {
-		size = usual
+		size = defaultSize
 	}
-	p := admission.New(admission.Config{Name: "memory", Things: things, Slots: size, Retry: 100 * time.Millisecond})
+	p := admission.New(admission.Config{Name: "memory", Things: unit, Slots: size, Retry: 100 * time.Millisecond})
 	label := prometheus.Labels{"kind": kind}
 	f.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "coffer_rpc_memory_bytes", Help: "Memory that messages of calls and pages of events count for now.", ConstLabels: label,
+		Name: "coffer_rpc_memory_bytes", Help: "Memory currently accounted to request messages and event pages.", ConstLabels: label,
 	}, func() float64 { return float64(p.Taken()) })
 	f.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "coffer_rpc_memory_limit_bytes", Help: "Memory that messages of calls and pages of events may take.", ConstLabels: label,
+		Name: "coffer_rpc_memory_limit_bytes", Help: "Memory limit for request messages and event pages.", ConstLabels: label,
 	}, func() float64 { return float64(size) })
 	f.NewCounterFunc(prometheus.CounterOpts{
-		Name: "coffer_rpc_memory_refused_bytes_total", Help: "Memory that was refused, since all of it or a tenant's part was taken.", ConstLabels: label,
+		Name: "coffer_rpc_memory_refused_bytes_total", Help: "Memory denied because the limit or a tenant's share was exhausted.", ConstLabels: label,
 	}, func() float64 { return float64(p.Held() + p.Full()) })
 	return p
 }
 
-// limit is that of a procedure.
+// limit returns the limit that applies to a procedure.
 func (d *callLimits) limit(procedure string) *admission.Limit {
 	if p := d.of[procedure]; p != nil {
 		return p
@@ -129,12 +126,11 @@ func (d *callLimits) limit(procedure string) *admission.Limit {
 	return d.others
 }
 
-// interceptor gives each call a slot until it ends, or refuses it before its
-// message is read.
+// interceptor holds a slot for the duration of each call, or rejects the call before its message is read.
 func (d *callLimits) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		limit, tenant := d.limit(spec.Procedure), tenantOf(ctx)
-		if permissions[spec.Procedure].everywhere {
+		if permissions[spec.Procedure].allTenants {
 			tenant = ""
 		}
 		share, r := limit.Take(tenant, 1)
@@ -151,5 +147,5 @@ func (d *callLimits) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	}
 }
 
-// memoryPart is a part of the memory that Go may use, which GOMEMLIMIT says.
-func memoryPart(oneIn int64) int64 { return debug.SetMemoryLimit(-1) / oneIn }
+// memoryFraction returns GOMEMLIMIT divided by divisor.
+func memoryFraction(divisor int64) int64 { return debug.SetMemoryLimit(-1) / divisor }

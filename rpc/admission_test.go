@@ -25,15 +25,15 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// busy is a server whose calls last until the test lets them go.
+// busy is a server whose calls block until the test releases them.
 type busy struct {
 	fakeStore
 	Queue
 	Events
 	url     string
 	reg     *prometheus.Registry
-	entered chan struct{} // told of each call that has come in
-	hold    chan struct{} // closed: calls go on
+	entered chan struct{} // signalled for each admitted call
+	hold    chan struct{} // closed to release the calls
 }
 
 func (b *busy) stay() {
@@ -83,7 +83,7 @@ func (b *busy) ReadEvents(_ context.Context, after event.Position, _ *event.Filt
 
 func (b *busy) Wait(uint64) <-chan struct{} { return nil }
 
-// newBusy has four slots of each kind.
+// newBusy returns a server with four slots of each kind.
 func newBusy(t *testing.T) *busy {
 	t.Helper()
 	b := &busy{reg: prometheus.NewRegistry(), entered: make(chan struct{}, 64), hold: make(chan struct{})}
@@ -116,8 +116,7 @@ func (b *busy) client(t *testing.T, tenant string) *client.Client {
 	return c
 }
 
-// unary begins a call and returns its error if it is answered before the server
-// has let it in.
+// unary starts a call and returns its error if it finishes without being admitted.
 func (b *busy) unary(ended chan<- error, call func() error) error {
 	err := make(chan error, 1)
 	go func() { err <- call() }()
@@ -130,8 +129,7 @@ func (b *busy) unary(ended chan<- error, call func() error) error {
 	}
 }
 
-// A tenant that opens as many calls of a kind as it can leaves room for the calls
-// of others, and for its own of other kinds.
+// A tenant that saturates one kind of call leaves slots for other tenants and for its own calls of other kinds.
 func TestCallsLeavePlacesToOthers(t *testing.T) {
 	b := newBusy(t)
 	ctx, leave := context.WithCancel(t.Context())
@@ -171,10 +169,10 @@ func TestCallsLeavePlacesToOthers(t *testing.T) {
 		}},
 	}
 	hot, quiet := b.client(t, "hot"), b.client(t, "quiet")
-	refused := func(err error, things, value, limit string) {
+	refused := func(err error, unit, value, limit string) {
 		t.Helper()
-		e := answered(err)
-		want := "OVERLOADED: open " + value + " " + things + ` of tenant "hot" are more than its part of this node: keep fewer open at once (allowed: ` + limit + ")"
+		e := toClientError(err)
+		want := "OVERLOADED: open " + value + " " + unit + ` of tenant "hot" are more than its part of this node: keep fewer open at once (allowed: ` + limit + ")"
 		if e.Code != connect.CodeUnavailable || !strings.HasPrefix(e.Error(), want) || e.Detail.GetRetryAfterMs() == 0 {
 			t.Errorf("got  %v\nwant %s", e, want)
 		}
@@ -219,17 +217,15 @@ coffer_rpc_tenant_limited_total{kind="work_stream"} 1
 			t.Error(err)
 		}
 	}
-	// An answer is sent a moment before its place is given back: send again.
-	patient := client.New(b.url, client.WithTenant("hot"), client.WithoutBatching(), client.WithAttemptTimeout(time.Minute))
-	defer patient.Close()
-	if _, err := patient.Reserve(ctx, reserveRequest()); err != nil {
+	// A slot is released just after the response is sent, so allow retries.
+	retrying := client.New(b.url, client.WithTenant("hot"), client.WithoutBatching(), client.WithAttemptTimeout(time.Minute))
+	defer retrying.Close()
+	if _, err := retrying.Reserve(ctx, reserveRequest()); err != nil {
 		t.Errorf("a place that was given back: %v", err)
 	}
 }
 
-// A call about all tenants is no tenant's: whoever looks after a node gets in
-// while the tenant whose name the call goes by has its part, and takes nothing of
-// that.
+// Calls that cover all tenants are admitted even if the named tenant is at its limit, and do not use its slots.
 func TestOperatorsCallsAreNoTenants(t *testing.T) {
 	b := newBusy(t)
 	ended := make(chan error, 16)
@@ -251,7 +247,7 @@ func TestOperatorsCallsAreNoTenants(t *testing.T) {
 		open(verify)
 	}
 	for _, call := range []func() error{read, verify} {
-		if e := answered(call()); e.Detail.GetReason() != string(ledger.Overloaded) || e.Detail.GetLimit() != "2" {
+		if e := toClientError(call()); e.Detail.GetReason() != string(ledger.Overloaded) || e.Detail.GetLimit() != "2" {
 			t.Errorf("above the tenant's part: %v", e)
 		}
 	}
@@ -259,7 +255,7 @@ func TestOperatorsCallsAreNoTenants(t *testing.T) {
 		t.Errorf("GetStatus: %v", err)
 	}
 	open(audit)
-	e := answered(audit())
+	e := toClientError(audit())
 	want := "OVERLOADED: open 2 replays, verifications and audits of no single tenant are more than their part of this node: keep fewer open at once (allowed: 1)"
 	if !strings.HasPrefix(e.Error(), want) {
 		t.Errorf("got  %v\nwant %s", e, want)
@@ -272,7 +268,7 @@ func TestOperatorsCallsAreNoTenants(t *testing.T) {
 	}
 }
 
-// A call that panics gives its place back.
+// A call that panics releases its slot.
 func TestPanicsTakeNoPlaces(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxCommandCalls = 1
@@ -291,7 +287,7 @@ func TestPanicsTakeNoPlaces(t *testing.T) {
 	defer c.Close()
 	for range 3 {
 		_, err := c.Reserve(t.Context(), reserveRequest())
-		if e := answered(err); e.Code != connect.CodeInternal {
+		if e := toClientError(err); e.Code != connect.CodeInternal {
 			t.Errorf("got %v, want a failed call", e)
 		}
 	}
@@ -309,7 +305,7 @@ coffer_rpc_open_calls{kind="work_stream"} 0
 	}
 }
 
-// A call of the services that take commands either reads or brings one.
+// Every procedure of the command services is either a read or listed in commandProcedures.
 func TestCommandsGoThroughTheirDoor(t *testing.T) {
 	rpc := connect.NewServer()
 	cofferv1connect.RegisterBudgetServiceHandler(rpc, &budgetService{})

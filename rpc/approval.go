@@ -14,27 +14,27 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Approvals keeps what other people have to agree to; *approvals.Approvals is one. Errors are as those of a
-// Reader. It must be safe for concurrent use.
+// Approvals stores approval policies and requests. *approvals.Approvals implements it. Errors are as for Reader.
+// Implementations must be safe for concurrent use.
 type Approvals interface {
 	Policy(ctx context.Context, tenant string) (*approval.Policy, error)
 	SetPolicy(ctx context.Context, p approval.Policy, by ledger.Caller) (*approval.Policy, error)
 	Get(ctx context.Context, tenant, id string) (*approval.Request, error)
 	List(ctx context.Context, tenant string, st approval.State, p db.Page) (all []*approval.Request, next string, err error)
-	// Vote takes what a person says of a request. A command that enough people have approved is the caller's to run.
+	// Vote records an approval or rejection. The caller must run the command once it has enough approvals.
 	Vote(ctx context.Context, tenant, id string, v *approval.Vote) (*approval.Request, error)
 }
 
 type approvalService struct {
 	approvals Approvals
-	// exec runs commands in the name of those who asked for them.
+	// exec runs approved commands on behalf of their proposers.
 	exec Executor
 	now  func() time.Time
-	// tokens say how many people there are; nil where nobody needs one.
+	// tokens is used to count possible approvers; nil if authentication is off.
 	tokens Tokens
-	// beside make what is no command, by its kind.
-	beside  map[ledger.Op]func(ctx context.Context, r *approval.Request) error
-	sharing sharing
+	// nonLedgerOps applies approved changes that are not ledger commands.
+	nonLedgerOps map[ledger.Op]func(ctx context.Context, r *approval.Request) error
+	sharing      sharing
 }
 
 func (s *approvalService) GetApprovalPolicy(ctx context.Context, _ *cofferv1.GetApprovalPolicyRequest) (*cofferv1.GetApprovalPolicyResponse, error) {
@@ -50,19 +50,19 @@ func (s *approvalService) SetApprovalPolicy(ctx context.Context, m *cofferv1.Set
 	if r != nil {
 		return nil, r
 	}
-	if r := s.enoughPeople(callerIn(ctx), p.Normalize()); r != nil {
+	if r := s.checkEnoughApprovers(callerFrom(ctx), p.Normalize()); r != nil {
 		return nil, r
 	}
-	inForce, err := s.approvals.SetPolicy(ctx, p, callerIn(ctx).Caller)
+	policy, err := s.approvals.SetPolicy(ctx, p, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.SetApprovalPolicyResponse{Policy: convert.ApprovalPolicyMessage(inForce)}, nil
+	return &cofferv1.SetApprovalPolicyResponse{Policy: convert.ApprovalPolicyMessage(policy)}, nil
 }
 
-// enoughPeople refuses a policy that asks for more people than there are beside who sets it: what it is for would stand
-// still, and nobody could change it any more.
-func (s *approvalService) enoughPeople(by *caller, p approval.Policy) *ledger.Rejection {
+// checkEnoughApprovers rejects a policy that requires more approvers than exist besides the caller. Such a policy
+// would block its operations and could never be changed.
+func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *ledger.Rejection {
 	if r := p.Check(); r != nil {
 		return r
 	}
@@ -79,9 +79,9 @@ func (s *approvalService) enoughPeople(by *caller, p approval.Policy) *ledger.Re
 	if len(others) >= rule.People {
 		return nil
 	}
-	r := broken("rules", fmt.Sprintf("%d people", rule.People), "ask for more people than could approve",
-		fmt.Sprintf("%d, as many others have a token with role %s", len(others), strings.Join(rule.Approvers(), " or ")))
-	r.Instead = "make tokens for them first (coffer token new), or ask for fewer"
+	r := invalidArgument("rules", fmt.Sprintf("%d people", rule.People), "require more approvers than exist",
+		fmt.Sprintf("%d, the number of other people who have a token with role %s", len(others), strings.Join(rule.Approvers(), " or ")))
+	r.Instead = "create tokens for them first (coffer token new), or require fewer approvers"
 	return r
 }
 
@@ -105,15 +105,15 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 	return &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(s.now(), r)}, nil
 }
 
-// vote takes what the caller says of a request.
+// vote records the caller's vote on a request.
 func (s *approvalService) vote(ctx context.Context, id string, v approval.Vote) (*approval.Request, error) {
-	by := callerIn(ctx)
+	by := callerFrom(ctx)
 	v.Person, v.Roles = by.Person, by.roles.Names()
 	return s.approvals.Vote(ctx, by.tenant, id, &v)
 }
 
-// Approve also has the command run that enough people have approved. Two who approve at once both send it, and it
-// takes effect once; whoever comes later gets the first answer.
+// Approve records an approval and runs the command once it has enough approvals. The command is idempotent, so
+// concurrent or later approvers get the first result.
 func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveRequest) (*cofferv1.ApproveResponse, error) {
 	r, err := s.vote(ctx, m.GetApprovalId(), approval.Vote{Version: m.GetVersion(), Reason: m.GetReason()})
 	if err != nil {
@@ -149,40 +149,41 @@ func (s *approvalService) confirm(ctx context.Context, r *approval.Request, b *c
 	return nil, nil
 }
 
-// perform does what enough people have agreed to, in the name of who asked for it.
+// perform applies an approved request on behalf of its proposer.
 func (s *approvalService) perform(ctx context.Context, r *approval.Request, res *cofferv1.ApproveResponse) error {
 	if r.Command.Op.Beside() {
 		if r.State != approval.Done {
-			err := s.beside[r.Command.Op](ctx, r)
+			err := s.nonLedgerOps[r.Command.Op](ctx, r)
 			if err == nil {
 				return nil
 			}
-			if now, fault := s.approvals.Get(ctx, r.Tenant, r.ID); fault != nil || now.State != approval.Done {
+			if current, getErr := s.approvals.Get(ctx, r.Tenant, r.ID); getErr != nil || current.State != approval.Done {
 				return err
 			}
 		}
-		res.Replayed = true // somebody else's approval was faster
+		res.Replayed = true // a concurrent approval applied it first
 		return nil
 	}
-	done, err := execute(ctx, s.exec, r.Command)
+	result, err := execute(ctx, s.exec, r.Command)
 	if err != nil {
 		return err
 	}
-	if res.Replayed = done.Replayed; r.Command.Op.OnBudget() {
-		res.Budget = convert.BudgetOf(done.Definition, done.Totals)
+	if res.Replayed = result.Replayed; r.Command.Op.OnBudget() {
+		res.Budget = convert.BudgetOf(result.Definition, result.Totals)
 	} else {
-		res.Outcome = convert.ResultOf(&done)
+		res.Outcome = convert.ResultOf(&result)
 	}
 	return nil
 }
 
-// stillApproved is why the ledger does not do what was approved, where a person has to change something first.
+// stillApproved annotates the rejection of an approved command with whether the request has ended or can be approved
+// again.
 func stillApproved(err error) error {
 	r := *convert.RejectionOf(err)
 	if why := approval.Final(&r); why != "" {
 		r.Instead = "the request has ended: " + why
 	} else if r.Code.Info().Class == ledger.ClassState && r.Code != ledger.CaseIllegalState {
-		r.Instead = r.Next() + "; your approval stays, so approve it once more then"
+		r.Instead = r.Next() + "; your approval remains valid, so approve the request again afterwards"
 	}
 	return &r
 }

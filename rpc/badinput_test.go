@@ -22,7 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// wantBad asserts a refusal that names field, value and limit.
+// wantBad asserts a rejection with the given field, value and limit.
 func wantBad(t *testing.T, err error, field, value, limit string) {
 	t.Helper()
 	e := refusal(t, err)
@@ -88,7 +88,7 @@ func TestBadReserves(t *testing.T) {
 			"correlation_id", `"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"… (129 bytes)`, "128 bytes",
 		},
 	}
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t, client.WithoutBatching())
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {
@@ -129,7 +129,7 @@ func reserveCommand(m *cofferv1.ReserveRequest) *cofferv1.Command {
 }
 
 func TestBadInputElsewhere(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t, client.WithoutBatching())
 	try := func(name string, err error, field, value, limit string) {
 		t.Helper()
@@ -189,7 +189,7 @@ func TestBadInputElsewhere(t *testing.T) {
 }
 
 func TestMadeUpPageTokenIsTheStoresToRefuse(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	_, err := w.client(t).ListBudgets(t.Context(), &cofferv1.ListBudgetsRequest{PageToken: "made-up", PageSize: 7})
 	e := refusal(t, err)
 	if e.Reason() != ledger.BadPageToken || e.Code != connect.CodeInvalidArgument || e.Detail.GetField() != "page_token" || e.Detail.GetValue() != "made-up" {
@@ -201,7 +201,7 @@ func TestMadeUpPageTokenIsTheStoresToRefuse(t *testing.T) {
 }
 
 func TestTenantHeader(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	body := `{"budget":"spring"}`
 	const path = "/coffer.v1.BudgetService/GetBudget"
 	if status, _ := post(t, w.url+path, body, nil); status != http.StatusOK {
@@ -234,8 +234,8 @@ func TestTenantHeader(t *testing.T) {
 	}
 }
 
-// rawPost sends bytes that no client would.
-func rawPost(t *testing.T, w *world, path, contentType string, body []byte) *client.Error {
+// rawPost sends arbitrary bytes as a request body.
+func rawPost(t *testing.T, w *testEnv, path, contentType string, body []byte) *client.Error {
 	t.Helper()
 	hc := &http.Client{Transport: rawBody{body: body, contentType: contentType}}
 	c := client.New(w.url, client.WithHTTPClient(hc), client.WithMaxAttempts(1))
@@ -245,7 +245,7 @@ func rawPost(t *testing.T, w *world, path, contentType string, body []byte) *cli
 	} else {
 		_, err = c.Reservations().Reserve(t.Context(), &cofferv1.ReserveRequest{})
 	}
-	return answered(err)
+	return toClientError(err)
 }
 
 // rawBody replaces the body of every request.
@@ -264,7 +264,7 @@ func (r rawBody) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	out.Header = req.Header.Clone()
-	if len(r.body) > 256<<10 { // of a call that is refused unread the server reads no more, and then ends the connection
+	if len(r.body) > 256<<10 { // the server closes the connection instead of reading a large rejected body
 		out.Header.Set("Expect", "100-continue")
 	}
 	out.Header.Set("Content-Type", r.contentType)
@@ -273,7 +273,7 @@ func (r rawBody) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func TestInvalidUTF8NamesTheField(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	reserve := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), "ok")
 	reserve = protowire.AppendString(protowire.AppendTag(reserve, 2, protowire.BytesType), "a\xffb")
 	check := func(e *client.Error, field string) {
@@ -301,7 +301,7 @@ func TestInvalidUTF8NamesTheField(t *testing.T) {
 }
 
 func TestUnreadableMessages(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	for name, tc := range map[string]struct{ contentType, body, words, field, value string }{
 		"not protobuf":      {"application/proto", "\xff\xff\xff", "cannot be read", "", ""},
 		"not JSON":          {"application/json", "{", "cannot be read", "", ""},
@@ -325,10 +325,9 @@ func TestUnreadableMessages(t *testing.T) {
 	}
 }
 
-// A name that the schema does not have is named by the refusal, with what may have
-// been meant.
+// The rejection of an unknown field names it and suggests similar fields.
 func TestUnknownFields(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	reserve := "order_id, benefit_key, attempt, budget, amount_minor, currency, ttl, quote, attributes, correlation_id"
 	for body, want := range map[string]struct{ call, message, field, limit string }{
 		`{"order":"o"}`:                                 {"Reserve", "ReserveRequest", "order", "order_id"},
@@ -342,7 +341,7 @@ func TestUnknownFields(t *testing.T) {
 	} {
 		e := rawPost(t, w, want.call, "application/json", []byte(body))
 		d := e.Detail
-		said := want.field + ` is no field of coffer.v1.` + want.message + ", at line 1:" + strconv.Itoa(strings.LastIndex(body, `"`+want.field)+1) + " (allowed: " + want.limit + ")"
+		said := want.field + ` is not a field of coffer.v1.` + want.message + ", at line 1:" + strconv.Itoa(strings.LastIndex(body, `"`+want.field)+1) + " (allowed: " + want.limit + ")"
 		if e.Code != connect.CodeInvalidArgument || d.GetField() != want.field || d.GetValue() != "" || d.GetLimit() != want.limit || !strings.Contains(e.Error(), said) {
 			t.Errorf("%s: %v, detail %v", body, e, d)
 		}
@@ -352,14 +351,13 @@ func TestUnknownFields(t *testing.T) {
 	}
 }
 
-// What does not fit a field is told without the reader's words: where it is, and
-// what the field takes.
+// The rejection of an invalid value gives its position and the expected format, not the decoder's message.
 func TestValuesThatDoNotFit(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	for _, tc := range []struct{ call, body, said string }{
 		{"Reserve", `{"amountMinor":1.5}`, "amount_minor 1.5 cannot be read, at line 1:16 (allowed: a whole number up to 9223372036854775807; amounts are in minor units)"},
 		{"Reserve", `{"ttl":"15m"}`, `ttl "15m" cannot be read, at line 1:8 (allowed: seconds, such as "900s")`},
-		{"Reserve", `{"ttl":900}`, `syntax error (line 1:8): unexpected token 900 (allowed: a valid coffer.v1.ReserveRequest, in which times are texts, such as "900s")`},
+		{"Reserve", `{"ttl":900}`, `syntax error (line 1:8): unexpected token 900 (allowed: a valid coffer.v1.ReserveRequest, in which durations are strings, such as "900s")`},
 		{"Reserve", "{\n \"order_id\": \"é\", \"ttl\": \"1h\"}", `ttl "1h" cannot be read, at line 2:26 (allowed: seconds`},
 		{"Execute", `{"commands":[{"resolve":{"operation":"RESERVE"}}]}`, `operation "RESERVE" cannot be read, at line 1:38 (allowed: OPERATION_RESERVE, `},
 	} {
@@ -371,14 +369,14 @@ func TestValuesThatDoNotFit(t *testing.T) {
 }
 
 func TestThousandAndOneCommands(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	batch := make([]*cofferv1.Command, client.MaxBatch+1)
 	for i := range batch {
 		batch[i] = reserveCommand(reserveRequest())
 	}
 	send := func(ctx context.Context, m *cofferv1.ExecuteRequest) error {
 		_, err := w.client(t).Reservations().Execute(ctx, m)
-		return answered(err)
+		return toClientError(err)
 	}
 	e := refusal(t, send(t.Context(), &cofferv1.ExecuteRequest{Commands: batch}))
 	d := e.Detail

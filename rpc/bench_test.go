@@ -24,7 +24,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// noop answers at once: what is left is the cost of the stack.
+// noop responds immediately, so benchmarks measure only the RPC stack.
 type noop struct {
 	cofferv1connect.UnimplementedReservationServiceHandler
 	Executor
@@ -48,8 +48,8 @@ func (noop) Reserve(_ context.Context, m *cofferv1.ReserveRequest) (*cofferv1.Re
 	return &cofferv1.ReserveResponse{Outcome: convert.ResultOf(&r)}, nil
 }
 
-// BenchmarkReserve compares the whole server with the bare transport under
-// it: the difference is what interceptors and checks cost.
+// BenchmarkReserve compares the full server with the bare transport to measure the cost of interceptors and
+// validation.
 func BenchmarkReserve(b *testing.B) {
 	bare := http.NewServeMux()
 	s := connect.NewServer()
@@ -65,7 +65,7 @@ func BenchmarkReserve(b *testing.B) {
 		}
 		return s
 	}
-	r := &ring{t: b}
+	r := &tokenStore{t: b}
 	token := r.add("checkout", "shop", access.Service, time.Time{})
 	for name, h := range map[string]http.Handler{"bare": bare, "full": full(nil), "tokens": full(r.tokens)} {
 		b.Run(name, func(b *testing.B) {
@@ -87,8 +87,7 @@ func BenchmarkReserve(b *testing.B) {
 	}
 }
 
-// BenchmarkClient is the cost of a command to callers of one client, alone and many at
-// once, whose commands share batches.
+// BenchmarkClient measures a command's cost for one caller and for many callers that share batches.
 func BenchmarkClient(b *testing.B) {
 	s, err := NewServer(DefaultConfig(), Deps{
 		Executor: noop{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Registerer: prometheus.NewRegistry(),
@@ -125,9 +124,9 @@ func BenchmarkClient(b *testing.B) {
 	}
 }
 
-// BenchmarkAdmit is what tokens add to a call.
+// BenchmarkAdmit measures the cost of token checks per call.
 func BenchmarkAdmit(b *testing.B) {
-	r := &ring{t: b}
+	r := &tokenStore{t: b}
 	values := []string{"Bearer " + r.add("checkout", "shop", access.Service, time.Now().Add(time.Hour))}
 	tokens := Tokens(r.tokens)
 	b.ReportAllocs()

@@ -10,8 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// Loads tells what this node did to the buckets of a budget, by index;
-// shard.Executor is one.
+// Loads reports this node's load on each bucket of a budget, by bucket index. shard.Executor implements it.
 type Loads interface {
 	Loads(id ledger.BudgetID) map[uint16]shard.BucketLoad
 }
@@ -43,7 +42,7 @@ func (s *budgetService) GetBuckets(ctx context.Context, m *cofferv1.GetBucketsRe
 func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv1.GetBucketsResponse {
 	res := &cofferv1.GetBucketsResponse{Budget: convert.BudgetOf(&v.Budget, v.Total), Buckets: make([]*cofferv1.BucketStatus, len(v.Buckets))}
 	balances := convert.BucketsOf(v)
-	var living []int64
+	var active []int64
 	for i := range v.Buckets {
 		b := &v.Buckets[i]
 		l := loads[b.ID.Index]
@@ -55,10 +54,10 @@ func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv
 			st.Share = float64(b.Available) / float64(v.Total.Available)
 		}
 		if int(b.ID.Index) < v.Budget.Buckets() {
-			living = append(living, b.Available)
+			active = append(active, b.Available)
 		}
 		res.Buckets[i] = st
 	}
-	res.Skew = shard.Skew(living)
+	res.Skew = shard.Skew(active)
 	return res
 }

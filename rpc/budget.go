@@ -10,16 +10,16 @@ import (
 )
 
 type budgetService struct {
-	exec  Executor
-	reads Reader
-	loads Loads // nil: no loads are told
-	// regions share budgets.
-	regions Regions
-	hear    func(ctx context.Context, id ledger.BudgetID, region string) error
-	sharing sharing
+	exec         Executor
+	reads        Reader
+	loads        Loads // nil if loads are not reported
+	regions      Regions
+	refreshShare func(ctx context.Context, id ledger.BudgetID, region string) error
+	sharing      sharing
 }
 
-// do runs a command on a budget and gives the budget as it left it.
+// do runs a budget command with a caller-supplied key. It returns the updated budget and whether the command was a
+// duplicate.
 func (s *budgetService) do(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
 	if r := c.AcceptCallerKey(); r != nil {
 		return nil, false, r
@@ -27,14 +27,14 @@ func (s *budgetService) do(ctx context.Context, c ledger.Command) (*cofferv1.Bud
 	return s.run(ctx, c)
 }
 
-// run is do for a command whose key may be one of the node's own.
+// run is like do but also accepts keys reserved for the node.
 func (s *budgetService) run(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
 		return nil, false, err
 	}
 	if res.Definition == nil {
-		return nil, false, &ledger.Rejection{Code: ledger.Internal, Message: "the command left no budget"}
+		return nil, false, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no budget"}
 	}
 	return convert.BudgetOf(res.Definition, res.Totals), res.Replayed, nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestBudgetChanges(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	res, err := w.client(t).ListBudgetChanges(t.Context(), &cofferv1.ListBudgetChangesRequest{Budget: "spring", PageSize: 7})
 	want := &cofferv1.ListBudgetChangesResponse{NextPageToken: "more", Changes: []*cofferv1.BudgetChange{{
 		Version: 2, Type: cofferv1.EntryType_ENTRY_TYPE_UPDATE, Time: timestamppb.New(epoch), IdempotencyKey: "k",
@@ -24,7 +24,7 @@ func TestBudgetChanges(t *testing.T) {
 }
 
 func TestPreview(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t)
 	reserve := &cofferv1.ReserveRequest{OrderId: "o", BenefitKey: "b", Budget: "spring", AmountMinor: 40, Currency: "BRL", Ttl: durationpb.New(time.Minute)}
 	res, err := c.Preview(t.Context(), &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Command{
@@ -38,8 +38,8 @@ func TestPreview(t *testing.T) {
 	if err != nil || res.GetResult() != nil || res.GetAfter().GetBudget() != "spring" {
 		t.Errorf("fund: %v, %v", res, err)
 	}
-	if n := len(w.exec.commands()); n != 0 || len(w.store.previewed) != 2 || w.store.previewed[1].Amount != 5 {
-		t.Errorf("%d commands ran, previewed were %+v", n, w.store.previewed)
+	if n := len(w.exec.commands()); n != 0 || len(w.store.commandToPreview) != 2 || w.store.commandToPreview[1].Amount != 5 {
+		t.Errorf("%d commands ran, previewed were %+v", n, w.store.commandToPreview)
 	}
 	_, err = c.Preview(t.Context(), &cofferv1.PreviewRequest{})
 	if d := refusal(t, err).Detail; d.GetReason() != "INVALID_ARGUMENT" {

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Cases keeps what waits for a person; *cases.Cases is one. Errors are *ledger.Rejection. It must be safe for
-// concurrent use.
+// Cases stores the cases that need manual review. *cases.Cases implements it. Errors are *ledger.Rejection.
+// Implementations must be safe for concurrent use.
 type Cases interface {
 	List(ctx context.Context, q cases.Query, p db.Page) (found []casefile.Case, next string, err error)
 	Case(ctx context.Context, tenant, id string) (*casefile.Case, error)
@@ -26,11 +26,11 @@ type caseService struct {
 	exec  Executor
 	cases Cases
 	reads Reader
-	// proofs gives the ledgers that a case rests on.
-	proofs Maintainer
-	// pays is nil where the node keeps no payments.
-	pays   PaymentStore
-	orders Orders
+	// evidence reads the ledger rows that support a case.
+	evidence Maintainer
+	// paymentStore is nil if the node does not store payments.
+	paymentStore PaymentStore
+	orders       Orders
 }
 
 func (s *caseService) ListCases(ctx context.Context, m *cofferv1.ListCasesRequest) (*cofferv1.ListCasesResponse, error) {
@@ -69,26 +69,27 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 	return res, nil
 }
 
-// order adds what belongs to a case of an order. Of an order that only others speak of there is nothing here.
+// addOrderDetails adds the order's repair, timeline and payments to res. It adds nothing if the ledger does not have
+// the order.
 func (s *caseService) order(ctx context.Context, c *casefile.Case, res *cofferv1.GetCaseResponse) error {
-	told, err := s.reads.Explain(ctx, c.Tenant, c.Order, "")
+	explanation, err := s.reads.Explain(ctx, c.Tenant, c.Order, "")
 	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if cmd, words, ok := c.Repair(told.Reservations); ok {
-		res.Repair, res.RepairText = convert.MessageOf(&cmd), words
+	if cmd, description, ok := c.Repair(explanation.Reservations); ok {
+		res.Repair, res.RepairText = convert.MessageOf(&cmd), description
 	}
-	story := convert.ExplanationOf(s.reads.Now(), told)
+	story := convert.ExplanationOf(s.reads.Now(), explanation)
 	res.Reservations, res.Timeline = story.GetReservations(), story.GetTimeline()
-	if s.pays == nil {
+	if s.paymentStore == nil {
 		return nil
 	}
-	paid, _, err := s.pays.Payments(ctx, c.Tenant, jobs.PaymentQuery{Order: c.Order}, db.Page{})
-	for i := range paid {
-		res.Payments = append(res.Payments, convert.PaymentOf(&paid[i]))
+	payments, _, err := s.paymentStore.Payments(ctx, c.Tenant, jobs.PaymentQuery{Order: c.Order}, db.Page{})
+	for i := range payments {
+		res.Payments = append(res.Payments, convert.PaymentOf(&payments[i]))
 	}
 	return err
 }
@@ -113,7 +114,7 @@ func (s *caseService) CloseCase(ctx context.Context, m *cofferv1.CloseCaseReques
 	return &cofferv1.CloseCaseResponse{Case: convert.CaseOf(&c), Replayed: replayed}, nil
 }
 
-// acknowledge has the ledger say that a person knows of a case, where that is needed. Others may have to approve it.
+// acknowledge records an operator's acknowledgement in the ledger if the case requires one. It may require approval.
 func (s *caseService) acknowledge(ctx context.Context, c *casefile.Case) error {
 	cmd, needed := c.Acknowledge()
 	if !needed {

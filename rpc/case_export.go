@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// from is an entry of a bucket's ledger.
-type from struct {
+// ledgerPosition identifies an entry in a bucket's ledger.
+type ledgerPosition struct {
 	bucket ledger.BucketID
 	seq    uint64
 }
@@ -26,8 +26,8 @@ func (s *caseService) ExportCase(ctx context.Context, m *cofferv1.ExportCaseRequ
 	if err := stream.Send(&cofferv1.ExportCaseResponse{Case: res}); err != nil {
 		return err
 	}
-	for _, p := range restsOn(ctx, res) {
-		err := s.proofs.Evidence(ctx, p.bucket, p.seq, func(rows []audit.Row) error {
+	for _, p := range evidenceStarts(ctx, res) {
+		err := s.evidence.Evidence(ctx, p.bucket, p.seq, func(rows []audit.Row) error {
 			part := &cofferv1.ExportCaseResponse{Rows: make([]*cofferv1.StoredRow, len(rows))}
 			for i := range rows {
 				part.Rows[i] = &cofferv1.StoredRow{Key: rows[i].Key, Value: rows[i].Value}
@@ -41,9 +41,9 @@ func (s *caseService) ExportCase(ctx context.Context, m *cofferv1.ExportCaseRequ
 	return nil
 }
 
-// restsOn are the ledgers that a case is about, each from the first entry that matters: those in which its order has
-// entries, or all of the bucket that does not agree with itself.
-func restsOn(ctx context.Context, res *cofferv1.GetCaseResponse) []from {
+// evidenceStarts returns the first relevant entry of each bucket that a case concerns: the order's first entry in
+// each bucket, or entry 1 of an inconsistent bucket.
+func evidenceStarts(ctx context.Context, res *cofferv1.GetCaseResponse) []ledgerPosition {
 	first := map[ledger.BucketID]uint64{}
 	for _, e := range res.GetTimeline() {
 		if en := e.GetEntry(); en != nil {
@@ -57,15 +57,15 @@ func restsOn(ctx context.Context, res *cofferv1.GetCaseResponse) []from {
 			first[b] = 1
 		}
 	}
-	places := make([]from, 0, len(first))
+	starts := make([]ledgerPosition, 0, len(first))
 	for b, seq := range first {
-		places = append(places, from{b, seq})
+		starts = append(starts, ledgerPosition{b, seq})
 	}
-	slices.SortFunc(places, func(a, b from) int { return strings.Compare(a.bucket.String(), b.bucket.String()) })
-	return places
+	slices.SortFunc(starts, func(a, b ledgerPosition) int { return strings.Compare(a.bucket.String(), b.bucket.String()) })
+	return starts
 }
 
-// bucketOf is the one that a case of a ledger is about, or one of whose entries it is about.
+// bucketOf parses the bucket from a case subject that names a bucket or one of its entries.
 func bucketOf(budget ledger.BudgetID, subject string) (ledger.BucketID, bool) {
 	if b, ok := ledger.ParseBucket(budget, subject); ok {
 		return b, true

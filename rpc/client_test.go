@@ -19,13 +19,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// losing drops the answers of the first n calls, after they ran.
-func losing(n int32) func(http.Handler) http.Handler {
+// dropResponses runs the first n calls but drops their responses.
+func dropResponses(n int32) func(http.Handler) http.Handler {
 	var calls atomic.Int32
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if calls.Add(1) <= n {
-				next.ServeHTTP(nowhere{header: http.Header{}}, r)
+				next.ServeHTTP(discardWriter{header: http.Header{}}, r)
 				panic(http.ErrAbortHandler)
 			}
 			next.ServeHTTP(w, r)
@@ -36,7 +36,7 @@ func losing(n int32) func(http.Handler) http.Handler {
 func TestLostAnswerIsSentAgainWithTheSameKey(t *testing.T) {
 	for name, p := range protocols {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, losing(2))
+			w := newEnv(t, dropResponses(2))
 			w.exec.do = replaying(w.exec)
 			o, err := w.client(t, client.WithProtocol(p)).Reserve(t.Context(), reserveRequest())
 			if err != nil {
@@ -55,7 +55,7 @@ func TestLostAnswerIsSentAgainWithTheSameKey(t *testing.T) {
 	}
 }
 
-// replaying answers all but the first command as replayed.
+// replaying marks the results of all commands but the first as replayed.
 func replaying(f *fakeExec) func(ledger.Command) (ledger.Result, error) {
 	return func(c ledger.Command) (ledger.Result, error) {
 		r := accepted(c)
@@ -65,7 +65,7 @@ func replaying(f *fakeExec) func(ledger.Command) (ledger.Result, error) {
 }
 
 func TestGivingUpSaysThatTheOutcomeIsUnknown(t *testing.T) {
-	w := newWorld(t, losing(100))
+	w := newEnv(t, dropResponses(100))
 	c := w.client(t, client.WithMaxAttempts(3))
 	_, err := c.Commit(t.Context(), &cofferv1.CommitRequest{OrderId: "o", BenefitKey: "b"})
 	var e *client.Error
@@ -81,7 +81,7 @@ func TestGivingUpSaysThatTheOutcomeIsUnknown(t *testing.T) {
 }
 
 func TestNoTLSIsNoUnknownOutcome(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := client.New(strings.Replace(w.url, "http:", "https:", 1))
 	defer c.Close()
 	_, err := c.Reserve(t.Context(), reserveRequest())
@@ -110,7 +110,7 @@ func TestReasonsAndRetries(t *testing.T) {
 	}
 	for _, tc := range cases {
 		t.Run(string(tc.code), func(t *testing.T) {
-			w := newWorld(t)
+			w := newEnv(t)
 			w.exec.do = func(ledger.Command) (ledger.Result, error) {
 				return ledger.Result{}, &ledger.Rejection{Code: tc.code, Message: "no"}
 			}
@@ -132,7 +132,7 @@ func TestUnknownStaysUnknownUntilTheServerJudges(t *testing.T) {
 		unknown bool
 	}{"then refused": {ledger.IllegalState, false}, "then busy": {ledger.Overloaded, true}} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newEnv(t)
 			var n atomic.Int32
 			w.exec.do = func(ledger.Command) (ledger.Result, error) {
 				if n.Add(1) == 1 {
@@ -149,7 +149,7 @@ func TestUnknownStaysUnknownUntilTheServerJudges(t *testing.T) {
 }
 
 func TestRetryDelayIsHonoured(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	var n atomic.Int32
 	w.exec.do = func(c ledger.Command) (ledger.Result, error) {
 		if n.Add(1) == 1 {
@@ -167,7 +167,7 @@ func TestRetryDelayIsHonoured(t *testing.T) {
 }
 
 func TestSlowAttemptIsAbandonedAndSentAgain(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	release := make(chan struct{})
 	var n atomic.Int32
 	w.exec.do = func(c ledger.Command) (ledger.Result, error) {
@@ -177,7 +177,7 @@ func TestSlowAttemptIsAbandonedAndSentAgain(t *testing.T) {
 		return accepted(c), nil
 	}
 	defer close(release)
-	// On a slow machine an attempt that is answered may be too slow as well.
+	// On a slow machine, even an attempt that gets a response may time out.
 	if _, err := w.client(t, client.WithAttemptTimeout(50*time.Millisecond), client.WithMaxAttempts(1000)).Reserve(t.Context(), reserveRequest()); err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func TestSlowAttemptIsAbandonedAndSentAgain(t *testing.T) {
 }
 
 func TestContextBoundsAllAttempts(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.exec.do = func(ledger.Command) (ledger.Result, error) {
 		return ledger.Result{}, &ledger.Rejection{Code: ledger.Overloaded, Message: "busy", RetryAfter: time.Hour}
 	}
@@ -206,7 +206,7 @@ func TestContextBoundsAllAttempts(t *testing.T) {
 }
 
 func TestForTenant(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t)
 	for _, tenant := range []string{"", "a", "b"} {
 		cc := c
@@ -227,13 +227,13 @@ func TestForTenant(t *testing.T) {
 func TestAuditStream(t *testing.T) {
 	for name, p := range protocols {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newEnv(t)
 			var phases []string
 			report, err := w.client(t, client.WithProtocol(p)).Audit(t.Context(), func(p *cofferv1.AuditProgress) { phases = append(phases, p.GetPhase()) })
 			if err != nil {
 				t.Fatal(err)
 			}
-			// On a machine that stands still for a while a phase is told again.
+			// A phase is reported twice if the machine stalls.
 			if got := slices.Compact(phases); !slices.Equal(got, []string{"entries", "events"}) {
 				t.Errorf("phases are %v", got)
 			}
@@ -244,11 +244,10 @@ func TestAuditStream(t *testing.T) {
 	}
 }
 
-// The first message of a phase goes at once, others of it not more often than
-// progressEvery.
+// The first message of a phase is sent immediately, and later ones at most once per progressEvery.
 func TestProgressIsSpaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p pace
+		var p progressThrottle
 		for i, step := range []struct {
 			after time.Duration
 			phase string
@@ -271,7 +270,7 @@ func TestProgressIsSpaced(t *testing.T) {
 }
 
 func TestAuditStopsWithItsCaller(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	stopped := make(chan error, 1)
 	w.store.audit = func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error) {
 		progress("entries", 1)
@@ -284,11 +283,11 @@ func TestAuditStopsWithItsCaller(t *testing.T) {
 	if err == nil {
 		t.Error("a cancelled audit gave a report")
 	}
-	<-stopped // or the audit goes on without its caller
+	<-stopped // blocks if the audit outlives its caller
 }
 
 func TestRebuildExpiryStream(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	scanned, written, err := w.client(t).RebuildExpiry(t.Context(), nil)
 	if err != nil || scanned != 500 || written != 20 {
 		t.Errorf("scanned %d, written %d, error %v", scanned, written, err)
@@ -301,7 +300,7 @@ func TestRebuildExpiryStream(t *testing.T) {
 }
 
 func TestRefusalOutOfABatchReadsLikeOneAlone(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.exec.do = func(ledger.Command) (ledger.Result, error) {
 		return ledger.Result{}, &ledger.Rejection{Code: ledger.InsufficientBudget, Field: "amount_minor", Value: "5", Limit: "3", Message: "exceeds it"}
 	}
@@ -317,10 +316,9 @@ func TestRefusalOutOfABatchReadsLikeOneAlone(t *testing.T) {
 	}
 }
 
-// What a caller put into the headers of its call is for its commands alone,
-// the tenant above all.
+// A caller's headers, especially the tenant, apply only to its own commands.
 func TestCallWithHeadersGoesAlone(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t)
 	ctx, info := connect.NewClientContext(t.Context())
 	info.RequestHeader().Set(client.TenantHeader, "other")
@@ -337,10 +335,10 @@ func TestCallWithHeadersGoesAlone(t *testing.T) {
 	}
 }
 
-// Commands of a call on one benefit run in their order. One that was refused
-// because the one before it had not been taken is sent again with it.
+// Commands for one benefit run in order. A command rejected because its predecessor was not applied is retried with
+// it.
 func TestWhatFollowsAnUntakenCommandIsSentAgain(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	busy := true
 	reserved := map[string]bool{}
 	w.exec.do = func(c ledger.Command) (ledger.Result, error) { // DoAll runs them one by one

@@ -13,10 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// No message can carry a string that is not UTF-8. The call ends at once, says which
-// field is wrong, and knows that nothing was done.
+// A call with invalid UTF-8 fails immediately, names the field and has a known outcome.
 func TestTextThatIsNotUTF8IsNamedAtOnce(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	for name, opts := range map[string][]client.Option{
 		"batches": nil, "no batches": {client.WithoutBatching()}, "gRPC": {client.WithProtocol(client.ProtocolGRPC)}, "gRPC-Web": {client.WithProtocol(client.ProtocolGRPCWeb)},
 	} {
@@ -38,11 +37,10 @@ func TestTextThatIsNotUTF8IsNamedAtOnce(t *testing.T) {
 	}
 }
 
-// In a call of many commands those that no message can carry are refused, each by
-// its field, and the others run.
+// In a multi-command call, commands with invalid UTF-8 are rejected by field and the others run.
 func TestCommandsBesideOneThatIsNotUTF8Run(t *testing.T) {
-	for _, n := range []int{4, 40} { // few go with other callers' commands, many by themselves
-		w := newWorld(t)
+	for _, n := range []int{4, 40} { // a small call is batched; a large one is not
+		w := newEnv(t)
 		var cmds []*cofferv1.Command
 		for i := range n {
 			cmds = append(cmds, reserveOn(fmt.Sprint("o", i)))
@@ -66,10 +64,9 @@ func TestCommandsBesideOneThatIsNotUTF8Run(t *testing.T) {
 	}
 }
 
-// A call that is longer than a batch keeps the order of its commands, too: what
-// comes after one that was given up is not sent.
+// Order is kept across batches: a command is not sent after an earlier one for its benefit was abandoned.
 func TestNothingIsSentBehindACommandThatWasGivenUp(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.exec.do = func(c ledger.Command) (ledger.Result, error) {
 		if c.Key.Order == "busy" && c.Op == ledger.OpReserve {
 			return ledger.Result{}, &ledger.Rejection{Code: ledger.Overloaded, Message: "busy"}

@@ -17,7 +17,7 @@ import (
 )
 
 // tlsFront serves w over TLS.
-func tlsFront(t *testing.T, w *world) *httptest.Server {
+func tlsFront(t *testing.T, w *testEnv) *httptest.Server {
 	t.Helper()
 	to, err := url.Parse(w.url)
 	if err != nil {
@@ -33,7 +33,7 @@ func tlsFront(t *testing.T, w *world) *httptest.Server {
 }
 
 func TestClientBelievesItsAuthority(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	front := tlsFront(t, w)
 	roots := x509.NewCertPool()
 	roots.AddCert(front.Certificate())
@@ -46,10 +46,9 @@ func TestClientBelievesItsAuthority(t *testing.T) {
 	}
 }
 
-// A certificate that the client does not believe ends the call at once, and
-// nothing was sent: the command certainly did not happen.
+// An untrusted certificate fails the call immediately, with a known outcome.
 func TestUnknownAuthorityIsSentNothing(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.url = tlsFront(t, w).URL
 	_, err := w.client(t).Reserve(t.Context(), reserveRequest())
 	var e *client.Error

@@ -15,10 +15,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// A token is often read from a file, with the end of its line. One that no header
-// can carry is never sent, and the caller knows that; so with a tenant.
+// A token's trailing newline is trimmed. A token or tenant that is invalid in a header is never sent, and the error
+// says so.
 func TestTokenFromAFile(t *testing.T) {
-	w, r := guarded(t)
+	w, r := newAuthEnv(t)
 	token := r.add("checkout", "shop", access.Service, time.Time{})
 	if _, err := w.client(t, client.WithToken(" "+token+"\r\n")).Reserve(t.Context(), reserveRequest()); err != nil {
 		t.Error(err)
@@ -32,25 +32,24 @@ func TestTokenFromAFile(t *testing.T) {
 	}
 	_, err := w.client(t, client.WithToken(token), client.WithTenant("shop\n")).Reserve(t.Context(), reserveRequest())
 	var e *client.Error
-	if !errors.As(err, &e) || e.Code != connect.CodeInvalidArgument || e.Attempts != 1 || e.Unknown || !strings.Contains(err.Error(), `tenant "shop\n" has a control character`) {
+	if !errors.As(err, &e) || e.Code != connect.CodeInvalidArgument || e.Attempts != 1 || e.Unknown || !strings.Contains(err.Error(), `tenant "shop\n" contains a control character`) {
 		t.Errorf("%v", err)
 	}
 }
 
-// A refusal of the caller says nothing of the command: what was open before
-// stays open.
+// An access error does not resolve an unknown outcome.
 func TestRefusedCallerLeavesTheOutcomeOpen(t *testing.T) {
 	m := &cofferv1.CommitRequest{OrderId: "o", BenefitKey: "b"}
 	commit := func(c *client.Client) error {
 		_, err := c.Commit(t.Context(), m)
 		return err
 	}
-	for name, call := range map[string]func(token string, w *world) error{
-		"alone": func(token string, w *world) error {
+	for name, call := range map[string]func(token string, w *testEnv) error{
+		"alone": func(token string, w *testEnv) error {
 			return commit(w.client(t, client.WithToken(token), client.WithoutBatching()))
 		},
-		"gathered": func(token string, w *world) error { return commit(w.client(t, client.WithToken(token))) },
-		"batch": func(token string, w *world) error {
+		"gathered": func(token string, w *testEnv) error { return commit(w.client(t, client.WithToken(token))) },
+		"batch": func(token string, w *testEnv) error {
 			results, err := w.client(t, client.WithToken(token)).Execute(t.Context(), []*cofferv1.Command{{Command: &cofferv1.Command_Commit{Commit: m}}})
 			if got := results[0].GetError().GetDetail().GetReason(); got != string(ledger.OutcomeUnknown) {
 				t.Errorf("the command's result is %s", got)
@@ -58,13 +57,13 @@ func TestRefusedCallerLeavesTheOutcomeOpen(t *testing.T) {
 			return err
 		},
 	} {
-		r := &ring{t: t}
-		w := newWorldWith(t, func(d *Deps) { d.Tokens = r.tokens }, func(h http.Handler) http.Handler {
+		r := &tokenStore{t: t}
+		w := newEnvWithDeps(t, func(d *Deps) { d.Tokens = r.tokens }, func(h http.Handler) http.Handler {
 			return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 				h.ServeHTTP(w, req)
-				r.revoke("short") // after the first call, whose answer is lost
+				r.revoke("short") // after the first call, whose response is lost
 			})
-		}, losing(1))
+		}, dropResponses(1))
 		err := call(r.add("short", "shop", access.Service, time.Time{}), w)
 		if e := refusal(t, err); e.Reason() != ledger.Unauthenticated || !errors.Is(err, client.ErrOutcomeUnknown) || e.Attempts != 2 {
 			t.Errorf("%s: %+v", name, e)

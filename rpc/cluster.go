@@ -9,25 +9,25 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Cluster tells of the nodes over the store, and makes them drain.
+// Cluster reports on and controls the nodes that share the store.
 type Cluster interface {
 	Cluster(ctx context.Context) (ClusterStatus, error)
-	// Drain asks a node to drain, or takes that back. A node that is not there
-	// is refused with NODE_NOT_FOUND.
+	// Drain asks a node to drain, or cancels the drain if undo is true. It returns NODE_NOT_FOUND for an unknown
+	// node.
 	Drain(ctx context.Context, node string, undo bool) (ClusterNode, error)
-	// GoLive says that the store is the live one, and reports whether it was quiet until now.
+	// GoLive marks the store as live and reports whether it was in standby.
 	GoLive(ctx context.Context) (wasQuiet bool, err error)
 }
 
 // ClusterStatus is the cluster as one node sees it.
 type ClusterStatus struct {
 	NodeID string
-	// Term and Leader are the store's; 0 where nobody has led yet.
+	// Term and Leader are read from the store. Term is 0 if there has been no leader yet.
 	Term          uint64
 	Leader        string
 	Nodes         []ClusterNode
 	OldestOverdue time.Duration
-	// Quiet: the store is a copy that reaches out to nobody.
+	// Quiet reports that the store is a restored copy in standby, which makes no outbound calls.
 	Quiet bool
 	// Format is the store's format, and FormatSteps what an operator must do before it is raised.
 	Format      uint64
@@ -45,9 +45,9 @@ type ClusterNode struct {
 	Format uint64
 }
 
-// NodeMissing refuses a request that names a node that is not there.
+// NodeMissing returns the rejection for an unknown node.
 func NodeMissing(node string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.NodeNotFound, Field: "node_id", Value: fmt.Sprintf("%.40q", node), Message: "is no node of this cluster"}
+	return &ledger.Rejection{Code: ledger.NodeNotFound, Field: "node_id", Value: fmt.Sprintf("%.40q", node), Message: "is not a node of this cluster"}
 }
 
 func (s *operatorService) GetCluster(ctx context.Context, _ *cofferv1.GetClusterRequest) (*cofferv1.GetClusterResponse, error) {
@@ -83,11 +83,11 @@ func (s *operatorService) GoLive(ctx context.Context, _ *cofferv1.GoLiveRequest)
 	if s.cluster == nil {
 		return &cofferv1.GoLiveResponse{}, nil
 	}
-	was, err := s.cluster.GoLive(ctx)
+	wasQuiet, err := s.cluster.GoLive(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GoLiveResponse{WasQuiet: was}, nil
+	return &cofferv1.GoLiveResponse{WasQuiet: wasQuiet}, nil
 }
 
 func nodeOf(n *ClusterNode) *cofferv1.ClusterNode {

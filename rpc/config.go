@@ -8,43 +8,43 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// compressMinBytes is the smallest response worth compressing. The answers to a full batch of
-// usual commands stay below it: their callers would wait longer for gzip than for a datacenter's network.
+// compressMinBytes is the smallest response that is compressed. A typical full batch stays below it, because gzip
+// would take longer than sending the bytes within a datacenter.
 const compressMinBytes = 256 << 10
 
-// minMemory is the least that may be set aside for messages, or for events.
+// minMemory is the smallest allowed memory limit for messages or events.
 const minMemory = 1 << 20
 
-// Config bounds what the server takes.
+// Config holds the server's settings and limits.
 type Config struct {
-	// DefaultTenant is the tenant of calls without the Coffer-Tenant header.
-	// Empty: such calls are refused.
+	// DefaultTenant is the tenant of calls without a Coffer-Tenant header. If empty, such calls are rejected.
 	DefaultTenant string `yaml:"default_tenant"`
 	// MaxMessageBytes is the largest request, after decompression.
 	MaxMessageBytes int `yaml:"max_message_bytes"`
-	// MaxCommandCalls is the most calls open at once that bring commands,
-	// MaxEventStreams those of EventService.Subscribe, MaxWorkStreams those of
-	// QueueService.Work, MaxScans those that read whole ledgers (Replay,
-	// VerifyChain, Audit, RebuildExpiry, TakeSnapshot), and MaxCalls all others, each of which
-	// is a transaction or two at the store. Of each a tenant gets at most half of
-	// what the others leave. The first should be above the executor's total limit:
-	// what that refuses may be answered without a benefit, where a budget wants so.
+	// These fields limit concurrent calls:
+	//   - MaxCommandCalls: calls that carry commands
+	//   - MaxEventStreams: EventService.Subscribe
+	//   - MaxWorkStreams: QueueService.Work
+	//   - MaxScans: calls that read whole ledgers, such as Replay and Audit
+	//   - MaxCalls: all others, each of which takes one or two transactions
+	//
+	// A tenant may use half of the slots that other tenants are not using. MaxCommandCalls should exceed the
+	// executor's total limit, because only the executor can apply a budget's skip-benefit policy on overload.
 	MaxCommandCalls int `yaml:"max_command_calls"`
 	MaxCalls        int `yaml:"max_calls"`
 	MaxEventStreams int `yaml:"max_event_streams"`
 	MaxWorkStreams  int `yaml:"max_work_streams"`
 	MaxScans        int `yaml:"max_scans"`
-	// MaxMessageMemory is the most memory that the messages of all calls may take
-	// at once, MaxEventMemory that of the pages that streams of events are sending.
-	// Of each a tenant gets at most half of what the others leave. 0 is a quarter
-	// and an eighth of what Go may use (GOMEMLIMIT).
+	// MaxMessageMemory limits the memory of all request messages, and MaxEventMemory that of the event pages being
+	// sent, in bytes. A tenant may use half of what other tenants are not using. Zero means a quarter and an eighth
+	// of GOMEMLIMIT, respectively.
 	MaxMessageMemory int `yaml:"max_message_memory"`
 	MaxEventMemory   int `yaml:"max_event_memory"`
-	// Reflection answers gRPC reflection, which describes the API to tools.
+	// Reflection enables gRPC reflection.
 	Reflection bool `yaml:"reflection"`
 }
 
-// DefaultConfig serves the tenant "default" and takes messages up to 4 MiB.
+// DefaultConfig returns the defaults: the tenant "default" and messages of up to 4 MiB.
 func DefaultConfig() Config {
 	return Config{
 		DefaultTenant: "default", MaxMessageBytes: 4 << 20, Reflection: true,
@@ -52,7 +52,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate names every field that is out of range.
+// Validate returns an error that lists every invalid field.
 func (c Config) Validate() error {
 	memory := func(field string, v int) error {
 		return bounds.Must(v == 0 || v >= minMemory, field, v, fmt.Sprintf("0, or at least %d", minMemory))
@@ -75,8 +75,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// The checks of names are the domain's: a read refuses a name exactly as a
-// command would.
+// These checks use the domain's validation, so reads reject names exactly as commands do.
 
 func checkTenant(tenant string) *ledger.Rejection {
 	return checkBudget(ledger.BudgetID{Tenant: tenant, Key: "-"})

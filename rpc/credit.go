@@ -9,22 +9,21 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// creditService is wallets and jobs: other names for budgets and orders, and
-// the same commands underneath.
+// creditService serves wallets and charges, which are implemented as budgets and orders.
 type creditService struct {
 	exec  Executor
 	reads Reader
 	jobs  reservationService
 }
 
-// wallet runs a command on a wallet and gives the wallet as it left it.
+// wallet runs a wallet command. It returns the updated wallet and whether the command was a duplicate.
 func (s *creditService) wallet(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, bool, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
 		return nil, false, err
 	}
 	if res.Definition == nil {
-		return nil, false, &ledger.Rejection{Code: ledger.Internal, Message: "the command left no wallet"}
+		return nil, false, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
 	}
 	all := ledger.Bucket{Balances: res.Totals, Grants: res.Grants}
 	k := all.Current(s.reads.Now())
@@ -43,8 +42,7 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 	return &cofferv1.CreateWalletResponse{Wallet: w, Replayed: replayed}, nil
 }
 
-// Grant funds a wallet. That it is one is looked up first: a budget's kind
-// never changes.
+// Grant funds a wallet. Checking first that the budget is a wallet is safe, because a budget's kind never changes.
 func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*cofferv1.GrantResponse, error) {
 	c, r := convert.GrantOf(tenantOf(ctx), m)
 	if r == nil {
@@ -175,9 +173,9 @@ func (s *creditService) GetJob(ctx context.Context, m *cofferv1.GetJobRequest) (
 	if err != nil {
 		return nil, err
 	}
-	told, err := s.reads.Explain(ctx, key.Tenant, key.Order, key.Benefit)
+	explanation, err := s.reads.Explain(ctx, key.Tenant, key.Order, key.Benefit)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetJobResponse{Attempts: convert.JobsOf(s.reads.Now(), row), Timeline: convert.TimelineOf(told)}, nil
+	return &cofferv1.GetJobResponse{Attempts: convert.JobsOf(s.reads.Now(), row), Timeline: convert.TimelineOf(explanation)}, nil
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Each command on a job has one form, whether it comes by itself or in a batch.
+// A wallet command converts the same way alone and in a batch.
 func TestJobCommandsKeepEveryField(t *testing.T) {
 	key := ledger.JobKey("shop", "j")
 	acme := ledger.BudgetID{Tenant: "shop", Key: "acme"}
@@ -64,7 +64,7 @@ func TestJobCommandsKeepEveryField(t *testing.T) {
 		},
 	} {
 		for _, opts := range [][]client.Option{{client.WithTenant("shop")}, {client.WithTenant("shop"), client.WithoutBatching()}} {
-			w := newWorld(t)
+			w := newEnv(t)
 			if err := send(t.Context(), w.client(t, opts...)); err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
@@ -79,7 +79,7 @@ func TestJobCommandsKeepEveryField(t *testing.T) {
 }
 
 func TestQuoteKeepsEveryField(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t)
 	_, err := c.Reserve(t.Context(), &cofferv1.ReserveRequest{
 		OrderId: "o", BenefitKey: "b", Budget: "spring", AmountMinor: 12, Currency: "BRL", Ttl: durationpb.New(time.Minute),
@@ -107,7 +107,7 @@ func TestQuoteKeepsEveryField(t *testing.T) {
 }
 
 func TestCreateWallet(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	res, err := w.client(t).CreateWallet(t.Context(), &cofferv1.CreateWalletRequest{
 		Wallet: "acme", Currency: "CREDIT", Policy: &cofferv1.WalletPolicy{OverdraftMinor: 5, DebtCapMinor: 50, OverCommit: &cofferv1.OverCommit{Percent: 10}},
 	})

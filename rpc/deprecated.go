@@ -21,7 +21,7 @@ import (
 
 // This file serves the calls, fields and metric that only programs written for 0.1.0 use.
 
-// attemptReads bounds the reservations that one list of cases reads at once.
+// attemptReads bounds the concurrent reservation reads of one case listing.
 const attemptReads = 16
 
 // attemptKinds are the kinds of cases that are about one attempt, the only ones in 0.1.0.
@@ -30,7 +30,7 @@ var attemptKinds = []casefile.Kind{casefile.LateCommit, casefile.UnpaidWork}
 // ListCases lists the cases of attemptKinds, one kind after the other. A page token is KIND:TOKEN.
 func (s *ledgerService) ListCases(ctx context.Context, m *cofferv1.ListCasesRequest) (*cofferv1.ListCasesResponse, error) {
 	if s.cases == nil {
-		return nil, connect.NewError(connect.CodeUnimplemented, "this node keeps no cases")
+		return nil, connect.NewError(connect.CodeUnimplemented, "this node does not store cases")
 	}
 	q, r := convert.CaseQueryOf(tenantOf(ctx), m)
 	if r != nil {
@@ -83,7 +83,7 @@ func casesWithAttempts(ctx context.Context, reads Reader, found []casefile.Case)
 			})
 		}
 	}
-	_ = g.Wait() // nothing returns an error
+	_ = g.Wait() // the goroutines never fail
 	return out
 }
 
@@ -115,7 +115,7 @@ func setAttempt(ctx context.Context, reads Reader, c *casefile.Case, m *cofferv1
 	}
 }
 
-// Forward refuses, which makes the calling node run its commands itself.
+// Forward always fails, which makes the calling node run its commands itself.
 func (*clusterService) Forward(context.Context, *cofferv1.ForwardRequest) (*cofferv1.ForwardResponse, error) { //nolint:staticcheck // the deprecated call
 	return nil, connect.NewError(connect.CodeUnimplemented, "Forward is deprecated; use ForwardCommands")
 }

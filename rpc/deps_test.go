@@ -5,7 +5,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// What the node puts behind the services.
+// The node's implementations must satisfy the service interfaces.
 var (
 	_ Executor   = (*shard.Executor)(nil)
 	_ Reader     = (*audit.Auditor)(nil)

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// panicError is a panic of a handler, with the stack it happened on.
+// panicError is a recovered handler panic with its stack trace.
 type panicError struct {
 	value any
 	stack []byte
@@ -18,8 +18,7 @@ type panicError struct {
 
 func (e *panicError) Error() string { return fmt.Sprintf("panic: %v", e.value) }
 
-// edgeInterceptor is the only place where errors become wire errors. A panic
-// fails its own call and nothing else.
+// edgeInterceptor recovers panics and is the only place that converts errors to wire errors.
 func edgeInterceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) (err error) {
 		defer func() {

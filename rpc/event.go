@@ -16,38 +16,35 @@ import (
 )
 
 const (
-	// heartbeat spaces the messages that say that a stream lives, and where it
-	// is.
+	// heartbeat is the interval between heartbeats, which carry a stream's cursors.
 	heartbeat = 10 * time.Second
 	// streamBlocks bounds the blocks whose events a stream holds at once.
 	streamBlocks = 4
-	// turnEvents bounds the events that a stream sends before others of its tenant
-	// have their turn.
-	turnEvents = 32
+	// eventsPerTurn bounds the events that a stream sends before yielding to the tenant's other streams.
+	eventsPerTurn = 32
 )
 
-// Events reads the outbox; *outbox.Outbox is one. It must be safe for concurrent use.
+// Events reads the outbox. *outbox.Outbox implements it. Implementations must be safe for concurrent use.
 type Events interface {
 	ReadEvents(ctx context.Context, after event.Position, f *event.Filter, blocks int) (outbox.EventPage, error)
 	EndOfEvents(ctx context.Context, partition uint64) (event.Position, error)
 	EventsAt(ctx context.Context, partition uint64, t time.Time) (event.Position, error)
 }
 
-// EventSignals tells when there may be new events.
+// EventSignals notifies waiters of possible new events.
 type EventSignals interface {
-	// Wait gives a channel that is closed when something may have come in a
-	// partition since the call.
+	// Wait returns a channel that is closed when the partition may have new events.
 	Wait(partition uint64) <-chan struct{}
 }
 
 type eventService struct {
 	events Events
 	feeds  *feeds
-	// leaving ends the streams when the node drains.
-	leaving <-chan struct{}
+	// draining is closed when the node drains, which ends the streams.
+	draining <-chan struct{}
 }
 
-// filterOf reads a filter for the tenant of the call.
+// filterOf converts and validates an event filter for the call's tenant.
 func filterOf(ctx context.Context, m *cofferv1.EventFilter) (event.Filter, *ledger.Rejection) {
 	f := event.Filter{Tenant: tenantOf(ctx), Types: m.GetTypes(), Internal: m.GetInternal()}
 	for _, b := range m.GetBudgets() {
@@ -62,14 +59,14 @@ func filterOf(ctx context.Context, m *cofferv1.EventFilter) (event.Filter, *ledg
 	return f, r
 }
 
-// fromOf reads where to begin.
-func fromOf(m *cofferv1.EventStart) (from outbox.From, r *ledger.Rejection) {
+// startOf converts and validates a start position.
+func startOf(m *cofferv1.EventStart) (from outbox.From, r *ledger.Rejection) {
 	switch at := m.GetAt().(type) {
 	case *cofferv1.EventStart_Beginning:
 		from.Now = !at.Beginning
 	case *cofferv1.EventStart_Time:
 		if err := at.Time.CheckValid(); err != nil {
-			return from, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "start.time", Value: "invalid", Message: "is not a legal time", Cause: err}
+			return from, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "start.time", Value: "invalid", Message: "is not a valid time", Cause: err}
 		}
 		from.Time = at.Time.AsTime()
 	case nil:
@@ -81,7 +78,7 @@ func fromOf(m *cofferv1.EventStart) (from outbox.From, r *ledger.Rejection) {
 		if err != nil || p.Partition >= schema.Partitions || seen[p.Partition] {
 			return from, &ledger.Rejection{
 				Code: ledger.BadCursor, Field: fmt.Sprintf("start.cursors[%d]", i), Value: fmt.Sprintf("%.80q", s),
-				Limit: "ids of events, or cursors, one a partition", Message: "cannot be used", Cause: err,
+				Limit: "event IDs or cursors, one per partition", Message: "cannot be used", Cause: err,
 			}
 		}
 		seen[p.Partition] = true
@@ -90,21 +87,21 @@ func fromOf(m *cofferv1.EventStart) (from outbox.From, r *ledger.Rejection) {
 	return from, nil
 }
 
-// Subscribe streams events. It keeps nothing for a subscriber but its cursors and
-// the page that it is sending, and reads no further than the subscriber does.
+// Subscribe streams events. It holds only the subscriber's cursors and the current page, and never reads ahead of the
+// subscriber.
 func (s *eventService) Subscribe(ctx context.Context, m *cofferv1.SubscribeRequest, stream cofferv1connect.EventServiceSubscribeServerStream) error {
 	f, r := filterOf(ctx, m.GetFilter())
 	if r != nil {
 		return r
 	}
-	from, r := fromOf(m.GetStart())
+	from, r := startOf(m.GetStart())
 	if r != nil {
 		return r
 	}
 	feed := s.feeds.join(f.Tenant)
 	defer feed.leave()
 	sub := subscription{service: s, feed: feed, filter: f, stream: stream}
-	if err := sub.begin(ctx, from); err != nil {
+	if err := sub.seek(ctx, from); err != nil {
 		return err
 	}
 	return sub.run(ctx)
@@ -118,12 +115,12 @@ type subscription struct {
 	stream  interface {
 		Send(*cofferv1.SubscribeResponse) error
 	}
-	at   [schema.Partitions]event.Position
-	beat time.Time
+	at            [schema.Partitions]event.Position
+	lastHeartbeat time.Time
 }
 
-// begin finds where to begin in each partition.
-func (s *subscription) begin(ctx context.Context, from outbox.From) (err error) {
+// seek sets the start position in each partition.
+func (s *subscription) seek(ctx context.Context, from outbox.From) (err error) {
 	for p := range uint64(schema.Partitions) {
 		switch {
 		case !from.Time.IsZero():
@@ -143,15 +140,14 @@ func (s *subscription) begin(ctx context.Context, from outbox.From) (err error) 
 	return nil
 }
 
-// run delivers until the subscriber or the node goes. Each partition is read at the
-// beginning, which checks the cursors, and then where the tenant's feed has found
-// events behind the subscriber's.
+// run delivers events until the subscriber disconnects or the node drains. It reads every partition once to validate
+// the cursors, and afterwards only when the tenant's feed has newer events.
 func (s *subscription) run(ctx context.Context) error {
-	if err := s.alive(); err != nil {
+	if err := s.sendHeartbeat(); err != nil {
 		return err
 	}
 	for first := true; ; first = false {
-		ends, bell, err := s.feed.news() // before looking: nothing is missed
+		ends, changed, err := s.feed.progress() // before reading, so that no wakeup is lost
 		if err != nil {
 			return err
 		}
@@ -163,23 +159,23 @@ func (s *subscription) run(ctx context.Context) error {
 					return err
 				}
 				more = more || s.at[p] != before
-			} else if before.Before(ends[p].all) {
-				s.at[p] = ends[p].all
+			} else if before.Before(ends[p].scanned) {
+				s.at[p] = ends[p].scanned
 			}
-			if err := s.alive(); err != nil {
+			if err := s.sendHeartbeat(); err != nil {
 				return err
 			}
 		}
 		if more {
-			bell = closed
+			changed = closed
 		}
-		if err := s.wait(ctx, bell); err != nil {
+		if err := s.wait(ctx, changed); err != nil {
 			return err
 		}
 	}
 }
 
-// closed never makes anybody wait.
+// closed is a channel that is always ready.
 var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
 
 // deliver sends one page of a partition.
@@ -188,8 +184,8 @@ func (s *subscription) deliver(ctx context.Context, partition int) error {
 	if err != nil {
 		return err
 	}
-	defer s.feed.done(page)
-	for events := range slices.Chunk(page.Events, turnEvents) {
+	defer s.feed.release(page)
+	for events := range slices.Chunk(page.Events, eventsPerTurn) {
 		end, err := s.feed.turn(ctx)
 		if err != nil {
 			return err
@@ -216,13 +212,13 @@ func (s *subscription) send(events []*event.Event) error {
 	return nil
 }
 
-// alive sends a heartbeat when it is time.
-func (s *subscription) alive() error {
+// sendHeartbeat sends a heartbeat if one is due.
+func (s *subscription) sendHeartbeat() error {
 	now := time.Now()
-	if now.Sub(s.beat) < heartbeat {
+	if now.Sub(s.lastHeartbeat) < heartbeat {
 		return nil
 	}
-	s.beat = now
+	s.lastHeartbeat = now
 	h := &cofferv1.Heartbeat{}
 	for _, at := range s.at {
 		h.Cursors = append(h.Cursors, at.String())
@@ -230,17 +226,17 @@ func (s *subscription) alive() error {
 	return s.stream.Send(&cofferv1.SubscribeResponse{Message: &cofferv1.SubscribeResponse_Heartbeat{Heartbeat: h}})
 }
 
-// wait returns when there may be something to send, or it is time for a heartbeat.
-func (s *subscription) wait(ctx context.Context, bell <-chan struct{}) error {
-	timer := time.NewTimer(time.Until(s.beat.Add(heartbeat)))
+// wait blocks until there may be new events or a heartbeat is due.
+func (s *subscription) wait(ctx context.Context, changed <-chan struct{}) error {
+	timer := time.NewTimer(time.Until(s.lastHeartbeat.Add(heartbeat)))
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-s.service.leaving:
+	case <-s.service.draining:
 		return &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: 100 * time.Millisecond}
 	case <-timer.C:
-	case <-bell:
+	case <-changed:
 	}
 	return nil
 }

@@ -14,64 +14,61 @@ import (
 )
 
 const (
-	// eventBytes is what an event counts for in memory: an entry with its balances,
-	// and names of the usual length.
+	// eventBytes is the estimated memory of one event with its balances and typical names.
 	eventBytes = 1 << 10
-	// turnTime is how long a stream may keep the others of its tenant waiting. One
-	// that is not read takes longer, and goes on beside them.
-	turnTime = 5 * time.Millisecond
-	// keepTime is how long a feed keeps what it has found for its streams.
-	keepTime = time.Second
+	// maxTurn is how long a stream may hold a turn. A stream with a slow reader then continues without blocking the
+	// others.
+	maxTurn = 5 * time.Millisecond
+	// cacheTTL is how long a feed caches its latest page.
+	cacheTTL = time.Second
 )
 
-// feeds follow the events of those tenants that have streams open: each partition
-// once for all streams of a tenant. So what another tenant commits wakes one
-// goroutine of theirs, and not each stream.
+// feeds holds one feed per tenant with open streams. A feed tails each partition once, so another tenant's commit
+// wakes one goroutine rather than every stream.
 type feeds struct {
 	events  Events
 	signals EventSignals
-	memory  *admission.Limit // of pages
+	memory  *admission.Limit // limits page memory
 
 	mu sync.Mutex
-	of map[string]*feed // by tenant
+	of map[string]*feed
 }
 
-// feed is what the streams of one tenant share.
+// feed is the state shared by one tenant's event streams.
 type feed struct {
 	feeds   *feeds
 	tenant  string
 	streams int // guarded by feeds.mu
 	stop    context.CancelFunc
 	ended   sync.WaitGroup
-	turns   chan struct{} // holds one for each stream at work
+	turns   chan struct{} // semaphore for actively sending or reading streams
 
-	mu    sync.Mutex
-	ends  [schema.Partitions]ends
-	last  [schema.Partitions]*page // what the feed has found last, for keepTime
-	err   error                    // why the feed has ended
-	bell  chan struct{}            // closed when a partition has new events, or err is set
-	pages map[event.Position]*page // those that streams behind the end send now
+	mu      sync.Mutex
+	ends    [schema.Partitions]ends
+	last    [schema.Partitions]*page // the latest page, cached for cacheTTL
+	err     error                    // why the feed ended
+	changed chan struct{}            // closed when a partition has new events, or err is set
+	pages   map[event.Position]*page // pages in use by streams that are catching up
 }
 
-// ends tell how far a partition was looked at. Between event and all there is
-// nothing of the tenant.
-type ends struct{ event, all event.Position }
+// ends records a feed's progress in a partition. The feed has scanned up to scanned and found none of the tenant's
+// events after event.
+type ends struct{ event, scanned event.Position }
 
-// page is a part of a tenant's events, shared by the streams that send it.
+// page is a page of a tenant's events, shared by the streams that send it.
 type page struct {
 	outbox.EventPage
-	// after is where the page begins. Between quiet and there is nothing of the
-	// tenant.
-	after, quiet event.Position
-	ready        chan struct{} // closed once the rest is there, or err
-	err          error
-	share        *admission.Share
-	readers      int // guarded by the feed's mu
+	// after is the position that the page follows. The tenant has no events between emptySince and after.
+	after, emptySince event.Position
+	ready             chan struct{} // closed once the page is loaded or err is set
+	err               error
+	share             *admission.Share
+	readers           int // guarded by feed.mu
 }
 
 func (p *page) bytes() int { return len(p.Events) * eventBytes }
 
-// join gives the feed of a tenant to one more stream, which has to leave it.
+// join registers a stream with the tenant's feed, starting the feed if necessary. The caller must call leave.
 func (fs *feeds) join(tenant string) *feed {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -80,7 +77,7 @@ func (fs *feeds) join(tenant string) *feed {
 		ctx, stop := context.WithCancel(context.Background())
 		f = &feed{
 			feeds: fs, tenant: tenant, stop: stop, turns: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)),
-			bell: make(chan struct{}), pages: map[event.Position]*page{},
+			changed: make(chan struct{}), pages: map[event.Position]*page{},
 		}
 		for p := range uint64(schema.Partitions) {
 			f.ended.Go(func() { f.follow(ctx, p) })
@@ -94,7 +91,7 @@ func (fs *feeds) join(tenant string) *feed {
 	return f
 }
 
-// leave ends the feed with its last stream.
+// leave unregisters a stream and stops the feed if it was the last one.
 func (f *feed) leave() {
 	f.feeds.mu.Lock()
 	f.streams--
@@ -107,44 +104,44 @@ func (f *feed) leave() {
 		f.stop()
 		f.ended.Wait()
 		for p := range uint64(schema.Partitions) {
-			f.keep(p, nil)
+			f.cache(p, nil)
 		}
 	}
 }
 
-// follow looks at what is new in a partition, until ctx ends or a look fails. That
-// ends the streams, as a failed read of their own does: another node may do better.
+// follow tails a partition until ctx is done or a read fails. A failure ends all streams, so that subscribers can
+// retry on another node.
 func (f *feed) follow(ctx context.Context, partition uint64) {
-	signal := f.feeds.signals.Wait(partition) // before looking: nothing is missed
+	signal := f.feeds.signals.Wait(partition) // before reading, so that no wakeup is lost
 	end, err := f.feeds.events.EndOfEvents(ctx, partition)
 	if err == nil {
-		f.began(partition, end)
+		f.setStart(partition, end)
 	}
 	for err == nil {
 		p := &page{after: end, ready: closed}
 		if p.EventPage, err = f.feeds.events.ReadEvents(ctx, end, f.filter(), streamBlocks); err != nil {
 			break
 		}
-		f.saw(partition, p)
+		f.advance(partition, p)
 		if end = p.Next; p.More {
 			continue
 		}
-		kept := time.After(keepTime)
-		for waits := true; waits; {
+		cacheExpiry := time.After(cacheTTL)
+		for waiting := true; waiting; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-kept:
-				f.keep(partition, nil)
+			case <-cacheExpiry:
+				f.cache(partition, nil)
 			case <-signal:
-				signal, waits = f.feeds.signals.Wait(partition), false
+				signal, waiting = f.feeds.signals.Wait(partition), false
 			}
 		}
 	}
 	f.fail(err)
 }
 
-// fail ends the streams with an error. The next one begins another feed.
+// fail ends the feed's streams with err. The next stream starts a new feed.
 func (f *feed) fail(err error) {
 	f.feeds.mu.Lock()
 	if f.feeds.of[f.tenant] == f {
@@ -154,69 +151,66 @@ func (f *feed) fail(err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.err = err
-	f.ring()
+	f.notify()
 }
 
-// began notes where a partition ended when the feed began. Streams that are behind
-// it read on by themselves.
-func (f *feed) began(partition uint64, end event.Position) {
+// setStart records the partition's end when the feed started. Streams behind that position read for themselves.
+func (f *feed) setStart(partition uint64, end event.Position) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.ends[partition] = ends{event: end, all: end}
-	f.ring()
+	f.ends[partition] = ends{event: end, scanned: end}
+	f.notify()
 }
 
-// saw notes how far a partition was looked at, and wakes the streams where there
-// were events.
-func (f *feed) saw(partition uint64, p *page) {
+// advance records a page that follow has read, and wakes the streams if it has events.
+func (f *feed) advance(partition uint64, p *page) {
 	if len(p.Events) > 0 {
-		f.keep(partition, p)
+		f.cache(partition, p)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.ends[partition].all = p.Next
+	f.ends[partition].scanned = p.Next
 	if len(p.Events) > 0 {
 		f.ends[partition].event = p.Next
-		f.ring()
+		f.notify()
 	}
 }
 
-// ring wakes the streams. The caller holds mu.
-func (f *feed) ring() {
-	close(f.bell)
-	f.bell = make(chan struct{})
+// notify wakes the streams. The caller must hold mu.
+func (f *feed) notify() {
+	close(f.changed)
+	f.changed = make(chan struct{})
 }
 
-// keep has a page ready for the streams, in place of the last one. Where it has no
-// room they read by themselves, and are told so.
-func (f *feed) keep(partition uint64, p *page) {
-	if p != nil && f.count(p) != nil {
+// cache replaces the partition's cached page with p. If memory is exhausted, it caches nothing, and the streams read
+// for themselves.
+func (f *feed) cache(partition uint64, p *page) {
+	if p != nil && f.reserveMemory(p) != nil {
 		p = nil
 	}
 	f.mu.Lock()
 	last := f.last[partition]
 	if f.last[partition] = p; p != nil {
-		p.readers, p.quiet = 1, f.ends[partition].event
+		p.readers, p.emptySince = 1, f.ends[partition].event
 	}
 	f.mu.Unlock()
 	if last != nil {
-		f.done(last)
+		f.release(last)
 	}
 }
 
-// news tells how far the partitions were looked at, and gives what is closed when
-// that has changed.
-func (f *feed) news() (all [schema.Partitions]ends, bell <-chan struct{}, err error) {
+// progress returns the feed's progress in each partition and a channel that is closed when there are new events.
+func (f *feed) progress() (all [schema.Partitions]ends, changed <-chan struct{}, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.ends, f.bell, f.err
+	return f.ends, f.changed, f.err
 }
 
-// read gives the page after a position. The stream gives it back with done.
+// read returns the page after a position. The caller must release it.
 func (f *feed) read(ctx context.Context, after event.Position) (*page, error) {
 	f.mu.Lock()
 	p := f.last[after.Partition]
-	if p == nil || after.Before(p.quiet) || p.after.Before(after) {
+	if p == nil || after.Before(p.emptySince) || p.after.Before(after) {
 		p = f.pages[after]
 	}
 	first := p == nil
@@ -227,18 +221,18 @@ func (f *feed) read(ctx context.Context, after event.Position) (*page, error) {
 	p.readers++
 	f.mu.Unlock()
 	if first {
-		p.err = f.fill(context.WithoutCancel(ctx), p) // others wait for it
+		p.err = f.fill(context.WithoutCancel(ctx), p) // other streams may be waiting for this page
 		close(p.ready)
 	}
 	<-p.ready
 	if p.err != nil {
-		f.done(p)
+		f.release(p)
 		return nil, p.err
 	}
 	return p, nil
 }
 
-// fill reads a page for the streams that are behind.
+// fill loads a page for streams that are catching up.
 func (f *feed) fill(ctx context.Context, p *page) error {
 	end, err := f.turn(ctx)
 	if err != nil {
@@ -248,15 +242,15 @@ func (f *feed) fill(ctx context.Context, p *page) error {
 	if p.EventPage, err = f.feeds.events.ReadEvents(ctx, p.after, f.filter(), streamBlocks); err != nil {
 		return err
 	}
-	if r := f.count(p); r != nil {
+	if r := f.reserveMemory(p); r != nil {
 		p.Events = nil
 		return r
 	}
 	return nil
 }
 
-// count takes memory for a page.
-func (f *feed) count(p *page) *ledger.Rejection {
+// reserveMemory accounts for a page's memory.
+func (f *feed) reserveMemory(p *page) *ledger.Rejection {
 	if len(p.Events) == 0 {
 		return nil
 	}
@@ -267,8 +261,8 @@ func (f *feed) count(p *page) *ledger.Rejection {
 	return r
 }
 
-// done forgets a page that nobody needs any more.
-func (f *feed) done(p *page) {
+// release drops a reference to p and frees its memory after the last one.
+func (f *feed) release(p *page) {
 	f.mu.Lock()
 	p.readers--
 	last := p.readers == 0
@@ -281,8 +275,8 @@ func (f *feed) done(p *page) {
 	}
 }
 
-// turn waits until few enough streams of the tenant are at work: they leave the
-// processors to others. The turn ends with a call of end, or after turnTime.
+// turn acquires one of the tenant's slots, which limit its CPU use. The slot is released by calling end, or after
+// maxTurn.
 func (f *feed) turn(ctx context.Context) (end func(), err error) {
 	select {
 	case f.turns <- struct{}{}:
@@ -290,7 +284,7 @@ func (f *feed) turn(ctx context.Context) (end func(), err error) {
 		return nil, context.Cause(ctx)
 	}
 	free := sync.OnceFunc(func() { <-f.turns })
-	timer := time.AfterFunc(turnTime, free)
+	timer := time.AfterFunc(maxTurn, free)
 	return func() { timer.Stop(); free() }, nil
 }
 

@@ -20,11 +20,11 @@ import (
 
 // memoryOutbox has the events of one partition, each in a block of its own.
 type memoryOutbox struct {
-	mu     sync.Mutex
-	events []*event.Event
-	reads  int
-	fail   error
-	bell   chan struct{}
+	mu      sync.Mutex
+	events  []*event.Event
+	reads   int
+	fail    error
+	changed chan struct{}
 }
 
 func stands(i int) (p event.Position) {
@@ -40,9 +40,9 @@ func (o *memoryOutbox) commit(tenant, order string) {
 		At: stands(len(o.events) + 1), Bucket: ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant, Key: "B"}},
 		Entry: ledger.Entry{Seq: 1, Type: ledger.EntryReserve, Order: order, Benefit: "b", Attempt: 1, EventSeq: 1},
 	})
-	if o.bell != nil {
-		close(o.bell)
-		o.bell = nil
+	if o.changed != nil {
+		close(o.changed)
+		o.changed = nil
 	}
 }
 
@@ -52,10 +52,10 @@ func (o *memoryOutbox) Wait(partition uint64) <-chan struct{} {
 	if partition != 0 {
 		return nil
 	}
-	if o.bell == nil {
-		o.bell = make(chan struct{})
+	if o.changed == nil {
+		o.changed = make(chan struct{})
 	}
-	return o.bell
+	return o.changed
 }
 
 func (o *memoryOutbox) EndOfEvents(_ context.Context, partition uint64) (event.Position, error) {
@@ -90,8 +90,8 @@ func (o *memoryOutbox) ReadEvents(_ context.Context, after event.Position, f *ev
 	return p, o.fail
 }
 
-// took is how often the outbox was read since the last call.
-func (o *memoryOutbox) took() int {
+// takeReads returns the number of outbox reads since the last call.
+func (o *memoryOutbox) takeReads() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n := o.reads
@@ -99,7 +99,7 @@ func (o *memoryOutbox) took() int {
 	return n
 }
 
-// reader is a subscriber, which reads while hold is open, if it has one.
+// reader is a subscriber. If it has a hold channel, reading waits on it.
 type reader struct {
 	hold   chan struct{}
 	mu     sync.Mutex
@@ -127,7 +127,7 @@ func (r *reader) has(t *testing.T, want ...string) {
 	}
 }
 
-// subscribers are streams of the tenant acme over an outbox.
+// subscribers manages streams of the tenant acme over an outbox.
 type subscribers struct {
 	*memoryOutbox
 	service *eventService
@@ -147,7 +147,7 @@ func (s *subscribers) subscribe(ctx context.Context, from outbox.From, r *reader
 		feed := s.service.feeds.join("acme")
 		defer feed.leave()
 		sub := subscription{service: s.service, feed: feed, filter: event.Filter{Tenant: "acme"}, stream: r}
-		err := sub.begin(ctx, from)
+		err := sub.seek(ctx, from)
 		if err == nil {
 			err = sub.run(ctx)
 		}
@@ -155,8 +155,7 @@ func (s *subscribers) subscribe(ctx context.Context, from outbox.From, r *reader
 	})
 }
 
-// What a tenant's many streams cost the node does not rise with their number: what
-// others commit is looked at once for all of them, and what is theirs is read once.
+// The cost of a tenant's streams does not grow with their number: each block is read once for all of them.
 func TestStreamsOfATenantReadTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSubscribers(1 << 30)
@@ -167,21 +166,21 @@ func TestStreamsOfATenantReadTogether(t *testing.T) {
 			s.subscribe(ctx, outbox.From{Now: true}, readers[i])
 		}
 		synctest.Wait()
-		s.took()
+		s.takeReads()
 		for i := range 20 {
 			s.commit("other", fmt.Sprint(i))
 			synctest.Wait()
 		}
-		if n := s.took(); n > 20 {
+		if n := s.takeReads(); n > 20 {
 			t.Errorf("20 commits of another tenant were read %d times", n)
 		}
 		s.commit("acme", "o-1")
-		time.Sleep(time.Second) // turns take their time, on the test's clock
+		time.Sleep(time.Second) // let the turns elapse on the fake clock
 		synctest.Wait()
 		for _, r := range readers {
 			r.has(t, "o-1")
 		}
-		if n := s.took(); n > 20 {
+		if n := s.takeReads(); n > 20 {
 			t.Errorf("an event of 500 streams was read %d times", n)
 		}
 		cancel()
@@ -192,8 +191,7 @@ func TestStreamsOfATenantReadTogether(t *testing.T) {
 	})
 }
 
-// Streams that are not read share what they hold, and keep no other stream of their
-// tenant waiting for long.
+// Unread streams share one page and only briefly delay the tenant's other streams.
 func TestUnreadStreamsHoldOnePage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSubscribers(8 * eventBytes)
@@ -213,7 +211,7 @@ func TestUnreadStreamsHoldOnePage(t *testing.T) {
 			synctest.Wait()
 		}
 		healthy.has(t, "o-1", "o-2")
-		if took := time.Since(begun); took > 101*turnTime {
+		if took := time.Since(begun); took > 101*maxTurn {
 			t.Errorf("it waited %s for 100 unread streams", took)
 		}
 		if n := s.service.feeds.memory.Taken(); n != 2*eventBytes {
@@ -225,8 +223,8 @@ func TestUnreadStreamsHoldOnePage(t *testing.T) {
 	})
 }
 
-// A stream whose events have no room is told when to come again, and one whose
-// events cannot be read is told why, also where it waits for others.
+// A stream gets a retry delay if memory is exhausted, and the cause if a read fails, even while it waits for another
+// stream's read.
 func TestStreamsEndWithAReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSubscribers(eventBytes)

@@ -39,8 +39,7 @@ func execute(ctx context.Context, e Executor, c ledger.Command) (ledger.Result, 
 	return r.Result, r.Err
 }
 
-// Execute answers each command by itself: what is wrong with one is in its own
-// result, and its neighbours run.
+// Execute returns a separate result for each command. A rejected command does not affect the others.
 func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 	n := len(m.GetCommands())
 	s.metrics.batch.Observe(float64(n))
@@ -51,10 +50,10 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 	for i, msg := range m.GetCommands() {
 		c, r := convert.CommandOf(tenant, msg)
 		if r == nil {
-			r = duplicate(seen, &c, i)
+			r = checkDuplicate(seen, &c, i)
 		}
 		if r != nil {
-			res.Results[i] = s.refused(i, r)
+			res.Results[i] = s.rejectedResult(i, r)
 			continue
 		}
 		cmds, index = append(cmds, c), append(index, i)
@@ -67,20 +66,20 @@ func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteReq
 		return nil, fmt.Errorf("%d commands got %d replies", len(cmds), len(replies))
 	}
 	for j := range replies {
-		res.Results[index[j]] = s.answer(index[j], &cmds[j], &replies[j])
+		res.Results[index[j]] = s.commandResult(index[j], &cmds[j], &replies[j])
 	}
 	return res, nil
 }
 
-// duplicate refuses the second use of a key in a batch. A key that lacks its
-// order or benefit is no key; the domain says so.
-func duplicate(seen map[commandKey]int, c *ledger.Command, i int) *ledger.Rejection {
+// checkDuplicate rejects the second use of a key in a batch. Commands without an order or benefit are left to the
+// domain's validation.
+func checkDuplicate(seen map[commandKey]int, c *ledger.Command, i int) *ledger.Rejection {
 	if c.Key.Order == "" || c.Key.Benefit == "" {
 		return nil
 	}
 	k := keyOf(c)
-	first, again := seen[k]
-	if !again {
+	first, dup := seen[k]
+	if !dup {
 		seen[k] = i
 		return nil
 	}
@@ -92,18 +91,18 @@ func duplicate(seen map[commandKey]int, c *ledger.Command, i int) *ledger.Reject
 
 func commandField(i int) string { return fmt.Sprintf("commands[%d]", i) }
 
-func (s *reservationService) refused(i int, r *ledger.Rejection) *cofferv1.CommandResult {
+func (s *reservationService) rejectedResult(i int, r *ledger.Rejection) *cofferv1.CommandResult {
 	s.metrics.rejected(r)
 	inner := convert.Within(commandField(i), r)
-	if r.Field == "command" { // names no member of the oneof: the command itself is at fault
+	if r.Field == "command" { // the oneof is unset, so the error refers to the command itself
 		inner.Field = commandField(i)
 	}
 	return &cofferv1.CommandResult{Result: &cofferv1.CommandResult_Error{Error: convert.CommandError(inner)}}
 }
 
-func (s *reservationService) answer(i int, c *ledger.Command, reply *ledger.Reply) *cofferv1.CommandResult {
+func (s *reservationService) commandResult(i int, c *ledger.Command, reply *ledger.Reply) *cofferv1.CommandResult {
 	if reply.Err != nil {
-		return s.refused(i, convert.RejectionOf(reply.Err))
+		return s.rejectedResult(i, convert.RejectionOf(reply.Err))
 	}
 	if reply.Result.Skipped {
 		s.metrics.skipped.Inc()

@@ -36,7 +36,7 @@ func resolveCommand(order string, op cofferv1.Operation) *cofferv1.Command {
 }
 
 func TestExecuteAnswersEachCommandInOrder(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.exec.do = func(c ledger.Command) (ledger.Result, error) {
 		switch {
 		case c.Key.Order == "poor":
@@ -84,7 +84,7 @@ func TestExecuteAnswersEachCommandInOrder(t *testing.T) {
 }
 
 func TestDuplicateInBatch(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	first := reserveRequest()
 	second := reserveRequest()
 	second.Attempt, second.AmountMinor = 1, 99 // attempt 0 means 1: the same key
@@ -122,7 +122,7 @@ func TestDuplicateInBatch(t *testing.T) {
 }
 
 func TestClientExecuteSplitsAndRenumbers(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	n := 2*client.MaxBatch + 5
 	commands := make([]*cofferv1.Command, n)
 	for i := range commands {
@@ -150,7 +150,7 @@ func TestClientExecuteSplitsAndRenumbers(t *testing.T) {
 }
 
 func TestClientExecuteSendsAgainOnlyWhatWasNotDone(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	var busy atomic.Int32
 	busy.Store(2)
 	w.exec.do = func(c ledger.Command) (ledger.Result, error) {
@@ -183,9 +183,9 @@ func TestClientExecuteSendsAgainOnlyWhatWasNotDone(t *testing.T) {
 	}
 }
 
-// Answers that were lost and answers that say "busy" count together.
+// Lost responses and overload errors count against the same attempt limit.
 func TestClientExecuteBoundsAllAttempts(t *testing.T) {
-	w := newWorld(t, losing(2))
+	w := newEnv(t, dropResponses(2))
 	w.exec.do = func(ledger.Command) (ledger.Result, error) {
 		return ledger.Result{}, &ledger.Rejection{Code: ledger.Overloaded, Message: "busy", RetryAfter: time.Microsecond}
 	}
@@ -200,10 +200,10 @@ func TestClientExecuteBoundsAllAttempts(t *testing.T) {
 
 func TestClientExecuteGivesAResultForEachCommandWhenItGivesUp(t *testing.T) {
 	var calls atomic.Int32
-	w := newWorld(t, func(next http.Handler) http.Handler {
+	w := newEnv(t, func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 			if calls.Add(1) > 1 {
-				next.ServeHTTP(nowhere{header: http.Header{}}, r) // it runs, the answer is lost
+				next.ServeHTTP(discardWriter{header: http.Header{}}, r) // the call runs, but its response is lost
 				panic(http.ErrAbortHandler)
 			}
 			next.ServeHTTP(rw, r)
@@ -230,9 +230,9 @@ func TestClientExecuteGivesAResultForEachCommandWhenItGivesUp(t *testing.T) {
 	}
 }
 
-// nowhere is a response that nobody reads.
-type nowhere struct{ header http.Header }
+// discardWriter is a ResponseWriter that discards the response.
+type discardWriter struct{ header http.Header }
 
-func (n nowhere) Header() http.Header         { return n.header }
-func (n nowhere) Write(p []byte) (int, error) { return len(p), nil }
-func (n nowhere) WriteHeader(int)             {}
+func (n discardWriter) Header() http.Header         { return n.header }
+func (n discardWriter) Write(p []byte) (int, error) { return len(p), nil }
+func (n discardWriter) WriteHeader(int)             {}

@@ -11,18 +11,18 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Facts takes facts; intake.Intake is one. It must be safe for concurrent use.
+// Facts ingests facts. intake.Intake implements it. Implementations must be safe for concurrent use.
 type Facts interface {
-	// Submit stores facts and settles their orders, one answer each.
+	// Submit stores facts, settles their orders and returns one result per fact.
 	Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitted, error)
 	Get(ctx context.Context, id fact.ID) (*fact.Row, error)
-	// Retry looks at a fact now.
+	// Retry evaluates a fact now.
 	Retry(ctx context.Context, id fact.ID) (*fact.Row, error)
-	// Resolve closes an exception; the flag says that it was closed before.
+	// Resolve closes an exception and reports whether it was already closed.
 	Resolve(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 
-// FactLists lists facts; *jobs.Jobs is one.
+// FactLists lists facts. *jobs.Jobs implements it.
 type FactLists interface {
 	Facts(ctx context.Context, tenant string, state fact.State, p db.Page) (facts []fact.Row, next string, err error)
 }
@@ -45,7 +45,7 @@ func (s *factService) SubmitFacts(ctx context.Context, m *cofferv1.SubmitFactsRe
 	facts := make([]fact.Fact, len(m.GetFacts()))
 	for i, f := range m.GetFacts() {
 		facts[i] = convert.NewFactOf(tenantOf(ctx), f)
-		facts[i].By = callerIn(ctx).Person
+		facts[i].By = callerFrom(ctx).Person
 	}
 	got, err := s.facts.Submit(ctx, facts)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// firstCommands are in testdata/forwarded_commands_1.binpb, as the first version
-// that forwarded them as messages wrote them.
+// firstCommands returns the commands in testdata/forwarded_commands_1.binpb, written by the first version that
+// forwarded protobuf messages.
 func firstCommands() []ledger.Command {
 	order, job := ledger.OrderKey{Tenant: "shop", Order: "o1", Benefit: "coupon"}, ledger.JobKey("lab", "j1")
 	spring, wallet := ledger.BudgetID{Tenant: "shop", Funder: "acme", Key: "spring"}, ledger.BudgetID{Tenant: "lab", Key: "w1"}
@@ -45,8 +45,7 @@ func firstCommands() []ledger.Command {
 	}
 }
 
-// firstReplies are in testdata/forwarded_replies_1.binpb: to a reserve, and to
-// three resolves and a release.
+// firstReplies returns the replies in testdata/forwarded_replies_1.binpb: to a reserve, three resolves and a release.
 func firstReplies() ([]ledger.Command, []ledger.Reply) {
 	key, bucket := ledger.OrderKey{Tenant: "shop", Order: "o1", Benefit: "coupon"}, ledger.BucketID{Budget: ledger.BudgetID{Tenant: "shop", Key: "spring"}, Index: 3}
 	result := ledger.Result{Key: key, Attempt: 2, Budget: bucket.Budget, Outcome: ledger.Outcome{
@@ -71,9 +70,8 @@ func firstReplies() ([]ledger.Command, []ledger.Reply) {
 	}
 }
 
-// Nodes of this version understand those of the first one that sent messages. The
-// files are never written again: where this test fails, old and new nodes forward
-// nothing to each other.
+// This version decodes the messages of the first version that forwarded protobuf. Never regenerate the files: a
+// failure means that old and new nodes cannot forward to each other.
 func TestFirstForwardedMessages(t *testing.T) {
 	read := func(name string, m proto.Message) {
 		t.Helper()
@@ -109,8 +107,7 @@ func TestFirstForwardedMessages(t *testing.T) {
 	}
 }
 
-// What a newer version says and this one does not know is not taken for less than
-// it is: fields, names and kinds of commands and replies.
+// Unknown fields, names and kinds from a newer version are rejected rather than ignored.
 func TestNewerForwardedMessages(t *testing.T) {
 	field := protowire.AppendVarint(protowire.AppendTag(nil, 1000, protowire.VarintType), 1)
 	newer := func(m proto.Message) { m.ProtoReflect().SetUnknown(field) }
@@ -145,8 +142,8 @@ func TestNewerForwardedMessages(t *testing.T) {
 	}
 }
 
-// Versions before these messages forwarded JSON by another procedure. Neither side
-// has the other's, so each refuses and whoever called runs the commands itself.
+// Older versions forwarded JSON through another procedure. Each side rejects the other's, and the caller runs the
+// commands itself.
 func TestForwardsOfOlderNodes(t *testing.T) {
 	exec := &fakeExec{}
 	url := peerServer(t, exec, nil)

@@ -12,10 +12,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Limits keeps limits; *limits.Limits is one. Errors are as those of a Reader. It must be safe for
+// Limits stores limits. *limits.Limits implements it. Errors are as for Reader. Implementations must be safe for
 // concurrent use.
 type Limits interface {
-	Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) (made *ledger.Limit, replayed bool, err error)
+	Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) (created *ledger.Limit, replayed bool, err error)
 	Update(ctx context.Context, tenant, name string, c limits.Change, by ledger.Caller) (*ledger.Limit, error)
 	Delete(ctx context.Context, tenant, name string, by ledger.Caller) error
 	Redo(ctx context.Context, r *approval.Request) error
@@ -34,7 +34,7 @@ func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitR
 	if r != nil {
 		return nil, r
 	}
-	l, replayed, err := s.limits.Create(ctx, l, callerIn(ctx).Caller)
+	l, replayed, err := s.limits.Create(ctx, l, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitR
 		}
 		c.Ends = &t
 	}
-	l, err := s.limits.Update(ctx, tenantOf(ctx), m.GetLimit(), c, callerIn(ctx).Caller)
+	l, err := s.limits.Update(ctx, tenantOf(ctx), m.GetLimit(), c, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitR
 }
 
 func (s *limitService) DeleteLimit(ctx context.Context, m *cofferv1.DeleteLimitRequest) (*cofferv1.DeleteLimitResponse, error) {
-	if err := s.limits.Delete(ctx, tenantOf(ctx), m.GetLimit(), callerIn(ctx).Caller); err != nil {
+	if err := s.limits.Delete(ctx, tenantOf(ctx), m.GetLimit(), callerFrom(ctx).Caller); err != nil {
 		return nil, err
 	}
 	return &cofferv1.DeleteLimitResponse{}, nil

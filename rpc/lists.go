@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Lists lists orders and finds them; *lists.Lists is one. Errors are as those of a Reader. It
-// must be safe for concurrent use.
+// Lists lists and searches orders. *lists.Lists implements it. Errors are as for Reader. Implementations must be safe
+// for concurrent use.
 type Lists interface {
 	List(ctx context.Context, q lists.Query, p db.Page) (lists.Page, error)
 	Find(ctx context.Context, tenant, id string, p db.Page) (lists.Finding, error)

@@ -31,8 +31,7 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 
 var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-// fakeExec validates like the real executor, then answers by do, and
-// remembers what ran.
+// fakeExec validates like the real executor, replies with do and records the commands.
 type fakeExec struct {
 	mu  sync.Mutex
 	ran []ledger.Command
@@ -68,7 +67,7 @@ func (f *fakeExec) commands() []ledger.Command {
 	return append([]ledger.Command(nil), f.ran...)
 }
 
-// accepted is the answer of a ledger in which everything is legal.
+// accepted returns a successful result for any command.
 func accepted(c ledger.Command) ledger.Result {
 	if c.Op.OnBudget() {
 		def := &ledger.Budget{
@@ -86,10 +85,10 @@ func accepted(c ledger.Command) ledger.Result {
 	}
 }
 
-// same compares replies with the rejections in them, which have no causes here.
+// same compares replies, including their rejections, which have no causes here.
 func same(a, b any) bool { return reflect.DeepEqual(a, b) }
 
-// fakeStore answers reads; what a test does not set is not found.
+// fakeStore serves reads. Anything that a test has not set is not found.
 type fakeStore struct {
 	Reader
 	err     error
@@ -99,8 +98,8 @@ type fakeStore struct {
 	bucket  *uint16
 	query   lists.Query
 
-	previewed []ledger.Command
-	audit     func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error)
+	commandToPreview []ledger.Command
+	audit            func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error)
 }
 
 func (f *fakeStore) Budget(_ context.Context, id ledger.BudgetID) (*views.Budget, error) {
@@ -120,9 +119,9 @@ func (f *fakeStore) Budget(_ context.Context, id ledger.BudgetID) (*views.Budget
 	return v, nil
 }
 
-// Preview says that a command holds 40 of a budget that has 100.
+// Preview reports a hold of 40 on a budget of 100.
 func (f *fakeStore) Preview(_ context.Context, c ledger.Command) (store.Preview, error) {
-	f.previewed = append(f.previewed, c)
+	f.commandToPreview = append(f.commandToPreview, c)
 	after, err := f.Budget(context.Background(), ledger.BudgetID{Tenant: "default", Key: "spring"})
 	if err != nil {
 		return store.Preview{}, err
@@ -219,7 +218,7 @@ func (f *fakeStore) Audit(ctx context.Context, progress func(string, uint64)) (*
 		return f.audit(ctx, progress)
 	}
 	progress("entries", 10)
-	progress("entries", 20) // mostly too soon to be sent
+	progress("entries", 20) // usually throttled
 	progress("events", 1)
 	return &audit.Report{
 		Checks: []audit.Check{{Name: "balances", Statement: "they add up", Checked: 20}}, Entries: 20,
@@ -237,8 +236,8 @@ func (f *fakeStore) RebuildExpiry(_ context.Context, progress func(scanned, writ
 	return f.err
 }
 
-// world is a running server with everything behind it faked.
-type world struct {
+// testEnv is a running server with fake dependencies.
+type testEnv struct {
 	exec  *fakeExec
 	store *fakeStore
 	url   string
@@ -265,21 +264,21 @@ func (s *syncBuffer) String() string {
 	return string(s.b)
 }
 
-func newWorld(t *testing.T, wrap ...func(http.Handler) http.Handler) *world {
+func newEnv(t *testing.T, wrap ...func(http.Handler) http.Handler) *testEnv {
 	t.Helper()
-	return newWorldWith(t, func(*Deps) {}, wrap...)
+	return newEnvWithDeps(t, func(*Deps) {}, wrap...)
 }
 
-// newWorldWith is newWorld with other dependencies.
-func newWorldWith(t *testing.T, change func(*Deps), wrap ...func(http.Handler) http.Handler) *world {
+// newEnvWithDeps is like newEnv with modified dependencies.
+func newEnvWithDeps(t *testing.T, change func(*Deps), wrap ...func(http.Handler) http.Handler) *testEnv {
 	t.Helper()
-	return newWorldOf(t, DefaultConfig(), change, wrap...)
+	return newEnvWithConfig(t, DefaultConfig(), change, wrap...)
 }
 
-// newWorldOf is newWorldWith with another configuration.
-func newWorldOf(t *testing.T, cfg Config, change func(*Deps), wrap ...func(http.Handler) http.Handler) *world {
+// newEnvWithConfig is like newEnvWithDeps with a custom configuration.
+func newEnvWithConfig(t *testing.T, cfg Config, change func(*Deps), wrap ...func(http.Handler) http.Handler) *testEnv {
 	t.Helper()
-	w := &world{exec: &fakeExec{}, store: &fakeStore{}, reg: prometheus.NewRegistry(), logs: &syncBuffer{}, ready: true}
+	w := &testEnv{exec: &fakeExec{}, store: &fakeStore{}, reg: prometheus.NewRegistry(), logs: &syncBuffer{}, ready: true}
 	deps := Deps{
 		Executor: w.exec, Reader: w.store, Lists: w.store, Previewer: w.store, Maintainer: w.store, Registerer: w.reg, Log: zerolog.New(w.logs),
 		Ready: func() bool { return w.ready },
@@ -306,14 +305,14 @@ func newWorldOf(t *testing.T, cfg Config, change func(*Deps), wrap ...func(http.
 	return w
 }
 
-func (w *world) client(t *testing.T, opts ...client.Option) *client.Client {
+func (w *testEnv) client(t *testing.T, opts ...client.Option) *client.Client {
 	t.Helper()
-	c := client.New(w.url, append([]client.Option{client.WithAttemptTimeout(time.Minute)}, opts...)...) // a loaded machine is no fault
+	c := client.New(w.url, append([]client.Option{client.WithAttemptTimeout(time.Minute)}, opts...)...) // tolerate a loaded machine
 	t.Cleanup(c.Close)
 	return c
 }
 
-// refusal is the error of a client call, with a detail.
+// refusal returns err as a client error that has a detail.
 func refusal(t *testing.T, err error) *client.Error {
 	t.Helper()
 	var e *client.Error
@@ -326,8 +325,8 @@ func refusal(t *testing.T, err error) *client.Error {
 	return e
 }
 
-// answered is the error of a generated client's call, as the methods of Client give it.
-func answered(err error) *client.Error {
+// toClientError converts a generated client's error to the form that Client's methods return.
+func toClientError(err error) *client.Error {
 	e := &client.Error{Code: connect.CodeOf(err), Cause: err}
 	var wire *connect.Error
 	if errors.As(err, &wire) {

@@ -9,10 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// A request of a content type that is not taken is told which ones are; one that
-// is taken is answered as ever.
+// An unsupported content type gets a list of the supported ones; supported types work normally.
 func TestContentTypeThatIsNotTaken(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	const (
 		unary = " (allowed: application/json, application/proto, gRPC, gRPC-Web)\n"
 		multi = " (allowed: application/connect+json, application/connect+proto, gRPC, gRPC-Web)\n"
@@ -23,9 +22,9 @@ func TestContentTypeThatIsNotTaken(t *testing.T) {
 		text              string
 	}{
 		{reservePath, "", 415, "the request has no Content-Type" + unary},
-		{reservePath, "application/x-www-form-urlencoded", 415, `Content-Type "application/x-www-form-urlencoded" is not taken by this call` + unary},
+		{reservePath, "application/x-www-form-urlencoded", 415, `Content-Type "application/x-www-form-urlencoded" is not supported by this call` + unary},
 		{cofferv1connect.QueueServiceWorkProcedure, "", 415, "the request has no Content-Type" + multi},
-		{cofferv1connect.QueueServiceWorkProcedure, "application/json", 415, `Content-Type "application/json" is not taken by this call` + multi},
+		{cofferv1connect.QueueServiceWorkProcedure, "application/json", 415, `Content-Type "application/json" is not supported by this call` + multi},
 		{cofferv1connect.OperatorServiceGetStatusProcedure, "Application/JSON; charset=utf-8", 200, "{"},
 		{"/", "", 404, "404 page not found\n"},
 	} {
@@ -52,9 +51,9 @@ func TestContentTypeThatIsNotTaken(t *testing.T) {
 	http.DefaultClient.CloseIdleConnections()
 }
 
-// A stream whose content type is written in another way flushes each message.
+// A stream flushes each message even if its content type is spelled differently.
 func TestStreamBehindMediaWriter(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	body := "\x00\x00\x00\x00\x02{}"
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, w.url+cofferv1connect.QueueServiceWorkProcedure, strings.NewReader(body))
 	if err != nil {

@@ -29,10 +29,9 @@ func gzipped(t *testing.T, b []byte) []byte {
 	return out.Bytes()
 }
 
-// A few kilobytes that become more than a million commands are refused before they
-// do, whatever they are written in.
+// A few kilobytes that would decode to over a million commands are rejected before decoding, in every encoding.
 func TestPartsAreCountedBeforeTheyAreMade(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	empty := make([]*cofferv1.Command, 1<<20)
 	for i := range empty {
 		empty[i] = &cofferv1.Command{}
@@ -68,19 +67,18 @@ func TestPartsAreCountedBeforeTheyAreMade(t *testing.T) {
 	}
 }
 
-// A message that has no room is refused as overload, so that a client comes again.
+// A message over the memory limit is rejected as overload, so that the client retries.
 func TestMessageWithoutRoomIsOverload(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.MaxMessageMemory = 1 << 20
-	w := newWorldOf(t, cfg, func(*Deps) {})
+	w := newEnvWithConfig(t, cfg, func(*Deps) {})
 	e := rawPost(t, w, "Reserve", "application/proto", bytes.Repeat([]byte{0x0a, 0x7f}, 1<<20))
 	if e.Detail.GetReason() != string(ledger.Overloaded) || e.Detail.GetRetryAfterMs() == 0 || e.Detail.GetLimit() == "" {
 		t.Errorf("got %v", e)
 	}
 }
 
-// A call that is alone gets in however little of it came at first, and whatever its
-// compressed bytes might become.
+// A lone call is always admitted, whatever the worst-case size of its compressed message.
 func TestNoCallIsTooLargeForEver(t *testing.T) {
 	m := &cofferv1.ExecuteRequest{}
 	for range 100 {
@@ -95,7 +93,7 @@ func TestNoCallIsTooLargeForEver(t *testing.T) {
 	for _, memory := range []int{minMemory, 16 << 20} {
 		cfg := DefaultConfig()
 		cfg.MaxMessageMemory = memory
-		w := newWorldOf(t, cfg, func(*Deps) {})
+		w := newEnvWithConfig(t, cfg, func(*Deps) {})
 		packed := gzipped(t, b)
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, w.url+"/coffer.v1.ReservationService/Execute", bytes.NewReader(packed))
 		if err != nil {

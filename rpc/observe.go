@@ -15,8 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// metrics are the figures of the RPC layer. Labels are bounded: procedures by
-// the schema, codes by the protocol, reasons by the domain's table.
+// metrics holds the RPC layer's metrics. All labels (procedure, code, reason) have bounded cardinality.
 type metrics struct {
 	requests   *prometheus.CounterVec
 	duration   *prometheus.HistogramVec
@@ -26,35 +25,34 @@ type metrics struct {
 	skipped    prometheus.Counter
 }
 
-// newMetrics registers with reg; nil keeps the figures to itself.
+// newMetrics creates the metrics and registers them with reg, which may be nil.
 func newMetrics(reg prometheus.Registerer) *metrics {
 	f := promauto.With(reg)
 	return &metrics{
 		requests: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "coffer_rpc_requests_total", Help: "Calls answered, by procedure and wire code.",
+			Name: "coffer_rpc_requests_total", Help: "Completed calls, by procedure and status code.",
 		}, []string{"procedure", "code"}),
 		duration: f.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "coffer_rpc_duration_seconds", Help: "Time from request headers to answer, by procedure.",
+			Name: "coffer_rpc_duration_seconds", Help: "Time from request headers to response, by procedure.",
 			Buckets: prometheus.ExponentialBuckets(0.00025, 2, 16),
 		}, []string{"procedure"}),
 		inFlight: f.NewGauge(prometheus.GaugeOpts{
-			Name: "coffer_rpc_in_flight", Help: "Calls being answered now.",
+			Name: "coffer_rpc_in_flight", Help: "Calls in flight.",
 		}),
 		rejections: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "coffer_rpc_rejections_total", Help: "Refused calls and refused commands of batches, by reason.",
+			Name: "coffer_rpc_rejections_total", Help: "Rejected calls and rejected commands in batches, by reason.",
 		}, []string{"reason"}),
 		batch: f.NewHistogram(prometheus.HistogramOpts{
 			Name: "coffer_rpc_batch_commands", Help: "Commands in one Execute call.",
 			Buckets: prometheus.ExponentialBuckets(1, 2, 11),
 		}),
 		skipped: f.NewCounter(prometheus.CounterOpts{
-			Name: "coffer_rpc_skipped_total", Help: "Reserves answered without benefit because the store was unavailable.",
+			Name: "coffer_rpc_skipped_total", Help: "Reserves that skipped the benefit because the store was unavailable.",
 		}),
 	}
 }
 
-// rejected counts a refusal. Reasons that are not in the domain's table cannot
-// come from it and share one label.
+// rejected counts a rejection. Reasons unknown to the domain are counted as INTERNAL.
 func (m *metrics) rejected(r *ledger.Rejection) {
 	reason := r.Code
 	if reason.Info().Next == "" {
@@ -89,8 +87,7 @@ func observeInterceptor(m *metrics, log zerolog.Logger) connect.ServerIntercepto
 	}
 }
 
-// logCall writes one line a call: at debug level when it went as the domain
-// says, as an error when the ledger itself is at fault.
+// logCall logs one line per call: at error level for internal errors, and at debug level otherwise.
 func logCall(ctx context.Context, log zerolog.Logger, procedure, code string, took time.Duration, err error) {
 	ev := log.Debug()
 	if err != nil && isDefect(err) {
@@ -102,8 +99,8 @@ func logCall(ctx context.Context, log zerolog.Logger, procedure, code string, to
 	ev = ev.Str("procedure", procedure).Str("code", code).Float64("took_ms", float64(took.Microseconds())/1000)
 	if info, ok := connect.CallInfoForServerContext(ctx); ok {
 		ev = ev.Str("protocol", info.Protocol).Str("peer", info.PeerAddr)
-		if id := access.IDOf(tokenIn(info.RequestHeader().Get(authorization))); id != "" {
-			ev = ev.Str("token", id) // the id alone; where the call was refused, one that was claimed
+		if id := access.IDOf(bearerToken(info.RequestHeader().Get(authorization))); id != "" {
+			ev = ev.Str("token", id) // only the ID; unverified if the call was rejected
 		}
 	}
 	if span := trace.SpanContextFromContext(ctx); span.IsValid() {

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// progressEvery spaces the progress messages of one stream.
+// progressEvery is the minimum interval between progress messages.
 const progressEvery = 200 * time.Millisecond
 
 type operatorService struct {
@@ -22,19 +22,19 @@ type operatorService struct {
 	archive  Archive
 }
 
-// Archive tells what would leave the store; *scan.Archive is one. It must be safe for concurrent use.
+// Archive forecasts what an archive run would move. *scan.Archive implements it. Implementations must be safe for
+// concurrent use.
 type Archive interface {
 	Forecast(ctx context.Context) (archiver.Forecast, error)
 }
 
-// pace says when the next progress message is due: at once for the first of a
-// phase, then not more often than progressEvery.
-type pace struct {
+// progressThrottle allows the first progress message of each phase, and then one per progressEvery.
+type progressThrottle struct {
 	phase string
 	last  time.Time
 }
 
-func (p *pace) due(phase string) bool {
+func (p *progressThrottle) due(phase string) bool {
 	now := time.Now()
 	if phase == p.phase && now.Sub(p.last) < progressEvery {
 		return false
@@ -43,8 +43,8 @@ func (p *pace) due(phase string) bool {
 	return true
 }
 
-// stopped is why the work ended: because its caller left, if that is so.
-func stopped(ctx context.Context, err error) error {
+// stopCause returns the context's cancellation cause if there is one, and err otherwise.
+func stopCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return cause
 	}
@@ -52,9 +52,9 @@ func stopped(ctx context.Context, err error) error {
 }
 
 func (s *operatorService) Audit(ctx context.Context, _ *cofferv1.AuditRequest, stream cofferv1connect.OperatorServiceAuditServerStream) error {
-	ctx, stop := context.WithCancelCause(ctx) // a caller that left stops the work
+	ctx, stop := context.WithCancelCause(ctx) // stop the audit if a send fails
 	defer stop(nil)
-	var p pace
+	var p progressThrottle
 	report, err := s.maintain.Audit(ctx, func(phase string, done uint64) {
 		if !p.due(phase) {
 			return
@@ -65,7 +65,7 @@ func (s *operatorService) Audit(ctx context.Context, _ *cofferv1.AuditRequest, s
 		}
 	})
 	if err != nil {
-		return stopped(ctx, err)
+		return stopCause(ctx, err)
 	}
 	return stream.Send(&cofferv1.AuditResponse{Event: &cofferv1.AuditResponse_Report{Report: convert.ReportOf(report)}})
 }
@@ -75,7 +75,7 @@ func (s *operatorService) RebuildExpiry(
 ) error {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	var p pace
+	var p progressThrottle
 	var scanned, written uint64
 	err := s.maintain.RebuildExpiry(ctx, func(s, w uint64) {
 		scanned, written = s, w
@@ -87,7 +87,7 @@ func (s *operatorService) RebuildExpiry(
 		}
 	})
 	if err != nil {
-		return stopped(ctx, err)
+		return stopCause(ctx, err)
 	}
 	return stream.Send(&cofferv1.RebuildExpiryResponse{ReservationsScanned: scanned, RowsWritten: written, Done: true})
 }

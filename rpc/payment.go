@@ -14,20 +14,20 @@ import (
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
-// Payments takes what is said of payments; payments.Payments is one. Errors are *ledger.Rejection. It must be
-// safe for concurrent use.
+// Payments records payments and their outcomes. payments.Payments implements it. Errors are *ledger.Rejection.
+// Implementations must be safe for concurrent use.
 type Payments interface {
 	Start(ctx context.Context, r payment.Request) (payment.Change, error)
 	Report(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
 	Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
-	// Settle takes the word of a person, which others may have to agree to; Redo takes it once they have.
+	// Settle records an operator's decision, which may require approval. Redo applies it once approved.
 	Settle(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
 	Redo(ctx context.Context, r *approval.Request) error
 	BookAll(ctx context.Context, tenant, channel string, all []payment.Booking, dry bool) []payments.Booked
 	CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error)
 }
 
-// PaymentStore reads payments and keeps channels; *jobs.Jobs is one.
+// PaymentStore reads payments and stores channels. *jobs.Jobs implements it.
 type PaymentStore interface {
 	Payment(ctx context.Context, k jobs.PaymentKey) (*jobs.PaymentView, error)
 	Payments(ctx context.Context, tenant string, q jobs.PaymentQuery, p db.Page) (all []payment.Payment, next string, err error)
@@ -81,11 +81,11 @@ func (s *paymentService) SettlePayment(ctx context.Context, m *cofferv1.SettlePa
 	switch result {
 	case payment.SaysSucceeded, payment.SaysFailed, payment.SaysClosed:
 	default:
-		return nil, broken("result", m.GetResult().String(), "settles nothing", "PAYMENT_RESULT_SUCCEEDED, PAYMENT_RESULT_FAILED, PAYMENT_RESULT_CLOSED")
+		return nil, invalidArgument("result", m.GetResult().String(), "is not a final result", "PAYMENT_RESULT_SUCCEEDED, PAYMENT_RESULT_FAILED, PAYMENT_RESULT_CLOSED")
 	}
 	c, err := s.payments.Settle(ctx, paymentKeyOf(ctx, m.GetPaymentId()), payment.Report{
 		Refund: m.GetRefundId(), Result: result, Source: payment.ByPerson, Text: m.GetReason(),
-	}, callerIn(ctx).Caller)
+	}, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err
 	}
@@ -120,10 +120,10 @@ func (s *paymentService) SetChannel(ctx context.Context, m *cofferv1.SetChannelR
 	}
 	if c.Secret != "" {
 		if _, err := receiver.ParseKey(c.KeyID, c.Secret); err != nil {
-			return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "config.secret", Value: "***", Message: "signs nothing: " + err.Error()}
+			return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "config.secret", Value: "***", Message: "is not a valid signing key: " + err.Error()}
 		}
 	}
-	c, err := s.store.SetChannel(ctx, c, callerIn(ctx).Caller)
+	c, err := s.store.SetChannel(ctx, c, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +153,7 @@ func (s *paymentService) ListChannels(ctx context.Context, m *cofferv1.ListChann
 }
 
 func (s *paymentService) DeleteChannel(ctx context.Context, m *cofferv1.DeleteChannelRequest) (*cofferv1.DeleteChannelResponse, error) {
-	if err := s.store.DeleteChannel(ctx, tenantOf(ctx), m.GetChannel(), callerIn(ctx).Caller); err != nil {
+	if err := s.store.DeleteChannel(ctx, tenantOf(ctx), m.GetChannel(), callerFrom(ctx).Caller); err != nil {
 		return nil, err
 	}
 	return &cofferv1.DeleteChannelResponse{}, nil

@@ -18,30 +18,27 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// Bounds between nodes.
+// Limits for node-to-node calls.
 const (
-	// maxForwardBytes is the largest call that takes commands to another node,
-	// and the largest answer.
+	// maxForwardBytes bounds the size of a forwarded request and its response.
 	maxForwardBytes = 64 << 20
-	// maxForwarded is how many commands one call may bring.
+	// maxForwarded is the maximum number of commands per call.
 	maxForwarded = shard.ForwardLimit
-	// maxPeers bounds the nodes whose clients are kept; when full all are made
-	// anew.
+	// maxPeers bounds the client cache, which is cleared when full.
 	maxPeers = 64
 )
 
-// Peers is what makes a server take commands from other nodes.
+// Peers configures a server to accept commands forwarded by other nodes.
 type Peers struct {
-	// Here runs what others forward, and forwards nothing itself.
+	// Here runs forwarded commands locally, without forwarding them again.
 	Here Executor
-	// Run is this start of the node: a call that is meant for another one is
-	// refused. 0 refuses all.
+	// Run identifies this start of the node. Calls addressed to another run are rejected. Zero rejects all calls.
 	Run uint64
-	// Allow says whether a request comes from a node; nil allows all.
+	// Allow reports whether a request comes from a cluster node. If nil, all requests are allowed.
 	Allow func(*http.Request) bool
 }
 
-// mountPeers puts the service for other nodes on a mux, behind its guard.
+// mountPeers mounts the node-to-node service, guarded by allow.
 func mountPeers(mux connecthttp.ServeMux, s *connect.Server, allow func(*http.Request) bool) {
 	inner := http.NewServeMux()
 	connecthttp.Mount(inner, s, connecthttp.WithReadMaxBytes(maxForwardBytes), connecthttp.WithCompressMinBytes(compressMinBytes))
@@ -75,7 +72,7 @@ func (s *clusterService) ForwardCommands(ctx context.Context, m *cofferv1.Forwar
 	for i, c := range m.GetCommands() {
 		var err error
 		if cmds[i], err = convert.ReadCommand(c); err != nil {
-			return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: commandField(i), Value: "unreadable", Message: "is in a form that this node does not know", Cause: err}
+			return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: commandField(i), Value: "unreadable", Message: "is in a format that this node does not support", Cause: err}
 		}
 	}
 	replies := s.here.DoAll(ctx, cmds)
@@ -95,20 +92,20 @@ type PeerClient struct {
 	clients map[string]cofferv1connect.ClusterServiceClient // by address
 }
 
-// NewPeerClient makes the client of a node; its own certificate in t, if not
-// nil, proves it to the others.
+// NewPeerClient returns a client for the node named from. If t is not nil, its certificate authenticates the node to
+// its peers.
 func NewPeerClient(from string, t *tls.Config) *PeerClient {
 	return NewPeerClientOver(from, &http.Transport{
 		TLSClientConfig: t, MaxIdleConnsPerHost: 4, IdleConnTimeout: 90 * time.Second, TLSHandshakeTimeout: 10 * time.Second,
 	})
 }
 
-// NewPeerClientOver makes the client of a node over a transport.
+// NewPeerClientOver is like NewPeerClient but uses the transport rt.
 func NewPeerClientOver(from string, rt http.RoundTripper) *PeerClient {
 	return &PeerClient{from: from, http: &http.Client{Transport: rt}, clients: map[string]cofferv1connect.ClusterServiceClient{}}
 }
 
-// Close drops idle connections.
+// Close closes idle connections.
 func (p *PeerClient) Close() { p.http.CloseIdleConnections() }
 
 func (p *PeerClient) client(address string) cofferv1connect.ClusterServiceClient {
@@ -126,8 +123,8 @@ func (p *PeerClient) client(address string) cofferv1connect.ClusterServiceClient
 	return c
 }
 
-// Forward runs commands on the node at address, once, and gives one reply each.
-// run is the start of that node that is meant: any other process refuses. An error says nothing of what became of the commands.
+// Forward runs commands on the node at address, without retries, and returns one reply per command. The node rejects
+// the call unless run matches its Peers.Run. After an error, the commands' outcomes are unknown.
 func (p *PeerClient) Forward(ctx context.Context, address string, run uint64, cmds []ledger.Command) ([]ledger.Reply, error) {
 	m := &cofferv1.ForwardCommandsRequest{From: p.from, ToRun: run, Commands: make([]*cofferv1.ForwardedCommand, len(cmds))}
 	for i := range cmds {

@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// peerServer is a server that takes commands of other nodes.
+// peerServer starts a server that accepts forwarded commands.
 func peerServer(t *testing.T, exec Executor, allow func(*http.Request) bool) string {
 	t.Helper()
 	s, err := NewServer(DefaultConfig(), Deps{
@@ -50,8 +50,7 @@ func TestPeerClient(t *testing.T) {
 		t.Errorf("a stranger's commands: %v, %d ran", err, len(exec.commands()))
 	}
 	allowed = true
-	// What answers at an address may be over another store, where the commands
-	// would be taken and the caller's ledger would know nothing of them.
+	// The node at an address may use another store, where the commands would be applied to the wrong ledger.
 	for _, run := range []uint64{0, 6} {
 		if _, err := p.Forward(t.Context(), url, run, cmds); err == nil || !strings.Contains(err.Error(), "is not the node at this address") || len(exec.commands()) != 0 {
 			t.Errorf("commands for another node, %d: %v, %d ran", run, err, len(exec.commands()))
@@ -81,7 +80,7 @@ func TestPeerClient(t *testing.T) {
 		t.Errorf("%d commands: %v", len(many), err)
 	}
 	// A server without peers has no such service, and the API does not list it.
-	w := newWorld(t)
+	w := newEnv(t)
 	if _, err := p.Forward(t.Context(), w.url, 5, cmds); err == nil {
 		t.Error("a node that shares nothing takes commands of others")
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// allowedRoles is who may call what, beside operators, in words of its own.
+// allowedRoles independently lists who, besides operators, may call each procedure.
 const allowedRoles = `
 BudgetService GetBudget service auditor approver proposer
 BudgetService ListBudgets service auditor approver proposer
@@ -117,7 +117,7 @@ BudgetService UpdateBudget proposer
 BudgetService ReshardBudget proposer
 `
 
-// callersProcedures are those of the schema, but for what nodes call.
+// callersProcedures returns the schema's procedures, except the node-to-node ones.
 func callersProcedures() (out []string) {
 	protoregistry.GlobalFiles.RangeFilesByPackage("coffer.v1", func(f protoreflect.FileDescriptor) bool {
 		for i := range f.Services().Len() {
@@ -133,7 +133,7 @@ func callersProcedures() (out []string) {
 	return out
 }
 
-// Every procedure has a row, and every row a procedure.
+// The permissions table lists exactly the schema's procedures.
 func TestEveryProcedureHasARow(t *testing.T) {
 	all := callersProcedures()
 	for _, p := range all {
@@ -149,7 +149,7 @@ func TestEveryProcedureHasARow(t *testing.T) {
 			t.Errorf("health, reflection and the schema's rules do not know %s", name)
 		}
 	}
-	server, err := NewServer(DefaultConfig(), allServices(&ring{t: t}))
+	server, err := NewServer(DefaultConfig(), allServices(&tokenStore{t: t}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +165,7 @@ func TestEveryProcedureHasARow(t *testing.T) {
 	}
 }
 
-// anySinks is named, since a method has the interface's name.
+// anySinks embeds an alias because a method has the interface's name.
 type anySinks struct{ sinksAlias }
 
 type sinksAlias interface{ Sinks }
@@ -174,8 +174,8 @@ type anySagas struct{ Sagas }
 
 type anyApprovals struct{ Approvals }
 
-// allServices is a server of every service, whose calls come to nothing.
-func allServices(r *ring) Deps {
+// allServices returns stub dependencies that enable every service.
+func allServices(r *tokenStore) Deps {
 	return Deps{
 		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Limits: struct{ Limits }{}, Maintainer: &fakeStore{}, Status: func(context.Context) Status { return Status{} },
 		Queue: struct{ Queue }{}, Cases: struct{ Cases }{}, Facts: struct{ Facts }{}, FactLists: struct{ FactLists }{}, Sagas: anySagas{}, SagaLists: struct{ SagaLists }{},
@@ -186,24 +186,23 @@ func allServices(r *ring) Deps {
 	}
 }
 
-// deaf is a stream without a message.
-type deaf struct{}
+// emptyStream is a stream without messages.
+type emptyStream struct{}
 
-func (deaf) Receive(any) error  { return io.EOF }
-func (deaf) SendHeaders() error { return nil }
-func (deaf) Send(any) error     { return nil }
+func (emptyStream) Receive(any) error  { return io.EOF }
+func (emptyStream) SendHeaders() error { return nil }
+func (emptyStream) Send(any) error     { return nil }
 
-// Each role may call what the list says and nothing else; what is about all
-// tenants takes a token for all.
+// Each role may call exactly the listed procedures, and all-tenant procedures require a token for all tenants.
 func TestRoles(t *testing.T) {
 	allowed := map[string]bool{}
 	for line := range strings.Lines(strings.TrimSpace(allowedRoles)) {
-		words := strings.Fields(line)
-		for _, role := range words[2:] {
-			allowed["/coffer.v1."+words[0]+"/"+words[1]+" "+role] = true
+		fields := strings.Fields(line)
+		for _, role := range fields[2:] {
+			allowed["/coffer.v1."+fields[0]+"/"+fields[1]+" "+role] = true
 		}
 	}
-	r := &ring{t: t}
+	r := &tokenStore{t: t}
 	tokens := map[string]string{}
 	for role, set := range map[string]access.Roles{"service": access.Service, "operator": access.Operator, "auditor": access.Auditor, "monitor": access.Monitor, "approver": access.Approver, "proposer": access.Proposer, "region": access.Region} {
 		tokens[role+" *"], tokens[role+" shop"] = r.add(role+"-all", "*", set, time.Time{}), r.add(role+"-shop", "shop", set, time.Time{})
@@ -217,7 +216,7 @@ func TestRoles(t *testing.T) {
 			role, tenant, _ := strings.Cut(who, " ")
 			info := &connect.CallInfo{}
 			info.RequestHeader().Set("Authorization", "Bearer "+token)
-			err := s.rpc.Call(t.Context(), procedure, info, deaf{})
+			err := s.rpc.Call(t.Context(), procedure, info, emptyStream{})
 			may := role == "operator" || allowed[procedure+" "+role]
 			if tenant != "*" && strings.HasPrefix(procedure, "/coffer.v1.OperatorService/") {
 				may = false
@@ -227,7 +226,7 @@ func TestRoles(t *testing.T) {
 			}
 		}
 		for _, none := range []*connect.CallInfo{nil, {}} {
-			if err := s.rpc.Call(t.Context(), procedure, none, deaf{}); connect.CodeOf(err) != connect.CodeUnauthenticated {
+			if err := s.rpc.Call(t.Context(), procedure, none, emptyStream{}); connect.CodeOf(err) != connect.CodeUnauthenticated {
 				t.Errorf("nobody calls %s: %v", procedure, err)
 			}
 		}

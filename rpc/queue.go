@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Queue keeps jobs; *jobs.Jobs is one. Errors are *ledger.Rejection. It must be
-// safe for concurrent use.
+// Queue stores queued tasks. *jobs.Jobs implements it. Errors are *ledger.Rejection. Implementations must be safe for
+// concurrent use.
 type Queue interface {
 	Enqueue(ctx context.Context, reqs []work.Request) ([]jobs.Enqueued, error)
 	Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error)
@@ -35,14 +35,14 @@ type Queue interface {
 }
 
 type queueService struct {
-	queue   Queue
-	metrics *metrics
-	bells   bells
-	// leaving ends the streams when the node drains.
-	leaving <-chan struct{}
+	queue    Queue
+	metrics  *metrics
+	notifier notifier
+	// draining is closed when the node drains, which ends the streams.
+	draining <-chan struct{}
 }
 
-func placeOf(ctx context.Context, queue string) (work.Place, *ledger.Rejection) {
+func queueIDOf(ctx context.Context, queue string) (work.Place, *ledger.Rejection) {
 	p := work.Place{Tenant: tenantOf(ctx), Queue: queue}
 	return p, p.Validate()
 }
@@ -53,12 +53,12 @@ func jobKeyOf(ctx context.Context, queue, job string) (work.Key, *ledger.Rejecti
 }
 
 func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) (*cofferv1.EnqueueResponse, error) {
-	p, r := placeOf(ctx, m.GetQueue())
+	p, r := queueIDOf(ctx, m.GetQueue())
 	if r != nil {
 		return nil, r
 	}
 	res := &cofferv1.EnqueueResponse{Results: make([]*cofferv1.EnqueueResult, len(m.GetJobs()))}
-	refuse := func(i int, r *ledger.Rejection) {
+	reject := func(i int, r *ledger.Rejection) {
 		s.metrics.rejected(r)
 		inner := *r
 		if inner.Field != "" && inner.Field != "queue" {
@@ -68,19 +68,19 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 	}
 	var reqs []work.Request
 	var index []int
-	weight := 0
+	payloadBytes := 0
 	for i, job := range m.GetJobs() {
 		req, r := convert.NewJobOf(p, job)
 		if r != nil {
-			refuse(i, r)
+			reject(i, r)
 			continue
 		}
-		weight += len(req.Payload)
+		payloadBytes += len(req.Payload)
 		reqs, index = append(reqs, req), append(index, i)
 	}
-	if weight > work.MaxBatchBytes {
+	if payloadBytes > work.MaxBatchBytes {
 		return nil, &ledger.Rejection{
-			Code: ledger.InvalidArgument, Field: "jobs", Value: fmt.Sprintf("%d bytes of payload", weight),
+			Code: ledger.InvalidArgument, Field: "jobs", Value: fmt.Sprintf("%d bytes of payload", payloadBytes),
 			Limit: fmt.Sprintf("%d bytes in one call", work.MaxBatchBytes), Message: "are too large together",
 		}
 	}
@@ -93,18 +93,18 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 	}
 	for j := range got {
 		if got[j].Err != nil {
-			refuse(index[j], convert.RejectionOf(got[j].Err))
+			reject(index[j], convert.RejectionOf(got[j].Err))
 			continue
 		}
 		res.Results[index[j]] = &cofferv1.EnqueueResult{
 			Result: &cofferv1.EnqueueResult_Job{Job: convert.JobOf(&got[j].Job, false)}, Replayed: got[j].Replayed,
 		}
 	}
-	s.bells.ring(p)
+	s.notifier.notify(p)
 	return res, nil
 }
 
-// leaseOf reads the length of a lease.
+// leaseOf returns the validated lease duration of a request, or the default.
 func leaseOf(m interface{ GetLease() *durationpb.Duration }) (time.Duration, *ledger.Rejection) {
 	d, r := convert.DurationOf("lease", m.GetLease())
 	if d == 0 && r == nil {
@@ -116,8 +116,8 @@ func leaseOf(m interface{ GetLease() *durationpb.Duration }) (time.Duration, *le
 	return d, r
 }
 
-// leasing is what Lease and Work ask for.
-type leasing struct {
+// leaseParams holds the parameters shared by Lease and Work.
+type leaseParams struct {
 	place  work.Place
 	n      int
 	lease  time.Duration
@@ -131,8 +131,8 @@ type leaseRequest interface {
 	GetWorker() string
 }
 
-func leasingOf(ctx context.Context, m leaseRequest) (l leasing, r *ledger.Rejection) {
-	if l.place, r = placeOf(ctx, m.GetQueue()); r != nil {
+func leaseParamsOf(ctx context.Context, m leaseRequest) (l leaseParams, r *ledger.Rejection) {
+	if l.place, r = queueIDOf(ctx, m.GetQueue()); r != nil {
 		return l, r
 	}
 	if r = ledger.CheckID("worker", m.GetWorker()); r != nil {
@@ -144,7 +144,7 @@ func leasingOf(ctx context.Context, m leaseRequest) (l leasing, r *ledger.Reject
 }
 
 func (s *queueService) Lease(ctx context.Context, m *cofferv1.LeaseRequest) (*cofferv1.LeaseResponse, error) {
-	l, r := leasingOf(ctx, m)
+	l, r := leaseParamsOf(ctx, m)
 	if r != nil {
 		return nil, r
 	}
@@ -155,15 +155,14 @@ func (s *queueService) Lease(ctx context.Context, m *cofferv1.LeaseRequest) (*co
 	return &cofferv1.LeaseResponse{Jobs: convert.QueueJobsOf(jobs, true)}, nil
 }
 
-// change runs one command of a lease's holder, and tells the streams of this
-// node.
+// change applies do to a task and wakes this node's streams for its queue.
 func (s *queueService) change(ctx context.Context, queue, job string, do func(work.Key) (work.Decision, error)) (*cofferv1.QueueJob, bool, error) {
 	k, r := jobKeyOf(ctx, queue, job)
 	if r != nil {
 		return nil, false, r
 	}
 	d, err := do(k)
-	s.bells.ring(k.Place()) // also when it is refused: a lease that is lost is a free place
+	s.notifier.notify(k.Place()) // even on rejection: a lost lease frees a slot
 	if err != nil {
 		return nil, false, err
 	}
@@ -249,7 +248,7 @@ func (s *queueService) GetQueueJob(ctx context.Context, m *cofferv1.GetQueueJobR
 }
 
 func (s *queueService) ListJobs(ctx context.Context, m *cofferv1.ListJobsRequest) (*cofferv1.ListJobsResponse, error) {
-	p, r := placeOf(ctx, m.GetQueue())
+	p, r := queueIDOf(ctx, m.GetQueue())
 	if r != nil {
 		return nil, r
 	}
@@ -261,7 +260,7 @@ func (s *queueService) ListJobs(ctx context.Context, m *cofferv1.ListJobsRequest
 }
 
 func (s *queueService) ListDeadLetters(ctx context.Context, m *cofferv1.ListDeadLettersRequest) (*cofferv1.ListDeadLettersResponse, error) {
-	p, r := placeOf(ctx, m.GetQueue())
+	p, r := queueIDOf(ctx, m.GetQueue())
 	if r != nil {
 		return nil, r
 	}

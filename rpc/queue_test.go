@@ -15,10 +15,9 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// The stream gives a worker no more than it can hold, and what comes due later
-// when it comes due; it ends when the node drains.
+// The stream respects the worker's capacity, delivers tasks when they become due, and ends when the node drains.
 func TestWorkStream(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	w.enqueue("a", "b", "c")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -63,7 +62,7 @@ func TestWorkStream(t *testing.T) {
 		if err == nil {
 			continue
 		}
-		if e := answered(err); e.Reason() != ledger.Draining {
+		if e := toClientError(err); e.Reason() != ledger.Draining {
 			t.Errorf("the stream ends with %v", err)
 		}
 		break
@@ -71,7 +70,7 @@ func TestWorkStream(t *testing.T) {
 }
 
 func TestQueueInput(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	ctx := t.Context()
 	res, err := w.client.Enqueue(ctx, "q",
 		&cofferv1.NewJob{JobId: "big", Payload: make([]byte, 65<<10)}, &cofferv1.NewJob{JobId: "ok"}, &cofferv1.NewJob{},
@@ -122,7 +121,7 @@ func TestQueueInput(t *testing.T) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
-	// Another tenant sees nothing of it.
+	// Another tenant cannot see the tasks.
 	other := w.client.ForTenant("other")
 	if _, err := other.GetQueueJob(ctx, "q", "ok"); client.ReasonOf(err) != ledger.JobNotFound {
 		t.Errorf("another tenant reads: %v", err)
@@ -135,23 +134,22 @@ func TestQueueInput(t *testing.T) {
 	}
 }
 
-// sends is a worker's end of a stream, as a function.
-type sends func(*cofferv1.WorkResponse) error
+// sendFunc adapts a function to the sending side of a work stream.
+type sendFunc func(*cofferv1.WorkResponse) error
 
-func (f sends) Send(m *cofferv1.WorkResponse) error { return f(m) }
+func (f sendFunc) Send(m *cofferv1.WorkResponse) error { return f(m) }
 
-// A worker that went a moment ago is not noticed yet, and a job is sent into the
-// void: it comes back untried, and does not wait for its lease to run out.
+// A task sent to a worker that has just disconnected is requeued immediately, without counting an attempt.
 func TestWorkReturnsWhatNobodyReads(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	w.enqueue("a")
 	ctx, gone := context.WithCancel(withCaller(t.Context(), &caller{tenant: "default"}))
 	sent := ""
-	service := &queueService{queue: w.store.Jobs, leaving: w.leaving}
+	service := &queueService{queue: w.store.Jobs, draining: w.draining}
 	stream := workStream{
-		service: service, held: map[work.Key]string{}, undelivered: time.Hour,
-		leasing: leasing{place: work.Place{Tenant: "default", Queue: "q"}, n: 1, worker: "w1", lease: time.Hour},
-		stream: sends(func(m *cofferv1.WorkResponse) error {
+		service: service, held: map[work.Key]string{}, deliveryWindow: time.Hour,
+		leasing: leaseParams{place: work.Place{Tenant: "default", Queue: "q"}, n: 1, worker: "w1", lease: time.Hour},
+		stream: sendFunc(func(m *cofferv1.WorkResponse) error {
 			if m.GetJob() != nil {
 				sent = m.GetJob().GetJobId()
 				gone()
@@ -165,35 +163,35 @@ func TestWorkReturnsWhatNobodyReads(t *testing.T) {
 	if j := w.job("a"); sent != "a" || j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY || j.GetAttempt() != 0 || j.GetLeases() != 1 {
 		t.Errorf("sent %q; job %v", sent, j)
 	}
-	if n := len(service.bells.on); n != 0 {
+	if n := len(service.notifier.byQueue); n != 0 {
 		t.Errorf("%d queues have a bell that nobody waits for", n)
 	}
 }
 
-// A ring wakes all who wait, and nobody's bell is kept.
+// notify wakes all waiters, and entries without waiters are removed.
 func TestBells(t *testing.T) {
-	var b bells
+	var b notifier
 	p, q := work.Place{Tenant: "t", Queue: "p"}, work.Place{Tenant: "t", Queue: "q"}
 	first, leaveFirst := b.wait(p)
 	second, leaveSecond := b.wait(p)
 	_, leaveOther := b.wait(q)
 	leaveFirst()
-	b.ring(p)
+	b.notify(p)
 	<-first
 	<-second
 	third, leaveThird := b.wait(p)
-	leaveSecond() // of the bell before: the new one stays
+	leaveSecond() // belongs to the previous entry, so the new one stays
 	select {
 	case <-third:
 		t.Error("a bell rings for what came before it")
 	default:
 	}
-	if len(b.on) != 2 {
-		t.Errorf("%d bells, want 2", len(b.on))
+	if len(b.byQueue) != 2 {
+		t.Errorf("%d bells, want 2", len(b.byQueue))
 	}
 	leaveThird()
 	leaveOther()
-	if len(b.on) != 0 {
-		t.Errorf("%d bells are left", len(b.on))
+	if len(b.byQueue) != 0 {
+		t.Errorf("%d bells are left", len(b.byQueue))
 	}
 }

@@ -15,72 +15,69 @@ import (
 )
 
 const (
-	// workPoll bounds how late a stream notices what no signal told it of:
-	// jobs that another node ended, a watch that was lost.
+	// workPoll is the polling interval that catches changes without a signal, such as tasks finished on another node
+	// or a lost watch.
 	workPoll = time.Second
-	// workAlive spaces the messages that say that an idle stream lives; one
-	// that cannot be sent tells that the worker is gone.
-	workAlive = 15 * time.Second
-	// undelivered is how long before the end of its stream a job must have been
-	// sent to count as received: a worker that goes is noticed a moment late,
-	// and what is sent in between nobody reads.
-	undelivered = time.Second
+	// keepaliveInterval is the interval between keepalives on an idle stream. A failed keepalive reveals that the
+	// worker has disconnected.
+	keepaliveInterval = 15 * time.Second
+	// deliveryWindow is how long before a stream ends a task must have been sent to count as received. A disconnect
+	// is detected late, and messages sent in between are lost.
+	deliveryWindow = time.Second
 	// returnTimeout bounds the return of leases that could not be delivered.
 	returnTimeout = 5 * time.Second
 )
 
-// bells wake the streams of this node that wait for a queue. They hold the
-// queues that somebody waits for and no others.
-type bells struct {
-	mu sync.Mutex
-	on map[work.Place]*bell
+// notifier wakes this node's streams that wait on a queue. It tracks only queues that have waiters.
+type notifier struct {
+	mu      sync.Mutex
+	byQueue map[work.Place]*waiters
 }
 
-type bell struct {
-	rung    chan struct{} // closed at the next ring
+type waiters struct {
+	signal  chan struct{} // closed by the next notify
 	waiting int
 }
 
-// wait gives a channel that is closed at the next ring. Call leave when done
-// with it.
-func (b *bells) wait(p work.Place) (rung <-chan struct{}, leave func()) {
+// wait returns a channel that the next notify for p closes. The caller must call leave when done.
+func (b *notifier) wait(p work.Place) (signal <-chan struct{}, leave func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.on == nil {
-		b.on = map[work.Place]*bell{}
+	if b.byQueue == nil {
+		b.byQueue = map[work.Place]*waiters{}
 	}
-	one := b.on[p]
-	if one == nil {
-		one = &bell{rung: make(chan struct{})}
-		b.on[p] = one
+	entry := b.byQueue[p]
+	if entry == nil {
+		entry = &waiters{signal: make(chan struct{})}
+		b.byQueue[p] = entry
 	}
-	one.waiting++
-	return one.rung, func() {
+	entry.waiting++
+	return entry.signal, func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		if one.waiting--; one.waiting == 0 && b.on[p] == one {
-			delete(b.on, p)
+		if entry.waiting--; entry.waiting == 0 && b.byQueue[p] == entry {
+			delete(b.byQueue, p)
 		}
 	}
 }
 
-func (b *bells) ring(p work.Place) {
+func (b *notifier) notify(p work.Place) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if one := b.on[p]; one != nil {
-		close(one.rung)
-		delete(b.on, p)
+	if entry := b.byQueue[p]; entry != nil {
+		close(entry.signal)
+		delete(b.byQueue, p)
 	}
 }
 
-// Work delivers jobs as they come due. It holds no lock and no memory but the
-// leases it gave: those that the store says are over make room for new ones.
+// Work streams tasks as they become due. Its only state is the leases it has issued; a slot is freed when the store
+// shows that a lease has ended.
 func (s *queueService) Work(ctx context.Context, m *cofferv1.WorkRequest, stream cofferv1connect.QueueServiceWorkServerStream) error {
-	l, r := leasingOf(ctx, m)
+	l, r := leaseParamsOf(ctx, m)
 	if r != nil {
 		return r
 	}
-	w := workStream{service: s, leasing: l, stream: stream, held: map[work.Key]string{}, undelivered: undelivered}
+	w := workStream{service: s, leasing: l, stream: stream, held: map[work.Key]string{}, deliveryWindow: deliveryWindow}
 	for _, h := range m.GetHeld() {
 		w.held[work.Key{Tenant: l.place.Tenant, Queue: l.place.Queue, ID: h.GetJobId()}] = h.GetLeaseToken()
 	}
@@ -89,7 +86,7 @@ func (s *queueService) Work(ctx context.Context, m *cofferv1.WorkRequest, stream
 
 // workStream is one call of Work.
 type workStream struct {
-	leasing
+	leaseParams
 	service *queueService
 	stream  interface {
 		Send(*cofferv1.WorkResponse) error
@@ -97,17 +94,17 @@ type workStream struct {
 	held   map[work.Key]string
 	sent   time.Time
 	recent []sentJob
-	// undelivered is the constant, but in tests.
-	undelivered time.Duration
+	// deliveryWindow is the constant of that name, except in tests.
+	deliveryWindow time.Duration
 }
 
-// sentJob is a job that was sent not long ago.
+// sentJob is a recently sent task.
 type sentJob struct {
 	job work.Job
 	at  time.Time
 }
 
-// run delivers until the worker or the node goes.
+// run delivers tasks until the worker disconnects or the node drains.
 func (w *workStream) run(ctx context.Context) error {
 	defer w.end(ctx)
 	for {
@@ -117,55 +114,53 @@ func (w *workStream) run(ctx context.Context) error {
 	}
 }
 
-// turn delivers what there is and waits until there may be more.
+// poll delivers the due tasks and waits until there may be more.
 func (w *workStream) turn(ctx context.Context) error {
-	if err := w.alive(); err != nil {
+	if err := w.sendHeartbeat(); err != nil {
 		return err
 	}
-	rung, leave := w.service.bells.wait(w.place) // before looking: nothing is missed
+	signal, leave := w.service.notifier.wait(w.place) // before reading, so that no wakeup is lost
 	defer leave()
 	free, err := w.deliver(ctx)
 	if err != nil {
-		return stopped(ctx, err)
+		return stopCause(ctx, err)
 	}
-	return w.wait(ctx, rung, free)
+	return w.wait(ctx, signal, free)
 }
 
-// end returns what a worker that has gone may not have received. A node that
-// leaves returns nothing: its workers read what was sent to them.
+// end requeues the tasks that a disconnected worker may not have received. It requeues nothing on a drain, because
+// the worker still reads what was sent.
 func (w *workStream) end(ctx context.Context) {
 	if ctx.Err() == nil {
 		return
 	}
 	var jobs []work.Job
 	for _, r := range w.recent {
-		if time.Since(r.at) < w.undelivered {
+		if time.Since(r.at) < w.deliveryWindow {
 			jobs = append(jobs, r.job)
 		}
 	}
-	w.giveBack(ctx, jobs)
+	w.returnLeases(ctx, jobs)
 }
 
-// alive tells the worker that the stream lives: at once, and when nothing else
-// was sent for a while.
-func (w *workStream) alive() error {
-	if now := time.Now(); now.Sub(w.sent) >= workAlive {
+// sendHeartbeat sends a keepalive when the stream opens and whenever it has been idle for keepaliveInterval.
+func (w *workStream) sendHeartbeat() error {
+	if now := time.Now(); now.Sub(w.sent) >= keepaliveInterval {
 		w.sent = now
 		return w.stream.Send(&cofferv1.WorkResponse{})
 	}
 	return nil
 }
 
-// deliver leases what the worker has room for and sends it. It gives the room
-// that is left.
+// deliver leases and sends as many tasks as the worker has slots for, and returns the number of slots still free.
 func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 	if len(w.held) > 0 {
-		still, err := w.service.queue.HeldJobs(ctx, w.held)
+		active, err := w.service.queue.HeldJobs(ctx, w.held)
 		if err != nil {
 			return 0, err
 		}
 		for k := range w.held {
-			if !still[k] {
+			if !active[k] {
 				delete(w.held, k)
 			}
 		}
@@ -175,17 +170,17 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 	}
 	jobs, err := w.service.queue.Lease(ctx, w.place, free, w.lease, w.worker)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.LeaseLimit}) {
-		return 0, nil // others hold too many: wait as if there were no room
+		return 0, nil // other workers hold too many leases; wait as if no slot were free
 	}
 	if err != nil {
 		return 0, err
 	}
-	w.recent = slices.DeleteFunc(w.recent, func(r sentJob) bool { return time.Since(r.at) >= w.undelivered })
+	w.recent = slices.DeleteFunc(w.recent, func(r sentJob) bool { return time.Since(r.at) >= w.deliveryWindow })
 	for i := range jobs {
 		w.sent = time.Now()
 		w.recent = append(w.recent, sentJob{jobs[i], w.sent})
 		if err := w.stream.Send(&cofferv1.WorkResponse{Job: convert.JobOf(&jobs[i], true)}); err != nil {
-			w.giveBack(ctx, jobs[i:])
+			w.returnLeases(ctx, jobs[i:])
 			return 0, err
 		}
 		w.held[jobs[i].Key] = jobs[i].Token
@@ -193,9 +188,9 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 	return free - len(jobs), nil
 }
 
-// giveBack returns leases that did not reach the worker. One that did all the
-// same loses nothing but its turn; one that cannot be returned runs out.
-func (w *workStream) giveBack(ctx context.Context, jobs []work.Job) {
+// returnLeases requeues tasks that did not reach the worker. This is safe if a task did arrive, and a lease that
+// cannot be returned expires.
+func (w *workStream) returnLeases(ctx context.Context, jobs []work.Job) {
 	if len(jobs) == 0 {
 		return
 	}
@@ -206,12 +201,11 @@ func (w *workStream) giveBack(ctx context.Context, jobs []work.Job) {
 			return
 		}
 	}
-	w.service.bells.ring(w.place)
+	w.service.notifier.notify(w.place)
 }
 
-// wait returns when there may be something to deliver: the queue's signal or
-// this node's bell rang, a job came due, or the poll's time has passed.
-func (w *workStream) wait(ctx context.Context, rung <-chan struct{}, free int) error {
+// wait blocks until the queue is signalled, a task becomes due or workPoll elapses.
+func (w *workStream) wait(ctx context.Context, signal <-chan struct{}, free int) error {
 	wctx, cancel := context.WithTimeout(ctx, workPoll)
 	due := make(chan error, 1)
 	var watching sync.WaitGroup
@@ -228,13 +222,13 @@ func (w *workStream) wait(ctx context.Context, rung <-chan struct{}, free int) e
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-w.service.leaving:
+	case <-w.service.draining:
 		return &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: 100 * time.Millisecond}
-	case <-rung:
+	case <-signal:
 		return nil
 	case err := <-due:
 		if ctx.Err() == nil && wctx.Err() != nil {
-			return nil // the poll's time has passed
+			return nil // workPoll elapsed
 		}
 		return err
 	}

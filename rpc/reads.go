@@ -15,7 +15,7 @@ import (
 type ledgerService struct {
 	reads  Reader
 	orders Orders
-	// cases is nil where the node keeps no cases.
+	// cases is nil if the node does not store cases.
 	cases Cases
 }
 
@@ -59,8 +59,9 @@ func (s *ledgerService) Replay(ctx context.Context, m *cofferv1.ReplayRequest) (
 	return convert.ReplayOf(replay), nil
 }
 
-// awaitCutoff waits until a cutoff is final, if err refuses it as too recent, and reports whether to read again. The wait is at
-// most two seconds. A call whose deadline is sooner keeps the refusal, which says when to come back.
+// awaitCutoff waits, for at most two seconds, until a cutoff that err rejects as too recent is final. It reports
+// whether to retry the read. If the call's deadline is sooner, it does not wait, and the rejection tells the caller
+// when to retry.
 func awaitCutoff(ctx context.Context, err error) bool {
 	var r *ledger.Rejection
 	if !errors.As(err, &r) || r.Code != ledger.CutoffTooRecent {
@@ -88,7 +89,7 @@ func (s *ledgerService) ExplainOrder(ctx context.Context, m *cofferv1.ExplainOrd
 	key := ledger.OrderKey{Tenant: tenantOf(ctx), Order: m.GetOrderId(), Benefit: m.GetBenefitKey()}
 	probe := key
 	if probe.Benefit == "" {
-		probe.Benefit = "-" // all benefits: there is no name to check
+		probe.Benefit = "-" // all benefits: use a placeholder for validation
 	}
 	if r := checkKey(probe); r != nil {
 		return nil, r

@@ -12,39 +12,39 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Orders compares orders with what is said of them; *reconciler.Reconciler is one.
+// Orders reconciles orders with external records. *reconciler.Reconciler implements it.
 type Orders interface {
 	All(ctx context.Context, tenant string, p db.Page) (orders []reconciler.Key, next string, err error)
-	Orders(ctx context.Context, orders []reconciler.Key, look reconciler.Look) ([]reconciler.Result, time.Time, error)
-	// RestoreEvents makes the events again that a case of kind EVENT_GAP misses, and closes it.
+	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
+	// RestoreEvents recreates the missing events of an EVENT_GAP case and closes the case.
 	RestoreEvents(ctx context.Context, c casefile.Case) (events int, err error)
 }
 
-// defaultGrace is how long nothing of an order must have changed where the caller does not say.
+// defaultGrace is the default time for which an order must be unchanged before it is reconciled.
 const defaultGrace = 15 * time.Minute
 
-// Reconcile compares the next orders of a tenant, or those that an order file names.
+// Reconcile reconciles the next page of a tenant's orders, or the orders in the request.
 func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequest) (*cofferv1.ReconcileResponse, error) {
-	tenant, look := tenantOf(ctx), reconciler.Look{Grace: defaultGrace}
+	tenant, opts := tenantOf(ctx), reconciler.Look{Grace: defaultGrace}
 	cutoff, r := convert.TimeOf("cutoff_time", m.GetCutoffTime())
 	if r != nil {
 		return nil, r
 	}
-	if look.Cutoff = cutoff; cutoff.IsZero() && len(m.GetOrders()) == 0 {
-		look.Cutoff = s.reads.Now().Truncate(time.Second) // up to which budgets can be replayed, too
+	if opts.Cutoff = cutoff; cutoff.IsZero() && len(m.GetOrders()) == 0 {
+		opts.Cutoff = s.reads.Now().Truncate(time.Second) // a cutoff that also works for replaying budgets
 	}
 	if m.GetGrace() != nil {
-		if look.Grace, r = convert.DurationOf("grace", m.GetGrace()); r != nil {
+		if opts.Grace, r = convert.DurationOf("grace", m.GetGrace()); r != nil {
 			return nil, r
 		}
 	}
 	var orders []reconciler.Key
 	res := &cofferv1.ReconcileResponse{}
 	if len(m.GetOrders()) > 0 {
-		look.Files = map[reconciler.Key]*difference.Line{}
+		opts.Files = map[reconciler.Key]*difference.Line{}
 		for _, l := range m.GetOrders() {
 			k := reconciler.Key{Tenant: tenant, Order: l.GetOrderId()}
-			orders, look.Files[k] = append(orders, k), convert.OrderLineOf(l)
+			orders, opts.Files[k] = append(orders, k), convert.OrderLineOf(l)
 		}
 	} else {
 		var err error
@@ -52,7 +52,7 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 			return nil, err
 		}
 	}
-	results, cutoff, err := s.orders.Orders(ctx, orders, look)
+	results, cutoff, err := s.orders.Orders(ctx, orders, opts)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ type repairGuard struct {
 
 // DoAll implements Executor.
 func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	var replies []ledger.Reply // nil until a repair is refused
+	var replies []ledger.Reply // nil until a repair is rejected
 	for i := range cmds {
 		if !casefile.IsRepair(&cmds[i]) {
 			continue
@@ -61,7 +61,7 @@ func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.
 // check returns nil if an open case still calls for a repair, or if the repair has run before.
 func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	order := reconciler.Key{Tenant: c.Key.Tenant, Order: c.Key.Order}
-	// An endless grace time closes the cases whose cause is gone, and opens none.
+	// An infinite grace period closes the cases whose cause is gone, and opens none.
 	if _, _, err := g.orders.Orders(ctx, []reconciler.Key{order}, reconciler.Look{Grace: math.MaxInt64}); err != nil {
 		return err
 	}
@@ -70,21 +70,21 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 		return err
 	}
 	// Read after the cases: a concurrent duplicate that closed its case shows as a receipt.
-	story, err := g.reads.Explain(ctx, order.Tenant, order.Order, c.Key.Benefit)
+	explanation, err := g.reads.Explain(ctx, order.Tenant, order.Order, c.Key.Benefit)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {
-		return nil // the ledger refuses it
+		return nil // the ledger will reject the command
 	}
 	if err != nil {
 		return err
 	}
-	for i := range story.Reservations {
-		a := story.Reservations[i].Attempt(max(c.Attempt, 1))
+	for i := range explanation.Reservations {
+		a := explanation.Reservations[i].Attempt(max(c.Attempt, 1))
 		if a != nil && slices.ContainsFunc(a.Receipts, func(r ledger.Receipt) bool { return r.Op == c.Op && r.ID == c.ID }) {
 			return nil
 		}
 	}
 	for i := range open {
-		if want, _, ok := open[i].Repair(story.Reservations); ok && want.Op == c.Op && want.ID == c.ID && want.Amount == c.Amount {
+		if want, _, ok := open[i].Repair(explanation.Reservations); ok && want.Op == c.Op && want.ID == c.ID && want.Amount == c.Amount {
 			return nil
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Previewer says what a command would do; *store.Store is one. Errors are as those of a Reader.
-// It must be safe for concurrent use.
+// Previewer computes a command's result without applying it. *store.Store implements it. Errors are as for Reader.
+// Implementations must be safe for concurrent use.
 type Previewer interface {
 	Preview(ctx context.Context, c ledger.Command) (store.Preview, error)
 }
@@ -21,7 +21,7 @@ type reservationService struct {
 	reads   Reader
 	lists   Lists
 	preview Previewer
-	// approvals have commands that wait for people; nil: there are none.
+	// approvals holds the commands that await approval. It may be nil.
 	approvals Approvals
 	metrics   *metrics
 }
@@ -135,8 +135,8 @@ func (s *reservationService) GetReservation(
 	return &cofferv1.GetReservationResponse{Attempts: attempts}, nil
 }
 
-// previewed is the command that a preview is of.
-func (s *reservationService) previewed(ctx context.Context, m *cofferv1.PreviewRequest) (ledger.Command, error) {
+// commandToPreview returns the command in m, or the command of the approval request that m names.
+func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.PreviewRequest) (ledger.Command, error) {
 	if id := m.GetApprovalId(); id != "" && s.approvals != nil {
 		r, err := s.approvals.Get(ctx, tenantOf(ctx), id)
 		if err != nil {
@@ -161,7 +161,7 @@ func (s *reservationService) previewed(ctx context.Context, m *cofferv1.PreviewR
 }
 
 func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewRequest) (*cofferv1.PreviewResponse, error) {
-	c, err := s.previewed(ctx, m)
+	c, err := s.commandToPreview(ctx, m)
 	if err != nil {
 		return nil, err
 	}

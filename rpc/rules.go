@@ -18,33 +18,32 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/codec"
 )
 
-// rules are what the schema demands of requests (buf.validate), by message. Its rules
-// are bounds alone, which this file checks; the general library evaluates expressions,
-// and with them was a tenth of a first build.
+// rules holds the schema's buf.validate rules by message name. The schema uses only simple bounds, so this file
+// checks them directly; the general library, with its expression evaluator, would add a tenth to a clean build.
 type rules map[protoreflect.FullName]*messageRules
 
 type messageRules struct {
 	fields []*fieldRule
-	// choices are the oneofs of which one field must be set.
-	choices []protoreflect.OneofDescriptor
+	// requiredOneofs are the oneofs that must have a field set.
+	requiredOneofs []protoreflect.OneofDescriptor
 }
 
 // fieldRule bounds a field, or each item of a list.
 type fieldRule struct {
 	field                      protoreflect.FieldDescriptor
 	required, ignored, defined bool
-	// least and most bound the number, the nanoseconds or the items; of a text the
-	// characters and the bytes.
-	least, most int64
-	among       []int32       // the values of an enum that are taken; none: see defined
-	item        *fieldRule    // of a list, else nil
-	in          *messageRules // of the message that the value is, else nil
+	// lower and upper bound a number, a duration in nanoseconds or an item count. For strings, lower counts characters and
+	// upper counts bytes.
+	lower, upper int64
+	enumValues   []int32       // allowed enum values; if empty, see defined
+	item         *fieldRule    // rule for list items, or nil
+	nested       *messageRules // rules for a message value, or nil
 }
 
 var durationType = new(durationpb.Duration).ProtoReflect().Descriptor()
 
-// newRules reads the rules of all requests. One that is not known here is an error, so
-// that it stops the start and is not passed over.
+// newRules loads the rules of all request messages. An unsupported rule is an error, so that it fails startup instead
+// of being ignored.
 func newRules() (rules, error) {
 	all := rules{}
 	for _, name := range services {
@@ -62,37 +61,37 @@ func newRules() (rules, error) {
 	return all, nil
 }
 
-// of reads the rules of a message, and of those in it, once.
+// of loads and caches the rules of a message and its nested messages.
 func (all rules) of(md protoreflect.MessageDescriptor) (*messageRules, error) {
 	if m := all[md.FullName()]; m != nil {
 		return m, nil
 	}
 	if proto.HasExtension(md.Options(), validate.E_Message) {
-		return nil, fmt.Errorf("%s has rules for the whole message, which are not known here", md.FullName())
+		return nil, fmt.Errorf("%s has message-level rules, which are not supported", md.FullName())
 	}
 	m := &messageRules{}
-	all[md.FullName()] = m // before its fields, which may refer to it
+	all[md.FullName()] = m // register first, because fields may refer to this message
 	for i := range md.Oneofs().Len() {
 		o := md.Oneofs().Get(i)
 		if r, _ := proto.GetExtension(o.Options(), validate.E_Oneof).(*validate.OneofRules); r.GetRequired() {
-			m.choices = append(m.choices, o)
+			m.requiredOneofs = append(m.requiredOneofs, o)
 		}
 	}
 	for i := range md.Fields().Len() {
 		fd := md.Fields().Get(i)
-		f := &fieldRule{field: fd, least: math.MinInt64, most: math.MaxInt64}
+		f := &fieldRule{field: fd, lower: math.MinInt64, upper: math.MaxInt64}
 		value := f
 		if fd.IsList() {
-			f.item = &fieldRule{field: fd, least: math.MinInt64, most: math.MaxInt64}
+			f.item = &fieldRule{field: fd, lower: math.MinInt64, upper: math.MaxInt64}
 			value = f.item
 		}
-		given, _ := proto.GetExtension(fd.Options(), validate.E_Field).(*validate.FieldRules)
-		err := f.read(given.ProtoReflect())
+		schemaRules, _ := proto.GetExtension(fd.Options(), validate.E_Field).(*validate.FieldRules)
+		err := f.read(schemaRules.ProtoReflect())
 		if fd.IsMap() && fd.MapValue().Message() != nil {
-			err = fmt.Errorf("%s has messages by key, in which rules are not checked", fd.FullName())
+			err = fmt.Errorf("%s is a map of messages, whose rules are not supported", fd.FullName())
 		}
 		if inner := fd.Message(); err == nil && inner != nil && !fd.IsMap() && inner.ParentFile().Package() == md.ParentFile().Package() && !value.ignored {
-			value.in, err = all.of(inner)
+			value.nested, err = all.of(inner)
 		}
 		if err != nil {
 			return nil, err
@@ -102,9 +101,9 @@ func (all rules) of(md protoreflect.MessageDescriptor) (*messageRules, error) {
 	return m, nil
 }
 
-// read takes over what the schema says of a field.
-func (f *fieldRule) read(given protoreflect.Message) (err error) {
-	given.Range(func(rule protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+// read copies a field's schema rules into f.
+func (f *fieldRule) read(schemaRules protoreflect.Message) (err error) {
+	schemaRules.Range(func(rule protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch rule.Name() {
 		case "string", "int32", "int64", "uint32", "enum", "duration", "repeated", "map":
 			err = f.read(v.Message())
@@ -115,26 +114,26 @@ func (f *fieldRule) read(given protoreflect.Message) (err error) {
 		case "ignore":
 			f.ignored = v.Enum() == validate.Ignore_IGNORE_ALWAYS.Number()
 		case "gt":
-			f.least = numberOf(v) + 1
+			f.lower = numberOf(v) + 1
 		case "gte", "min_len", "min_items":
-			f.least = numberOf(v)
+			f.lower = numberOf(v)
 		case "lte", "max_bytes", "max_items", "max_pairs":
-			f.most = numberOf(v)
+			f.upper = numberOf(v)
 		case "defined_only":
 			f.defined = v.Bool()
 		case "in":
 			for i := range v.List().Len() {
-				f.among = append(f.among, int32(numberOf(v.List().Get(i)))) //nolint:gosec // numbers of an enum
+				f.enumValues = append(f.enumValues, int32(numberOf(v.List().Get(i)))) //nolint:gosec // numbers of an enum
 			}
 		default:
-			err = fmt.Errorf("%s has the rule %s, which is not known here", f.field.FullName(), rule.FullName())
+			err = fmt.Errorf("%s has the unsupported rule %s", f.field.FullName(), rule.FullName())
 		}
 		return err == nil
 	})
 	return err
 }
 
-// numberOf is a number, or the nanoseconds of a duration; 0 for anything else.
+// numberOf returns v as an integer, with durations in nanoseconds. It returns 0 for other types.
 func numberOf(v protoreflect.Value) int64 {
 	switch n := v.Interface().(type) {
 	case int64:
@@ -155,7 +154,7 @@ func numberOf(v protoreflect.Value) int64 {
 	return 0
 }
 
-// check refuses a request that breaks a rule, and names the first.
+// check returns a rejection for the first rule that m violates, or nil.
 func (all rules) check(m proto.Message) *ledger.Rejection {
 	if r := all[m.ProtoReflect().Descriptor().FullName()]; r != nil {
 		return r.check(m.ProtoReflect())
@@ -164,13 +163,13 @@ func (all rules) check(m proto.Message) *ledger.Rejection {
 }
 
 func (m *messageRules) check(msg protoreflect.Message) *ledger.Rejection {
-	for _, o := range m.choices {
+	for _, o := range m.requiredOneofs {
 		if msg.WhichOneof(o) == nil {
 			var names []string
 			for i := range o.Fields().Len() {
 				names = append(names, string(o.Fields().Get(i).Name()))
 			}
-			return broken(string(o.Name()), "unset", "is required", strings.Join(names, ", "))
+			return invalidArgument(string(o.Name()), "unset", "is required", strings.Join(names, ", "))
 		}
 	}
 	for _, f := range m.fields {
@@ -180,23 +179,23 @@ func (m *messageRules) check(msg protoreflect.Message) *ledger.Rejection {
 				return r
 			}
 		case f.required && f.field.Message() == durationType:
-			return broken(string(f.field.Name()), "unset", "is required", `more than 0s; in JSON as seconds, such as "900s"`)
+			return invalidArgument(string(f.field.Name()), "unset", "is required", `more than 0s; in JSON as seconds, such as "900s"`)
 		case f.required:
-			return broken(string(f.field.Name()), "unset", "is required", "must be set")
+			return invalidArgument(string(f.field.Name()), "unset", "is required", "must be set")
 		}
 	}
 	return nil
 }
 
-func broken(field, value, message, limit string) *ledger.Rejection {
+func invalidArgument(field, value, message, limit string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Message: message, Limit: limit}
 }
 
-// check looks at a value, and at what is in it.
+// check validates v recursively.
 func (f *fieldRule) check(v protoreflect.Value) *ledger.Rejection {
 	name := string(f.field.Name())
-	if message, limit := f.fault(v); message != "" {
-		return broken(name, valueText(f.field, v), message, limit)
+	if message, limit := f.violation(v); message != "" {
+		return invalidArgument(name, valueText(f.field, v), message, limit)
 	}
 	if f.item != nil {
 		for i := range v.List().Len() {
@@ -206,8 +205,8 @@ func (f *fieldRule) check(v protoreflect.Value) *ledger.Rejection {
 			}
 		}
 	}
-	if f.in != nil {
-		if r := f.in.check(v.Message()); r != nil {
+	if f.nested != nil {
+		if r := f.nested.check(v.Message()); r != nil {
 			r.Field = name + "." + r.Field
 			return r
 		}
@@ -215,29 +214,28 @@ func (f *fieldRule) check(v protoreflect.Value) *ledger.Rejection {
 	return nil
 }
 
-// fault says what is wrong with a value, and what is allowed; nothing where it keeps
-// the rule.
-func (f *fieldRule) fault(v protoreflect.Value) (message, limit string) {
+// violation describes how v violates the rule and what is allowed. It returns empty strings if v is valid.
+func (f *fieldRule) violation(v protoreflect.Value) (message, limit string) {
 	switch {
 	case f.item != nil:
-		return f.countFault(v.List().Len())
+		return f.countViolation(v.List().Len())
 	case f.field.IsMap():
-		return f.countFault(v.Map().Len())
+		return f.countViolation(v.Map().Len())
 	case f.field.Kind() == protoreflect.StringKind:
-		return f.textFault(v.String())
+		return f.stringViolation(v.String())
 	case f.field.Kind() == protoreflect.EnumKind:
-		if f.defined && f.field.Enum().Values().ByNumber(v.Enum()) == nil || len(f.among) > 0 && !slices.Contains(f.among, int32(v.Enum())) {
-			return "is unknown", codec.EnumNames(f.field.Enum(), f.among)
+		if f.defined && f.field.Enum().Values().ByNumber(v.Enum()) == nil || len(f.enumValues) > 0 && !slices.Contains(f.enumValues, int32(v.Enum())) {
+			return "is unknown", codec.EnumNames(f.field.Enum(), f.enumValues)
 		}
 		return "", ""
 	}
 	n := numberOf(v)
 	switch {
-	case f.least <= n && n <= f.most:
+	case f.lower <= n && n <= f.upper:
 		return "", ""
-	case n < f.least && f.least == 1:
+	case n < f.lower && f.lower == 1:
 		message = "must be positive"
-	case n < f.least && f.least == 0:
+	case n < f.lower && f.lower == 0:
 		message = "is negative"
 	default:
 		message = "is out of range"
@@ -245,43 +243,43 @@ func (f *fieldRule) fault(v protoreflect.Value) (message, limit string) {
 	return message, f.rangeText()
 }
 
-func (f *fieldRule) countFault(n int) (message, limit string) {
+func (f *fieldRule) countViolation(n int) (message, limit string) {
 	switch {
-	case int64(n) < f.least:
-		return "must not be empty", fmt.Sprintf("%d to %d", f.least, f.most)
-	case int64(n) > f.most:
-		return "are too many", fmt.Sprint(f.most)
+	case int64(n) < f.lower:
+		return "must not be empty", fmt.Sprintf("%d to %d", f.lower, f.upper)
+	case int64(n) > f.upper:
+		return "are too many", fmt.Sprint(f.upper)
 	}
 	return "", ""
 }
 
-func (f *fieldRule) textFault(s string) (message, limit string) {
+func (f *fieldRule) stringViolation(s string) (message, limit string) {
 	switch {
-	case int64(len(s)) > f.most:
-		return "is too long", fmt.Sprintf("%d bytes", f.most)
-	case int64(utf8.RuneCountInString(s)) >= f.least:
+	case int64(len(s)) > f.upper:
+		return "is too long", fmt.Sprintf("%d bytes", f.upper)
+	case int64(utf8.RuneCountInString(s)) >= f.lower:
 		return "", ""
 	case s == "":
 		message = "must not be empty"
 	default:
 		message = "is too short"
 	}
-	return message, fmt.Sprintf("%d to %d bytes", f.least, f.most)
+	return message, fmt.Sprintf("%d to %d bytes", f.lower, f.upper)
 }
 
-// rangeText is the range of a number or a duration.
+// rangeText describes the allowed range of a number or duration.
 func (f *fieldRule) rangeText() string {
 	switch {
 	case f.field.FullName() == "coffer.v1.CreateBudgetRequest.buckets":
-		return fmt.Sprintf("1 to %d; 0 means 1", f.most)
+		return fmt.Sprintf("1 to %d; 0 means 1", f.upper)
 	case f.field.Kind() == protoreflect.Int64Kind:
-		return fmt.Sprintf("%d to %d minor units", f.least, f.most)
+		return fmt.Sprintf("%d to %d minor units", f.lower, f.upper)
 	case f.field.Kind() != protoreflect.MessageKind:
-		return fmt.Sprintf("%d to %d", max(0, f.least), f.most)
-	case f.most < math.MaxInt64:
-		return fmt.Sprintf("%s to %s", time.Duration(f.least), time.Duration(f.most))
-	case f.least == 1:
+		return fmt.Sprintf("%d to %d", max(0, f.lower), f.upper)
+	case f.upper < math.MaxInt64:
+		return fmt.Sprintf("%s to %s", time.Duration(f.lower), time.Duration(f.upper))
+	case f.lower == 1:
 		return "more than 0s"
 	}
-	return fmt.Sprintf("%s or more", time.Duration(f.least))
+	return fmt.Sprintf("%s or more", time.Duration(f.lower))
 }

@@ -13,7 +13,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// What is wrong inside of a message is named by its whole path.
+// An error in a nested message names the full field path.
 func TestRulesNameThePlace(t *testing.T) {
 	all, err := newRules()
 	if err != nil {
@@ -51,7 +51,7 @@ func TestRulesNameThePlace(t *testing.T) {
 	}
 }
 
-// A schema with a rule that is not checked is refused, and not passed over.
+// A schema with an unsupported rule is rejected.
 func TestUnknownRule(t *testing.T) {
 	options := &descriptorpb.FieldOptions{}
 	proto.SetExtension(options, validate.E_Field, &validate.FieldRules{Type: &validate.FieldRules_String_{String_: &validate.StringRules{Pattern: proto.String("a+")}}})
@@ -66,7 +66,7 @@ func TestUnknownRule(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = rules{}.of(file.Messages().Get(0))
-	if err == nil || err.Error() != "x.M.f has the rule buf.validate.StringRules.pattern, which is not known here" {
+	if err == nil || err.Error() != "x.M.f has the unsupported rule buf.validate.StringRules.pattern" {
 		t.Errorf("error is %v", err)
 	}
 }

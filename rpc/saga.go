@@ -11,16 +11,16 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Sagas runs sagas; *sagas.Runner is one. Errors are *ledger.Rejection. It must be safe for
+// Sagas runs sagas. *sagas.Runner implements it. Errors are *ledger.Rejection. Implementations must be safe for
 // concurrent use.
 type Sagas interface {
-	// Start begins a saga, or finds that it was begun.
+	// Start starts a saga, or returns it if it already exists.
 	Start(ctx context.Context, r saga.Request) (s *saga.Saga, replayed bool, err error)
-	// Change changes a saga that is there, and goes on with it.
+	// Change modifies an existing saga and advances it.
 	Change(ctx context.Context, k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) (*saga.Saga, error)
 }
 
-// SagaLists reads sagas; *jobs.Jobs is one.
+// SagaLists reads sagas. *jobs.Jobs implements it.
 type SagaLists interface {
 	Saga(ctx context.Context, k saga.Key) (*saga.Saga, error)
 	Sagas(ctx context.Context, tenant string, st saga.Status, p db.Page) (sagas []*saga.Saga, next string, err error)
@@ -63,7 +63,7 @@ func (s *sagaService) ListSagas(ctx context.Context, m *cofferv1.ListSagasReques
 	return res, nil
 }
 
-// change does to a saga what a call asks for.
+// change applies a change to a saga and returns the result as a message.
 func (s *sagaService) change(ctx context.Context, id string, change func(now time.Time, s *saga.Saga) *ledger.Rejection) (*cofferv1.Saga, error) {
 	got, err := s.sagas.Change(ctx, saga.Key{Tenant: tenantOf(ctx), ID: id}, change)
 	if err != nil {
@@ -74,7 +74,7 @@ func (s *sagaService) change(ctx context.Context, id string, change func(now tim
 
 func (s *sagaService) CompensateSaga(ctx context.Context, m *cofferv1.CompensateSagaRequest) (*cofferv1.CompensateSagaResponse, error) {
 	got, err := s.change(ctx, m.GetSagaId(), func(now time.Time, s *saga.Saga) *ledger.Rejection {
-		return s.Compensate(now, m.GetReason(), callerIn(ctx).Person)
+		return s.Compensate(now, m.GetReason(), callerFrom(ctx).Person)
 	})
 	if err != nil {
 		return nil, err

@@ -27,18 +27,17 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/codec"
 )
 
-// Executor runs commands; shard.Executor is one. Every error is a
-// *ledger.Rejection. It must be safe for concurrent use.
+// Executor runs commands. shard.Executor implements it. Errors are *ledger.Rejection. Implementations must be safe
+// for concurrent use.
 type Executor interface {
-	// DoAll runs commands and returns when each took effect or was refused, with one
-	// reply each, in the same order.
+	// DoAll runs commands, waits until each is applied or rejected, and returns one reply per command, in order.
 	DoAll(ctx context.Context, cs []ledger.Command) []ledger.Reply
 }
 
-// Reader answers reads; *audit.Auditor is one. Errors are *ledger.Rejection, or
-// failures whose cause no caller sees. It must be safe for concurrent use.
+// Reader serves reads. *audit.Auditor implements it. Errors are *ledger.Rejection or internal errors, whose cause is
+// hidden from callers. Implementations must be safe for concurrent use.
 type Reader interface {
-	// Now is the time that stored times are compared with.
+	// Now returns the store's current time.
 	Now() time.Time
 	Budget(ctx context.Context, id ledger.BudgetID) (*views.Budget, error)
 	Budgets(ctx context.Context, tenant string, p db.Page) (views []views.Budget, next string, err error)
@@ -56,16 +55,16 @@ type Reader interface {
 	Explain(ctx context.Context, tenant, order, benefit string) (*views.Explanation, error)
 }
 
-// Maintainer checks and repairs the store as a whole; *audit.Auditor is one. The
-// progress functions are called from the goroutine of the call.
+// Maintainer checks and repairs the whole store. *audit.Auditor implements it. Progress callbacks run on the calling
+// goroutine.
 type Maintainer interface {
 	Audit(ctx context.Context, progress func(phase string, done uint64)) (*audit.Report, error)
 	RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error
-	// Evidence gives a bucket's ledger as it is stored, from an entry on.
-	Evidence(ctx context.Context, id ledger.BucketID, seq uint64, see func(rows []audit.Row) error) error
+	// Evidence passes a bucket's stored ledger rows to a callback, starting at entry seq.
+	Evidence(ctx context.Context, id ledger.BucketID, seq uint64, visit func(rows []audit.Row) error) error
 }
 
-// Status is what a node tells of itself.
+// Status is a node's status.
 type Status struct {
 	Version, NodeID string
 	// Store is the engine: "embedded" or "fdb".
@@ -77,35 +76,33 @@ type Status struct {
 	OldestOverdue, LastExpiryPass time.Duration
 }
 
-// Deps are what a Server works with. Executor, Reader, Lists, Previewer, Maintainer and
-// Status are required.
+// Deps holds a Server's dependencies. Executor, Reader, Lists, Previewer, Maintainer and Status are required.
 type Deps struct {
 	Executor  Executor
 	Reader    Reader
 	Lists     Lists
 	Previewer Previewer
-	// Limits serves LimitService, Cases CaseService; nil: there is no such service.
+	// Limits serves LimitService, and Cases serves CaseService. Nil disables the service.
 	Limits     Limits
 	Cases      Cases
 	Maintainer Maintainer
-	// Archive answers PlanArchive; nil: nothing ever leaves.
+	// Archive serves PlanArchive. It is nil if archiving is off.
 	Archive Archive
 	// Orders serves LedgerService.Reconcile and CaseService.RestoreEvents.
 	Orders Orders
-	// Regions serves what BudgetService and OperatorService say of other regions.
+	// Regions serves the multi-region calls of BudgetService and OperatorService.
 	Regions Regions
-	// Hear asks another region at once what it has of a budget.
+	// Hear immediately fetches another region's share of a budget.
 	Hear func(ctx context.Context, id ledger.BudgetID, region string) error
-	// Sharing carries changes to other regions at once; nil: answers name no regions.
+	// Sharing pushes changes to other regions. If nil, responses contain no region confirmations.
 	Sharing Sharing
-	// Loads tells GetBuckets of each bucket's load; nil for none.
+	// Loads provides bucket loads for GetBuckets. It may be nil.
 	Loads Loads
-	// Queue serves QueueService, Facts and FactLists FactService; without them
-	// a server has no such service.
+	// Queue serves QueueService; Facts and FactLists serve FactService. Nil disables the service.
 	Queue     Queue
 	Facts     Facts
 	FactLists FactLists
-	// Payments and PaymentStore serve PaymentService; nil: there is no such service.
+	// Payments and PaymentStore serve PaymentService. Nil disables the service.
 	Payments     Payments
 	PaymentStore PaymentStore
 	// Sagas and SagaLists serve SagaService.
@@ -113,45 +110,41 @@ type Deps struct {
 	SagaLists SagaLists
 	// Approvals serves ApprovalService.
 	Approvals Approvals
-	// Cluster answers GetCluster, DrainNode and GoLive; nil: this node knows no others.
+	// Cluster serves GetCluster, DrainNode and GoLive. It is nil for a standalone node.
 	Cluster Cluster
-	// Snapshot serves TakeSnapshot; nil: the store has backups of its own.
+	// Snapshot serves TakeSnapshot. It is nil if the store has its own backup tools.
 	Snapshot Snapshot
-	// Tokens makes the server ask each call for a token, and what it may do; nil:
-	// everybody may call, for the tenant that the header names.
+	// Tokens enables authentication and authorization. If nil, anyone may call for any tenant.
 	Tokens Tokens
-	// Sessions keeps those of people who have logged in; with Tokens it is required for
-	// Server.Login and Server.Person.
+	// Sessions stores login sessions. If Tokens is set, Server.Login and Server.Person require it.
 	Sessions Sessions
-	// Called is told of each call whether its token is good, with the context of the
-	// request and before the call is answered. It may be nil, and needs Tokens.
+	// Called, if not nil, is called before each response with the request's context and whether its token is valid.
+	// It requires Tokens.
 	Called func(ctx context.Context, good bool)
-	// Peers makes the server take commands of other nodes; nil for none. With
-	// Tokens it must know who is one: commands of theirs need no token.
+	// Peers, if not nil, enables forwarded commands from other nodes. They carry no token, so Peers.Allow is required
+	// if Tokens is set.
 	Peers *Peers
-	// Events and EventSignals serve EventService, Sinks and SinkDrivers
-	// SinkService.
+	// Events and EventSignals serve EventService; Sinks and SinkDrivers serve SinkService.
 	Events       Events
 	EventSignals EventSignals
 	Sinks        Sinks
 	SinkDrivers  SinkDrivers
-	// Leaving is closed when the node drains: streams that would last end.
+	// Leaving is closed when the node drains, which ends long-lived streams.
 	Leaving <-chan struct{}
-	// Status is called by GetStatus.
+	// Status serves GetStatus.
 	Status func(ctx context.Context) Status
-	// Ready answers health checks; nil is always ready.
+	// Ready serves health checks. If nil, the server is always ready.
 	Ready func() bool
-	// Outermost is around every call of the API from outside, its other interceptors included;
-	// nil for none. Where it panics with http.ErrAbortHandler, the caller gets no answer.
+	// Outermost, if not nil, wraps every external API call, including the other interceptors. If it panics with
+	// http.ErrAbortHandler, the caller gets no response.
 	Outermost connect.ServerInterceptor
-	// Tracer makes a span of each call; nil: none is made. It should record what
-	// has a parent as the parent is: with Tokens, a call that is refused comes
-	// with one that is not.
+	// Tracer, if not nil, creates a span for each call. It should use a parent-based sampler: with Tokens,
+	// unauthorized calls get an unsampled parent.
 	Tracer trace.Tracer
-	// Registerer takes the metrics; nil keeps them unregistered.
+	// Registerer registers the metrics. It may be nil.
 	Registerer prometheus.Registerer
-	// Log gets one line a call at debug level, an error for each defect, and with
-	// tokens who does what operators alone may.
+	// Log receives a debug line per call, an error for each internal failure and, with Tokens, a line for each
+	// operator-only call.
 	Log zerolog.Logger
 }
 
@@ -165,29 +158,28 @@ func (d *Deps) validate() error {
 		}
 	}
 	if d.Tokens != nil && d.Peers != nil && d.Peers.Allow == nil {
-		errs = append(errs, errors.New("tokens, and no way to tell other nodes from strangers"))
+		errs = append(errs, errors.New("tokens are set, but there is no way to authenticate other nodes"))
 	}
 	return errors.Join(errs...)
 }
 
-// Server is the API of one node as an http.Handler. Its goroutines end with the
-// calls that they serve. It is safe for concurrent use. For gRPC the http.Server it runs in must speak
-// HTTP/2, over TLS or unencrypted.
+// Server is an http.Handler that serves one node's API. It is safe for concurrent use, and its goroutines end with
+// their calls. For gRPC, the http.Server must support HTTP/2, with or without TLS.
 type Server struct {
 	cfg   Config
 	ready func() bool
-	// tokens is nil where everybody may call.
+	// tokens is nil if authentication is off.
 	tokens   Tokens
 	sessions Sessions
 	called   func(ctx context.Context, good bool)
 	rpc      *connect.Server
-	peers    func(connecthttp.ServeMux) // nil: no service for other nodes
+	peers    func(connecthttp.ServeMux) // nil if forwarding is disabled
 	mux      *http.ServeMux
 
-	leaving <-chan struct{}
+	draining <-chan struct{}
 }
 
-// NewServer validates and wires; it starts nothing.
+// NewServer validates cfg and deps and returns a Server. It starts no goroutines.
 func NewServer(cfg Config, deps Deps) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("rpc config: %w", err)
@@ -200,11 +192,11 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		return nil, fmt.Errorf("rpc server: %w", err)
 	}
 	m := newMetrics(deps.Registerer)
-	s := &Server{cfg: cfg, ready: deps.Ready, tokens: deps.Tokens, sessions: deps.Sessions, called: deps.Called, mux: http.NewServeMux(), leaving: deps.Leaving}
-	who := tenantInterceptor(cfg.DefaultTenant)
+	s := &Server{cfg: cfg, ready: deps.Ready, tokens: deps.Tokens, sessions: deps.Sessions, called: deps.Called, mux: http.NewServeMux(), draining: deps.Leaving}
+	authInterceptor := tenantInterceptor(cfg.DefaultTenant)
 	trusts := func(context.Context, *connect.Header, string) bool { return true }
 	if deps.Tokens != nil {
-		who = accessInterceptor(deps.Tokens, cfg.DefaultTenant, deps.Called, deps.Log)
+		authInterceptor = accessInterceptor(deps.Tokens, cfg.DefaultTenant, deps.Called, deps.Log)
 		trusts = func(ctx context.Context, h *connect.Header, procedure string) bool {
 			_, _, r := deps.Tokens.caller(ctx, h, procedure, cfg.DefaultTenant)
 			return r == nil
@@ -213,7 +205,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	interceptors := []connect.ServerInterceptor{
 		observeInterceptor(m, deps.Log),
 		edgeInterceptor,
-		who,
+		authInterceptor,
 		newCallLimits(cfg, deps.Registerer).interceptor,
 		validateInterceptor(rules, cfg.MaxMessageBytes),
 	}
@@ -221,11 +213,11 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		interceptors = slices.Insert(interceptors, 0, traceInterceptor(deps.Tracer, trusts))
 	}
 	if deps.Outermost != nil {
-		interceptors = slices.Insert(interceptors, 0, forOutside(deps.Outermost))
+		interceptors = slices.Insert(interceptors, 0, externalOnly(deps.Outermost))
 	}
 	s.rpc = connect.NewServer(interceptors...)
 	s.serveApprovalsAndWrap(&deps)
-	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, hear: deps.Hear, sharing: sharing{deps.Sharing}})
+	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: deps.Executor, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
 		exec: deps.Executor, reads: deps.Reader,
@@ -247,9 +239,9 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	}
 	if deps.Events != nil && deps.EventSignals != nil {
 		cofferv1connect.RegisterEventServiceHandler(s.rpc, &eventService{
-			events: deps.Events, leaving: deps.Leaving, feeds: &feeds{
+			events: deps.Events, draining: deps.Leaving, feeds: &feeds{
 				events: deps.Events, signals: deps.EventSignals,
-				memory: newMemory(promauto.With(deps.Registerer), "event", "bytes of events", cfg.MaxEventMemory, memoryPart(8)),
+				memory: newMemoryLimit(promauto.With(deps.Registerer), "event", "bytes of events", cfg.MaxEventMemory, memoryFraction(8)),
 			},
 		})
 	}
@@ -260,10 +252,10 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	return s, nil
 }
 
-// serveWork adds the services of what waits until it is due, as far as the node has them.
+// serveWork registers the queue, fact, payment and saga services whose dependencies are set.
 func (s *Server) serveWork(deps *Deps, m *metrics) {
 	if deps.Queue != nil {
-		cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: deps.Queue, metrics: m, leaving: deps.Leaving})
+		cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: deps.Queue, metrics: m, draining: deps.Leaving})
 	}
 	if deps.Facts != nil && deps.FactLists != nil {
 		cofferv1connect.RegisterFactServiceHandler(s.rpc, &factService{facts: deps.Facts, lists: deps.FactLists, metrics: m})
@@ -276,61 +268,61 @@ func (s *Server) serveWork(deps *Deps, m *metrics) {
 	}
 }
 
-// serveApprovalsAndWrap adds the approval service, and wraps the executor for all other services. Repairs are
-// checked on both paths; only the callers' commands are signed.
+// serveApprovalsAndWrap registers the approval service and wraps the executor for the other services. Repairs are
+// checked on both paths, but only the other services attribute commands to the caller.
 func (s *Server) serveApprovalsAndWrap(deps *Deps) {
 	if deps.Orders != nil && deps.Cases != nil {
 		deps.Executor = repairGuard{deps.Executor, deps.Orders, deps.Cases, deps.Reader}
 	}
 	s.serveApprovals(deps)
-	deps.Executor = signed{deps.Executor}
+	deps.Executor = attributingExecutor{deps.Executor}
 }
 
-// serveApprovals adds the service that runs commands in the names of others, and so has the executor as it is.
+// serveApprovals registers the approval service. It runs commands on behalf of their proposers, so it does not use
+// attributingExecutor.
 func (s *Server) serveApprovals(deps *Deps) {
 	if deps.Approvals == nil {
 		return
 	}
-	beside := map[ledger.Op]func(context.Context, *approval.Request) error{}
+	nonLedgerOps := map[ledger.Op]func(context.Context, *approval.Request) error{}
 	if deps.Limits != nil {
-		beside[ledger.OpLimit] = deps.Limits.Redo
+		nonLedgerOps[ledger.OpLimit] = deps.Limits.Redo
 	}
 	if deps.Payments != nil && deps.PaymentStore != nil {
-		beside[ledger.OpChannel], beside[ledger.OpSettlePayment] = deps.PaymentStore.RedoChannel, deps.Payments.Redo
+		nonLedgerOps[ledger.OpChannel], nonLedgerOps[ledger.OpSettlePayment] = deps.PaymentStore.RedoChannel, deps.Payments.Redo
 	}
-	cofferv1connect.RegisterApprovalServiceHandler(s.rpc, &approvalService{deps.Approvals, deps.Executor, deps.Reader.Now, deps.Tokens, beside, sharing{deps.Sharing}})
+	cofferv1connect.RegisterApprovalServiceHandler(s.rpc, &approvalService{deps.Approvals, deps.Executor, deps.Reader.Now, deps.Tokens, nonLedgerOps, sharing{deps.Sharing}})
 }
 
-// ServeHTTP answers the API's paths.
+// ServeHTTP serves the API.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.ServeHTTP(w, r) }
 
-// Mount puts the API, health and reflection on a mux that has other paths too.
+// Mount adds the API, health and reflection handlers to mux.
 func (s *Server) Mount(mux connecthttp.ServeMux) {
 	mux = codec.MediaMux{ServeMux: mux}
 	opts := []connecthttp.Option{
 		connecthttp.WithReadMaxBytes(s.cfg.MaxMessageBytes),
 		connecthttp.WithCompressMinBytes(compressMinBytes),
 	}
-	connecthttp.Mount(cuttingStreams(codec.MemoryMux{ServeMux: mux, Most: s.cfg.MaxMessageBytes}, s.rpc, s.leaving, streamGrace, unreadTimeout), s.rpc, append(opts, codec.Options()...)...)
+	connecthttp.Mount(newStreamMux(codec.MemoryMux{ServeMux: mux, Most: s.cfg.MaxMessageBytes}, s.rpc, s.draining, streamGrace, unreadTimeout), s.rpc, append(opts, codec.Options()...)...)
 	if s.peers != nil {
 		s.peers(mux)
 	}
 	if s.cfg.Reflection {
-		// Reflection has a server of its own: tools call it without a
-		// tenant, and it lists the API's services from the API's server.
-		through := []connect.ServerInterceptor{edgeInterceptor}
+		// Reflection has its own server because tools call it without a tenant.
+		interceptors := []connect.ServerInterceptor{edgeInterceptor}
 		if s.tokens != nil {
-			through = append(through, anyTokenInterceptor(s.tokens))
+			interceptors = append(interceptors, anyTokenInterceptor(s.tokens))
 		}
-		meta := connect.NewServer(through...)
+		meta := connect.NewServer(interceptors...)
 		grpcreflect.Register(meta, grpcreflect.WithNamer(grpcreflect.NamerFunc(func() []string { return services })))
 		connecthttp.Mount(mux, meta, opts...)
 	}
-	mountDescription(mux)
+	mountAPIDocs(mux)
 	mux.Handle(grpchealth.NewHandler(healthChecker{ready: s.ready}, connectv1.WithReadMaxBytes(4<<10)))
 }
 
-// services are what health and reflection know.
+// services lists the services reported by health checks and reflection.
 var services = []string{
 	cofferv1connect.BudgetServiceName, cofferv1connect.ReservationServiceName,
 	cofferv1connect.CreditServiceName, cofferv1connect.LedgerServiceName, cofferv1connect.CaseServiceName, cofferv1connect.OperatorServiceName,
@@ -339,7 +331,7 @@ var services = []string{
 	cofferv1connect.ApprovalServiceName,
 }
 
-// healthChecker answers gRPC health checks for the process and each service.
+// healthChecker serves gRPC health checks for the process and each service.
 type healthChecker struct{ ready func() bool }
 
 func (h healthChecker) Check(_ context.Context, req *grpchealth.CheckRequest) (*grpchealth.CheckResponse, error) {

@@ -26,7 +26,7 @@ import (
 )
 
 func TestCommandsKeepEveryField(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t, client.WithTenant("shop"))
 	ctx := t.Context()
 	key := ledger.OrderKey{Tenant: "shop", Order: "o", Benefit: "b"}
@@ -87,7 +87,7 @@ func TestCommandsKeepEveryField(t *testing.T) {
 }
 
 func TestCreateBudget(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	res, err := w.client(t).CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{
 		Budget: "acme/spring", Currency: "CREDIT", Buckets: 16,
 		Policy: &cofferv1.BudgetPolicy{
@@ -114,7 +114,7 @@ func TestCreateBudget(t *testing.T) {
 	}
 }
 
-// fakeLoads is what a node did to bucket 0.
+// fakeLoads reports a load for bucket 0.
 type fakeLoads struct{}
 
 func (fakeLoads) Loads(ledger.BudgetID) map[uint16]shard.BucketLoad {
@@ -141,7 +141,7 @@ func TestBuckets(t *testing.T) {
 			t.Errorf("bucket %d is %v", i, b)
 		}
 	}
-	w := newWorld(t)
+	w := newEnv(t)
 	res, err := w.client(t).GetBuckets(t.Context(), "spring")
 	if err != nil || len(res.GetBuckets()) != 2 || res.GetBuckets()[0].GetShare() != 1 || res.GetBuckets()[0].GetCommands() != 0 {
 		t.Errorf("without loads: %v, %v", res, err)
@@ -152,7 +152,7 @@ func TestBuckets(t *testing.T) {
 }
 
 func TestReadViews(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t)
 	ctx := t.Context()
 	b, err := c.GetBudget(ctx, "spring")
@@ -210,8 +210,7 @@ func TestReadViews(t *testing.T) {
 	}
 }
 
-// A hold that is past its expiry is still RESERVED, since a commit would win; a
-// reader is told that it is overdue.
+// A hold past its expiry is still RESERVED, because a commit would succeed, but is reported as overdue.
 func TestOverdueHold(t *testing.T) {
 	hold := func(state ledger.State, expires time.Time) *ledger.Reservation {
 		return &ledger.Reservation{Attempts: []ledger.Attempt{{Number: 1, State: state, Created: epoch.Add(-time.Hour), Expires: expires}}}
@@ -231,7 +230,7 @@ func TestOverdueHold(t *testing.T) {
 }
 
 func TestCutoffInTheFutureIsTheStoresToRefuse(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.store.err = &ledger.Rejection{Code: ledger.CutoffInFuture, Field: "cutoff_time", Value: "2100-01-01", Limit: "now", Message: "has not passed"}
 	_, err := w.client(t).Replay(t.Context(), &cofferv1.ReplayRequest{Budget: "spring", CutoffTime: timestamppb.New(epoch)})
 	if e := refusal(t, err); e.Reason() != ledger.CutoffInFuture || e.Code != connect.CodeInvalidArgument || e.Detail.GetField() != "cutoff_time" {
@@ -269,7 +268,7 @@ func TestResolutions(t *testing.T) {
 }
 
 func TestPanicFailsItsOwnCallAlone(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.exec.do = func(c ledger.Command) (ledger.Result, error) {
 		if c.Key.Order == "boom" {
 			panic("secret state")
@@ -293,7 +292,7 @@ func TestPanicFailsItsOwnCallAlone(t *testing.T) {
 }
 
 func TestInfrastructureFailureIsLoggedOnceAndNotTold(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	w.store.err = errors.New("open /var/secret: i/o error")
 	_, err := w.client(t).GetBudget(t.Context(), "spring")
 	if e := refusal(t, err); e.Code != connect.CodeInternal || strings.Contains(err.Error(), "secret") || e.Unknown {
@@ -311,7 +310,7 @@ func TestInfrastructureFailureIsLoggedOnceAndNotTold(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t, client.WithoutBatching())
 	w.exec.do = func(k ledger.Command) (ledger.Result, error) {
 		r := accepted(k)
@@ -348,10 +347,9 @@ coffer_rpc_skipped_total 1
 	}
 }
 
-// The keys of the node's own commands are not for callers, who could stop it
-// from freezing a budget or moving money by taking them first.
+// Callers may not use the node's reserved keys; otherwise they could block its freezes and moves.
 func TestKeysOfTheNodeAreItsOwn(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	c := w.client(t)
 	for _, key := range []string{"integrity:1", "rebalance:", "adapt:0000000000000000:1"} {
 		_, fund := c.FundBudget(t.Context(), &cofferv1.FundBudgetRequest{Budget: "spring", AmountMinor: 1, Currency: "BRL", IdempotencyKey: key})

@@ -15,17 +15,17 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Regions knows other regions, and what they have of shared budgets; *regions.Regions is one. Errors are
-// *ledger.Rejection. It must be safe for concurrent use.
+// Regions tracks other regions and their shares of budgets. *regions.Regions implements it. Errors are
+// *ledger.Rejection. Implementations must be safe for concurrent use.
 type Regions interface {
 	Set(ctx context.Context, name, address string) (region.Region, error)
 	Drain(ctx context.Context, name string, drained bool) (region.Region, error)
 	All(ctx context.Context) (map[string]region.Region, error)
-	// Shares are what all regions have of a budget, the one that is asked first.
+	// Shares returns every region's share of a budget, the local share first.
 	Shares(ctx context.Context, id ledger.BudgetID) ([]region.Share, error)
 }
 
-// shares of a budget, in the order that Regions gives.
+// shares validates a budget's name and returns its shares, the local share first.
 func (s *budgetService) shares(ctx context.Context, budget string) (id ledger.BudgetID, all []region.Share, err error) {
 	id = ledger.ParseBudget(tenantOf(ctx), budget)
 	if r := checkBudget(id); r != nil {
@@ -48,8 +48,9 @@ func (s *budgetService) GetShares(ctx context.Context, m *cofferv1.GetSharesRequ
 	return convert.SharesOf(shares), nil
 }
 
-// other is a region of whose share of a budget this one has heard.
-func (s *budgetService) other(ctx context.Context, field, name string, shares []region.Share) (region.Region, region.Share, error) {
+// remoteShare returns the named region and its share. It rejects unknown regions and regions that have not reported a
+// share.
+func (s *budgetService) remoteShare(ctx context.Context, field, name string, shares []region.Share) (region.Region, region.Share, error) {
 	all, err := s.regions.All(ctx)
 	if err != nil {
 		return region.Region{}, region.Share{}, err
@@ -63,39 +64,40 @@ func (s *budgetService) other(ctx context.Context, field, name string, shares []
 	}
 	if at < 0 {
 		return to, region.Share{}, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: field, Value: name, Message: "has not said that it has a share of the budget",
-			Instead: "create the budget there (coffer budget create --region " + name + "), and look whether the region answers (coffer region list)",
+			Code: ledger.WrongRegion, Field: field, Value: name, Message: "has not reported a share of the budget",
+			Instead: "create the budget there (coffer budget create --region " + name + "), and check that the region responds (coffer region list)",
 		}
 	}
 	return to, shares[at+1], nil
 }
 
-// SendShare refuses what could not arrive: a region without that budget, or with another currency.
+// SendShare starts a transfer to another region. It rejects a transfer that could not arrive because the region lacks
+// the budget or uses another currency.
 func (s *budgetService) SendShare(ctx context.Context, m *cofferv1.SendShareRequest) (*cofferv1.SendShareResponse, error) {
 	id, shares, err := s.shares(ctx, m.GetBudget())
 	if err != nil {
 		return nil, err
 	}
-	own := &shares[0]
-	t := ledger.Transfer{From: own.Region, To: m.GetToRegion(), ID: m.GetIdempotencyKey()}
+	local := &shares[0]
+	t := ledger.Transfer{From: local.Region, To: m.GetToRegion(), ID: m.GetIdempotencyKey()}
 	if r := t.Check(); r != nil {
 		return nil, r
 	}
 	if t.Recovered() {
-		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "idempotency_key", Value: t.ID, Limit: "another one", Message: "begins like a key of the node's own transfers"}
+		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "idempotency_key", Value: t.ID, Limit: "another key", Message: "has a prefix that is reserved for the node's own transfers"}
 	}
-	if _, _, err := s.other(ctx, "to_region", t.To, shares); err != nil {
+	if _, _, err := s.remoteShare(ctx, "to_region", t.To, shares); err != nil {
 		return nil, err
 	}
-	b, replayed, err := s.run(ctx, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: m.GetAmountMinor(), Currency: own.Currency})
+	b, replayed, err := s.run(ctx, ledger.Command{Op: ledger.OpDefund, Budget: id, ID: t.Key(), Amount: m.GetAmountMinor(), Currency: local.Currency})
 	if err != nil {
 		return nil, err
 	}
 	transit, err := s.inTransit(ctx, id, t)
-	if err == nil && replayed && transit > 0 && s.hear != nil { // it may have arrived since the last poll
-		within, cancel := context.WithTimeout(ctx, arrivalTimeout)
+	if err == nil && replayed && transit > 0 && s.refreshShare != nil { // it may have arrived since the last poll
+		arrivalCtx, cancel := context.WithTimeout(ctx, arrivalTimeout)
 		defer cancel()
-		if s.hear(within, id, t.To) == nil {
+		if s.refreshShare(arrivalCtx, id, t.To) == nil {
 			transit, err = s.inTransit(ctx, id, t)
 		}
 	}
@@ -105,7 +107,7 @@ func (s *budgetService) SendShare(ctx context.Context, m *cofferv1.SendShareRequ
 	return &cofferv1.SendShareResponse{Budget: b, Replayed: replayed, InTransitMinor: transit}, nil
 }
 
-// arrivalTimeout bounds the question whether a repeated transfer has arrived.
+// arrivalTimeout bounds checking whether a repeated transfer has arrived.
 const arrivalTimeout = 2 * time.Second
 
 // inTransit returns how much of a budget is in transit between the regions of a transfer.
@@ -122,12 +124,12 @@ func (s *budgetService) inTransit(ctx context.Context, id ledger.BudgetID, t led
 	return 0, nil
 }
 
-// ReceiveShare takes money that the other region says itself that it has sent. Whoever calls is not believed.
+// ReceiveShare credits a transfer, but only if the sending region itself reports it. The caller is not trusted.
 func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveShareRequest) (*cofferv1.ReceiveShareResponse, error) {
 	t := ledger.Transfer{From: m.GetFromRegion(), To: m.GetToRegion(), ID: m.GetIdempotencyKey()}
 	r := t.Check()
 	if r == nil && t.Recovered() {
-		r = &ledger.Rejection{Code: ledger.InvalidArgument, Field: "idempotency_key", Value: t.ID, Message: "is of money that no region has sent"}
+		r = &ledger.Rejection{Code: ledger.InvalidArgument, Field: "idempotency_key", Value: t.ID, Message: "identifies a recovery, not a transfer that a region has sent"}
 	}
 	if r != nil {
 		return nil, r
@@ -136,7 +138,7 @@ func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveSha
 		Op: ledger.OpFund, Budget: ledger.ParseBudget(tenantOf(ctx), m.GetBudget()), ID: t.Key(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(),
 	}
 	_, replayed, err := s.run(ctx, c)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // the region has sent it since it was heard of last
+	if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // the cached share may predate the transfer
 		replayed, err = s.receiveNew(ctx, c, t)
 	}
 	if err != nil {
@@ -145,59 +147,59 @@ func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveSha
 	return &cofferv1.ReceiveShareResponse{Replayed: replayed}, nil
 }
 
-// receiveNew asks the region that has sent money, and takes it. Where a part of it was taken over while the region was
-// thought to be lost, only the rest comes, under a key of its own. The call is refused then, until the region has heard
-// that nothing is on its way any more.
+// receiveNew refreshes the sender's share and retries the transfer. If part of the amount was recovered while the
+// sender was presumed lost, only the remainder is credited, under a separate key. The call then keeps failing until
+// the sender learns that nothing is in transit.
 func (s *budgetService) receiveNew(ctx context.Context, c ledger.Command, t ledger.Transfer) (replayed bool, err error) {
-	if err := s.hear(ctx, c.Budget, t.From); err != nil {
+	if err := s.refreshShare(ctx, c.Budget, t.From); err != nil {
 		return false, err
 	}
 	_, replayed, err = s.run(ctx, c)
-	var refused *ledger.Rejection
-	if !errors.As(err, &refused) || refused.Code != ledger.InsufficientBudget || refused.Available == 0 {
+	var rejection *ledger.Rejection
+	if !errors.As(err, &rejection) || rejection.Code != ledger.InsufficientBudget || rejection.Available == 0 {
 		return replayed, err
 	}
-	_, shares, failed := s.shares(ctx, c.Budget.String())
-	if failed != nil {
-		return false, failed
+	_, shares, retryErr := s.shares(ctx, c.Budget.String())
+	if retryErr != nil {
+		return false, retryErr
 	}
-	c.ID, c.Amount = ledger.Rest(c.Budget, t.From, t.To, shares[0].Received[t.From]).Key(), refused.Available
-	if _, _, failed := s.run(ctx, c); failed != nil {
-		return false, failed
+	c.ID, c.Amount = ledger.Rest(c.Budget, t.From, t.To, shares[0].Received[t.From]).Key(), rejection.Available
+	if _, _, retryErr := s.run(ctx, c); retryErr != nil {
+		return false, retryErr
 	}
 	return false, err
 }
 
-// RecoverShare takes what a lost region had available, and what was on its way there.
+// RecoverShare takes over a lost region's available balance and the transfers in transit to it.
 func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverShareRequest) (*cofferv1.RecoverShareResponse, error) {
 	id, shares, err := s.shares(ctx, m.GetBudget())
 	if err != nil {
 		return nil, err
 	}
-	from, _, err := s.other(ctx, "from_region", m.GetFromRegion(), shares)
+	from, _, err := s.remoteShare(ctx, "from_region", m.GetFromRegion(), shares)
 	if err != nil {
 		return nil, err
 	}
 	if !from.Drained {
 		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Message: "has a part in shared budgets",
-			Instead: "wait for it; where it is lost for good, drain it first (coffer region drain " + from.Name + ")",
+			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Message: "is not drained",
+			Instead: "wait for the region; if it is permanently lost, drain it first (coffer region drain " + from.Name + ")",
 		}
 	}
 	if from.Error == "" {
 		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Message: "answers, and spends what it has",
-			Instead: "wait until it has sent that (coffer region status); where it does not answer any more, that shows within seconds (coffer region list)",
+			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Message: "is reachable and still spends its share",
+			Instead: "wait until it has sent its share (coffer region status); if it stops responding, that shows within seconds (coffer region list)",
 		}
 	}
 	if heir := region.Heir(shares); heir != shares[0].Region {
-		at, _, err := s.other(ctx, "from_region", heir, shares)
+		at, _, err := s.remoteShare(ctx, "from_region", heir, shares)
 		if err != nil {
 			return nil, err
 		}
 		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Limit: heir, Address: redact.URL(at.Address), Message: "is taken over by one region alone",
-			Instead: "take it over in region " + heir + "; where that is lost as well, drain it first (coffer region drain " + heir + ")",
+			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Limit: heir, Address: redact.URL(at.Address), Message: "can be recovered by only one region",
+			Instead: "recover it in region " + heir + "; if that region is lost too, drain it first (coffer region drain " + heir + ")",
 		}
 	}
 	amount := region.Add(shares).Left(from.Name)

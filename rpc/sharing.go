@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// Sharing carries changes to a shared budget and its limits between regions; *scan.Shares is one. It must be safe
-// for concurrent use.
+// Sharing propagates changes to a shared budget and its limits between regions. *scan.Shares implements it.
+// Implementations must be safe for concurrent use.
 type Sharing interface {
 	// Sync fetches and applies the changes of one region.
 	Sync(ctx context.Context, id ledger.BudgetID, region string) error
@@ -44,9 +44,9 @@ func confirmations(confirmed, unconfirmed []string, err error) (*cofferv1.Region
 	return &cofferv1.RegionConfirmations{Confirmed: confirmed, Unconfirmed: unconfirmed}, nil
 }
 
-// sync is not for callers who may only read, since it makes this node call another region.
+// sync fetches a region's changes. Read-only callers may not use it, because it makes an outbound call.
 func (s sharing) sync(ctx context.Context, id ledger.BudgetID, region string) error {
-	if roles := callerIn(ctx).roles; roles != 0 && roles&(access.Region|access.Operator) == 0 {
+	if roles := callerFrom(ctx).roles; roles != 0 && roles&(access.Region|access.Operator) == 0 {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "sync_region", Value: region, Message: "requires the role region or operator"}
 	}
 	if s.Sharing == nil {

@@ -21,13 +21,13 @@ import (
 const (
 	// pingTimeout bounds one ping of a receiver.
 	pingTimeout = 15 * time.Second
-	// shownParked is how many events of a parked key are shown.
-	shownParked = 100
-	// lagBlocks is how far the lag of a sink is counted.
-	lagBlocks = 1000
+	// maxParkedEvents bounds the events returned per parked key and partition.
+	maxParkedEvents = 100
+	// maxLagBlocks bounds the blocks counted for a sink's lag.
+	maxLagBlocks = 1000
 )
 
-// Sinks keeps sinks; *outbox.Outbox is one. It must be safe for concurrent use.
+// Sinks stores sinks. *outbox.Outbox implements it. Implementations must be safe for concurrent use.
 type Sinks interface {
 	CreateSink(ctx context.Context, in schema.Sink, from outbox.From) (out schema.Sink, replayed bool, err error)
 	Sink(ctx context.Context, id schema.SinkID) (schema.Sink, error)
@@ -46,13 +46,12 @@ type Sinks interface {
 	Skipped(ctx context.Context, id schema.SinkID, p db.Page) (out []schema.SkippedEvent, next string, err error)
 }
 
-// SinkDrivers knows the configurations of sinks; relay.Drivers does.
+// SinkDrivers parses and tests sink configurations. relay.Drivers implements it.
 type SinkDrivers interface {
-	// Parse turns a configuration in JSON into its stored form; secrets that are
-	// not shown come from old, a stored form, nil for none. A refusal is a
-	// *ledger.Rejection.
+	// Parse converts a JSON configuration to its stored form. Redacted secrets are taken from old, the previous
+	// stored form, which may be nil. Validation errors are *ledger.Rejection.
 	Parse(config, old []byte) ([]byte, error)
-	// Show turns a stored form into JSON without secrets.
+	// Show converts a stored configuration to JSON without secrets.
 	Show(stored []byte) ([]byte, error)
 	// Ping checks that the receiver can be reached.
 	Ping(ctx context.Context, s *schema.Sink) error
@@ -63,7 +62,7 @@ type sinkService struct {
 	drivers SinkDrivers
 }
 
-// sinkIDOf names a sink of the caller's tenant: there is no way to name another's.
+// sinkIDOf returns the ID of a sink, always within the caller's tenant.
 func sinkIDOf(ctx context.Context, name string) schema.SinkID {
 	return schema.SinkID{Tenant: tenantOf(ctx), Name: name}
 }
@@ -74,7 +73,7 @@ func (s *sinkService) sinkOf(k *schema.Sink) (*cofferv1.Sink, error) {
 		return nil, err
 	}
 	config := new(cofferv1.SinkConfig)
-	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, config); err != nil { // its kind is the oneof
+	if err := (protojson.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(raw, config); err != nil { // the oneof replaces the kind field
 		return nil, fmt.Errorf("show sink configuration: %w", err)
 	}
 	f := &cofferv1.EventFilter{Types: k.Filter.Types, Internal: k.Filter.Internal}
@@ -87,11 +86,10 @@ func (s *sinkService) sinkOf(k *schema.Sink) (*cofferv1.Sink, error) {
 	}, nil
 }
 
-// parse gives a configuration to its driver, in JSON: the schema's fields have the names
-// that drivers know.
+// parse passes a configuration to its driver as JSON. Drivers use the schema's field names.
 func (s *sinkService) parse(m *cofferv1.SinkConfig, old []byte) ([]byte, error) {
 	raw, err := (protojson.MarshalOptions{UseProtoNames: true}).Marshal(m)
-	if err != nil { // such as a duration whose parts contradict each other
+	if err != nil { // for example, a duration whose seconds and nanos differ in sign
 		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "config", Value: "given", Message: "cannot be read", Cause: err}
 	}
 	return s.drivers.Parse(raw, old)
@@ -102,7 +100,7 @@ func (s *sinkService) CreateSink(ctx context.Context, m *cofferv1.CreateSinkRequ
 	if r != nil {
 		return nil, r
 	}
-	from, r := fromOf(m.GetStart())
+	from, r := startOf(m.GetStart())
 	if r != nil {
 		return nil, r
 	}
@@ -134,7 +132,7 @@ func (s *sinkService) UpdateSink(ctx context.Context, m *cofferv1.UpdateSinkRequ
 			return nil, err
 		}
 		if version == 0 {
-			version = old.Version // the secrets that were kept are of this one
+			version = old.Version // the retained secrets belong to this version
 		}
 	}
 	k, err := s.sinks.ChangeSink(ctx, id, version, func(k *schema.Sink) {
@@ -167,10 +165,10 @@ func (s *sinkService) GetSink(ctx context.Context, m *cofferv1.GetSinkRequest) (
 	res := &cofferv1.GetSinkResponse{Sink: out}
 	for i := range cursors {
 		c := &cursors[i]
-		lag, err := s.sinks.Lag(ctx, c.At, lagBlocks)
+		lag, err := s.sinks.Lag(ctx, c.At, maxLagBlocks)
 		var r *ledger.Rejection
 		if errors.As(err, &r) && (r.Code == ledger.BadCursor || r.Code == ledger.EventsTrimmed) {
-			c.Trouble, err = cmp.Or(c.Trouble, r.Error()), nil // the cursor's alone: the others are shown
+			c.Trouble, err = cmp.Or(c.Trouble, r.Error()), nil // report it on this cursor and still return the others
 		}
 		if err != nil {
 			return nil, err
@@ -199,7 +197,7 @@ func (s *sinkService) ListSinks(ctx context.Context, _ *cofferv1.ListSinksReques
 	return res, nil
 }
 
-// setState pauses or resumes.
+// setState pauses or resumes a sink.
 func (s *sinkService) setState(ctx context.Context, name string, st schema.SinkState, reason string) (*cofferv1.Sink, error) {
 	k, err := s.sinks.ChangeSink(ctx, sinkIDOf(ctx, name), 0, func(k *schema.Sink) { k.State, k.Reason = st, reason })
 	if err != nil {
@@ -219,7 +217,7 @@ func (s *sinkService) ResumeSink(ctx context.Context, m *cofferv1.ResumeSinkRequ
 }
 
 func (s *sinkService) RewindSink(ctx context.Context, m *cofferv1.RewindSinkRequest) (*cofferv1.RewindSinkResponse, error) {
-	from, r := fromOf(m.GetStart())
+	from, r := startOf(m.GetStart())
 	if r != nil {
 		return nil, r
 	}
@@ -272,7 +270,7 @@ func (s *sinkService) GetParked(ctx context.Context, m *cofferv1.GetParkedReques
 	}
 	res := &cofferv1.GetParkedResponse{}
 	for _, p := range partitions {
-		k, events, err := s.sinks.ParkedEvents(ctx, id, p, m.GetKey(), shownParked)
+		k, events, err := s.sinks.ParkedEvents(ctx, id, p, m.GetKey(), maxParkedEvents)
 		if err != nil {
 			return nil, err
 		}
@@ -327,10 +325,10 @@ func (s *sinkService) skipEvent(ctx context.Context, id schema.SinkID, m *coffer
 	case err != nil:
 		return nil, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "event_id", Value: fmt.Sprintf("%.80q", m.GetEventId()),
-			Limit: "an event's id, such as 1-03-000000000000000700000000-2", Message: "names no event",
+			Limit: "an event's id, such as 1-03-000000000000000700000000-2", Message: "is not an event ID",
 		}
 	case m.GetAll():
-		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "all", Value: "true", Limit: "false with event_id", Message: "means more than the event that is named"}
+		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Field: "all", Value: "true", Limit: "false with event_id", Message: "conflicts with event_id"}
 	}
 	if err := s.sinks.SkipEvent(ctx, id, m.GetKey(), m.GetReason(), at); err != nil {
 		return nil, err

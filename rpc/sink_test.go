@@ -15,7 +15,7 @@ import (
 
 type otherSinks Sinks
 
-// oneSink is a sink with three cursors, and an error of each one's lag.
+// oneSink is a sink with three cursors and a configurable lag error for each.
 type oneSink struct {
 	otherSinks
 	SinkDrivers
@@ -40,7 +40,7 @@ func (o oneSink) Lag(_ context.Context, at event.Position, _ int) (outbox.SinkLa
 
 func (oneSink) Show([]byte) ([]byte, error) { return []byte("{}"), nil }
 
-// A sink is shown although one of its cursors is none of this store's.
+// GetSink succeeds even if one cursor is invalid for this store.
 func TestGetSinkWithABadCursor(t *testing.T) {
 	bad := &ledger.Rejection{Code: ledger.BadCursor, Field: "cursor", Value: "1-01-…", Message: "was never given"}
 	o := oneSink{lag: map[uint64]error{1: bad, 2: bad}}
@@ -62,7 +62,7 @@ func TestGetSinkWithABadCursor(t *testing.T) {
 	for _, other := range []error{
 		errors.New("disk"), &ledger.Rejection{Code: ledger.Unavailable}, &ledger.Rejection{Code: ledger.Corrupt},
 	} {
-		o.lag[0] = other // no word of the cursor, which may be well
+		o.lag[0] = other // an error that is unrelated to the cursor
 		if _, err := s.GetSink(t.Context(), &cofferv1.GetSinkRequest{Name: "shop"}); !errors.Is(err, other) {
 			t.Errorf("got %v, want %v", err, other)
 		}

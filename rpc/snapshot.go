@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// Snapshot copies the store while it is in use, and gives the copy's path and size. The caller has no
-// say in where that is. progress is told of the bytes read, of how many, from the goroutine of the call.
+// Snapshot copies the live store to a location that the server chooses, and returns the copy's path and size. It
+// calls progress on the calling goroutine with the bytes read and the total.
 type Snapshot func(ctx context.Context, progress func(done, total int64)) (path string, size int64, err error)
 
 func (s *operatorService) TakeSnapshot(
@@ -17,13 +17,13 @@ func (s *operatorService) TakeSnapshot(
 ) error {
 	if s.snapshot == nil {
 		return &ledger.Rejection{
-			Code: ledger.InvalidArgument, Field: "store", Value: s.status(ctx).Store, Message: "takes no snapshots", Limit: "an embedded store",
-			Instead: "use the backups of its own that a cluster has: fdbbackup",
+			Code: ledger.InvalidArgument, Field: "store", Value: s.status(ctx).Store, Message: "does not support snapshots", Limit: "an embedded store",
+			Instead: "use the cluster's own backup tool, fdbbackup",
 		}
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	var p pace
+	var p progressThrottle
 	path, size, err := s.snapshot(ctx, func(done, total int64) {
 		if !p.due("read") {
 			return
@@ -33,7 +33,7 @@ func (s *operatorService) TakeSnapshot(
 		}
 	})
 	if err != nil {
-		return stopped(ctx, err)
+		return stopCause(ctx, err)
 	}
 	n := uint64(size)
 	return stream.Send(&cofferv1.TakeSnapshotResponse{DoneBytes: n, TotalBytes: n, Snapshot: &cofferv1.Snapshot{Path: path, Bytes: n}})

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// Bounds of what GetSpending gives.
+// Default and minimum number of points that GetSpending returns.
 const (
 	defaultPoints = 25
 	minPoints     = 2
@@ -31,13 +31,13 @@ func (s *budgetService) GetSpending(ctx context.Context, m *cofferv1.GetSpending
 		left := float64(len(at)-1-i) / float64(len(at)-1)
 		at[i] = now.Add(-time.Duration(left * float64(period)))
 	}
-	budget, had, err := s.reads.Spending(ctx, id, at)
+	budget, balances, err := s.reads.Spending(ctx, id, at)
 	if err != nil {
 		return nil, err
 	}
 	res := &cofferv1.GetSpendingResponse{Currency: budget.Currency, Points: make([]*cofferv1.SpendingPoint, len(at))}
 	for i := range at {
-		res.Points[i] = &cofferv1.SpendingPoint{Time: convert.Timestamp(at[i]), Balances: convert.BalancesOf(had[i])}
+		res.Points[i] = &cofferv1.SpendingPoint{Time: convert.Timestamp(at[i]), Balances: convert.BalancesOf(balances[i])}
 	}
 	return res, nil
 }

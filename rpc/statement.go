@@ -13,7 +13,7 @@ import (
 
 func (s *paymentService) BookStatement(ctx context.Context, m *cofferv1.BookStatementRequest) (*cofferv1.BookStatementResponse, error) {
 	res := &cofferv1.BookStatementResponse{Results: make([]*cofferv1.BookingResult, len(m.GetBookings()))}
-	refuse := func(i int, r *ledger.Rejection) {
+	reject := func(i int, r *ledger.Rejection) {
 		d := convert.DetailOf(r)
 		if d.Field != "" {
 			d.Field = fmt.Sprintf("bookings[%d].%s", i, d.Field)
@@ -25,7 +25,7 @@ func (s *paymentService) BookStatement(ctx context.Context, m *cofferv1.BookStat
 	for i, b := range m.GetBookings() {
 		k, r := convert.BookingOf(b)
 		if r != nil {
-			refuse(i, r)
+			reject(i, r)
 			continue
 		}
 		all, index = append(all, k), append(index, i)
@@ -34,9 +34,9 @@ func (s *paymentService) BookStatement(ctx context.Context, m *cofferv1.BookStat
 		if got.Err != nil {
 			r := convert.RejectionOf(got.Err)
 			if r.Code.SendAgain() {
-				return nil, r // the call as a whole can be sent again
+				return nil, r // the whole call can be retried
 			}
-			refuse(index[j], r)
+			reject(index[j], r)
 			continue
 		}
 		res.Results[index[j]] = &cofferv1.BookingResult{

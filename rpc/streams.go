@@ -11,25 +11,24 @@ import (
 )
 
 const (
-	// streamGrace is how long a caller may take to read what is on its way to it when
-	// the node leaves.
+	// streamGrace is how long a caller may keep reading a stream after the node starts draining.
 	streamGrace = time.Second
-	// unreadTimeout is how long a message of a stream may wait for its reader.
+	// unreadTimeout is how long a write to a stream may block.
 	unreadTimeout = 30 * time.Second
 )
 
-// streamMux cuts streams off when the node leaves, and those that are not read.
+// streamMux closes streams when the node drains or the caller stops reading.
 type streamMux struct {
 	connecthttp.ServeMux
-	streams map[string]bool // procedures
-	leaving <-chan struct{}
-	grace   time.Duration
-	unread  time.Duration
+	streams  map[string]bool // whether each procedure streams
+	draining <-chan struct{}
+	grace    time.Duration
+	unread   time.Duration
 }
 
-// cuttingStreams mounts the procedures of rpc.
-func cuttingStreams(mux connecthttp.ServeMux, rpc *connect.Server, leaving <-chan struct{}, grace, unread time.Duration) streamMux {
-	m := streamMux{mux, map[string]bool{}, leaving, grace, unread}
+// newStreamMux returns a streamMux for the procedures of rpc.
+func newStreamMux(mux connecthttp.ServeMux, rpc *connect.Server, draining <-chan struct{}, grace, unread time.Duration) streamMux {
+	m := streamMux{mux, map[string]bool{}, draining, grace, unread}
 	for spec := range rpc.Specs() {
 		m.streams[spec.Procedure] = spec.StreamType != connect.StreamTypeUnary
 	}
@@ -38,29 +37,28 @@ func cuttingStreams(mux connecthttp.ServeMux, rpc *connect.Server, leaving <-cha
 
 func (m streamMux) Handle(pattern string, h http.Handler) {
 	if m.streams[pattern] {
-		h = cutOff(h, m.leaving, m.grace, m.unread)
+		h = withWriteTimeout(h, m.draining, m.grace, m.unread)
 	}
 	m.ServeMux.Handle(pattern, h)
 }
 
-// cutOff gives an answer that is not read an end: a write waits for its reader for
-// as long as that likes. It ends when a write has waited for the time unread, and
-// grace after the node began to leave, whose shutdown would wait, too. A subscriber
-// goes on behind the last event it has.
-func cutOff(next http.Handler, leaving <-chan struct{}, grace, unread time.Duration) http.Handler {
+// withWriteTimeout keeps a response from blocking forever on a caller that does not read. It aborts a write that has
+// blocked for unread, and all writes grace after the node starts draining, so that shutdown does not hang.
+// Subscribers resume after their last event.
+func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, unread time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		out := &unreadWriter{ResponseWriter: w}
 		ended := make(chan struct{})
 		var watch sync.WaitGroup
 		watch.Go(func() {
-			look := time.NewTicker(unread / 4)
-			defer look.Stop()
+			ticker := time.NewTicker(unread / 4)
+			defer ticker.Stop()
 			for {
 				select {
-				case <-leaving:
+				case <-draining:
 					_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(grace))
 					return
-				case now := <-look.C:
+				case now := <-ticker.C:
 					if since := out.since.Load(); since != 0 && now.UnixNano()-since > int64(unread) {
 						_ = http.NewResponseController(w).SetWriteDeadline(now)
 						return
@@ -76,25 +74,25 @@ func cutOff(next http.Handler, leaving <-chan struct{}, grace, unread time.Durat
 	})
 }
 
-// unreadWriter knows since when a write waits for its reader.
+// unreadWriter records when the current write started blocking.
 type unreadWriter struct {
 	http.ResponseWriter
-	since atomic.Int64 // nanoseconds of the Unix time; 0: none waits
+	since atomic.Int64 // Unix nanoseconds; 0 if no write is in progress
 }
 
-// Write writes a part of the answer.
+// Write implements http.ResponseWriter.
 func (w *unreadWriter) Write(p []byte) (int, error) {
 	w.since.Store(time.Now().UnixNano())
 	defer w.since.Store(0)
 	return w.ResponseWriter.Write(p)
 }
 
-// Flush sends what was written.
+// Flush implements http.Flusher.
 func (w *unreadWriter) Flush() {
 	w.since.Store(time.Now().UnixNano())
 	defer w.since.Store(0)
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap supports http.ResponseController.
 func (w *unreadWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

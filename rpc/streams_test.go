@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// A stream that nobody reads ends after a time, and when the node leaves.
+// An unread stream ends after a timeout or when the node drains.
 func TestUnreadStreamsEnd(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -29,15 +29,15 @@ func TestUnreadStreamsEnd(t *testing.T) {
 		{"HTTP/2, nobody reads", true, false, 40 * time.Millisecond},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			leaving := make(chan struct{})
+			draining := make(chan struct{})
 			full, ended := make(chan struct{}), make(chan error, 1)
 			mux := http.NewServeMux()
 			rpc := connect.NewServer()
 			cofferv1connect.RegisterEventServiceHandler(rpc, &eventService{})
-			cuttingStreams(mux, rpc, leaving, 10*time.Millisecond, c.unread).Handle(cofferv1connect.EventServiceSubscribeProcedure, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			newStreamMux(mux, rpc, draining, 10*time.Millisecond, c.unread).Handle(cofferv1connect.EventServiceSubscribeProcedure, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				part := make([]byte, 1<<20)
 				filled := sync.OnceFunc(func() { close(full) })
-				defer filled() // on a slow machine the first part may be cut off already
+				defer filled() // on a slow machine, the first write may already time out
 				for n := range 1 << 10 {
 					if n == 1 {
 						filled()
@@ -53,7 +53,7 @@ func TestUnreadStreamsEnd(t *testing.T) {
 			if srv.EnableHTTP2 = c.http2; c.http2 {
 				srv.StartTLS()
 			} else {
-				srv.Start() // TLS says goodbye, and waits five seconds for room to
+				srv.Start() // closing TLS can block for five seconds on a full buffer
 			}
 			defer srv.Close()
 			res, err := srv.Client().Post(srv.URL+cofferv1connect.EventServiceSubscribeProcedure, "", nil)
@@ -66,7 +66,7 @@ func TestUnreadStreamsEnd(t *testing.T) {
 			}
 			<-full
 			if c.leaves {
-				close(leaving)
+				close(draining)
 			}
 			if err := <-ended; !errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Errorf("the stream ended with %v", err)
@@ -78,36 +78,36 @@ func TestUnreadStreamsEnd(t *testing.T) {
 	}
 }
 
-// slowDeadline is the writer of a request, on which a deadline takes its time.
+// slowDeadline is a ResponseWriter on which setting a deadline is slow.
 type slowDeadline struct {
 	http.ResponseWriter
-	began, goOn chan struct{}
+	started, resume chan struct{}
 }
 
 func (s slowDeadline) SetWriteDeadline(time.Time) error {
-	close(s.began)
-	<-s.goOn
+	close(s.started)
+	<-s.resume
 	return nil
 }
 
-// A stream is not over before it is left alone: its writer is gone then.
+// The handler waits for its watchdog, because the writer is invalid after the handler returns.
 func TestStreamEndsWhileItIsCutOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		leaving, over := make(chan struct{}), make(chan struct{})
+		draining, over := make(chan struct{}), make(chan struct{})
 		w := slowDeadline{httptest.NewRecorder(), make(chan struct{}), make(chan struct{})}
-		h := cutOff(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-w.began }), leaving, time.Second, time.Hour)
+		h := withWriteTimeout(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-w.started }), draining, time.Second, time.Hour)
 		go func() {
 			defer close(over)
 			h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/", http.NoBody))
 		}()
-		close(leaving)
+		close(draining)
 		synctest.Wait()
 		select {
 		case <-over:
 			t.Error("the stream ended while its writer was in use")
 		default:
 		}
-		close(w.goOn)
+		close(w.resume)
 		<-over
 	})
 }

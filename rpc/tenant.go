@@ -13,15 +13,15 @@ import (
 
 type callerKey struct{}
 
-// caller is whom a call acts for, and who makes it.
+// caller holds the tenant, identity and roles of a call.
 type caller struct {
 	tenant string
 	ledger.Caller
 	roles access.Roles
 }
 
-// callerIn is the caller of a call; withCaller put it there.
-func callerIn(ctx context.Context) *caller {
+// callerFrom returns the caller that withCaller stored in ctx, or an empty caller.
+func callerFrom(ctx context.Context) *caller {
 	c, _ := ctx.Value(callerKey{}).(*caller)
 	if c == nil {
 		return &caller{}
@@ -29,21 +29,21 @@ func callerIn(ctx context.Context) *caller {
 	return c
 }
 
-// tenantOf is the tenant of the call.
-func tenantOf(ctx context.Context) string { return callerIn(ctx).tenant }
+// tenantOf returns the call's tenant.
+func tenantOf(ctx context.Context) string { return callerFrom(ctx).tenant }
 
-// withCaller is ctx of a call that acts for a tenant, whom its span names, too.
+// withCaller stores c in the context and adds its tenant to the span.
 func withCaller(ctx context.Context, c *caller) context.Context {
 	markTenant(ctx, c.tenant)
 	return context.WithValue(ctx, callerKey{}, c)
 }
 
-// signed is the executor, but that each command says whose call brings it.
-type signed struct{ Executor }
+// attributingExecutor is an Executor that sets each command's By field to the caller.
+type attributingExecutor struct{ Executor }
 
 // DoAll implements Executor.
-func (s signed) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	by := callerIn(ctx).Caller
+func (s attributingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	by := callerFrom(ctx).Caller
 	for i := range cmds {
 		cmds[i].By = by
 	}

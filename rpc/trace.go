@@ -14,11 +14,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// traceInterceptor makes a span of every call: below the caller's, where the
-// headers name one in the form of W3C Trace Context, else of a new trace. That a
-// caller's trace is recorded counts only where trusts says so. Names are those of
-// OpenTelemetry's conventions for RPC. Of a refusal it has the code and the reason,
-// of a failure the code alone: causes stay in the log.
+// traceInterceptor creates a span for every call, as a child of the caller's W3C Trace Context if present. The
+// caller's sampling flag is honored only if trusts returns true. Names follow the OpenTelemetry RPC conventions.
+// Spans record error codes and reasons; causes are only logged.
 func traceInterceptor(t trace.Tracer, trusts func(ctx context.Context, h *connect.Header, procedure string) bool) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
@@ -37,9 +35,8 @@ func traceInterceptor(t trace.Tracer, trusts func(ctx context.Context, h *connec
 	}
 }
 
-// callerSpan is ctx with the span that the call's headers name, if they do. Of a
-// caller who is not trusted it keeps the ids, for the log, and not that the trace
-// is recorded.
+// callerSpan returns ctx with the span context from the call's headers, if any. For an untrusted caller it keeps the
+// IDs for logging but clears the sampling flag.
 func callerSpan(ctx context.Context, procedure string, trusts func(ctx context.Context, h *connect.Header, procedure string) bool) context.Context {
 	info, ok := connect.CallInfoForServerContext(ctx)
 	if !ok || info.RequestHeader().Get(traceParent) == "" {
@@ -56,8 +53,8 @@ func callerSpan(ctx context.Context, procedure string, trusts func(ctx context.C
 // Headers of W3C Trace Context.
 const traceParent, traceState = "traceparent", "tracestate"
 
-// markFailed says in a span how its call ended. Only what the ledger itself is at
-// fault for is an error: a budget that is spent is not.
+// markFailed records a call's error in its span. Only internal errors set the error status; rejections such as an
+// exhausted budget do not.
 func markFailed(span trace.Span, err error) {
 	code := connect.CodeOf(err).String()
 	span.SetAttributes(attribute.String("rpc.connect_rpc.error_code", code))
@@ -70,7 +67,7 @@ func markFailed(span trace.Span, err error) {
 	}
 }
 
-// markTenant names the tenant in the call's span, if it has one.
+// markTenant adds the tenant to the call's span, if any.
 func markTenant(ctx context.Context, tenant string) {
 	if span := trace.SpanFromContext(ctx); span.IsRecording() {
 		span.SetAttributes(attribute.String("coffer.tenant", tenant))

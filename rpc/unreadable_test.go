@@ -11,13 +11,13 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// A refusal does not send back all that it refuses.
+// A rejection truncates a long value.
 func TestLongUnreadableValue(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	long := strings.Repeat("x", 1<<20)
 	for name, tc := range map[string]struct{ body, words string }{
 		"value":    {`{"amount_minor":"` + long + `"}`, "cannot be read"},
-		"field":    {`{"` + long + `":1}`, "is no field of"},
+		"field":    {`{"` + long + `":1}`, "is not a field of"},
 		"duration": {`{"ttl":"` + long + `"}`, "cannot be read"},
 	} {
 		e := rawPost(t, w, "Reserve", "application/json", []byte(tc.body))
@@ -27,9 +27,9 @@ func TestLongUnreadableValue(t *testing.T) {
 	}
 }
 
-// A message that ends early is the caller's fault, not the ledger's.
+// A truncated message is the caller's error, not an internal one.
 func TestHalfAMessage(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	defer http.DefaultClient.CloseIdleConnections()
 	for _, tc := range []struct{ path, contentType, body string }{
 		{reservePath, "application/grpc", "\x00\x00"},

@@ -16,8 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// validateInterceptor checks each request message against the schema's rules,
-// and gives what cannot be read or is refused the form of a refusal.
+// validateInterceptor checks each request against the schema's rules, and converts decoding and validation errors to
+// rejections.
 func validateInterceptor(r rules, maxBytes int) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
@@ -32,7 +32,7 @@ type validatedStream struct {
 	maxBytes int
 }
 
-// Receive reads and checks one message.
+// Receive reads and validates one message.
 func (s *validatedStream) Receive(msg any) error {
 	if err := s.ServerStream.Receive(msg); err != nil {
 		return s.unreadable(msg, err)
@@ -45,34 +45,34 @@ func (s *validatedStream) Receive(msg any) error {
 	return nil
 }
 
-// unreadable explains why a message could not be read, where the caller is at
-// fault. Other errors of the transport pass.
+// unreadable converts a decoding error caused by the caller into a rejection. It returns other transport errors
+// unchanged.
 func (s *validatedStream) unreadable(msg any, err error) error {
-	var refusal *ledger.Rejection
-	var own *connect.Error
+	var rejection *ledger.Rejection
+	var connectErr *connect.Error
 	m, ok := msg.(proto.Message)
-	if !ok || errors.Is(err, io.EOF) || errors.As(err, &refusal) || !errors.As(err, &own) {
+	if !ok || errors.Is(err, io.EOF) || errors.As(err, &rejection) || !errors.As(err, &connectErr) {
 		return err
 	}
 	md := m.ProtoReflect().Descriptor()
-	switch own.Code() {
-	case connect.CodeInvalidArgument, connect.CodeInternal: // the latter for the frame around a message
-		r := codec.Unreadable(md, own.Message())
+	switch connectErr.Code() {
+	case connect.CodeInvalidArgument, connect.CodeInternal: // framing errors are CodeInternal
+		r := codec.Unreadable(md, connectErr.Message())
 		r.Cause = err
 		return r
 	case connect.CodeResourceExhausted:
 		return &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "message", Value: string(md.FullName()), Limit: fmt.Sprintf("%d bytes", s.maxBytes),
-			Message: "is too large: " + own.Message(), Cause: err,
+			Message: "is too large: " + connectErr.Message(), Cause: err,
 		}
 	default:
 		return err
 	}
 }
 
-// valueText is a field's value as a refusal shows it, bounded in length.
+// valueText formats a field's value for a rejection, with bounded length.
 func valueText(fd protoreflect.FieldDescriptor, v protoreflect.Value) string {
-	if all, ok := v.Interface().(interface{ Len() int }); ok { // of a list or map
+	if all, ok := v.Interface().(interface{ Len() int }); ok { // a list or map
 		return fmt.Sprint(all.Len())
 	}
 	switch {

@@ -37,7 +37,7 @@ var protocols = map[string]client.Protocol{"connect": client.ProtocolConnect, "g
 func TestReserveOverEveryProtocol(t *testing.T) {
 	for name, p := range protocols {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newEnv(t)
 			c := w.client(t, client.WithProtocol(p), client.WithTenant("shop"))
 			o, err := c.Reserve(t.Context(), reserveRequest())
 			if err != nil {
@@ -65,7 +65,7 @@ func TestReserveOverEveryProtocol(t *testing.T) {
 func TestRefusalOverEveryProtocol(t *testing.T) {
 	for name, p := range protocols {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newEnv(t)
 			w.exec.do = func(ledger.Command) (ledger.Result, error) {
 				return ledger.Result{}, &ledger.Rejection{Code: ledger.IllegalState, State: "RELEASED", Attempt: 1, Message: "is over"}
 			}
@@ -78,8 +78,7 @@ func TestRefusalOverEveryProtocol(t *testing.T) {
 	}
 }
 
-// Proxies and HTTP clients repeat 429 and 503 by themselves: no refusal that
-// stays may have such a status, whatever the refusal.
+// Proxies and HTTP clients retry 429 and 503, so no permanent rejection may use those statuses.
 func TestStatusOfRefusals(t *testing.T) {
 	want := map[ledger.Code]int{
 		ledger.InsufficientBudget: http.StatusBadRequest, ledger.DebtCapReached: http.StatusBadRequest,
@@ -87,7 +86,7 @@ func TestStatusOfRefusals(t *testing.T) {
 		ledger.IdempotencyConflict: http.StatusConflict, ledger.QueueFull: http.StatusTooManyRequests,
 		ledger.Overloaded: http.StatusServiceUnavailable, ledger.OutcomeUnknown: http.StatusGatewayTimeout,
 	}
-	w := newWorld(t)
+	w := newEnv(t)
 	for code, want := range want {
 		w.exec.do = func(ledger.Command) (ledger.Result, error) { return ledger.Result{}, &ledger.Rejection{Code: code} }
 		status, _ := post(t, w.url+reservePath, `{"orderId":"o","benefitKey":"b","budget":"B","amountMinor":"1","currency":"BRL","ttl":"9s"}`, nil)
@@ -97,7 +96,7 @@ func TestStatusOfRefusals(t *testing.T) {
 	}
 }
 
-// post is what curl does.
+// post sends a JSON request as curl would.
 func post(t *testing.T, target, body string, header http.Header) (status int, answer map[string]any) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, target, strings.NewReader(body))
@@ -113,15 +112,15 @@ func post(t *testing.T, target, body string, header http.Header) (status int, an
 
 func roundTrip(t *testing.T, req *http.Request) (status int, answer map[string]any) {
 	t.Helper()
-	res, raw := answerTo(t, req)
+	res, raw := sendRaw(t, req)
 	if err := json.NewDecoder(bytes.NewReader(raw)).Decode(&answer); err != nil {
 		t.Fatalf("answer %q: %v", raw, err)
 	}
 	return res.StatusCode, answer
 }
 
-// answerTo sends a request on a connection of its own, and reads all of the answer.
-func answerTo(t *testing.T, req *http.Request) (*http.Response, []byte) {
+// sendRaw sends a request on a new connection and reads the whole response.
+func sendRaw(t *testing.T, req *http.Request) (*http.Response, []byte) {
 	t.Helper()
 	tr := &http.Transport{DisableKeepAlives: true}
 	defer tr.CloseIdleConnections()
@@ -140,7 +139,7 @@ func answerTo(t *testing.T, req *http.Request) (*http.Response, []byte) {
 const reservePath = "/coffer.v1.ReservationService/Reserve"
 
 func TestCurlWithJSON(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	status, answer := post(t, w.url+reservePath,
 		`{"order_id":"o-1","benefit_key":"b","budget":"spring","amount_minor":1250,"currency":"BRL","ttl":"900s"}`, nil)
 	o, _ := answer["outcome"].(map[string]any)
@@ -153,7 +152,7 @@ func TestCurlWithJSON(t *testing.T) {
 }
 
 func TestCurlGetsAReadableError(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	status, answer := post(t, w.url+reservePath, `{"orderId":"o-1","benefitKey":"b","budget":"s","currency":"BRL","ttl":"900s"}`, nil)
 	details, _ := answer["details"].([]any)
 	if status != http.StatusBadRequest || answer["code"] != "invalid_argument" || len(details) != 1 {
@@ -180,7 +179,7 @@ func TestCurlGetsAReadableError(t *testing.T) {
 }
 
 func TestReadsAnswerHTTPGet(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	q := url.Values{"connect": {"v1"}, "encoding": {"json"}, "message": {`{"budget":"spring"}`}}
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.url+"/coffer.v1.BudgetService/GetBudget?"+q.Encode(), nil)
 	if err != nil {
@@ -202,7 +201,7 @@ func http2Client(t *testing.T) *http.Client {
 }
 
 func TestHealth(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	hc := http2Client(t)
 	c := grpchealth.NewClient(hc, w.url, connectv1.WithGRPC())
 	for _, service := range append([]string{""}, services...) {
@@ -225,7 +224,7 @@ func TestHealth(t *testing.T) {
 }
 
 func TestReflection(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	hc := http2Client(t)
 	c := grpcreflect.NewClient(connect.NewClient(connecthttp.NewTransport(hc, w.url, connecthttp.WithGRPC())))
 	ctx, cancel := context.WithCancel(t.Context())
@@ -248,7 +247,7 @@ func TestReflection(t *testing.T) {
 }
 
 func TestUnknownMethodAndPath(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	status, answer := post(t, w.url+"/coffer.v1.ReservationService/Steal", `{}`, nil)
 	if status != http.StatusNotImplemented || answer["code"] != "unimplemented" || answer["reason"] != "UNIMPLEMENTED" {
 		t.Errorf("status %d, answer %v", status, answer)

@@ -22,29 +22,29 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// queueWorld is a server with a real queue behind it.
-type queueWorld struct {
+// queueEnv is a test server backed by a real queue.
+type queueEnv struct {
 	*testing.T
-	store   *store.Store
-	client  *client.Client
-	url     string
-	leaving chan struct{}
-	leave   func()
-	offset  atomic.Int64 // of the store's clock, in milliseconds
+	store    *store.Store
+	client   *client.Client
+	url      string
+	draining chan struct{}
+	leave    func()
+	offset   atomic.Int64 // offset of the store's clock, in milliseconds
 }
 
-func newQueueWorld(t *testing.T) *queueWorld {
+func newQueueEnv(t *testing.T) *queueEnv {
 	t.Helper()
 	e, prefix := testengine.Open(t)
-	w := &queueWorld{T: t, leaving: make(chan struct{})}
-	w.leave = sync.OnceFunc(func() { close(w.leaving) })
+	w := &queueEnv{T: t, draining: make(chan struct{})}
+	w.leave = sync.OnceFunc(func() { close(w.draining) })
 	now := func() time.Time { return time.Now().Add(time.Duration(w.offset.Load()) * time.Millisecond) }
 	var err error
 	if w.store, err = store.Open(t.Context(), e, store.Options{Writer: "n1", Now: now, Prefix: prefix}); err != nil {
 		t.Fatal(err)
 	}
 	server, err := NewServer(DefaultConfig(), Deps{
-		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(), Queue: w.store.Jobs, Leaving: w.leaving,
+		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(), Queue: w.store.Jobs, Leaving: w.draining,
 		Status: func(context.Context) Status { return Status{} },
 	})
 	if err != nil {
@@ -65,7 +65,7 @@ func newQueueWorld(t *testing.T) *queueWorld {
 	return w
 }
 
-func (w *queueWorld) enqueue(ids ...string) {
+func (w *queueEnv) enqueue(ids ...string) {
 	w.Helper()
 	var jobs []*cofferv1.NewJob
 	for _, id := range ids {
@@ -84,7 +84,7 @@ func (w *queueWorld) enqueue(ids ...string) {
 	}
 }
 
-func (w *queueWorld) job(id string) *cofferv1.QueueJob {
+func (w *queueEnv) job(id string) *cofferv1.QueueJob {
 	w.Helper()
 	j, err := w.client.GetQueueJob(context.Background(), "q", id)
 	if err != nil {
@@ -93,8 +93,8 @@ func (w *queueWorld) job(id string) *cofferv1.QueueJob {
 	return j
 }
 
-// until waits for a job's state, looking at it again and again.
-func (w *queueWorld) until(id string, want cofferv1.QueueJobState) *cofferv1.QueueJob {
+// until polls until a task reaches the given state.
+func (w *queueEnv) until(id string, want cofferv1.QueueJobState) *cofferv1.QueueJob {
 	w.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
 		if j := w.job(id); j.GetState() == want {
@@ -106,7 +106,7 @@ func (w *queueWorld) until(id string, want cofferv1.QueueJobState) *cofferv1.Que
 }
 
 // work runs a worker until the returned function stops it.
-func (w *queueWorld) work(change func(*client.WorkerConfig), h client.Handler) (stop func() error) {
+func (w *queueEnv) work(change func(*client.WorkerConfig), h client.Handler) (stop func() error) {
 	w.Helper()
 	cfg := client.DefaultWorkerConfig("q", "w1")
 	if change != nil {
@@ -127,9 +127,9 @@ func (w *queueWorld) work(change func(*client.WorkerConfig), h client.Handler) (
 	return stop
 }
 
-// Jobs are done once each, never more than the bound at a time.
+// Each task runs once, and concurrency stays within the limit.
 func TestWorkerDoesJobs(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	var ids []string
 	for i := range 40 {
 		ids = append(ids, fmt.Sprintf("j%02d", i))
@@ -172,10 +172,10 @@ func TestWorkerDoesJobs(t *testing.T) {
 	}
 }
 
-// Errors and panics fail the job, and after the last attempt it is a dead
-// letter; a permanent error makes it one at once.
+// Errors and panics fail a task, which becomes a dead letter after its last attempt, or immediately on a permanent
+// error.
 func TestWorkerFailures(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	w.enqueue("error", "panic", "permanent")
 	var mu sync.Mutex
 	calls := map[string]int{}
@@ -221,12 +221,12 @@ func TestWorkerFailures(t *testing.T) {
 	}
 }
 
-// A worker that stops returns what it has not ended: no attempt is lost.
+// A stopping worker returns unfinished tasks without using up an attempt.
 func TestWorkerStops(t *testing.T) {
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	w.enqueue("slow", "next")
 	started := make(chan struct{})
-	begun := sync.OnceFunc(func() { close(started) }) // the server may bring another job before it knows
+	begun := sync.OnceFunc(func() { close(started) }) // the server may deliver another task before it notices the stop
 	stop := w.work(func(c *client.WorkerConfig) { c.Grace = 0 }, func(ctx context.Context, _ *cofferv1.QueueJob) error {
 		begun()
 		<-ctx.Done()
@@ -246,18 +246,17 @@ func TestWorkerStops(t *testing.T) {
 	}
 }
 
-// aLease is long enough for a slow machine to extend it in time, at a third of
-// it. Tests that wait for that run beside each other.
-const aLease = 15 * time.Second
+// testLease is long enough for a slow machine to renew it in time. Tests that wait for a renewal run in parallel.
+const testLease = 15 * time.Second
 
-// A lease that another took stops the handler, which then has no say.
+// Losing a lease cancels the handler and discards its result.
 func TestWorkerLosesItsLease(t *testing.T) {
 	t.Parallel()
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	w.enqueue("a")
 	started, ended := make(chan struct{}), make(chan error, 16)
 	stop := w.work(func(c *client.WorkerConfig) {
-		c.Lease = aLease
+		c.Lease = testLease
 		c.Observe = func(_ *cofferv1.QueueJob, err error) { ended <- err }
 	}, func(ctx context.Context, _ *cofferv1.QueueJob) error {
 		select {
@@ -270,8 +269,7 @@ func TestWorkerLosesItsLease(t *testing.T) {
 	<-started
 	var other []*cofferv1.QueueJob
 	for len(other) == 0 {
-		// The lease has run out for the store. Again each time: the worker may
-		// have extended it since.
+		// Expire the lease on the store's clock. Repeat it, because the worker may have renewed the lease.
 		w.offset.Add(int64(2 * time.Hour / time.Millisecond))
 		jobs, err := w.client.Lease(t.Context(), &cofferv1.LeaseRequest{Queue: "q", Worker: "w2", Lease: durationpb.New(time.Hour)})
 		if err != nil {
@@ -292,10 +290,10 @@ func TestWorkerLosesItsLease(t *testing.T) {
 	_ = stop()
 }
 
-// A long job outlives its lease many times over, because the worker extends it.
+// A task can run for several lease durations because the worker renews the lease.
 func TestWorkerExtends(t *testing.T) {
 	t.Parallel()
-	w := newQueueWorld(t)
+	w := newQueueEnv(t)
 	w.enqueue("long")
 	go1, err := w.client.GetQueueJob(t.Context(), "q", "long")
 	if err != nil || go1.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY {
@@ -303,7 +301,7 @@ func TestWorkerExtends(t *testing.T) {
 	}
 	extended := make(chan struct{})
 	once := sync.OnceFunc(func() { close(extended) })
-	w.work(func(c *client.WorkerConfig) { c.Lease = aLease }, func(_ context.Context, job *cofferv1.QueueJob) error {
+	w.work(func(c *client.WorkerConfig) { c.Lease = testLease }, func(_ context.Context, job *cofferv1.QueueJob) error {
 		first := job.GetDueTime().AsTime()
 		tick := time.NewTicker(10 * time.Millisecond)
 		defer tick.Stop()

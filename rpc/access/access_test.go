@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// made is a token and its entry.
-func made(t *testing.T, id, tenant string, roles Roles) (string, Entry) {
+// newToken returns a token and its entry.
+func newToken(t *testing.T, id, tenant string, roles Roles) (string, Entry) {
 	t.Helper()
 	tok, sum, err := New(id)
 	if err != nil {
@@ -27,8 +27,8 @@ func file(entries ...Entry) []byte {
 }
 
 func TestTokens(t *testing.T) {
-	tok, e := made(t, "check-out1", "shop", Service|Monitor)
-	other, o := made(t, "other", EveryTenant, Operator)
+	tok, e := newToken(t, "check-out1", "shop", Service|Monitor)
+	other, o := newToken(t, "other", EveryTenant, Operator)
 	if len(tok) != len("coffer_check-out1_")+43 || !strings.HasPrefix(tok, "coffer_check-out1_") || IDOf(tok) != "check-out1" {
 		t.Errorf("token %s", tok)
 	}
@@ -76,20 +76,20 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// An empty list is one of nobody.
+// An empty list admits nobody.
 func TestNobody(t *testing.T) {
 	s, err := Parse([]byte("tokens: []\n"))
 	if err != nil || len(s.Entries()) != 0 {
 		t.Fatalf("%+v, %v", s, err)
 	}
-	token, _ := made(t, "a", "shop", Service)
+	token, _ := newToken(t, "a", "shop", Service)
 	if s.Find(token) != nil {
 		t.Error("somebody is found")
 	}
 }
 
 func TestFindAllocatesNothing(t *testing.T) {
-	tok, e := made(t, "a", "shop", Service)
+	tok, e := newToken(t, "a", "shop", Service)
 	s, err := Parse(file(e))
 	if err != nil {
 		t.Fatal(err)
@@ -99,34 +99,34 @@ func TestFindAllocatesNothing(t *testing.T) {
 	}
 }
 
-// A fault in a file names line, key and what is allowed, all faults come at
-// once, and none repeats what may be a secret.
+// All errors in a file are reported together, each with its line, key and allowed values, and none echoes a possible
+// secret.
 func TestFaults(t *testing.T) {
 	sum := strings.Repeat("0a", 32)
-	secret, _ := made(t, "leaked", "shop", Service)
+	secret, _ := newToken(t, "leaked", "shop", Service)
 	good := "  - {id: a, tenant: shop, roles: [service], sha256: \"" + sum + "\"}\n"
 	for text, want := range map[string][]string{
 		"":                               {"line 1: the file has no tokens; coffer token new --file adds one"},
 		"# nothing\n":                    {"the file has no tokens"},
-		"tokens:\n":                      {"line 1: tokens is no list"},
-		"just text\n":                    {`line 1: the file is no mapping`},
+		"tokens:\n":                      {"line 1: tokens is not a list"},
+		"just text\n":                    {`line 1: the file is not a mapping`},
 		"tokens:\n" + good + "more: 1":   {`line 3: unknown key "more"; remove it or correct its spelling`},
 		"tokens:\n" + good + "---\na: 1": {"holds more than one document"},
 		"tokens: [\n":                    {"line "},
-		"tokens:\n  - a\n":               {"line 2: the token is no mapping"},
-		"tokens:\n" + good + good:        {`line 3: id "a" is that of line 2, too`},
+		"tokens:\n  - a\n":               {"line 2: the token is not a mapping"},
+		"tokens:\n" + good + good:        {`line 3: id "a" is already used on line 2`},
 		"tokens:\n  - id: a\n":           {"line 2: the token has no tenant", "line 2: the token has no roles", "line 2: the token has no sha256"},
 		"tokens:\n  - {id: A b, tenant: \"\", roles: [boss, service, service], sha256: 12, not_after: soon, comment: [x], person: Ana, role: x, id: y}\n": {
-			`id is "A b" (allowed: 1 to 64 small letters, digits and hyphens)`, `tenant is "" (allowed: 1 to 128 bytes`,
-			`role is "boss" (allowed: service, operator, auditor, monitor, approver, proposer, region)`, "role service stands there twice", "sha256 has 2 characters (allowed: 64 hexadecimal digits", `person is "Ana" (allowed: 1 to 64 small letters`,
-			`not_after is "soon" (allowed: a time such as 2030-01-31T00:00:00Z)`, "comment is no text", `unknown key "role"`, `key "id" stands there twice`,
+			`id is "A b" (allowed: 1 to 64 lowercase letters, digits and hyphens)`, `tenant is "" (allowed: 1 to 128 bytes`,
+			`role is "boss" (allowed: service, operator, auditor, monitor, approver, proposer, region)`, "role service appears twice", "sha256 has 2 characters (allowed: 64 hexadecimal digits", `person is "Ana" (allowed: 1 to 64 lowercase letters`,
+			`not_after is "soon" (allowed: a time such as 2030-01-31T00:00:00Z)`, "comment is not a string", `unknown key "role"`, `key "id" appears twice`,
 		},
-		"tokens:\n  - {id: a, tenant: shop, roles: service, sha256: " + secret + "}\n": {"roles is no list of roles", "sha256 has 57 characters"},
+		"tokens:\n  - {id: a, tenant: shop, roles: service, sha256: " + secret + "}\n": {"roles is not a list of roles", "sha256 has 57 characters"},
 		"tokens:\n  - {id: " + secret + ", tenant: shop, roles: [" + secret + "], sha256: \"" + sum + "\", not_after: " + secret + ", " + secret + ": 1}\n": {
-			"id is a text of 57 bytes", "role is a text of 57 bytes", "not_after is a text of 57 bytes", "unknown key a text of 57 bytes",
+			"id is a string of 57 bytes", "role is a string of 57 bytes", "not_after is a string of 57 bytes", "unknown key a string of 57 bytes",
 		},
 		"tokens:\n" + strings.Replace(good, "sha256", "not_after: 0001-01-01T00:00:00Z, sha256", 1):  {`not_after is "0001-01-01T00:00:00Z"`},
-		"tokens:\n" + strings.Replace(good, "shop", strings.Repeat("t", 129), 1):                     {"tenant is a text of 129 bytes"},
+		"tokens:\n" + strings.Replace(good, "shop", strings.Repeat("t", 129), 1):                     {"tenant is a string of 129 bytes"},
 		"tokens:\n" + strings.Replace(good, "id: a", "id: a, comment: "+strings.Repeat("c", 257), 1): {"comment has 257 bytes (allowed: up to 256)"},
 		strings.Repeat("#", MaxFileBytes+1):                                                          {"the file is larger than 4194304 bytes"},
 	} {
@@ -146,22 +146,22 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// A file that is another one altogether is refused in few words.
+// An unrelated file is rejected with a short error.
 func TestManyFaults(t *testing.T) {
 	_, err := Parse([]byte("tokens:\n" + strings.Repeat("- {}\n", 100)))
 	if err == nil {
 		t.Fatal("it is taken")
 	}
 	lines := strings.Split(err.Error(), "\n")
-	if len(lines) != maxFaults+1 || lines[0] != "line 2: the token has no id" || lines[maxFaults] != "and 370 faults more" {
+	if len(lines) != maxErrors+1 || lines[0] != "line 2: the token has no id" || lines[maxErrors] != "and 370 more errors" {
 		t.Errorf("%d lines:\n%v", len(lines), err)
 	}
 }
 
-// A token is added behind the others; what was there stays as it was.
+// A token is appended, and existing content is preserved.
 func TestAppend(t *testing.T) {
-	_, a := made(t, "a", "123", Auditor)
-	_, b := made(t, "b", EveryTenant, Operator|Monitor)
+	_, a := newToken(t, "a", "123", Auditor)
+	_, b := newToken(t, "b", EveryTenant, Operator|Monitor)
 	b.NotAfter = time.Now().Add(time.Hour).UTC().Truncate(time.Second)
 	raw, err := Append(nil, a)
 	if err != nil {
@@ -184,9 +184,9 @@ func TestAppend(t *testing.T) {
 		}
 	}
 	for before, want := range map[string]string{
-		string(raw) + b.YAML(2): "id \"b\" is that of line",
+		string(raw) + b.YAML(2): "id \"b\" is already used on line",
 		"tokens: [{id: a, tenant: x, roles: [auditor], sha256: \"" + strings.Repeat("0a", 32) + "\"}]\n": "written in brackets",
-		"tokens:\n  - nonsense\n": "is no mapping",
+		"tokens:\n  - nonsense\n": "is not a mapping",
 	} {
 		if out, err := Append([]byte(before), b); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s\n%s", before, err, want, out)
@@ -194,7 +194,7 @@ func TestAppend(t *testing.T) {
 	}
 }
 
-// BenchmarkFind is what a call pays for its token.
+// BenchmarkFind measures the token lookup of one call.
 func BenchmarkFind(b *testing.B) {
 	tok, sum, err := New("checkout")
 	if err != nil {

@@ -14,20 +14,19 @@ import (
 	"github.com/coffer-ledger/coffer/internal/paste"
 )
 
-// Bounds of a file.
+// Limits for a token file.
 const (
-	// MaxFileBytes bounds the file, maxTokens the tokens in it.
+	// MaxFileBytes bounds the file's size, and maxTokens its number of tokens.
 	MaxFileBytes = 4 << 20
 	maxTokens    = 10_000
-	// maxFaults bounds those that an error names.
-	maxFaults = 30
+	// maxErrors bounds the errors reported for one file.
+	maxErrors = 30
 	// maxComment bounds a comment in bytes.
 	maxComment = 256
 )
 
-// Parse reads a file. Its error joins all faults, each with its line, unless they
-// are very many. An empty list is legal and admits nobody; a file without the
-// list is a fault.
+// Parse parses a token file. The error joins up to 30 problems, each with its line number. An empty list is valid and
+// admits nobody; a missing list is an error.
 func Parse(raw []byte) (*Set, error) {
 	if len(raw) > MaxFileBytes {
 		return nil, fmt.Errorf("the file is larger than %d bytes", MaxFileBytes)
@@ -45,11 +44,11 @@ func Parse(raw []byte) (*Set, error) {
 		doc.Content = []*yaml.Node{{Kind: yaml.MappingNode, Line: 1}}
 	}
 	r.file(doc.Content[0])
-	if r.more > 0 {
-		r.faults = append(r.faults, fmt.Errorf("and %d faults more", r.more))
+	if r.omitted > 0 {
+		r.errs = append(r.errs, fmt.Errorf("and %d more errors", r.omitted))
 	}
-	if len(r.faults) > 0 {
-		return nil, paste.Explain(errors.Join(r.faults...), raw)
+	if len(r.errs) > 0 {
+		return nil, paste.Explain(errors.Join(r.errs...), raw)
 	}
 	for i := range r.set.entries {
 		r.set.byID[r.set.entries[i].ID] = &r.set.entries[i]
@@ -57,25 +56,25 @@ func Parse(raw []byte) (*Set, error) {
 	return r.set, nil
 }
 
-// reader collects entries and faults. It names faults by the file's keys.
+// reader collects the entries and errors of a token file.
 type reader struct {
-	set    *Set
-	faults []error
-	more   int // faults that are not kept
+	set     *Set
+	errs    []error
+	omitted int // errors beyond maxErrors
 }
 
-func (r *reader) faultf(n *yaml.Node, format string, args ...any) {
-	if len(r.faults) == maxFaults {
-		r.more++
+func (r *reader) errorf(n *yaml.Node, format string, args ...any) {
+	if len(r.errs) == maxErrors {
+		r.omitted++
 		return
 	}
-	r.faults = append(r.faults, fmt.Errorf("line %d: "+format, append([]any{n.Line}, args...)...))
+	r.errs = append(r.errs, fmt.Errorf("line %d: "+format, append([]any{n.Line}, args...)...))
 }
 
-// pairs calls each for the keys of a mapping. Unknown and repeated keys are faults.
-func (r *reader) pairs(n *yaml.Node, what string, keys map[string]func(*yaml.Node)) (seen map[string]bool) {
+// mapping calls the handler for each key of a YAML mapping, and reports unknown and duplicate keys.
+func (r *reader) mapping(n *yaml.Node, typeErr string, keys map[string]func(*yaml.Node)) (seen map[string]bool) {
 	if n.Kind != yaml.MappingNode {
-		r.faultf(n, "%s", what)
+		r.errorf(n, "%s", typeErr)
 		return nil
 	}
 	seen = map[string]bool{}
@@ -84,9 +83,9 @@ func (r *reader) pairs(n *yaml.Node, what string, keys map[string]func(*yaml.Nod
 		read := keys[key.Value]
 		switch {
 		case read == nil:
-			r.faultf(key, "unknown key %s; remove it or correct its spelling", shown(key.Value))
+			r.errorf(key, "unknown key %s; remove it or correct its spelling", redacted(key.Value))
 		case seen[key.Value]:
-			r.faultf(key, "key %q stands there twice", key.Value)
+			r.errorf(key, "key %q appears twice", key.Value)
 		default:
 			seen[key.Value] = true
 			read(value)
@@ -96,19 +95,19 @@ func (r *reader) pairs(n *yaml.Node, what string, keys map[string]func(*yaml.Nod
 }
 
 func (r *reader) file(n *yaml.Node) {
-	seen := r.pairs(n, `the file is no mapping (allowed: the key "tokens" with a list)`, map[string]func(*yaml.Node){"tokens": r.list})
+	seen := r.mapping(n, `the file is not a mapping (allowed: the key "tokens" with a list)`, map[string]func(*yaml.Node){"tokens": r.list})
 	if seen != nil && !seen["tokens"] {
-		r.faultf(n, "the file has no tokens; coffer token new --file adds one")
+		r.errorf(n, "the file has no tokens; coffer token new --file adds one")
 	}
 }
 
 func (r *reader) list(n *yaml.Node) {
 	switch {
 	case n.Kind != yaml.SequenceNode:
-		r.faultf(n, "tokens is no list")
+		r.errorf(n, "tokens is not a list")
 		return
 	case len(n.Content) > maxTokens:
-		r.faultf(n, "tokens are %d (allowed: up to %d)", len(n.Content), maxTokens)
+		r.errorf(n, "the file has %d tokens (allowed: up to %d)", len(n.Content), maxTokens)
 		return
 	}
 	lines := map[string]int{}
@@ -118,7 +117,7 @@ func (r *reader) list(n *yaml.Node) {
 			continue
 		}
 		if at := lines[e.ID]; at != 0 {
-			r.faultf(item, "id %q is that of line %d, too (allowed: an id once)", e.ID, at)
+			r.errorf(item, "id %q is already used on line %d (allowed: unique ids)", e.ID, at)
 			continue
 		}
 		lines[e.ID] = item.Line
@@ -126,44 +125,44 @@ func (r *reader) list(n *yaml.Node) {
 	}
 }
 
-// entry reads one token. ok: it has an id by which the others can be compared.
+// entry parses one token. ok reports whether it has a valid ID.
 func (r *reader) entry(n *yaml.Node) (e Entry, ok bool) {
-	seen := r.pairs(n, "the token is no mapping (allowed: id, person, tenant, roles, sha256, not_after, comment)", map[string]func(*yaml.Node){
+	seen := r.mapping(n, "the token is not a mapping (allowed: id, person, tenant, roles, sha256, not_after, comment)", map[string]func(*yaml.Node){
 		"id": func(v *yaml.Node) {
-			if e.ID = r.text(v, "id"); !legalID(e.ID) {
-				r.faultf(v, "id is %s (allowed: %s)", shown(e.ID), idRule)
+			if e.ID = r.scalar(v, "id"); !validID(e.ID) {
+				r.errorf(v, "id is %s (allowed: %s)", redacted(e.ID), idRule)
 				e.ID = ""
 			}
 		},
 		"person": func(v *yaml.Node) {
-			if e.Person = r.text(v, "person"); !legalPerson(e.Person) {
-				r.faultf(v, "person is %s (allowed: %s)", shown(e.Person), personRule)
+			if e.Person = r.scalar(v, "person"); !validPerson(e.Person) {
+				r.errorf(v, "person is %s (allowed: %s)", redacted(e.Person), personRule)
 			}
 		},
 		"tenant": func(v *yaml.Node) {
-			e.Tenant = r.text(v, "tenant")
+			e.Tenant = r.scalar(v, "tenant")
 			if err := checkTenant(e.Tenant); err != nil {
-				r.faultf(v, "%w", err)
+				r.errorf(v, "%w", err)
 			}
 		},
 		"roles": func(v *yaml.Node) { e.Roles = r.roles(v) },
 		"sha256": func(v *yaml.Node) {
-			sum, err := hex.DecodeString(r.text(v, "sha256"))
+			sum, err := hex.DecodeString(r.scalar(v, "sha256"))
 			if err != nil || len(sum) != len(e.Sum) {
-				r.faultf(v, "sha256 has %d characters (allowed: 64 hexadecimal digits, as coffer token new prints them)", len(v.Value))
+				r.errorf(v, "sha256 has %d characters (allowed: 64 hexadecimal digits, as coffer token new prints them)", len(v.Value))
 			}
 			copy(e.Sum[:], sum)
 		},
 		"not_after": func(v *yaml.Node) {
-			at, err := time.Parse(time.RFC3339, r.text(v, "not_after"))
-			if err != nil || at.IsZero() { // that would be no end
-				r.faultf(v, "not_after is %s (allowed: a time such as 2030-01-31T00:00:00Z)", shown(v.Value))
+			at, err := time.Parse(time.RFC3339, r.scalar(v, "not_after"))
+			if err != nil || at.IsZero() { // the zero time would mean no expiry
+				r.errorf(v, "not_after is %s (allowed: a time such as 2030-01-31T00:00:00Z)", redacted(v.Value))
 			}
 			e.NotAfter = at.UTC()
 		},
 		"comment": func(v *yaml.Node) {
-			if e.Comment = r.text(v, "comment"); len(e.Comment) > maxComment {
-				r.faultf(v, "comment has %d bytes (allowed: up to %d)", len(e.Comment), maxComment)
+			if e.Comment = r.scalar(v, "comment"); len(e.Comment) > maxComment {
+				r.errorf(v, "comment has %d bytes (allowed: up to %d)", len(e.Comment), maxComment)
 			}
 		},
 	})
@@ -172,7 +171,7 @@ func (r *reader) entry(n *yaml.Node) (e Entry, ok bool) {
 	}
 	for _, key := range []string{"id", "tenant", "roles", "sha256"} {
 		if !seen[key] {
-			r.faultf(n, "the token has no %s", key)
+			r.errorf(n, "the token has no %s", key)
 		}
 	}
 	return e, e.ID != ""
@@ -180,32 +179,32 @@ func (r *reader) entry(n *yaml.Node) (e Entry, ok bool) {
 
 func (r *reader) roles(n *yaml.Node) (roles Roles) {
 	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
-		r.faultf(n, "roles is no list of roles (allowed: some of %s)", strings.Join(roleNames, ", "))
+		r.errorf(n, "roles is not a list of roles (allowed: some of %s)", strings.Join(roleNames, ", "))
 		return 0
 	}
 	for _, item := range n.Content {
-		role, err := ParseRole(r.text(item, "role"))
+		role, err := ParseRole(r.scalar(item, "role"))
 		switch {
 		case err != nil:
-			r.faultf(item, "%w", err)
+			r.errorf(item, "%w", err)
 		case roles&role != 0:
-			r.faultf(item, "role %s stands there twice", role)
+			r.errorf(item, "role %s appears twice", role)
 		}
 		roles |= role
 	}
 	return roles
 }
 
-// text is a scalar's value; whatever else stands there is a fault.
-func (r *reader) text(n *yaml.Node, what string) string {
+// scalar returns the value of a scalar node, and reports an error for any other node.
+func (r *reader) scalar(n *yaml.Node, field string) string {
 	if n.Kind != yaml.ScalarNode {
-		r.faultf(n, "%s is no text", what)
+		r.errorf(n, "%s is not a string", field)
 		return ""
 	}
 	return n.Value
 }
 
-// YAML is the entry as it stands in a file, each line indented by so many spaces.
+// YAML returns the entry in file format, with each line indented by indent spaces.
 func (e *Entry) YAML(indent int) string {
 	var b strings.Builder
 	line := func(format string, args ...any) {
@@ -231,7 +230,7 @@ func (e *Entry) YAML(indent int) string {
 	return b.String()
 }
 
-// quoted is a text in YAML that is read as a text: "123" is no number then.
+// quoted returns s as a quoted YAML string, so that "123" is not read as a number.
 func quoted(s string) string {
 	n := yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: s, Style: yaml.DoubleQuotedStyle}
 	raw, err := yaml.Marshal(&n)
@@ -241,8 +240,8 @@ func quoted(s string) string {
 	return strings.TrimSpace(string(raw))
 }
 
-// Append is the file with one more token at its end; what stands there, comments
-// too, stays as it is. An empty file becomes one with this token.
+// Append returns the file raw with e added at the end. Existing content, including comments, is preserved. If raw is
+// empty, Append creates a new file.
 func Append(raw []byte, e Entry) ([]byte, error) {
 	indent, before := 2, &Set{}
 	if len(bytes.TrimSpace(raw)) == 0 {
@@ -266,12 +265,12 @@ func Append(raw []byte, e Entry) ([]byte, error) {
 		return nil, err
 	}
 	if len(after.entries) != len(before.entries)+1 || after.entries[len(before.entries)] != e {
-		return nil, errors.New("the token cannot be put at the file's end; put it into the list by hand")
+		return nil, errors.New("the token cannot be appended to the file; add it to the list by hand")
 	}
 	return out, nil
 }
 
-// indentOf is how far the items of the list stand from the margin.
+// indentOf returns the indentation of the token list's items.
 func indentOf(raw []byte) (int, error) {
 	var doc struct{ Tokens yaml.Node }
 	if err := yaml.Unmarshal(raw, &doc); err != nil {

@@ -6,39 +6,38 @@ import (
 	"strings"
 )
 
-// Roles is a set of roles. The zero value is none.
+// Roles is a set of roles. The zero value is the empty set.
 type Roles uint8
 
-// The roles. What each may call is the table in package rpc.
+// Roles. The permissions table in package rpc defines what each may call.
 const (
-	// Service is a program that works for orders and customers.
+	// Service is for applications that process orders.
 	Service Roles = 1 << iota
-	// Operator runs the ledger for a tenant, or for all: it may do everything.
+	// Operator administers one tenant or all tenants and may call everything.
 	Operator
 	// Auditor reads everything and changes nothing.
 	Auditor
-	// Monitor sees how the nodes are, and none of the data.
+	// Monitor sees node status but no tenant data.
 	Monitor
-	// Approver agrees to what others ask for, and reads what he needs for that.
+	// Approver approves other people's requests and reads the data needed to do so.
 	Approver
-	// Proposer asks for what mends a case and for changes of budgets, which take effect once somebody else has approved
-	// them, whatever the amount.
+	// Proposer requests case repairs and budget changes, which always require another person's approval.
 	Proposer
-	// Region is the nodes of another region, with which budgets are shared: they hand over money.
+	// Region is for the nodes of another region, which deliver transfers of shared budgets.
 	Region
 )
 
-// Any are all roles.
+// Any is the set of all roles.
 const Any = Service | Operator | Auditor | Monitor | Approver | Proposer | Region
 
 // roleNames are the roles' names in the order of their bits.
 var roleNames = []string{"service", "operator", "auditor", "monitor", "approver", "proposer", "region"}
 
-// ParseRole reads a role's name; its error says which there are.
+// ParseRole parses a role name. The error lists the valid names.
 func ParseRole(name string) (Roles, error) {
 	i := slices.Index(roleNames, name)
 	if i < 0 {
-		return 0, fmt.Errorf("role is %s (allowed: %s)", shown(name), strings.Join(roleNames, ", "))
+		return 0, fmt.Errorf("role is %s (allowed: %s)", redacted(name), strings.Join(roleNames, ", "))
 	}
 	return 1 << i, nil
 }
@@ -54,5 +53,5 @@ func (r Roles) Names() []string {
 	return out
 }
 
-// String lists the roles, with commas between.
+// String returns the role names, separated by commas.
 func (r Roles) String() string { return strings.Join(r.Names(), ", ") }

@@ -16,49 +16,49 @@ import (
 const (
 	// Prefix begins every token.
 	Prefix = "coffer_"
-	// EveryTenant is the tenant of a token that may act for each.
+	// EveryTenant is the tenant of a token that covers all tenants.
 	EveryTenant = ledger.EveryTenant
 	// MaxIDBytes bounds the id of a token.
 	MaxIDBytes = 64
-	// secretBytes is how much of a token is random, secretLen its length as text.
+	// secretBytes is the number of random bytes in a secret; secretLen is its encoded length.
 	secretBytes = 32
 	secretLen   = (secretBytes*8 + 5) / 6
 )
 
-// Sum is the SHA-256 of a token's secret, as the secret stands in the token.
+// Sum is the SHA-256 of a token's encoded secret.
 type Sum [sha256.Size]byte
 
-// Entry is what the file says of one token.
+// Entry is one token's record in the token file.
 type Entry struct {
-	// ID names the token, to people and in logs.
+	// ID identifies the token in logs and errors.
 	ID string
-	// Tenant is the one that the token acts for, or EveryTenant.
+	// Tenant is the token's tenant, or EveryTenant.
 	Tenant string
 	Roles  Roles
 	Sum    Sum
-	// Person is who has the token, empty where that is the ID.
+	// Person is the token's owner. If empty, the ID is used.
 	Person string
-	// NotAfter is when the token ends; zero: never.
+	// NotAfter is the expiry time, or zero for none.
 	NotAfter time.Time
-	// Comment is for people.
+	// Comment is a free-form note.
 	Comment string
 }
 
-// Everywhere reports whether the token may act for each tenant.
+// Everywhere reports whether the token covers all tenants.
 func (e *Entry) Everywhere() bool { return e.Tenant == EveryTenant }
 
-// Holder is who has the token: the same for all tokens of one person, so that nobody approves with one what he
-// has asked for with another.
+// Holder returns the token's owner. It is the same for all of a person's tokens, so that nobody can approve their own
+// request with a second token.
 func (e *Entry) Holder() string { return cmp.Or(e.Person, e.ID) }
 
-// Expired reports whether the token's time is over.
+// Expired reports whether the token has expired at now.
 func (e *Entry) Expired(now time.Time) bool { return !e.NotAfter.IsZero() && !now.Before(e.NotAfter) }
 
-// New makes a token with a new secret, and the sum that goes into the file. The
-// token is nowhere else: who loses it makes another.
+// New generates a token and returns it with the hash to store in the file. The token cannot be recovered from the
+// hash.
 func New(id string) (token string, sum Sum, err error) {
-	if !legalID(id) {
-		return "", Sum{}, fmt.Errorf("id is %s (allowed: %s)", shown(id), idRule)
+	if !validID(id) {
+		return "", Sum{}, fmt.Errorf("id is %s (allowed: %s)", redacted(id), idRule)
 	}
 	var raw [secretBytes]byte
 	_, _ = rand.Read(raw[:]) // it never fails
@@ -66,18 +66,17 @@ func New(id string) (token string, sum Sum, err error) {
 	return Prefix + id + "_" + secret, sha256.Sum256([]byte(secret)), nil
 }
 
-// split takes a token apart. ok: it has the form of one.
+// split splits a token into ID and secret. ok reports whether it is well formed.
 func split(token string) (id, secret string, ok bool) {
 	rest, ok := strings.CutPrefix(token, Prefix)
 	if !ok {
 		return "", "", false
 	}
 	id, secret, ok = strings.Cut(rest, "_")
-	return id, secret, ok && len(secret) == secretLen && legalID(id)
+	return id, secret, ok && len(secret) == secretLen && validID(id)
 }
 
-// IDOf is the id that a token claims, empty where it has not the form of a token.
-// It proves nothing; it is for logs.
+// IDOf returns the unverified ID in a token, or "" if the token is malformed. Use it only for logging.
 func IDOf(token string) string {
 	id, _, ok := split(token)
 	if !ok {
@@ -86,18 +85,17 @@ func IDOf(token string) string {
 	return id
 }
 
-// Set is the tokens of one file. It never changes, and is safe for concurrent use.
+// Set holds the tokens of one file. It is immutable and safe for concurrent use.
 type Set struct {
 	entries []Entry
 	byID    map[string]*Entry
 }
 
-// Entries lists the tokens in the file's order. Do not change them.
+// Entries returns the tokens in file order. The caller must not modify them.
 func (s *Set) Entries() []Entry { return s.entries }
 
-// Find is the entry of a token, nil where the token is none of the set. It does
-// not look at the token's time. The cost is one look into a map and one SHA-256,
-// and nothing is allocated.
+// Find returns the entry for a token, or nil. It does not check expiry. It costs one map lookup and one SHA-256, and
+// does not allocate.
 func (s *Set) Find(token string) *Entry {
 	id, secret, ok := split(token)
 	if !ok {
@@ -113,8 +111,7 @@ func (s *Set) Find(token string) *Entry {
 	return e
 }
 
-// Holder is the entry that has an id and the sum of its secret, nil where there is none, or
-// none any more.
+// Holder returns the entry with the given ID and secret hash, or nil.
 func (s *Set) Holder(id string, sum Sum) *Entry {
 	if e := s.byID[id]; e != nil && e.Sum == sum {
 		return e
@@ -123,43 +120,43 @@ func (s *Set) Holder(id string, sum Sum) *Entry {
 }
 
 const (
-	idRule     = "1 to 64 small letters, digits and hyphens"
-	personRule = "1 to 64 small letters, digits and -._@+, such as ana@shop.example"
+	idRule     = "1 to 64 lowercase letters, digits and hyphens"
+	personRule = "1 to 64 lowercase letters, digits and -._@+, such as ana@shop.example"
 )
 
-func legalID(id string) bool { return legalName(id, "-") }
+func validID(id string) bool { return validName(id, "-") }
 
-// legalPerson refuses capitals and blanks as well: one person in two spellings would be two.
-func legalPerson(person string) bool { return legalName(person, "-._@+") }
+// validPerson rejects uppercase letters and spaces, so that one person cannot count as two.
+func validPerson(person string) bool { return validName(person, "-._@+") }
 
-func legalName(name, signs string) bool {
+func validName(name, punctuation string) bool {
 	if name == "" || len(name) > MaxIDBytes {
 		return false
 	}
 	for i := range len(name) {
-		if c := name[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && strings.IndexByte(signs, c) < 0 {
+		if c := name[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && strings.IndexByte(punctuation, c) < 0 {
 			return false
 		}
 	}
 	return true
 }
 
-// checkTenant refuses what can be the name of no tenant.
+// checkTenant validates a tenant name or EveryTenant.
 func checkTenant(tenant string) error {
 	if tenant == EveryTenant {
 		return nil
 	}
 	c := ledger.Command{Op: ledger.OpFreeze, Budget: ledger.BudgetID{Tenant: tenant, Key: "-"}, ID: "-"}
 	if r := c.Validate(); r != nil {
-		return fmt.Errorf("tenant is %s (allowed: %s, or \"*\" for every tenant)", shown(tenant), r.Limit)
+		return fmt.Errorf("tenant is %s (allowed: %s, or \"*\" for every tenant)", redacted(tenant), r.Limit)
 	}
 	return nil
 }
 
-// shown is a value as a fault repeats it: not where it may hold a secret.
-func shown(v string) string {
+// redacted formats a value for an error message, hiding it if it may contain a secret.
+func redacted(v string) string {
 	if len(v) >= secretLen || strings.Contains(v, Prefix) {
-		return fmt.Sprintf("a text of %d bytes", len(v))
+		return fmt.Sprintf("a string of %d bytes", len(v))
 	}
 	return fmt.Sprintf("%q", v)
 }

@@ -19,17 +19,16 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// The codecs of the server are the standard ones, but that they name the field
-// when a string is not UTF-8, and that JSON refuses fields it does not know.
-// Reading costs nothing more for messages that are well formed.
+// binaryCodec and jsonCodec extend the standard codecs to name the field that has invalid UTF-8, at no cost for valid
+// messages. jsonCodec also rejects unknown fields.
 
 type binaryCodec struct{ *connectproto.BinaryCodec }
 
 type jsonCodec struct{ *connectproto.JSONCodec }
 
-// Options make the transport read messages as this package does.
+// Options returns the transport options that install this package's codecs and compressor.
 func Options() []connecthttp.Option {
-	return []connecthttp.Option{connecthttp.WithCodecs(codecs()...), connecthttp.WithCompressors(unpacker{connectgzip.New()})}
+	return []connecthttp.Option{connecthttp.WithCodecs(codecs()...), connecthttp.WithCompressors(throttledGzip{connectgzip.New()})}
 }
 
 func codecs() []connect.Codec {
@@ -39,8 +38,7 @@ func codecs() []connect.Codec {
 	return []connect.Codec{binaryCodec{connectproto.NewBinaryCodec()}, jsonCodec{strict}}
 }
 
-// read gives the bytes of src to use, in turns where they are many. The transport
-// has them in a buffer.
+// read passes the contents of src to use, throttling large messages. The transport normally supplies a buffer.
 func read(src io.Reader, use func([]byte) error) error {
 	buf, ok := src.(*bytes.Buffer)
 	if !ok {
@@ -49,7 +47,7 @@ func read(src io.Reader, use func([]byte) error) error {
 			return err
 		}
 	}
-	return inTurn(buf.Len(), func() error { return use(buf.Bytes()) })
+	return throttle(buf.Len(), func() error { return use(buf.Bytes()) })
 }
 
 // UnmarshalRead decodes a binary message.
@@ -59,7 +57,7 @@ func (c binaryCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) 
 		return fmt.Errorf("%w: got %T", connectproto.ErrNotProtoMessage, msg)
 	}
 	return read(src, func(b []byte) error {
-		if r := fits(ctx, b, func() int { return messagesIn(m.ProtoReflect().Descriptor(), b, maxDepth) }); r != nil {
+		if r := checkMemory(ctx, b, func() int { return countMessages(m.ProtoReflect().Descriptor(), b, maxDepth) }); r != nil {
 			return r
 		}
 		err := c.UnmarshalOptions.Unmarshal(b, m)
@@ -76,7 +74,7 @@ func (c binaryCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) 
 // UnmarshalRead decodes a JSON message.
 func (c jsonCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) error {
 	return read(src, func(b []byte) error {
-		if r := fits(ctx, b, func() int { return bytes.Count(b, []byte{'{'}) }); r != nil {
+		if r := checkMemory(ctx, b, func() int { return bytes.Count(b, []byte{'{'}) }); r != nil {
 			return r
 		}
 		b = withSinkDurations(b, msg)
@@ -93,15 +91,13 @@ func (c jsonCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) er
 	})
 }
 
-// maxMessages bounds the messages within one: two bytes can be one, which takes a
-// hundred times as much in memory. It is more than any call may bring that the
-// schema's rules let pass: a thousand facts with 128 lines each.
+// maxMessages bounds the nested messages in a request, since two bytes can decode to a message that takes a hundred
+// times as much memory. It exceeds the largest valid request: 1,000 facts with 128 lines each.
 const maxMessages = 1 << 17
 
-// fits says whether there is room for what the bytes of a message become, before
-// they do. What is in a message that is not large is not counted: it is read, and
-// refused, in less time than another goroutine waits for a processor.
-func fits(ctx context.Context, b []byte, count func() int) *ledger.Rejection {
+// checkMemory accounts for a message's decoded size before it is decoded. Nested messages are counted only in large
+// requests; small ones decode too quickly to matter.
+func checkMemory(ctx context.Context, b []byte, count func() int) *ledger.Rejection {
 	n := 0
 	if len(b) >= largeBytes {
 		n = count()
@@ -112,12 +108,11 @@ func fits(ctx context.Context, b []byte, count func() int) *ledger.Rejection {
 			Message: "has too many parts: send fewer in one call",
 		}
 	}
-	return MemoryOf(ctx).unpacked(len(b), n)
+	return MemoryOf(ctx).setActualSize(len(b), n)
 }
 
-// messagesIn counts the messages in an encoded one. Where they are nested deeper
-// than the schema's, each two bytes may be one.
-func messagesIn(md protoreflect.MessageDescriptor, b []byte, depth int) (total int) {
+// countMessages counts the nested messages in b. Beyond the maximum depth it assumes one per two bytes.
+func countMessages(md protoreflect.MessageDescriptor, b []byte, depth int) (total int) {
 	if depth == 0 {
 		return len(b) / 2
 	}
@@ -133,7 +128,7 @@ func messagesIn(md protoreflect.MessageDescriptor, b []byte, depth int) (total i
 		if typ == protowire.BytesType {
 			if fd := md.Fields().ByNumber(num); fd != nil && fd.Message() != nil {
 				v, _ := protowire.ConsumeBytes(b[:n])
-				total += 1 + messagesIn(fd.Message(), v, depth-1)
+				total += 1 + countMessages(fd.Message(), v, depth-1)
 			}
 		}
 		b = b[n:]
@@ -148,13 +143,11 @@ func notUTF8(field string, value []byte) *ledger.Rejection {
 	}
 }
 
-// maxDepth bounds the search for the field; no message of the schema is
-// nested deeper.
+// maxDepth bounds recursion. No message in the schema is nested deeper.
 const maxDepth = 8
 
-// invalidString finds the first string field of an encoded message that is not
-// UTF-8. Members of a command's oneof are named without the oneof, as in every
-// other error of a batch.
+// invalidString finds the first string field with invalid UTF-8 in an encoded message. The path omits oneof members,
+// as other batch errors do.
 func invalidString(md protoreflect.MessageDescriptor, b []byte, path string, depth int) (field string, value []byte, found bool) {
 	seen := map[protowire.Number]int{}
 	for len(b) > 0 && depth > 0 {
@@ -194,8 +187,7 @@ func invalidString(md protoreflect.MessageDescriptor, b []byte, path string, dep
 	return "", nil, false
 }
 
-// invalidJSON names what is wrong in a JSON text with bytes that are not UTF-8:
-// the last key before them, as far as a look at the text tells.
+// invalidJSON makes a best-effort guess at the key and value that contain invalid UTF-8 in b.
 func invalidJSON(b []byte) (field string, value []byte) {
 	at := 0
 	for at < len(b) {

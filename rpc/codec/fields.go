@@ -7,38 +7,35 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Bounds of what a refusal names.
+// Limits on the field names that a rejection suggests.
 const (
-	maxFieldsLike   = 4
+	maxSuggestions  = 4
 	maxFieldsListed = 20
 )
 
-// fieldsLike names what may have been meant by a field that a message does not have:
-// fields in it, however deep, whose name contains the other one or is part of it. Where
-// there is none, it names all of the message's own fields, and nothing where those are
-// only the way to others.
-func fieldsLike(md protoreflect.MessageDescriptor, unknown string) string {
-	plain := strings.ToLower(strings.ReplaceAll(unknown, "_", ""))
-	var like []string
-	for _, fd := range fieldsIn(md) {
+// suggestFields suggests replacements for an unknown field: fields at any depth whose name contains it or is
+// contained in it. If there are none, it lists the message's own fields, unless the message has only one.
+func suggestFields(md protoreflect.MessageDescriptor, unknown string) string {
+	normalized := strings.ToLower(strings.ReplaceAll(unknown, "_", ""))
+	var matches []string
+	for _, fd := range allFields(md) {
 		name := string(fd.Name())
 		n := strings.ReplaceAll(name, "_", "")
-		near := len(plain) > 2 && (strings.Contains(n, plain) || strings.Contains(plain, n))
-		if near && !slices.Contains(like, name) && len(like) < maxFieldsLike {
-			like = append(like, name)
+		similar := len(normalized) > 2 && (strings.Contains(n, normalized) || strings.Contains(normalized, n))
+		if similar && !slices.Contains(matches, name) && len(matches) < maxSuggestions {
+			matches = append(matches, name)
 		}
 	}
-	if own := md.Fields(); len(like) == 0 && own.Len() > 1 {
-		for i := range min(own.Len(), maxFieldsListed) {
-			like = append(like, string(own.Get(i).Name()))
+	if fields := md.Fields(); len(matches) == 0 && fields.Len() > 1 {
+		for i := range min(fields.Len(), maxFieldsListed) {
+			matches = append(matches, string(fields.Get(i).Name()))
 		}
 	}
-	return strings.Join(like, ", ")
+	return strings.Join(matches, ", ")
 }
 
-// fieldsIn are the fields of a message and then those of the messages in it, each
-// message once.
-func fieldsIn(md protoreflect.MessageDescriptor) (all []protoreflect.FieldDescriptor) {
+// allFields returns the fields of a message and its nested messages, breadth first, visiting each message once.
+func allFields(md protoreflect.MessageDescriptor) (all []protoreflect.FieldDescriptor) {
 	messages := []protoreflect.MessageDescriptor{md}
 	for i := 0; i < len(messages); i++ {
 		fields := messages[i].Fields()
@@ -53,7 +50,7 @@ func fieldsIn(md protoreflect.MessageDescriptor) (all []protoreflect.FieldDescri
 	return all
 }
 
-// EnumNames lists the values allowed: those of in, or all but the first.
+// EnumNames returns the comma-separated names of the values in in. If in is empty, it lists all values but the first.
 func EnumNames(e protoreflect.EnumDescriptor, in []int32) string {
 	var names []string
 	if len(in) == 0 {

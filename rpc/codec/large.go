@@ -7,44 +7,43 @@ import (
 	"connectrpc.com/connect/v2/connectgzip"
 )
 
-// largeBytes is the size from which on a message is unpacked and decoded in its
-// turn: it keeps a processor busy for as long as a hundred usual calls.
+// largeBytes is the size from which decompression and decoding are throttled. Such a message costs as much CPU as a
+// hundred typical calls.
 const largeBytes = 64 << 10
 
-// largeTurns holds one for each large message that is at work now. At most half of
-// the processors are with them.
-var largeTurns = make(chan struct{}, max(1, runtime.NumCPU()/2))
+// largeSlots is a semaphore that limits large messages to half of the CPUs.
+var largeSlots = make(chan struct{}, max(1, runtime.NumCPU()/2))
 
-// inTurn does what a message of so many bytes needs, in its turn if it is large.
-func inTurn(size int, do func() error) error {
+// throttle calls do, holding a slot of largeSlots if size is large.
+func throttle(size int, do func() error) error {
 	if size >= largeBytes {
-		largeTurns <- struct{}{}
-		defer func() { <-largeTurns }()
+		largeSlots <- struct{}{}
+		defer func() { <-largeSlots }()
 	}
 	return do()
 }
 
-// unpacker is gzip that unpacks large messages in turns. All of a message has come
-// before it is unpacked, so nobody waits for its sender.
-type unpacker struct{ *connectgzip.Compressor }
+// throttledGzip throttles the decompression of large messages. A message has fully arrived before it is decompressed,
+// so a slow sender cannot hold a slot.
+type throttledGzip struct{ *connectgzip.Compressor }
 
-// Decompress unpacks a message.
-func (u unpacker) Decompress(src io.Reader) (io.ReadCloser, error) {
+// Decompress returns a reader of the decompressed message.
+func (u throttledGzip) Decompress(src io.Reader) (io.ReadCloser, error) {
 	r, err := u.Compressor.Decompress(src)
 	if err != nil {
 		return nil, err
 	}
-	return &unpacking{ReadCloser: r}, nil
+	return &throttledReader{ReadCloser: r}, nil
 }
 
-type unpacking struct {
+type throttledReader struct {
 	io.ReadCloser
-	size int // of what was unpacked so far
+	size int // bytes decompressed so far
 }
 
-// Read gives the next part of the message, which takes a turn of its own.
-func (u *unpacking) Read(p []byte) (n int, err error) {
-	err = inTurn(u.size, func() (err error) {
+// Read implements io.Reader. Each call is throttled separately.
+func (u *throttledReader) Read(p []byte) (n int, err error) {
+	err = throttle(u.size, func() (err error) {
 		n, err = u.ReadCloser.Read(p)
 		return err
 	})

@@ -8,36 +8,34 @@ import (
 	"connectrpc.com/connect/v2/connecthttp"
 )
 
-// MediaMux makes handlers answer people: they say which content types they take, where
-// they refuse one without a word, and write errors in JSON that can be read.
+// MediaMux makes responses friendlier for hand-written requests. It lists the supported content types in 415
+// responses and adds readable details to JSON errors.
 type MediaMux struct{ connecthttp.ServeMux }
 
-// Handle mounts a procedure.
+// Handle registers the handler for a procedure.
 func (m MediaMux) Handle(pattern string, h http.Handler) {
 	m.ServeMux.Handle(pattern, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !ofClients(r.Header.Get("Content-Type")) {
-			w = &mediaWriter{ResponseWriter: w, sent: r.Header.Get("Content-Type")}
+		if !isProtocolClient(r.Header.Get("Content-Type")) {
+			w = &mediaWriter{ResponseWriter: w, contentType: r.Header.Get("Content-Type")}
 		}
 		h.ServeHTTP(w, r)
 	}))
 }
 
-// ofClients reports whether only the client of a protocol sends a content type,
-// and no person: it knows what is taken, and needs no words.
-func ofClients(contentType string) bool {
+// isProtocolClient reports whether contentType is one that only generated clients send.
+func isProtocolClient(contentType string) bool {
 	return contentType == "application/proto" || strings.HasPrefix(contentType, "application/grpc") ||
 		strings.HasPrefix(contentType, "application/connect")
 }
 
-// mediaWriter adds to status 415, which has no body, what the header Accept-Post
-// says, and makes errors readable.
+// mediaWriter adds a body that lists the Accept-Post types to 415 responses, and makes JSON errors readable.
 type mediaWriter struct {
 	http.ResponseWriter
-	sent   string
-	failed bool // what comes is the body of an error
+	contentType string
+	failed      bool // the next write is an error body
 }
 
-// Write writes a part of the body.
+// Write implements http.ResponseWriter.
 func (w *mediaWriter) Write(b []byte) (int, error) {
 	if !w.failed {
 		return w.ResponseWriter.Write(b)
@@ -59,21 +57,21 @@ func (w *mediaWriter) WriteHeader(status int) {
 	}
 	var types []string
 	for t := range strings.SplitSeq(accepted, ", ") {
-		if !strings.Contains(t, ";") && !strings.HasPrefix(t, "application/grpc") { // the same with a charset, or no person's to write
+		if !strings.Contains(t, ";") && !strings.HasPrefix(t, "application/grpc") { // skip charset variants and gRPC types
 			types = append(types, t)
 		}
 	}
-	said := "the request has no Content-Type"
-	if w.sent != "" {
-		said = fmt.Sprintf("Content-Type %.80q is not taken by this call", w.sent)
+	msg := "the request has no Content-Type"
+	if w.contentType != "" {
+		msg = fmt.Sprintf("Content-Type %.80q is not supported by this call", w.contentType)
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.ResponseWriter.WriteHeader(status)
-	_, _ = fmt.Fprintf(w.ResponseWriter, "%s (allowed: %s, gRPC, gRPC-Web)\n", said, strings.Join(types, ", "))
+	_, _ = fmt.Fprintf(w.ResponseWriter, "%s (allowed: %s, gRPC, gRPC-Web)\n", msg, strings.Join(types, ", "))
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap supports http.ResponseController.
 func (w *mediaWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// Flush is for streams.
+// Flush implements http.Flusher.
 func (w *mediaWriter) Flush() { _ = http.NewResponseController(w.ResponseWriter).Flush() }

@@ -12,62 +12,59 @@ import (
 )
 
 const (
-	// callBytes is what every call counts for while it is open: its goroutine, its
-	// buffers, and a message of the usual size.
+	// callBytes is the minimum memory accounted per call, covering its goroutine, its buffers and a typical message.
 	callBytes = 16 << 10
-	// messageCopies is how often the bytes of a message are in memory at once: as
-	// they came, unpacked, and as the fields of the message.
+	// messageCopies is the number of copies of a message in memory: received, decompressed and decoded.
 	messageCopies = 3
-	// readBytes is the most that is read of a message before it is counted.
+	// readBytes is the maximum number of bytes read before they are accounted.
 	readBytes = 64 << 10
-	// mostUnpacked is how many bytes one byte of gzip can become.
-	mostUnpacked = 1032
-	// fieldMessageBytes is what an empty message within a message takes.
+	// maxGzipRatio is gzip's maximum expansion ratio.
+	maxGzipRatio = 1032
+	// fieldMessageBytes is the memory of an empty nested message.
 	fieldMessageBytes = 256
 )
 
-// CallMemory counts the memory that the message of one call takes, before it is
-// taken: a call that has no room is refused while the rest of its message is still
-// with its sender. It is the body of the call's request. One goroutine uses it.
+// CallMemory wraps a request body and accounts for the message's memory before it is allocated, so that a call over
+// the limit is rejected before the rest of its message is read. It is not safe for concurrent use.
 type CallMemory struct {
 	io.ReadCloser
-	room   *admission.Limit // nil until the call was let in
+	limit  *admission.Limit // nil until the call is admitted
 	share  *admission.Share
 	tenant string
-	// taken is what is counted now, read what came of the message so far.
-	taken, read int
-	packed      bool // the message is compressed
-	most        int  // bytes that the message may have once it is unpacked
-	announced   int  // bytes that the call's header says there are; -1: it does not
+	// taken is the number of bytes accounted, and read the number received.
+	taken, read   int
+	compressed    bool
+	maxSize       int // maximum decompressed size in bytes
+	contentLength int // -1 if unknown
 }
 
 type callMemoryKey struct{}
 
-// MemoryOf is the memory of a call; nil where the call came without HTTP.
+// MemoryOf returns the call's CallMemory, or nil for an in-process call.
 func MemoryOf(ctx context.Context) *CallMemory {
 	m, _ := ctx.Value(callMemoryKey{}).(*CallMemory)
 	return m
 }
 
-// MemoryMux gives each request its CallMemory.
+// MemoryMux attaches a CallMemory to each request.
 type MemoryMux struct {
 	connecthttp.ServeMux
-	// Most is the most bytes that a message may have once it is unpacked.
+	// Most is the maximum decompressed size of a message, in bytes.
 	Most int
 }
 
-// Handle mounts a procedure.
+// Handle registers the handler for a procedure.
 func (m MemoryMux) Handle(pattern string, h http.Handler) {
 	m.ServeMux.Handle(pattern, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		c := &CallMemory{ReadCloser: r.Body, packed: packed(r.Header), most: m.Most, announced: int(r.ContentLength)}
+		c := &CallMemory{ReadCloser: r.Body, compressed: isCompressed(r.Header), maxSize: m.Most, contentLength: int(r.ContentLength)}
 		r = r.WithContext(context.WithValue(r.Context(), callMemoryKey{}, c))
 		r.Body = c
 		h.ServeHTTP(w, r)
 	}))
 }
 
-// packed reports whether a message is compressed, in any of the protocols.
-func packed(h http.Header) bool {
+// isCompressed reports whether the headers of any supported protocol declare compression.
+func isCompressed(h http.Header) bool {
 	for _, name := range []string{"Content-Encoding", "Grpc-Encoding", "Connect-Content-Encoding"} {
 		if v := h.Get(name); v != "" && v != "identity" {
 			return true
@@ -76,33 +73,32 @@ func packed(h http.Header) bool {
 	return false
 }
 
-// Begin counts a call that was let in for a tenant, with the message that it
-// announces: what has no room is refused before any of it is read.
-func (c *CallMemory) Begin(room *admission.Limit, tenant string) *ledger.Rejection {
+// Begin starts accounting for an admitted call, using its Content-Length. It rejects a call over the limit before any
+// of the body is read.
+func (c *CallMemory) Begin(limit *admission.Limit, tenant string) *ledger.Rejection {
 	if c == nil {
 		return nil
 	}
-	c.room, c.tenant = room, tenant
-	announced := min(c.announced, c.most)
-	c.most = min(c.most, int(room.Size())/messageCopies) // a guess alone refuses nobody for ever
-	return c.need(max(callBytes, messageCopies*announced))
+	c.limit, c.tenant = limit, tenant
+	declared := min(c.contentLength, c.maxSize)
+	c.maxSize = min(c.maxSize, int(limit.Size())/messageCopies) // an estimate alone must never exceed the whole limit
+	return c.need(max(callBytes, messageCopies*declared))
 }
 
-// End gives back what the call has taken.
+// End releases the call's memory.
 func (c *CallMemory) End() {
 	if c != nil && c.taken > 0 {
-		c.room.Give(c.share, c.taken)
+		c.limit.Give(c.share, c.taken)
 		c.taken = 0
 	}
 }
 
-// need counts n bytes for the call, if there is room for what is above those that
-// it has.
+// need raises the call's accounted memory to n bytes, or returns a rejection.
 func (c *CallMemory) need(n int) *ledger.Rejection {
-	if c.room == nil || n <= c.taken {
+	if c.limit == nil || n <= c.taken {
 		return nil
 	}
-	share, r := c.room.TakeMore(c.tenant, c.taken, n-c.taken)
+	share, r := c.limit.TakeMore(c.tenant, c.taken, n-c.taken)
 	if r != nil {
 		return r
 	}
@@ -110,13 +106,13 @@ func (c *CallMemory) need(n int) *ledger.Rejection {
 	return nil
 }
 
-// Read reads a part of the message, and counts what the message may become.
+// Read reads from the body and accounts for the message's worst-case size.
 func (c *CallMemory) Read(p []byte) (int, error) {
 	n, err := c.ReadCloser.Read(p[:min(len(p), readBytes)])
 	c.read += n
 	size := c.read
-	if c.packed {
-		size = min(mostUnpacked*size, c.most)
+	if c.compressed {
+		size = min(maxGzipRatio*size, c.maxSize)
 	}
 	if r := c.need(messageCopies * size); r != nil {
 		return 0, r
@@ -124,15 +120,14 @@ func (c *CallMemory) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// unpacked counts a message as it is, now that all of it is there: so many bytes,
-// with so many messages in it.
-func (c *CallMemory) unpacked(size, messages int) *ledger.Rejection {
-	if c == nil || c.room == nil {
+// setActualSize replaces the estimate with the message's actual size and number of nested messages.
+func (c *CallMemory) setActualSize(size, messages int) *ledger.Rejection {
+	if c == nil || c.limit == nil {
 		return nil
 	}
 	n := max(callBytes, messageCopies*size+messages*fieldMessageBytes)
 	if n < c.taken {
-		c.room.Give(c.share, c.taken-n)
+		c.limit.Give(c.share, c.taken-n)
 		c.taken = n
 	}
 	return c.need(n)

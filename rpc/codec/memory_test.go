@@ -13,17 +13,16 @@ import (
 
 const maxMessageBytes = 4 << 20
 
-// messageMemory is so many bytes of memory for messages.
+// messageMemory returns a memory limit of size bytes.
 func messageMemory(size int64) *admission.Limit {
 	return admission.New(admission.Config{Name: "memory", Things: "bytes of messages", Slots: size, Retry: 100 * time.Millisecond})
 }
 
-// The memory of messages is divided among tenants: one that has its part is told so
-// while the rest of its message is still to come, and others get in.
+// Message memory is shared among tenants. A tenant at its limit is rejected mid-message while others are admitted.
 func TestMessagesShareMemory(t *testing.T) {
 	memory := messageMemory(2 << 20)
 	body := func(size int, packed bool) *CallMemory {
-		return &CallMemory{ReadCloser: io.NopCloser(strings.NewReader(strings.Repeat("a", size))), packed: packed, most: maxMessageBytes}
+		return &CallMemory{ReadCloser: io.NopCloser(strings.NewReader(strings.Repeat("a", size))), compressed: packed, maxSize: maxMessageBytes}
 	}
 	read := func(tenant string, c *CallMemory) (int64, error) {
 		if r := c.Begin(memory, tenant); r != nil {
@@ -43,7 +42,7 @@ func TestMessagesShareMemory(t *testing.T) {
 		t.Errorf("above its part a tenant got %d bytes in: %v", n, err)
 	}
 	second.End()
-	if r := first.unpacked(300<<10, 0); r != nil || memory.Taken() != messageCopies*300<<10 {
+	if r := first.setActualSize(300<<10, 0); r != nil || memory.Taken() != messageCopies*300<<10 {
 		t.Errorf("once it is there it counts for %d bytes, %v", memory.Taken(), r)
 	}
 	if n, err := read("other", other); n != 150<<10 || err != nil {
@@ -51,12 +50,12 @@ func TestMessagesShareMemory(t *testing.T) {
 	}
 	first.End()
 	other.End()
-	// What is compressed counts for what it may become, until that is known.
+	// A compressed message counts at its worst-case size until its actual size is known.
 	tiny := body(100, true)
-	if _, err := read("hot", tiny); err != nil || memory.Taken() != messageCopies*mostUnpacked*100 {
+	if _, err := read("hot", tiny); err != nil || memory.Taken() != messageCopies*maxGzipRatio*100 {
 		t.Errorf("100 compressed bytes count for %d, %v", memory.Taken(), err)
 	}
-	if r := tiny.unpacked(500, 3); r != nil || memory.Taken() != callBytes {
+	if r := tiny.setActualSize(500, 3); r != nil || memory.Taken() != callBytes {
 		t.Errorf("unpacked they count for %d, %v", memory.Taken(), r)
 	}
 	tiny.End()
@@ -65,10 +64,10 @@ func TestMessagesShareMemory(t *testing.T) {
 	}
 }
 
-// What a call announces is refused before any of it is read.
+// A call whose Content-Length exceeds the limit is rejected before its body is read.
 func TestAnnouncedMessageWithoutRoomIsNotRead(t *testing.T) {
 	memory := messageMemory(2 << 20)
-	c := &CallMemory{announced: 3 << 20, most: maxMessageBytes}
+	c := &CallMemory{contentLength: 3 << 20, maxSize: maxMessageBytes}
 	if r := c.Begin(memory, "hot"); r == nil || r.Code != ledger.Overloaded || r.Value != fmt.Sprint(messageCopies*3<<20) {
 		t.Errorf("got %v", r)
 	}

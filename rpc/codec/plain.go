@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// plainError is the body of a refusal for callers without a client of their own. What the
-// protocol has in a binary detail is readable here.
+// plainError is a JSON error body for callers without a generated client. It repeats the binary error detail in
+// readable form.
 type plainError struct {
 	Code    string `json:"code"`
 	Message string `json:"message"`
@@ -21,7 +21,7 @@ type plainError struct {
 	Details []plainDetail `json:"details,omitempty"`
 }
 
-// plainReason is what most callers need of a coffer.v1.ErrorDetail.
+// plainReason holds the most used fields of a coffer.v1.ErrorDetail.
 type plainReason struct {
 	Reason       string `json:"reason"`
 	Next         string `json:"next"`
@@ -30,23 +30,22 @@ type plainReason struct {
 	Limit        string `json:"limit"`
 	State        string `json:"state"`
 	RetryAfterMS uint32 `json:"retry_after_ms"`
-	// DifferingFields are those in which a repeated command is another one.
+	// DifferingFields lists the fields in which a repeated command differs from the original.
 	DifferingFields []string `json:"differing_fields"`
 	ApprovalID      string   `json:"approval_id"`
 	Address         string   `json:"address"`
 	Currency        string   `json:"currency"`
-	// Limits are the coffer.v1.LimitUsage of the limits that refused.
+	// Limits holds a coffer.v1.LimitUsage for each limit that was reached.
 	Limits []json.RawMessage `json:"limits"`
 }
 
 type plainDetail struct {
 	Type  string          `json:"type"`
 	Value string          `json:"value"`
-	Debug json.RawMessage `json:"debug,omitempty"` // all of the detail
+	Debug json.RawMessage `json:"debug,omitempty"` // the full detail
 }
 
-// readableError adds to the protocol's form of an error what its detail says. It returns
-// what it cannot read as it is.
+// readableError adds the decoded detail to a Connect error body. It returns a body that it cannot parse unchanged.
 func readableError(body []byte) []byte {
 	e := plainError{plainReason: plainReason{DifferingFields: []string{}, Limits: []json.RawMessage{}}}
 	if json.Unmarshal(body, &e) != nil {
@@ -66,7 +65,7 @@ func readableError(body []byte) []byte {
 			return body
 		}
 	}
-	if e.Reason == "" { // the transport refused: the call does not exist, say
+	if e.Reason == "" { // a transport error, such as an unknown procedure
 		e.Reason = strings.ToUpper(e.Code)
 	}
 	out, err := json.Marshal(e)
@@ -76,8 +75,7 @@ func readableError(body []byte) []byte {
 	return out
 }
 
-// isError says whether an answer is an error in JSON. The transport writes the body of one
-// at once.
+// isError reports whether a response is an uncompressed JSON error. The transport sends such a body in one write.
 func isError(status int, h http.Header) bool {
 	return status >= 400 && strings.HasPrefix(h.Get("Content-Type"), "application/json") && h.Get("Content-Encoding") == ""
 }

@@ -19,8 +19,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// ApprovalStates pairs the states of requests.
-var ApprovalStates = pairs[cofferv1.ApprovalState, approval.State]{
+// ApprovalStates maps the states of approval requests.
+var ApprovalStates = enumMap[cofferv1.ApprovalState, approval.State]{
 	{cofferv1.ApprovalState_APPROVAL_STATE_OPEN, approval.Open},
 	{cofferv1.ApprovalState_APPROVAL_STATE_APPROVED, approval.Approved},
 	{cofferv1.ApprovalState_APPROVAL_STATE_DONE, approval.Done},
@@ -28,7 +28,7 @@ var ApprovalStates = pairs[cofferv1.ApprovalState, approval.State]{
 	{cofferv1.ApprovalState_APPROVAL_STATE_EXPIRED, approval.Expired},
 }
 
-var approvalActs = pairs[cofferv1.ApprovalAct, approval.Act]{
+var approvalActs = enumMap[cofferv1.ApprovalAct, approval.Act]{
 	{cofferv1.ApprovalAct_APPROVAL_ACT_ASKED, approval.Asked},
 	{cofferv1.ApprovalAct_APPROVAL_ACT_CHANGED, approval.Changed},
 	{cofferv1.ApprovalAct_APPROVAL_ACT_APPROVED, approval.Agreed},
@@ -36,7 +36,7 @@ var approvalActs = pairs[cofferv1.ApprovalAct, approval.Act]{
 	{cofferv1.ApprovalAct_APPROVAL_ACT_DONE, approval.Performed},
 }
 
-var approvalOperations = pairs[cofferv1.ApprovalOperation, ledger.Op]{
+var approvalOperations = enumMap[cofferv1.ApprovalOperation, ledger.Op]{
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, ledger.OpReverse},
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM, ledger.OpReclaim},
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND, ledger.OpRefund},
@@ -56,7 +56,7 @@ var approvalOperations = pairs[cofferv1.ApprovalOperation, ledger.Op]{
 	{cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_RECLAIM, ledger.OpReclaimCharge},
 }
 
-// ApprovalPolicyOf is a policy as a message says it.
+// ApprovalPolicyOf converts a message to an approval policy.
 func ApprovalPolicyOf(tenant string, m *cofferv1.ApprovalPolicy) (approval.Policy, *ledger.Rejection) {
 	p := approval.Policy{Tenant: tenant}
 	for i, r := range m.GetRules() {
@@ -71,7 +71,7 @@ func ApprovalPolicyOf(tenant string, m *cofferv1.ApprovalPolicy) (approval.Polic
 	return p, nil
 }
 
-// ApprovalPolicyMessage is a policy as a message, nil for none.
+// ApprovalPolicyMessage converts a policy to a message. It returns nil if p is nil.
 func ApprovalPolicyMessage(p *approval.Policy) *cofferv1.ApprovalPolicy {
 	if p == nil {
 		return nil
@@ -85,27 +85,27 @@ func ApprovalPolicyMessage(p *approval.Policy) *cofferv1.ApprovalPolicy {
 	return m
 }
 
-// valuesOf is what a request asks for that is no command of the ledger, as the API has it.
+// valuesOf returns the proposed field values of a request that is not a ledger command, under their API names.
 func valuesOf(r *approval.Request) (all []*cofferv1.ApprovalValue) {
-	var shall proto.Message
+	var proposed proto.Message
 	switch r.Command.Op {
 	case ledger.OpLimit:
 		if l, err := schema.DecodeLimit(r.Tenant, r.Command.ID, r.Change); err == nil {
-			shall = LimitMessage(l)
+			proposed = LimitMessage(l)
 		}
 	case ledger.OpChannel:
 		if c, err := schema.DecodeChannel(r.Tenant, r.Command.ID, r.Change); err == nil {
-			shall = ChannelMessage(&c)
+			proposed = ChannelMessage(&c)
 		}
 	case ledger.OpSettlePayment:
-		if said, err := schema.DecodeVerdict(r.Change); err == nil {
-			shall = &cofferv1.SettlePaymentRequest{RefundId: said.Refund, Result: PaymentResults.To(said.Result), Reason: said.Text}
+		if verdict, err := schema.DecodeVerdict(r.Change); err == nil {
+			proposed = &cofferv1.SettlePaymentRequest{RefundId: verdict.Refund, Result: PaymentResults.To(verdict.Result), Reason: verdict.Text}
 		}
 	}
-	if r.Change == nil || shall == nil {
+	if r.Change == nil || proposed == nil {
 		return nil
 	}
-	text, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(shall)
+	text, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(proposed)
 	fields := map[string]json.RawMessage{}
 	if err = errors.Join(err, json.Unmarshal(text, &fields)); err != nil {
 		return nil
@@ -120,7 +120,7 @@ func valuesOf(r *approval.Request) (all []*cofferv1.ApprovalValue) {
 	return all
 }
 
-// ApprovalOf is a request as a message, as it is now.
+// ApprovalOf converts an approval request to a message, with its state at now.
 func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
 	c := &r.Command
 	m := &cofferv1.Approval{
@@ -132,7 +132,7 @@ func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
 	case c.Op.Beside():
 		m.Values = valuesOf(r)
 		for _, v := range m.Values {
-			if v.Field == "currency" { // of a limit's maximum
+			if v.Field == "currency" { // the currency of a limit's maximum
 				m.Currency = v.Value
 			}
 		}

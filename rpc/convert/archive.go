@@ -7,7 +7,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// ForecastOf is what would leave for the archive.
+// ForecastOf converts an archive forecast to a response.
 func ForecastOf(f *archiver.Forecast) *cofferv1.PlanArchiveResponse {
 	m := &cofferv1.PlanArchiveResponse{Enabled: f.Enabled, OldestRepeat: durationpb.New(f.OldestRepeat)}
 	for i := range f.Plans {

@@ -12,37 +12,37 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// CreateOf makes the command that creates a promotion budget.
+// CreateOf returns the command that creates a promotion budget.
 func CreateOf(tenant string, m *cofferv1.CreateBudgetRequest) (ledger.Command, *ledger.Rejection) {
 	c := ledger.Command{
 		Op: ledger.OpCreate, Budget: ledger.ParseBudget(tenant, m.GetBudget()),
-		Currency: m.GetCurrency(), Buckets: int(m.GetBuckets()), Limits: namesOf(m.GetLimits()),
+		Currency: m.GetCurrency(), Buckets: int(m.GetBuckets()), Limits: sortedNames(m.GetLimits()),
 	}
-	_, r := define(&c, m)
+	_, r := readPolicy(&c, m)
 	return c, r
 }
 
-// UpdateOf makes the command that changes a budget.
+// UpdateOf returns the command that updates a budget.
 func UpdateOf(tenant string, m *cofferv1.UpdateBudgetRequest) (ledger.Command, *ledger.Rejection) {
 	c := BudgetCommand(ledger.OpUpdate, tenant, m)
 	c.Version = m.GetVersion()
-	given, r := define(&c, m)
+	changes, r := readPolicy(&c, m)
 	if m.DisplayName != nil {
-		given |= ledger.ChangeDisplayName
+		changes |= ledger.ChangeDisplayName
 	}
 	if m.GetLimits() != nil {
-		given |= ledger.ChangeLimits
-		c.Limits = namesOf(m.GetLimits().GetNames())
+		changes |= ledger.ChangeLimits
+		c.Limits = sortedNames(m.GetLimits().GetNames())
 	}
-	if c.Policy.ReversalSink == c.Budget { // its own unallocated bucket
+	if c.Policy.ReversalSink == c.Budget { // means the budget's own unallocated bucket
 		c.Policy.ReversalSink = ledger.BudgetID{}
 	}
-	c.Changes = given
+	c.Changes = changes
 	return c, r
 }
 
-// defining is what requests have that make a budget or change it.
-type defining interface {
+// policyRequest is implemented by the requests that create or update a budget.
+type policyRequest interface {
 	GetPolicy() *cofferv1.BudgetPolicy
 	GetDisplayName() string
 	GetStartTime() *timestamppb.Timestamp
@@ -50,9 +50,9 @@ type defining interface {
 	GetAlerts() *cofferv1.BudgetAlerts
 }
 
-// define reads what a request says of a budget's policy. given are the parts that it has, but
-// for the name and the limits.
-func define(c *ledger.Command, m defining) (given ledger.Changes, r *ledger.Rejection) {
+// readPolicy copies a request's policy into c and returns the fields that were set, excluding the display name and
+// limits.
+func readPolicy(c *ledger.Command, m policyRequest) (changes ledger.Changes, r *ledger.Rejection) {
 	in, out := m.GetPolicy(), &c.Policy
 	out.LateCommit, out.Exhaustion = lateCommits.From(in.GetLateCommit()), exhaustions.From(in.GetExhaustion())
 	out.OnUnavailable, out.Risk = onUnavailables.From(in.GetOnUnavailable()), risks.From(in.GetRisk())
@@ -60,13 +60,13 @@ func define(c *ledger.Command, m defining) (given ledger.Changes, r *ledger.Reje
 	out.ReversalSink = optionalBudget(c.Budget.Tenant, in.GetReversalSink())
 	out.Region = in.GetRegion()
 	out.DisplayName, out.AlertSpent = m.GetDisplayName(), int32(m.GetAlerts().GetSpentPercent())
-	for part, is := range map[ledger.Changes]bool{
+	for part, isSet := range map[ledger.Changes]bool{
 		ledger.ChangeLateCommit: in.GetLateCommit() != 0, ledger.ChangeExhaustion: in.GetExhaustion() != 0, ledger.ChangeOnUnavailable: in.GetOnUnavailable() != 0,
 		ledger.ChangeOverCommit: in.GetOverCommit() != nil, ledger.ChangeReversalSink: in.GetReversalSink() != "", ledger.ChangeMaxLifetime: in.GetMaxLifetime() != nil, ledger.ChangeRisk: in.GetRisk() != 0, ledger.ChangeRetention: in.GetRetention() != nil, ledger.ChangeRegion: in.GetRegion() != "",
 		ledger.ChangeStarts: m.GetStartTime() != nil, ledger.ChangeEnds: m.GetEndTime() != nil, ledger.ChangeAlertSpent | ledger.ChangeAlertDry: m.GetAlerts() != nil,
 	} {
-		if is {
-			given |= part
+		if isSet {
+			changes |= part
 		}
 	}
 	for _, f := range []struct {
@@ -75,7 +75,7 @@ func define(c *ledger.Command, m defining) (given ledger.Changes, r *ledger.Reje
 		to   *time.Duration
 	}{{"policy.max_lifetime", in.GetMaxLifetime(), &out.MaxLifetime}, {"policy.retention", in.GetRetention(), &out.Retention}, {"alerts.dry_within", m.GetAlerts().GetDryWithin(), &out.AlertDry}} {
 		if *f.to, r = DurationOf(f.name, f.from); r != nil {
-			return given, r
+			return changes, r
 		}
 	}
 	for _, f := range []struct {
@@ -85,37 +85,37 @@ func define(c *ledger.Command, m defining) (given ledger.Changes, r *ledger.Reje
 	}{{"start_time", m.GetStartTime(), &out.Starts}, {"end_time", m.GetEndTime(), &out.Ends}} {
 		if *f.to, r = TimeOf(f.name, f.from); r != nil {
 			r.Limit = "1970-01-01T00:00:00Z to 9999-12-31T23:59:59Z"
-			return given, r
+			return changes, r
 		}
-		if f.to.Unix() == 0 { // none
+		if f.to.Unix() == 0 { // the epoch means no time
 			*f.to = time.Time{}
 		}
 	}
-	return given, nil
+	return changes, nil
 }
 
-// moving is what requests have that put money into a budget or take it out.
-type moving interface {
-	onBudget
+// moneyRequest is implemented by the requests that fund or defund a budget.
+type moneyRequest interface {
+	budgetRequest
 	GetAmountMinor() int64
 	GetCurrency() string
 }
 
-// MoneyCommand makes the command that funds or defunds a budget.
-func MoneyCommand(op ledger.Op, tenant string, m moving) ledger.Command {
+// MoneyCommand returns the command that funds or defunds a budget.
+func MoneyCommand(op ledger.Op, tenant string, m moneyRequest) ledger.Command {
 	c := BudgetCommand(op, tenant, m)
 	c.Amount, c.Currency = m.GetAmountMinor(), m.GetCurrency()
 	return c
 }
 
-// ReshardOf makes the command that divides a budget over another number of buckets.
+// ReshardOf returns the command that changes a budget's number of buckets.
 func ReshardOf(tenant string, m *cofferv1.ReshardBudgetRequest) ledger.Command {
 	c := BudgetCommand(ledger.OpReshard, tenant, m)
 	c.Buckets = int(m.GetBuckets())
 	return c
 }
 
-// PreviewOf makes the command that is to be previewed.
+// PreviewOf returns the command to preview.
 func PreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledger.Rejection) {
 	switch of := m.GetOf().(type) {
 	case *cofferv1.PreviewRequest_Fund:
@@ -137,7 +137,7 @@ func PreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledg
 	}
 }
 
-// PreviewedOf is what a command would do.
+// PreviewedOf converts a preview's result to a response.
 func PreviewedOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse {
 	m := &cofferv1.PreviewResponse{Before: viewOf(p.Before), After: viewOf(p.After)}
 	if p.Err != nil || !op.OnBudget() {
@@ -149,7 +149,7 @@ func PreviewedOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse {
 	}
 	for i := range p.Events {
 		e := EventOf(&p.Events[i])
-		e.Id = "" // only a commit gives an event its id
+		e.Id = "" // IDs are assigned only on commit
 		m.Events = append(m.Events, e)
 	}
 	return m
@@ -162,7 +162,7 @@ func viewOf(v *views.Budget) *cofferv1.Budget {
 	return BudgetOf(&v.Budget, v.Total)
 }
 
-// ChangeOf is a command that changed a budget.
+// ChangeOf converts a budget change to a message.
 func ChangeOf(c *ledger.Change) *cofferv1.BudgetChange {
 	m := &cofferv1.BudgetChange{
 		Version: c.Version, Time: Timestamp(c.At), IdempotencyKey: c.Key,

@@ -7,18 +7,18 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-var caseStates = pairs[cofferv1.CaseState, casefile.State]{
+var caseStates = enumMap[cofferv1.CaseState, casefile.State]{
 	{cofferv1.CaseState_CASE_STATE_OPEN, casefile.Open},
 	{cofferv1.CaseState_CASE_STATE_CLOSED, casefile.Closed},
 }
 
-var caseSeverities = pairs[cofferv1.CaseSeverity, casefile.Severity]{
+var caseSeverities = enumMap[cofferv1.CaseSeverity, casefile.Severity]{
 	{cofferv1.CaseSeverity_CASE_SEVERITY_NOTICE, casefile.Notice},
 	{cofferv1.CaseSeverity_CASE_SEVERITY_WARNING, casefile.Warning},
 	{cofferv1.CaseSeverity_CASE_SEVERITY_CRITICAL, casefile.Critical},
 }
 
-// CaseQueryOf says which cases are wanted.
+// CaseQueryOf converts a ListCases request to a query.
 func CaseQueryOf(tenant string, m *cofferv1.ListCasesRequest) (cases.Query, *ledger.Rejection) {
 	q := cases.Query{
 		Tenant: tenant, State: caseStates.From(m.GetState()), Kind: casefile.KindOf(m.GetKind()), Severity: caseSeverities.From(m.GetSeverity()),
@@ -35,7 +35,7 @@ func CaseQueryOf(tenant string, m *cofferv1.ListCasesRequest) (cases.Query, *led
 	return q, nil
 }
 
-// CaseOf is a case for people.
+// CaseOf converts a case to a message.
 func CaseOf(c *casefile.Case) *cofferv1.Case {
 	return &cofferv1.Case{
 		CaseId: c.ID(), Kind: c.Kind.String(), Severity: caseSeverities.To(c.Kind.Severity()), Subject: c.Subject, OrderId: c.Order,

@@ -11,10 +11,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// From messages to commands. Nothing is judged here but what a Go type cannot
-// hold; the domain validates the command.
+// This file converts messages to commands. It rejects only values that the Go types cannot represent; the domain
+// validates the rest.
 
-// CommandOf makes the command of an item of a batch, whichever member its oneof has.
+// CommandOf converts an item of a batch to a command.
 func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Rejection) {
 	switch c := m.GetCommand().(type) {
 	case *cofferv1.Command_Reserve:
@@ -53,15 +53,15 @@ func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Reje
 	}
 }
 
-// onOrder is what all requests on an order's benefit have.
-type onOrder interface {
+// orderRequest is implemented by all requests for an order's benefit.
+type orderRequest interface {
 	GetOrderId() string
 	GetBenefitKey() string
 	GetAttempt() uint32
 	GetBudget() string
 }
 
-func orderCommand(op ledger.Op, tenant string, m onOrder) ledger.Command {
+func orderCommand(op ledger.Op, tenant string, m orderRequest) ledger.Command {
 	c := ledger.Command{
 		Op: op, Key: ledger.OrderKey{Tenant: tenant, Order: m.GetOrderId(), Benefit: m.GetBenefitKey()}, Attempt: m.GetAttempt(),
 	}
@@ -69,8 +69,8 @@ func orderCommand(op ledger.Op, tenant string, m onOrder) ledger.Command {
 	return c
 }
 
-// optionalBudget reads the name of a budget that may be left out. "funder/",
-// which names none, stays a name, and an illegal one.
+// optionalBudget parses a budget name that may be empty. A malformed name such as "funder/" stays nonzero, so that
+// validation rejects it.
 func optionalBudget(tenant, s string) ledger.BudgetID {
 	if s == "" {
 		return ledger.BudgetID{}
@@ -82,10 +82,10 @@ func optionalBudget(tenant, s string) ledger.BudgetID {
 	return id
 }
 
-// ReserveOf makes the command that reserves.
+// ReserveOf converts a Reserve request to a command.
 func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledger.Rejection) {
 	c := orderCommand(ledger.OpReserve, tenant, m)
-	c.Budget.Tenant = tenant // also of a budget that was left out: it is the key that is missing
+	c.Budget.Tenant = tenant // set even without a budget, so that validation reports the missing key
 	c.Amount, c.Currency, c.Correlation = m.GetAmountMinor(), m.GetCurrency(), m.GetCorrelationId()
 	c.Quote, c.Attributes = quoteOf(m.GetQuote()), AttributesOf(m.GetAttributes())
 	var r *ledger.Rejection
@@ -93,7 +93,7 @@ func ReserveOf(tenant string, m *cofferv1.ReserveRequest) (ledger.Command, *ledg
 	return c, r
 }
 
-// CommitOf makes the command that commits.
+// CommitOf converts a Commit request to a command.
 func CommitOf(tenant string, m *cofferv1.CommitRequest) ledger.Command {
 	c := orderCommand(ledger.OpCommit, tenant, m)
 	c.ID, c.Amount, c.Partial, c.Correlation = m.GetPaymentId(), m.GetAmountMinor(), m.GetPartial(), m.GetCorrelationId()
@@ -101,7 +101,7 @@ func CommitOf(tenant string, m *cofferv1.CommitRequest) ledger.Command {
 	return c
 }
 
-// ExtendOf makes the command that extends a hold.
+// ExtendOf converts an Extend request to a command.
 func ExtendOf(tenant string, m *cofferv1.ExtendRequest) (ledger.Command, *ledger.Rejection) {
 	c := orderCommand(ledger.OpExtend, tenant, m)
 	c.ID, c.Correlation = m.GetOperationId(), m.GetCorrelationId()
@@ -110,21 +110,21 @@ func ExtendOf(tenant string, m *cofferv1.ExtendRequest) (ledger.Command, *ledger
 	return c, r
 }
 
-// ReleaseOf makes the command that releases a hold.
+// ReleaseOf converts a Release request to a command.
 func ReleaseOf(tenant string, m *cofferv1.ReleaseRequest) ledger.Command {
 	c := orderCommand(ledger.OpRelease, tenant, m)
 	c.ID, c.Correlation = m.GetOperationId(), m.GetCorrelationId()
 	return c
 }
 
-// ReclaimOf makes the command that commits after a hold has ended.
+// ReclaimOf converts a Reclaim request to a command.
 func ReclaimOf(tenant string, m *cofferv1.ReclaimRequest) ledger.Command {
 	c := orderCommand(ledger.OpReclaim, tenant, m)
 	c.ID, c.Amount, c.Correlation = m.GetOperationId(), m.GetAmountMinor(), m.GetCorrelationId()
 	return c
 }
 
-// ReverseOf makes the command that refunds.
+// ReverseOf converts a Reverse (refund) request to a command.
 func ReverseOf(tenant string, m *cofferv1.ReverseRequest) ledger.Command {
 	c := orderCommand(ledger.OpReverse, tenant, m)
 	c.ID, c.Amount, c.Correlation = m.GetRefundId(), m.GetAmountMinor(), m.GetCorrelationId()
@@ -132,15 +132,15 @@ func ReverseOf(tenant string, m *cofferv1.ReverseRequest) ledger.Command {
 	return c
 }
 
-// ReinstateOf makes the command that takes a refund back.
+// ReinstateOf converts a Reinstate request to a command.
 func ReinstateOf(tenant string, m *cofferv1.ReinstateRequest) ledger.Command {
 	c := orderCommand(ledger.OpReinstate, tenant, m)
 	c.ID, c.Correlation = m.GetRefundId(), m.GetCorrelationId()
 	return c
 }
 
-// ResolveOf makes the command that asks what became of another one. A refund may be named
-// as that of a job is, whatever it was for.
+// ResolveOf converts a Resolve request to a command. For an order, OPERATION_REFUND is accepted as an alias of
+// OPERATION_REVERSE.
 func ResolveOf(tenant string, m *cofferv1.ResolveRequest) ledger.Command {
 	c := orderCommand(ledger.OpResolve, tenant, m)
 	c.ID, c.Target = m.GetId(), opOf(m.GetOperation())
@@ -150,19 +150,19 @@ func ResolveOf(tenant string, m *cofferv1.ResolveRequest) ledger.Command {
 	return c
 }
 
-// onBudget is what all requests on a budget have.
-type onBudget interface {
+// budgetRequest is implemented by all requests that change a budget.
+type budgetRequest interface {
 	GetBudget() string
 	GetIdempotencyKey() string
 }
 
-// BudgetCommand makes a command on a budget that has nothing but an id and an amount.
-func BudgetCommand(op ledger.Op, tenant string, m onBudget) ledger.Command {
+// BudgetCommand returns a budget command with only its budget and idempotency key set.
+func BudgetCommand(op ledger.Op, tenant string, m budgetRequest) ledger.Command {
 	return ledger.Command{Op: op, Budget: ledger.ParseBudget(tenant, m.GetBudget()), ID: m.GetIdempotencyKey()}
 }
 
-// DurationOf reads a duration. None at all is zero; one that is malformed or
-// that Go cannot hold is refused instead of being rounded.
+// DurationOf converts a duration; nil is zero. It rejects malformed and out-of-range durations instead of rounding
+// them.
 func DurationOf(field string, d *durationpb.Duration) (time.Duration, *ledger.Rejection) {
 	if d == nil {
 		return 0, nil
@@ -171,13 +171,13 @@ func DurationOf(field string, d *durationpb.Duration) (time.Duration, *ledger.Re
 	if d.CheckValid() != nil || v/time.Second != time.Duration(d.GetSeconds()) {
 		return 0, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: field, Value: DurationText(d),
-			Limit: "up to " + ledger.MaxLifetimeLimit.String(), Message: "is not a legal duration",
+			Limit: "up to " + ledger.MaxLifetimeLimit.String(), Message: "is not a valid duration",
 		}
 	}
 	return v, nil
 }
 
-// DurationText writes a duration, also one that is not legal.
+// DurationText formats a duration, even an invalid one.
 func DurationText(d *durationpb.Duration) string {
 	if v := d.AsDuration(); d.CheckValid() == nil && v/time.Second == time.Duration(d.GetSeconds()) {
 		return v.String()
@@ -185,7 +185,7 @@ func DurationText(d *durationpb.Duration) string {
 	return fmt.Sprintf("%ds %dns", d.GetSeconds(), d.GetNanos())
 }
 
-// TimeOf reads an optional point in time; unset is the zero time.
+// TimeOf converts an optional timestamp; nil is the zero time.
 func TimeOf(field string, t *timestamppb.Timestamp) (time.Time, *ledger.Rejection) {
 	if t == nil {
 		return time.Time{}, nil

@@ -11,32 +11,32 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// onJob is what all requests on a job have.
-type onJob interface {
+// chargeRequest is implemented by all requests for a wallet charge.
+type chargeRequest interface {
 	GetJobId() string
 	GetAttempt() uint32
 	GetWallet() string
 	GetCorrelationId() string
 }
 
-// JobCommand makes a command on a job that has nothing but its name.
-func JobCommand(op ledger.Op, tenant string, m onJob) ledger.Command {
+// JobCommand returns a command for a wallet charge with only the common fields set.
+func JobCommand(op ledger.Op, tenant string, m chargeRequest) ledger.Command {
 	c := ledger.Command{Op: op, Key: ledger.JobKey(tenant, m.GetJobId()), Attempt: m.GetAttempt(), Correlation: m.GetCorrelationId()}
 	c.Budget = optionalBudget(tenant, m.GetWallet())
 	if op.Opens() {
-		c.Budget.Tenant = tenant // also of a wallet that was left out: it is the key that is missing
+		c.Budget.Tenant = tenant // set even without a wallet, so that validation reports the missing key
 	}
 	return c
 }
 
-// ChargeOf makes the command that charges a wallet.
+// ChargeOf converts a Charge request to a command.
 func ChargeOf(tenant string, m *cofferv1.ChargeRequest) ledger.Command {
 	c := JobCommand(ledger.OpCharge, tenant, m)
 	c.Amount, c.Currency, c.Attributes = m.GetAmountMinor(), m.GetCurrency(), AttributesOf(m.GetAttributes())
 	return c
 }
 
-// HoldOf makes the command that holds credits of a wallet.
+// HoldOf converts a Hold request to a command.
 func HoldOf(tenant string, m *cofferv1.HoldRequest) (ledger.Command, *ledger.Rejection) {
 	c := JobCommand(ledger.OpHold, tenant, m)
 	c.Amount, c.Currency, c.Attributes = m.GetAmountMinor(), m.GetCurrency(), AttributesOf(m.GetAttributes())
@@ -45,24 +45,24 @@ func HoldOf(tenant string, m *cofferv1.HoldRequest) (ledger.Command, *ledger.Rej
 	return c, r
 }
 
-// SettleOf makes the command that charges what a held job has cost.
+// SettleOf converts a Settle request to a command.
 func SettleOf(tenant string, m *cofferv1.SettleRequest) ledger.Command {
 	c := JobCommand(ledger.OpSettle, tenant, m)
 	c.ID, c.Amount, c.Partial = m.GetOperationId(), m.GetAmountMinor(), m.GetPartial()
 	return c
 }
 
-// ReleaseHoldOf makes the command that gives held credits back.
+// ReleaseHoldOf converts a ReleaseHold request to a command.
 func ReleaseHoldOf(tenant string, m *cofferv1.ReleaseHoldRequest) ledger.Command {
 	c := JobCommand(ledger.OpRelease, tenant, m)
 	c.ID = m.GetOperationId()
 	return c
 }
 
-// CreateWalletOf makes the command that creates a wallet.
+// CreateWalletOf converts a CreateWallet request to a command.
 func CreateWalletOf(tenant string, m *cofferv1.CreateWalletRequest) (ledger.Command, *ledger.Rejection) {
 	c := ledger.Command{Op: ledger.OpCreate, Kind: ledger.KindWallet, Budget: ledger.ParseBudget(tenant, m.GetWallet()), Currency: m.GetCurrency(), Buckets: 1}
-	c.Limits = namesOf(m.GetLimits())
+	c.Limits = sortedNames(m.GetLimits())
 	p := m.GetPolicy()
 	c.Policy = ledger.Policy{
 		LateCommit: ledger.LateReclaim, Overdraft: p.GetOverdraftMinor(), DebtCap: p.GetDebtCapMinor(),
@@ -78,21 +78,21 @@ func CreateWalletOf(tenant string, m *cofferv1.CreateWalletRequest) (ledger.Comm
 	return c, r
 }
 
-// GrantOf makes the command that adds credits to a wallet.
+// GrantOf converts a Grant request to a command.
 func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.Rejection) {
 	c := ledger.Command{
 		Op: ledger.OpFund, Budget: ledger.ParseBudget(tenant, m.GetWallet()), ID: m.GetIdempotencyKey(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(),
-		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: namesOf(m.GetKinds()),
+		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()),
 	}
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("expires_in", m.GetExpiresIn())
 	return c, r
 }
 
-// WalletOf is a wallet with its balances and grants, none of which has expired.
+// WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.
 func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *cofferv1.Wallet {
 	p, k := policyOf(&b.Policy), ledger.Bucket{Grants: grants}
-	general := total.Available - k.Barred("", time.Time{}) // without the grants for some kinds of jobs, which repay no debt
+	general := total.Available - k.Barred("", time.Time{}) // excludes grants restricted to certain kinds of charges, which repay no debt
 	m := &cofferv1.Wallet{
 		Wallet: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), CreateTime: Timestamp(b.Created),
 		Policy: &cofferv1.WalletPolicy{
@@ -111,7 +111,7 @@ func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *c
 	return m
 }
 
-// grantSharesOf is what grants paid or got back.
+// grantSharesOf converts the amounts debited from or refunded to each grant.
 func grantSharesOf(grants []ledger.Grant) []*cofferv1.GrantShare {
 	var out []*cofferv1.GrantShare
 	for i := range grants {
@@ -120,7 +120,7 @@ func grantSharesOf(grants []ledger.Grant) []*cofferv1.GrantShare {
 	return out
 }
 
-// StatementOf is a page of a wallet's statement; next is the token of the page after it.
+// StatementOf converts a page of a wallet's statement. next is the next page's token.
 func StatementOf(v *views.Statement, next string) *cofferv1.StatementResponse {
 	m := &cofferv1.StatementResponse{
 		Wallet: v.Wallet.ID.String(), Currency: v.Wallet.Currency, FromTime: Timestamp(v.From), CutoffTime: Timestamp(v.Cutoff),
@@ -137,7 +137,7 @@ func StatementOf(v *views.Statement, next string) *cofferv1.StatementResponse {
 	return m
 }
 
-// JobsOf gives all attempts at a job.
+// JobsOf converts all attempts of a wallet charge to messages.
 func JobsOf(now time.Time, r *ledger.Reservation) []*cofferv1.Job {
 	return jobsOf(r, AttemptsOf(now, r))
 }
@@ -155,8 +155,8 @@ func jobsOf(r *ledger.Reservation, attempts []*cofferv1.Reservation) []*cofferv1
 	return out
 }
 
-// ListedOf gives all attempts of a reservation without their receipts: those of an order, or
-// those at a job.
+// ListedOf converts a reservation's attempts, without receipts. It returns jobs for a wallet charge and orders
+// otherwise.
 func ListedOf(now time.Time, r *ledger.Reservation) (orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
 	orders = withoutReceipts(now, r)
 	if r.Key.IsJob() {
@@ -172,7 +172,7 @@ func jobStateOf(a *ledger.Attempt) cofferv1.JobState {
 	return jobStates.To(a.State)
 }
 
-// quoteOf reads the quote of a Reserve; nil where there is none.
+// quoteOf converts a quote. It returns nil if m is nil.
 func quoteOf(m *cofferv1.Quote) *ledger.Quote {
 	if m == nil {
 		return nil
@@ -195,8 +195,7 @@ func refundLinesOf(lines []*cofferv1.RefundLine) []ledger.RefundLine {
 	return out
 }
 
-// WithAllocations adds what each quoted attempt of a reservation paid and
-// refunded by line.
+// WithAllocations adds the per-line paid and refunded amounts to each attempt that has a quote.
 func WithAllocations(attempts []*cofferv1.Reservation, views []views.Allocation) []*cofferv1.Reservation {
 	for _, m := range attempts {
 		for i := range views {

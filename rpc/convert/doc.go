@@ -1,13 +1,9 @@
-// Package convert turns the messages of the API into the commands, facts and jobs of the
-// domain, and what the domain and the store answer into messages. Its error table
-// (errors.go) is the only place that gives refusals their wire codes.
+// Package convert converts between API messages and domain types. It is internal to the server and not public API.
+// Its error table (errors.go) is the only place that assigns status codes to rejections.
 //
-// It imports ledger and its parts, the views and reports of ledger/store, and the
-// generated code. The conversions are pure. A message whose values have no form in the
-// domain, such as a time before 1970, is refused with the field's name. Whether a command
-// is legal is not decided here, but in package ledger.
+// Conversions are pure. A value that the domain cannot represent, such as a time before 1970, is rejected with the
+// field's name. Package ledger does all other validation.
 //
-// A function named after what it makes takes the other side: ReserveOf makes a command
-// of a ReserveRequest, BudgetOf a message of a budget. Each enum has one table for both
-// directions (enums.go).
+// Functions are named after their result: ReserveOf converts a ReserveRequest to a command, and BudgetOf converts a
+// budget to a message. Each enum has one table for both directions (enums.go).
 package convert

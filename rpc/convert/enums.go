@@ -6,66 +6,64 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Enums of the domain and of the schema are mapped by tables and never by
-// number: each side may grow and renumber by itself. A test proves that the
-// tables are complete.
+// Domain and schema enums are mapped by tables, never by number, so each side can change independently. A test checks
+// that the tables are complete.
 
-// pairs maps wire values to domain values. Wire values that are not listed are
-// the domain's zero value, the default.
-type pairs[W, D comparable] []struct {
-	wire W
-	own  D
+// enumMap maps wire values to domain values and back. Unlisted values map to zero.
+type enumMap[W, D comparable] []struct {
+	wire   W
+	domain D
 }
 
-func (p pairs[W, D]) From(w W) (own D) {
+func (p enumMap[W, D]) From(w W) (d D) {
 	for _, e := range p {
 		if e.wire == w {
-			return e.own
+			return e.domain
 		}
 	}
-	return own
+	return d
 }
 
-func (p pairs[W, D]) To(own D) (w W) {
+func (p enumMap[W, D]) To(d D) (w W) {
 	for _, e := range p {
-		if e.own == own {
+		if e.domain == d {
 			return e.wire
 		}
 	}
 	return w
 }
 
-var lateCommits = pairs[cofferv1.LateCommit, ledger.LateCommit]{
+var lateCommits = enumMap[cofferv1.LateCommit, ledger.LateCommit]{
 	{cofferv1.LateCommit_LATE_COMMIT_REJECT, ledger.LateReject},
 	{cofferv1.LateCommit_LATE_COMMIT_RECLAIM, ledger.LateReclaim},
 	{cofferv1.LateCommit_LATE_COMMIT_CASE, ledger.LateCase},
 }
 
-var exhaustions = pairs[cofferv1.Exhaustion, ledger.Exhaustion]{
+var exhaustions = enumMap[cofferv1.Exhaustion, ledger.Exhaustion]{
 	{cofferv1.Exhaustion_EXHAUSTION_EXACT, ledger.Exact},
 	{cofferv1.Exhaustion_EXHAUSTION_STRICT, ledger.Strict},
 }
 
-var onUnavailables = pairs[cofferv1.OnUnavailable, ledger.OnUnavailable]{
+var onUnavailables = enumMap[cofferv1.OnUnavailable, ledger.OnUnavailable]{
 	{cofferv1.OnUnavailable_ON_UNAVAILABLE_FAIL_CLOSED, ledger.FailClosed},
 	{cofferv1.OnUnavailable_ON_UNAVAILABLE_SKIP_BENEFIT, ledger.SkipBenefit},
 }
 
-var risks = pairs[cofferv1.RiskClass, ledger.Risk]{
+var risks = enumMap[cofferv1.RiskClass, ledger.Risk]{
 	{cofferv1.RiskClass_RISK_CLASS_DEFAULT, ledger.RiskDefault},
 	{cofferv1.RiskClass_RISK_CLASS_STRICT, ledger.RiskStrict},
 }
 
-var budgetStates = pairs[cofferv1.BudgetState, ledger.BudgetState]{
+var budgetStates = enumMap[cofferv1.BudgetState, ledger.BudgetState]{
 	{cofferv1.BudgetState_BUDGET_STATE_OPEN, ledger.BudgetOpen},
 	{cofferv1.BudgetState_BUDGET_STATE_FROZEN, ledger.BudgetFrozen},
 	{cofferv1.BudgetState_BUDGET_STATE_CLOSED, ledger.BudgetClosed},
 }
 
-// StateOf is the state that a message names, ledger.StateNone where it names none.
+// StateOf converts a reservation state. An unspecified state is ledger.StateNone.
 func StateOf(s cofferv1.ReservationState) ledger.State { return states.From(s) }
 
-var states = pairs[cofferv1.ReservationState, ledger.State]{
+var states = enumMap[cofferv1.ReservationState, ledger.State]{
 	{cofferv1.ReservationState_RESERVATION_STATE_NONE, ledger.StateNone},
 	{cofferv1.ReservationState_RESERVATION_STATE_RESERVED, ledger.StateReserved},
 	{cofferv1.ReservationState_RESERVATION_STATE_COMMITTED, ledger.StateCommitted},
@@ -78,7 +76,7 @@ var states = pairs[cofferv1.ReservationState, ledger.State]{
 	{cofferv1.ReservationState_RESERVATION_STATE_VOID, ledger.StateVoid},
 }
 
-var operations = pairs[cofferv1.Operation, ledger.Op]{
+var operations = enumMap[cofferv1.Operation, ledger.Op]{
 	{cofferv1.Operation_OPERATION_RESERVE, ledger.OpReserve},
 	{cofferv1.Operation_OPERATION_COMMIT, ledger.OpCommit},
 	{cofferv1.Operation_OPERATION_EXTEND, ledger.OpExtend},
@@ -95,20 +93,20 @@ var operations = pairs[cofferv1.Operation, ledger.Op]{
 	{cofferv1.Operation_OPERATION_SETTLE, ledger.OpSettle},
 }
 
-var kinds = pairs[cofferv1.BudgetKind, ledger.BudgetKind]{
+var kinds = enumMap[cofferv1.BudgetKind, ledger.BudgetKind]{
 	{cofferv1.BudgetKind_BUDGET_KIND_PROMOTION, ledger.KindPromotion},
 	{cofferv1.BudgetKind_BUDGET_KIND_WALLET, ledger.KindWallet},
 }
 
-var roundings = pairs[cofferv1.Rounding, ledger.Rounding]{
+var roundings = enumMap[cofferv1.Rounding, ledger.Rounding]{
 	{cofferv1.Rounding_ROUNDING_HALF_UP, ledger.RoundHalfUp},
 	{cofferv1.Rounding_ROUNDING_HALF_EVEN, ledger.RoundHalfEven},
 	{cofferv1.Rounding_ROUNDING_DOWN, ledger.RoundDown},
 	{cofferv1.Rounding_ROUNDING_UP, ledger.RoundUp},
 }
 
-// jobStates names the states of a job; jobStateOf tells a delivered one.
-var jobStates = pairs[cofferv1.JobState, ledger.State]{
+// jobStates maps the states of a wallet charge. jobStateOf adds DELIVERED.
+var jobStates = enumMap[cofferv1.JobState, ledger.State]{
 	{cofferv1.JobState_JOB_STATE_NONE, ledger.StateNone},
 	{cofferv1.JobState_JOB_STATE_HELD, ledger.StateReserved},
 	{cofferv1.JobState_JOB_STATE_CHARGED, ledger.StateCommitted},
@@ -120,8 +118,7 @@ var jobStates = pairs[cofferv1.JobState, ledger.State]{
 	{cofferv1.JobState_JOB_STATE_VOID, ledger.StateVoid},
 }
 
-// opOf is the command an operation names; one outside the schema stays
-// outside the domain, so that the domain refuses it.
+// opOf converts an operation. An unknown operation maps to an invalid Op, which the domain rejects.
 func opOf(o cofferv1.Operation) ledger.Op {
 	if op := operations.From(o); op != 0 || o == cofferv1.Operation_OPERATION_UNSPECIFIED {
 		return op
@@ -129,7 +126,7 @@ func opOf(o cofferv1.Operation) ledger.Op {
 	return ^ledger.Op(0)
 }
 
-var entryTypes = pairs[cofferv1.EntryType, ledger.EntryType]{
+var entryTypes = enumMap[cofferv1.EntryType, ledger.EntryType]{
 	{cofferv1.EntryType_ENTRY_TYPE_RESERVE, ledger.EntryReserve},
 	{cofferv1.EntryType_ENTRY_TYPE_COMMIT, ledger.EntryCommit},
 	{cofferv1.EntryType_ENTRY_TYPE_EXTEND, ledger.EntryExtend},
@@ -158,8 +155,8 @@ var entryTypes = pairs[cofferv1.EntryType, ledger.EntryType]{
 	{cofferv1.EntryType_ENTRY_TYPE_BREAKAGE, ledger.EntryBreakage},
 }
 
-// SinkStates pairs the states of sinks.
-var SinkStates = pairs[cofferv1.SinkState, schema.SinkState]{
+// SinkStates maps the states of sinks.
+var SinkStates = enumMap[cofferv1.SinkState, schema.SinkState]{
 	{cofferv1.SinkState_SINK_STATE_RUNNING, schema.SinkRunning},
 	{cofferv1.SinkState_SINK_STATE_PAUSED, schema.SinkPaused},
 }

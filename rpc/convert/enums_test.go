@@ -16,8 +16,7 @@ import (
 )
 
 func TestEnumTablesAreComplete(t *testing.T) {
-	// check counts the wire values but the first, and wants each domain value
-	// to survive the way out and back.
+	// check verifies that a table covers every wire value except the first, and that each domain value round-trips.
 	check := func(name string, e protoreflect.EnumDescriptor, rows int) {
 		t.Helper()
 		if want := e.Values().Len() - 1; rows != want {
@@ -101,7 +100,7 @@ func TestEnumTablesAreComplete(t *testing.T) {
 	}
 	check("kinds", cofferv1.BudgetKind(0).Descriptor(), len(kinds))
 	check("roundings", cofferv1.Rounding(0).Descriptor(), len(roundings))
-	check("jobStates", cofferv1.JobState(0).Descriptor(), len(jobStates)+1) // DELIVERED is no state of the domain
+	check("jobStates", cofferv1.JobState(0).Descriptor(), len(jobStates)+1) // DELIVERED is not a domain state
 	for e := ledger.EntryType(1); e < 64; e++ {
 		if !e.Valid() {
 			continue

@@ -15,8 +15,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// wireCodes is the table from domain errors to wire codes. The doc.go of package rpc says why
-// OUTCOME_UNKNOWN, OVERLOADED and a lack of money stand where they do.
+// wireCodes maps domain error classes to status codes. The documentation of package rpc gives the reasons.
 var wireCodes = map[ledger.Class]connect.Code{
 	ledger.ClassInvalid:   connect.CodeInvalidArgument,
 	ledger.ClassNotFound:  connect.CodeNotFound,
@@ -30,8 +29,8 @@ var wireCodes = map[ledger.Class]connect.Code{
 	ledger.ClassDefect:    connect.CodeInternal,
 }
 
-// codeOf is the wire code of a refusal. Corruption is the one defect with a
-// code of its own, so that alerts can tell it from a bug.
+// codeOf returns the status code for a rejection. Corruption has its own code, so that alerts can distinguish it from
+// a bug.
 func codeOf(c ledger.Code) connect.Code {
 	if c == ledger.Corrupt {
 		return connect.CodeDataLoss
@@ -42,7 +41,7 @@ func codeOf(c ledger.Code) connect.Code {
 	return connect.CodeInternal
 }
 
-// DetailOf is a refusal as it goes over the wire. The cause stays here.
+// DetailOf converts a rejection to an ErrorDetail, omitting its cause.
 func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 	d := &cofferv1.ErrorDetail{
 		Reason: string(r.Code), Message: Text(r.Message), Next: r.Next(),
@@ -60,16 +59,15 @@ func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 	return d
 }
 
-// milliseconds rounds up, so that nobody comes back too early.
+// milliseconds rounds d up, so that clients never retry too early.
 func milliseconds(d time.Duration) uint32 {
 	return uint32(min(max(0, (d+time.Millisecond-1)/time.Millisecond), math.MaxUint32))
 }
 
-// Text makes a string fit for a protobuf message, whatever bytes were sent.
+// Text replaces invalid UTF-8 in s, so that a protobuf message can carry it.
 func Text(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }
 
-// RejectionOf finds the refusal in an error; an error that is none becomes a
-// defect with the error as its cause.
+// RejectionOf returns the rejection in err's chain, or wraps err in an INTERNAL rejection.
 func RejectionOf(err error) *ledger.Rejection {
 	var r *ledger.Rejection
 	if errors.As(err, &r) {
@@ -78,16 +76,15 @@ func RejectionOf(err error) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.Internal, Message: "the server failed", Cause: err}
 }
 
-// WireError turns what a handler returned into what the caller gets. A refusal
-// keeps its reason and details; the transport's own errors pass; of anything
-// else only the kind is told.
+// WireError converts a handler's error to the error that the caller receives. Rejections keep their reason and
+// details, and local transport errors pass through. Other errors expose only their status code.
 func WireError(ctx context.Context, err error) *connect.Error {
 	var r *ledger.Rejection
-	var own *connect.Error
+	var connectErr *connect.Error
 	switch {
 	case errors.As(err, &r):
-	case errors.As(err, &own) && !own.IsRemote():
-		return own
+	case errors.As(err, &connectErr) && !connectErr.IsRemote():
+		return connectErr
 	case errors.Is(err, context.Canceled) && ctx.Err() != nil:
 		return connect.NewError(connect.CodeCanceled, "the call was cancelled").WithCause(err)
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() != nil:
@@ -103,13 +100,13 @@ func WireError(ctx context.Context, err error) *connect.Error {
 	return e.WithDetail(detail)
 }
 
-// CommandError is a refusal inside a batch.
+// CommandError converts the rejection of a command in a batch.
 func CommandError(r *ledger.Rejection) *cofferv1.CommandError {
 	return &cofferv1.CommandError{Code: codeOf(r.Code).String(), Detail: DetailOf(r)}
 }
 
-// Within names the field of a refusal as part of the i-th command of a batch.
-// It works on a copy: refusals may be shared.
+// Within returns a copy of r whose field path is prefixed with field, such as "commands[3]". It copies because
+// rejections may be shared.
 func Within(field string, r *ledger.Rejection) *ledger.Rejection {
 	inner := *r
 	switch {

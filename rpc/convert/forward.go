@@ -11,20 +11,18 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Commands and their replies travel between nodes in the messages that clients use.
-// A newer node may say in them what this one does not know, and protobuf would pass
-// over it in silence. So whoever reads a message writes again what it understood:
-// where that differs from what came, the message is refused as a whole, and the
-// commands run on the node that forwarded them.
+// Nodes forward commands and replies in the same messages that clients use. Protobuf would silently drop fields from
+// a newer node, so the receiver re-encodes what it decoded and compares the result with the original. On a mismatch
+// it rejects the whole message, and the forwarding node runs the commands itself.
 
-// errNotUnderstood refuses a message of which this version does not know all.
-var errNotUnderstood = errors.New("the message says something that this version does not know")
+// errNotUnderstood rejects a message with content that this version does not support.
+var errNotUnderstood = errors.New("the message has content that this version does not support")
 
-// ForwardedOf is a command as it travels to another node. Commands on budgets have
-// no such form: theirs is an empty one, which no node runs.
+// ForwardedOf encodes a command for another node. Budget commands cannot be forwarded; they encode as an empty
+// command, which every node rejects.
 func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term}
-	if c.Approvable() { // nobody asks who sends the others
+	if c.Approvable() { // the sender matters only for approvals
 		m.Person, m.Proposes = c.By.Person, c.By.Proposes
 	}
 	switch c.Op {
@@ -38,7 +36,7 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	return m
 }
 
-// ReadCommand gives the command that ForwardedOf wrote.
+// ReadCommand decodes a command that ForwardedOf encoded.
 func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	var c ledger.Command
 	if e := m.GetExpire(); e != nil {
@@ -61,8 +59,8 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	return c, nil
 }
 
-// MessageOf is a command on an order or a job as clients send it, and the reverse of
-// CommandOf. It is empty for all others.
+// MessageOf is the inverse of CommandOf for order and charge commands. It returns an empty message for other
+// commands.
 func MessageOf(c *ledger.Command) *cofferv1.Command {
 	order, benefit, budget := c.Key.Order, c.Key.Benefit, c.Budget.String()
 	switch c.Op {
@@ -106,14 +104,14 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 	}
 }
 
-// releaseMessage names a hold that ends.
+// releaseMessage encodes a release or an expiry.
 func releaseMessage(c *ledger.Command) *cofferv1.ReleaseRequest {
 	return &cofferv1.ReleaseRequest{
 		OrderId: c.Key.Order, BenefitKey: c.Key.Benefit, Attempt: c.Attempt, Budget: c.Budget.String(), OperationId: c.ID, CorrelationId: c.Correlation,
 	}
 }
 
-// jobMessage is MessageOf for the commands that only jobs have.
+// jobMessage implements MessageOf for the commands that only wallets have.
 func jobMessage(c *ledger.Command) *cofferv1.Command {
 	job, wallet := c.Key.Order, c.Budget.String()
 	switch c.Op {
@@ -166,7 +164,7 @@ func refundLineMessages(lines []ledger.RefundLine) []*cofferv1.RefundLine {
 	return out
 }
 
-// ReplyOf is the answer to a command of a batch.
+// ReplyOf converts the reply to a command in a batch.
 func ReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	switch {
 	case r.Err != nil:
@@ -188,8 +186,7 @@ func ForwardedReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	return m
 }
 
-// ReadReply gives the reply to a command that ReplyOf wrote, but for the cause of a
-// rejection, which stays in the log of the node that met it.
+// ReadReply decodes a reply that ReplyOf encoded. A rejection's cause is not transmitted; the remote node logs it.
 func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, err error) {
 	tenant := c.Key.Tenant
 	switch m := m.GetResult().(type) {
@@ -221,7 +218,7 @@ func readResult(tenant string, o *cofferv1.Outcome) ledger.Result {
 	}
 	r.Outcome.Expires, _ = TimeOf("expire_time", o.GetExpireTime())
 	r.Outcome.At, _ = TimeOf("time", o.GetTime())
-	if !r.Skipped { // what was skipped has no bucket
+	if !r.Skipped { // a skipped reserve has no bucket
 		r.Outcome.Bucket = ledger.BucketID{Budget: r.Budget, Index: uint16(o.GetBucket())}
 	}
 	return r

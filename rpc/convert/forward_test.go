@@ -15,9 +15,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// fieldsOf names the operations in which a field of a command has a meaning. In all
-// others it is not set. A field that is not here has one in every operation, so
-// that a new one fails the test until it travels.
+// fieldsOf lists the operations that use each command field. An unlisted field applies to every operation, so a new
+// field fails the test until it is forwarded.
 var fieldsOf = map[string][]ledger.Op{
 	"ID": {
 		ledger.OpCommit, ledger.OpExtend, ledger.OpRelease, ledger.OpExpire, ledger.OpReclaim, ledger.OpReverse, ledger.OpReinstate,
@@ -29,7 +28,7 @@ var fieldsOf = map[string][]ledger.Op{
 	"Currency": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold},
 	"TTL":      {ledger.OpReserve, ledger.OpExtend, ledger.OpHold},
 	"Partial":  {ledger.OpCommit, ledger.OpSettle},
-	// Those of a job also say which grants may pay for it.
+	// A charge's attributes also select the grants that may pay for it.
 	"Attributes": {ledger.OpReserve, ledger.OpCharge, ledger.OpHold},
 	"Quote":      {ledger.OpReserve, ledger.OpCommit},
 	"Lines":      {ledger.OpReverse},
@@ -40,8 +39,8 @@ var fieldsOf = map[string][]ledger.Op{
 	"From": nil, "To": nil, "CallerKey": nil,
 }
 
-// domain makes values of the domain, every field of them. Named here are the types
-// of which Go holds more values than there are.
+// domain generates domain values with every field set. It overrides the types whose Go representation allows invalid
+// values.
 var domain = rapid.MakeConfig{
 	Types: map[reflect.Type]*rapid.Generator[any]{
 		reflect.TypeFor[time.Time](): rapid.Custom(func(t *rapid.T) any {
@@ -73,7 +72,7 @@ var domain = rapid.MakeConfig{
 		}),
 	},
 	Fields: map[reflect.Type]map[string]*rapid.Generator[any]{
-		// Commands on budgets are not forwarded, and causes stay where they were met.
+		// Budget commands and error causes are not forwarded.
 		reflect.TypeFor[ledger.Result]():    {"Definition": none, "Totals": none, "Grants": none, "Refusal": none},
 		reflect.TypeFor[ledger.Rejection](): {"Cause": none},
 	},
@@ -83,8 +82,8 @@ var none = rapid.Just[any](nil)
 
 func some[T any]() *rapid.Generator[any] { return rapid.SliceOfN(rapid.Make[T](), 1, 3).AsAny() }
 
-// sent is a message as it arrives.
-func sent[M proto.Message](t rapid.TB, m M) M {
+// roundTrip encodes and decodes m.
+func roundTrip[M proto.Message](t rapid.TB, m M) M {
 	t.Helper()
 	raw, err := proto.Marshal(m)
 	if err != nil {
@@ -97,10 +96,10 @@ func sent[M proto.Message](t rapid.TB, m M) M {
 	return got
 }
 
-// same compares replies with the rejections in them, which have no causes here.
+// same compares replies, including their rejections, which have no causes here.
 func same(a, b any) bool { return reflect.DeepEqual(a, b) }
 
-// Every command on an order or a job arrives at another node as it left.
+// Every order and charge command survives forwarding unchanged.
 func TestForwardedCommands(t *testing.T) {
 	commands := rapid.MakeCustom[ledger.Command](domain)
 	for op := range ledger.Op(255) {
@@ -122,10 +121,10 @@ func TestForwardedCommands(t *testing.T) {
 					reflect.ValueOf(&want).Elem().FieldByName(field).SetZero()
 				}
 			}
-			if full.By.Proposes { // it needs approval, whatever it is
+			if full.By.Proposes { // a proposer's commands always require approval
 				want.By = full.By
 			}
-			got, err := ReadCommand(sent(t, ForwardedOf(&want)))
+			got, err := ReadCommand(roundTrip(t, ForwardedOf(&want)))
 			if op.OnBudget() {
 				if err == nil {
 					t.Fatalf("it is forwarded as %+v", got)
@@ -142,11 +141,11 @@ func TestForwardedCommands(t *testing.T) {
 	}
 }
 
-// Every reply arrives as it left, but for a rejection's cause.
+// Every reply survives forwarding unchanged, except for a rejection's cause.
 func TestForwardedReplies(t *testing.T) {
 	results, rejections := rapid.MakeCustom[ledger.Result](domain), rapid.MakeCustom[ledger.Rejection](domain)
-	// legal makes a result one that the ledger gives: its budget is that of its bucket.
-	legal := func(r *ledger.Result) {
+	// makeValid sets a result's budget to that of its bucket, as the ledger does.
+	makeValid := func(r *ledger.Result) {
 		r.Key.Tenant, r.Void, r.Outcome.Bucket.Budget = "shop", false, r.Budget
 		if r.Skipped {
 			r.Outcome.Bucket = ledger.BucketID{}
@@ -155,9 +154,9 @@ func TestForwardedReplies(t *testing.T) {
 	rejection := func(t *rapid.T) *ledger.Rejection {
 		r := rejections.Draw(t, "rejection")
 		if r.Spent != nil {
-			legal(r.Spent)
+			makeValid(r.Spent)
 		}
-		r.RetryAfter = max(0, r.RetryAfter%(49*24*time.Hour)).Truncate(time.Millisecond) // as the ledger gives it, in what travels
+		r.RetryAfter = max(0, r.RetryAfter%(49*24*time.Hour)).Truncate(time.Millisecond) // limit to the range and precision of the wire format
 		return &r
 	}
 	rapid.Check(t, func(t *rapid.T) {
@@ -167,21 +166,20 @@ func TestForwardedReplies(t *testing.T) {
 			want.Err = rejection(t)
 		} else {
 			want.Result = results.Draw(t, "result")
-			legal(&want.Result)
+			makeValid(&want.Result)
 			if c.Op == ledger.OpResolve {
 				if want.Result.Void = rapid.Bool().Draw(t, "void"); !want.Result.Void && rapid.Bool().Draw(t, "was refused") {
 					want.Result.Refusal = rejection(t)
 				}
 			}
 		}
-		if got, err := ReadReply(&c, sent(t, ReplyOf(c.Op, &want))); err != nil || !same(got, want) {
+		if got, err := ReadReply(&c, roundTrip(t, ReplyOf(c.Op, &want))); err != nil || !same(got, want) {
 			t.Fatalf("%v, got\n%+v, want\n%+v", err, got, want)
 		}
 	})
 }
 
-// BenchmarkForwarded is what it costs to write and read a command and its reply on
-// the way between two nodes, in calls of 100 commands.
+// BenchmarkForwarded measures encoding and decoding a forwarded command and its reply, in calls of 100 commands.
 func BenchmarkForwarded(b *testing.B) {
 	cmds, replies := make([]ledger.Command, 100), make([]ledger.Reply, 100)
 	for i := range cmds {
@@ -209,7 +207,7 @@ func BenchmarkForwarded(b *testing.B) {
 			req.Commands = append(req.Commands, ForwardedOf(&cmds[i]))
 		}
 		out = proto.Size(req)
-		for _, m := range sent(b, req).GetCommands() {
+		for _, m := range roundTrip(b, req).GetCommands() {
 			if _, err := ReadCommand(m); err != nil {
 				b.Fatal(err)
 			}
@@ -219,7 +217,7 @@ func BenchmarkForwarded(b *testing.B) {
 			res.Results = append(res.Results, ReplyOf(cmds[i].Op, &replies[i]))
 		}
 		back = proto.Size(res)
-		for i, m := range sent(b, res).GetResults() {
+		for i, m := range roundTrip(b, res).GetResults() {
 			if _, err := ReadReply(&cmds[i], m); err != nil {
 				b.Fatal(err)
 			}

@@ -9,7 +9,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-var periods = pairs[cofferv1.LimitPeriod, ledger.Period]{
+var periods = enumMap[cofferv1.LimitPeriod, ledger.Period]{
 	{cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED, ledger.Ever},
 	{cofferv1.LimitPeriod_LIMIT_PERIOD_HOUR, ledger.PerHour},
 	{cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, ledger.PerDay},
@@ -18,7 +18,7 @@ var periods = pairs[cofferv1.LimitPeriod, ledger.Period]{
 	{cofferv1.LimitPeriod_LIMIT_PERIOD_YEAR, ledger.PerYear},
 }
 
-// AttributesOf reads attributes, sorted by name as the ledger has them.
+// AttributesOf converts attributes and sorts them by name, as the ledger requires.
 func AttributesOf(m map[string]string) []ledger.Attribute {
 	if len(m) == 0 {
 		return nil
@@ -42,18 +42,18 @@ func attributesMessage(attributes []ledger.Attribute) map[string]string {
 	return m
 }
 
-// namesOf sorts the names of limits, as a budget keeps them.
-func namesOf(names []string) []string { return slices.Sorted(slices.Values(names)) }
+// sortedNames returns a sorted copy of names.
+func sortedNames(names []string) []string { return slices.Sorted(slices.Values(names)) }
 
-// LimitOf reads a limit that is to be made.
+// LimitOf converts a message to a new limit.
 func LimitOf(tenant string, m *cofferv1.Limit) (*ledger.Limit, *ledger.Rejection) {
 	l := &ledger.Limit{
-		Tenant: tenant, Name: m.GetLimit(), Currency: m.GetCurrency(), By: namesOf(m.GetBy()), Max: m.GetMax(),
+		Tenant: tenant, Name: m.GetLimit(), Currency: m.GetCurrency(), By: sortedNames(m.GetBy()), Max: m.GetMax(),
 		Per: periods.From(m.GetPer()), Zone: m.GetTimeZone(), Paused: m.GetPaused(),
 	}
 	var r *ledger.Rejection
 	if l.Exceptions = ExceptionsOf(m.GetExceptions()); m.GetPer() != periods.To(l.Per) {
-		l.Per = ledger.Period(255) // the ledger refuses it by name
+		l.Per = ledger.Period(255) // an invalid period, which the ledger rejects
 	}
 	if l.Starts, r = TimeOf("limit.start_time", m.GetStartTime()); r == nil {
 		l.Ends, r = TimeOf("limit.end_time", m.GetEndTime())
@@ -61,7 +61,7 @@ func LimitOf(tenant string, m *cofferv1.Limit) (*ledger.Limit, *ledger.Rejection
 	return l, r
 }
 
-// ExceptionsOf reads exceptions.
+// ExceptionsOf converts a limit's exceptions.
 func ExceptionsOf(all []*cofferv1.LimitException) []ledger.Exception {
 	out := make([]ledger.Exception, len(all))
 	for i, m := range all {
@@ -70,7 +70,7 @@ func ExceptionsOf(all []*cofferv1.LimitException) []ledger.Exception {
 	return out
 }
 
-// LimitMessage is a limit as it is now.
+// LimitMessage converts a limit to a message.
 func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 	m := &cofferv1.Limit{
 		Limit: l.Name, Currency: l.Currency, By: l.By, Max: l.Max, Per: periods.To(l.Per), TimeZone: l.Zone,
@@ -82,7 +82,7 @@ func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 	return m
 }
 
-// UsageOf is what a subject has taken and has left of a limit.
+// UsageOf converts a subject's usage of a limit to a message.
 func UsageOf(u *limits.Usage, attributes []ledger.Attribute) *cofferv1.LimitUsage {
 	r := ledger.LimitReached{Limit: u.Limit.Name, Left: u.Max - u.Taken, Max: u.Max, Currency: u.Limit.Currency, Renews: u.End}
 	for _, a := range attributes {

@@ -14,10 +14,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Payments and channels, from messages and to messages.
-
-// PaymentStates pairs the states of payments.
-var PaymentStates = pairs[cofferv1.PaymentState, payment.State]{
+// PaymentStates maps the states of payments.
+var PaymentStates = enumMap[cofferv1.PaymentState, payment.State]{
 	{cofferv1.PaymentState_PAYMENT_STATE_CREATED, payment.Created},
 	{cofferv1.PaymentState_PAYMENT_STATE_PROCESSING, payment.Processing},
 	{cofferv1.PaymentState_PAYMENT_STATE_UNKNOWN, payment.Unknown},
@@ -30,8 +28,8 @@ var PaymentStates = pairs[cofferv1.PaymentState, payment.State]{
 	{cofferv1.PaymentState_PAYMENT_STATE_REVOKED, payment.Revoked},
 }
 
-// PaymentResults pairs what is said of payments.
-var PaymentResults = pairs[cofferv1.PaymentResult, payment.Result]{
+// PaymentResults maps the reported results of payments.
+var PaymentResults = enumMap[cofferv1.PaymentResult, payment.Result]{
 	{cofferv1.PaymentResult_PAYMENT_RESULT_ACCEPTED, payment.SaysAccepted},
 	{cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED, payment.SaysSucceeded},
 	{cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, payment.SaysFailed},
@@ -41,8 +39,8 @@ var PaymentResults = pairs[cofferv1.PaymentResult, payment.Result]{
 	{cofferv1.PaymentResult_PAYMENT_RESULT_CLOSED, payment.SaysClosed},
 }
 
-// PaymentStandings pairs how reports stand to what is known.
-var PaymentStandings = pairs[cofferv1.PaymentStanding, payment.Standing]{
+// PaymentStandings maps how a report relates to a payment's known state.
+var PaymentStandings = enumMap[cofferv1.PaymentStanding, payment.Standing]{
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_APPLIED, payment.Applied},
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES, payment.Agrees},
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_IDLE, payment.Idle},
@@ -51,7 +49,7 @@ var PaymentStandings = pairs[cofferv1.PaymentStanding, payment.Standing]{
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_DEFERRED, payment.Deferred},
 }
 
-var paymentSources = pairs[cofferv1.PaymentSource, payment.Source]{
+var paymentSources = enumMap[cofferv1.PaymentSource, payment.Source]{
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_CALLER, payment.ByCaller},
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_QUERY, payment.ByQuery},
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_STATEMENT, payment.ByStatement},
@@ -59,14 +57,14 @@ var paymentSources = pairs[cofferv1.PaymentSource, payment.Source]{
 	{cofferv1.PaymentSource_PAYMENT_SOURCE_PERSON, payment.ByPerson},
 }
 
-// ShownStates pairs what customers are told.
-var ShownStates = pairs[cofferv1.ShownState, payment.Shown]{
+// ShownStates maps the customer-facing states of payments.
+var ShownStates = enumMap[cofferv1.ShownState, payment.Shown]{
 	{cofferv1.ShownState_SHOWN_STATE_PENDING, payment.ShownPending},
 	{cofferv1.ShownState_SHOWN_STATE_PAID, payment.ShownPaid},
 	{cofferv1.ShownState_SHOWN_STATE_NOT_PAID, payment.ShownNotPaid},
 }
 
-// PaymentRequestOf is the payment that a caller starts.
+// PaymentRequestOf converts a StartPayment request.
 func PaymentRequestOf(tenant string, m *cofferv1.StartPaymentRequest) payment.Request {
 	return payment.Request{
 		Tenant: tenant, ID: m.GetPaymentId(), Order: m.GetOrderId(), Attempt: m.GetAttempt(), Part: m.GetPart(), Parts: m.GetParts(), Amount: m.GetAmountMinor(),
@@ -74,7 +72,7 @@ func PaymentRequestOf(tenant string, m *cofferv1.StartPaymentRequest) payment.Re
 	}
 }
 
-// ReturnOf is the refund that a caller begins.
+// ReturnOf converts a RefundPayment request.
 func ReturnOf(m *cofferv1.RefundPaymentRequest) payment.Return {
 	return payment.Return{ID: m.GetRefundId(), Amount: m.GetAmountMinor(), Taken: m.GetChargeback(), Lines: factLinesOf(m.GetLines())}
 }
@@ -93,7 +91,7 @@ func factLines(all []fact.Line) (out []*cofferv1.FactLine) {
 	return out
 }
 
-// PaymentOf is a payment as it is now.
+// PaymentOf converts a payment to a message.
 func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 	m := &cofferv1.Payment{
 		PaymentId: p.ID, OrderId: p.Order, State: PaymentStates.To(p.Status()), AmountMinor: p.Amount, RestMinor: p.Rest(), Currency: p.Currency,
@@ -117,7 +115,7 @@ func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 	return m
 }
 
-// PaymentViewOf is a payment with what belongs to it.
+// PaymentViewOf converts a payment, its customer-facing state and its advice to a response.
 func PaymentViewOf(v *jobs.PaymentView) *cofferv1.GetPaymentResponse {
 	m := &cofferv1.GetPaymentResponse{
 		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.Shown(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),
@@ -128,18 +126,18 @@ func PaymentViewOf(v *jobs.PaymentView) *cofferv1.GetPaymentResponse {
 	return m
 }
 
-// ChannelOf reads what a caller says of a channel.
+// ChannelOf converts a message to a channel configuration.
 func ChannelOf(tenant string, m *cofferv1.Channel) (payment.Channel, *ledger.Rejection) {
 	c := payment.Channel{
 		Tenant: tenant, Name: m.GetChannel(), Idempotent: m.GetIdempotent(), Statements: m.GetStatements(), TakeLate: m.GetTakeLateSuccess(), Paused: m.GetPaused(),
 		URL: m.GetUrl(), Insecure: m.GetInsecure(), KeyID: m.GetKeyId(), Secret: m.GetSecret(), Queue: m.GetQueue(), Rate: m.GetQuestionsPerSecond(),
 	}
 	for _, d := range m.GetLadder() {
-		rung, r := DurationOf("ladder", d)
+		delay, r := DurationOf("ladder", d)
 		if r != nil {
 			return c, r
 		}
-		c.Ladder = append(c.Ladder, rung)
+		c.Ladder = append(c.Ladder, delay)
 	}
 	var r *ledger.Rejection
 	if c.Within, r = DurationOf("in_statements_within", m.GetInStatementsWithin()); r != nil {
@@ -151,7 +149,7 @@ func ChannelOf(tenant string, m *cofferv1.Channel) (payment.Channel, *ledger.Rej
 	return c, r
 }
 
-// ChannelMessage is a channel without its secret.
+// ChannelMessage converts a channel to a message, omitting its secret.
 func ChannelMessage(c *payment.Channel) *cofferv1.Channel {
 	m := &cofferv1.Channel{
 		Channel: c.Name, Idempotent: c.Idempotent, Statements: c.Statements, TakeLateSuccess: c.TakeLate, Paused: c.Paused,
@@ -170,7 +168,7 @@ func ChannelMessage(c *payment.Channel) *cofferv1.Channel {
 	return m
 }
 
-// BookingOf reads a booking of a statement.
+// BookingOf converts and validates a statement booking.
 func BookingOf(m *cofferv1.StatementBooking) (payment.Booking, *ledger.Rejection) {
 	k := payment.Booking{
 		Payment: m.GetPaymentId(), Refund: m.GetRefundId(), Back: m.GetReturned(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(), Ref: m.GetChannelReference(),
@@ -189,12 +187,12 @@ func BookingOf(m *cofferv1.StatementBooking) (payment.Booking, *ledger.Rejection
 func dateOf(field, s string) (time.Time, *ledger.Rejection) {
 	t, err := time.Parse(time.DateOnly, s)
 	if err != nil {
-		return t, &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: strconv.Quote(s), Limit: "a day, such as 2026-03-01", Message: "is no day"}
+		return t, &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: strconv.Quote(s), Limit: "a day, such as 2026-03-01", Message: "is not a date"}
 	}
 	return t, nil
 }
 
-// PaymentStatementOf reads a statement that a caller has sent.
+// PaymentStatementOf converts a message to a channel statement.
 func PaymentStatementOf(tenant string, m *cofferv1.Statement) (payment.Statement, *ledger.Rejection) {
 	s := payment.Statement{
 		Tenant: tenant, Channel: m.GetChannel(), ID: m.GetStatementId(), Name: m.GetName(), Bookings: m.GetBookings(), Unknown: m.GetUnknown(),
@@ -207,7 +205,7 @@ func PaymentStatementOf(tenant string, m *cofferv1.Statement) (payment.Statement
 	return s, r
 }
 
-// PaymentStatement is a statement that was taken.
+// PaymentStatement converts a stored channel statement to a message.
 func PaymentStatement(s *payment.Statement) *cofferv1.Statement {
 	return &cofferv1.Statement{
 		Channel: s.Channel, StatementId: s.ID, Name: s.Name, FromDate: s.From.Format(time.DateOnly), ToDate: s.To.Format(time.DateOnly), Bookings: s.Bookings,

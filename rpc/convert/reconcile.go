@@ -7,12 +7,12 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-var orderStates = pairs[cofferv1.OrderState, difference.State]{
+var orderStates = enumMap[cofferv1.OrderState, difference.State]{
 	{cofferv1.OrderState_ORDER_STATE_PAID, difference.Paid},
 	{cofferv1.OrderState_ORDER_STATE_CANCELLED, difference.Cancelled},
 }
 
-// OrderLineOf is what an order file says of an order.
+// OrderLineOf converts one order's line of an order file.
 func OrderLineOf(m *cofferv1.OrderLine) *difference.Line {
 	l := &difference.Line{
 		State: orderStates.From(m.GetState()), Currency: m.GetCurrency(),
@@ -24,7 +24,7 @@ func OrderLineOf(m *cofferv1.OrderLine) *difference.Line {
 	return l
 }
 
-// Difference is a difference that was found.
+// Difference converts a case found by reconciliation to a message.
 func Difference(c *casefile.Case) *cofferv1.Difference {
 	return &cofferv1.Difference{
 		CaseId: c.ID(), Kind: c.Kind.String(), OrderId: c.Order, Budget: c.Budget.String(), AmountMinor: c.Amount, Currency: c.Currency, Evidence: Text(c.Evidence),

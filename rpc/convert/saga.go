@@ -6,8 +6,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// SagaStates pairs the statuses of sagas.
-var SagaStates = pairs[cofferv1.SagaState, saga.Status]{
+// SagaStates maps the statuses of sagas.
+var SagaStates = enumMap[cofferv1.SagaState, saga.Status]{
 	{cofferv1.SagaState_SAGA_STATE_RUNNING, saga.Running},
 	{cofferv1.SagaState_SAGA_STATE_COMPENSATING, saga.Compensating},
 	{cofferv1.SagaState_SAGA_STATE_STUCK, saga.NeedsHelp},
@@ -16,7 +16,7 @@ var SagaStates = pairs[cofferv1.SagaState, saga.Status]{
 	{cofferv1.SagaState_SAGA_STATE_COMPENSATED, saga.Compensated},
 }
 
-var sagaStepStates = pairs[cofferv1.SagaStepState, saga.State]{
+var sagaStepStates = enumMap[cofferv1.SagaStepState, saga.State]{
 	{cofferv1.SagaStepState_SAGA_STEP_STATE_WAITING, saga.Waiting},
 	{cofferv1.SagaStepState_SAGA_STEP_STATE_TRYING, saga.Trying},
 	{cofferv1.SagaStepState_SAGA_STEP_STATE_DONE, saga.Done},
@@ -30,7 +30,7 @@ var sagaStepStates = pairs[cofferv1.SagaStepState, saga.State]{
 	{cofferv1.SagaStepState_SAGA_STEP_STATE_STUCK, saga.Stuck},
 }
 
-// SagaRequestOf is what a start asks for, with its definition checked.
+// SagaRequestOf converts a StartSaga request and validates its definition.
 func SagaRequestOf(tenant string, m *cofferv1.StartSagaRequest) (saga.Request, *ledger.Rejection) {
 	r := saga.Request{
 		Key: saga.Key{Tenant: tenant, ID: m.GetSagaId()}, Input: m.GetInput(),
@@ -43,8 +43,8 @@ func SagaRequestOf(tenant string, m *cofferv1.StartSagaRequest) (saga.Request, *
 	return r, rej
 }
 
-// SagaOf is a saga as a message; whole: with its story and its definition.
-func SagaOf(s *saga.Saga, whole bool) *cofferv1.Saga {
+// SagaOf converts a saga to a message. If full is true, it includes the history and the definition.
+func SagaOf(s *saga.Saga, full bool) *cofferv1.Saga {
 	m := &cofferv1.Saga{
 		SagaId: s.ID, Name: s.Definition.Name, State: SagaStates.To(s.Status()), Input: s.Input, Reason: Text(s.Reason),
 		CreateTime: Timestamp(s.Created), EndTime: Timestamp(s.Ended),
@@ -58,7 +58,7 @@ func SagaOf(s *saga.Saga, whole bool) *cofferv1.Saga {
 			Step: s.Definition.Steps[i].Name, State: sagaStepStates.To(p.State), Tries: p.Tries, Error: Text(p.Error), Result: string(p.Result),
 		})
 	}
-	if !whole {
+	if !full {
 		return m
 	}
 	for i := range s.Story {

@@ -11,7 +11,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// SharesOf is a budget over all regions. shares[0] is that of the region that answers.
+// SharesOf converts a budget's shares to a response. shares[0] must be the local share.
 func SharesOf(shares []region.Share) *cofferv1.GetSharesResponse {
 	sum := region.Add(shares)
 	m := &cofferv1.GetSharesResponse{Region: shares[0].Region, Currency: shares[0].Currency, FundedMinor: sum.Funded}
@@ -41,7 +41,7 @@ func shareOf(s *region.Share) *cofferv1.Share {
 	return m
 }
 
-// OwnShare is what the region that answered has.
+// OwnShare returns the share of the region that sent m.
 func OwnShare(m *cofferv1.GetSharesResponse) (s region.Share, ok bool) {
 	for _, v := range m.GetShares() {
 		if v.GetRegion() != m.GetRegion() {
@@ -75,7 +75,7 @@ func settingsOf(all []*cofferv1.SharedSetting) (out region.Settings) {
 	return out
 }
 
-// RegionOf is another region.
+// RegionOf converts a region to a message, redacting credentials.
 func RegionOf(r *region.Region) *cofferv1.Region {
 	return &cofferv1.Region{Region: r.Name, Address: redact.URL(r.Address), Drained: r.Drained, SeenTime: Timestamp(r.Seen), Error: Text(redact.Text(r.Error))}
 }

@@ -14,9 +14,9 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// From results and read views to messages.
+// This file converts results and read views to messages.
 
-// Timestamp is a point in time; the zero time is unset.
+// Timestamp converts t to a message. It returns nil for the zero time.
 func Timestamp(t time.Time) *timestamppb.Timestamp {
 	if t.IsZero() {
 		return nil
@@ -24,7 +24,7 @@ func Timestamp(t time.Time) *timestamppb.Timestamp {
 	return timestamppb.New(t)
 }
 
-// BalancesOf are the five sums of a bucket or budget.
+// BalancesOf converts the balances of a bucket or budget.
 func BalancesOf(b ledger.Balances) *cofferv1.Balances {
 	return &cofferv1.Balances{
 		FundedMinor: b.Funded, AvailableMinor: b.Available, ReservedMinor: b.Reserved,
@@ -47,7 +47,7 @@ func outcomeOf(key ledger.OrderKey, attempt uint32, o *ledger.Outcome) *cofferv1
 	}
 }
 
-// ResultOf is what an accepted command did.
+// ResultOf converts the result of an accepted command.
 func ResultOf(r *ledger.Result) *cofferv1.Outcome {
 	o := outcomeOf(r.Key, r.Attempt, &r.Outcome)
 	o.Replayed, o.Skipped = r.Replayed, r.Skipped
@@ -57,8 +57,7 @@ func ResultOf(r *ledger.Result) *cofferv1.Outcome {
 	return o
 }
 
-// ResolutionOf says what became of a command: it took effect, it was refused,
-// or it never happens.
+// ResolutionOf converts the result of a Resolve: applied, rejected or void.
 func ResolutionOf(r *ledger.Result) *cofferv1.ResolveResponse {
 	res := &cofferv1.ResolveResponse{Outcome: ResultOf(r)}
 	switch {
@@ -73,7 +72,7 @@ func ResolutionOf(r *ledger.Result) *cofferv1.ResolveResponse {
 	return res
 }
 
-// BudgetOf is a budget with the sum of its balances.
+// BudgetOf converts a budget and its total balances to a message.
 func BudgetOf(b *ledger.Budget, total ledger.Balances) *cofferv1.Budget {
 	return &cofferv1.Budget{
 		Budget: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), Policy: policyOf(&b.Policy),
@@ -96,7 +95,7 @@ func policyOf(p *ledger.Policy) *cofferv1.BudgetPolicy {
 	return m
 }
 
-// BucketsOf are the balances of a budget's buckets.
+// BucketsOf converts the balances of a budget's buckets.
 func BucketsOf(v *views.Budget) []*cofferv1.BucketBalances {
 	out := make([]*cofferv1.BucketBalances, len(v.Buckets))
 	for i := range v.Buckets {
@@ -109,8 +108,7 @@ func BucketsOf(v *views.Budget) []*cofferv1.BucketBalances {
 	return out
 }
 
-// AttemptsOf gives all attempts of a reservation as they are now, the first one first, with their
-// receipts.
+// AttemptsOf converts a reservation's attempts, in order and with their receipts.
 func AttemptsOf(now time.Time, r *ledger.Reservation) []*cofferv1.Reservation {
 	out := withoutReceipts(now, r)
 	for _, m := range out {
@@ -151,7 +149,7 @@ func receiptOf(key ledger.OrderKey, attempt uint32, r *ledger.Receipt) *cofferv1
 	return m
 }
 
-// EntryOf is a ledger entry.
+// EntryOf converts a ledger entry to a message.
 func EntryOf(e *views.Entry) *cofferv1.Entry {
 	m := &cofferv1.Entry{
 		Budget: e.Bucket.Budget.String(), Bucket: uint32(e.Bucket.Index), Seq: e.Seq, Type: entryTypes.To(e.Type), Time: Timestamp(e.Time),
@@ -165,7 +163,7 @@ func EntryOf(e *views.Entry) *cofferv1.Entry {
 	return m
 }
 
-// EventOf is an event as it goes over the wire.
+// EventOf converts an event to a message.
 func EventOf(e *event.Event) *cofferv1.Event {
 	return &cofferv1.Event{
 		Id: e.ID(), Type: e.Type(), Key: e.Key(), Sequence: e.Sequence(), NextSequence: e.Next(), Currency: e.Currency,
@@ -173,7 +171,7 @@ func EventOf(e *event.Event) *cofferv1.Event {
 	}
 }
 
-// ReplayOf is the replay of a budget, bucket by bucket.
+// ReplayOf converts a budget's replay to a response.
 func ReplayOf(r *audit.Replay) *cofferv1.ReplayResponse {
 	m := &cofferv1.ReplayResponse{
 		Budget: r.Budget.ID.String(), Currency: r.Budget.Currency, CutoffTime: Timestamp(r.Cutoff), Total: BalancesOf(r.Total), Ok: r.OK(), Snapshot: r.Snapshot,
@@ -193,7 +191,7 @@ func ReplayOf(r *audit.Replay) *cofferv1.ReplayResponse {
 	return m
 }
 
-// ChainOf is a replay as a proof of each bucket's hash chain.
+// ChainOf converts a replay to a response about each bucket's hash chain.
 func ChainOf(r *audit.Replay) *cofferv1.VerifyChainResponse {
 	m := &cofferv1.VerifyChainResponse{Budget: r.Budget.ID.String(), Ok: r.OK(), Buckets: make([]*cofferv1.BucketChain, len(r.Buckets))}
 	for i := range r.Buckets {
@@ -207,7 +205,7 @@ func ChainOf(r *audit.Replay) *cofferv1.VerifyChainResponse {
 	return m
 }
 
-// ExplanationOf is everything that happened to an order.
+// ExplanationOf converts an order's reservations and timeline to a response.
 func ExplanationOf(now time.Time, e *views.Explanation) *cofferv1.ExplainOrderResponse {
 	m := &cofferv1.ExplainOrderResponse{OrderId: e.Order, Timeline: TimelineOf(e)}
 	for i := range e.Reservations {
@@ -217,7 +215,7 @@ func ExplanationOf(now time.Time, e *views.Explanation) *cofferv1.ExplainOrderRe
 	return m
 }
 
-// TimelineOf is what happened to an order, step by step.
+// TimelineOf converts an order's timeline.
 func TimelineOf(e *views.Explanation) []*cofferv1.TimelineEvent {
 	out := make([]*cofferv1.TimelineEvent, len(e.Timeline))
 	for i := range e.Timeline {
@@ -236,7 +234,7 @@ func TimelineOf(e *views.Explanation) []*cofferv1.TimelineEvent {
 	return out
 }
 
-// ReportOf is the report of an audit.
+// ReportOf converts an audit report to a message.
 func ReportOf(r *audit.Report) *cofferv1.AuditReport {
 	m := &cofferv1.AuditReport{
 		Ok: r.OK(), Budgets: r.Budgets, Buckets: r.Buckets, Blocks: r.Blocks, Entries: r.Entries,

@@ -10,10 +10,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Jobs and facts, from messages and to messages.
-
-// QueueJobStates pairs the states of queued jobs.
-var QueueJobStates = pairs[cofferv1.QueueJobState, work.State]{
+// QueueJobStates maps the states of queued tasks.
+var QueueJobStates = enumMap[cofferv1.QueueJobState, work.State]{
 	{cofferv1.QueueJobState_QUEUE_JOB_STATE_READY, work.Ready},
 	{cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED, work.Leased},
 	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DONE, work.Done},
@@ -21,7 +19,7 @@ var QueueJobStates = pairs[cofferv1.QueueJobState, work.State]{
 	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DISCARDED, work.Discarded},
 }
 
-var factKinds = pairs[cofferv1.FactKind, fact.Kind]{
+var factKinds = enumMap[cofferv1.FactKind, fact.Kind]{
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, fact.PaymentSucceeded},
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_FAILED, fact.PaymentFailed},
 	{cofferv1.FactKind_FACT_KIND_ORDER_CANCELLED, fact.OrderCancelled},
@@ -32,15 +30,15 @@ var factKinds = pairs[cofferv1.FactKind, fact.Kind]{
 	{cofferv1.FactKind_FACT_KIND_ORDER_COMPLETED, fact.OrderCompleted},
 }
 
-// FactStates pairs the states of facts.
-var FactStates = pairs[cofferv1.FactState, fact.State]{
+// FactStates maps the states of facts.
+var FactStates = enumMap[cofferv1.FactState, fact.State]{
 	{cofferv1.FactState_FACT_STATE_PENDING, fact.Pending},
 	{cofferv1.FactState_FACT_STATE_APPLIED, fact.Applied},
 	{cofferv1.FactState_FACT_STATE_EXCEPTION, fact.Exception},
 	{cofferv1.FactState_FACT_STATE_RESOLVED, fact.Resolved},
 }
 
-// NewJobOf is the request that a message makes, checked.
+// NewJobOf converts and validates a task to enqueue.
 func NewJobOf(p work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection) {
 	r := work.Request{
 		Key: work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
@@ -63,7 +61,7 @@ func NewJobOf(p work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection
 	return r, r.Validate()
 }
 
-// JobOf is a job as a message. The token goes to the holder of the lease alone.
+// JobOf converts a task to a message. The lease token is included only if holder is true.
 func JobOf(j *work.Job, holder bool) *cofferv1.QueueJob {
 	m := &cofferv1.QueueJob{
 		Queue: j.Key.Queue, JobId: j.Key.ID, State: QueueJobStates.To(j.State), Payload: j.Payload,
@@ -84,7 +82,7 @@ func JobOf(j *work.Job, holder bool) *cofferv1.QueueJob {
 	return m
 }
 
-// QueueJobsOf are jobs of a queue; holder as in JobOf.
+// QueueJobsOf applies JobOf to each task.
 func QueueJobsOf(jobs []work.Job, holder bool) []*cofferv1.QueueJob {
 	out := make([]*cofferv1.QueueJob, len(jobs))
 	for i := range jobs {
@@ -93,7 +91,7 @@ func QueueJobsOf(jobs []work.Job, holder bool) []*cofferv1.QueueJob {
 	return out
 }
 
-// NewFactOf makes the fact that a caller tells.
+// NewFactOf converts a message to a new fact.
 func NewFactOf(tenant string, m *cofferv1.NewFact) fact.Fact {
 	f := fact.Fact{
 		ID: fact.ID{Tenant: tenant, Source: m.GetSource(), Event: m.GetEventId()}, Kind: factKinds.From(m.GetKind()), Order: m.GetOrderId(),
@@ -103,7 +101,7 @@ func NewFactOf(tenant string, m *cofferv1.NewFact) fact.Fact {
 	return f
 }
 
-// FactOf is a stored fact.
+// FactOf converts a stored fact to a message.
 func FactOf(r *fact.Row) *cofferv1.Fact {
 	m := &cofferv1.Fact{
 		Fact: &cofferv1.NewFact{
@@ -123,7 +121,7 @@ func FactOf(r *fact.Row) *cofferv1.Fact {
 	return m
 }
 
-// SubmittedOf is what became of one fact of a call.
+// SubmittedOf converts the result of submitting one fact.
 func SubmittedOf(s *jobs.Submitted) *cofferv1.SubmitFactsResult {
 	if s.Err != nil {
 		return &cofferv1.SubmitFactsResult{Result: &cofferv1.SubmitFactsResult_Error{Error: DetailOf(RejectionOf(s.Err))}}

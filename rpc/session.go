@@ -14,35 +14,33 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// sessionLife is how long a person stays logged in.
-const sessionLife = 12 * time.Hour
+// sessionLifetime is how long a login lasts.
+const sessionLifetime = 12 * time.Hour
 
-// Sessions keeps those of people for all nodes; *cluster.Cluster is one. A session is found
-// by the hash of its secret. It must be safe for concurrent use.
+// Sessions stores login sessions for all nodes, keyed by the hash of their secret. *cluster.Cluster implements it.
+// Implementations must be safe for concurrent use.
 type Sessions interface {
 	OpenSession(ctx context.Context, hash [32]byte, s schema.Session) error
-	// Session reads one; known is false where there is none, or none any more.
+	// Session returns a session. known is false if it does not exist or has ended.
 	Session(ctx context.Context, hash [32]byte) (s schema.Session, known bool, err error)
 	CloseSession(ctx context.Context, hash [32]byte) error
 }
 
-// Person is who uses a part of this process that calls the API for people, such as the web
-// console. The calls go through the same interceptors as those of programs, with the roles
-// of the person's token.
+// Person is a user of an in-process front end such as the web console. Their calls pass through the same interceptors
+// as external calls, with the roles of their token.
 type Person struct {
-	// Name is the id of the token, empty where the server asks for none.
+	// Name is the token's ID, or empty if authentication is off.
 	Name string
-	// Tenant is the only one that the person may act for, empty for any.
+	// Tenant is the only tenant that the user may act for, or empty for any.
 	Tenant string
 
-	entry *access.Entry // nil where the server asks for no tokens
+	entry *access.Entry // nil if authentication is off
 }
 
-// Login trades a token for a secret that stands for it until 12 hours have passed, the token
-// ends, or Logout comes, at each node over the store. known is false where the token is not
-// good. It is for servers that ask for tokens.
+// Login exchanges a token for a session secret that is valid on every node for 12 hours, or until Logout or the
+// token's expiry or revocation. known is false if the token is invalid. The server must have Tokens.
 func (s *Server) Login(ctx context.Context, token string) (secret string, known bool, err error) {
-	e, r := s.tokens.known([]string{bearer + token})
+	e, r := s.tokens.authenticate([]string{bearer + token})
 	if s.called != nil {
 		s.called(ctx, r == nil)
 	}
@@ -50,19 +48,19 @@ func (s *Server) Login(ctx context.Context, token string) (secret string, known 
 		return "", false, nil //nolint:nilerr // known says it
 	}
 	secret = rand.Text()
-	return secret, true, s.sessions.OpenSession(ctx, sha256.Sum256([]byte(secret)), schema.Session{Token: e.ID, Sum: e.Sum, Ends: time.Now().Add(sessionLife)})
+	return secret, true, s.sessions.OpenSession(ctx, sha256.Sum256([]byte(secret)), schema.Session{Token: e.ID, Sum: e.Sum, Ends: time.Now().Add(sessionLifetime)})
 }
 
-// Logout ends what Login began.
+// Logout ends a session.
 func (s *Server) Logout(ctx context.Context, secret string) error {
 	return s.sessions.CloseSession(ctx, sha256.Sum256([]byte(secret)))
 }
 
-// AsksForTokens reports whether a person has to log in.
+// AsksForTokens reports whether users must log in.
 func (s *Server) AsksForTokens() bool { return s.tokens != nil }
 
-// Person says who has a secret, with the rights that the token has now. known is false where
-// the session has ended, or the token is gone.
+// Person returns the user of a session, with their token's current roles. known is false if the session has ended or
+// the token is no longer valid.
 func (s *Server) Person(ctx context.Context, secret string) (p *Person, known bool, err error) {
 	if s.tokens == nil {
 		return &Person{}, true, nil
@@ -82,37 +80,37 @@ func (s *Server) Person(ctx context.Context, secret string) (p *Person, known bo
 	return p, true, nil
 }
 
-// May reports whether a person may make a call, as its interceptors would.
+// May reports whether the user is permitted to call the procedure.
 func (p *Person) May(procedure string) bool {
 	return p.entry == nil || mayCall(p.entry, procedure) == nil
 }
 
-type actingKey struct{}
+type actorKey struct{}
 
-// acting is the person that a call of this process is for, and the tenant that he chose.
-type acting struct {
+// actor is the user and the selected tenant of an in-process call.
+type actor struct {
 	*Person
 	tenant string
 }
 
-// actingIn is who a call is for; the zero value where it comes from outside.
-func actingIn(ctx context.Context) acting {
-	a, _ := ctx.Value(actingKey{}).(acting)
+// actorFrom returns the actor in ctx, or the zero value for an external call.
+func actorFrom(ctx context.Context) actor {
+	a, _ := ctx.Value(actorKey{}).(actor)
 	return a
 }
 
-// For lets a person make the calls of ctx with a client of InProcess, for a tenant; empty is
-// the tenant of those who name none.
+// For returns a context in which calls through [Server.InProcess] are made as p, for the given tenant. An empty
+// tenant selects the default.
 func (p *Person) For(ctx context.Context, tenant string) context.Context {
-	return context.WithValue(ctx, actingKey{}, acting{p, tenant})
+	return context.WithValue(ctx, actorKey{}, actor{p, tenant})
 }
 
-// InProcess is a client of the API without a network, for calls in the name of a Person.
+// InProcess returns an in-process API client for calls on behalf of a Person.
 func (s *Server) InProcess() *connect.Client {
 	return connect.NewClient(connectinprocess.New(s.rpc), func(next connect.ClientFunc) connect.ClientFunc {
 		return func(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
 			if info, ok := connect.CallInfoForClientContext(ctx); ok {
-				if tenant := actingIn(ctx).tenant; tenant != "" {
+				if tenant := actorFrom(ctx).tenant; tenant != "" {
 					info.RequestHeader().Set(client.TenantHeader, tenant)
 				}
 			}
@@ -121,15 +119,15 @@ func (s *Server) InProcess() *connect.Client {
 	})
 }
 
-// forOutside is an interceptor that a person's calls do not meet.
-func forOutside(i connect.ServerInterceptor) connect.ServerInterceptor {
+// externalOnly wraps i so that in-process calls on behalf of a Person bypass it.
+func externalOnly(i connect.ServerInterceptor) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
-		through := i(next)
+		wrapped := i(next)
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-			if actingIn(ctx).Person != nil {
+			if actorFrom(ctx).Person != nil {
 				return next(ctx, spec, stream)
 			}
-			return through(ctx, spec, stream)
+			return wrapped(ctx, spec, stream)
 		}
 	}
 }

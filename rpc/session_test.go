@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// sessions keeps them in a map.
+// sessions stores sessions in a map.
 type sessions map[[32]byte]schema.Session
 
 func (s sessions) OpenSession(_ context.Context, hash [32]byte, v schema.Session) error {
@@ -42,10 +42,9 @@ func (f *fakeStore) Spending(_ context.Context, id ledger.BudgetID, at []time.Ti
 	return &ledger.Budget{ID: id, Currency: "BRL"}, out, nil
 }
 
-// A person calls with the rights that the token has at that moment and for the tenant that he
-// chose, and meets none of the faults that programs meet.
+// A console user calls with their token's current roles and their selected tenant, and bypasses injected faults.
 func TestPerson(t *testing.T) {
-	r, store := &ring{t: t}, &fakeStore{}
+	r, store := &tokenStore{t: t}, &fakeStore{}
 	token := r.add("anna", access.EveryTenant, access.Auditor, time.Time{})
 	deps := allServices(r)
 	deps.Reader, deps.Sessions = store, sessions{}
@@ -83,7 +82,7 @@ func TestPerson(t *testing.T) {
 		t.Errorf("an auditor freezes a budget: %v", err)
 	}
 	r.revoke("anna")
-	r.add("anna", access.EveryTenant, access.Operator, time.Time{}) // another token of the same id
+	r.add("anna", access.EveryTenant, access.Operator, time.Time{}) // a new token with the same ID
 	if _, known, _ := s.Person(t.Context(), secret); known {
 		t.Error("a session outlives its token")
 	}

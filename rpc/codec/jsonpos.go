@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// before is what stands before a line and a column, in characters, both counted from 1.
-func before(b []byte, line, column int) []byte {
+// prefixBefore returns the part of b before a 1-based line and character column.
+func prefixBefore(b []byte, line, column int) []byte {
 	at := 0
 	for ; line > 1; line-- {
 		at += bytes.IndexByte(b[at:], '\n') + 1
@@ -21,15 +21,15 @@ func before(b []byte, line, column int) []byte {
 	return b[:at]
 }
 
-// around gives the innermost message that a JSON text has begun and not ended, and its field
-// whose value would come next, nil for none. All fields in the text must be those of md.
-func around(md protoreflect.MessageDescriptor, begun []byte) (in protoreflect.MessageDescriptor, next protoreflect.FieldDescriptor) {
+// enclosingField returns the innermost open message in a JSON prefix, and the field whose value comes next, or nil.
+// All fields in prefix must exist in md.
+func enclosingField(md protoreflect.MessageDescriptor, prefix []byte) (in protoreflect.MessageDescriptor, next protoreflect.FieldDescriptor) {
 	type level struct {
 		list bool
-		name string // of the member of an object whose value comes next
+		name string // the object key whose value comes next
 	}
 	var levels []level
-	d := json.NewDecoder(bytes.NewReader(begun))
+	d := json.NewDecoder(bytes.NewReader(prefix))
 	for token, err := d.Token(); err == nil; token, err = d.Token() {
 		top := len(levels) - 1
 		switch {
@@ -44,7 +44,7 @@ func around(md protoreflect.MessageDescriptor, begun []byte) (in protoreflect.Me
 			continue
 		}
 		if top >= 0 {
-			levels[top].name = "" // its value has ended
+			levels[top].name = "" // the value is complete
 		}
 	}
 	for _, l := range levels {

@@ -10,24 +10,23 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// get reads a page of the server.
+// get fetches a URL and checks its content type.
 func get(t *testing.T, url, contentType string) []byte {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	res, raw := answerTo(t, req)
+	res, raw := sendRaw(t, req)
 	if res.StatusCode != http.StatusOK || res.Header.Get("Content-Type") != contentType {
 		t.Fatalf("%s: %s, %s", url, res.Status, res.Header.Get("Content-Type"))
 	}
 	return raw
 }
 
-// What the server answers is what its description says, and every call that plain HTTP can
-// make is described.
+// Responses match the OpenAPI document, which covers every call available over plain HTTP.
 func TestOpenAPISaysWhatTheServerDoes(t *testing.T) {
-	w := newWorld(t)
+	w := newEnv(t)
 	doc, err := openapi3.NewLoader().LoadFromData(get(t, w.url+"/openapi.yaml", "application/yaml"))
 	if err != nil {
 		t.Fatal(err)

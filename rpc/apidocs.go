@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/openapi"
 )
 
-// mountDescription serves what the API is: for programs at /openapi.yaml, for people at
-// /docs. Neither needs a token, since both are in the source.
-func mountDescription(mux connecthttp.ServeMux) {
+// mountAPIDocs serves the OpenAPI document at /openapi.yaml and the HTML reference at /docs. Neither requires a
+// token, because both are in the public source.
+func mountAPIDocs(mux connecthttp.ServeMux) {
 	for path, file := range map[string]struct {
 		contentType string
 		content     []byte
