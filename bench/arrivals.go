@@ -6,19 +6,17 @@ import (
 	"time"
 )
 
-// schedule gives each arrival its number and the time it is due. It is safe
-// for concurrent use.
+// schedule assigns each arrival its index and due time. It is safe for concurrent use.
 type schedule struct {
 	mu    sync.Mutex
 	next  time.Time
-	end   time.Time // no arrival is due at or after it
+	end   time.Time // exclusive
 	n     uint64
-	limit uint64 // 0 is no limit
+	limit uint64 // 0 for no limit
 	gap   func() time.Duration
 }
 
-// newSchedule begins at start. A rate of 0 means that an arrival is due
-// whenever a caller is free.
+// newSchedule returns a schedule from start to end. With a rate of 0, an arrival is due whenever a caller is free.
 func newSchedule(cfg Config, start, end time.Time, limit uint64) *schedule {
 	s := &schedule{next: start, end: end, limit: limit}
 	if cfg.Rate == 0 {
@@ -27,14 +25,14 @@ func newSchedule(cfg Config, start, end time.Time, limit uint64) *schedule {
 	mean := float64(time.Second) / cfg.Rate
 	s.gap = func() time.Duration { return time.Duration(mean) }
 	if cfg.Arrivals != Constant {
-		r := rand.New(rand.NewPCG(cfg.Seed, 0x6172726976616c73)) // apart from the workload's
+		r := rand.New(rand.NewPCG(cfg.Seed, 0x6172726976616c73)) // independent of the workload's random stream
 		s.gap = func() time.Duration { return time.Duration(r.ExpFloat64() * mean) }
 	}
 	return s
 }
 
-// take is the next arrival: its number and when it is due, which may be long
-// past. ok is false at the end.
+// take returns the next arrival's index and due time, which may be in the past. ok is false when the schedule has
+// ended.
 func (s *schedule) take() (i uint64, due time.Time, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

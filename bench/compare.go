@@ -8,41 +8,40 @@ import (
 	"slices"
 )
 
-// postgresBest are the numbers of callers among which PostgreSQL's best is
-// looked for.
-var postgresBest = []int{4, 8, 16, 32, 64}
+// postgresCallers lists the caller counts tried to find PostgreSQL's best throughput.
+var postgresCallers = []int{4, 8, 16, 32, 64}
 
-// CompareConfig is a comparison: sides that run in turn.
+// CompareConfig describes a comparison of configurations (sides) that run alternately.
 type CompareConfig struct {
 	Base Config
-	// Sides are targets with settings, such as "node" or
-	// "executor,workload=grown". The first is divided by each of the others.
+	// Sides are targets with optional settings, such as "node" or "executor,workload=grown". Ratios compare the first
+	// with each of the others.
 	Sides []string
-	// Rounds is how often each side runs.
+	// Rounds is the number of runs per side.
 	Rounds int
 }
 
-// Comparison is what a comparison came to.
+// Comparison is the result of Compare.
 type Comparison struct {
 	Rounds int     `json:"rounds"`
 	Sides  []Side  `json:"sides"`
 	Ratios []Ratio `json:"ratios"`
 }
 
-// Side is one side with its results in order.
+// Side holds one side's results, in round order.
 type Side struct {
 	Name string `json:"name"`
-	// PerSecond are the commands per second of each round.
+	// PerSecond is the throughput of each round, in commands per second.
 	PerSecond []float64 `json:"commands_per_second"`
 	Median    float64   `json:"median_commands_per_second"`
 	Results   []*Result `json:"results"`
 	Audit     *Audit    `json:"audit"`
 
-	// best is the group of sides among which the best counts, "" for none.
-	best string
+	// group names the set of sides of which the best is reported, or is empty.
+	group string
 }
 
-// Spread is the lowest and the highest round, in commands per second.
+// Spread returns the lowest and highest throughput of all rounds, in commands per second.
 func (s *Side) Spread() (low, high float64) {
 	if len(s.PerSecond) == 0 {
 		return 0, 0
@@ -50,8 +49,7 @@ func (s *Side) Spread() (low, high float64) {
 	return slices.Min(s.PerSecond), slices.Max(s.PerSecond)
 }
 
-// Ratio is the first side's commands per second divided by another's, by
-// round: the median, and the lowest and highest round.
+// Ratio is the first side's throughput divided by another's, per round, with the median, minimum and maximum.
 type Ratio struct {
 	Of     string    `json:"of"`
 	To     string    `json:"to"`
@@ -59,16 +57,13 @@ type Ratio struct {
 	Low    float64   `json:"low"`
 	High   float64   `json:"high"`
 	Rounds []float64 `json:"rounds"`
-	// P99 is the first side's p99 latency divided by the other's, the median
-	// over rounds.
+	// P99 is the median over rounds of the first side's p99 latency divided by the other's.
 	P99 float64 `json:"p99_ratio"`
 }
 
-// maxRounds bounds a comparison.
 const maxRounds = 1000
 
-// sides expands the sides: PostgreSQL runs at the same callers and at those
-// among which its best is looked for.
+// sides returns each side's configuration. A PostgreSQL side is repeated for each count in postgresCallers.
 func (c CompareConfig) sides() ([]Config, []Side, error) {
 	if len(c.Sides) < 2 {
 		return nil, nil, fmt.Errorf("there is %d side to compare (allowed: 2 or more; name them, or add --vs)", len(c.Sides))
@@ -90,23 +85,23 @@ func (c CompareConfig) sides() ([]Config, []Side, error) {
 			cfgs, out = append(cfgs, cfg), append(out, Side{Name: name})
 			continue
 		}
-		cfgs, out = append(cfgs, cfg), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, cfg.Callers), best: name})
+		cfgs, out = append(cfgs, cfg), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, cfg.Callers), group: name})
 		if cfg.Rate != 0 || i == 0 {
 			continue
 		}
-		for _, n := range postgresBest {
+		for _, n := range postgresCallers {
 			if n == cfg.Callers {
 				continue
 			}
 			at := cfg
 			at.Callers = n
-			cfgs, out = append(cfgs, at), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, n), best: name})
+			cfgs, out = append(cfgs, at), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, n), group: name})
 		}
 	}
 	return cfgs, out, nil
 }
 
-// Validate names what is wrong with a comparison or one of its sides.
+// Validate reports errors in the comparison and its sides.
 func (c CompareConfig) Validate() error {
 	cfgs, sides, err := c.sides()
 	if err != nil {
@@ -121,8 +116,8 @@ func (c CompareConfig) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Compare opens all sides, runs them in turn (A B A B …), and audits each. A
-// side that is void makes the comparison void: the error is a *VoidError.
+// Compare opens all sides, runs them alternately (A B A B …) and audits each. It returns a *VoidError if any side
+// fails its checks or audit.
 func Compare(ctx context.Context, c CompareConfig, deps Deps) (out *Comparison, err error) {
 	cfgs, sides, err := c.sides()
 	if err != nil {
@@ -145,13 +140,13 @@ func Compare(ctx context.Context, c CompareConfig, deps Deps) (out *Comparison, 
 		for i, b := range benches {
 			b.cfg.Callers = cfgs[i].Callers
 			if cfgs[i].Target == "raw" {
-				b.likeExecutor(sides)
+				b.matchExecutor(sides)
 			}
 			r, err := b.Drive(ctx)
 			if err != nil {
 				return nil, fmt.Errorf("side %s: %w", sides[i].Name, err)
 			}
-			if _, again := b.target.(resetter); again { // before it starts from nothing
+			if _, resets := b.target.(resetter); resets { // audit before the next round resets the data
 				if r.Audit, err = b.Audit(ctx); err != nil {
 					return nil, fmt.Errorf("side %s: %w", sides[i].Name, err)
 				}
@@ -175,8 +170,7 @@ func Compare(ctx context.Context, c CompareConfig, deps Deps) (out *Comparison, 
 	return &Comparison{Rounds: c.Rounds, Sides: sides, Ratios: ratios(sides)}, nil
 }
 
-// openSide opens a side. Sides that differ in PostgreSQL's callers alone share
-// one server.
+// openSide opens a side. PostgreSQL sides that differ only in callers share one server.
 func openSide(ctx context.Context, cfg *Config, before []Config, open []*Bench, deps Deps) (*Bench, error) {
 	for i := range before {
 		same := *cfg
@@ -186,8 +180,8 @@ func openSide(ctx context.Context, cfg *Config, before []Config, open []*Bench, 
 		}
 	}
 	first := *cfg
-	if cfg.Target == "postgres" { // connections for the most callers
-		first.Callers = max(cfg.Callers, slices.Max(postgresBest))
+	if cfg.Target == "postgres" { // enough connections for the largest caller count
+		first.Callers = max(cfg.Callers, slices.Max(postgresCallers))
 	}
 	b, err := Open(ctx, first, deps)
 	if err == nil {
@@ -196,9 +190,8 @@ func openSide(ctx context.Context, cfg *Config, before []Config, open []*Bench, 
 	return b, err
 }
 
-// likeExecutor gives the raw engine the batches that the first side had in this
-// round, and as many callers as it has buckets: a group commit each.
-func (b *Bench) likeExecutor(sides []Side) {
+// matchExecutor gives the raw engine the first side's mean batch size for this round, and one caller per bucket.
+func (b *Bench) matchExecutor(sides []Side) {
 	if rs := sides[0].Results; len(rs) > 0 && rs[len(rs)-1].Batches != nil {
 		b.cfg.Batch = min(max(1, int(math.Round(rs[len(rs)-1].Batches.Mean))), maxBatch)
 	}
@@ -212,25 +205,24 @@ func (b *Bench) likeExecutor(sides []Side) {
 	}
 }
 
-// ratios divides the first side by each of the others, and by the best of
-// those that belong together.
+// ratios compares the first side with each other side, and with the best side of each group.
 func ratios(sides []Side) []Ratio {
 	var out []Ratio
 	best := map[string]*Side{}
 	var groups []string
 	for i := 1; i < len(sides); i++ {
 		s := &sides[i]
-		if s.best == "" || best[s.best] == nil {
+		if s.group == "" || best[s.group] == nil {
 			out = append(out, ratio(&sides[0], s, s.Name))
 		}
-		if s.best == "" {
+		if s.group == "" {
 			continue
 		}
-		if b := best[s.best]; b == nil {
-			groups = append(groups, s.best)
-			best[s.best] = s
+		if b := best[s.group]; b == nil {
+			groups = append(groups, s.group)
+			best[s.group] = s
 		} else if s.Median > b.Median {
-			best[s.best] = s
+			best[s.group] = s
 		}
 	}
 	for _, g := range groups {
@@ -255,7 +247,7 @@ func ratio(a, b *Side, to string) Ratio {
 	return r
 }
 
-// median of a list, 0 of none.
+// median returns the median of v, or 0 if v is empty.
 func median(v []float64) float64 {
 	if len(v) == 0 {
 		return 0

@@ -11,7 +11,7 @@ import (
 )
 
 func side(name, best string, perSecond ...float64) Side {
-	s := Side{Name: name, best: best, PerSecond: perSecond, Median: median(perSecond)}
+	s := Side{Name: name, group: best, PerSecond: perSecond, Median: median(perSecond)}
 	for range perSecond {
 		s.Results = append(s.Results, &Result{Latency: Percentiles{P99: 1 / s.Median}})
 	}
@@ -81,7 +81,7 @@ func TestCompareSides(t *testing.T) {
 		"rounds is 0":              {Base: base, Sides: []string{"node", "noop"}},
 		`target is "nowhere"`:      {Base: base, Sides: []string{"node", "nowhere"}, Rounds: 1},
 		"setting \"speed\" is unk": {Base: base, Sides: []string{"node", "node,speed=9"}, Rounds: 1},
-		"is no setting":            {Base: base, Sides: []string{"node", "node,fast"}, Rounds: 1},
+		"is not a setting":         {Base: base, Sides: []string{"node", "node,fast"}, Rounds: 1},
 		`setting callers is "x"`:   {Base: base, Sides: []string{"node", "node,callers=x"}, Rounds: 1},
 		"workload grown does not":  {Base: base, Sides: []string{"node", "raw,workload=grown"}, Rounds: 1},
 	} {
@@ -91,8 +91,7 @@ func TestCompareSides(t *testing.T) {
 	}
 }
 
-// Two configs of the executor and the raw engine run in turn; raw gets the
-// executor's batches.
+// Two executor configurations and the raw engine run alternately; raw uses the executor's batch size.
 func TestCompareRuns(t *testing.T) {
 	cfg := testConfig(t, "batch", "executor")
 	cfg.RunID, cfg.Tasks = "", 60
@@ -121,7 +120,7 @@ func TestCompareRuns(t *testing.T) {
 	}
 }
 
-// One void side voids the comparison.
+// One invalid side invalidates the comparison.
 func TestCompareIsVoid(t *testing.T) {
 	b := &Bench{cfg: testConfig(t, "hot", "executor"), target: &fake{audit: Audit{Problems: []string{"bad"}}, do: func(c []ledger.Command) []Reply {
 		return make([]Reply, len(c))

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Conditions are under what a figure was taken. Without them it says nothing.
+// Conditions describes the environment of a measurement.
 type Conditions struct {
 	CPU   string `json:"cpu"`
 	Cores int    `json:"cores"`
@@ -20,12 +20,11 @@ type Conditions struct {
 	OS      string `json:"os"`
 	Go      string `json:"go"`
 	Coffer  string `json:"coffer,omitempty"`
-	// Engine is what keeps the data, and how durable an answer is.
+	// Engine describes the storage engine and its durability.
 	Engine string `json:"engine"`
-	// FsyncMicros is the median time the disk takes to sync 4 KiB, in
-	// microseconds; 0 where the target is elsewhere.
+	// FsyncMicros is the median time to sync 4 KiB, in microseconds, or 0 for a remote target.
 	FsyncMicros int64 `json:"fsync_p50_micros,omitempty"`
-	// SameMachine: load and target share the cores.
+	// SameMachine reports whether the load generator and the target share CPUs.
 	SameMachine bool      `json:"same_machine"`
 	Time        time.Time `json:"time"`
 }
@@ -41,10 +40,10 @@ func conditions(cfg Config, deps Deps, t Target) Conditions {
 	return c
 }
 
-// fsyncProbes is how many syncs the median is taken from.
+// fsyncProbes is the number of syncs measured.
 const fsyncProbes = 31
 
-// fsyncMicros measures the disk that the store is on. 0 says that it cannot.
+// fsyncMicros returns the median sync time of the store's disk, or 0 on error.
 func fsyncMicros(cfg Config) int64 {
 	dir, remove, err := tempDir(cfg)
 	if err != nil {
@@ -72,7 +71,7 @@ func fsyncMicros(cfg Config) int64 {
 	return took[len(took)/2].Microseconds()
 }
 
-// cpuName is the processor's name where the system tells it.
+// cpuName returns the CPU model, or the architecture if the model is unknown.
 func cpuName() string {
 	f, err := os.Open("/proc/cpuinfo")
 	if err != nil {
@@ -87,8 +86,7 @@ func cpuName() string {
 	return runtime.GOARCH
 }
 
-// residentBytes is the memory of this process, 0 where the system does not
-// tell.
+// residentBytes returns this process's resident memory, or 0 if unknown.
 func residentBytes() uint64 {
 	b, err := os.ReadFile("/proc/self/statm") // in pages: size, resident, …
 	if err != nil {
@@ -105,19 +103,18 @@ func residentBytes() uint64 {
 	return pages * uint64(os.Getpagesize())
 }
 
-// processorTime is how long this process has kept processors busy, 0 where the
-// system does not tell.
+// processorTime returns this process's CPU time, or 0 if unknown.
 func processorTime() time.Duration {
 	b, err := os.ReadFile("/proc/self/stat")
 	if err != nil {
 		return 0
 	}
-	_, rest, _ := strings.Cut(string(b), ") ") // of the program's name
+	_, rest, _ := strings.Cut(string(b), ") ") // skip the command name
 	fields := strings.Fields(rest)
 	if len(fields) < 13 {
 		return 0
 	}
 	user, _ := strconv.ParseInt(fields[11], 10, 64)
 	system, _ := strconv.ParseInt(fields[12], 10, 64)
-	return time.Duration(user+system) * (time.Second / 100) // Linux counts hundredths on every machine
+	return time.Duration(user+system) * (time.Second / 100) // Linux always reports in units of 10 ms
 }

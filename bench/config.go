@@ -12,79 +12,74 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// Arrivals is the process by which calls become due.
+// Arrivals is the arrival process of the load.
 type Arrivals string
 
 // Arrival processes.
 const (
-	Poisson  Arrivals = "poisson"  // independent customers: gaps are exponential
-	Constant Arrivals = "constant" // a metronome
+	Poisson  Arrivals = "poisson"  // exponential gaps, as with independent customers
+	Constant Arrivals = "constant" // equal gaps
 )
 
-// Config is one run.
+// Config configures one run.
 type Config struct {
 	Workload string `json:"workload"`
 	Target   string `json:"target"`
-	// Rate is in tasks a second; 0 is "max": Callers who send as soon as they
-	// have their answer.
+	// Rate is in tasks per second. Zero means "max": each caller sends again as soon as it has a response.
 	Rate float64 `json:"rate_per_second"`
-	// PeakShare, if not 0, drives a first round at "max" and then one at this
-	// share of what it reached, with PeakCallers.
+	// PeakShare, if not 0, runs one round at "max" and a second at this fraction of that throughput, with
+	// PeakCallers.
 	PeakShare float64  `json:"peak_share,omitempty"`
 	Arrivals  Arrivals `json:"arrivals"`
-	// Callers is the number of callers at the rate "max", and otherwise the
-	// most tasks in work at once. An arrival that finds no free caller starts
-	// late, and its wait counts.
+	// Callers is the number of callers at the rate "max", and otherwise the maximum number of concurrent tasks. An
+	// arrival that finds no free caller starts late, and the wait counts as latency.
 	Callers int `json:"callers"`
-	// Warmup is driven and not counted, Duration counts.
+	// Warmup is the unmeasured time before the measured Duration.
 	Warmup   time.Duration `json:"warmup_ns"`
 	Duration time.Duration `json:"duration_ns"`
 	Seed     uint64        `json:"seed"`
-	// Tasks, if not 0, ends the load after so many, and all of them count.
+	// Tasks, if not 0, ends the load after that many tasks, all of which are measured.
 	Tasks int `json:"tasks,omitempty"`
 
-	// Batch is how many commands one call of the workload batch carries, and
-	// of every workload on the target raw.
+	// Batch is the number of commands per call for the batch workload and the raw target.
 	Batch int `json:"batch"`
-	// Buckets is the number of buckets of each budget, 0 for the workload's own.
+	// Buckets is the number of buckets per budget, or 0 for the workload's default.
 	Buckets int `json:"buckets"`
-	// Budgets and Exponent shape zipf: P(k) ∝ 1/(1+k)^Exponent. Above 1.
+	// Budgets and Exponent configure the zipf workload: P(k) ∝ 1/(1+k)^Exponent. Exponent must exceed 1.
 	Budgets  int     `json:"budgets"`
 	Exponent float64 `json:"exponent"`
-	// Preload is the number of reservations stored before (grown), or of holds
-	// that lapse during the run (expiry-storm).
+	// Preload is the number of reservations stored in advance (grown), or of holds that expire during the run
+	// (expiry-storm).
 	Preload int `json:"preload"`
-	// Orders is the number of orders of exhaust.
+	// Orders is the number of orders in the exhaust workload.
 	Orders int `json:"orders"`
-	// Duplicates and Lost are the shares of calls of lifecycle that come twice
-	// at once, and whose answer is lost so that they come again. 0 to 1.
+	// Duplicates is the fraction of lifecycle calls sent twice concurrently. Lost is the fraction whose response is
+	// dropped and that are retried.
 	Duplicates float64 `json:"duplicates"`
 	Lost       float64 `json:"lost"`
-	// Apart sends reserve and commit of a pair as two calls and not as one.
+	// Apart sends a reserve and its commit as two calls instead of one.
 	Apart bool `json:"apart"`
-	// File is the CSV file of the workload file.
+	// File is the CSV file for the "file" workload.
 	File string `json:"file,omitempty"`
 
 	// URL is the base URL of the target server.
 	URL string `json:"url,omitempty"`
-	// Protocol is what rpc clients speak: connect, grpc or grpcweb.
+	// Protocol is the RPC protocol: connect, grpc or grpcweb.
 	Protocol string `json:"protocol"`
-	// Unary sends each single command as a call of its own: the client does not
-	// gather concurrent ones into batches.
+	// Unary disables client-side batching.
 	Unary bool `json:"unary,omitempty"`
-	// Dir is where a target keeps its store; empty for a temporary directory.
+	// Dir is the directory for the target's store, or empty for a temporary one.
 	Dir string `json:"-"`
-	// DSN names a PostgreSQL to use, which needs the right to make a schema;
-	// empty starts a private one.
+	// DSN names a PostgreSQL server on which the user may create a schema. If empty, a private server is started.
 	DSN string `json:"-"`
-	// Pipeline lets PostgreSQL take the commands of one call in one
-	// transaction: one fsync a call, but one refusal undoes them all.
+	// Pipeline runs a call's commands in one PostgreSQL transaction. That takes one fsync per call, but one rejection
+	// rolls back all of them.
 	Pipeline bool `json:"pipeline,omitempty"`
-	// RunID makes the names of a run its own; empty for a random one.
+	// RunID makes the run's names unique. If empty, it is random.
 	RunID string `json:"run_id"`
 }
 
-// Bounds of a Config.
+// Limits for a Config.
 const (
 	maxCallers  = 1 << 16
 	maxRate     = 10_000_000
@@ -94,7 +89,7 @@ const (
 	maxDuration = 24 * time.Hour
 )
 
-// DefaultConfig is a short run of hot at full speed.
+// DefaultConfig returns a short run of the hot workload at the rate "max".
 func DefaultConfig() Config {
 	return Config{
 		Workload: "hot", Target: "node", Arrivals: Poisson, Callers: 64, Warmup: 2 * time.Second, Duration: 10 * time.Second,
@@ -103,7 +98,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate names every field that is out of range.
+// Validate returns an error that lists every invalid field.
 func (c Config) Validate() error {
 	oneOf := func(field, v string, names []string) error {
 		return bounds.Must(slices.Contains(names, v), field, strconv.Quote(v), strings.Join(names, ", "))
@@ -129,11 +124,11 @@ func (c Config) Validate() error {
 		bounds.Must(c.Duration > 0 && c.Duration <= maxDuration, "duration", c.Duration, "more than 0, up to "+maxDuration.String()),
 		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file with the workload file, and only there"),
 		bounds.Must(c.Target != "server" || c.URL != "", "url", `""`, "the server's base URL"),
-	}, c.combination()...)...)
+	}, c.combinationErrors()...)...)
 }
 
-// combination names what does not go together.
-func (c Config) combination() (errs []error) {
+// combinationErrors returns an error for each invalid combination of settings.
+func (c Config) combinationErrors() (errs []error) {
 	if c.Target == "rmw" && c.Workload != "hot" && c.Workload != "zipf" {
 		errs = append(errs, fmt.Errorf("workload %s does not run on the target rmw (allowed: hot, zipf)", c.Workload))
 	}
@@ -160,7 +155,7 @@ func (c Config) combination() (errs []error) {
 	return errs
 }
 
-// rateName is the rate as people write it.
+// rateName formats the rate for display.
 func (c Config) rateName() string {
 	if c.PeakShare > 0 && c.Rate > 0 {
 		return fmt.Sprintf("%.0f (%.0f %% of the peak)", c.Rate, 100*c.PeakShare)
@@ -171,12 +166,12 @@ func (c Config) rateName() string {
 	return strconv.FormatFloat(c.Rate, 'g', -1, 64)
 }
 
-// clientName says how commands reach the target.
+// clientName describes how commands reach the target.
 func (c Config) clientName() string {
 	switch c.Target {
 	case "node", "server", "noop":
 		if c.Unary {
-			return c.Protocol + ", a call a command"
+			return c.Protocol + ", one call per command"
 		}
 		return c.Protocol + ", concurrent commands gathered into batches"
 	case "postgres":
@@ -187,11 +182,10 @@ func (c Config) clientName() string {
 	return "in process"
 }
 
-// PeakCallers is the most tasks in work at once at a rate, where nothing else
-// is said: so many that arrivals do not wait for callers.
+// PeakCallers is the default concurrency limit at a fixed rate, high enough that arrivals do not wait for callers.
 const PeakCallers = 4096
 
-// ParseRate reads a rate: max, a number, or a share of the peak such as 50%.
+// ParseRate sets the rate from s: "max", a number, or a percentage of the peak such as "50%".
 func (c *Config) ParseRate(s string) error {
 	c.Rate, c.PeakShare = 0, 0
 	if s == "max" || s == "" {
@@ -210,8 +204,8 @@ func (c *Config) ParseRate(s string) error {
 	return nil
 }
 
-// With is the config with one side's settings: a target, or a target and
-// settings, such as "executor,workload=grown,preload=1000000".
+// With returns a copy of c with a side's target and settings applied, such as
+// "executor,workload=grown,preload=1000000".
 func (c Config) With(side string) (Config, error) {
 	parts := strings.Split(side, ",")
 	if parts[0] != "" && !strings.Contains(parts[0], "=") {
@@ -221,7 +215,7 @@ func (c Config) With(side string) (Config, error) {
 	for _, p := range parts {
 		name, v, ok := strings.Cut(p, "=")
 		if !ok {
-			return c, fmt.Errorf("side %.80q: %.40q is no setting (allowed: target,name=value,…)", side, p)
+			return c, fmt.Errorf("side %.80q: %.40q is not a setting (allowed: target,name=value,…)", side, p)
 		}
 		if err := c.set(name, v); err != nil {
 			return c, fmt.Errorf("side %.80q: %w", side, err)

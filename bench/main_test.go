@@ -21,16 +21,16 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	napper = func() (func(time.Duration), func()) { return time.Sleep, func() {} }
+	sleeperFactory = func() (func(time.Duration), func()) { return time.Sleep, func() {} }
 	testengine.Main(m)
 }
 
-// openMem opens an engine in memory.
+// openMem opens an in-memory engine.
 func openMem(context.Context, string) (kv.Store, error) {
 	return embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), CacheBytes: 8 << 20, MemTableBytes: 4 << 20})
 }
 
-// memDeps are engines and nodes in memory.
+// memDeps returns in-memory engines and nodes.
 func memDeps() Deps {
 	return Deps{
 		OpenEngine: openMem,
@@ -77,7 +77,7 @@ func startNode(ctx context.Context, _ string) (string, func() error, error) {
 	}
 }
 
-// testConfig is a run that ends by itself.
+// testConfig returns the configuration of a finite run.
 func testConfig(t *testing.T, workload, target string) Config {
 	t.Helper()
 	cfg := DefaultConfig()
@@ -87,7 +87,7 @@ func testConfig(t *testing.T, workload, target string) Config {
 	return cfg
 }
 
-// fake is a target that answers what a test says.
+// fake is a target with scripted replies.
 type fake struct {
 	mu      sync.Mutex
 	do      func(cmds []ledger.Command) []Reply

@@ -12,28 +12,29 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// Figures are what is known of a budget that several regions use, and of their network. Round trips are there and back.
+// Figures holds the inputs of the multi-region latency model: a budget's load and the network's round-trip times.
 type Figures struct {
-	// Local is a round trip within a datacenter, Satellite one from there to the satellite, which keeps a copy of
-	// the log, and Between one to another region.
+	// Local is the round-trip time within a datacenter, Satellite to the satellite that replicates the log, and
+	// Between to another region.
 	Local     time.Duration `json:"local_ns"`
 	Satellite time.Duration `json:"satellite_ns"`
 	Between   time.Duration `json:"between_ns"`
-	// Store is what a batch takes beside its round trips: a synced write, above all.
+	// Store is the time per batch besides round trips, mainly a synced write.
 	Store time.Duration `json:"store_ns"`
-	// Command is what each command adds to its batch.
+	// Command is the time that each command adds to its batch.
 	Command time.Duration `json:"command_ns"`
-	// Conflicts is how many transactions are refused for each batch, and run again.
+	// Conflicts is the mean number of transaction retries per batch.
 	Conflicts float64 `json:"conflict_rate"`
-	// Rate is how many commands come in a second, from all regions evenly. 0: one caller, who waits for each answer.
+	// Rate is the number of commands per second, spread evenly over the regions. Zero means one sequential caller.
 	Rate float64 `json:"rate_per_second"`
-	// Buckets are those of the budget. A node has batches of four of them in flight; more need more nodes.
+	// Buckets is the budget's number of buckets. A node runs batches for four at a time, so more buckets need more
+	// nodes.
 	Buckets int `json:"buckets"`
-	// Transfer is how long money waits at most until it leaves for another region.
+	// Transfer is the maximum delay before a transfer to another region starts.
 	Transfer time.Duration `json:"transfer_ns"`
 }
 
-// Validate names every figure that is out of range.
+// Validate returns an error that lists every invalid field.
 func (f *Figures) Validate() error {
 	const longest = 10 * time.Second
 	return errors.Join(
@@ -49,68 +50,67 @@ func (f *Figures) Validate() error {
 	)
 }
 
-// The two ways to run a budget in several regions.
+// Deployment modes for a multi-region budget.
 const (
 	OneCluster = "one cluster"
 	Shares     = "shares"
 )
 
-// Forecast is what one way comes to. Latencies are medians of a reserve; nothing is said of slower ones.
+// Forecast is the model's prediction for one deployment mode. Latencies are medians of a reserve; tails are not
+// modelled.
 type Forecast struct {
 	Regions int    `json:"regions"`
 	Way     string `json:"way"`
-	// Overloaded: more commands come than the buckets take, and there is no latency to tell.
+	// Overloaded reports that the rate exceeds the buckets' capacity, so there are no latencies.
 	Overloaded bool `json:"overloaded,omitempty"`
-	// Home is for a caller in the region that runs the command. Away is for one in another region who calls there, and
-	// FarNode for one who calls a node of his own region, which works on the cluster from afar.
+	// Home is the latency for a caller in the region that runs the command. Away is for a caller in another region
+	// who calls that region. FarNode is for such a caller who uses a local node of the remote cluster.
 	Home    float64 `json:"home_p50_seconds,omitempty"`
 	Away    float64 `json:"away_p50_seconds,omitempty"`
 	FarNode float64 `json:"far_node_p50_seconds,omitempty"`
-	// Elsewhere is the part of all callers who are away, where as many come from each region. With shares a command runs
-	// in its customer's region.
+	// Elsewhere is the fraction of callers in other regions, assuming an even spread. It is 0 with shares, where a
+	// command runs in its customer's region.
 	Elsewhere float64 `json:"elsewhere_share"`
-	// Bucket and Budget are bounds, and no predictions: the most commands a second that round trips allow. Busy processors,
-	// of nodes or of the cluster, allow fewer.
+	// Bucket and Budget are upper bounds on commands per second, set by round trips. CPU limits may lower them.
 	Bucket float64 `json:"bucket_commands_per_second"`
 	Budget float64 `json:"budget_commands_per_second"`
-	// Arrival is after how long, at most, money is in a region that has too little, while all regions answer. Keep is for
-	// how many orders a region should have money left when more is asked for: those that come until then.
+	// Arrival is the maximum time for money to reach a region that is running low, while all regions are reachable.
+	// Keep is the number of orders that arrive in that time, for which a region should keep money in reserve.
 	Arrival float64 `json:"arrival_seconds,omitempty"`
 	Keep    int     `json:"keep_orders,omitempty"`
 }
 
-// Forecast says what to expect of both ways with a number of regions. It is a pure function of the figures.
+// Forecast predicts both deployment modes for a number of regions. It is a pure function of f.
 //
-// A command runs in a batch of its bucket, of which one is in flight, and which takes what came while the last one ran
-// (shard/doc.go). A batch is one transaction: a read version, all reads at once, and a commit (ledger/store/doc.go). With
-// regions, FoundationDB asks the logs of the satellite, too, before it gives a read version: so the satellite's distance is
-// in a command twice. So is that of a node in another region, which reads near.
+// Each bucket has one batch in flight, which contains the commands that arrived during the previous one
+// (shard/doc.go). A batch is one transaction: a read version, parallel reads and a commit (ledger/store/doc.go). With
+// regions, FoundationDB also contacts the satellite's logs for a read version, so a command pays the satellite round
+// trip twice. A node in another region likewise pays its distance twice, because its reads are local.
 //
-//	trips  = 3 Local + 2 Satellite        with one cluster
-//	         3 Local                      with shares
+//	trips  = 3 Local + 2 Satellite with one cluster, 3 Local with shares
 //	batch  = (1 + Conflicts) · (trips + Store + n · Command)
-//	n      = commands that come to a bucket during a batch, 1 to 512
-//	busy   = n / (n + e⁻ⁿ)                the part of the time in which a batch runs
+//	n      = commands that reach a bucket during a batch, 1 to 512
+//	busy   = n / (n + e⁻ⁿ), the fraction of time in which a batch runs
 //	median = batch · (2 − 1 / (2 busy)), at least one batch
 //
-// The last two lines are for orders that come independently of each other (a Poisson process): the bucket rests after a
-// batch during which none came, and who meets a batch waits for what is left of it, on the average half, and then for his own.
+// The last two lines assume Poisson arrivals. A bucket is idle after a batch with no arrivals, and a command that
+// arrives during a batch waits for the rest of it, half on average, and then for its own.
 //
-// TestModelAgainstCluster in cmd/coffer compares the latencies at home with a cluster 10 and 30 ms away, and with a satellite
-// 100 ms away: the model says 2 to 15 % less than is measured.
+// TestModelAgainstCluster in cmd/coffer checks Home against a cluster 10 and 30 ms away and a satellite 100 ms away.
+// The model predicts 2 to 15% less than the measured latency.
 func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 	near, far := 3*f.Local, 2*f.Between
-	one := near + 2*f.Satellite
+	clusterTrips := near + 2*f.Satellite
 	cluster = Forecast{Regions: regions, Way: OneCluster, Elsewhere: 1 - 1/float64(regions)}
-	cluster.Home, cluster.Bucket = f.bucket(one, f.Rate)
-	cluster.FarNode, _ = f.bucket(one+far, f.Rate)
+	cluster.Home, cluster.Bucket = f.bucket(clusterTrips, f.Rate)
+	cluster.FarNode, _ = f.bucket(clusterTrips+far, f.Rate)
 	cluster.Budget = cluster.Bucket * float64(f.Buckets)
 
 	shares = Forecast{Regions: regions, Way: Shares}
 	rate := f.Rate / float64(regions)
 	shares.Home, shares.Bucket = f.bucket(near, rate)
 	shares.Budget = shares.Bucket * float64(f.Buckets*regions)
-	// The giver's question and the transfer are a round trip each; its two commands are a batch each.
+	// The sender's poll and the transfer take one round trip each, and the transfer's two commands one batch each.
 	if !math.IsInf(shares.Home, 1) {
 		shares.Arrival = (f.Transfer + far).Seconds() + 2*shares.Home
 		shares.Keep = int(math.Ceil(rate * shares.Arrival))
@@ -126,22 +126,23 @@ func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 	return cluster, shares
 }
 
-// bucket is the median latency of a command, infinite where too many come, and the most commands a second of one bucket.
-func (f *Figures) bucket(trips time.Duration, rate float64) (median, most float64) {
+// bucket returns a command's median latency, which is infinite on overload, and one bucket's capacity in commands per
+// second.
+func (f *Figures) bucket(trips time.Duration, rate float64) (median, capacity float64) {
 	limit := float64(shard.DefaultConfig().BatchLimit)
 	runs := 1 + f.Conflicts
 	fixed, each := runs*(trips+f.Store).Seconds(), runs*f.Command.Seconds()
-	most = limit / (fixed + limit*each)
-	if rate /= float64(f.Buckets); rate >= most {
-		return math.Inf(1), most
+	capacity = limit / (fixed + limit*each)
+	if rate /= float64(f.Buckets); rate >= capacity {
+		return math.Inf(1), capacity
 	}
 	batch := max(fixed+each, fixed/(1-each*rate)) // n = rate · batch, solved for batch
 	n := rate * batch
 	busy := n / (n + math.Exp(-n))
-	return batch * max(1, 2-1/(2*busy)), most
+	return batch * max(1, 2-1/(2*busy)), capacity
 }
 
-// Fit sets Store to what a run in one datacenter says: one of the workload hot, with one caller or at a rate.
+// Fit estimates Store from a single-datacenter run of the hot workload, with one caller or at a fixed rate.
 func (f *Figures) Fit(r *Result) error {
 	if r.Config.Workload != "hot" || r.Config.Buckets > 1 || r.Config.Rate == 0 && r.Config.Callers != 1 {
 		return fmt.Errorf("the run is of the workload %.40q with %d callers at the rate %s (allowed: hot with one bucket, and with 1 caller or a --rate)",

@@ -9,7 +9,7 @@ import (
 
 const ms = time.Millisecond
 
-// byHand are figures with which everything can be reckoned by hand: a batch near home takes 10 ms.
+// byHand returns inputs that are easy to compute by hand: a local batch takes 10 ms.
 func byHand() Figures {
 	return Figures{Local: 2 * ms, Satellite: 5 * ms, Between: 80 * ms, Store: 4 * ms, Buckets: 1, Transfer: 6 * time.Second}
 }
@@ -24,7 +24,7 @@ func near(t *testing.T, what string, got, want float64) {
 func TestForecast(t *testing.T) {
 	f := byHand()
 	cluster, shares := f.Forecast(2)
-	near(t, "home, one cluster", cluster.Home, 0.020) // the satellite's distance twice
+	near(t, "home, one cluster", cluster.Home, 0.020) // two satellite round trips
 	near(t, "away, one cluster", cluster.Away, 0.100)
 	near(t, "a far node", cluster.FarNode, 0.180)
 	near(t, "one bucket, one cluster", cluster.Bucket, 512/0.020)
@@ -45,13 +45,13 @@ func TestForecast(t *testing.T) {
 	}
 }
 
-// Commands make their batch longer, and so the next one larger. Beyond what a bucket takes there is no latency.
+// More commands lengthen a batch, which enlarges the next one. Beyond a bucket's capacity there is no latency.
 func TestForecastOfLoad(t *testing.T) {
 	f := byHand()
 	f.Satellite, f.Command = 0, ms
 	for _, tc := range []struct{ rate, home float64 }{
-		{0, 0.011}, {1, 0.011}, // mostly idle: one command a batch
-		{500, 1.5 * 0.020}, // ten commands add as much as the rest takes
+		{0, 0.011}, {1, 0.011}, // mostly idle: one command per batch
+		{500, 1.5 * 0.020}, // ten commands double the batch time
 		{980, 1.5 * 0.500},
 	} {
 		f.Rate = tc.rate
@@ -59,14 +59,14 @@ func TestForecastOfLoad(t *testing.T) {
 			t.Errorf("at %g commands/s home is %g, want %g", tc.rate, cluster.Home, tc.home)
 		}
 	}
-	f.Rate = 1500 // a bucket takes 512 in 522 ms
+	f.Rate = 1500 // a bucket's capacity is 512 commands per 522 ms
 	cluster, shares := f.Forecast(2)
 	if !cluster.Overloaded || cluster.Home != 0 || cluster.Away != 0 || cluster.FarNode != 0 || shares.Overloaded || shares.Keep == 0 {
 		t.Errorf("%+v\n%+v", cluster, shares)
 	}
 }
 
-// What a run says of the store gives the run's median again.
+// The fitted Store reproduces the run's median.
 func TestFit(t *testing.T) {
 	for _, cfg := range []Config{{Workload: "hot", Callers: 1}, {Workload: "hot", Callers: 64, Rate: 300}} {
 		f := byHand()

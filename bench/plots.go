@@ -15,14 +15,12 @@ import (
 	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// Plots of a report: inline SVG, so that it opens offline. It is drawn as wide as a
-// phone shows it, so that its text can be read there, too.
+// Plots are inline SVG, so that a report works offline. They are sized to stay legible on a phone.
 const (
 	plotWidth  = 14 * vg.Centimeter
 	plotHeight = 7 * vg.Centimeter
 	plotText   = 10 // points
-	// plotMargin stays free on all sides: a reader's font may be wider than the one
-	// that the plot was laid out with.
+	// plotMargin leaves room for a viewer's font that is wider than the layout font.
 	plotMargin = 6 // points
 )
 
@@ -33,8 +31,7 @@ var (
 	plotGrey = color.RGBA{R: 0xd8, G: 0xd8, B: 0xd8, A: 0xff}
 )
 
-// figure is a plot and the names of its curves. These stand in the page, above
-// the plot, where no curve can cross them.
+// figure is a plot and its legend. The legend goes above the plot, where no curve can cross it.
 type figure struct {
 	Keys []curveKey
 	SVG  template.HTML
@@ -43,7 +40,7 @@ type figure struct {
 
 type curveKey struct{ Name, Color string }
 
-// newFigure has no title: the page has a heading above it.
+// newFigure returns a figure with axis labels. It has no title because the page has a heading.
 func newFigure(x, y string) *figure {
 	p := plot.New()
 	p.X.Label.Text, p.Y.Label.Text = x, y
@@ -54,15 +51,14 @@ func newFigure(x, y string) *figure {
 		a.Label.Padding = plotText / 2
 		a.LineStyle.Color, a.Tick.LineStyle.Color = plotInk, plotInk
 	}
-	p.Y.LineStyle.Width, p.Y.Tick.Length = 0, 0 // the grid says it
+	p.Y.LineStyle.Width, p.Y.Tick.Length = 0, 0 // the grid replaces the axis line
 	grid := plotter.NewGrid()
 	grid.Horizontal.Color, grid.Vertical.Color = plotGrey, plotGrey
 	p.Add(grid)
 	return &figure{plot: p}
 }
 
-// roundUp is the next number at or above v > 0 that is 1, 2 or 5 times a power
-// of ten.
+// roundUp rounds v > 0 up to 1, 2 or 5 times a power of ten.
 func roundUp(v float64) float64 {
 	power := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, step := range []float64{1, 2, 5} {
@@ -86,7 +82,7 @@ func fromZero(a *plot.Axis, high float64) {
 	a.Tick.Marker, a.Min, a.Max = ticks, 0, ticks[len(ticks)-1].Value
 }
 
-// logarithmic sets an axis from a tick below low > 0 to one above high.
+// logarithmic sets a logarithmic axis that covers low to high. low must be positive.
 func logarithmic(a *plot.Axis, low, high float64) {
 	var ticks plot.ConstantTicks
 	for v := roundUp(low / 2.5); v <= 2.5*high; v = roundUp(1.5 * v) {
@@ -95,15 +91,15 @@ func logarithmic(a *plot.Axis, low, high float64) {
 	a.Scale, a.Tick.Marker, a.Min, a.Max = plot.LogScale{}, ticks, ticks[0].Value, ticks[len(ticks)-1].Value
 }
 
-// axisNumber is a number with the digits that a reader of an axis wants.
+// axisNumber formats an axis label.
 func axisNumber(v float64) string {
 	if v < 1000 {
 		return strconv.FormatFloat(v, 'g', 3, 64)
 	}
-	return grouped(v)
+	return formatThousands(v)
 }
 
-// draw draws the plot as an element for a page, without the XML prolog.
+// draw renders the plot as inline SVG, without the XML prolog.
 func (f *figure) draw() (*figure, error) {
 	c := vgsvg.New(plotWidth, plotHeight)
 	f.plot.Draw(draw.Crop(draw.New(c), plotMargin, -plotMargin, plotMargin, -plotMargin))
@@ -113,13 +109,13 @@ func (f *figure) draw() (*figure, error) {
 	}
 	at := bytes.Index(b.Bytes(), []byte("<svg"))
 	if at < 0 {
-		return nil, fmt.Errorf("draw plot: the drawing is no SVG")
+		return nil, fmt.Errorf("draw plot: the output is not SVG")
 	}
 	f.SVG = template.HTML(b.Bytes()[at:]) //nolint:gosec // our own drawing
 	return f, nil
 }
 
-// line adds a curve; one without points is left out.
+// line adds a curve, unless it has no points.
 func (f *figure) line(pts plotter.XYs, c color.RGBA, name string) error {
 	if len(pts) == 0 {
 		return nil
@@ -134,7 +130,7 @@ func (f *figure) line(pts plotter.XYs, c color.RGBA, name string) error {
 	return nil
 }
 
-// throughputPlot is answers a second over time, and where the warm-up ends.
+// throughputPlot plots commands per second over time and marks the end of the warm-up.
 func throughputPlot(r *Result) (*figure, error) {
 	f := newFigure("seconds", "commands/s")
 	var ok, bad plotter.XYs
@@ -164,8 +160,7 @@ func throughputPlot(r *Result) (*figure, error) {
 	return f.draw()
 }
 
-// latencyPlot is latency by percentile, from the median on; each unit to the
-// right is one nine more.
+// latencyPlot plots latency by percentile from the median up, with one more nine per unit.
 func latencyPlot(r *Result) (*figure, error) {
 	f := newFigure("percentile", "milliseconds")
 	var ticks plot.ConstantTicks
@@ -191,8 +186,7 @@ func latencyPlot(r *Result) (*figure, error) {
 	return f.draw()
 }
 
-// batchPlot is how many batches had how many commands; nil where the target did
-// not tell.
+// batchPlot plots the distribution of batch sizes. It returns nil if the target reports none.
 func batchPlot(r *Result) (*figure, error) {
 	if r.Batches == nil {
 		return nil, nil //nolint:nilnil // there is no such plot
@@ -200,11 +194,11 @@ func batchPlot(r *Result) (*figure, error) {
 	f := newFigure("commands in a batch, up to", "batches")
 	var values plotter.Values
 	var names []string
-	most := 0.0
+	maxCount := 0.0
 	for _, s := range r.Batches.Sizes {
 		values = append(values, float64(s.Count))
 		names = append(names, strconv.Itoa(s.UpTo))
-		most = max(most, float64(s.Count))
+		maxCount = max(maxCount, float64(s.Count))
 	}
 	bars, err := plotter.NewBarChart(values, vg.Points(20))
 	if err != nil {
@@ -213,6 +207,6 @@ func batchPlot(r *Result) (*figure, error) {
 	bars.Color, bars.LineStyle.Width = plotBlue, 0
 	f.plot.Add(bars)
 	f.plot.NominalX(names...)
-	fromZero(&f.plot.Y, most)
+	fromZero(&f.plot.Y, maxCount)
 	return f.draw()
 }

@@ -14,7 +14,7 @@ import (
 	"gonum.org/v1/plot/vg"
 )
 
-// box is a part of a plot, in points from its lower left corner.
+// box is a rectangle in a plot, in points from the lower left corner.
 type box struct{ left, bottom, right, top float64 }
 
 func (b box) holds(x, y float64) bool {
@@ -36,8 +36,7 @@ func numeric(t *testing.T, s string) float64 {
 	return v
 }
 
-// textBoxes gives where a plot's texts are, for a font that is a tenth wider than
-// the one it was laid out with.
+// textBoxes returns the bounds of a plot's labels, assuming a font 10% wider than the layout font.
 func textBoxes(t *testing.T, svg string) map[string]box {
 	t.Helper()
 	out := map[string]box{}
@@ -46,7 +45,7 @@ func textBoxes(t *testing.T, svg string) map[string]box {
 		text := html.UnescapeString(m[5])
 		face := font.DefaultCache.Lookup(font.Font{Typeface: "Liberation", Variant: "Sans"}, vg.Length(size))
 		b := box{x, y, x + 1.1*face.Width(text).Points(), y + 0.7*size}
-		if m[1] != "" { // it is read upwards
+		if m[1] != "" { // rotated text
 			b = box{-b.top, b.left, -b.bottom, b.right}
 		}
 		out[text] = b
@@ -54,8 +53,7 @@ func textBoxes(t *testing.T, svg string) map[string]box {
 	return out
 }
 
-// The texts and curves of a report's plots are inside their pictures and off each
-// other, and a table that is wider than a phone can be moved there.
+// Labels and curves stay inside their plots and do not overlap, and wide tables scroll.
 func TestReportIsReadable(t *testing.T) {
 	r := &Result{
 		Config: Config{Workload: "lifecycle", Target: "executor", Warmup: time.Second},
@@ -100,7 +98,7 @@ func TestReportIsReadable(t *testing.T) {
 	}
 }
 
-// checkCurve walks along a curve.
+// checkCurve checks that a curve stays within bounds and avoids the labels.
 func checkCurve(t *testing.T, points string, inside box, boxes map[string]box) {
 	t.Helper()
 	var x, y float64

@@ -9,41 +9,38 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Histograms hold microseconds up to ten minutes with three digits.
+// Histograms hold microseconds up to ten minutes, with three significant digits.
 const (
 	histLowest  = 1
 	histHighest = int64(10 * time.Minute / time.Microsecond)
 	histDigits  = 3
 )
 
-// recorders is over how many recorders callers are spread, so that they do
-// not wait for each other.
+// recorders is the number of recorders that callers share, to reduce lock contention.
 const recorders = 16
 
 func newHist() *hdr.Histogram { return hdr.New(histLowest, histHighest, histDigits) }
 
-// record adds a duration, at most the highest a histogram holds.
+// record adds a duration, clamped to the histogram's range.
 func record(h *hdr.Histogram, d time.Duration) {
-	_ = h.RecordValue(min(max(int64(d/time.Microsecond), histLowest), histHighest)) // in range
+	_ = h.RecordValue(min(max(int64(d/time.Microsecond), histLowest), histHighest)) // cannot fail after clamping
 }
 
-// recorder collects what some of the callers saw. It is safe for concurrent
-// use.
+// recorder collects the measurements of some callers. It is safe for concurrent use.
 type recorder struct {
 	mu     sync.Mutex
-	hists  map[string]*hdr.Histogram // by operation, and "phase:" and the phase
+	hists  map[string]*hdr.Histogram // by operation or by "phase:NAME"
 	all    *hdr.Histogram
-	counts map[string]uint64 // of commands, by outcome
+	counts map[string]uint64 // commands by outcome
 	calls  uint64
 	tasks  uint64
-	// tasksInTime and inTime are the tasks finished and the commands answered
-	// within the counted window.
-	tasksInTime, inTime uint64
-	late                uint64 // arrivals that found no free caller
-	ticks               []tick
-	tally               tally
-	keys                map[hotKey]uint64
-	faults              []string
+	// tasksInWindow and commandsInWindow count completions within the measured window.
+	tasksInWindow, commandsInWindow uint64
+	late                            uint64 // arrivals that found no free caller
+	ticks                           []tick
+	tally                           tally
+	keys                            map[hotKey]uint64
+	problems                        []string
 }
 
 // hotKey is a bucket, the unit of contention.
@@ -55,17 +52,17 @@ type hotKey struct {
 // tick is one interval of the timeline.
 type tick struct{ commands, refused, failed uint64 }
 
-// tally is what callers were told, by budget.
+// tally sums the reserve responses that callers received, by budget.
 type tally struct {
 	budgets map[ledger.BudgetID]*budgetTally
 }
 
-// budgetTally sums the answers to reserves on one budget, in minor units.
+// budgetTally sums the reserve responses for one budget. Amounts are in minor units.
 type budgetTally struct {
-	taken, refused         uint64
-	accepted, leastRefused int64
-	// falsely counts refusals that name an amount that was available.
-	falsely uint64
+	taken, refused        uint64
+	accepted, minRejected int64
+	// spurious counts rejections that reported the requested amount as available.
+	spurious uint64
 }
 
 func (t *tally) budget(id ledger.BudgetID) *budgetTally {
@@ -91,11 +88,11 @@ func (t *tally) add(c *ledger.Command, r *Reply) {
 		b.accepted += c.Amount
 	case ledger.InsufficientBudget:
 		b.refused++
-		if b.leastRefused == 0 || c.Amount < b.leastRefused {
-			b.leastRefused = c.Amount
+		if b.minRejected == 0 || c.Amount < b.minRejected {
+			b.minRejected = c.Amount
 		}
 		if r.Requested <= r.Available {
-			b.falsely++
+			b.spurious++
 		}
 	}
 }
@@ -106,9 +103,9 @@ func (t *tally) merge(o *tally) {
 		b.taken += from.taken
 		b.refused += from.refused
 		b.accepted += from.accepted
-		b.falsely += from.falsely
-		if b.leastRefused == 0 || (from.leastRefused != 0 && from.leastRefused < b.leastRefused) {
-			b.leastRefused = from.leastRefused
+		b.spurious += from.spurious
+		if b.minRejected == 0 || (from.minRejected != 0 && from.minRejected < b.minRejected) {
+			b.minRejected = from.minRejected
 		}
 	}
 }
@@ -126,16 +123,16 @@ func (r *recorder) hist(name string) *hdr.Histogram {
 	return h
 }
 
-// maxFaults is how many faults a recorder keeps in words.
-const maxFaults = 10
+// maxProblems is the number of problem descriptions that a recorder keeps.
+const maxProblems = 10
 
-func (r *recorder) fault(text string) {
-	if len(r.faults) < maxFaults {
-		r.faults = append(r.faults, text)
+func (r *recorder) addProblem(text string) {
+	if len(r.problems) < maxProblems {
+		r.problems = append(r.problems, text)
 	}
 }
 
-// merge adds what another recorder holds.
+// merge adds the measurements of o to r.
 func (r *recorder) merge(o *recorder) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -152,8 +149,8 @@ func (r *recorder) merge(o *recorder) {
 	r.calls += o.calls
 	r.tasks += o.tasks
 	r.late += o.late
-	r.inTime += o.inTime
-	r.tasksInTime += o.tasksInTime
+	r.commandsInWindow += o.commandsInWindow
+	r.tasksInWindow += o.tasksInWindow
 	for len(r.ticks) < len(o.ticks) {
 		r.ticks = append(r.ticks, tick{})
 	}
@@ -163,12 +160,12 @@ func (r *recorder) merge(o *recorder) {
 		r.ticks[i].failed += t.failed
 	}
 	r.tally.merge(&o.tally)
-	for _, f := range o.faults {
-		r.fault(f)
+	for _, f := range o.problems {
+		r.addProblem(f)
 	}
 }
 
-// Percentiles are of one histogram, in seconds.
+// Percentiles summarizes a latency histogram, in seconds.
 type Percentiles struct {
 	Count uint64  `json:"count"`
 	Mean  float64 `json:"mean_seconds"`

@@ -19,39 +19,38 @@ import (
 //go:embed report.html
 var reportPage string
 
-// named is one row of a table of words.
-type named struct{ Name, Value string }
+// tableRow is a name-value row of a report table.
+type tableRow struct{ Name, Value string }
 
-// latencyRow is one row of the table of latencies.
+// latencyRow is one row of the latency table.
 type latencyRow struct {
 	Name string
 	P    Percentiles
 }
 
-// page is what the template gets.
+// page is the report template's data.
 type page struct {
 	R                            *Result
 	Workload, Target, Help, Rate string
-	Conditions, Contention       []named
+	Conditions, Contention       []tableRow
 	Latencies                    []latencyRow
 	Throughput, Latency, Batches *figure
 }
 
 var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
 	"ms":     func(seconds float64) string { return strconv.FormatFloat(seconds*1000, 'f', 3, 64) },
-	"number": grouped,
+	"number": formatThousands,
 }).Parse(reportPage))
 
-// grouped is a whole number as people read it: 12,345.
-func grouped(v any) string {
+// formatThousands formats an integer with thousands separators: 12,345.
+func formatThousands(v any) string {
 	return message.NewPrinter(language.English).Sprint(number.Decimal(v, number.MaxFractionDigits(0)))
 }
 
-// WriteReport writes one self-contained page about a run: it loads nothing.
-// The result must be one that Run gave.
+// WriteReport writes a self-contained HTML report of a result that Run returned.
 func WriteReport(w io.Writer, r *Result) error {
 	if r.hist == nil || r.Audit == nil {
-		return errors.New("report: the result is not one of a finished run")
+		return errors.New("report: the result is not from a finished run")
 	}
 	p := page{
 		R: r, Workload: r.Config.Workload, Target: r.Config.Target, Help: WorkloadHelp(r.Config.Workload) + "; " + TargetHelp(r.Config.Target),
@@ -80,7 +79,7 @@ func WriteReport(w io.Writer, r *Result) error {
 	return nil
 }
 
-func (r *Result) conditionRows() []named {
+func (r *Result) conditionRows() []tableRow {
 	c := &r.Conditions
 	fsync := "not measured: the store is elsewhere, or there is none"
 	if c.FsyncMicros > 0 {
@@ -88,9 +87,9 @@ func (r *Result) conditionRows() []named {
 	}
 	where := "load and target share the cores"
 	if !c.SameMachine {
-		where = "the target is its own; the cores are the load's"
+		where = "the target is remote; the cores run only the load"
 	}
-	return []named{
+	return []tableRow{
 		{"CPU", c.CPU},
 		{"cores", strconv.Itoa(c.Cores)},
 		{"GOMAXPROCS", strconv.Itoa(c.GoProcs)},
@@ -109,23 +108,23 @@ func (r *Result) conditionRows() []named {
 	}
 }
 
-func (r *Result) contentionRows() []named {
-	rows := []named{
+func (r *Result) contentionRows() []tableRow {
+	rows := []tableRow{
 		{"hot-key share", fmt.Sprintf("%.1f %% on %s", 100*r.HotKeyShare, r.HotKey)},
 		{"arrivals that started late", fmt.Sprintf("%.2f %%", 100*r.Late)},
 	}
 	if r.Batches == nil {
-		return append(rows, named{"batches", "not told by this target"})
+		return append(rows, tableRow{"batches", "not reported by this target"})
 	}
-	rows = append(rows, named{"batches", fmt.Sprintf("%d of %.1f commands on average", r.Batches.Count, r.Batches.Mean)})
-	conflicts := "not told by this target"
+	rows = append(rows, tableRow{"batches", fmt.Sprintf("%d of %.1f commands on average", r.Batches.Count, r.Batches.Mean)})
+	conflicts := "not reported by this target"
 	if r.ConflictRate >= 0 {
-		conflicts = fmt.Sprintf("%.2f %% of the batches ran again", 100*r.ConflictRate)
+		conflicts = fmt.Sprintf("%.2f %% of the batches were retried", 100*r.ConflictRate)
 	}
-	return append(rows, named{"conflicts", conflicts})
+	return append(rows, tableRow{"conflicts", conflicts})
 }
 
-// Summary is a run in rows of name and value, for a table.
+// Summary returns the result as name-value rows for a table.
 func (r *Result) Summary() [][2]string {
 	rows := [][2]string{
 		{"commands/s", strconv.FormatFloat(r.CommandsPerSecond, 'f', 0, 64)},
@@ -152,7 +151,7 @@ func (r *Result) Summary() [][2]string {
 		rows = append(rows, [2]string{"fsync of 4 KiB, p50", (time.Duration(c.FsyncMicros) * time.Microsecond).String()})
 	}
 	if r.ProcessorMicros > 0 {
-		rows = append(rows, [2]string{"processor time a command, load included", fmt.Sprintf("%.1f µs", r.ProcessorMicros)})
+		rows = append(rows, [2]string{"CPU time per command, load included", fmt.Sprintf("%.1f µs", r.ProcessorMicros)})
 	}
 	if r.ResidentBytes > 0 {
 		rows = append(rows, [2]string{"resident memory, load included", fmt.Sprintf("%d MiB", r.ResidentBytes>>20)})

@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// A report is one well-formed page that loads nothing, with its plots and
-// figures in it.
+// A report is one well-formed, self-contained page with its plots and numbers.
 func TestReport(t *testing.T) {
 	cfg := testConfig(t, "lifecycle", "executor")
 	r, err := Run(context.Background(), cfg, memDeps())
@@ -53,7 +52,7 @@ func TestReport(t *testing.T) {
 	}
 	for _, want := range []string{
 		"lifecycle on executor", "commands/s", "audit: ok", r.Conditions.CPU, r.Conditions.Go, "cores", "fsync", "engine", "hot-key share",
-		"p50", "p90", "p99", "p99.9", "max", "commit", "reverse", "Throughput", "Batch sizes", "batches ran again", "replayed", "Latency from the intended start",
+		"p50", "p90", "p99", "p99.9", "max", "commit", "reverse", "Throughput", "Batch sizes", "batches were retried", "replayed", "Latency from the intended start",
 	} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("the report does not say %q", want)

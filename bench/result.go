@@ -12,52 +12,50 @@ import (
 	hdr "github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Result is what one round came to, its audit passed.
+// Result holds the measurements of one audited round.
 type Result struct {
 	Config     Config     `json:"config"`
 	Conditions Conditions `json:"conditions"`
-	// Seconds that count; throughput is what was answered in them.
+	// Seconds is the length of the measured window.
 	Seconds float64 `json:"seconds"`
-	// Tasks are arrivals whose work was finished, Calls what was sent for
-	// them, Commands what was answered within the counted seconds.
+	// Tasks counts finished arrivals, and Calls the calls sent for them. Commands counts the commands completed
+	// within the window.
 	Tasks             uint64  `json:"tasks"`
 	Calls             uint64  `json:"calls"`
 	Commands          uint64  `json:"commands"`
 	CommandsPerSecond float64 `json:"commands_per_second"`
 	TasksPerSecond    float64 `json:"tasks_per_second"`
-	// PeakTasksPerSecond is what a first round at "max" reached, where the rate
-	// is a share of it.
+	// PeakTasksPerSecond is the throughput of the first round at "max", if Config.PeakShare is set.
 	PeakTasksPerSecond float64 `json:"peak_tasks_per_second,omitempty"`
-	// Outcomes counts commands: accepted, replayed, or the code of a refusal.
+	// Outcomes counts commands by outcome: "accepted", "replayed" or a rejection code.
 	Outcomes map[string]uint64 `json:"outcomes"`
-	// Late is the share of arrivals that started more than 2 ms after they were
-	// due, for want of a free caller or of the processor. Their wait counts.
+	// Late is the fraction of arrivals that started more than 2 ms late because no caller or CPU was free. The wait
+	// counts as latency.
 	Late float64 `json:"late_share"`
-	// Latency is of whole tasks, from the intended start to the last answer.
+	// Latency covers whole tasks, from the intended start to the last response.
 	Latency Percentiles `json:"latency"`
-	// Operations are the calls of a task: the first from the intended start,
-	// the others from when their turn came.
+	// Operations holds the latency of each call in a task. The first counts from the intended start, and later ones
+	// from the previous response.
 	Operations map[string]Percentiles `json:"operations"`
 	Phases     map[string]Percentiles `json:"phases,omitempty"`
-	// Batches are the target's own, nil where it has none.
+	// Batches describes the target's batches, or is nil if it reports none.
 	Batches *Batches `json:"batches,omitempty"`
-	// TailRatio is p99 ÷ p50 of whole tasks; StormRatio is the p99 of the phase
-	// storm ÷ that of quiet, 0 where there are no such phases.
+	// TailRatio is p99 ÷ p50 of whole tasks. StormRatio is the storm phase's p99 ÷ the quiet phase's, or 0 without
+	// those phases.
 	TailRatio  float64 `json:"p99_to_p50"`
 	StormRatio float64 `json:"storm_p99_to_quiet_p99,omitempty"`
-	// ResidentBytes is the memory of this process at the end, load and target
-	// together; 0 where it is not known or the target is elsewhere.
+	// ResidentBytes is the process's memory at the end, including the load generator. It is 0 if unknown or if the
+	// target is another process.
 	ResidentBytes uint64 `json:"resident_bytes,omitempty"`
-	// ProcessorMicros is the processor time that this process took for a command, load and
-	// target together, in microseconds; 0 as above.
+	// ProcessorMicros is the CPU time per command in microseconds, including the load generator. It is 0 in the same
+	// cases.
 	ProcessorMicros float64 `json:"processor_micros_per_command,omitempty"`
-	// ConflictRate is refused transactions per batch, negative where unknown.
+	// ConflictRate is the number of transaction conflicts per batch, or negative if unknown.
 	ConflictRate float64 `json:"conflict_rate"`
-	// HotKeyShare is the share of the busiest bucket in the accepted commands,
-	// HotKey its name.
+	// HotKeyShare is the busiest bucket's fraction of accepted commands, and HotKey is its name.
 	HotKeyShare float64 `json:"hot_key_share"`
 	HotKey      string  `json:"hot_key"`
-	// Timeline counts answers by interval, from the start of the warm-up.
+	// Timeline counts responses per interval, from the start of the warm-up.
 	Timeline        []Point `json:"timeline"`
 	IntervalSeconds float64 `json:"interval_seconds"`
 	Checks          []Check `json:"checks,omitempty"`
@@ -68,14 +66,14 @@ type Result struct {
 
 // Point is one interval of a timeline.
 type Point struct {
-	// At is when it ends, in seconds from the start.
+	// At is the end of the interval, in seconds from the start.
 	At       float64 `json:"at_seconds"`
 	Commands uint64  `json:"commands"`
 	Refused  uint64  `json:"refused,omitempty"`
 	Failed   uint64  `json:"failed,omitempty"`
 }
 
-// Check is one thing a workload promises.
+// Check is the result of one of a workload's correctness checks.
 type Check struct {
 	Name string `json:"name"`
 	OK   bool   `json:"ok"`
@@ -86,14 +84,14 @@ func checkf(name string, ok bool, format string, args ...any) Check {
 	return Check{Name: name, OK: ok, Says: fmt.Sprintf(format, args...)}
 }
 
-// Counters are a target's, since it was opened.
+// Counters holds a target's cumulative counters since it was opened.
 type Counters struct {
-	// Batches counts transactions by the number of their commands: key 8
-	// holds those of 5 to 8. Nil where the target tells none.
+	// Batches counts transactions by size, keyed by upper bound: key 8 counts those with 5 to 8 commands. It is nil
+	// if the target reports none.
 	Batches   map[int]uint64
 	Commands  uint64
 	Conflicts uint64
-	// NoConflicts: the target does not count them.
+	// NoConflicts is set if the target does not count conflicts.
 	NoConflicts bool
 }
 
@@ -101,18 +99,17 @@ type Counters struct {
 type Batches struct {
 	Count uint64  `json:"count"`
 	Mean  float64 `json:"mean_commands"`
-	// Sizes are by their upper bound.
+	// Sizes is ordered by upper bound.
 	Sizes []BatchSize `json:"sizes"`
 }
 
-// BatchSize counts batches of up to so many commands, more than the size
-// before.
+// BatchSize counts the batches that have at most UpTo commands and exceed the previous size.
 type BatchSize struct {
 	UpTo  int    `json:"up_to"`
 	Count uint64 `json:"count"`
 }
 
-// since is what was counted between two readings.
+// since returns the batch distribution and conflict rate between two readings.
 func (c Counters) since(before Counters) (*Batches, float64) {
 	rate := -1.0
 	if c.Batches == nil {
@@ -135,7 +132,7 @@ func (c Counters) since(before Counters) (*Batches, float64) {
 	return b, rate
 }
 
-// VoidError is a run without figures: what was stored or answered is wrong.
+// VoidError reports a run whose results are invalid because its stored data or responses were wrong.
 type VoidError struct {
 	Workload string   `json:"workload"`
 	Target   string   `json:"target"`
@@ -144,23 +141,23 @@ type VoidError struct {
 	Audit    *Audit   `json:"audit,omitempty"`
 }
 
-// Error names the faults.
+// Error lists the problems.
 func (e *VoidError) Error() string {
 	return fmt.Sprintf("workload %s on %s is void, its figures do not count: %s", e.Workload, e.Target, strings.Join(e.Faults, "; "))
 }
 
-// errNothing says that a run has nothing to show.
-var errNothing = errors.New("no command was answered in the counted time; is the run long enough")
+// errNoResults indicates that no command completed in the measured window.
+var errNoResults = errors.New("no command completed in the measured time; try a longer run")
 
-// result sums up a round. It has no audit yet.
+// result summarizes a round, without its audit.
 func (r *runner) result(rec *recorder, before, now Counters) (*Result, error) {
 	secs := r.end.Sub(r.begin).Seconds()
-	if rec.inTime == 0 || rec.tasks == 0 || secs <= 0 {
-		return nil, errNothing
+	if rec.commandsInWindow == 0 || rec.tasks == 0 || secs <= 0 {
+		return nil, errNoResults
 	}
 	out := &Result{
-		Config: r.cfg, Seconds: secs, Tasks: rec.tasks, Calls: rec.calls, Commands: rec.inTime,
-		CommandsPerSecond: float64(rec.inTime) / secs, TasksPerSecond: float64(rec.tasksInTime) / secs, Outcomes: rec.counts,
+		Config: r.cfg, Seconds: secs, Tasks: rec.tasks, Calls: rec.calls, Commands: rec.commandsInWindow,
+		CommandsPerSecond: float64(rec.commandsInWindow) / secs, TasksPerSecond: float64(rec.tasksInWindow) / secs, Outcomes: rec.counts,
 		Late: float64(rec.late) / float64(rec.tasks), Latency: percentiles(rec.all),
 		Operations: map[string]Percentiles{}, IntervalSeconds: r.tick.Seconds(), hist: rec.all,
 	}
@@ -190,7 +187,7 @@ func (r *runner) result(rec *recorder, before, now Counters) (*Result, error) {
 	return out, nil
 }
 
-// hottest is the busiest bucket and its share of the accepted commands.
+// hottest returns the busiest bucket and its fraction of accepted commands.
 func (r *recorder) hottest() (name string, share float64) {
 	if len(r.keys) == 0 {
 		return "", 0

@@ -14,8 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// Bench is a target that is open, and the load for it. It is used by one
-// goroutine.
+// Bench is an open target and its load configuration. It is not safe for concurrent use.
 type Bench struct {
 	cfg    Config
 	deps   Deps
@@ -24,7 +23,7 @@ type Bench struct {
 	round  int
 }
 
-// Run drives one round and audits it. A run that is void gives a *VoidError.
+// Run runs one round and audits it. It returns a *VoidError if a check or the audit fails.
 func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
 	b, err := Open(ctx, cfg, deps)
 	if err != nil {
@@ -49,7 +48,7 @@ func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
 	return res, nil
 }
 
-// Open checks the config and opens the target.
+// Open validates cfg and opens the target.
 func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 	if cfg.RunID == "" {
 		id := make([]byte, 4)
@@ -59,7 +58,7 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("invalid run:\n%w", err)
 	}
-	if _, err := newWorkload(cfg, 0); err != nil { // what is wrong with it is known before anything starts
+	if _, err := newWorkload(cfg, 0); err != nil { // validate the workload before starting anything
 		return nil, err
 	}
 	t, err := openTarget(ctx, cfg, deps)
@@ -69,7 +68,7 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 	return &Bench{cfg: cfg, deps: deps, target: t, cond: conditions(cfg, deps, t)}, nil
 }
 
-// Close ends the target.
+// Close closes the target.
 func (b *Bench) Close() error {
 	if err := b.target.Close(); err != nil {
 		return fmt.Errorf("close target %s: %w", b.cfg.Target, err)
@@ -77,9 +76,8 @@ func (b *Bench) Close() error {
 	return nil
 }
 
-// Drive makes the budgets of the next round, drives its load, and checks what
-// its workload promises. Its result counts only if an Audit passes that comes
-// after it.
+// Drive creates the next round's budgets, runs its load and runs the workload's checks. The result is valid only if a
+// later Audit passes.
 func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	if d, ok := b.target.(driver); ok {
 		return d.drive(ctx, b.cfg)
@@ -118,7 +116,7 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := b.void(rec.faults, checks, nil); err != nil {
+	if err := b.voidError(rec.problems, checks, nil); err != nil {
 		return nil, err
 	}
 	res, err := r.result(rec, before, now)
@@ -126,14 +124,14 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 		return nil, err
 	}
 	res.Checks, res.Conditions = checks, b.cond
-	if b.cond.SameMachine && !slices.Contains([]string{"postgres", "tigerbeetle"}, b.cfg.Target) { // which are other processes
+	if b.cond.SameMachine && !slices.Contains([]string{"postgres", "tigerbeetle"}, b.cfg.Target) { // these run in other processes
 		res.ResidentBytes = residentBytes()
 		res.ProcessorMicros = float64(busy.Microseconds()) / float64(r.answered.Load())
 	}
 	return res, nil
 }
 
-// prepareCallers is how many budgets are made at once.
+// prepareCallers is the number of budgets created concurrently.
 const prepareCallers = 32
 
 func (b *Bench) prepare(ctx context.Context, w workload) error {
@@ -151,12 +149,12 @@ func (b *Bench) prepare(ctx context.Context, w workload) error {
 	if !ok {
 		return nil
 	}
-	return p.preload(ctx, b.target, func(done, of int) {
-		b.deps.progress(Progress{What: "preload", Done: uint64(done), Of: uint64(of)})
+	return p.preload(ctx, b.target, func(done, total int) {
+		b.deps.progress(Progress{What: "preload", Done: uint64(done), Of: uint64(total)})
 	})
 }
 
-// watch tells how far the round is, ten times a second.
+// watch reports the round's progress ten times per second.
 func (b *Bench) watch(ctx context.Context, r *runner) (stop func()) {
 	if b.deps.Progress == nil {
 		return func() {}
@@ -177,8 +175,7 @@ func (b *Bench) watch(ctx context.Context, r *runner) (stop func()) {
 	return func() { cancel(); <-done }
 }
 
-// Audit checks what all rounds so far have stored. What it finds is a
-// *VoidError.
+// Audit checks the data of all rounds so far. It reports problems as a *VoidError.
 func (b *Bench) Audit(ctx context.Context) (*Audit, error) {
 	a, err := b.target.Audit(ctx, func(phase string, done uint64) {
 		b.deps.progress(Progress{What: "audit " + phase, Done: done})
@@ -186,24 +183,24 @@ func (b *Bench) Audit(ctx context.Context) (*Audit, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit of %s: %w", b.cfg.Target, err)
 	}
-	if err := b.void(a.Problems, nil, a); err != nil {
+	if err := b.voidError(a.Problems, nil, a); err != nil {
 		return nil, err
 	}
 	return a, nil
 }
 
-// void is the error of what went wrong, nil if nothing did.
-func (b *Bench) void(faults []string, checks []Check, a *Audit) error {
+// voidError returns a *VoidError for any problems or failed checks, or nil.
+func (b *Bench) voidError(problems []string, checks []Check, a *Audit) error {
 	for _, c := range checks {
 		if !c.OK {
-			faults = append(faults, c.Name+": not so: "+c.Says)
+			problems = append(problems, c.Name+": failed: "+c.Says)
 		}
 	}
-	if a != nil && !a.OK && len(faults) == 0 {
-		faults = append(faults, "the audit failed")
+	if a != nil && !a.OK && len(problems) == 0 {
+		problems = append(problems, "the audit failed")
 	}
-	if len(faults) == 0 {
+	if len(problems) == 0 {
 		return nil
 	}
-	return &VoidError{Workload: b.cfg.Workload, Target: b.cfg.Target, Faults: faults, Checks: checks, Audit: a}
+	return &VoidError{Workload: b.cfg.Workload, Target: b.cfg.Target, Faults: problems, Checks: checks, Audit: a}
 }

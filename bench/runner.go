@@ -10,25 +10,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// runner drives one round of a workload at a target.
+// runner runs one round of a workload against a target.
 type runner struct {
 	cfg    Config
 	w      workload
 	target Target
 
-	begin, end time.Time // what is counted
+	begin, end time.Time // the measured window
 	tick       time.Duration
 	start      time.Time
 	recs       [recorders]*recorder
 	answered   atomic.Uint64
 }
 
-// lateAfter is how far behind its time an arrival starts before it counts as
-// late: more than what timers are off.
+// lateAfter is the delay after which an arrival counts as late. It exceeds timer jitter.
 const lateAfter = 2 * time.Millisecond
 
-// drain is how long a run waits for its last answers.
-const drain = 30 * time.Second
+// drainTimeout is how long a run waits for its last responses.
+const drainTimeout = 30 * time.Second
 
 func newRunner(cfg Config, w workload, t Target) *runner {
 	r := &runner{cfg: cfg, w: w, target: t}
@@ -38,7 +37,7 @@ func newRunner(cfg Config, w workload, t Target) *runner {
 	return r
 }
 
-// run drives the load and gives what was seen.
+// run runs the load and returns the merged measurements.
 func (r *runner) run(ctx context.Context) (*recorder, error) {
 	limit := r.w.tasks()
 	if limit == 0 {
@@ -46,7 +45,7 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 	}
 	r.start = time.Now()
 	r.begin, r.end = r.start.Add(r.cfg.Warmup), r.start.Add(r.cfg.Warmup+r.cfg.Duration)
-	if limit > 0 { // all of it counts
+	if limit > 0 { // no warm-up: every task is measured
 		r.begin = r.start
 	}
 	if p, ok := r.w.(phased); ok {
@@ -54,7 +53,7 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 	}
 	r.tick = tickOf(r.end.Sub(r.start))
 	s := newSchedule(r.cfg, r.start, r.end, limit)
-	ctx, cancel := context.WithDeadline(ctx, r.end.Add(drain))
+	ctx, cancel := context.WithDeadline(ctx, r.end.Add(drainTimeout))
 	defer cancel()
 	var wg sync.WaitGroup
 	if r.cfg.Rate > 0 {
@@ -80,7 +79,7 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 	return sum, nil
 }
 
-// tickOf is the interval of a timeline: at most a hundred or so of them.
+// tickOf returns a timeline interval that divides d into at most about 120 points.
 func tickOf(d time.Duration) time.Duration {
 	for _, t := range []time.Duration{50 * time.Millisecond, 100 * time.Millisecond, 250 * time.Millisecond, time.Second, 10 * time.Second} {
 		if d/t <= 120 {
@@ -90,7 +89,7 @@ func tickOf(d time.Duration) time.Duration {
 	return time.Minute
 }
 
-// caller sends one task after the other until there are no more.
+// caller runs tasks sequentially until the schedule ends.
 func (r *runner) caller(ctx context.Context, s *schedule, rec *recorder) {
 	for {
 		i, due, ok := s.take()
@@ -101,35 +100,34 @@ func (r *runner) caller(ctx context.Context, s *schedule, rec *recorder) {
 	}
 }
 
-// napper is newNap, but in tests: the poller knows nothing of their clock.
-var napper = newNap
+// sleeperFactory is replaced in tests, because the poller ignores their fake clock.
+var sleeperFactory = newSleeper
 
-// longestNap bounds how late the end of a run is noticed.
-const longestNap = 100 * time.Millisecond
+// maxSleep bounds how late a cancellation is noticed.
+const maxSleep = 100 * time.Millisecond
 
-// arrival is a task and when it is due.
+// arrival is a task and its due time.
 type arrival struct {
 	task task
 	due  time.Time
 }
 
-// pace hands each arrival to a free caller when it is due. Callers are made as
-// they are needed: thousands that wait for their turn would give the garbage
-// collector their stacks to look at, in the process that is measured. When all
-// are busy, arrivals wait; their latency counts from when they were due.
+// pace hands each arrival to a free caller when it is due. Callers start on demand, because the stacks of thousands
+// of idle goroutines would add garbage collection work to the measured process. If all callers are busy, arrivals
+// wait, and the wait counts as latency.
 func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
-	nap, end := napper()
+	sleep, end := sleeperFactory()
 	defer end()
 	free := make(chan arrival)
 	defer close(free)
-	for made := 0; ; {
+	for started := 0; ; {
 		i, due, ok := s.take()
 		if !ok {
 			return
 		}
 		a := arrival{r.w.task(i), due}
 		for wait := time.Until(due); wait > 0 && ctx.Err() == nil; wait = time.Until(due) {
-			nap(min(wait, longestNap))
+			sleep(min(wait, maxSleep))
 		}
 		if ctx.Err() != nil {
 			return
@@ -139,9 +137,9 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 			continue
 		default:
 		}
-		if made < r.cfg.Callers {
-			rec := r.recs[made%recorders]
-			made++
+		if started < r.cfg.Callers {
+			rec := r.recs[started%recorders]
+			started++
 			wg.Go(func() {
 				r.do(ctx, a.task, a.due, rec)
 				for a := range free {
@@ -158,7 +156,7 @@ func (r *runner) pace(ctx context.Context, s *schedule, wg *sync.WaitGroup) {
 	}
 }
 
-// do works through a task that was due at a time.
+// do runs a task and records its latency from the due time.
 func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	counted := !due.Before(r.begin)
 	late := time.Since(due) > lateAfter
@@ -166,18 +164,18 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	if p, ok := r.w.(phased); ok {
 		phase = p.phase(due)
 	}
-	from := due // the first call is due with the task, the others when their turn comes
+	from := due // later calls count from the previous response
 	for i := range t {
-		answers := r.send(ctx, &t[i])
+		responses := r.send(ctx, &t[i])
 		done := time.Now()
 		if ctx.Err() != nil {
 			return
 		}
 		rec.mu.Lock()
-		ok := r.note(rec, &t[i], answers, done)
+		ok := r.recordResponses(rec, &t[i], responses, done)
 		last := i == len(t)-1 || !ok
 		if counted {
-			rec.calls += uint64(len(answers))
+			rec.calls += uint64(len(responses))
 			record(rec.hist(t[i].op), done.Sub(from))
 			if phase != "" {
 				record(rec.hist("phase:"+phase), done.Sub(from))
@@ -191,10 +189,10 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 			}
 		}
 		if last && r.counts(done) {
-			rec.tasksInTime++
+			rec.tasksInWindow++
 		}
 		rec.mu.Unlock()
-		r.answered.Add(uint64(len(answers) * len(t[i].commands)))
+		r.answered.Add(uint64(len(responses) * len(t[i].commands)))
 		if last {
 			return
 		}
@@ -202,79 +200,78 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	}
 }
 
-// counts reports whether an answer at a time is part of the throughput.
+// inWindow reports whether a time is within the measured window.
 func (r *runner) counts(at time.Time) bool { return !at.Before(r.begin) && at.Before(r.end) }
 
-// send sends a call, twice at once or once more where the step says so, and
-// returns all answers, the ones the caller goes by last.
-func (r *runner) send(ctx context.Context, s *step) (answers [][]Reply) {
+// send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses, with the one
+// that the caller acts on last.
+func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
 	if s.duplicate {
 		var twin []Reply
 		var wg sync.WaitGroup
 		wg.Go(func() { twin = r.target.Do(ctx, s.commands) })
-		answers = append(answers, r.target.Do(ctx, s.commands))
+		responses = append(responses, r.target.Do(ctx, s.commands))
 		wg.Wait()
-		answers = append(answers, twin)
+		responses = append(responses, twin)
 	} else {
-		answers = append(answers, r.target.Do(ctx, s.commands))
+		responses = append(responses, r.target.Do(ctx, s.commands))
 	}
-	if s.lost { // nobody has seen these answers
-		answers = append(answers, r.target.Do(ctx, s.commands))
+	if s.lost { // treat the responses so far as lost
+		responses = append(responses, r.target.Do(ctx, s.commands))
 	}
-	return answers
+	return responses
 }
 
-// note counts the answers to a call, and keeps in words what is wrong with
-// them. It reports whether all commands were accepted. The caller holds the
-// recorder's mutex.
-func (r *runner) note(rec *recorder, s *step, answers [][]Reply, done time.Time) bool {
+// recordResponses counts a call's responses, records any problems and reports whether all commands were accepted. The
+// caller must hold rec.mu.
+func (r *runner) recordResponses(rec *recorder, s *step, responses [][]Reply, done time.Time) bool {
 	n := int(done.Sub(r.start) / r.tick)
 	for len(rec.ticks) <= n {
 		rec.ticks = append(rec.ticks, tick{})
 	}
 	ok := true
-	for _, replies := range answers {
+	for _, replies := range responses {
 		if len(replies) != len(s.commands) {
-			rec.fault(fmt.Sprintf("%s: %d commands got %d answers", s.op, len(s.commands), len(replies)))
+			rec.addProblem(fmt.Sprintf("%s: %d commands got %d replies", s.op, len(s.commands), len(replies)))
 			return false
 		}
 		ok = true
 		for i := range replies {
-			if !r.noteOne(rec, s, &s.commands[i], &replies[i], &rec.ticks[n], r.counts(done)) {
+			if !r.recordReply(rec, s, &s.commands[i], &replies[i], &rec.ticks[n], r.counts(done)) {
 				ok = false
 			}
 		}
 	}
 	for i := range s.commands {
 		effects := 0
-		for _, replies := range answers {
+		for _, replies := range responses {
 			if replies[i].Code == "" && !replies[i].Replayed {
 				effects++
 			}
 		}
 		if effects > 1 {
-			rec.fault(fmt.Sprintf("%s %s took effect %d times", s.op, s.commands[i].Key, effects))
+			rec.addProblem(fmt.Sprintf("%s %s took effect %d times", s.op, s.commands[i].Key, effects))
 		}
 	}
 	return ok
 }
 
-func (r *runner) noteOne(rec *recorder, s *step, c *ledger.Command, a *Reply, t *tick, counts bool) (accepted bool) {
+func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, a *Reply, t *tick, inWindow bool) (accepted bool) {
 	rec.tally.add(c, a)
-	word := "accepted"
+	outcome := "accepted"
 	switch {
 	case a.Code != "":
-		word = string(a.Code)
+		outcome = string(a.Code)
 	case a.Replayed:
-		word = "replayed"
+		outcome = "replayed"
 	}
 	answered := a.Code == "" || r.w.expect(a.Code)
-	if counts {
-		rec.counts[word]++
+	if inWindow {
+		rec.counts[outcome]++
 		if answered {
-			rec.inTime++
+			rec.commandsInWindow++
 		}
-		if a.Code == "" { // a refusal does not name its bucket
+		if a.Code == "" { // rejections have no bucket
 			rec.keys[hotKey{c.Budget.Key, a.Bucket}]++
 		}
 	}
@@ -286,16 +283,15 @@ func (r *runner) noteOne(rec *recorder, s *step, c *ledger.Command, a *Reply, t 
 		t.refused++
 	default:
 		t.failed++
-		r.surprise(rec, s, c, a)
+		r.recordUnexpected(rec, s, c, a)
 	}
 	return false
 }
 
-// surprise keeps a refusal that does not belong to the workload. Overload and
-// what else may be sent again is no fault of the ledger: it is counted and
-// lowers the throughput.
-func (r *runner) surprise(rec *recorder, s *step, c *ledger.Command, a *Reply) {
-	if !a.again() {
-		rec.fault(fmt.Sprintf("%s %s: %v", s.op, c.Key, a.err()))
+// recordUnexpected records an unexpected rejection as a problem. Retryable errors such as overload are not problems;
+// they only lower the throughput.
+func (r *runner) recordUnexpected(rec *recorder, s *step, c *ledger.Command, a *Reply) {
+	if !a.retryable() {
+		rec.addProblem(fmt.Sprintf("%s %s: %v", s.op, c.Key, a.err()))
 	}
 }

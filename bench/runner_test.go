@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// drive runs a config at a fake target.
+// drive runs cfg against a fake target.
 func drive(t *testing.T, cfg Config, f *fake) (*Result, error) {
 	t.Helper()
 	if err := cfg.Validate(); err != nil {
@@ -30,10 +30,8 @@ func drive(t *testing.T, cfg Config, f *fake) (*Result, error) {
 	return r, nil
 }
 
-// A server that stalls for a second owes an answer to everyone who was due
-// meanwhile, also with a single caller who could only send one of them. Of a
-// hundred a second, all hundred of the stall are late, half of them by more
-// than half a second.
+// A one-second stall delays every arrival due during it, even with a single caller. At 100 per second, all 100 are
+// late, half of them by more than half a second.
 func TestStallShowsFromTheIntendedStart(t *testing.T) {
 	for _, callers := range []int{1, 1000} {
 		synctest.Test(t, func(t *testing.T) {
@@ -73,7 +71,7 @@ func TestStallShowsFromTheIntendedStart(t *testing.T) {
 	}
 }
 
-// What is due during the warm-up is sent and not counted.
+// Arrivals during the warm-up are sent but not measured.
 func TestWarmupIsCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := testConfig(t, "spread", "executor")
@@ -106,8 +104,7 @@ func TestWarmupIsCut(t *testing.T) {
 	})
 }
 
-// Poisson arrivals have the rate that was asked for, and are the same for the
-// same seed.
+// Poisson arrivals have the requested rate and are deterministic for a seed.
 func TestPoissonArrivals(t *testing.T) {
 	start := time.Unix(0, 0)
 	run := func(seed uint64) (n int, sum time.Duration) {
@@ -137,7 +134,7 @@ func TestPoissonArrivals(t *testing.T) {
 	}
 }
 
-// What callers see that must not be voids the run: no figures come out.
+// An incorrect response invalidates the run.
 func TestVoidRuns(t *testing.T) {
 	ok := func(cmds []ledger.Command) []Reply { return make([]Reply, len(cmds)) }
 	for name, tc := range map[string]struct {
@@ -161,7 +158,7 @@ func TestVoidRuns(t *testing.T) {
 	}
 }
 
-// Overload is counted and lowers the throughput; it is no fault.
+// Overload is counted and lowers the throughput, but does not invalidate the run.
 func TestOverloadIsCounted(t *testing.T) {
 	n := 0
 	cfg := testConfig(t, "hot", "executor")
@@ -180,7 +177,7 @@ func TestOverloadIsCounted(t *testing.T) {
 	}
 	if _, err := drive(t, cfg, &fake{do: func(c []ledger.Command) []Reply {
 		return failed(len(c), ledger.Unavailable, errors.New("down"))
-	}}); !errors.Is(err, errNothing) {
+	}}); !errors.Is(err, errNoResults) {
 		t.Errorf("a target that is down: %v", err)
 	}
 }
@@ -199,7 +196,7 @@ func TestRecordersMerge(t *testing.T) {
 			r.counts["accepted"]++
 			r.keys[hotKey{"b", uint16(i % 2)}]++
 			r.tasks++
-			r.inTime += 2
+			r.commandsInWindow += 2
 			r.tally.add(&ledger.Command{Op: ledger.OpReserve, Amount: int64(i) + 1}, &Reply{})
 		}
 	}
@@ -212,21 +209,20 @@ func TestRecordersMerge(t *testing.T) {
 	if got, want := percentiles(sum.hist("reserve")), percentiles(one.hist("reserve")); got != want {
 		t.Errorf("merged %+v, want %+v", got, want)
 	}
-	if sum.tasks != 1000 || sum.inTime != 2000 || sum.counts["accepted"] != 1000 || sum.keys[hotKey{"b", 1}] != 500 {
+	if sum.tasks != 1000 || sum.commandsInWindow != 2000 || sum.counts["accepted"] != 1000 || sum.keys[hotKey{"b", 1}] != 500 {
 		t.Errorf("merged counts: %+v", sum)
 	}
 	if got := sum.tally.budget(ledger.BudgetID{}); got.taken != 1000 || got.accepted != 500_500 {
 		t.Errorf("merged tally: %+v", got)
 	}
-	record(one.all, 24*time.Hour) // more than it holds
+	record(one.all, 24*time.Hour) // beyond the histogram's range
 	record(one.all, -time.Second)
 	if got := one.all.TotalCount(); got != 1002 {
 		t.Errorf("%d recorded, want 1002", got)
 	}
 }
 
-// A preload sends again what a busy target did not take, and only that, and
-// gives up on a target that stays down.
+// A preload retries only the commands that a busy target rejected, and gives up if the target stays down.
 func TestPreloadSettles(t *testing.T) {
 	sent := map[string]int{}
 	busy := &fake{do: func(c []ledger.Command) []Reply {
@@ -244,7 +240,7 @@ func TestPreloadSettles(t *testing.T) {
 	if err := fill(t.Context(), busy, 8, command, func(int, int) {}); err != nil {
 		t.Fatal(err)
 	}
-	// Of [b d f h], sent a second time, d and h come a third time.
+	// b, d, f and h are retried once, and d and h twice.
 	want := map[string]int{"a": 1, "b": 2, "c": 1, "d": 3, "e": 1, "f": 2, "g": 1, "h": 3}
 	if !maps.Equal(sent, want) {
 		t.Errorf("sent %v, want %v", sent, want)
@@ -255,23 +251,22 @@ func TestPreloadSettles(t *testing.T) {
 	}
 }
 
-// Naps are never short, and their number is not bounded.
+// The sleeper never wakes early and can be reused indefinitely.
 func TestNap(t *testing.T) {
-	nap, end := newNap()
+	sleep, end := newSleeper()
 	defer end()
 	for range 100 {
 		start := time.Now()
-		nap(100 * time.Microsecond)
+		sleep(100 * time.Microsecond)
 		if d := time.Since(start); d < 100*time.Microsecond {
 			t.Fatalf("a nap of 100 µs took %s", d)
 		}
 	}
-	nap(0)
-	nap(-time.Second)
+	sleep(0)
+	sleep(-time.Second)
 }
 
-// A load that is cancelled ends at once, whatever its callers wait for, with
-// no more of them than were allowed, and none is left.
+// A cancelled load ends immediately, never exceeds its caller limit and leaks no callers.
 func TestCancelledLoadEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := testConfig(t, "hot", "executor")

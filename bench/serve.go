@@ -12,30 +12,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Ledger is one whose client is no part of this module. A program that has the client
-// drives it with Serve. It must be safe for concurrent use.
+// Ledger is an external ledger whose client is outside this module. A separate program benchmarks it with Serve.
+// Implementations must be safe for concurrent use.
 type Ledger interface {
-	// Make makes a budget with money, in minor units.
+	// Make creates a budget and funds it with an amount in minor units.
 	Make(ctx context.Context, id ledger.BudgetID, funded int64) error
-	// Do sends commands as one call and gives one reply each, in order.
+	// Do sends commands in one call and returns one reply per command, in order.
 	Do(ctx context.Context, cmds []ledger.Command) []Reply
-	// Balances are the sums of a budget.
+	// Balances returns a budget's balances.
 	Balances(ctx context.Context, id ledger.BudgetID) (ledger.Balances, error)
-	// Engine names what keeps the data, and how durable an answer is.
+	// Engine describes the storage engine and its durability.
 	Engine() string
 }
 
-// round is what a program answers to the Config of one: a line of JSON each.
-type round struct {
+// roundResult is the JSON line that Serve writes for each Config.
+type roundResult struct {
 	Result *Result    `json:"result,omitempty"`
 	Void   *VoidError `json:"void,omitempty"`
 	Error  string     `json:"error,omitempty"`
 }
 
-// Serve drives a round for each Config that it reads, audits it and writes what came of
-// it, until in ends.
+// Serve reads Configs from in until EOF. For each, it runs and audits a round and writes the result to out.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, l Ledger) error {
-	b := &Bench{target: &outside{Ledger: l, told: map[ledger.BudgetID]*told{}}}
+	b := &Bench{target: &externalTarget{Ledger: l, expected: map[ledger.BudgetID]*expectedBalances{}}}
 	configs, rounds := json.NewDecoder(in), json.NewEncoder(out)
 	for {
 		if err := configs.Decode(&b.cfg); errors.Is(err, io.EOF) {
@@ -48,7 +47,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, l Ledger) error {
 		if err == nil {
 			res.Audit, err = b.Audit(ctx)
 		}
-		var r round
+		var r roundResult
 		switch {
 		case err == nil:
 			r.Result = res
@@ -61,43 +60,43 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, l Ledger) error {
 	}
 }
 
-// outside is a Ledger as a target. Its audit compares the sums of all budgets with what
-// callers were told.
-type outside struct {
+// externalTarget adapts a Ledger to Target. Its audit compares each budget's balances with the responses that callers
+// received.
+type externalTarget struct {
 	Ledger
-	mu   sync.Mutex
-	told map[ledger.BudgetID]*told
+	mu       sync.Mutex
+	expected map[ledger.BudgetID]*expectedBalances
 }
 
-// told is what callers know of a budget: its money, what reserves took of it, in minor
-// units, and how many reserves and commits were accepted.
-type told struct {
+// expectedBalances tracks a budget according to the responses: the funded and reserved amounts in minor units, and
+// the accepted reserves and commits.
+type expectedBalances struct {
 	funded, taken     int64
 	reserves, commits uint64
 }
 
-// fits says whether the sums of a budget are what callers were told. A commit names no
-// amount, so what is held is known when all was committed, or nothing.
-func (t *told) fits(b *ledger.Balances) bool {
+// matches reports whether b agrees with the responses. Commits carry no amount, so the held amount is checked only if
+// all or none were committed.
+func (t *expectedBalances) matches(b *ledger.Balances) bool {
 	return b.Funded == t.funded && b.Available == t.funded-t.taken && b.Reserved+b.Committed == t.taken &&
 		(t.commits != t.reserves || b.Reserved == 0) && (t.commits != 0 || b.Committed == 0)
 }
 
 // Make implements Target.
-func (o *outside) Make(ctx context.Context, b budgetSpec) error {
+func (o *externalTarget) Make(ctx context.Context, b budgetSpec) error {
 	o.mu.Lock()
-	o.told[b.id] = &told{funded: b.funded}
+	o.expected[b.id] = &expectedBalances{funded: b.funded}
 	o.mu.Unlock()
 	return o.Ledger.Make(ctx, b.id, b.funded)
 }
 
 // Do implements Target.
-func (o *outside) Do(ctx context.Context, cmds []ledger.Command) []Reply {
+func (o *externalTarget) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	replies := o.Ledger.Do(ctx, cmds)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for i := range replies {
-		t := o.told[cmds[i].Budget]
+		t := o.expected[cmds[i].Budget]
 		switch {
 		case replies[i].Code != "" || replies[i].Replayed:
 		case cmds[i].Op == ledger.OpReserve:
@@ -111,30 +110,30 @@ func (o *outside) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 }
 
 // Audit implements Target.
-func (o *outside) Audit(ctx context.Context, _ func(string, uint64)) (*Audit, error) {
+func (o *externalTarget) Audit(ctx context.Context, _ func(string, uint64)) (*Audit, error) {
 	start := time.Now()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	a := &Audit{}
-	for id, t := range o.told {
+	for id, t := range o.expected {
 		a.Reservations += t.reserves
 		a.Entries += t.reserves + t.commits
 		b, err := o.Balances(ctx, id)
 		if err != nil {
 			return nil, fmt.Errorf("balances of %s: %w", id, err)
 		}
-		if !t.fits(&b) {
-			a.Problems = append(a.Problems, fmt.Sprintf("budget %s has %+v, and callers were told %+v", id, b, *t))
+		if !t.matches(&b) {
+			a.Problems = append(a.Problems, fmt.Sprintf("budget %s has %+v, but the responses imply %+v", id, b, *t))
 		}
 	}
 	a.OK, a.Seconds = len(a.Problems) == 0, time.Since(start).Seconds()
 	return a, nil
 }
 
-// Counters implements Target; nothing is told of transactions.
-func (o *outside) Counters(context.Context) (Counters, error) {
+// Counters implements Target. It reports no transactions.
+func (o *externalTarget) Counters(context.Context) (Counters, error) {
 	return Counters{NoConflicts: true}, nil
 }
 
-// Close implements Target: the ledger is its program's to close.
-func (o *outside) Close() error { return nil }
+// Close implements Target. The caller of Serve closes the ledger.
+func (o *externalTarget) Close() error { return nil }

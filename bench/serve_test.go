@@ -12,17 +12,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// elsewhere is a Ledger that accepts all, and keeps one minor unit of each reserve to itself if it cheats.
-type elsewhere struct {
+// fakeLedger accepts everything. If it cheats, it loses one minor unit per reserve.
+type fakeLedger struct {
 	fake
 	cheats bool
 }
 
-func (e *elsewhere) Make(ctx context.Context, id ledger.BudgetID, funded int64) error {
+func (e *fakeLedger) Make(ctx context.Context, id ledger.BudgetID, funded int64) error {
 	return e.fake.Make(ctx, budgetSpec{id: id, funded: funded})
 }
 
-func (e *elsewhere) Do(_ context.Context, cmds []ledger.Command) []Reply {
+func (e *fakeLedger) Do(_ context.Context, cmds []ledger.Command) []Reply {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for i := range cmds {
@@ -33,7 +33,7 @@ func (e *elsewhere) Do(_ context.Context, cmds []ledger.Command) []Reply {
 			if e.cheats {
 				b.Reserved--
 			}
-		} else { // that of the reserve before it, since there is one caller
+		} else { // with one caller, this commits the preceding reserve
 			b.Committed += b.Reserved
 			b.Reserved = 0
 		}
@@ -53,25 +53,25 @@ func TestServeDrivesRounds(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := Serve(t.Context(), &in, &out, &elsewhere{cheats: cheats}); err != nil {
+		if err := Serve(t.Context(), &in, &out, &fakeLedger{cheats: cheats}); err != nil {
 			t.Fatal(err)
 		}
 		rounds := json.NewDecoder(&out)
 		for _, want := range []uint64{200, 600} { // entries: 200 reserves, and then 200 with their commits
-			var r round
+			var r roundResult
 			if err := rounds.Decode(&r); err != nil {
 				t.Fatal(err)
 			}
 			switch {
 			case cheats:
-				if r.Result != nil || r.Void == nil || !strings.Contains(r.Void.Error(), "callers were told") {
+				if r.Result != nil || r.Void == nil || !strings.Contains(r.Void.Error(), "the responses imply") {
 					t.Errorf("a ledger that lost money has the round %+v", r)
 				}
 			case r.Void != nil || r.Error != "" || !r.Result.Audit.OK || r.Result.Audit.Entries != want || r.Result.Latency.P99 == 0:
 				t.Errorf("the round is %+v, want %d entries", r, want)
 			}
 		}
-		if err := rounds.Decode(new(round)); !errors.Is(err, io.EOF) {
+		if err := rounds.Decode(new(roundResult)); !errors.Is(err, io.EOF) {
 			t.Errorf("after the last round: %v", err)
 		}
 	}

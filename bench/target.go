@@ -15,18 +15,18 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// Reply is what a caller learns of one command.
+// Reply is the result of one command.
 type Reply struct {
 	// Code is empty when the command was accepted.
 	Code ledger.Code
-	// Replayed: it had taken effect before.
+	// Replayed reports that the command was a duplicate.
 	Replayed bool
 	Bucket   uint16
-	// Amount is what the command moved, in minor units.
+	// Amount is the amount moved, in minor units.
 	Amount int64
 	// Requested and Available are in minor units (INSUFFICIENT_BUDGET).
 	Requested, Available int64
-	// Err is the error where there was one.
+	// Err is the error, if any.
 	Err error
 }
 
@@ -37,39 +37,38 @@ func (r Reply) err() error {
 	return errors.New(string(r.Code))
 }
 
-// again says that the answer asks for the same command again.
-func (r Reply) again() bool {
+// retryable reports whether the command should be retried.
+func (r Reply) retryable() bool {
 	return r.Code != "" && r.Code.SendAgain()
 }
 
-// Target is what takes the load. All methods are safe for concurrent use.
+// Target is a system under test. All methods are safe for concurrent use.
 type Target interface {
-	// Make makes a budget and funds it.
+	// Make creates and funds a budget.
 	Make(ctx context.Context, b budgetSpec) error
-	// Do sends commands as one call and gives one reply each, in order.
+	// Do sends commands in one call and returns one reply per command, in order.
 	Do(ctx context.Context, cmds []ledger.Command) []Reply
-	// Balances are the sums of a budget.
+	// Balances returns a budget's balances.
 	Balances(ctx context.Context, id ledger.BudgetID) (ledger.Balances, error)
-	// Counters are counted since the target was opened.
+	// Counters returns the counters accumulated since the target was opened.
 	Counters(ctx context.Context) (Counters, error)
-	// Audit checks everything that is stored.
+	// Audit checks all stored data.
 	Audit(ctx context.Context, progress func(phase string, done uint64)) (*Audit, error)
-	// Engine names what keeps the data, and how durable an answer is.
+	// Engine describes the storage engine and its durability.
 	Engine() string
-	// Close ends the target and frees what it holds.
+	// Close stops the target and releases its resources.
 	Close() error
 }
 
-// resetter is a target that starts each round from nothing. Its audit comes
-// before each reset.
+// resetter is a target that starts each round empty. It is audited before each reset.
 type resetter interface {
 	reset(ctx context.Context) error
 }
 
-// Audit is the verdict on a store.
+// Audit is the result of auditing a store.
 type Audit struct {
 	OK bool `json:"ok"`
-	// None: the target stores no ledger, so there is nothing to audit.
+	// None is set if the target has no ledger to audit.
 	None         bool     `json:"none,omitempty"`
 	Entries      uint64   `json:"entries"`
 	Reservations uint64   `json:"reservations"`
@@ -78,44 +77,42 @@ type Audit struct {
 	Seconds float64 `json:"seconds"`
 }
 
-// Deps are what the caller brings: engines and nodes, which this package may
-// not know.
+// Deps supplies the engines and nodes that this package may not import.
 type Deps struct {
-	// Shared names an engine that is not this process's own, such as
-	// "FoundationDB"; empty for the embedded one. OpenEngine ignores dir then,
-	// and a run removes what it wrote, as far as it can.
+	// Shared names an external engine such as "FoundationDB", or is empty for the embedded one. If it is set,
+	// OpenEngine ignores dir, and a run removes its data on a best-effort basis.
 	Shared string
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
 	// StartNode runs a node on a free loopback port with its store in dir,
 	// and returns its base URL. stop drains it.
 	StartNode func(ctx context.Context, dir string) (url string, stop func() error, err error)
-	// ServeAPI serves a handler on a free loopback port as a node serves its
-	// API, and returns the base URL. stop ends it.
+	// ServeAPI serves h on a free loopback port with a node's HTTP settings, and returns the base URL. stop shuts it
+	// down.
 	ServeAPI func(ctx context.Context, h http.Handler) (url string, stop func() error, err error)
 	// Expire runs the expiry scanner until ctx ends.
 	Expire func(ctx context.Context, st *store.Store, exec *shard.Executor) error
-	// Token gives the token to show to the target server, empty for none; nil: none.
+	// Token returns the token for the target server, or "" for none. It may be nil.
 	Token func() (string, error)
-	// TLS is for the target server; nil for Go's own settings.
+	// TLS configures connections to the target server. If nil, Go's defaults apply.
 	TLS *tls.Config
-	// Version is this build's.
+	// Version is the version of this build.
 	Version string
-	// Progress is told what the run does; nil for nobody.
+	// Progress, if not nil, receives progress updates.
 	Progress func(Progress)
 }
 
-// Progress is how far a run is.
+// Progress is a progress update.
 type Progress struct {
-	// What it is doing now: "make budgets", "preload", "warm up", "run", "audit".
+	// What is the current phase: "make budgets", "preload", "warm up", "run" or "audit".
 	What string
-	// Done of Of; Of is 0 where the end is not known.
+	// Done is the completed amount, and Of the total, or 0 if unknown.
 	Done, Of uint64
-	// Commands answered so far in this round.
+	// Commands is the number of commands completed so far in this round.
 	Commands uint64
 }
 
-// engineName is the engine and how durable its answers are.
+// engineName describes the engine and its durability.
 func (d Deps) engineName() string {
 	if d.Shared != "" {
 		return d.Shared
@@ -137,13 +134,13 @@ var openers = []struct {
 	{"server", "a running server (--server)", openServer},
 	{"executor", "the executor in this process, without RPC", openExecutor},
 	{"raw", "the engine in the ledger's block layout, with no ledger logic: the ceiling", openRaw},
-	{"rmw", "the engine alone, reading and writing one hot key a call", openRmw},
+	{"rmw", "the engine alone, reading and writing one hot key per call", openRmw},
 	{"noop", "a node's server with an executor that does nothing", openNoop},
-	{"tigerbeetle", "TigerBeetle with a transfer a command, through its own client (run in the source's folder, with tigerbeetle on PATH)", openTigerbeetle},
-	{"postgres", "PostgreSQL with one function call a command (--pg-dsn, or a private one)", openPostgres},
+	{"tigerbeetle", "TigerBeetle with one transfer per command, through its own client (run in the source directory, with tigerbeetle on PATH)", openTigerbeetle},
+	{"postgres", "PostgreSQL with one function call per command (--pg-dsn, or a private server)", openPostgres},
 }
 
-// Targets lists the names.
+// Targets returns the names of all targets.
 func Targets() []string {
 	var names []string
 	for _, o := range openers {
@@ -152,7 +149,7 @@ func Targets() []string {
 	return names
 }
 
-// TargetHelp says what a target is.
+// TargetHelp returns a target's description.
 func TargetHelp(name string) string {
 	for _, o := range openers {
 		if o.name == name {
@@ -175,7 +172,7 @@ func openTarget(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	return nil, fmt.Errorf("target %q is unknown", cfg.Target)
 }
 
-// makeBudget creates and funds through any path that runs commands.
+// makeBudget creates and funds a budget, running the commands with do.
 func makeBudget(b budgetSpec, do func(ledger.Command) error) error {
 	create := ledger.Command{Op: ledger.OpCreate, Budget: b.id, Currency: currency, Buckets: b.buckets, Policy: b.policy}
 	for _, l := range b.limits {
@@ -190,7 +187,7 @@ func makeBudget(b budgetSpec, do func(ledger.Command) error) error {
 	return nil
 }
 
-// replyOf reads a domain reply.
+// replyOf converts a domain reply.
 func replyOf(r *ledger.Reply) Reply {
 	if r.Err == nil {
 		o := &r.Result.Outcome
@@ -204,7 +201,7 @@ func replyOf(r *ledger.Reply) Reply {
 	return out
 }
 
-// auditOf reads the store's own report.
+// auditOf converts the store's audit report.
 func auditOf(r *audit.Report, took time.Duration) *Audit {
 	a := &Audit{OK: r.OK(), Entries: r.Entries, Reservations: r.Reservations, Seconds: took.Seconds()}
 	for _, c := range r.Checks {

@@ -22,11 +22,10 @@ type executor struct {
 	scanned chan error
 	stop    context.CancelFunc
 	remove  func() error
-	prefix  []byte // of what is removed at the end, nil where the engine goes as a whole
+	prefix  []byte // key prefix to clear on close; nil if the whole engine is removed
 }
 
-// tempDir is where a target keeps its data: cfg.Dir, or a new directory that
-// remove removes.
+// tempDir creates a directory for a target's data, inside cfg.Dir if it is set. remove deletes it.
 func tempDir(cfg Config) (dir string, remove func() error, err error) {
 	if cfg.Dir == "" {
 		if dir, err = os.MkdirTemp("", "coffer-bench-"); err != nil {
@@ -61,7 +60,7 @@ func openExecutor(ctx context.Context, cfg Config, deps Deps) (_ Target, err err
 		return nil, err
 	}
 	opt := store.Options{Writer: "bench"}
-	if deps.Shared != "" { // others keep their data there, too
+	if deps.Shared != "" { // the engine holds other data too
 		opt.Prefix = []byte("coffer-bench-" + cfg.RunID)
 		e.prefix = opt.Prefix
 	}
@@ -142,7 +141,7 @@ func (e *executor) Close() error {
 		errs = append(errs, <-e.scanned)
 	}
 	if e.exec != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), drain)
+		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 		defer cancel()
 		errs = append(errs, e.exec.Drain(ctx))
 	}

@@ -13,10 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// kvOnly is a storage engine behind the key-value contract, with no ledger
-// logic. As raw it writes what raw writes to Pebble, for engines that cannot be
-// reached otherwise; as rmw every call reads and writes the one hot key of its
-// budget, which is what teams do who keep a balance in such a store.
+// kvOnly benchmarks a storage engine through the kv interface, with no ledger logic. As the raw target, it writes
+// what raw writes to Pebble. As the rmw target, every call reads and writes its budget's one hot key, the usual way
+// to keep a balance in such a store.
 type kvOnly struct {
 	engine kv.Store
 	rmw    bool
@@ -72,7 +71,7 @@ func (k *kvOnly) Make(_ context.Context, b budgetSpec) error {
 func (k *kvOnly) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	var err error
 	if k.rmw {
-		err = k.count(ctx, &cmds[0])
+		err = k.increment(ctx, &cmds[0])
 	} else {
 		select {
 		case b := <-k.free:
@@ -93,8 +92,8 @@ func (k *kvOnly) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	return make([]Reply, len(cmds))
 }
 
-// count adds the command's amount to its budget's key, by reading it.
-func (k *kvOnly) count(ctx context.Context, c *ledger.Command) error {
+// increment adds the command's amount to its budget's key with a read-modify-write.
+func (k *kvOnly) increment(ctx context.Context, c *ledger.Command) error {
 	key := []byte(k.prefix + "hot/" + c.Budget.Key)
 	_, err := kv.Transact(ctx, k.engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
 		k.attempts.Add(1)
@@ -112,7 +111,7 @@ func (k *kvOnly) count(ctx context.Context, c *ledger.Command) error {
 	return err
 }
 
-// commit is one group commit in the block layout.
+// commit performs one group commit in the block layout.
 func (k *kvOnly) commit(ctx context.Context, b *rawBucket, cmds []ledger.Command) error {
 	hot := []byte(k.prefix + "bal/" + b.name)
 	row := make([]byte, rawRow)
@@ -148,7 +147,7 @@ func (k *kvOnly) commit(ctx context.Context, b *rawBucket, cmds []ledger.Command
 	return err
 }
 
-// Balances implements Target; there are none.
+// Balances implements Target. It always fails.
 func (k *kvOnly) Balances(context.Context, ledger.BudgetID) (ledger.Balances, error) {
 	return ledger.Balances{}, errNoReads
 }
@@ -164,7 +163,7 @@ func (k *kvOnly) Counters(context.Context) (Counters, error) {
 	return c, nil
 }
 
-// Audit implements Target: there is no ledger to check.
+// Audit implements Target. There is no ledger to check.
 func (k *kvOnly) Audit(context.Context, func(string, uint64)) (*Audit, error) {
 	return &Audit{OK: true, None: true}, nil
 }
@@ -172,7 +171,7 @@ func (k *kvOnly) Audit(context.Context, func(string, uint64)) (*Audit, error) {
 // Engine implements Target.
 func (k *kvOnly) Engine() string {
 	if k.rmw {
-		return "the engine alone, read-modify-write of one key a call"
+		return "the engine alone, read-modify-write of one key per call"
 	}
 	return "the engine alone, block layout"
 }
@@ -184,7 +183,7 @@ func (k *kvOnly) Close() error {
 
 // clearAll removes all keys with a prefix.
 func clearAll(engine kv.Store, prefix []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), drain)
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	_, err := kv.Transact(ctx, engine, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
 		tx.ClearRange(kv.PrefixRange(prefix))

@@ -15,9 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// noop is the work of a node whose executor accepts everything at once and
-// keeps nothing: what is left is the cost of a call of the same size on the
-// same stack, with the same limits and timeouts.
+// noop is an executor and reader that accepts every command and stores nothing. It measures the RPC stack alone, with
+// a node's limits and timeouts.
 type noop struct{}
 
 // openNoop serves the API over loopback as a node does.
@@ -38,15 +37,15 @@ func openNoop(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := connected(url, cfg, nil, "")
-	r.engine, r.stop, r.keeps = "none: every command is accepted and forgotten", stop, false
+	r := newRemote(url, cfg, nil, "")
+	r.engine, r.stop, r.hasLedger = "none: every command is accepted and forgotten", stop, false
 	return r, nil
 }
 
-// Now is the time.
+// Now implements rpc.Reader.
 func (noop) Now() time.Time { return time.Now() }
 
-// accepted is an answer of the usual size.
+// accepted returns a successful result of typical size.
 func accepted(c *ledger.Command) ledger.Result {
 	now := time.Now()
 	r := ledger.Result{Key: c.Key, Attempt: 1, Budget: c.Budget}
@@ -68,8 +67,8 @@ func (noop) DoAll(_ context.Context, cs []ledger.Command) []ledger.Reply {
 	return out
 }
 
-// errNoReads answers what a load does not ask.
-var errNoReads = errors.New("this server keeps nothing to read")
+// errNoReads is returned by reads, which no load uses.
+var errNoReads = errors.New("this target stores no data")
 
 // Budget implements rpc.Reader.
 func (noop) Budget(context.Context, ledger.BudgetID) (*views.Budget, error) {

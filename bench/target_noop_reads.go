@@ -40,7 +40,7 @@ func (noop) Job(context.Context, string, string) (*ledger.Reservation, error) {
 	return nil, errNoReads
 }
 
-// History implements rpc.Reader.
+// Spending implements rpc.Reader.
 func (noop) Spending(context.Context, ledger.BudgetID, []time.Time) (*ledger.Budget, []ledger.Balances, error) {
 	return nil, nil, errNoReads
 }

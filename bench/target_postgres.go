@@ -22,8 +22,7 @@ import (
 //go:embed postgres.sql
 var postgresSchema string
 
-// postgres is the ledger on PostgreSQL, one prepared function call a command.
-// It has STRICT budgets only.
+// postgres is a ledger on PostgreSQL with one prepared function call per command. It supports only STRICT budgets.
 type postgres struct {
 	pool     *pgxpool.Pool
 	callers  int
@@ -31,31 +30,31 @@ type postgres struct {
 	engine   string
 	stop     func() error
 
-	mu      sync.RWMutex
-	budgets map[ledger.BudgetID]pgBudget
-	lapse   context.CancelFunc
-	lapsed  chan error
+	mu           sync.RWMutex
+	budgets      map[ledger.BudgetID]pgBudget
+	cancelExpiry context.CancelFunc
+	expiryDone   chan error
 }
 
 type pgBudget struct {
 	number int
-	route  ledger.Budget // names the bucket of an order, as the ledger does
+	route  ledger.Budget // routes orders to buckets as Coffer does
 }
 
-// pgCalls are the calls of the functions; pgx prepares each once a connection.
+// Calls of the schema's functions. pgx prepares each once per connection.
 const (
 	pgReserve = "SELECT coffer_bench.reserve($1, $2, $3, $4, $5, $6::bigint * interval '1 ms')"
 	pgBuy     = "SELECT coffer_bench.buy($1, $2, $3, $4, $5, $6::bigint * interval '1 ms')"
 	pgSettle  = "SELECT coffer_bench.settle($1, $2::text::\"char\", '')"
 	pgRefund  = "SELECT coffer_bench.refund($1, $2, $3)"
-	pgLapse   = "SELECT coffer_bench.lapse(1000)"
+	pgExpire  = "SELECT coffer_bench.lapse(1000)"
 )
 
-// pgSpare is how many connections there are beside those of callers.
+// pgSpare is the number of connections in addition to the callers'.
 const pgSpare = 4
 
-// ownPostgres starts a PostgreSQL in a new folder; stop ends it and removes the folder.
-func ownPostgres(ctx context.Context, cfg Config) (dsn string, stop func() error, err error) {
+// startPostgres starts a private server in a new directory. stop stops it and removes the directory.
+func startPostgres(ctx context.Context, cfg Config) (dsn string, stop func() error, err error) {
 	dir, remove, err := tempDir(cfg)
 	if err != nil {
 		return "", nil, err
@@ -71,7 +70,7 @@ func openPostgres(ctx context.Context, cfg Config, _ Deps) (_ Target, err error)
 	p := &postgres{callers: cfg.Callers, pipeline: cfg.Pipeline, stop: func() error { return nil }}
 	dsn := cfg.DSN
 	if dsn == "" {
-		if dsn, p.stop, err = ownPostgres(ctx, cfg); err != nil {
+		if dsn, p.stop, err = startPostgres(ctx, cfg); err != nil {
 			return nil, err
 		}
 	}
@@ -98,13 +97,12 @@ func openPostgres(ctx context.Context, cfg Config, _ Deps) (_ Target, err error)
 	return p, p.reset(ctx)
 }
 
-// maxPgCallers is the most connections; PostgreSQL is at its best with far
-// fewer.
+// maxPgCallers bounds the connections. PostgreSQL performs best with far fewer.
 const maxPgCallers = 256
 
-// reset makes the schema anew, empty, and begins to give lapsed holds back.
+// reset recreates the schema and starts expiring holds.
 func (p *postgres) reset(ctx context.Context) error {
-	if err := p.stopLapse(); err != nil {
+	if err := p.stopExpiry(); err != nil {
 		return err
 	}
 	conn, err := p.pool.Acquire(ctx)
@@ -116,33 +114,33 @@ func (p *postgres) reset(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("make schema: %w", err)
 	}
-	p.pool.Reset() // what connections have prepared names tables that are gone
+	p.pool.Reset() // prepared statements refer to the dropped tables
 	p.mu.Lock()
 	p.budgets = map[ledger.BudgetID]pgBudget{}
 	p.mu.Unlock()
 	lctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	p.lapse, p.lapsed = cancel, make(chan error, 1)
-	go func() { p.lapsed <- p.expire(lctx) }()
+	p.cancelExpiry, p.expiryDone = cancel, make(chan error, 1)
+	go func() { p.expiryDone <- p.expire(lctx) }()
 	return nil
 }
 
-// expire gives lapsed holds back, once a second.
+// expire releases expired holds once per second.
 func (p *postgres) expire(ctx context.Context) error {
 	for pause.For(ctx, time.Second) {
-		if _, err := p.pool.Exec(ctx, pgLapse); err != nil && ctx.Err() == nil {
-			return fmt.Errorf("give lapsed holds back: %w", err)
+		if _, err := p.pool.Exec(ctx, pgExpire); err != nil && ctx.Err() == nil {
+			return fmt.Errorf("release expired holds: %w", err)
 		}
 	}
 	return nil
 }
 
-func (p *postgres) stopLapse() error {
-	if p.lapse == nil {
+func (p *postgres) stopExpiry() error {
+	if p.cancelExpiry == nil {
 		return nil
 	}
-	p.lapse()
-	p.lapse = nil
-	return <-p.lapsed
+	p.cancelExpiry()
+	p.cancelExpiry = nil
+	return <-p.expiryDone
 }
 
 // Make implements Target.
@@ -160,16 +158,15 @@ func (p *postgres) Make(ctx context.Context, b budgetSpec) error {
 	return err
 }
 
-// Do implements Target. Reserve and commit of one order are one call of one
-// function. Other commands of a call are sent one after the other, each in a
-// transaction of its own, as each must be accepted by itself.
+// Do implements Target. An order's reserve and commit become one function call. Other commands run sequentially in
+// separate transactions, so that each can fail independently.
 func (p *postgres) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	if len(cmds) == 2 && cmds[0].Op == ledger.OpReserve && cmds[1].Op == ledger.OpCommit && cmds[0].Key == cmds[1].Key {
 		r := p.one(ctx, &cmds[0], pgBuy)
 		return []Reply{r, r}
 	}
 	if p.pipeline && len(cmds) > 1 {
-		return p.together(ctx, cmds)
+		return p.doPipelined(ctx, cmds)
 	}
 	out := make([]Reply, len(cmds))
 	for i := range cmds {
@@ -180,21 +177,21 @@ func (p *postgres) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 
 func (p *postgres) one(ctx context.Context, c *ledger.Command, reserve string) Reply {
 	sql, args, bucket := p.query(c, reserve)
-	var word string
-	err := p.pool.QueryRow(ctx, sql, args...).Scan(&word)
-	return pgReply(c, word, bucket, err)
+	var outcome string
+	err := p.pool.QueryRow(ctx, sql, args...).Scan(&outcome)
+	return pgReply(c, outcome, bucket, err)
 }
 
-// together sends all commands in one pipeline and one transaction.
-func (p *postgres) together(ctx context.Context, cmds []ledger.Command) []Reply {
+// doPipelined sends all commands in one pipeline and one transaction.
+func (p *postgres) doPipelined(ctx context.Context, cmds []ledger.Command) []Reply {
 	out := make([]Reply, len(cmds))
 	b := &pgx.Batch{}
 	for i := range cmds {
 		sql, args, bucket := p.query(&cmds[i], pgReserve)
 		b.Queue(sql, args...).QueryRow(func(row pgx.Row) error {
-			var word string
-			err := row.Scan(&word)
-			out[i] = pgReply(&cmds[i], word, bucket, err)
+			var outcome string
+			err := row.Scan(&outcome)
+			out[i] = pgReply(&cmds[i], outcome, bucket, err)
 			return err
 		})
 	}
@@ -222,7 +219,7 @@ func (p *postgres) query(c *ledger.Command, reserve string) (sql string, args []
 	}
 }
 
-// pgHash tells a repeated request from another one with the same key.
+// pgHash returns the hash that distinguishes a retry from a different request with the same key.
 func pgHash(c *ledger.Command) []byte {
 	form := append([]byte(c.Budget.String()+"\x00"+c.Currency+"\x00"), make([]byte, 16)...)
 	binary.BigEndian.PutUint64(form[len(form)-16:], uint64(c.Amount))
@@ -231,17 +228,17 @@ func pgHash(c *ledger.Command) []byte {
 	return sum[:]
 }
 
-func pgReply(c *ledger.Command, word string, bucket uint16, err error) Reply {
+func pgReply(c *ledger.Command, outcome string, bucket uint16, err error) Reply {
 	var pe *pgconn.PgError
 	switch {
 	case errors.As(err, &pe) && pe.Code == "CB001":
 		return Reply{Code: ledger.InsufficientBudget, Bucket: bucket, Requested: c.Amount, Err: err}
 	case err != nil:
 		return Reply{Code: ledger.Unavailable, Bucket: bucket, Err: err}
-	case word == "done", word == "replayed":
-		return Reply{Replayed: word == "replayed", Bucket: bucket, Amount: c.Amount}
+	case outcome == "done", outcome == "replayed":
+		return Reply{Replayed: outcome == "replayed", Bucket: bucket, Amount: c.Amount}
 	}
-	return Reply{Code: ledger.Code(word), Bucket: bucket, Err: errors.New(word)}
+	return Reply{Code: ledger.Code(outcome), Bucket: bucket, Err: errors.New(outcome)}
 }
 
 // Balances implements Target.
@@ -254,15 +251,15 @@ func (p *postgres) Balances(ctx context.Context, id ledger.BudgetID) (b ledger.B
 	return b, err
 }
 
-// Counters implements Target; a transaction is one command.
+// Counters implements Target. Each transaction is one command.
 func (p *postgres) Counters(context.Context) (Counters, error) {
 	return Counters{NoConflicts: true}, nil
 }
 
-// Audit implements Target: sums of balances, entries, holds and events.
+// Audit implements Target. It cross-checks balances, entries, holds and events.
 func (p *postgres) Audit(ctx context.Context, _ func(string, uint64)) (*Audit, error) {
 	start := time.Now()
-	if err := p.stopLapse(); err != nil {
+	if err := p.stopExpiry(); err != nil {
 		return nil, err
 	}
 	a := &Audit{}
@@ -283,7 +280,7 @@ func (p *postgres) Engine() string { return p.engine }
 
 // Close implements Target.
 func (p *postgres) Close() error {
-	err := p.stopLapse()
+	err := p.stopExpiry()
 	if p.pool != nil {
 		p.pool.Close()
 	}

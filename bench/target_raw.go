@@ -18,8 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Sizes of what the raw engine writes, in bytes: about those of the ledger's
-// rows for a reserve.
+// Row sizes of the raw engine, in bytes. They approximate the ledger's rows for a reserve.
 const (
 	rawRow     = 250 // a reservation
 	rawEntry   = 180 // one entry of a block
@@ -28,11 +27,9 @@ const (
 	rawPointer = 32
 )
 
-// raw is Pebble in the ledger's block layout with no ledger logic: for each
-// command one row read and one row written; for each call one block that is
-// hashed, one expiry row, one outbox pointer and one row of balances, all in
-// one synced batch. A call is one group commit of one bucket. What the executor
-// reaches divided by this says how much of the engine is left to it.
+// raw is Pebble with the ledger's block layout and no ledger logic. It is the upper bound for the executor's
+// throughput. Each call is one synced group commit of one bucket: one row read and written per command, plus a hashed
+// block, an expiry row, an outbox pointer and a balance row.
 type raw struct {
 	db      *pebble.DB
 	free    chan *rawBucket
@@ -42,10 +39,10 @@ type raw struct {
 	remove  func() error
 
 	commands atomic.Uint64
-	sizes    map[int]uint64 // batches by their commands; mu guards it
+	sizes    map[int]uint64 // batch counts by size; guarded by mu
 }
 
-// rawBucket is a bucket: one batch at a time is in flight for it.
+// rawBucket is a bucket with at most one batch in flight.
 type rawBucket struct {
 	name string
 	seq  uint64
@@ -54,8 +51,7 @@ type rawBucket struct {
 // maxRawBuckets bounds the buckets of a run on the raw engine.
 const maxRawBuckets = 1 << 16
 
-// openRaw opens Pebble with the options of the embedded engine; another engine
-// is reached through the key-value contract.
+// openRaw opens Pebble with the embedded engine's options. Other engines use kvOnly.
 func openRaw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	if deps.Shared != "" {
 		return openKV(ctx, cfg, deps, false)
@@ -79,7 +75,7 @@ func openRaw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 		return nil, errors.Join(fmt.Errorf("open pebble: %w", err), remove())
 	}
 	r := &raw{db: db, free: make(chan *rawBucket, maxRawBuckets), remove: remove, sizes: map[int]uint64{}, filler: make([]byte, 1<<18)}
-	for i := range r.filler { // does not compress
+	for i := range r.filler { // incompressible data
 		if i%sha256.Size == 0 {
 			sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(i)))
 			copy(r.filler[i:], sum[:])
@@ -88,7 +84,7 @@ func openRaw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	return r, nil
 }
 
-// silent drops the engine's log; its errors come as errors.
+// silent discards Pebble's log. Errors are also returned to the caller.
 type silent struct{}
 
 func (silent) Infof(string, ...any)           {}
@@ -102,7 +98,7 @@ func (r *raw) Make(_ context.Context, b budgetSpec) error {
 	if r.buckets+b.buckets > maxRawBuckets {
 		return fmt.Errorf("the raw engine takes up to %d buckets", maxRawBuckets)
 	}
-	if r.buckets > 0 && r.commands.Load() > 0 { // a later round uses its own
+	if r.buckets > 0 && r.commands.Load() > 0 { // a new round: drop the previous round's buckets
 		for range r.buckets {
 			<-r.free
 		}
@@ -115,7 +111,7 @@ func (r *raw) Make(_ context.Context, b budgetSpec) error {
 	return nil
 }
 
-// Do implements Target: a group commit of whichever bucket is free.
+// Do implements Target with a group commit on any free bucket.
 func (r *raw) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	var b *rawBucket
 	select {
@@ -176,8 +172,7 @@ func (r *raw) commit(b *rawBucket, cmds []ledger.Command) error {
 	return batch.Commit(pebble.Sync)
 }
 
-// rawKey is the key of a reservation: a byte of hash that spreads load, then
-// the names.
+// rawKey appends a reservation's key to b: a hash byte that spreads the load, then the names.
 func rawKey(b []byte, k *ledger.OrderKey) []byte {
 	h := fnv.New32a()
 	_, _ = io.WriteString(h, k.Order)
@@ -198,7 +193,7 @@ func (r *raw) read(key []byte) error {
 	return closer.Close()
 }
 
-// Balances implements Target; there are none.
+// Balances implements Target. It always fails.
 func (r *raw) Balances(context.Context, ledger.BudgetID) (ledger.Balances, error) {
 	return ledger.Balances{}, errNoReads
 }
@@ -210,7 +205,7 @@ func (r *raw) Counters(context.Context) (Counters, error) {
 	return Counters{NoConflicts: true, Commands: r.commands.Load(), Batches: maps.Clone(r.sizes)}, nil
 }
 
-// Audit implements Target: there is no ledger, but every row must be there.
+// Audit implements Target. It checks that every written row exists.
 func (r *raw) Audit(ctx context.Context, _ func(string, uint64)) (*Audit, error) {
 	it, err := r.db.NewIterWithContext(ctx, &pebble.IterOptions{LowerBound: []byte("r"), UpperBound: []byte("s")})
 	if err != nil {

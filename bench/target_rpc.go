@@ -22,22 +22,21 @@ import (
 // remote is a server, called through the Go client.
 type remote struct {
 	client *client.Client
-	// web reads the metrics at url.
+	// web fetches the server's metrics.
 	web    *http.Client
 	url    string
 	engine string
-	token  string       // of the target server, empty for none
-	stop   func() error // of what was started for it
-	// keeps: there is a ledger behind it that can be audited.
-	keeps bool
+	token  string       // empty for none
+	stop   func() error // stops anything started for this target
+	// hasLedger is set if the server has a ledger to audit.
+	hasLedger bool
 }
 
-// connected is a server with the client that all targets over RPC use: its
-// defaults, but for the protocol and, where the run says so, its batching. token
-// may be empty.
-func connected(url string, cfg Config, trust *tls.Config, token string) *remote {
+// newRemote returns a target that calls the server at url with the default client, except for the protocol and
+// batching in cfg. token may be empty.
+func newRemote(url string, cfg Config, tlsConfig *tls.Config, token string) *remote {
 	p := map[string]client.Protocol{"connect": client.ProtocolConnect, "grpc": client.ProtocolGRPC, "grpcweb": client.ProtocolGRPCWeb}[cfg.Protocol]
-	opts := []client.Option{client.WithTenant(tenant), client.WithProtocol(p), client.WithTLS(trust)}
+	opts := []client.Option{client.WithTenant(tenant), client.WithProtocol(p), client.WithTLS(tlsConfig)}
 	if token != "" {
 		opts = append(opts, client.WithToken(token))
 	}
@@ -45,8 +44,8 @@ func connected(url string, cfg Config, trust *tls.Config, token string) *remote 
 		opts = append(opts, client.WithoutBatching())
 	}
 	return &remote{
-		client: client.New(url, opts...), url: url, token: token, keeps: true, stop: func() error { return nil },
-		web: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust.Clone(), ForceAttemptHTTP2: true}},
+		client: client.New(url, opts...), url: url, token: token, hasLedger: true, stop: func() error { return nil },
+		web: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig.Clone(), ForceAttemptHTTP2: true}},
 	}
 }
 
@@ -58,7 +57,7 @@ func openServer(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 			return nil, err
 		}
 	}
-	r := connected(cfg.URL, cfg, deps.TLS, token)
+	r := newRemote(cfg.URL, cfg, deps.TLS, token)
 	s, err := r.client.GetStatus(ctx)
 	if err != nil {
 		_ = r.Close()
@@ -80,7 +79,7 @@ func openNode(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
-	r := connected(url, cfg, nil, "")
+	r := newRemote(url, cfg, nil, "")
 	r.engine = deps.engineName() + ", over loopback"
 	r.stop = func() error { return errors.Join(stop(), remove()) }
 	return r, nil
@@ -110,7 +109,7 @@ func (r *remote) Make(ctx context.Context, b budgetSpec) error {
 	return nil
 }
 
-// Do implements Target: one command is a unary call, more are an Execute.
+// Do implements Target. It uses a unary call for one command and Execute for more.
 func (r *remote) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	if len(cmds) == 1 {
 		return []Reply{r.one(ctx, &cmds[0])}
@@ -124,7 +123,7 @@ func (r *remote) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	for i := range out {
 		switch {
 		case i < len(results) && results[i].GetError() != nil:
-			out[i] = refusal(results[i].GetError().GetDetail(), err)
+			out[i] = rejectionOf(results[i].GetError().GetDetail(), err)
 		case i < len(results) && results[i].GetOutcome() != nil:
 			out[i] = outcomeOf(results[i].GetOutcome())
 		default:
@@ -147,7 +146,7 @@ func (r *remote) one(ctx context.Context, c *ledger.Command) Reply {
 	case *cofferv1.Command_Reverse:
 		o, err = r.client.Reverse(ctx, m.Reverse)
 	default:
-		err = fmt.Errorf("%s is no command of a bench", c.Op)
+		err = fmt.Errorf("%s is not a benchmark command", c.Op)
 	}
 	if err == nil {
 		return outcomeOf(o)
@@ -160,7 +159,7 @@ func (r *remote) one(ctx context.Context, c *ledger.Command) Reply {
 		if e.Detail == nil {
 			return Reply{Code: ledger.Unavailable, Err: err}
 		}
-		return refusal(e.Detail, err)
+		return rejectionOf(e.Detail, err)
 	}
 	return Reply{Code: ledger.Internal, Err: err}
 }
@@ -169,7 +168,7 @@ func outcomeOf(o *cofferv1.Outcome) Reply {
 	return Reply{Replayed: o.GetReplayed(), Bucket: uint16(o.GetBucket()), Amount: o.GetAmountMinor()}
 }
 
-func refusal(d *cofferv1.ErrorDetail, err error) Reply {
+func rejectionOf(d *cofferv1.ErrorDetail, err error) Reply {
 	r := Reply{Code: ledger.Code(d.GetReason()), Requested: d.GetRequestedMinor(), Available: d.GetAvailableMinor(), Replayed: d.GetReplayed(), Err: err}
 	if r.Code == "" {
 		r.Code = ledger.Internal
@@ -195,7 +194,7 @@ func (r *remote) Balances(ctx context.Context, id ledger.BudgetID) (ledger.Balan
 
 // Audit implements Target.
 func (r *remote) Audit(ctx context.Context, progress func(string, uint64)) (*Audit, error) {
-	if !r.keeps {
+	if !r.hasLedger {
 		return &Audit{OK: true, None: true}, nil
 	}
 	start := time.Now()
@@ -212,10 +211,10 @@ func (r *remote) Audit(ctx context.Context, progress func(string, uint64)) (*Aud
 	return a, nil
 }
 
-// Counters implements Target: it reads the server's metrics. A server that
-// shows none, such as one behind a proxy, has none.
+// Counters implements Target by reading the server's metrics. It reports nothing if they are unavailable, for example
+// behind a proxy.
 func (r *remote) Counters(ctx context.Context) (Counters, error) {
-	if !r.keeps {
+	if !r.hasLedger {
 		return Counters{NoConflicts: true}, nil
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(r.url, "/")+"/metrics", nil)
@@ -243,7 +242,7 @@ func (r *remote) Counters(ctx context.Context) (Counters, error) {
 	return countersOf(families), nil
 }
 
-// countersOf finds a node's counters among its metrics.
+// countersOf extracts the counters from a node's metrics.
 func countersOf(families map[string]*dto.MetricFamily) Counters {
 	c := Counters{NoConflicts: true}
 	if f := families["coffer_kv_conflicts_total"]; f != nil && len(f.GetMetric()) == 1 {

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// The targets over RPC run the workloads with single calls and with batches.
+// The RPC targets run workloads with single calls and with batches.
 func TestNode(t *testing.T) {
 	for _, workload := range []string{"hot", "spread", "lifecycle", "batch", "exhaust"} {
 		cfg := testConfig(t, workload, "node")
@@ -29,7 +29,7 @@ func TestNode(t *testing.T) {
 	}
 }
 
-// A server that somebody else runs is measured and left running.
+// An external server is measured and left running.
 func TestServer(t *testing.T) {
 	url, stop, err := startNode(context.Background(), "")
 	if err != nil {
@@ -42,7 +42,7 @@ func TestServer(t *testing.T) {
 	}()
 	cfg := testConfig(t, "spread", "server")
 	cfg.URL, cfg.Apart, cfg.Protocol, cfg.RunID = url, true, "grpc", ""
-	for range 2 { // a second run has orders of its own
+	for range 2 { // a second run uses new order names
 		r, err := Run(context.Background(), cfg, memDeps())
 		if err != nil {
 			t.Fatal(err)
@@ -81,7 +81,7 @@ func TestRaw(t *testing.T) {
 	}
 }
 
-// An engine behind the key-value contract has a ceiling and a hot key.
+// The raw and rmw targets work through the kv interface.
 func TestKeyValueTargets(t *testing.T) {
 	deps := memDeps()
 	deps.Shared = "memory"
@@ -100,11 +100,10 @@ func TestKeyValueTargets(t *testing.T) {
 	}
 }
 
-// The schema serves what it claims to, on a private server where there is a
-// PostgreSQL to start.
+// The PostgreSQL schema works, on a private server if PostgreSQL is installed.
 func TestPostgres(t *testing.T) {
 	cfg := testConfig(t, "lifecycle", "postgres")
-	cfg.Dir = "" // t.TempDir is closed to the user postgres
+	cfg.Dir = "" // the user postgres cannot access t.TempDir
 	cfg.Duplicates, cfg.Lost = 0.2, 0.2
 	b, err := Open(context.Background(), cfg, Deps{})
 	if errors.Is(err, pgserver.ErrMissing) {
@@ -132,7 +131,7 @@ func TestPostgres(t *testing.T) {
 			t.Errorf("lifecycle: outcomes %v, operations %v", r.Outcomes, r.Operations)
 		}
 	}
-	// What the schema must refuse, and an audit that finds what is wrong.
+	// The schema rejects invalid commands, and its audit detects corruption.
 	p := b.target.(*postgres)
 	w, err := newWorkload(b.cfg, 99)
 	if err != nil {
@@ -144,9 +143,9 @@ func TestPostgres(t *testing.T) {
 	hold := w.task(0)[0].commands[0]
 	other := hold
 	other.Amount++
-	refund := after(ledger.OpReverse, hold)
+	refund := followUp(ledger.OpReverse, hold)
 	refund.ID, refund.Amount = "r", hold.Amount+1
-	missing := after(ledger.OpCommit, hold)
+	missing := followUp(ledger.OpCommit, hold)
 	missing.Key.Order = "none"
 	for _, tc := range []struct {
 		c        ledger.Command
@@ -158,9 +157,9 @@ func TestPostgres(t *testing.T) {
 		{other, ledger.IdempotencyConflict, false},
 		{refund, ledger.IllegalState, false},
 		{missing, ledger.ReservationNotFound, false},
-		{after(ledger.OpCommit, hold), "", false},
-		{after(ledger.OpCommit, hold), "", true},
-		{after(ledger.OpRelease, hold), ledger.IllegalState, false},
+		{followUp(ledger.OpCommit, hold), "", false},
+		{followUp(ledger.OpCommit, hold), "", true},
+		{followUp(ledger.OpRelease, hold), ledger.IllegalState, false},
 		{refund, ledger.RefundExceedsCommit, false},
 	} {
 		if r := p.Do(t.Context(), []ledger.Command{tc.c})[0]; r.Code != tc.code || r.Replayed != tc.replayed {

@@ -12,19 +12,19 @@ import (
 	"path/filepath"
 )
 
-// tigerbeetleModule has the program that drives TigerBeetle. It is a module of its own:
-// TigerBeetle's client needs a C compiler and brings a library.
+// tigerbeetleModule contains the TigerBeetle driver. It is a separate module because TigerBeetle's client requires
+// cgo and a native library.
 const tigerbeetleModule = "bench/tigerbeetle"
 
-// driver is a target that drives its rounds by itself.
+// driver is a target that runs its own rounds.
 type driver interface {
 	drive(ctx context.Context, cfg Config) (*Result, error)
 }
 
-// tigerbeetle is TigerBeetle with the program that drives it, which uses this package, too
-// (Serve): so load and figures are taken as for every other target.
+// tigerbeetle runs the TigerBeetle driver as a subprocess. The driver uses Serve, so it is measured like every other
+// target.
 type tigerbeetle struct {
-	Target  // nil: a target that drives itself is asked for nothing but what is below
+	Target  // nil: only the methods below are called on a driver
 	program *exec.Cmd
 	configs io.WriteCloser
 	rounds  *json.Decoder
@@ -46,7 +46,7 @@ func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
 	}
 	t := &tigerbeetle{remove: remove}
 	t.program = exec.CommandContext(ctx, "go", "run", "-C", tigerbeetleModule, ".", dir) //nolint:gosec // our own folder
-	// It measures the disk of TMPDIR. With cgo asked for, Go says so when it finds no C compiler.
+	// The driver measures the disk of TMPDIR. Forcing cgo makes Go report a missing C compiler.
 	t.program.Env = append(os.Environ(), "TMPDIR="+dir, "CGO_ENABLED=1")
 	t.program.Stderr = &t.log
 	var out io.Reader
@@ -63,7 +63,7 @@ func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
 }
 
 func (t *tigerbeetle) drive(ctx context.Context, cfg Config) (*Result, error) {
-	var r round
+	var r roundResult
 	err := json.NewEncoder(t.configs).Encode(cfg)
 	if err == nil {
 		err = t.rounds.Decode(&r)
@@ -80,23 +80,23 @@ func (t *tigerbeetle) drive(ctx context.Context, cfg Config) (*Result, error) {
 	return r.Result, nil
 }
 
-// Audit implements Target: it is that of the last round, which looked at all before, too.
+// Audit implements Target. It returns the last round's audit, which covers all rounds.
 func (t *tigerbeetle) Audit(context.Context, func(string, uint64)) (*Audit, error) {
 	return t.audit, nil
 }
 
-// Engine implements Target. Results have the version.
+// Engine implements Target. The version appears in each Result.
 func (t *tigerbeetle) Engine() string { return "TigerBeetle" }
 
 // Close implements Target.
 func (t *tigerbeetle) Close() error { return errors.Join(t.end(), t.remove()) }
 
-// end ends the program, and TigerBeetle with it. What the program said is in the error.
+// stop stops the driver and TigerBeetle. An error includes the driver's output.
 func (t *tigerbeetle) end() error {
 	if t.program == nil {
 		return nil
 	}
-	_ = t.configs.Close() // which it ends at
+	_ = t.configs.Close() // the driver exits at EOF
 	err := t.program.Wait()
 	t.program = nil
 	if err != nil {

@@ -11,19 +11,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// tenant owns everything a run makes.
+// tenant is the tenant of all benchmark data.
 const tenant = "bench"
 
-// currency of every budget of a run.
+// currency is the currency of all benchmark budgets.
 const currency = "BRL"
 
-// holdTTL is how long a hold lasts that is not meant to lapse.
+// holdTTL is the TTL of holds that should not expire.
 const holdTTL = time.Hour
 
-// plenty is money that no run spends, in minor units.
+// plenty is an amount that no run can exhaust, in minor units.
 const plenty = int64(1) << 50
 
-// budgetSpec is a budget to make before the load.
+// budgetSpec describes a budget to create before the load.
 type budgetSpec struct {
 	id      ledger.BudgetID
 	buckets int
@@ -32,49 +32,46 @@ type budgetSpec struct {
 	limits  []*ledger.Limit // sorted by name
 }
 
-// step is one call of a task: one command alone, or several in one request.
+// step is one call of a task, with one or more commands.
 type step struct {
-	op       string // the name its latency is reported under
+	op       string // label for its latency
 	commands []ledger.Command
-	// duplicate sends the call twice at once; lost drops its answer and sends
-	// it again. Either way each command takes effect once.
+	// duplicate sends the call twice concurrently; lost drops its response and retries. Each command must still take
+	// effect once.
 	duplicate, lost bool
 }
 
-// task is what one arrival does: calls, one after the other. When one is
-// refused, those after it are not sent.
+// task is the sequence of calls for one arrival. It stops at the first rejection.
 type task []step
 
-// workload makes tasks. Everything but expect and check is a pure function of
-// the config and the round.
+// workload generates tasks. All methods except expect and check are pure functions of the config and the round.
 type workload interface {
-	// budgets are made and funded before the load.
+	// budgets returns the budgets to create and fund before the load.
 	budgets() []budgetSpec
-	// task is the i-th, from 0. It is called by many callers at once.
+	// task returns task i, counting from 0. It is called concurrently.
 	task(i uint64) task
-	// tasks is how many there are, 0 for no end.
+	// tasks returns the number of tasks, or 0 if unlimited.
 	tasks() uint64
-	// expect reports whether a refusal belongs to the workload.
+	// expect reports whether a rejection code is expected.
 	expect(code ledger.Code) bool
-	// check looks at what came out, after the load.
+	// check verifies the outcome after the load.
 	check(ctx context.Context, t Target, tally *tally) ([]Check, error)
 }
 
-// preloader is a workload that stores something before the load.
+// preloader is a workload that stores data before the load.
 type preloader interface {
-	preload(ctx context.Context, t Target, progress func(done, of int)) error
+	preload(ctx context.Context, t Target, progress func(done, total int)) error
 }
 
-// phased is a workload whose run falls into phases, each with figures of its
-// own. phase is called with the time of an intended start.
+// phased is a workload whose phases are measured separately. phase is called with a task's intended start.
 type phased interface {
 	phase(at time.Time) string
-	// until is when the load ends.
+	// until returns the end time of the load.
 	until() time.Time
 }
 
-// makers is the table of workloads.
-var makers = []struct {
+// workloadTable lists all workloads.
+var workloadTable = []struct {
 	name, help string
 	make       func(Config, int) (workload, error)
 }{
@@ -82,26 +79,26 @@ var makers = []struct {
 	{"limits", "as hot, with three limits: for each customer, for each customer and code, and for everybody", newLimited},
 	{"spread", "one budget of 16 buckets: reserve and commit", newSpread},
 	{"zipf", "many budgets, few of them popular: reserves", newZipf},
-	{"lifecycle", "reserve, then commit, release or lapse, then refunds; with duplicates and lost answers", newLifecycle},
+	{"lifecycle", "reserve, then commit, release or expiry, then refunds; with duplicates and lost responses", newLifecycle},
 	{"batch", "16 buckets: many reserves in one call", newBatch},
 	{"exhaust", "the last 1 % of a budget, EXACT and STRICT", newExhaust},
-	{"expiry-storm", "reserves while many holds lapse at once", newStorm},
+	{"expiry-storm", "reserves while many holds expire at once", newStorm},
 	{"grown", "as spread, on a store with many reservations in it", newGrown},
 	{"file", "the orders of a CSV file: reserve and commit", newFile},
 }
 
-// Workloads lists the names.
+// Workloads returns the names of all workloads.
 func Workloads() []string {
 	var names []string
-	for _, m := range makers {
+	for _, m := range workloadTable {
 		names = append(names, m.name)
 	}
 	return names
 }
 
-// WorkloadHelp says what a workload does.
+// WorkloadHelp returns a workload's description.
 func WorkloadHelp(name string) string {
-	for _, m := range makers {
+	for _, m := range workloadTable {
 		if m.name == name {
 			return m.help
 		}
@@ -114,67 +111,67 @@ func newWorkload(cfg Config, round int) (workload, error) {
 	if i < 0 {
 		return nil, fmt.Errorf("workload %q is unknown", cfg.Workload)
 	}
-	return makers[i].make(cfg, round)
+	return workloadTable[i].make(cfg, round)
 }
 
-// plain is what the simple workloads share.
-type plain struct {
+// baseWorkload holds the state and defaults that all workloads share.
+type baseWorkload struct {
 	cfg   Config
 	names names
 	specs []budgetSpec
 }
 
-func newPlain(cfg Config, round, buckets int, policy ledger.Policy) plain {
+func newBaseWorkload(cfg Config, round, buckets int, policy ledger.Policy) baseWorkload {
 	n := names{prefix: cfg.RunID + "-" + strconv.Itoa(round) + "-"}
 	if cfg.Buckets > 0 {
 		buckets = cfg.Buckets
 	}
-	return plain{cfg: cfg, names: n, specs: []budgetSpec{{id: n.budget("main"), buckets: buckets, funded: plenty, policy: policy}}}
+	return baseWorkload{cfg: cfg, names: n, specs: []budgetSpec{{id: n.budget("main"), buckets: buckets, funded: plenty, policy: policy}}}
 }
 
-func (p *plain) budgets() []budgetSpec     { return p.specs }
-func (p *plain) tasks() uint64             { return 0 }
-func (p *plain) expect(_ ledger.Code) bool { return false }
+func (p *baseWorkload) budgets() []budgetSpec     { return p.specs }
+func (p *baseWorkload) tasks() uint64             { return 0 }
+func (p *baseWorkload) expect(_ ledger.Code) bool { return false }
 
-func (p *plain) check(context.Context, Target, *tally) ([]Check, error) { return nil, nil }
+func (p *baseWorkload) check(context.Context, Target, *tally) ([]Check, error) { return nil, nil }
 
-// rand is the source of the i-th task alone.
-func (p *plain) rand(i uint64) *rand.Rand { return rand.New(rand.NewPCG(p.cfg.Seed, i)) }
+// rand returns the random source for task i.
+func (p *baseWorkload) rand(i uint64) *rand.Rand { return rand.New(rand.NewPCG(p.cfg.Seed, i)) }
 
-// amount of an ordinary benefit, in minor units.
+// amount returns a typical benefit amount, in minor units.
 func amount(r *rand.Rand) int64 { return 100 + r.Int64N(4900) }
 
-func (p *plain) reserve(b ledger.BudgetID, order string, minor int64, ttl time.Duration) ledger.Command {
+func (p *baseWorkload) reserve(b ledger.BudgetID, order string, minor int64, ttl time.Duration) ledger.Command {
 	return ledger.Command{
 		Op: ledger.OpReserve, Key: ledger.OrderKey{Tenant: tenant, Order: order, Benefit: benefit},
 		Budget: b, Amount: minor, Currency: currency, TTL: ttl,
 	}
 }
 
-func after(op ledger.Op, reserve ledger.Command) ledger.Command {
+func followUp(op ledger.Op, reserve ledger.Command) ledger.Command {
 	return ledger.Command{Op: op, Key: reserve.Key, Budget: reserve.Budget}
 }
 
-// pair is reserve and commit, as one call or two.
-func (p *plain) pair(r ledger.Command) task {
-	c := after(ledger.OpCommit, r)
+// pair returns a task that reserves and commits, in one or two calls.
+func (p *baseWorkload) pair(r ledger.Command) task {
+	c := followUp(ledger.OpCommit, r)
 	if p.cfg.Apart {
 		return task{{op: "reserve", commands: []ledger.Command{r}}, {op: "commit", commands: []ledger.Command{c}}}
 	}
 	return task{{op: "pair", commands: []ledger.Command{r, c}}}
 }
 
-// benefit is the benefit key of every order of a run.
+// benefit is the benefit key of all benchmark orders.
 const benefit = "coupon:BENCH"
 
-// names makes the names of one round.
+// names generates the budget and order names of one round.
 type names struct{ prefix string }
 
 func (n names) budget(s string) ledger.BudgetID {
 	return ledger.BudgetID{Tenant: tenant, Key: n.prefix + s}
 }
 
-// order is the name of the i-th order: short, and of one length.
+// order returns the fixed-length name of order i.
 func (n names) order(i uint64) string {
 	b := make([]byte, 0, len(n.prefix)+10)
 	b = append(b, n.prefix...)

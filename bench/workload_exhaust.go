@@ -8,32 +8,30 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Amounts of exhaust's orders, in minor units, and how its orders relate to
-// its money: they ask for more than is left, and a last share of them is for
-// the smallest amount, so that what is left in the end is less than any order.
+// Order amounts of the exhaust workload, in minor units. Demand exceeds the balance, and the last orders use the
+// smallest amount, so the final balance is less than any order.
 const (
-	exhaustLeast  = 5
-	exhaustMost   = 45
-	exhaustDemand = 2 // orders ask for about so many times what is left
-	sweepShare    = 4 // one in so many orders is of the smallest amount, at the end
-	// holdsPerBucket is how many holds a bucket's first 99 % are spent in.
+	exhaustMin    = 5
+	exhaustMax    = 45
+	exhaustDemand = 2 // approximate ratio of demand to balance
+	sweepShare    = 4 // the last 1/sweepShare of the orders use the smallest amount
+	// holdsPerBucket is the number of holds that spend a bucket's first 99%.
 	holdsPerBucket = 200
 )
 
-// exhaust spends the last hundredth of two budgets, one EXACT and one STRICT,
-// by turns. PostgreSQL has only the latter.
+// exhaust spends the last 1% of an EXACT and a STRICT budget, alternately. PostgreSQL has only the STRICT one.
 type exhaust struct {
-	plain
-	left int64 // minor units in each budget when the load begins
+	baseWorkload
+	left int64 // balance of each budget when the load starts, in minor units
 }
 
 func newExhaust(cfg Config, round int) (workload, error) {
-	e := &exhaust{plain: newPlain(cfg, round, 16, ledger.Policy{})}
+	e := &exhaust{plain: newBaseWorkload(cfg, round, 16, ledger.Policy{})}
 	kinds := []ledger.Exhaustion{ledger.Exact, ledger.Strict}
 	if cfg.Target == "postgres" {
 		kinds = kinds[1:]
 	}
-	e.left = int64(cfg.Orders) / int64(len(kinds)) * (exhaustLeast + exhaustMost) / 2 / exhaustDemand
+	e.left = int64(cfg.Orders) / int64(len(kinds)) * (exhaustMin + exhaustMax) / 2 / exhaustDemand
 	buckets := e.specs[0].buckets
 	e.specs = nil
 	for _, k := range kinds {
@@ -49,17 +47,17 @@ func (e *exhaust) tasks() uint64 { return uint64(e.cfg.Orders) }
 func (e *exhaust) expect(code ledger.Code) bool { return code == ledger.InsufficientBudget }
 
 func (e *exhaust) task(i uint64) task {
-	minor := int64(exhaustLeast)
+	minor := int64(exhaustMin)
 	if i < e.tasks()-e.tasks()/sweepShare {
-		minor += e.rand(i).Int64N(exhaustMost - exhaustLeast + 1)
+		minor += e.rand(i).Int64N(exhaustMax - exhaustMin + 1)
 	}
 	b := e.specs[i%uint64(len(e.specs))].id
 	return task{{op: "reserve", commands: []ledger.Command{e.reserve(b, e.names.order(i), minor, holdTTL)}}}
 }
 
-// preload spends the first 99 % in small holds. A STRICT budget refuses some of
-// them while its other buckets have money left, so it goes on until all is spent.
-func (e *exhaust) preload(ctx context.Context, t Target, progress func(done, of int)) error {
+// preload spends the first 99% in small holds. It continues past rejections, because a STRICT budget rejects holds
+// while other buckets still have money.
+func (e *exhaust) preload(ctx context.Context, t Target, progress func(done, total int)) error {
 	for n, s := range e.specs {
 		progress(n, len(e.specs))
 		spend, each := s.funded-e.left, max(1, (s.funded-e.left)/int64(holdsPerBucket*s.buckets))
@@ -70,7 +68,7 @@ func (e *exhaust) preload(ctx context.Context, t Target, progress func(done, of 
 				rest -= r.Amount
 				cmds = append(cmds, r)
 			}
-			for i, reply := range settle(ctx, t, cmds) {
+			for i, reply := range doWithRetries(ctx, t, cmds) {
 				switch reply.Code {
 				case "":
 					spend -= cmds[i].Amount
@@ -84,7 +82,7 @@ func (e *exhaust) preload(ctx context.Context, t Target, progress func(done, of 
 	return ctx.Err()
 }
 
-// check compares what callers were told with what the store says.
+// check compares the responses with the stored balances.
 func (e *exhaust) check(ctx context.Context, t Target, tally *tally) ([]Check, error) {
 	var out []Check
 	for _, s := range e.specs {
@@ -105,48 +103,46 @@ func (e *exhaust) check(ctx context.Context, t Target, tally *tally) ([]Check, e
 			continue
 		}
 		out = append(out,
-			checkf(name+": less than the smallest order is left", b.Available < exhaustLeast, "%d left, the smallest order is %d", b.Available, exhaustLeast),
-			checkf(name+": no order was refused while the budget had its amount", g.falsely == 0 && (g.refused == 0 || g.leastRefused > b.Available),
-				"%d refusals name an amount that was there; the least amount refused is %d, %d are left", g.falsely, g.leastRefused, b.Available))
+			checkf(name+": less than the smallest order is left", b.Available < exhaustMin, "%d left, the smallest order is %d", b.Available, exhaustMin),
+			checkf(name+": no order was refused while the budget had its amount", g.spurious == 0 && (g.refused == 0 || g.minRejected > b.Available),
+				"%d refusals name an amount that was there; the least amount refused is %d, %d are left", g.spurious, g.minRejected, b.Available))
 	}
 	return out, nil
 }
 
-// storm is reserves while Preload holds lapse, all within a second or so.
+// storm runs reserves while Preload holds expire within about a second.
 type storm struct {
-	plain
-	cfgNow func() time.Time
-	due    time.Time
+	baseWorkload
+	now func() time.Time
+	due time.Time
 }
 
 func newStorm(cfg Config, round int) (workload, error) {
-	s := &storm{plain: newPlain(cfg, round, 16, ledger.Policy{}), cfgNow: time.Now}
-	lapse := s.specs[0]
-	lapse.id = s.names.budget("lapse")
-	s.specs = append(s.specs, lapse)
+	s := &storm{plain: newBaseWorkload(cfg, round, 16, ledger.Policy{}), now: time.Now}
+	expiring := s.specs[0]
+	expiring.id = s.names.budget("lapse")
+	s.specs = append(s.specs, expiring)
 	return s, nil
 }
 
 func (s *storm) task(i uint64) task { return s.one(i) }
 
-// stormFill is how many holds a second a preload is sure to store.
+// stormFill is a conservative preload rate, in holds per second.
 const stormFill = 5000
 
-// preload stores holds that are all due at one time: late enough to store
-// them all before, to warm up and to see the quiet phase.
-func (s *storm) preload(ctx context.Context, t Target, progress func(done, of int)) error {
-	s.due = s.cfgNow().Add(time.Second + time.Duration(s.cfg.Preload)*time.Second/stormFill + s.cfg.Warmup + s.cfg.Duration)
+// preload stores holds that all expire together, after the preload, the warm-up and the quiet phase.
+func (s *storm) preload(ctx context.Context, t Target, progress func(done, total int)) error {
+	s.due = s.now().Add(time.Second + time.Duration(s.cfg.Preload)*time.Second/stormFill + s.cfg.Warmup + s.cfg.Duration)
 	err := fill(ctx, t, s.cfg.Preload, func(i int) ledger.Command {
-		return s.reserve(s.specs[1].id, s.names.order(uint64(i)+1<<32), 100, max(time.Second, s.due.Sub(s.cfgNow())))
+		return s.reserve(s.specs[1].id, s.names.order(uint64(i)+1<<32), 100, max(time.Second, s.due.Sub(s.now())))
 	}, progress)
-	if err == nil && s.due.Sub(s.cfgNow()) < s.cfg.Warmup+s.cfg.Duration/2 {
+	if err == nil && s.due.Sub(s.now()) < s.cfg.Warmup+s.cfg.Duration/2 {
 		return fmt.Errorf("storing %d holds took so long that they lapse before the quiet phase is measured; lower --preload", s.cfg.Preload)
 	}
 	return err
 }
 
-// phase says on which side of the wave an arrival is. The second around its
-// beginning belongs to none.
+// phase returns "quiet" before the holds expire, "storm" after, and "" within a second of the expiry.
 func (s *storm) phase(at time.Time) string {
 	switch {
 	case at.Before(s.due.Add(-time.Second)):
@@ -159,8 +155,7 @@ func (s *storm) phase(at time.Time) string {
 
 func (s *storm) until() time.Time { return s.due.Add(s.cfg.Duration) }
 
-// check says how much of the wave has passed: figures of a storm that never
-// came say nothing.
+// check verifies that holds expired; otherwise the storm measurements are meaningless.
 func (s *storm) check(ctx context.Context, t Target, _ *tally) ([]Check, error) {
 	b, err := t.Balances(ctx, s.specs[1].id)
 	if err != nil {

@@ -12,17 +12,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// fileColumns are the columns a file of orders must have, in any order. The
-// column budget may be left out: then all orders share one. Others are ignored.
+// fileColumns are the columns of an order file, in any order. Without the optional budget column, all orders share
+// one budget. Other columns are ignored.
 var fileColumns = []string{"order_id", "benefit_key", "amount_minor", "budget"}
 
-// maxFileBytes limits a file of orders, all of which are held in memory.
+// maxFileBytes bounds an order file, which is held in memory.
 const maxFileBytes = 128 << 20
 
-// file is the orders of a CSV file, each reserved and committed. It begins
-// again at the end of the file, with new names, while the run goes on.
+// file reserves and commits the orders of a CSV file. At the end of the file it starts over with new order names.
 type file struct {
-	plain
+	baseWorkload
 	rows []ledger.Command
 }
 
@@ -32,7 +31,7 @@ func newFile(cfg Config, round int) (workload, error) {
 		return nil, fmt.Errorf("open orders: %w", err)
 	}
 	defer f.Close() //nolint:errcheck // read only
-	w := &file{plain: newPlain(cfg, round, 16, ledger.Policy{})}
+	w := &file{plain: newBaseWorkload(cfg, round, 16, ledger.Policy{})}
 	in := &io.LimitedReader{R: f, N: maxFileBytes + 1}
 	if err = w.read(in); in.N == 0 {
 		err = fmt.Errorf("it is larger than %d MiB", maxFileBytes>>20)
@@ -97,8 +96,8 @@ func (f *file) read(in io.Reader) error {
 	return nil
 }
 
-// task is the i-th order, counted around the file: a repeated row of a file is
-// a repeated order, a second time around it is another one.
+// task returns order i, cycling through the file. A duplicate row is a duplicate order, but each pass creates new
+// orders.
 func (f *file) task(i uint64) task {
 	n := uint64(len(f.rows))
 	c := f.rows[i%n]

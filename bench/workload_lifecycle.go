@@ -8,24 +8,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Shares of lifecycle's orders, in percent; what is left lapses. Of the paid
-// ones refundPercent are refunded in part, and of those again as many in full.
+// Order outcomes of the lifecycle workload, in percent; the remaining holds expire. refundPercent of paid orders are
+// partly refunded, and refundPercent of those are then fully refunded.
 const (
 	paidPercent     = 75
 	releasedPercent = 15
 	refundPercent   = 30
 )
 
-// lapseTTL is how long the holds of lifecycle last that nobody settles.
-const lapseTTL = 2 * time.Second
+// abandonedTTL is the TTL of lifecycle holds that are left to expire.
+const abandonedTTL = 2 * time.Second
 
-// lifecycle is what becomes of orders in the large: most are paid, some are
-// cancelled, some are left, some are refunded; a share of all calls comes twice
-// and of some the answer is lost.
-type lifecycle struct{ plain }
+// lifecycle is a realistic order mix: most orders are paid, and some are cancelled, abandoned or refunded. Some calls
+// are duplicated or lose their response.
+type lifecycle struct{ baseWorkload }
 
 func newLifecycle(cfg Config, round int) (workload, error) {
-	return &lifecycle{newPlain(cfg, round, 16, ledger.Policy{})}, nil
+	return &lifecycle{newBaseWorkload(cfg, round, 16, ledger.Policy{})}, nil
 }
 
 func (l *lifecycle) task(i uint64) task {
@@ -34,15 +33,15 @@ func (l *lifecycle) task(i uint64) task {
 	fate := r.IntN(100)
 	ttl := holdTTL
 	if fate >= paidPercent+releasedPercent {
-		ttl = lapseTTL
+		ttl = abandonedTTL
 	}
 	hold := l.reserve(l.specs[0].id, l.names.order(i), minor, ttl)
 	t := task{l.step(r, "reserve", hold)}
 	switch {
 	case fate < paidPercent:
-		t = append(t, l.step(r, "commit", after(ledger.OpCommit, hold)))
+		t = append(t, l.step(r, "commit", followUp(ledger.OpCommit, hold)))
 	case fate < paidPercent+releasedPercent:
-		return append(t, l.step(r, "release", after(ledger.OpRelease, hold)))
+		return append(t, l.step(r, "release", followUp(ledger.OpRelease, hold)))
 	default:
 		return t
 	}
@@ -58,7 +57,7 @@ func (l *lifecycle) task(i uint64) task {
 }
 
 func (l *lifecycle) refund(r *rand.Rand, hold ledger.Command, n int, minor int64) step {
-	c := after(ledger.OpReverse, hold)
+	c := followUp(ledger.OpReverse, hold)
 	c.ID, c.Amount = "refund-"+strconv.Itoa(n), minor
 	return l.step(r, "reverse", c)
 }

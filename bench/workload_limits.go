@@ -6,15 +6,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// limitedCustomers is how many customers there are: so many that few of them reach a limit.
+// limitedCustomers is the number of customers, large enough that few reach a limit.
 const limitedCustomers = 1_000_000
 
-// limited is one hot budget with three limits: money a month for each customer, uses a day for
-// each customer and code, and a number for everybody.
-type limited struct{ plain }
+// limited is one hot budget with three limits: a monthly amount per customer, daily uses per customer and code, and a
+// global count.
+type limited struct{ baseWorkload }
 
 func newLimited(cfg Config, round int) (workload, error) {
-	l := &limited{newPlain(cfg, round, 1, ledger.Policy{})}
+	l := &limited{newBaseWorkload(cfg, round, 1, ledger.Policy{})}
 	name := func(s string) string { return l.names.prefix + s }
 	l.specs[0].limits = []*ledger.Limit{
 		{Tenant: tenant, Name: name("daily"), By: []string{"code", "customer"}, Max: 3, Per: ledger.PerDay, Zone: "America/Sao_Paulo"},

@@ -34,8 +34,7 @@ func workloadConfig(t *testing.T, name, target string) Config {
 	return cfg
 }
 
-// The same seed makes the same orders, whoever asks for them in whatever
-// order; another seed makes others.
+// A seed determines the orders regardless of call order, and different seeds give different orders.
 func TestWorkloadsAreDeterministic(t *testing.T) {
 	for _, name := range Workloads() {
 		t.Run(name, func(t *testing.T) {
@@ -76,8 +75,7 @@ func make200(t *testing.T, cfg Config, backwards bool) []task {
 	return out
 }
 
-// Each workload runs on the executor, in time that the test owns, and its
-// audit passes.
+// Each workload runs on the executor with a fake clock and passes its audit.
 func TestWorkloadsOnTheExecutor(t *testing.T) {
 	for _, name := range Workloads() {
 		t.Run(name, func(t *testing.T) {
@@ -136,8 +134,7 @@ func TestExhaustChecks(t *testing.T) {
 	}
 }
 
-// A target that sells too much, keeps too much, or refuses what it had is
-// found out.
+// The checks detect a target that oversells, undersells or rejects an available amount.
 func TestExhaustFindsFaults(t *testing.T) {
 	cfg := testConfig(t, "exhaust", "executor")
 	w, err := newExhaust(cfg, 0)
@@ -152,7 +149,7 @@ func TestExhaustFindsFaults(t *testing.T) {
 		amount int64
 	}{
 		"EXACT: never oversold":                                         {left: -1},
-		"EXACT: less than the smallest order is left":                   {left: exhaustLeast},
+		"EXACT: less than the smallest order is left":                   {left: exhaustMin},
 		"EXACT: callers were told what is stored":                       {left: 3, reply: Reply{}, amount: e.left},
 		"EXACT: no order was refused while the budget had its amount":   {left: 2, reply: Reply{Code: ledger.InsufficientBudget, Requested: 5, Available: 7}, amount: 5},
 		"EXACT: no order was refused while the budget had its amount: ": {left: 4, reply: Reply{Code: ledger.InsufficientBudget, Requested: 3, Available: 1}, amount: 3},

@@ -4,5 +4,5 @@ package pgserver
 
 import "os/exec"
 
-// ownerOf runs programs as whoever runs this one.
-func ownerOf(string) (as func(*exec.Cmd), err error) { return func(*exec.Cmd) {}, nil }
+// prepareUser returns a no-op, so that commands run as the current user.
+func prepareUser(string) (runAs func(*exec.Cmd), err error) { return func(*exec.Cmd) {}, nil }

@@ -12,10 +12,9 @@ import (
 	"syscall"
 )
 
-// ownerOf gives the directory to the user that PostgreSQL shall run as, and
-// says how to run a program as that user: root becomes postgres, everybody else
-// stays who they are.
-func ownerOf(dir string) (as func(*exec.Cmd), err error) {
+// prepareUser gives dir to the user that will run PostgreSQL, and returns a function that makes a command run as that
+// user. The user is postgres if the caller is root, and the caller otherwise.
+func prepareUser(dir string) (runAs func(*exec.Cmd), err error) {
 	if os.Geteuid() != 0 {
 		return func(*exec.Cmd) {}, nil
 	}

@@ -1,5 +1,4 @@
-// Package pgserver runs a private PostgreSQL with durable defaults, for the time of a
-// benchmark. It imports ledger/pause.
+// Package pgserver runs a private PostgreSQL server with durable defaults for a benchmark. It is not public API.
 package pgserver
 
 import (
@@ -21,18 +20,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// bins are where PostgreSQL's programs are looked for.
-var bins = []string{"/usr/lib/postgresql/15/bin", "/usr/lib/postgresql/*/bin", "/usr/pgsql-*/bin", "/usr/local/pgsql/bin", "/opt/homebrew/opt/postgresql*/bin"}
+// binDirs lists the directories searched for PostgreSQL's binaries.
+var binDirs = []string{"/usr/lib/postgresql/15/bin", "/usr/lib/postgresql/*/bin", "/usr/pgsql-*/bin", "/usr/local/pgsql/bin", "/opt/homebrew/opt/postgresql*/bin"}
 
-// ErrMissing says that there is no PostgreSQL to start.
+// ErrMissing indicates that PostgreSQL is not installed.
 var ErrMissing = errors.New("PostgreSQL is not on this machine; install it (Debian: postgresql-15), or name a running one with --pg-dsn")
 
-// patience is how long PostgreSQL may take to start and to stop.
-const patience = 60 * time.Second
+// startStopTimeout bounds starting and stopping PostgreSQL.
+const startStopTimeout = 60 * time.Second
 
-// find is the folder with initdb and postgres, version 15 first.
-func find() (string, error) {
-	for _, pattern := range bins {
+// findBinDir returns the directory of initdb and postgres, preferring version 15.
+func findBinDir() (string, error) {
+	for _, pattern := range binDirs {
 		dirs, _ := filepath.Glob(pattern) // the patterns are well formed
 		for _, dir := range dirs {
 			if _, err := os.Stat(filepath.Join(dir, "initdb")); err == nil {
@@ -46,11 +45,10 @@ func find() (string, error) {
 	return "", ErrMissing
 }
 
-// Start runs a PostgreSQL that keeps its data in dir, which it makes the server's, on
-// a free loopback port. PostgreSQL refuses to run as root, so root runs it as the user
-// postgres. stop ends it; the folder stays the caller's to remove.
+// Start runs PostgreSQL on a free loopback port with its data in dir. PostgreSQL refuses to run as root, so root runs
+// it as the user postgres, who becomes the owner of dir. stop stops the server; the caller must remove dir.
 func Start(ctx context.Context, dir string) (dsn string, stop func() error, err error) {
-	bin, err := find()
+	bin, err := findBinDir()
 	if err != nil {
 		return "", nil, err
 	}
@@ -61,7 +59,7 @@ func Start(ctx context.Context, dir string) (dsn string, stop func() error, err 
 	return s.dsn, s.stop, nil
 }
 
-// server is a PostgreSQL that this process started.
+// server is a PostgreSQL server that this process started.
 type server struct {
 	bin, dir, dsn string
 	cmd           *exec.Cmd
@@ -70,13 +68,13 @@ type server struct {
 }
 
 func (s *server) start(ctx context.Context) error {
-	as, err := ownerOf(s.dir)
+	runAs, err := prepareUser(s.dir)
 	if err != nil {
 		return err
 	}
 	data := filepath.Join(s.dir, "data")
 	initdb := exec.CommandContext(ctx, filepath.Join(s.bin, "initdb"), "-D", data, "-A", "trust", "-U", "postgres", "--encoding=UTF8", "--no-locale")
-	as(initdb)
+	runAs(initdb)
 	initdb.Dir = s.dir
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w\n%s", err, lastLines(out))
@@ -86,23 +84,22 @@ func (s *server) start(ctx context.Context) error {
 		return err
 	}
 	s.dsn = fmt.Sprintf("host=127.0.0.1 port=%d user=postgres dbname=postgres sslmode=disable", port)
-	// Memory and connections for this load; everything that makes commits
-	// durable stays as it comes.
+	// Size memory and connections for the load; keep the default durability settings.
 	s.cmd = exec.Command(filepath.Join(s.bin, "postgres"), "-D", data, "-p", strconv.Itoa(port), "-k", s.dir, //nolint:gosec // our own folder
 		"-c", "listen_addresses=127.0.0.1", "-c", "shared_buffers=1GB", "-c", "max_connections=300", "-c", "max_wal_size=8GB")
-	as(s.cmd)
+	runAs(s.cmd)
 	s.cmd.Dir, s.cmd.Stderr, s.cmd.Stdout = s.dir, &s.log, &s.log
 	if err := s.cmd.Start(); err != nil {
 		s.cmd = nil
 		return fmt.Errorf("start postgres: %w", err)
 	}
 	go func() { s.done <- s.cmd.Wait() }()
-	return s.ready(ctx)
+	return s.waitReady(ctx)
 }
 
-// ready waits until the server takes connections.
-func (s *server) ready(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// waitReady waits until the server accepts connections.
+func (s *server) waitReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startStopTimeout)
 	defer cancel()
 	for {
 		conn, err := pgx.Connect(ctx, s.dsn)
@@ -112,7 +109,7 @@ func (s *server) ready(ctx context.Context) error {
 		select {
 		case werr := <-s.done:
 			s.cmd = nil
-			return fmt.Errorf("postgres ended at once: %w\n%s", errors.Join(werr, err), lastLines(s.log.Bytes()))
+			return fmt.Errorf("postgres exited during startup: %w\n%s", errors.Join(werr, err), lastLines(s.log.Bytes()))
 		default:
 		}
 		if !pause.For(ctx, 50*time.Millisecond) {
@@ -121,23 +118,23 @@ func (s *server) ready(ctx context.Context) error {
 	}
 }
 
-// stop ends the server, first politely.
+// stop shuts the server down, and kills it after startStopTimeout.
 func (s *server) stop() error {
 	if s.cmd != nil {
 		_ = s.cmd.Process.Signal(os.Interrupt) // "fast shutdown"
-		kill := time.AfterFunc(patience, func() { _ = s.cmd.Process.Kill() })
-		err := <-s.done // ended by a signal, or else long before
+		kill := time.AfterFunc(startStopTimeout, func() { _ = s.cmd.Process.Kill() })
+		err := <-s.done // an exit error is expected after a signal
 		kill.Stop()
-		var ended *exec.ExitError
-		if err != nil && !errors.As(err, &ended) {
+		var exitErr *exec.ExitError
+		if err != nil && !errors.As(err, &exitErr) {
 			return fmt.Errorf("stop postgres: %w", err)
 		}
 	}
 	return nil
 }
 
-// freePort finds a port below those that systems give away: nobody is given it
-// until PostgreSQL takes it.
+// freePort finds a free port below the ephemeral range, so that the system does not assign it before PostgreSQL binds
+// it.
 func freePort(ctx context.Context) (int, error) {
 	const from, to, tries = 20_000, 32_000, 100
 	var lc net.ListenConfig
@@ -152,7 +149,7 @@ func freePort(ctx context.Context) (int, error) {
 	return 0, fmt.Errorf("find a free port: %w", err)
 }
 
-// lastLines is the end of a program's output.
+// lastLines returns the last five lines of out.
 func lastLines(out []byte) string {
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 	return strings.Join(lines[max(0, len(lines)-5):], "\n")

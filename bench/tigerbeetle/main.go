@@ -1,13 +1,9 @@
-// Tigerbeetle drives TigerBeetle for coffer bench, which starts it: it runs the server that is
-// on PATH with a new data file in the folder given, and takes one round after the other from
-// its standard input (bench.Serve). It is a module of its own, so that nobody who uses Coffer
-// gets TigerBeetle's client with it. It imports bench and ledger.
+// Command tigerbeetle is the TigerBeetle driver that coffer bench starts. It runs the tigerbeetle binary on PATH with
+// a new data file in the given directory, and reads rounds from standard input (bench.Serve). It is a separate module
+// so that Coffer does not depend on TigerBeetle's client.
 //
-//	budget   an account that cannot go below zero
-//	reserve  a pending transfer from there, which lapses as a hold does
-//	commit   a transfer that posts it
-//
-// All callers share one client, as its makers advise: it sends together what they want at once.
+// A budget is an account that cannot go below zero. A reserve is a pending transfer that expires like a hold, and a
+// commit posts it. All callers share one client, as TigerBeetle recommends, so that concurrent requests are batched.
 package main
 
 import (
@@ -49,17 +45,17 @@ func run(ctx context.Context, args []string) (err error) {
 	defer client.Close()
 	version, err := exec.CommandContext(ctx, "tigerbeetle", "version").Output()
 	if err != nil {
-		return fmt.Errorf("ask tigerbeetle for its version: %w", err)
+		return fmt.Errorf("get the tigerbeetle version: %w", err)
 	}
-	l, err := newBooks(client, strings.TrimSpace(string(version)))
+	l, err := newTBLedger(client, strings.TrimSpace(string(version)))
 	if err != nil {
 		return err
 	}
 	return bench.Serve(ctx, os.Stdin, os.Stdout, l)
 }
 
-// serve runs a server of one replica with its defaults. With port 0 it takes a free one, which it
-// prints, and ends when its standard input does: so it never outlives this program.
+// serve starts a single-replica server with default settings. With port 0, the server prints the port that it chose
+// and exits when its standard input closes, so it never outlives this process.
 func serve(ctx context.Context, data string) (port string, stop func() error, err error) {
 	format := exec.CommandContext(ctx, "tigerbeetle", "format", "--cluster=0", "--replica=0", "--replica-count=1", data)
 	if out, err := format.CombinedOutput(); err != nil {
@@ -67,7 +63,7 @@ func serve(ctx context.Context, data string) (port string, stop func() error, er
 	}
 	server := exec.CommandContext(ctx, "tigerbeetle", "start", "--addresses=0", data)
 	server.Stderr = os.Stderr
-	life, err := server.StdinPipe()
+	stdin, err := server.StdinPipe()
 	if err != nil {
 		return "", nil, err
 	}
@@ -78,10 +74,10 @@ func serve(ctx context.Context, data string) (port string, stop func() error, er
 	if err := server.Start(); err != nil {
 		return "", nil, err
 	}
-	stop = func() error { return errors.Join(life.Close(), server.Wait()) }
+	stop = func() error { return errors.Join(stdin.Close(), server.Wait()) }
 	port, err = bufio.NewReader(out).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) || port == "" {
-		return "", nil, errors.Join(errors.New("it named no port"), err, stop())
+		return "", nil, errors.Join(errors.New("the server printed no port"), err, stop())
 	}
 	return strings.TrimSpace(port), stop, nil
 }

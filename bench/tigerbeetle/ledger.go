@@ -14,24 +14,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// outside is the account that budgets are funded from and benefits are paid to.
-var outside = tb.ToUint128(1)
+// externalAccount funds budgets and receives benefit payments.
+var externalAccount = tb.ToUint128(1)
 
-// unit is the ledger and the code of all accounts and transfers.
+// unit is the TigerBeetle ledger ID and code of all accounts and transfers.
 const unit = 1
 
-// books is a ledger of budgets in TigerBeetle.
-type books struct {
+// tbLedger implements bench.Ledger on TigerBeetle.
+type tbLedger struct {
 	client  tb.Client
 	version string
 }
 
-func newBooks(client tb.Client, version string) (*books, error) {
-	b := &books{client, version}
-	return b, b.open(tb.Account{ID: outside})
+func newTBLedger(client tb.Client, version string) (*tbLedger, error) {
+	b := &tbLedger{client, version}
+	return b, b.open(tb.Account{ID: externalAccount})
 }
 
-func (b *books) open(a tb.Account) error {
+func (b *tbLedger) open(a tb.Account) error {
 	a.Ledger, a.Code = unit, unit
 	results, err := b.client.CreateAccounts([]tb.Account{a})
 	if err != nil {
@@ -44,20 +44,20 @@ func (b *books) open(a tb.Account) error {
 }
 
 // Engine implements bench.Ledger.
-func (b *books) Engine() string { return b.version + ", one replica, synced, over loopback" }
+func (b *tbLedger) Engine() string { return b.version + ", one replica, synced, over loopback" }
 
 // Make implements bench.Ledger.
-func (b *books) Make(_ context.Context, id ledger.BudgetID, funded int64) error {
+func (b *tbLedger) Make(_ context.Context, id ledger.BudgetID, funded int64) error {
 	account := accountOf(id)
 	if err := b.open(tb.Account{ID: account, Flags: tb.AccountFlags{DebitsMustNotExceedCredits: true}.ToUint16()}); err != nil {
 		return err
 	}
-	replies := b.send([]tb.Transfer{{ID: tb.ID(), DebitAccountID: outside, CreditAccountID: account, Amount: tb.ToUint128(uint64(funded)), Ledger: unit, Code: unit}})
+	replies := b.send([]tb.Transfer{{ID: tb.ID(), DebitAccountID: externalAccount, CreditAccountID: account, Amount: tb.ToUint128(uint64(funded)), Ledger: unit, Code: unit}})
 	return replies[0].Err
 }
 
 // Do implements bench.Ledger.
-func (b *books) Do(_ context.Context, cmds []ledger.Command) []bench.Reply {
+func (b *tbLedger) Do(_ context.Context, cmds []ledger.Command) []bench.Reply {
 	transfers := make([]tb.Transfer, len(cmds))
 	for i := range cmds {
 		transfers[i] = transferOf(&cmds[i])
@@ -65,8 +65,8 @@ func (b *books) Do(_ context.Context, cmds []ledger.Command) []bench.Reply {
 	return b.send(transfers)
 }
 
-// send has transfers made, and gives what became of each.
-func (b *books) send(transfers []tb.Transfer) []bench.Reply {
+// send creates transfers and returns one reply per transfer.
+func (b *tbLedger) send(transfers []tb.Transfer) []bench.Reply {
 	replies := make([]bench.Reply, len(transfers))
 	results, err := b.client.CreateTransfers(transfers)
 	if err == nil && len(results) != len(transfers) {
@@ -89,7 +89,7 @@ func (b *books) send(transfers []tb.Transfer) []bench.Reply {
 }
 
 // Balances implements bench.Ledger.
-func (b *books) Balances(_ context.Context, id ledger.BudgetID) (ledger.Balances, error) {
+func (b *tbLedger) Balances(_ context.Context, id ledger.BudgetID) (ledger.Balances, error) {
 	accounts, err := b.client.LookupAccounts([]tb.Uint128{accountOf(id)})
 	if err != nil {
 		return ledger.Balances{}, err
@@ -108,24 +108,23 @@ func amountOf(v tb.Uint128) int64 {
 	return int64(low) //nolint:gosec // no budget of a bench has more
 }
 
-func accountOf(id ledger.BudgetID) tb.Uint128 { return number(hash(id.Key), 0) }
+func accountOf(id ledger.BudgetID) tb.Uint128 { return uint128(hash(id.Key), 0) }
 
-// transferOf is what a command does: a pending transfer, or the one that posts it whole.
+// transferOf converts a reserve to a pending transfer, and a commit to a transfer that posts it in full.
 func transferOf(c *ledger.Command) tb.Transfer {
-	// The digits at the end of an order's name count the orders of a round. Ids that grow with
-	// them are what TigerBeetle is fastest with.
+	// An order's name ends in its index within the round. TigerBeetle is fastest with increasing IDs.
 	digits := len(c.Key.Order) - 10
-	n, _ := strconv.ParseUint(c.Key.Order[digits:], 10, 64) // bench names them so
+	n, _ := strconv.ParseUint(c.Key.Order[digits:], 10, 64) // package bench guarantees the digits
 	round := hash(c.Key.Order[:digits])
-	reserve := number(round, 2*n)
+	reserve := uint128(round, 2*n)
 	if c.Op == ledger.OpCommit {
 		return tb.Transfer{
-			ID: number(round, 2*n+1), PendingID: reserve, Amount: tb.AmountMax, Ledger: unit, Code: unit,
+			ID: uint128(round, 2*n+1), PendingID: reserve, Amount: tb.AmountMax, Ledger: unit, Code: unit,
 			Flags: tb.TransferFlags{PostPendingTransfer: true}.ToUint16(),
 		}
 	}
 	return tb.Transfer{
-		ID: reserve, DebitAccountID: accountOf(c.Budget), CreditAccountID: outside, Amount: tb.ToUint128(uint64(c.Amount)), //nolint:gosec // positive
+		ID: reserve, DebitAccountID: accountOf(c.Budget), CreditAccountID: externalAccount, Amount: tb.ToUint128(uint64(c.Amount)), //nolint:gosec // positive
 		Timeout: uint32(c.TTL / time.Second), Ledger: unit, Code: unit, Flags: tb.TransferFlags{Pending: true}.ToUint16(), //nolint:gosec // an hour
 	}
 }
@@ -136,8 +135,8 @@ func hash(s string) uint64 {
 	return h.Sum64()
 }
 
-// number has high in its upper half and low in the other.
-func number(high, low uint64) tb.Uint128 {
+// uint128 combines two 64-bit halves.
+func uint128(high, low uint64) tb.Uint128 {
 	var b [16]byte
 	binary.LittleEndian.PutUint64(b[:8], low)
 	binary.LittleEndian.PutUint64(b[8:], high)

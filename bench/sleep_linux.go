@@ -1,0 +1,31 @@
+package bench
+
+import (
+	"os"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// newSleeper returns a precise sleep function for pacing arrivals, and a function that releases it. It uses a timerfd
+// with the network poller and is accurate to tens of microseconds; runtime timers can be a millisecond late on an
+// idle machine or during garbage collection. It is not safe for concurrent use.
+func newSleeper() (sleep func(time.Duration), end func()) {
+	fd, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_NONBLOCK|unix.TFD_CLOEXEC)
+	if err != nil {
+		return time.Sleep, func() {}
+	}
+	f := os.NewFile(uintptr(fd), "timerfd")
+	ticks := make([]byte, 8)
+	sleep = func(d time.Duration) {
+		spec := unix.ItimerSpec{Value: unix.NsecToTimespec(max(1, d.Nanoseconds()))}
+		if err := unix.TimerfdSettime(fd, 0, &spec, nil); err != nil {
+			time.Sleep(d)
+			return
+		}
+		if _, err := f.Read(ticks); err != nil {
+			time.Sleep(d)
+		}
+	}
+	return sleep, func() { _ = f.Close() } // read-only, so the error is irrelevant
+}

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package bench
+
+import "time"
+
+// newSleeper returns a sleep function for pacing arrivals, and a function that releases it.
+func newSleeper() (sleep func(time.Duration), end func()) { return time.Sleep, func() {} }
