@@ -1,5 +1,4 @@
-// Package compat translates input that 0.1.0 accepted into the current form, where both the server and the command line read it.
-// It imports nothing of ours.
+// Package compat converts input that version 0.1.0 accepted to the current format, for both the server and the CLI.
 package compat
 
 import (

@@ -1,5 +1,4 @@
-// Package paste recognizes the typical faults of text that was copied from a web page or a chat.
-// It imports nothing of ours.
+// Package paste recognizes common mistakes in text copied from a web page or a chat.
 package paste
 
 import (
@@ -10,7 +9,8 @@ import (
 
 var tabIndent = regexp.MustCompile(`(?m)^ *\t\s*[-\w]`)
 
-// Explain adds a likely cause to an error in the YAML or JSON text. It returns err itself if it sees none.
+// Explain adds a likely cause to an error from parsing the YAML or JSON text. It returns err unchanged if it finds
+// none.
 func Explain(err error, text []byte) error {
 	switch {
 	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("```")):

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Placeholder stands for a hidden value.
+// Placeholder replaces a hidden value.
 const Placeholder = "***"
 
 // Advice tells a caller how to correct a URL for which [Redacted] is true.
@@ -42,7 +42,7 @@ var urlInText = regexp.MustCompile(`https?://[^\s"]+`)
 // Text redacts every URL in a message.
 func Text(s string) string { return urlInText.ReplaceAllStringFunc(s, URL) }
 
-// Error returns an error that wraps err and has its message with the URLs redacted; nil for nil.
+// Error wraps err and redacts the URLs in its message. It returns nil if err is nil.
 func Error(err error) error {
 	if err == nil {
 		return nil
@@ -55,7 +55,8 @@ type redactedError struct{ error }
 func (e redactedError) Error() string { return Text(e.error.Error()) }
 func (e redactedError) Unwrap() error { return e.error }
 
-// userinfo matches the scheme with the user, and the password or else the user, as net/url splits them.
+// userinfo splits a URL as net/url does. Group 2 is the password, or the user if there is no password; group 1 is
+// everything before it.
 var userinfo = regexp.MustCompile(`^([^/?#]*//(?:[^/?#:]*:)?)([^/?#]*)@`)
 
 // rewrite passes each non-empty secret of a URL through replace.

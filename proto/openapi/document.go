@@ -12,35 +12,34 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// nodesOnly is the service that is no part of the API for clients.
-const nodesOnly = "ClusterService"
+// internalService is the node-to-node service, which is not part of the client API.
+const internalService = "ClusterService"
 
-// service is a service with its calls, in the order of the schema.
+// service lists a service's calls in schema order.
 type service struct {
 	Name, Text string
 	Calls      []string // paths, without the deprecated ones
-	Streams    []string // names of calls that plain HTTP cannot make
+	Streams    []string // streaming calls, which plain HTTP cannot make
 }
 
-// documentOf describes every call that plain HTTP can make: streams are left out, for
-// they have frames of their own.
+// documentOf describes every unary call. Streams are omitted because they need their own framing.
 func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 	doc := &openapi3.T{
 		OpenAPI: "3.0.3",
 		Info: &openapi3.Info{
 			Title: "Coffer", Version: "1",
 			Description: "A ledger for promotion budgets, user credits and other money-like benefits. Each call is a POST of a JSON object. " +
-				"A command may be sent again with the same key and values: it takes effect once, and gives its first answer.",
+				"Commands are idempotent: a retry with the same key and values takes effect once and returns the first response.",
 			License: &openapi3.License{Name: "Apache-2.0", URL: "https://www.apache.org/licenses/LICENSE-2.0"},
 		},
-		Servers: openapi3.Servers{{URL: "/", Description: "the server that this document is from"}},
+		Servers: openapi3.Servers{{URL: "/", Description: "the server that serves this document"}},
 		Paths:   openapi3.NewPaths(),
 		Components: &openapi3.Components{
 			Schemas:         openapi3.Schemas{"Error": openapi3.NewSchemaRef("", errorSchema())},
-			SecuritySchemes: openapi3.SecuritySchemes{"token": {Value: openapi3.NewSecurityScheme().WithType("http").WithScheme("bearer").WithDescription("Where the server asks for tokens.")}},
+			SecuritySchemes: openapi3.SecuritySchemes{"token": {Value: openapi3.NewSecurityScheme().WithType("http").WithScheme("bearer").WithDescription("Required if the server has authentication enabled.")}},
 			Parameters: openapi3.ParametersMap{"tenant": {Value: openapi3.NewHeaderParameter("Coffer-Tenant").WithSchema(openapi3.NewStringSchema()).
-				WithDescription("The tenant; without it the token's, or the server's default.")}},
-			Responses: openapi3.ResponseBodies{"Error": {Value: openapi3.NewResponse().WithDescription("A refusal: act on its reason.").
+				WithDescription("The tenant. Defaults to the token's tenant or the server's default tenant.")}},
+			Responses: openapi3.ResponseBodies{"Error": {Value: openapi3.NewResponse().WithDescription("An error. Handle it by its reason.").
 				WithJSONSchemaRef(openapi3.NewSchemaRef("#/components/schemas/Error", nil))}},
 		},
 		Security: openapi3.SecurityRequirements{{}, {"token": {}}},
@@ -53,23 +52,23 @@ func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 		}
 		for _, s := range f.Services {
 			name := string(s.Desc.Name())
-			if name == nodesOnly {
+			if name == internalService {
 				continue
 			}
-			of := service{Name: name, Text: text(s.Comments)}
-			doc.Tags = append(doc.Tags, &openapi3.Tag{Name: name, Description: of.Text})
+			svc := service{Name: name, Text: commentText(s.Comments)}
+			doc.Tags = append(doc.Tags, &openapi3.Tag{Name: name, Description: svc.Text})
 			for _, m := range s.Methods {
 				if m.Desc.IsStreamingClient() || m.Desc.IsStreamingServer() {
-					of.Streams = append(of.Streams, string(m.Desc.Name()))
+					svc.Streams = append(svc.Streams, string(m.Desc.Name()))
 					continue
 				}
 				path := "/" + string(s.Desc.FullName()) + "/" + string(m.Desc.Name())
 				doc.Paths.Set(path, &openapi3.PathItem{Post: schemas.operation(name, m)})
 				if !deprecated(m.Desc) {
-					of.Calls = append(of.Calls, path)
+					svc.Calls = append(svc.Calls, path)
 				}
 			}
-			services = append(services, of)
+			services = append(services, svc)
 		}
 	}
 	return doc, &page{Services: services, order: schemas.order}
@@ -77,12 +76,12 @@ func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 
 func (s schemas) operation(service string, m *protogen.Method) *openapi3.Operation {
 	responses := openapi3.NewResponses(openapi3.WithStatus(200, &openapi3.ResponseRef{
-		Value: openapi3.NewResponse().WithDescription("The answer.").WithJSONSchemaRef(s.message(m.Output)),
+		Value: openapi3.NewResponse().WithDescription("The response.").WithJSONSchemaRef(s.message(m.Output)),
 	}))
 	responses.Set("default", &openapi3.ResponseRef{Ref: "#/components/responses/Error"})
 	return &openapi3.Operation{
 		Tags: []string{service}, OperationID: strings.TrimSuffix(service, "Service") + string(m.Desc.Name()),
-		Summary: string(m.Desc.Name()), Description: text(m.Comments), Deprecated: deprecated(m.Desc),
+		Summary: string(m.Desc.Name()), Description: commentText(m.Comments), Deprecated: deprecated(m.Desc),
 		Parameters:  openapi3.Parameters{{Ref: "#/components/parameters/tenant"}},
 		RequestBody: &openapi3.RequestBodyRef{Value: openapi3.NewRequestBody().WithRequired(true).WithJSONSchemaRef(s.message(m.Input))},
 		Responses:   responses,
@@ -95,8 +94,8 @@ func deprecated(d protoreflect.Descriptor) bool {
 	return ok && o.GetDeprecated()
 }
 
-// text is a comment without its line breaks; paragraphs stay.
-func text(c protogen.CommentSet) string {
+// commentText unwraps a comment's lines, keeping paragraph breaks.
+func commentText(c protogen.CommentSet) string {
 	var paragraphs []string
 	for p := range strings.SplitSeq(strings.TrimSpace(string(c.Leading)), "\n\n") {
 		paragraphs = append(paragraphs, strings.Join(strings.Fields(p), " "))
@@ -104,7 +103,7 @@ func text(c protogen.CommentSet) string {
 	return strings.Join(paragraphs, "\n\n")
 }
 
-// yamlOf writes the document in YAML, by way of its JSON.
+// yamlOf encodes the document as YAML, by way of JSON.
 func yamlOf(doc *openapi3.T) ([]byte, error) {
 	raw, err := json.Marshal(doc)
 	if err != nil {

@@ -16,17 +16,16 @@ import (
 //go:embed page.html
 var pageText string
 
-// page is what people read of the document. It has the order of the schema, which the
-// document has not.
+// page is the data of the HTML reference. Unlike the OpenAPI document, it keeps the schema's order.
 type page struct {
 	Doc      *openapi3.T
 	Services []service
-	Shared   []string // messages that no call has as its own
+	Shared   []string // messages that are not a call's request or response
 
 	order map[string][]string
 }
 
-// write writes one page that needs nothing else.
+// write renders the self-contained HTML page.
 func (p *page) write(doc *openapi3.T) ([]byte, error) {
 	p.Doc = doc
 	seen := map[string]bool{}
@@ -42,7 +41,7 @@ func (p *page) write(doc *openapi3.T) ([]byte, error) {
 		"call":       func(path string) *openapi3.Operation { return doc.Paths.Value(path).Post },
 		"base":       path.Base,
 		"request":    requestOf,
-		"answer":     answerOf,
+		"response":   responseOf,
 		"fields":     p.fields,
 		"text":       func(name string) string { return doc.Components.Schemas[name].Value.Description },
 		"paragraphs": func(s string) []string { return strings.Split(s, "\n\n") },
@@ -51,12 +50,12 @@ func (p *page) write(doc *openapi3.T) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the page's template: %w", err)
 	}
-	own := map[string]bool{}
+	topLevel := map[string]bool{}
 	for _, item := range doc.Paths.Map() {
-		own[requestOf(item.Post)], own[answerOf(item.Post)] = true, true
+		topLevel[requestOf(item.Post)], topLevel[responseOf(item.Post)] = true, true
 	}
 	for _, name := range slices.Sorted(maps.Keys(doc.Components.Schemas)) {
-		if !own[name] {
+		if !topLevel[name] {
 			p.Shared = append(p.Shared, name)
 		}
 	}
@@ -69,7 +68,7 @@ func requestOf(o *openapi3.Operation) string {
 	return refName(o.RequestBody.Value.Content.Get("application/json").Schema)
 }
 
-func answerOf(o *openapi3.Operation) string {
+func responseOf(o *openapi3.Operation) string {
 	return refName(o.Responses.Status(200).Value.Content.Get("application/json").Schema)
 }
 
@@ -79,11 +78,11 @@ type field struct {
 	Required               bool
 }
 
-// fields lists the fields of a message, those first that a request needs.
+// fields returns a message's fields, required ones first.
 func (p *page) fields(message string) []field {
 	s := p.Doc.Components.Schemas[message].Value
 	names := p.order[message]
-	if names == nil { // it is no message of the schema
+	if names == nil { // not a schema message
 		names = slices.Sorted(maps.Keys(s.Properties))
 	}
 	var all []field
@@ -118,7 +117,7 @@ func (p *page) fields(message string) []field {
 	return all
 }
 
-// typeName is a type in words.
+// typeName describes a type for the reference page.
 func typeName(s *openapi3.Schema) string {
 	switch {
 	case len(s.Enum) > 0:
@@ -128,16 +127,16 @@ func typeName(s *openapi3.Schema) string {
 		}
 		return strings.Join(names, ", ")
 	case s.Example != nil:
-		return fmt.Sprintf("text, such as %q", s.Example)
+		return fmt.Sprintf("string, such as %q", s.Example)
 	case s.Type.Is("string"):
-		return "text"
+		return "string"
 	case s.Type.Is("boolean"):
 		return "true or false"
 	}
 	return "number"
 }
 
-// refName is the message that a reference names, empty for none.
+// refName returns the name of the referenced message, or "".
 func refName(r *openapi3.SchemaRef) string {
 	if r.Ref == "" {
 		return ""

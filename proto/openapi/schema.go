@@ -10,29 +10,29 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// schemas are the messages that were described, by name.
+// schemas collects the message schemas by name.
 type schemas struct {
-	of openapi3.Schemas
-	// order is that of each message's fields in the schema, which the document loses. Deprecated fields are left out.
+	byName openapi3.Schemas
+	// order holds each message's field order, which the document loses. Deprecated fields are omitted.
 	order map[string][]string
 }
 
-// message refers to a message, and describes it where nobody did.
+// message returns a reference to a message, adding its schema on first use.
 func (s schemas) message(m *protogen.Message) *openapi3.SchemaRef {
 	switch m.Desc.FullName() {
 	case "google.protobuf.Duration":
-		return described(openapi3.NewStringSchema().WithPattern(`^-?[0-9]+(\.[0-9]+)?s$`), "900s")
+		return withExample(openapi3.NewStringSchema().WithPattern(`^-?[0-9]+(\.[0-9]+)?s$`), "900s")
 	case "google.protobuf.Timestamp":
-		return described(openapi3.NewDateTimeSchema(), "2026-05-31T12:00:00Z")
+		return withExample(openapi3.NewDateTimeSchema(), "2026-05-31T12:00:00Z")
 	}
 	name := string(m.Desc.Name())
 	ref := openapi3.NewSchemaRef("#/components/schemas/"+name, nil)
-	if s.of[name] != nil {
+	if s.byName[name] != nil {
 		return ref
 	}
 	schema := openapi3.NewObjectSchema()
-	schema.Description = text(m.Comments)
-	s.of[name] = openapi3.NewSchemaRef("", schema) // before its fields, which may refer to it
+	schema.Description = commentText(m.Comments)
+	s.byName[name] = openapi3.NewSchemaRef("", schema) // register first, because fields may refer to this message
 	for _, f := range m.Fields {
 		field := string(f.Desc.Name())
 		schema.WithPropertyRef(field, s.field(f))
@@ -46,30 +46,29 @@ func (s schemas) message(m *protogen.Message) *openapi3.SchemaRef {
 	return ref
 }
 
-func described(s *openapi3.Schema, example any) *openapi3.SchemaRef {
+func withExample(s *openapi3.Schema, example any) *openapi3.SchemaRef {
 	s.Example = example
 	return openapi3.NewSchemaRef("", s)
 }
 
-// field describes a field. What has a description of its own and refers to a message
-// says so with allOf, since a reference may have nothing beside it.
+// field returns a field's schema. A described message field uses allOf, because a reference may not have siblings.
 func (s schemas) field(f *protogen.Field) *openapi3.SchemaRef {
 	item := s.value(f)
 	if f.Desc.IsList() {
 		item = openapi3.NewSchemaRef("", &openapi3.Schema{Type: &openapi3.Types{"array"}, Items: item})
 	}
-	words := text(f.Comments)
+	description := commentText(f.Comments)
 	switch {
-	case words == "":
+	case description == "":
 	case item.Ref != "":
-		item = openapi3.NewSchemaRef("", &openapi3.Schema{AllOf: openapi3.SchemaRefs{item}, Description: words, Deprecated: deprecated(f.Desc)})
+		item = openapi3.NewSchemaRef("", &openapi3.Schema{AllOf: openapi3.SchemaRefs{item}, Description: description, Deprecated: deprecated(f.Desc)})
 	default:
-		item.Value.Description, item.Value.Deprecated = words, deprecated(f.Desc)
+		item.Value.Description, item.Value.Deprecated = description, deprecated(f.Desc)
 	}
 	return item
 }
 
-// value describes one value of a field, as the server writes it in JSON.
+// value returns the schema of one field value in the server's JSON encoding.
 func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 	rules := rulesOf(f)
 	switch f.Desc.Kind() {
@@ -77,9 +76,9 @@ func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 		return s.message(f.Message)
 	case protoreflect.EnumKind:
 		e := openapi3.NewStringSchema()
-		taken := rules.GetEnum().GetIn()
+		allowed := rules.GetEnum().GetIn()
 		for _, v := range f.Enum.Values {
-			if len(taken) == 0 || slices.Contains(taken, int32(v.Desc.Number())) {
+			if len(allowed) == 0 || slices.Contains(allowed, int32(v.Desc.Number())) {
 				e.Enum = append(e.Enum, string(v.Desc.Name()))
 			}
 		}
@@ -87,17 +86,17 @@ func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 	case protoreflect.BoolKind:
 		return openapi3.NewSchemaRef("", openapi3.NewBoolSchema())
 	case protoreflect.Int64Kind, protoreflect.Sint64Kind, protoreflect.Sfixed64Kind:
-		return described(openapi3.NewStringSchema().WithPattern(`^-?[0-9]+$`), "1250")
+		return withExample(openapi3.NewStringSchema().WithPattern(`^-?[0-9]+$`), "1250")
 	case protoreflect.Uint64Kind, protoreflect.Fixed64Kind:
-		return described(openapi3.NewStringSchema().WithPattern(`^[0-9]+$`), "42")
+		return withExample(openapi3.NewStringSchema().WithPattern(`^[0-9]+$`), "42")
 	case protoreflect.DoubleKind, protoreflect.FloatKind:
 		return openapi3.NewSchemaRef("", openapi3.NewFloat64Schema())
 	case protoreflect.BytesKind:
 		return openapi3.NewSchemaRef("", openapi3.NewBytesSchema())
 	case protoreflect.StringKind:
 		v := openapi3.NewStringSchema()
-		if most := rules.GetString().GetMaxBytes(); most > 0 {
-			v.WithMaxLength(int64(most)) //nolint:gosec // the schema's bounds are small
+		if maxBytes := rules.GetString().GetMaxBytes(); maxBytes > 0 {
+			v.WithMaxLength(int64(maxBytes)) //nolint:gosec // the schema's bounds are small
 		}
 		return openapi3.NewSchemaRef("", v)
 	default:
@@ -105,7 +104,7 @@ func (s schemas) value(f *protogen.Field) *openapi3.SchemaRef {
 	}
 }
 
-// required says whether a request without the field is refused.
+// required reports whether a request without the field is rejected.
 func required(f *protogen.Field) bool {
 	r := rulesOf(f)
 	return r.GetRequired() || r.GetString().GetMinLen() > 0 || r.GetRepeated().GetMinItems() > 0 || r.GetInt64().HasGt() ||
@@ -117,38 +116,38 @@ func rulesOf(f *protogen.Field) *validate.FieldRules {
 	return rules
 }
 
-// errorSchema is the body of every refusal. A test of the server holds it to this.
+// errorSchema returns the schema of every error body. A server test checks that responses match it.
 func errorSchema() *openapi3.Schema {
 	s := openapi3.NewObjectSchema()
-	s.Description = "A refusal. Act on reason, and not on code or the HTTP status, which several reasons share."
-	word := func(name, words string) {
+	s.Description = "An error. Handle it by its reason, not by its code or HTTP status, which several reasons share."
+	addString := func(name, description string) {
 		p := openapi3.NewStringSchema()
-		p.Description = words
+		p.Description = description
 		s.WithProperty(name, p)
 		s.Required = append(s.Required, name)
 	}
-	word("code", `The wire code, such as "failed_precondition".`)
-	word("message", "What is wrong, in a sentence.")
-	word("reason", `For programs, such as "INSUFFICIENT_BUDGET".`)
-	word("next", "What to do next.")
-	word("field", "The field that was wrong, empty for none.")
-	word("value", "The value that it had.")
-	word("limit", "What is allowed.")
-	word("state", "The state of the reservation or budget, where it was the reason.")
-	word("approval_id", "The request that waits for approval (APPROVAL_REQUIRED), or that was rejected.")
-	word("address", "The base URL of the region where the order belongs (WRONG_REGION).")
-	word("currency", "The currency of the amounts in this refusal, if it is known.")
+	addString("code", `The Connect status code, such as "failed_precondition".`)
+	addString("message", "A human-readable description of the error.")
+	addString("reason", `The machine-readable error code, such as "INSUFFICIENT_BUDGET".`)
+	addString("next", "What to do next.")
+	addString("field", "The invalid field, or empty.")
+	addString("value", "The invalid value.")
+	addString("limit", "The allowed values.")
+	addString("state", "The state of the reservation or budget, if it caused the error.")
+	addString("approval_id", "The approval request that is pending (APPROVAL_REQUIRED) or was rejected.")
+	addString("address", "The base URL of the region where the order belongs (WRONG_REGION).")
+	addString("currency", "The currency of the amounts in this error, if known.")
 	limits := openapi3.NewArraySchema().WithItems(openapi3.NewObjectSchema())
-	limits.Description = "The limits that refused the command (LIMIT_REACHED), each a LimitUsage."
+	limits.Description = "The limits that the command would exceed (LIMIT_REACHED), each a LimitUsage."
 	s.WithProperty("limits", limits)
 	after := openapi3.NewInt64Schema()
-	after.Description = "In how many milliseconds to send the same request again; 0: no advice."
+	after.Description = "The suggested delay before a retry, in milliseconds, or 0 for none."
 	s.WithProperty("retry_after_ms", after)
 	differing := openapi3.NewArraySchema().WithItems(openapi3.NewStringSchema())
-	differing.Description = "The fields in which a command is another one than the first with its key."
+	differing.Description = "The fields in which the command differs from the first command with the same key."
 	s.WithProperty("differing_fields", differing)
 	details := openapi3.NewArraySchema().WithItems(openapi3.NewObjectSchema())
-	details.Description = "All that is known of the refusal; debug is the readable form of each."
+	details.Description = "The full error details. The debug field of each is its readable form."
 	s.WithProperty("details", details)
 	s.Required = append(s.Required, "retry_after_ms", "differing_fields", "limits")
 	return s
