@@ -10,16 +10,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Bare serves h as a node serves its API, on the address of cfg and with its
-// limits, timeouts and TLS, but with nothing of a node behind it: what a call
-// costs before the ledger begins. It returns the base URL; stop ends it at
-// once.
+// Bare serves h with the address, limits, timeouts and TLS settings of cfg, but without a ledger. Benchmarks use it
+// to measure transport overhead. It returns the base URL and a function that stops the server immediately.
 func Bare(ctx context.Context, cfg Config, h http.Handler, log zerolog.Logger) (url string, stop func() error, err error) {
 	if err := cfg.Validate(); err != nil {
 		return "", nil, fmt.Errorf("invalid configuration:\n%w", err)
 	}
 	n := &Node{cfg: cfg, log: log}
-	srv, err := n.server(h, newConnections("listen", maxConnections(cfg.HTTP.MaxConnections), nil))
+	srv, err := n.server(h, newLimitListener("listen", maxConnections(cfg.HTTP.MaxConnections), nil))
 	if err != nil {
 		return "", nil, err
 	}

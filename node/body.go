@@ -7,13 +7,12 @@ import (
 	"time"
 )
 
-// bodyTimeout bounds how long a request's body may take to arrive. The
-// messages are small: a body that takes longer is stalled, and a connection
-// that waits for it is one less for the others.
+// bodyTimeout bounds the time to receive a request body. Messages are small, so a slower body has stalled and is
+// wasting a connection.
 const bodyTimeout = 30 * time.Second
 
-// bodyDeadline gives each request's body a deadline. It ends with the body, and
-// so does not cut a long answer, as http.Server.ReadTimeout would.
+// bodyDeadline sets a read deadline for each request body. Unlike http.Server.ReadTimeout, it does not cut off long
+// responses.
 func bodyDeadline(next http.Handler, d time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Body != nil && r.Body != http.NoBody {
@@ -26,7 +25,7 @@ func bodyDeadline(next http.Handler, d time.Duration) http.Handler {
 	})
 }
 
-// timedBody lifts the deadline when the body was read to its end.
+// timedBody clears the read deadline at EOF.
 type timedBody struct {
 	io.ReadCloser
 	conn   *http.ResponseController

@@ -14,8 +14,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// told gives the events of an order that are commands which changed nothing, and its entries.
-func told(t *testing.T, c *client.Client, order string) (calls []*cofferv1.TimelineEvent, entries []*cofferv1.Entry) {
+// timelineOf returns an order's timeline, split into commands that changed nothing and ledger entries.
+func timelineOf(t *testing.T, c *client.Client, order string) (calls []*cofferv1.TimelineEvent, entries []*cofferv1.Entry) {
 	t.Helper()
 	story, err := c.ExplainOrder(t.Context(), order, "")
 	if err != nil {
@@ -32,8 +32,8 @@ func told(t *testing.T, c *client.Client, order string) (calls []*cofferv1.Timel
 	return calls, entries
 }
 
-// "Charged twice" is answered from one id: what took effect once, what was sent again and what
-// was refused, also after the node has ended.
+// One order id resolves a "charged twice" complaint: the timeline shows applied, duplicate and rejected commands,
+// even after a restart.
 func TestRepeatedAndRefusedCommandsAreTold(t *testing.T) {
 	deps := testDeps(t, nil)
 	serve := func() (*running, *client.Client) {
@@ -42,7 +42,7 @@ func TestRepeatedAndRefusedCommandsAreTold(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := start(t, n, nil)
-		c := client.New(r.url, client.WithAttemptTimeout(patience))
+		c := client.New(r.url, client.WithAttemptTimeout(waitTimeout))
 		t.Cleanup(c.Close)
 		return r, c
 	}
@@ -83,7 +83,7 @@ func TestRepeatedAndRefusedCommandsAreTold(t *testing.T) {
 	}
 
 	_, c = serve()
-	calls, entries := told(t, c, "o-1")
+	calls, entries := timelineOf(t, c, "o-1")
 	if len(entries) != 2 || entries[1].GetType() != cofferv1.EntryType_ENTRY_TYPE_COMMIT || len(calls) != 2 {
 		t.Fatalf("the story has %d entries and %v", len(entries), calls)
 	}
@@ -101,7 +101,7 @@ func TestRepeatedAndRefusedCommandsAreTold(t *testing.T) {
 		len(e.GetCorrelationIds()) != 1 || e.GetCorrelationIds()[0] != "ticket-9" {
 		t.Errorf("the refund is told as %v", e)
 	}
-	if calls, entries = told(t, c, "o-2"); len(calls) != 1 || len(entries) != 0 || calls[0].GetReason() != "RESERVATION_NOT_FOUND" {
+	if calls, entries = timelineOf(t, c, "o-2"); len(calls) != 1 || len(entries) != 0 || calls[0].GetReason() != "RESERVATION_NOT_FOUND" {
 		t.Errorf("an order that was only refused is told as %v", calls)
 	}
 	for id, order := range map[string]string{"ticket-9": "o-1", "r-1": "o-1", "ticket-10": "o-2", "o-2": "o-2"} {

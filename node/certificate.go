@@ -34,12 +34,12 @@ func (t TLS) load(log zerolog.Logger) (*tls.Config, error) {
 			if cert := p.current(); req.SupportsCertificate(cert) == nil {
 				return cert, nil
 			}
-			return &tls.Certificate{}, nil // the server trusts other authorities, and may accept a token instead
+			return &tls.Certificate{}, nil // the server trusts other CAs, but may accept a token instead
 		},
 	}, nil
 }
 
-// current returns the newest pair that could be read. A half-written renewal leaves the old one in use.
+// current returns the latest valid certificate. A partly written renewal leaves the old one in use.
 func (p *keyPair) current() *tls.Certificate {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -61,9 +61,9 @@ func (p *keyPair) refresh() error {
 		if err == nil && p.cert != nil && !info.Mode().IsRegular() {
 			return nil
 		}
-		was := p.loaded[i]
+		prev := p.loaded[i]
 		now[i] = info
-		changed = changed || err != nil || !os.SameFile(was, info) || !was.ModTime().Equal(info.ModTime()) || was.Size() != info.Size()
+		changed = changed || err != nil || !os.SameFile(prev, info) || !prev.ModTime().Equal(info.ModTime()) || prev.Size() != info.Size()
 	}
 	if !changed {
 		return nil

@@ -10,25 +10,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// clockLook is the time between two looks at the machine's clock. A jump that
-// comes and goes between two readings was never there.
-const clockLook = time.Second
+// clockPollInterval is how often the system clock is read. A jump that reverts between two readings goes unnoticed.
+const clockPollInterval = time.Second
 
-// watchClock reads the clock also while nobody else does, so that a jump is told
-// from a time that stays, and logs both.
+// watchClock polls the clock, so that an idle node can also distinguish a transient jump from a lasting change. It
+// logs both.
 func watchClock(ctx context.Context, log zerolog.Logger, c *db.Clock) {
-	tick := time.NewTicker(clockLook)
+	tick := time.NewTicker(clockPollInterval)
 	defer tick.Stop()
-	var was db.ClockStatus
+	var prev db.ClockStatus
 	for {
 		now := c.Status()
-		if now.Jumps != was.Jumps {
+		if now.Jumps != prev.Jumps {
 			log.Warn().Err(now.Err()).Msg("the machine's clock jumped")
 		}
-		if now.Followed != was.Followed {
-			log.Warn().Msg("the machine's clock has kept its new time, which the ledger follows now")
+		if now.Followed != prev.Followed {
+			log.Warn().Msg("the machine's clock has kept its new time; the ledger now follows it")
 		}
-		was = now
+		prev = now
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -38,12 +37,12 @@ func watchClock(ctx context.Context, log zerolog.Logger, c *db.Clock) {
 }
 
 var clockStats = stats[db.ClockStatus]{
-	gauge("coffer_clock_off_seconds", "How far the machine's clock is ahead of the ledger's time since it jumped; 0 while it is believed.", func(s *db.ClockStatus) float64 { return s.Off.Seconds() }),
-	counter("coffer_clock_jumps_total", "Jumps of the machine's clock that its monotonic clock contradicts.", func(s *db.ClockStatus) float64 { return float64(s.Jumps) }),
-	counter("coffer_clock_followed_total", "Jumps that stayed, and that the ledger's time has followed.", func(s *db.ClockStatus) float64 { return float64(s.Followed) }),
+	gauge("coffer_clock_off_seconds", "Offset of the system clock from ledger time after a jump; 0 while the system clock is trusted.", func(s *db.ClockStatus) float64 { return s.Off.Seconds() }),
+	counter("coffer_clock_jumps_total", "System clock jumps detected against the monotonic clock.", func(s *db.ClockStatus) float64 { return float64(s.Jumps) }),
+	counter("coffer_clock_followed_total", "Lasting clock jumps that ledger time has followed.", func(s *db.ClockStatus) float64 { return float64(s.Followed) }),
 }
 
-// clockCollector reads the figures of a clock.
+// clockCollector exports clock metrics.
 type clockCollector struct{ clock *db.Clock }
 
 // Describe implements prometheus.Collector.

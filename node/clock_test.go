@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// A machine's clock that jumps is seen in the metrics, the log and readiness. The
-// node stays ready: its time is right, and all nodes may have the same bad source.
+// A clock jump shows in metrics, the log and /readyz. The node stays ready, because ledger time is still right and
+// all nodes may share the bad time source.
 func TestClockJumpIsSaid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -29,14 +29,14 @@ func TestClockJumpIsSaid(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, f := range families { // by name: followed, jumps, off
+			for _, f := range families { // sorted by name: followed, jumps, off
 				out = append(out, f.GetMetric()[0].GetCounter().GetValue()+f.GetMetric()[0].GetGauge().GetValue())
 			}
 			return out
 		}
 		ready := func() string {
 			w := httptest.NewRecorder()
-			answer(w, nil, clock.Status().Err())
+			writeHealth(w, nil, clock.Status().Err())
 			if w.Code != 200 {
 				t.Errorf("status %d", w.Code)
 			}

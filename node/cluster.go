@@ -22,34 +22,28 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// Cluster says with whom this node works together. All of them must be over
-// one store.
+// Cluster configures leader election and bucket sharing. All nodes of a cluster must use the same store.
 type Cluster struct {
-	// Peers are all nodes that take part in elections, this one too, as
-	// ID=HOST:PORT of their Raft, with commas between. Empty: this node holds
-	// no elections and leads by itself.
+	// Peers lists the Raft addresses of all voting nodes, including this one, as comma-separated ID=HOST:PORT. If
+	// empty, this node leads without an election.
 	Peers string `yaml:"peers"`
-	// RaftListen is where Raft listens, the address in Peers where empty. With
-	// an address beyond loopback it needs TLS and CAFile, or Insecure.
+	// RaftListen is the Raft listen address; it defaults to this node's address in Peers. A non-loopback address
+	// requires TLS and CAFile, or Insecure.
 	RaftListen string `yaml:"raft_listen"`
-	// DataDir keeps Raft's log. It belongs to this node alone and must outlive
-	// a restart.
+	// DataDir holds the Raft log. It must be private to this node and persist across restarts.
 	DataDir string `yaml:"data_dir"`
 	// ElectionTimeout is how long a leader may be silent before the others
 	// elect a new one.
 	ElectionTimeout time.Duration `yaml:"election_timeout"`
-	// CAFile holds the certificates of the authority that has signed those of
-	// the nodes, and of nobody else. Nodes prove themselves to each other with
-	// their tls certificates, which must be good for clients, too.
+	// CAFile holds the certificates of a CA that signs only node certificates. Nodes authenticate with their TLS
+	// certificates, which must also allow client authentication.
 	CAFile string `yaml:"ca_file"`
-	// Advertise is the base URL by which the other nodes over the store reach
-	// this one; "auto" is the address it listens on. Empty: it takes no part in
-	// sharing buckets.
+	// Advertise is the base URL at which other nodes reach this node, or "auto" for the listen address. If empty, the
+	// node does not share buckets.
 	Advertise string `yaml:"advertise"`
-	// Heartbeat is the time between two heartbeats, DeadAfter how long a
-	// node may give none before it gets no more commands and its id is free for
-	// another process, ForwardTimeout the bound of a call that takes commands to
-	// another node. All nodes should have the same.
+	// Heartbeat is the heartbeat interval. After DeadAfter without a heartbeat, a node receives no more commands and
+	// its id can be reused. ForwardTimeout bounds a call that forwards commands. All nodes should use the same
+	// values.
 	Heartbeat      time.Duration `yaml:"heartbeat"`
 	DeadAfter      time.Duration `yaml:"dead_after"`
 	ForwardTimeout time.Duration `yaml:"forward_timeout"`
@@ -58,7 +52,7 @@ type Cluster struct {
 	MaxFormat int `yaml:"max_format"`
 }
 
-// advertiseAuto stands for the address that a node listens on.
+// advertiseAuto selects the node's listen address.
 const advertiseAuto = "auto"
 
 func defaultCluster() Cluster {
@@ -72,8 +66,8 @@ func defaultCluster() Cluster {
 // On reports whether this node has peers.
 func (c Cluster) On() bool { return c.Peers != "" }
 
-// election is the configuration of the node's elector, without TLS.
-func (c Config) election() (election.Config, error) {
+// electionConfig returns the elector's configuration, without TLS.
+func (c Config) electionConfig() (election.Config, error) {
 	peers, err := election.ParsePeers(c.Cluster.Peers)
 	if err != nil {
 		return election.Config{}, err
@@ -88,47 +82,47 @@ func (c Cluster) members() members.Config {
 	return members.Config{Interval: c.Heartbeat, DeadAfter: c.DeadAfter, ForwardTimeout: c.ForwardTimeout}
 }
 
-func (c Config) validateCluster(f *mistakes) {
-	f.within("cluster", c.Cluster.members().Validate())
+func (c Config) validateCluster(f *configErrors) {
+	f.addSection("cluster", c.Cluster.members().Validate())
 	c.validateAdvertise(f)
 	c.Cluster.validateMaxFormat(f)
 	if c.Cluster.CAFile != "" && !c.TLS.On() {
-		f.add("cluster.ca_file", c.Cluster.CAFile, "none without tls.cert_file and tls.key_file")
+		f.add("cluster.ca_file", c.Cluster.CAFile, "empty unless tls.cert_file and tls.key_file are set")
 	}
 	if !c.Cluster.On() {
 		return
 	}
-	ec, err := c.election()
+	ec, err := c.electionConfig()
 	if err != nil {
 		f.all = append(f.all, fmt.Errorf("cluster.peers: %w", err))
 		return
 	}
 	if err := ec.Validate(); err != nil {
-		f.within("cluster", err)
+		f.addSection("cluster", err)
 		return
 	}
 	if c.Cluster.DataDir == "" {
-		f.add("cluster.data_dir", "", "a directory of this node's own")
+		f.add("cluster.data_dir", "", "a directory used only by this node")
 	}
-	at := c.Cluster.RaftListen
+	addr := c.Cluster.RaftListen
 	for _, p := range ec.Peers {
-		if at == "" && p.ID == c.NodeID {
-			at = p.Address
+		if addr == "" && p.ID == c.NodeID {
+			addr = p.Address
 		}
 	}
-	host, _, err := net.SplitHostPort(at)
+	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
-		f.add("cluster.raft_listen", at, "host:port")
+		f.add("cluster.raft_listen", addr, "host:port")
 		return
 	}
-	if !loopback(host) && !c.Insecure && (!c.TLS.On() || c.Cluster.CAFile == "") {
-		f.add("cluster.raft_listen", at, "a loopback address; for any other set tls.cert_file, tls.key_file and cluster.ca_file, or insecure: true where something else encrypts")
+	if !isLoopback(host) && !c.Insecure && (!c.TLS.On() || c.Cluster.CAFile == "") {
+		f.add("cluster.raft_listen", addr, "a loopback address; for any other set tls.cert_file, tls.key_file and cluster.ca_file, or insecure: true if the network is already encrypted")
 	}
 }
 
-// validateAdvertise refuses an address by which a node would find itself and not
-// this one, and a service for nodes that is open to everybody.
-func (c Config) validateAdvertise(f *mistakes) {
+// validateAdvertise rejects a wildcard address, at which peers would reach themselves, and an unauthenticated peer
+// service on a non-loopback address.
+func (c Config) validateAdvertise(f *configErrors) {
 	a := c.Cluster.Advertise
 	if a == "" {
 		return
@@ -141,43 +135,42 @@ func (c Config) validateAdvertise(f *mistakes) {
 	if err != nil {
 		return // said elsewhere
 	}
-	everywhere := host == "" || net.ParseIP(host).IsUnspecified()
+	wildcard := host == "" || net.ParseIP(host).IsUnspecified()
 	switch u, err := url.Parse(a); {
-	case a == advertiseAuto && everywhere:
-		f.add("cluster.advertise", a, scheme+"://HOST:PORT where listen is all addresses, "+c.Listen)
+	case a == advertiseAuto && wildcard:
+		f.add("cluster.advertise", a, scheme+"://HOST:PORT, because listen is the wildcard address "+c.Listen)
 	case a != advertiseAuto && (err != nil || u.Scheme != scheme || u.Host == "" || (u.Path != "" && u.Path != "/")):
 		f.add("cluster.advertise", a, scheme+"://HOST:PORT, auto, or empty")
 	}
-	if !loopback(host) && c.Cluster.CAFile == "" && !c.Insecure {
-		f.add("cluster.ca_file", "", "the authority of the nodes where advertise is set and listen is beyond loopback, or insecure: true where something else keeps others out")
+	if !isLoopback(host) && c.Cluster.CAFile == "" && !c.Insecure {
+		f.add("cluster.ca_file", "", "the nodes' CA, required if advertise is set and listen is not loopback; or insecure: true if the network already restricts access")
 	}
 }
 
-// elector makes the node's elector.
 func (n *Node) elector(st *store.Store) (election.Elector, error) {
 	log := n.log.With().Str("part", "election").Logger()
 	if !n.cfg.Cluster.On() {
 		return election.NewAlone(n.cfg.NodeID, st.Cluster, log), nil
 	}
-	cfg, err := n.cfg.election()
+	cfg, err := n.cfg.electionConfig()
 	if err != nil {
 		return nil, err
 	}
 	if n.cfg.Cluster.CAFile != "" {
-		if cfg.TLS, err = n.cfg.mutual(n.log); err != nil {
+		if cfg.TLS, err = n.cfg.mutualTLS(n.log); err != nil {
 			return nil, err
 		}
 	}
 	return election.NewRaft(cfg, n.deps.Raft, st.Cluster, log)
 }
 
-// mutual is TLS between nodes: each side shows a certificate of the authority's.
-func (c Config) mutual(log zerolog.Logger) (*tls.Config, error) {
+// mutualTLS returns the TLS configuration between nodes. Both sides present a certificate from the cluster CA.
+func (c Config) mutualTLS(log zerolog.Logger) (*tls.Config, error) {
 	t, err := c.TLS.load(log)
 	if err != nil {
 		return nil, err
 	}
-	pool, err := c.Cluster.authority()
+	pool, err := c.Cluster.certPool()
 	if err != nil {
 		return nil, err
 	}
@@ -185,38 +178,36 @@ func (c Config) mutual(log zerolog.Logger) (*tls.Config, error) {
 	return t, nil
 }
 
-func (c Cluster) authority() (*x509.CertPool, error) { return authorityIn("cluster.ca_file", c.CAFile) }
+func (c Cluster) certPool() (*x509.CertPool, error) { return loadCertPool("cluster.ca_file", c.CAFile) }
 
-// nodes is how many nodes take commands.
-func (p *parts) nodes() int {
+// liveNodes returns the number of nodes that accept commands.
+func (p *components) liveNodes() int {
 	if p.members == nil {
 		return 1
 	}
 	return p.members.Live()
 }
 
-// joinPeers gives the node its place among those over the store, and makes the
-// executor share buckets with them, where the configuration says how they reach
-// this one.
-func (n *Node) joinPeers(p *parts) (err error) {
+// joinPeers sets up cluster membership and, if cluster.advertise is set, command forwarding.
+func (n *Node) joinPeers(p *components) (err error) {
 	if n.cfg.Cluster.Advertise == "" && n.deps.StoreKind == embeddedKind {
-		return nil // the directory's lock keeps other processes out
+		return nil // the directory lock keeps other processes out
 	}
 	log := n.log.With().Str("part", "members").Logger()
-	about := func() (int, uint64) {
+	localStatus := func() (int, uint64) {
 		if s := p.leader.Status(); s.Leading {
 			return p.exec.Stats().Active, s.Term
 		}
 		return p.exec.Stats().Active, 0
 	}
 	if n.cfg.Cluster.Advertise == "" {
-		p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, nil, about, log)
+		p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, nil, localStatus, log)
 		return err
 	}
 	call := func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error) {
 		return p.peers.Forward(ctx, to.Address, to.Run, cmds)
 	}
-	p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, call, about, log)
+	p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, call, localStatus, log)
 	if err != nil {
 		return err
 	}
@@ -227,16 +218,16 @@ func (n *Node) joinPeers(p *parts) (err error) {
 	return nil
 }
 
-// embeddedKind is Deps.StoreKind of an engine that one process has to itself.
+// embeddedKind is the Deps.StoreKind of a single-process engine.
 const embeddedKind = "embedded"
 
-// peerClient calls the other nodes.
+// peerClient returns a client for calls to other nodes.
 func (n *Node) peerClient() (*rpc.PeerClient, error) {
 	switch {
 	case n.deps.PeerTransport != nil:
 		return rpc.NewPeerClientOver(n.cfg.NodeID, n.deps.PeerTransport), nil
 	case n.cfg.Cluster.CAFile != "":
-		t, err := n.cfg.mutual(n.log)
+		t, err := n.cfg.mutualTLS(n.log)
 		if err != nil {
 			return nil, err
 		}
@@ -245,8 +236,8 @@ func (n *Node) peerClient() (*rpc.PeerClient, error) {
 	return rpc.NewPeerClient(n.cfg.NodeID, nil), nil
 }
 
-// claim makes sure that no other process over the store has this node's id.
-func (n *Node) claim(ctx context.Context, p *parts) error {
+// claimNodeID fails if another process on the same store uses this node's id.
+func (n *Node) claimNodeID(ctx context.Context, p *components) error {
 	if p.members == nil {
 		return nil
 	}
@@ -254,24 +245,24 @@ func (n *Node) claim(ctx context.Context, p *parts) error {
 	if n.cfg.TLS.On() {
 		scheme = "https://"
 	}
-	return p.members.Claim(ctx, n.advertised(scheme+n.cfg.Listen))
+	return p.members.Claim(ctx, n.advertisedURL(scheme+n.cfg.Listen))
 }
 
-// advertised is the base URL of this node for the others, by the one that it
-// listens on. Where they do not call it, it tells people where it is.
-func (n *Node) advertised(url string) string {
+// advertisedURL returns the URL to publish in heartbeats, given the listen URL. If the node shares no buckets, the
+// URL only helps operators locate it.
+func (n *Node) advertisedURL(url string) string {
 	switch a := n.cfg.Cluster.Advertise; a {
 	case advertiseAuto:
 		return url
 	case "":
-		return onThisHost(url)
+		return withHostname(url)
 	default:
 		return a
 	}
 }
 
-// onThisHost names the machine in the URL of a server on all addresses.
-func onThisHost(s string) string {
+// withHostname replaces a wildcard or localhost host in a URL with the machine's host name.
+func withHostname(s string) string {
 	u, err := url.Parse(s)
 	if err != nil {
 		return s
@@ -283,18 +274,18 @@ func onThisHost(s string) string {
 	return u.String()
 }
 
-// forPeers is what a server needs to take commands of other nodes.
-func (n *Node) forPeers(p *parts) *rpc.Peers {
+// peerService returns the server's dependencies for forwarded commands, or nil if the node shares no buckets.
+func (n *Node) peerService(p *components) *rpc.Peers {
 	if p.peers == nil {
 		return nil
 	}
 	peers := &rpc.Peers{Here: p.exec.Here(), Run: p.members.Start()}
 	if n.cfg.Cluster.CAFile != "" {
-		// The listener has checked the certificate, if one was shown.
+		// The TLS handshake has already verified any client certificate.
 		peers.Allow = func(r *http.Request) bool {
 			node := r.TLS != nil && len(r.TLS.VerifiedChains) > 0
 			if node {
-				called(r.Context(), true)
+				recordAuth(r.Context(), true)
 			}
 			return node
 		}
@@ -302,11 +293,10 @@ func (n *Node) forPeers(p *parts) *rpc.Peers {
 	return peers
 }
 
-// handOver gives this node's buckets to the others before it ends. That it
-// failed costs conflicts, or a call to a node that has gone, and nothing else.
-func (n *Node) handOver(ctx context.Context, p *parts) {
-	// A node that says nothing is waited for until it counts as dead, but no
-	// longer than the drain itself may take.
+// handOver moves this node's buckets to other nodes before shutdown. A failure only causes extra conflicts or a call
+// to a stopped node.
+func (n *Node) handOver(ctx context.Context, p *components) {
+	// Wait for an unresponsive peer until it counts as dead, but no longer than the shutdown timeout.
 	ctx, cancel := context.WithTimeout(ctx, min(2*n.cfg.Cluster.DeadAfter, n.cfg.Shutdown.Timeout))
 	defer cancel()
 	if err := p.members.Drain(ctx); err != nil {
@@ -314,32 +304,32 @@ func (n *Node) handOver(ctx context.Context, p *parts) {
 	}
 }
 
-// leave takes the node's heartbeat away, once it sends no more.
-func (n *Node) leave(ctx context.Context, p *parts) {
+// leave deletes the node's heartbeat. Call it after heartbeats have stopped.
+func (n *Node) leave(ctx context.Context, p *components) {
 	if p.members == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	if err := p.members.Leave(ctx); err != nil {
-		n.log.Debug().Err(err).Msg("heartbeat stays")
+		n.log.Debug().Err(err).Msg("could not delete heartbeat")
 	}
 	if p.peers != nil {
 		p.peers.Close()
 	}
 }
 
-// leaveTimeout bounds the removal of the heartbeat: without it the others
-// find out a little later, and the next start of this node waits that long.
+// leaveTimeout bounds deleting the heartbeat. If that fails, peers and this node's next start must wait for the
+// heartbeat to expire.
 const leaveTimeout = 5 * time.Second
 
-// clusterView answers operators about all nodes.
+// clusterView implements the operator API for the cluster.
 type clusterView struct {
 	n *Node
-	p *parts
+	p *components
 }
 
-// Cluster tells who leads and which nodes there are.
+// Cluster returns the leader, the nodes and the store's format.
 func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 	l, err := v.p.ledger.Cluster.Leader(ctx)
 	if err != nil {
@@ -353,8 +343,8 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 		NodeID: v.n.cfg.NodeID, Term: l.Term, Leader: l.Node, OldestOverdue: v.p.expiry.Status(ctx).OldestOverdue,
 		Format: formats.Format, FormatSteps: formats.Steps,
 	}
-	for _, s := range v.sharing() {
-		node := nodeSeen(s)
+	for _, s := range v.sharingNodes() {
+		node := toClusterNode(s)
 		if i := slices.IndexFunc(formats.Nodes, func(f schema.NodeFormat) bool { return f.Node == s.Node }); i >= 0 {
 			node.Format = formats.Nodes[i].Reads
 		}
@@ -364,33 +354,33 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 	return st, err
 }
 
-// GoLive says that the store is the live one.
+// GoLive takes a restored store out of standby, and reports whether it was in standby.
 func (v clusterView) GoLive(ctx context.Context) (wasQuiet bool, err error) {
 	if wasQuiet, err = v.p.ledger.Cluster.GoLive(ctx); wasQuiet && err == nil {
-		v.n.log.Warn().Msg("an operator said that this store is the live one: events, questions and steps of sagas are sent from now on")
+		v.n.log.Warn().Msg("an operator marked this store as live: events, payment queries and saga steps are sent from now on")
 	}
 	return wasQuiet, err
 }
 
-// sharing are the nodes that share buckets, where this one does.
-func (v clusterView) sharing() []members.Seen {
+// sharingNodes returns the nodes that share buckets, or nil if this node does not.
+func (v clusterView) sharingNodes() []members.Seen {
 	if v.p.peers == nil {
 		return nil
 	}
 	return slices.DeleteFunc(v.p.members.Nodes(), func(s members.Seen) bool { return len(s.Sees) == 0 })
 }
 
-func nodeSeen(s members.Seen) rpc.ClusterNode {
+func toClusterNode(s members.Seen) rpc.ClusterNode {
 	return rpc.ClusterNode{
 		NodeID: s.Node, Address: s.Address, Live: s.Live, Draining: s.Draining, LeadsTerm: s.Term, Buckets: s.Buckets, LastSeen: s.Since,
 	}
 }
 
-// Drain marks a node, which finds the mark at its next heartbeat.
+// Drain sets or clears a node's drain flag. The node sees the change at its next heartbeat.
 func (v clusterView) Drain(ctx context.Context, node string, undo bool) (rpc.ClusterNode, error) {
-	for _, s := range v.sharing() {
+	for _, s := range v.sharingNodes() {
 		if s.Node == node {
-			return nodeSeen(s), v.p.ledger.Cluster.MarkDrain(ctx, node, !undo)
+			return toClusterNode(s), v.p.ledger.Cluster.MarkDrain(ctx, node, !undo)
 		}
 	}
 	return rpc.ClusterNode{}, rpc.NodeMissing(node)

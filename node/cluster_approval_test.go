@@ -16,8 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// pairWithPeople runs two nodes whose callers have names. as gives the client of a token for one of the nodes.
-func pairWithPeople(t *testing.T) (nodes []*parts, as func(id string, node int) *client.Client) {
+// pairWithUsers runs two nodes with named tokens. as returns a client for a token and a node.
+func pairWithUsers(t *testing.T) (nodes []*components, as func(id string, node int) *client.Client) {
 	t.Helper()
 	tokens, list := map[string]string{}, "tokens:\n"
 	for _, e := range []access.Entry{
@@ -39,13 +39,13 @@ func pairWithPeople(t *testing.T) (nodes []*parts, as func(id string, node int) 
 	tr := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}
 	t.Cleanup(tr.CloseIdleConnections)
 	return nodes, func(id string, node int) *client.Client {
-		return client.New(urls[node], client.WithHTTPClient(&http.Client{Transport: tr}), client.WithToken(tokens[id]), client.WithAttemptTimeout(patience))
+		return client.New(urls[node], client.WithHTTPClient(&http.Client{Transport: tr}), client.WithToken(tokens[id]), client.WithAttemptTimeout(waitTimeout))
 	}
 }
 
-// A command that travels to the node which has its bucket meets the same rules there, in the name of the same person.
+// A forwarded command is subject to the same approval rules, under the same user.
 func TestApprovalsThroughAnotherNode(t *testing.T) {
-	nodes, as := pairWithPeople(t)
+	nodes, as := pairWithUsers(t)
 	ctx, ana := t.Context(), as("ana", 0)
 	ok := func(_ any, err error) {
 		t.Helper()
@@ -62,7 +62,7 @@ func TestApprovalsThroughAnotherNode(t *testing.T) {
 	fund(t, ana, 1)
 	ok(ana.SetApprovalPolicy(ctx, &cofferv1.ApprovalPolicy{Rules: []*cofferv1.ApprovalRule{{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, AboveMinor: 10}}}))
 	forwarded := uint64(0)
-	for n := range nodes { // one of them does not have the bucket
+	for n := range nodes { // one of the nodes does not own the bucket
 		order := fmt.Sprint("o", n)
 		ok(nil, reserve(ctx, ana, order, time.Hour))
 		ok(ana.Commit(ctx, &cofferv1.CommitRequest{OrderId: order, BenefitKey: "b"}))

@@ -26,8 +26,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// privateCluster is a FoundationDB cluster of the test's own, whose processes
-// it may kill.
+// privateCluster is a dedicated FoundationDB cluster whose processes the test may kill.
 type privateCluster struct {
 	*testing.T
 	dir string
@@ -69,20 +68,19 @@ func (c *privateCluster) ports() []string {
 	return ports
 }
 
-// traffic is what callers were told while processes died.
+// traffic records the responses that clients got while processes were killed.
 type traffic struct {
 	w     *world
 	acked atomic.Int64
 
 	mu sync.Mutex
-	// state is what each order was told in the end: true means that its
-	// reserve took effect, false that it did not and never will.
+	// state records per order whether its reserve took effect. False means that it never will.
 	state            map[string]bool
 	unknown, refused int
 	odd              []error
 }
 
-// order reserves once, and where the answer is no answer, settles it.
+// order sends one reserve, and resolves it if it fails.
 func (f *traffic) order(ctx context.Context, once *client.Client, id string) {
 	_, err := once.Reserve(ctx, reserve("hot", id, 10))
 	done := err == nil
@@ -97,7 +95,7 @@ func (f *traffic) order(ctx context.Context, once *client.Client, id string) {
 	}
 }
 
-// settle resolves a reserve that was refused or whose outcome is unknown.
+// settle resolves a reserve that was rejected or whose outcome is unknown.
 func (f *traffic) settle(id string, err error) (done bool) {
 	var e *client.Error
 	f.mu.Lock()
@@ -111,7 +109,7 @@ func (f *traffic) settle(id string, err error) (done bool) {
 	}
 	f.mu.Unlock()
 	refused := !errors.Is(err, client.ErrOutcomeUnknown)
-	for { // the client repeats by itself, but a recovery may take longer than it waits
+	for { // the client retries, but recovery may outlast its retries
 		res, rerr := f.w.client.Resolve(context.Background(), &cofferv1.ResolveRequest{
 			OrderId: id, BenefitKey: "coupon:A", Budget: "hot", Operation: cofferv1.Operation_OPERATION_RESERVE,
 		})
@@ -134,9 +132,8 @@ func (f *traffic) settle(id string, err error) (done bool) {
 	}
 }
 
-// Every FoundationDB process is killed in turn under load, and started again.
-// No acknowledged command is lost, none takes effect twice; what callers see
-// is a refusal that is true, or an unknown outcome that Resolve settles.
+// Each FoundationDB process is killed and restarted under load. No acknowledged command is lost or applied twice.
+// Clients see either a definite rejection or an unknown outcome that Resolve settles.
 func TestClusterProcessesDie(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs a cluster of its own")
@@ -171,7 +168,7 @@ func TestClusterProcessesDie(t *testing.T) {
 			}
 		})
 	}
-	// Half of what a step may send is still to come when the next one begins.
+	// Half of each step's requests are still outstanding when the next step begins.
 	more := func(what string) {
 		t.Helper()
 		for range 600 {
@@ -202,7 +199,7 @@ func TestClusterProcessesDie(t *testing.T) {
 	w.audit()
 }
 
-// check compares what callers were told with what is stored.
+// check compares the clients' responses with the store.
 func (f *traffic) check() {
 	w := f.w
 	for _, err := range f.odd {

@@ -28,7 +28,7 @@ func TestClusterConfig(t *testing.T) {
 	certFile, keyFile, _ := certificate(t)
 	for name, c := range map[string]struct {
 		change func(*Config)
-		want   string // part of the error; empty: none
+		want   string // error substring; empty for success
 	}{
 		"loopback":       {func(c *Config) { c.Cluster.Peers = "test=127.0.0.1:1,n2=127.0.0.1:2" }, ""},
 		"not a member":   {func(c *Config) { c.Cluster.Peers = "n1=127.0.0.1:1" }, `cluster.peers do not name this node, "test"`},
@@ -56,7 +56,7 @@ func TestClusterConfig(t *testing.T) {
 		"tokens alone": {func(c *Config) { c.Tokens = "t.yaml" }, ""},
 		"tokens among strangers": {func(c *Config) {
 			c.Tokens, c.Cluster.Advertise = "t.yaml", advertiseAuto
-		}, `cluster.ca_file is "" (allowed: the authority of the nodes, with tls.cert_file and tls.key_file, where tokens and cluster.advertise or cluster.peers are set`},
+		}, `cluster.ca_file is "" (allowed: the nodes' CA, with tls.cert_file and tls.key_file, if tokens and cluster.advertise or cluster.peers are set`},
 		"tokens among peers": {func(c *Config) {
 			c.Tokens, c.Cluster.Peers, c.Insecure = "t.yaml", "test=10.0.0.1:1", true
 		}, `cluster.ca_file is ""`},
@@ -77,8 +77,7 @@ func TestClusterConfig(t *testing.T) {
 	}
 }
 
-// A node with peers (here itself alone) leads by election, over TLS, and a
-// second start leads in a later term.
+// A single-member Raft cluster elects its node over TLS, and a restart leads in a later term.
 func TestElected(t *testing.T) {
 	cfg := testConfig()
 	cfg.TLS.CertFile, cfg.TLS.KeyFile, _ = certificate(t)
@@ -88,19 +87,19 @@ func TestElected(t *testing.T) {
 	last := uint64(0)
 	for range 2 {
 		n, err := New(cfg, Deps{
-			OpenStore: func(context.Context) (kv.Store, error) { return open{engine}, nil },
+			OpenStore: func(context.Context) (kv.Store, error) { return unclosable{engine}, nil },
 			Prefix:    prefix, StoreKind: "embedded", Log: zerolog.Nop(),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var p *parts
+		var p *components
 		r := start(t, n, func(ctx context.Context) error {
 			ln, err := n.listen(ctx)
 			if err != nil {
 				return err
 			}
-			if p, err = n.assemble(ctx, open{engine}); err != nil {
+			if p, err = n.assemble(ctx, unclosable{engine}); err != nil {
 				return err
 			}
 			return n.serve(ctx, ln, p)
@@ -132,7 +131,7 @@ func TestElected(t *testing.T) {
 	}
 }
 
-// lines is a log that hands on each line.
+// lines is a log writer that sends each line to a channel.
 type lines chan string
 
 func (l lines) Write(p []byte) (int, error) {
@@ -140,8 +139,7 @@ func (l lines) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// A node whose peers are not there takes commands and is ready, and warns that
-// nobody leads.
+// A node with unreachable peers accepts commands and is ready, but warns that there is no leader.
 func TestNobodyLeads(t *testing.T) {
 	cfg := testConfig()
 	cfg.Cluster.Peers, cfg.Cluster.ElectionTimeout = "test=127.0.0.1:1,n2=127.0.0.1:2,n3=127.0.0.1:3", 50*time.Millisecond
@@ -164,7 +162,7 @@ func TestNobodyLeads(t *testing.T) {
 		if !strings.Contains(l, `"silent_peers":["n2=127.0.0.1:2","n3=127.0.0.1:3"]`) || !strings.Contains(l, "this node finds no leader") {
 			t.Errorf("the node warns: %s", l)
 		}
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("the node does not warn")
 	}
 	if code, body := get(t, r.url+"/readyz"); code != 200 {
@@ -185,15 +183,14 @@ func TestNobodyLeads(t *testing.T) {
 	}
 }
 
-// open is an engine that outlives its nodes.
-type open struct{ kv.Store }
+// unclosable wraps an engine so that it outlives its nodes.
+type unclosable struct{ kv.Store }
 
 // Close leaves the engine open.
-func (open) Close() error { return nil }
+func (unclosable) Close() error { return nil }
 
-// pair runs two nodes of this process over one store, with certificates of one
-// authority. pool is for callers.
-func pair(t *testing.T, change func(*Config)) (nodes []*parts, urls []string, pool *x509.CertPool) {
+// pair runs two in-process nodes on one store, with certificates from one CA. Clients use pool as their roots.
+func pair(t *testing.T, change func(*Config)) (nodes []*components, urls []string, pool *x509.CertPool) {
 	t.Helper()
 	certFile, keyFile, pool := certificate(t)
 	engine, prefix := testengine.Open(t)
@@ -204,19 +201,19 @@ func pair(t *testing.T, change func(*Config)) (nodes []*parts, urls []string, po
 		cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter, cfg.Cluster.ForwardTimeout = 20*time.Millisecond, time.Minute, time.Minute
 		change(&cfg)
 		n, err := New(cfg, Deps{
-			OpenStore: func(context.Context) (kv.Store, error) { return open{engine}, nil },
+			OpenStore: func(context.Context) (kv.Store, error) { return unclosable{engine}, nil },
 			Prefix:    prefix, StoreKind: "shared", Log: zerolog.Nop(),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var p *parts
+		var p *components
 		r := start(t, n, func(ctx context.Context) error {
 			ln, err := n.listen(ctx)
 			if err != nil {
 				return err
 			}
-			if p, err = n.assemble(ctx, open{engine}); err != nil {
+			if p, err = n.assemble(ctx, unclosable{engine}); err != nil {
 				return err
 			}
 			return n.serve(ctx, ln, p)
@@ -227,9 +224,8 @@ func pair(t *testing.T, change func(*Config)) (nodes []*parts, urls []string, po
 	return nodes, urls, pool
 }
 
-// Between nodes that have certificates of one authority commands are forwarded
-// over mutual TLS, and nobody else can forward any. With tokens it is the same:
-// the first node asks its caller, and no token makes a caller a node.
+// Commands are forwarded over mutual TLS, and only nodes can forward them. With tokens, the first node authenticates
+// the caller, and no token grants peer access.
 func TestForwardOverTLS(t *testing.T) {
 	file, token := tokensFile(t, access.Operator)
 	for name, tokens := range map[string]string{"without tokens": "", "with tokens": file} {
@@ -254,7 +250,7 @@ func TestForwardOverTLS(t *testing.T) {
 				t.Errorf("first node: %+v", s)
 			}
 			cmds := []ledger.Command{{Op: ledger.OpRelease, Key: ledger.OrderKey{Tenant: "default", Order: "o1", Benefit: "b"}}}
-			// It knows the server and has a caller's token, and shows no certificate.
+			// This client trusts the server and has a valid token, but no certificate.
 			stranger := rpc.NewPeerClientOver("n2", withHeader{tr, "Authorization", "Bearer " + token})
 			if got, err := stranger.Forward(t.Context(), urls[0], nodes[0].members.Start(), cmds); err == nil {
 				t.Errorf("a client without a certificate forwards: %+v", got)

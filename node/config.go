@@ -21,35 +21,30 @@ import (
 	"github.com/coffer-ledger/coffer/shard/intake"
 )
 
-// DefaultListen is the address of a node that was not told another one. It is
-// loopback: nothing outside the machine reaches it.
+// DefaultListen is the default listen address. It is reachable only from the local machine.
 const DefaultListen = "127.0.0.1:7420"
 
-// Config is everything one node can be told. A zero Config is not valid; start
-// from DefaultConfig. The yaml tags are the keys of the configuration file,
-// and COFFER_ with the path in upper case names the environment variable:
-// expiry.interval is COFFER_EXPIRY_INTERVAL.
+// Config holds all settings of a node. The zero value is invalid; start from DefaultConfig. The yaml tags are the
+// keys of the configuration file. Each setting also has an environment variable: expiry.interval is
+// COFFER_EXPIRY_INTERVAL.
 type Config struct {
-	// NodeID stands in every ledger block this node writes. Of two processes
-	// over one store with the same id the second does not start. Default: the
-	// host's name.
+	// NodeID is recorded in every ledger block this node writes. It must be unique per store: a second process with
+	// the same id fails to start. It defaults to the host name.
 	NodeID string `yaml:"node_id"`
-	// Listen is host:port. Anything but loopback needs TLS, or Insecure.
+	// Listen is host:port. A non-loopback address requires TLS or Insecure.
 	Listen string `yaml:"listen"`
-	// OperatorListen is an address of its own for health checks, metrics and
-	// operators, host:port: it serves what Listen does, and has connections of its
-	// own, so that it answers where callers have taken all others. Empty: none.
+	// OperatorListen is an optional second host:port for health checks, metrics and operators. It serves the same
+	// endpoints as Listen but has a separate connection limit, so it stays reachable under overload.
 	OperatorListen string `yaml:"operator_listen"`
-	// Insecure allows an address that is not loopback without TLS: for
-	// networks where something else encrypts.
+	// Insecure allows a non-loopback address without TLS, for networks that are already encrypted.
 	Insecure bool `yaml:"insecure"`
-	// Store says where the data is: embedded:DIR (or DIR), fdb:FILE.
+	// Store is the data location: embedded:DIR (or DIR), or fdb:FILE.
 	Store string `yaml:"store"`
-	// Snapshots is the directory that snapshots of an embedded store go to. Empty: the
-	// store's own with -snapshots.
+	// Snapshots is the directory for snapshots of an embedded store. It defaults to the store's directory with the
+	// suffix -snapshots.
 	Snapshots string `yaml:"snapshots"`
-	// Tokens names the file of those who may call. Empty: everybody may, and
-	// names the tenant by a header. It is read again when it changes.
+	// Tokens is the path of the tokens file, which is reloaded when it changes. If empty, requests are not
+	// authenticated and a header selects the tenant.
 	Tokens string `yaml:"tokens"`
 
 	TLS      TLS             `yaml:"tls"`
@@ -60,20 +55,20 @@ type Config struct {
 	Work     scan.WorkConfig `yaml:"work"`
 	Relay    relay.Config    `yaml:"relay"`
 	Events   relay.Naming    `yaml:"events"`
-	// Rebalance keeps budgets level over their buckets, Adapt gives them
-	// another number of buckets, Integrity proves their ledgers.
+	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity
+	// verifies ledgers by replay.
 	Rebalance scan.RebalanceConfig `yaml:"rebalance"`
 	Adapt     shard.Adapting       `yaml:"adapt"`
 	Integrity scan.IntegrityConfig `yaml:"integrity"`
-	// Reconcile compares orders with their payments and with what other systems say.
+	// Reconcile compares orders with their payments and with external records.
 	Reconcile scan.ReconcileConfig `yaml:"reconcile"`
-	// Lists keeps orders listed by budget, state and age.
+	// Lists indexes orders by budget, state and age.
 	Lists scan.ListsConfig `yaml:"lists"`
-	// Archive puts what is old into files.
+	// Archive moves old entries and settled orders to files.
 	Archive scan.ArchiveConfig `yaml:"archive"`
-	// Spending watches how fast budgets are spent, for alerts and metrics.
+	// Spending tracks spend rates for alerts and metrics.
 	Spending scan.SpendingConfig `yaml:"spending"`
-	// Regions is for budgets that other regions have shares of.
+	// Regions configures budgets that are shared with other regions.
 	Regions  Regions    `yaml:"regions"`
 	HTTP     HTTP       `yaml:"http"`
 	API      rpc.Config `yaml:"api"`
@@ -87,7 +82,7 @@ type Config struct {
 	ignored string
 }
 
-// TLS names the certificate of the server. Both or neither.
+// TLS names the server's certificate and key files. Set both or neither.
 type TLS struct {
 	CertFile string `yaml:"cert_file"`
 	KeyFile  string `yaml:"key_file"`
@@ -96,24 +91,22 @@ type TLS struct {
 // On reports whether the node serves over TLS.
 func (t TLS) On() bool { return t.CertFile != "" || t.KeyFile != "" }
 
-// HTTP bounds what one connection and one request may take.
+// HTTP holds connection limits and timeouts.
 type HTTP struct {
-	// MaxConnections is the most connections open at once. For one more the one is
-	// closed that has waited longest for a call. 0: as many as memory allows, one for
-	// each 256 KiB that Go may use, and at most 4096.
+	// MaxConnections limits open connections. At the limit, a new connection evicts the longest-idle one. Zero allows
+	// one per 256 KiB of the Go memory limit, up to 4096.
 	MaxConnections int `yaml:"max_connections"`
-	// MaxStreams is the most calls in flight on one HTTP/2 connection.
+	// MaxStreams limits the requests in flight per HTTP/2 connection.
 	MaxStreams int `yaml:"max_streams"`
-	// ReadHeaderTimeout bounds the reading of a request's header, IdleTimeout
-	// how long an idle connection is kept.
+	// ReadHeaderTimeout and IdleTimeout are passed to http.Server.
 	ReadHeaderTimeout time.Duration `yaml:"read_header_timeout"`
 	IdleTimeout       time.Duration `yaml:"idle_timeout"`
 }
 
-// Queue bounds the queues of one tenant.
+// Queue holds the per-tenant limits of task queues.
 type Queue struct {
-	// OpenJobs is the most jobs of a tenant that are ready, leased or dead
-	// letters, Leases the most jobs of one queue that are leased at once.
+	// OpenJobs limits a tenant's ready, leased and dead-lettered tasks. Leases limits the concurrent leases per
+	// queue.
 	OpenJobs int `yaml:"open_jobs"`
 	Leases   int `yaml:"leases"`
 }
@@ -122,7 +115,7 @@ func (q Queue) limits() jobs.WorkLimits {
 	return jobs.WorkLimits{OpenJobs: int64(q.OpenJobs), Leases: int64(q.Leases)}
 }
 
-// Log says what is logged and how.
+// Log configures logging.
 type Log struct {
 	// Level is debug, info, warn or error.
 	Level string `yaml:"level"`
@@ -130,22 +123,22 @@ type Log struct {
 	Format string `yaml:"format"`
 }
 
-// Shutdown shapes the drain.
+// Shutdown configures graceful shutdown.
 type Shutdown struct {
-	// Delay is how long the node answers "not ready" before it stops
-	// accepting, so that load balancers notice.
+	// Delay is how long the node reports "not ready" before it stops accepting requests, so that load balancers
+	// notice.
 	Delay time.Duration `yaml:"delay"`
-	// Timeout bounds the rest: answering every accepted command.
+	// Timeout bounds the time to finish accepted commands after Delay.
 	Timeout time.Duration `yaml:"timeout"`
 }
 
-// Debug switches on what production should not have by default.
+// Debug enables diagnostics that are off by default.
 type Debug struct {
-	// Pprof serves /debug/pprof/ on the node's address. Only on loopback.
+	// Pprof serves /debug/pprof/. It requires a loopback address.
 	Pprof bool `yaml:"pprof"`
 }
 
-// DefaultConfig is a node on loopback with its store in ./coffer-data.
+// DefaultConfig returns the settings for a node on loopback with its store in ./coffer-data.
 func DefaultConfig() Config {
 	host, err := os.Hostname()
 	if err != nil || host == "" {
@@ -183,10 +176,9 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate returns every fault of the configuration, each naming the field,
-// its value and what is allowed. It looks at nothing but the configuration.
+// Validate returns all configuration errors, each with the field, its value and the allowed values. It does no I/O.
 func (c Config) Validate() error {
-	f := &mistakes{}
+	f := &configErrors{}
 	if n := len(c.NodeID); n == 0 || n > ledger.MaxIDBytes {
 		f.add("node_id", c.NodeID, fmt.Sprintf("1 to %d bytes", ledger.MaxIDBytes))
 	}
@@ -194,25 +186,25 @@ func (c Config) Validate() error {
 		f.add("store", "", "embedded:DIR or fdb:FILE")
 	}
 	c.validateAddress(f)
-	f.within("executor", c.Executor.Validate())
-	f.within("expiry", c.Expiry.Validate())
-	f.within("facts", c.Facts.Validate())
-	f.within("work", c.Work.Validate())
-	f.within("relay", c.Relay.Validate())
-	f.within("events", c.Events.Validate())
-	f.within("rebalance", c.Rebalance.Validate())
-	f.within("adapt", c.Adapt.Validate())
-	f.within("integrity", c.Integrity.Validate())
-	f.within("reconcile", c.Reconcile.Validate())
-	f.within("lists", c.Lists.Validate())
-	f.within("archive", c.Archive.Validate())
-	f.within("spending", c.Spending.Validate())
-	f.within("queue", errors.Join(
+	f.addSection("executor", c.Executor.Validate())
+	f.addSection("expiry", c.Expiry.Validate())
+	f.addSection("facts", c.Facts.Validate())
+	f.addSection("work", c.Work.Validate())
+	f.addSection("relay", c.Relay.Validate())
+	f.addSection("events", c.Events.Validate())
+	f.addSection("rebalance", c.Rebalance.Validate())
+	f.addSection("adapt", c.Adapt.Validate())
+	f.addSection("integrity", c.Integrity.Validate())
+	f.addSection("reconcile", c.Reconcile.Validate())
+	f.addSection("lists", c.Lists.Validate())
+	f.addSection("archive", c.Archive.Validate())
+	f.addSection("spending", c.Spending.Validate())
+	f.addSection("queue", errors.Join(
 		bounds.Check("open_jobs", c.Queue.OpenJobs, 1, 1<<30),
 		bounds.Check("leases", c.Queue.Leases, 1, 1<<20),
 	))
-	f.within("api", c.API.Validate())
-	f.within("http", errors.Join(
+	f.addSection("api", c.API.Validate())
+	f.addSection("http", errors.Join(
 		bounds.Check("max_connections", c.HTTP.MaxConnections, 0, 1<<20),
 		bounds.Check("max_streams", c.HTTP.MaxStreams, 1, 1<<16),
 		bounds.Check("read_header_timeout", c.HTTP.ReadHeaderTimeout, 100*time.Millisecond, 5*time.Minute),
@@ -227,7 +219,7 @@ func (c Config) Validate() error {
 		f.add("log.format", c.Log.Format, "auto, json or console")
 	}
 	c.Tracing.validate(f)
-	f.within("shutdown", errors.Join(
+	f.addSection("shutdown", errors.Join(
 		bounds.Check("delay", c.Shutdown.Delay, 0, 5*time.Minute),
 		bounds.Check("timeout", c.Shutdown.Timeout, 100*time.Millisecond, 10*time.Minute),
 	))
@@ -237,8 +229,8 @@ func (c Config) Validate() error {
 	return errors.Join(f.all...)
 }
 
-// validateAddress refuses an open door: plain text or pprof beyond loopback.
-func (c Config) validateAddress(f *mistakes) {
+// validateAddress checks the listen addresses. It rejects plaintext and pprof on non-loopback addresses.
+func (c Config) validateAddress(f *configErrors) {
 	if (c.TLS.CertFile == "") != (c.TLS.KeyFile == "") {
 		f.all = append(f.all, fmt.Errorf("tls.cert_file is %q and tls.key_file is %q (allowed: both or neither)", c.TLS.CertFile, c.TLS.KeyFile))
 	}
@@ -252,11 +244,11 @@ func (c Config) validateAddress(f *mistakes) {
 			f.add(field, address, "host:port, such as "+DefaultListen)
 			continue
 		}
-		if !beyondLoopback(address) {
+		if !isExternal(address) {
 			continue
 		}
 		if !c.TLS.On() && !c.Insecure {
-			f.add(field, address, "a loopback address; for any other set tls.cert_file and tls.key_file, or insecure: true where something else encrypts")
+			f.add(field, address, "a loopback address; for any other set tls.cert_file and tls.key_file, or insecure: true if the network is already encrypted")
 		}
 		if c.Debug.Pprof {
 			f.add("debug.pprof", "true", "false unless "+field+" is a loopback address")
@@ -264,7 +256,7 @@ func (c Config) validateAddress(f *mistakes) {
 	}
 }
 
-// URL is the base URL of an address of this node, for clients on its machine.
+// URL returns the base URL at which local clients reach one of this node's addresses.
 func (c Config) URL(address string) string {
 	scheme := "http://"
 	if c.TLS.On() {
@@ -280,13 +272,13 @@ func (c Config) URL(address string) string {
 	return scheme + net.JoinHostPort(host, port)
 }
 
-// beyondLoopback reports whether other machines may reach an address.
-func beyondLoopback(address string) bool {
+// isExternal reports whether other machines may be able to reach address.
+func isExternal(address string) bool {
 	host, _, err := net.SplitHostPort(address)
-	return err == nil && !loopback(host)
+	return err == nil && !isLoopback(host)
 }
 
-func loopback(host string) bool {
+func isLoopback(host string) bool {
 	if strings.EqualFold(host, "localhost") {
 		return true
 	}
@@ -294,18 +286,18 @@ func loopback(host string) bool {
 	return ip != nil && ip.IsLoopback()
 }
 
-// mistakes collects what is wrong with a configuration.
-type mistakes struct{ all []error }
+// configErrors collects validation errors.
+type configErrors struct{ all []error }
 
-func (f *mistakes) add(field, value, allowed string) {
+func (f *configErrors) add(field, value, allowed string) {
 	f.all = append(f.all, fmt.Errorf("%s is %q (allowed: %s)", field, value, allowed))
 }
 
-// within takes over the faults of a part, with the part's name before each.
-func (f *mistakes) within(part string, err error) {
+// addSection adds each error in err, prefixed with the section name.
+func (f *configErrors) addSection(part string, err error) {
 	if many, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, e := range many.Unwrap() {
-			f.within(part, e)
+			f.addSection(part, e)
 		}
 	} else if err != nil {
 		f.all = append(f.all, fmt.Errorf("%s.%w", part, err))

@@ -18,9 +18,8 @@ import (
 // envPrefix starts the name of every environment variable of the node.
 const envPrefix = "COFFER_"
 
-// ownedByCLI are variables of the command line's own; they are not settings
-// of a node.
-var ownedByCLI = map[string]bool{
+// cliEnvVars are the environment variables that belong to the CLI and are not node settings.
+var cliEnvVars = map[string]bool{
 	"COFFER_CONFIG": true, "COFFER_SERVER": true, "COFFER_TENANT": true, "COFFER_CA": true,
 	"COFFER_TOKEN": true, "COFFER_TOKEN_FILE": true,
 }
@@ -28,8 +27,8 @@ var ownedByCLI = map[string]bool{
 // maxConfigBytes bounds a configuration file.
 const maxConfigBytes = 1 << 20
 
-// LoadFile lays a YAML file over the configuration. An unknown key is an
-// error that names the key and its line; so is a value of the wrong type.
+// LoadFile overlays a YAML file on c. Unknown keys and values of the wrong type are errors that name the key and its
+// line.
 func (c *Config) LoadFile(path string) error {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -80,20 +79,18 @@ func settings(v reflect.Value, prefix string) []setting {
 	return out
 }
 
-// LoadEnv lays COFFER_… variables ("NAME=value") over the configuration.
-// It returns the names of those that name no setting: orchestrators put
-// variables of that form into every container, so they are worth a warning
-// and not an error.
+// LoadEnv overlays COFFER_… variables ("NAME=value") on c. It returns the names that match no setting. These
+// deserve only a warning, because orchestrators inject such variables into every container.
 func (c *Config) LoadEnv(environ []string) (unknown []string, err error) {
 	next := *c
 	known := map[string]setting{}
 	for _, s := range settings(reflect.ValueOf(&next).Elem(), "") {
 		known[s.env()] = s
 	}
-	var faults []error
+	var errs []error
 	for _, kv := range environ {
 		name, value, _ := strings.Cut(kv, "=")
-		if !strings.HasPrefix(name, envPrefix) || ownedByCLI[name] {
+		if !strings.HasPrefix(name, envPrefix) || cliEnvVars[name] {
 			continue
 		}
 		s, ok := known[name]
@@ -101,23 +98,23 @@ func (c *Config) LoadEnv(environ []string) (unknown []string, err error) {
 			unknown = append(unknown, name)
 			continue
 		}
-		if s.name == "tokens" && value == "" { // it would let everybody in
-			faults = append(faults, fmt.Errorf("environment %s is \"\" (allowed: a file of tokens; unset it for that of the configuration file, or for none)", name))
+		if s.name == "tokens" && value == "" { // an empty value would disable authentication
+			errs = append(errs, fmt.Errorf("environment %s is \"\" (allowed: a tokens file; unset the variable to use the configuration file's value)", name))
 			continue
 		}
 		if err := s.set(value); err != nil {
-			faults = append(faults, fmt.Errorf("environment %s is %q (allowed: %w)", name, value, err))
+			errs = append(errs, fmt.Errorf("environment %s is %q (allowed: %w)", name, value, err))
 		}
 	}
 	sort.Strings(unknown)
-	if len(faults) > 0 {
-		return unknown, errors.Join(faults...)
+	if len(errs) > 0 {
+		return unknown, errors.Join(errs...)
 	}
 	*c = next
 	return unknown, nil
 }
 
-// allowed says what a setting can be.
+// allowed describes the valid values of s, for error messages.
 func (s setting) allowed() string {
 	if _, ok := s.value.Interface().(time.Duration); ok {
 		return "a duration such as 500ms, 10s or 5m"
@@ -132,7 +129,7 @@ func (s setting) allowed() string {
 	}
 }
 
-// set parses a value; its error says what is allowed.
+// set parses and stores value. Its error describes the valid values.
 func (s setting) set(value string) error {
 	if _, ok := s.value.Interface().(time.Duration); ok {
 		d, err := bounds.ParseDuration(value)

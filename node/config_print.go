@@ -11,156 +11,153 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// settingDocs says what each setting is, with its unit. A test compares the
-// names with the struct's.
+// settingDocs describes each setting, with its unit. A test checks the keys against Config.
 var settingDocs = map[string]string{
-	"node_id":         "Id of this node, of no other over the store, and in every ledger block it writes. Default: the host's name.",
-	"listen":          "Address to serve on, host:port. Anything but loopback needs tls, or insecure.",
-	"operator_listen": "Address of its own for health checks, metrics and operators, host:port: it has connections of its own, and answers where callers have taken all of listen's. Empty: none.",
-	"insecure":        "Allow an address beyond loopback without TLS: only where something else encrypts.",
-	"store":           "Where the data is: embedded:DIR, DIR, or fdb:FILE.",
-	"snapshots":       "Directory for snapshots of an embedded store (coffer store snapshot). Empty: the store's own with -snapshots.",
-	"tokens":          "File of the tokens of those who may call (coffer token new); read again when it changes. Empty: everybody may, for every tenant.",
+	"node_id":         "Id of this node, unique per store and recorded in every ledger block it writes. Default: the host name.",
+	"listen":          "Address to serve on, host:port. A non-loopback address requires tls or insecure.",
+	"operator_listen": "Second address for health checks, metrics and operators, host:port. It has a separate connection limit, so it stays reachable when listen is saturated. Empty: none.",
+	"insecure":        "Allow a non-loopback address without TLS. Use only if the network is already encrypted.",
+	"store":           "Data location: embedded:DIR, DIR, or fdb:FILE.",
+	"snapshots":       "Directory for snapshots of an embedded store (coffer store snapshot). Empty: the store's directory with the suffix -snapshots.",
+	"tokens":          "Tokens file (coffer token new), reloaded when it changes. Empty: no authentication; anyone can act for any tenant.",
 
-	"tls.cert_file": "Certificate file (PEM). Both files or neither.",
+	"tls.cert_file": "Certificate file (PEM). Set both files or neither.",
 	"tls.key_file":  "Key file of the certificate (PEM).",
 
-	"executor.batch_limit":    "Most commands one transaction takes (commands).",
-	"executor.queue_limit":    "Most commands that may wait for one bucket, and of one tenant for another node; one more is refused with OVERLOADED (commands).",
-	"executor.total_limit":    "Most commands accepted and not yet answered, over all buckets and tenants; a tenant gets at most half of what the others leave of them, also one that is alone, one more is refused with OVERLOADED (commands).",
-	"executor.tenant_limit":   "Most commands of one tenant accepted and not yet answered; 0: the half that total_limit speaks of; a call that comes while it has none is taken whole (commands).",
-	"executor.tenant_rate":    "Most commands of one tenant in a second that this node takes on the average, after a pause twice as many; 0: any number (commands per second).",
-	"executor.tenants":        "Tenants with limits of their own in place of the two: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit.",
-	"executor.commit_timeout": "Bound of one batch, all its retries included (duration).",
+	"executor.batch_limit":    "Maximum commands per transaction (commands).",
+	"executor.queue_limit":    "Maximum commands queued for one bucket, or by one tenant for another node; more are rejected with OVERLOADED (commands).",
+	"executor.total_limit":    "Maximum commands in flight across all buckets and tenants. A tenant, even the only one, may use half of the slots that other tenants are not using; more are rejected with OVERLOADED (commands).",
+	"executor.tenant_limit":   "Maximum commands in flight per tenant; 0: only total_limit applies. A request from a tenant with none in flight is accepted in full (commands).",
+	"executor.tenant_rate":    "Maximum average command rate per tenant on this node, with bursts of twice that; 0: unlimited (commands per second).",
+	"executor.tenants":        "Per-tenant overrides of tenant_limit and tenant_rate: NAME=LIMIT/RATE,… such as acme=2000/500; 0 is no limit.",
+	"executor.commit_timeout": "Timeout of one batch, including retries (duration).",
 
-	"expiry.interval":       "From one pass of the expiry scanner to the next (duration).",
-	"expiry.page_rows":      "Most index rows read at once (rows).",
-	"expiry.pass_limit":     "Most reservations one pass expires (reservations).",
-	"expiry.rate":           "Most reservations expired in a second (reservations per second).",
-	"expiry.catch_up_after": "How long money may be overdue before catch_up_rate replaces rate (duration).",
-	"expiry.catch_up_rate":  "Rate while money is overdue for longer than catch_up_after (reservations per second).",
-	"expiry.stall_after":    "How long no pass may complete before the leader says that it is not ready, and nobody lead before a node warns (duration).",
+	"expiry.interval":       "Time between passes of the expiry scanner (duration).",
+	"expiry.page_rows":      "Maximum index rows per read (rows).",
+	"expiry.pass_limit":     "Maximum reservations expired per pass (reservations).",
+	"expiry.rate":           "Maximum expiry rate (reservations per second).",
+	"expiry.catch_up_after": "How long a reservation may be overdue before catch_up_rate replaces rate (duration).",
+	"expiry.catch_up_rate":  "Expiry rate while a reservation is overdue by more than catch_up_after (reservations per second).",
+	"expiry.stall_after":    "Time without a completed pass before the leader reports not ready, and without a leader before a node warns (duration).",
 
-	"queue.open_jobs": "Most jobs of a tenant that are ready, leased or dead letters; one more is refused with QUEUE_FULL (jobs).",
-	"queue.leases":    "Most jobs of one queue that are leased at once (jobs).",
+	"queue.open_jobs": "Maximum ready, leased and dead-lettered tasks per tenant; more are rejected with QUEUE_FULL (tasks).",
+	"queue.leases":    "Maximum concurrent leases per queue (tasks).",
 
-	"facts.deadline":   "How long a fact may wait for what it needs before it is an exception (duration).",
-	"facts.retry_base": "First time between two looks at a fact that waits; it doubles up to retry_max (duration).",
-	"facts.retry_max":  "Longest time between two looks at a fact that waits (duration).",
+	"facts.deadline":   "How long a fact may stay pending before it becomes an exception (duration).",
+	"facts.retry_base": "Initial retry delay of a pending fact; it doubles up to retry_max (duration).",
+	"facts.retry_max":  "Maximum retry delay of a pending fact (duration).",
 
-	"relay.lease":            "How long a relay may send no heartbeat before others deliver its partitions (duration).",
-	"relay.poll":             "How late new events and changes of sinks are noticed where no watch tells (duration).",
-	"relay.watch":            "Notice new events at once, by watches of the store.",
-	"relay.batch":            "Most events of a partition that are in flight to a sink at once (events).",
-	"relay.deliver_timeout":  "How long the delivery of one event may take (duration).",
-	"relay.tries":            "How often an event is refused before its key waits for a person (tries).",
-	"relay.failing_tries":    "How often an event fails otherwise, while others are taken, before its key waits for a person (tries).",
-	"relay.max_parked":       "Most events of a sink that are parked in one partition; there it then stands still (events).",
-	"relay.max_backoff":      "Longest wait between two tries of a sink that takes nothing (duration).",
-	"relay.retention":        "How long events can be read again after every sink has them (duration).",
-	"relay.private_webhooks": "Allow webhooks, payment channels and steps of sagas to have loopback, private and link-local addresses.",
+	"relay.lease":            "Time without a heartbeat before other relays take over a relay's partitions (duration).",
+	"relay.poll":             "Polling interval for new events and sink changes that no watch reports (duration).",
+	"relay.watch":            "Use store watches to detect new events immediately.",
+	"relay.batch":            "Maximum events in flight per partition and sink (events).",
+	"relay.deliver_timeout":  "Timeout for delivering one event (duration).",
+	"relay.tries":            "Rejections of an event before its key needs manual review (attempts).",
+	"relay.failing_tries":    "Other failures of an event, while the sink accepts other events, before its key needs manual review (attempts).",
+	"relay.max_parked":       "Maximum parked events per sink and partition; at the limit, delivery of that partition stops (events).",
+	"relay.max_backoff":      "Maximum backoff for a sink that accepts no events (duration).",
+	"relay.retention":        "How long events stay readable after delivery to every sink (duration).",
+	"relay.private_webhooks": "Allow loopback, private and link-local addresses for webhooks, payment channels and saga steps.",
 
-	"events.source": "Names this installation in events: a URI, which a slash and the tenant make the CloudEvents source. The same on all nodes over a store.",
+	"events.source": "URI that identifies this installation in events; the CloudEvents source is URI/TENANT. Must be the same on all nodes of a store.",
 
-	"work.interval":    "From one pass over leases, facts and finished jobs to the next (duration).",
-	"work.owners":      "Most tenants and queues one pass looks at (queues).",
-	"work.pass_limit":  "Most jobs, and orders with facts, one pass handles, divided equally among the owners (jobs).",
-	"work.stall_after": "How long no pass may complete before the leader says that it is not ready (duration).",
+	"work.interval":    "Time between passes over leases, facts and finished tasks (duration).",
+	"work.owners":      "Maximum tenants and queues scanned per pass (queues).",
+	"work.pass_limit":  "Maximum tasks, and orders with facts, handled per pass, divided equally among the owners (tasks).",
+	"work.stall_after": "Time without a completed pass before the leader reports not ready (duration).",
 
-	"rebalance.enabled":    "Keep budgets level over their buckets, and bring home what retired buckets get back.",
-	"rebalance.interval":   "From one pass over the budgets to the next (duration).",
-	"rebalance.pass_limit": "Most budgets one pass looks at; the next goes on after them (budgets).",
-	"rebalance.rate":       "Most budgets looked at, and moves made, in a second (budgets and moves per second).",
-	"rebalance.skew_limit": "How far apart the fullest and the emptiest bucket in use may be before they are levelled (percent of an equal share).",
-	"rebalance.low_water":  "What is left of a budget's funds when it is gathered in fewer buckets; 0: never (percent).",
-	"rebalance.max_moves":  "Most moves within a budget in one pass (moves).",
+	"rebalance.enabled":    "Even out funds across a budget's buckets, and collect funds that return to retired buckets.",
+	"rebalance.interval":   "Time between passes over the budgets (duration).",
+	"rebalance.pass_limit": "Maximum budgets per pass; the next pass continues after them (budgets).",
+	"rebalance.rate":       "Maximum rate of budget checks and moves (budgets and moves per second).",
+	"rebalance.skew_limit": "Gap between the fullest and the emptiest active bucket that triggers rebalancing (percent of an equal share).",
+	"rebalance.low_water":  "Remaining funds below which a budget is consolidated into fewer buckets; 0: never (percent).",
+	"rebalance.max_moves":  "Maximum moves per budget and pass (moves).",
 
-	"adapt.enabled":   "Give busy budgets buckets for all nodes that take commands. Their number never becomes smaller by itself.",
-	"adapt.per_node":  "How many buckets a busy budget gets for each node (buckets).",
-	"adapt.busy_rate": "From how many ledger entries on a budget is busy (entries per second).",
-	"adapt.window":    "Over which time that is measured, and the least time from one change to the next (duration).",
+	"adapt.enabled":   "Give busy budgets enough buckets for all nodes that accept commands. The bucket count never shrinks automatically.",
+	"adapt.per_node":  "Buckets per node for a busy budget (buckets).",
+	"adapt.busy_rate": "Entry rate at which a budget counts as busy (entries per second).",
+	"adapt.window":    "Window over which the rate is measured, and minimum time between changes (duration).",
 
-	"integrity.enabled":    "Replay every bucket's ledger all the time, and compare it with the bucket's row.",
-	"integrity.freeze":     "Refuse new reservations of a budget in which a difference was found.",
-	"integrity.interval":   "From one pass over the budgets to the next (duration).",
-	"integrity.pass_limit": "Most budgets one pass looks at; the next goes on after them (budgets).",
-	"integrity.rate":       "Most entries replayed in a second, new and old ones each; a look at a bucket counts as sixteen (entries per second).",
-	"integrity.full_every": "From one round over a bucket's whole ledger to the next (duration).",
+	"integrity.enabled":    "Continuously replay each bucket's ledger and compare it with the bucket's row.",
+	"integrity.freeze":     "Reject new reservations on a budget in which a difference was found.",
+	"integrity.interval":   "Time between passes over the budgets (duration).",
+	"integrity.pass_limit": "Maximum budgets per pass; the next pass continues after them (budgets).",
+	"integrity.rate":       "Maximum replay rate, for new and old entries separately; checking a bucket counts as sixteen entries (entries per second).",
+	"integrity.full_every": "Time between full replays of a bucket's ledger (duration).",
 
-	"archive.files":       "Where files of old entries and settled orders go: a folder, or a bucket as s3://BUCKET/PREFIX. Empty: nothing leaves the store.",
-	"archive.retention":   "How long entries and settled orders stay in the store; a budget may say otherwise (duration).",
-	"archive.min_entries": "Fewest old entries of a budget that are worth a file; each file adds one of its own (entries).",
-	"archive.interval":    "From one look for old entries to the next (duration).",
-	"archive.rate":        "Most orders looked at in a second while a file is made (orders per second).",
+	"archive.files":       "Location of archive files for old entries and settled orders: a directory, or s3://BUCKET/PREFIX. Empty: nothing is archived.",
+	"archive.retention":   "How long entries and settled orders stay in the store, unless the budget overrides it (duration).",
+	"archive.min_entries": "Minimum old entries of a budget for a new file; each file itself adds one entry (entries).",
+	"archive.interval":    "Time between scans for old entries (duration).",
+	"archive.rate":        "Maximum rate of order reads while a file is written (orders per second).",
 
-	"spending.enabled":    "Watch how fast budgets are spent, and raise their alerts.",
-	"spending.interval":   "From one look at the budgets to the next (duration).",
-	"spending.pass_limit": "Most budgets one pass looks at; the next goes on after them (budgets).",
-	"spending.rate":       "Most budgets looked at in a second (budgets per second).",
-	"spending.metrics":    "How many budgets have metrics of their own: first those with alerts, then those that are spent fastest (budgets).",
+	"spending.enabled":    "Track the spend rates of budgets and raise their alerts.",
+	"spending.interval":   "Time between passes over the budgets (duration).",
+	"spending.pass_limit": "Maximum budgets per pass; the next pass continues after them (budgets).",
+	"spending.rate":       "Maximum rate of budget checks (budgets per second).",
+	"spending.metrics":    "Number of budgets with per-budget metrics: those with alerts first, then those with the highest spend rate (budgets).",
 
-	"regions.tokens":   "Directory with a file for each other region, of its name, that holds the token which this node shows there; read each time. Empty: none is shown.",
-	"regions.ca_file":  "Certificates of the authority of the other regions' nodes. This node shows them the one in tls then. Empty: the system's authorities.",
-	"regions.interval": "From one look at shared budgets and the other regions to the next (duration).",
-	"regions.floor":    "How much of what a shared budget has left is divided evenly among regions; the rest goes where it is spent (percent).",
-	"regions.slack":    "How far below its part a region must be before it gets money (percent of its part).",
+	"regions.tokens":   "Directory with one token file per remote region, named after the region and read on every use. Empty: no token is sent.",
+	"regions.ca_file":  "CA certificates for the nodes of other regions. If set, this node presents its tls certificate to them. Empty: the system roots.",
+	"regions.interval": "Time between polls of shared budgets and other regions (duration).",
+	"regions.floor":    "Part of a shared budget's remaining funds that is divided evenly among regions; the rest follows spending (percent).",
+	"regions.slack":    "How far a region must fall below its target share before it receives funds (percent of its share).",
 
-	"reconcile.enabled":  "Compare orders with their payments and with what other systems say. Without it that happens by hand alone (coffer reconcile).",
-	"reconcile.interval": "From one look for orders that are due to be compared to the next (duration).",
-	"reconcile.grace":    "How long nothing of an order has changed before a difference counts (duration).",
-	"reconcile.rate":     "Most orders compared in a second (orders/s).",
+	"reconcile.enabled":  "Continuously compare orders with their payments and with external records. If off, only coffer reconcile does.",
+	"reconcile.interval": "Time between scans for orders that are due for comparison (duration).",
+	"reconcile.grace":    "How long an order must be unchanged before a difference counts (duration).",
+	"reconcile.rate":     "Maximum comparison rate (orders per second).",
 
-	"lists.enabled":  "Keep lists of orders by budget, state and age, and find orders by ids. Without it lists have nothing new.",
-	"lists.interval": "From one look at what is new in the ledger to the next (duration).",
+	"lists.enabled":  "Index orders by budget, state, age and ids. If off, the lists are not updated.",
+	"lists.interval": "Time between scans for new ledger entries (duration).",
 
-	"http.max_connections":     "Most connections open at once; for one more the one is closed that has waited longest for a call; 0: one for each 256 KiB that Go may use, at most 4096 (connections).",
-	"http.max_streams":         "Most calls in flight on one HTTP/2 connection (calls).",
-	"http.read_header_timeout": "Bound of reading a request's header (duration).",
+	"http.max_connections":     "Maximum open connections; at the limit, a new connection evicts the longest-idle one; 0: one per 256 KiB of the Go memory limit, up to 4096 (connections).",
+	"http.max_streams":         "Maximum requests in flight per HTTP/2 connection (calls).",
+	"http.read_header_timeout": "Timeout for reading request headers (duration).",
 	"http.idle_timeout":        "How long an idle connection is kept (duration).",
 
-	"api.default_tenant":     "Tenant of calls without the header Coffer-Tenant; empty: such calls are refused.",
+	"api.default_tenant":     "Tenant of requests without a Coffer-Tenant header; empty: such requests are rejected.",
 	"api.max_message_bytes":  "Largest request, after decompression (bytes).",
-	"api.max_command_calls":  "Most calls open at once that bring commands, better above executor.total_limit; a tenant gets at most half of what the others leave of these, and of each kind below (calls).",
-	"api.max_calls":          "Most calls open at once that are none of the others here: reads, jobs, facts, sinks (calls).",
-	"api.max_event_streams":  "Most streams of events open at once (streams).",
-	"api.max_work_streams":   "Most streams of jobs open at once (streams).",
-	"api.max_scans":          "Most calls at once that read whole ledgers: replays, verifications, audits, snapshots, rebuilds of the expiry index (calls).",
-	"api.max_message_memory": "Most memory that the messages of all calls take at once, of which a tenant gets at most half of what the others leave; 0: a quarter of what Go may use, see GOMEMLIMIT (bytes).",
-	"api.max_event_memory":   "The same for the events that streams are sending; 0: an eighth (bytes).",
-	"api.reflection":         "Answer gRPC reflection, which describes the API to tools.",
+	"api.max_command_calls":  "Maximum concurrent calls that carry commands; should exceed executor.total_limit. For this limit and those below, a tenant may use half of the slots that other tenants are not using (calls).",
+	"api.max_calls":          "Maximum concurrent calls that no other limit covers: reads, tasks, facts, sinks (calls).",
+	"api.max_event_streams":  "Maximum concurrent event streams (streams).",
+	"api.max_work_streams":   "Maximum concurrent task streams (streams).",
+	"api.max_scans":          "Maximum concurrent calls that read whole ledgers: replays, verifications, audits, snapshots, expiry index rebuilds (calls).",
+	"api.max_message_memory": "Maximum memory for the messages of all calls; a tenant may use half of what other tenants are not using; 0: a quarter of the Go memory limit, see GOMEMLIMIT (bytes).",
+	"api.max_event_memory":   "Maximum memory for events that streams are sending, shared among tenants in the same way; 0: an eighth of the Go memory limit (bytes).",
+	"api.reflection":         "Serve gRPC reflection, which describes the API to tools.",
 
-	"tracing.endpoint": "Collector that takes spans of calls, as OTLP over HTTP: a URL such as http://127.0.0.1:4318. Empty: nothing is traced.",
-	"tracing.one_in":   "Of so many calls that belong to no trace one begins a trace; calls with a trace follow their caller (calls).",
+	"tracing.endpoint": "URL of an OTLP/HTTP trace collector, such as http://127.0.0.1:4318. Empty: tracing is off.",
+	"tracing.one_in":   "Sample one in this many calls that have no parent trace; other calls follow the caller's decision (calls).",
 
 	"log.level":  "debug, info, warn or error.",
 	"log.format": "json, console, or auto: console on a terminal, else json.",
 
-	"shutdown.delay":   "How long the node answers \"not ready\" before it stops accepting (duration).",
-	"shutdown.timeout": "Bound of answering every accepted command after that (duration).",
+	"shutdown.delay":   "How long the node reports \"not ready\" before it stops accepting requests (duration).",
+	"shutdown.timeout": "Timeout for finishing accepted commands after the delay (duration).",
 
-	"cluster.peers":            "All nodes that take part in elections, this one too: ID=HOST:PORT,… of their Raft. Empty: this node has none.",
-	"cluster.raft_listen":      "Address that Raft listens on, host:port; empty: the one in peers.",
-	"cluster.data_dir":         "Directory of Raft's log, of this node alone.",
+	"cluster.peers":            "Raft addresses of all voting nodes, including this one: ID=HOST:PORT,… Empty: this node leads without an election.",
+	"cluster.raft_listen":      "Raft listen address, host:port; empty: this node's address in peers.",
+	"cluster.data_dir":         "Directory of the Raft log, private to this node.",
 	"cluster.election_timeout": "How long a leader may be silent before the others elect a new one (duration).",
-	"cluster.ca_file":          "Certificates (PEM) of the authority that has signed the nodes' own; with it and tls, nodes prove themselves to each other.",
+	"cluster.ca_file":          "CA certificates (PEM) for node certificates; together with tls, enables mutual TLS between nodes.",
 
-	"cluster.advertise":       "Base URL by which the other nodes over the store reach this one, to share buckets; auto: the address it listens on; empty: it shares none.",
-	"cluster.heartbeat":       "From one heartbeat in the store to the next (duration).",
-	"cluster.dead_after":      "How long a node may send no heartbeat before it gets no more commands and its id is free; a node that was killed waits as long when it is started again (duration).",
-	"cluster.forward_timeout": "Bound of a call that takes commands to another node; then they run here (duration).",
+	"cluster.advertise":       "Base URL at which other nodes reach this node to share buckets; auto: the listen address; empty: no bucket sharing.",
+	"cluster.heartbeat":       "Time between heartbeats in the store (duration).",
+	"cluster.dead_after":      "Time without a heartbeat before a node receives no more commands and its id can be reused; a killed node waits this long on restart (duration).",
+	"cluster.forward_timeout": "Timeout for forwarding commands to another node, after which they run locally (duration).",
 	"cluster.max_format":      "Highest format that the store may be raised to while this node runs; 2 keeps a rollback to 0.2.0 possible. 0: raise it once all nodes support it.",
 
 	"debug.pprof": "Serve /debug/pprof/, only on a loopback address.",
 }
 
-// YAML is the configuration as a complete file: every setting with what it is,
-// its default and its variable. Loading it gives the same configuration. A
-// node id that is the host's name stands there as a comment, so that the file
-// can be used on other machines.
+// YAML returns c as a complete configuration file, with each setting's description, default and environment variable.
+// Loading the file reproduces c. A node id equal to the host name is commented out to keep the file portable.
 func (c Config) YAML() []byte {
 	var b bytes.Buffer
 	b.WriteString("# Configuration of coffer serve. A setting that is left out has its default. Durations\n" +
-		"# are numbers with units: 500ms, 10s, 5m, 1h30m. COFFER_… variables win over this file,\n# flags over both.\n")
+		"# are numbers with units: 500ms, 10s, 5m, 1h30m. COFFER_… variables override this file,\n# and flags override both.\n")
 	def := DefaultConfig()
 	defaults := settings(reflect.ValueOf(&def).Elem(), "")
 	group := ""
@@ -176,27 +173,27 @@ func (c Config) YAML() []byte {
 		} else {
 			b.WriteString("\n")
 		}
-		value, standard := s.text(), defaults[i].text()
+		value, defaultValue := s.yamlValue(), defaults[i].yamlValue()
 		fmt.Fprintf(&b, "%s# %s\n", indent, settingDocs[s.name])
 		if s.name == "node_id" {
 			fmt.Fprintf(&b, "# env %s\n", s.env())
-			if value == standard {
+			if value == defaultValue {
 				indent = "# "
 			}
 		} else {
-			fmt.Fprintf(&b, "%s# default %s; env %s\n", indent, standard, s.env())
+			fmt.Fprintf(&b, "%s# default %s; env %s\n", indent, defaultValue, s.env())
 		}
 		fmt.Fprintf(&b, "%s%s: %s\n", indent, key, value)
 	}
 	return b.Bytes()
 }
 
-// text is a setting's value as it stands in the file.
-func (s setting) text() string {
+// yamlValue formats the setting's value for the configuration file.
+func (s setting) yamlValue() string {
 	switch v := s.value.Interface().(type) {
 	case time.Duration:
 		t := v.String()
-		for _, zero := range []string{"m0s", "h0m"} { // 1h0m0s is 1h
+		for _, zero := range []string{"m0s", "h0m"} { // shorten 1h0m0s to 1h
 			if strings.HasSuffix(t, zero) {
 				t = t[:len(t)-2]
 			}

@@ -30,8 +30,8 @@ func TestEverySetting(t *testing.T) {
 		if unknown, err := fromEnv.LoadEnv([]string{s.env() + "=" + value}); err != nil || len(unknown) > 0 {
 			t.Errorf("%s=%s: %v %v", s.env(), value, unknown, err)
 		}
-		parts := strings.Split(s.name, ".")
-		text := strings.Join(parts, ": {") + ": " + value + strings.Repeat("}", len(parts)-1)
+		components := strings.Split(s.name, ".")
+		text := strings.Join(components, ": {") + ": " + value + strings.Repeat("}", len(components)-1)
 		if err := fromFile.LoadYAML([]byte(text)); err != nil {
 			t.Errorf("%s: %v", text, err)
 		}
@@ -41,7 +41,7 @@ func TestEverySetting(t *testing.T) {
 	}
 }
 
-// A source that is refused changes nothing.
+// An invalid file or environment leaves the configuration unchanged.
 func TestRefusedSourceChangesNothing(t *testing.T) {
 	cfg := DefaultConfig()
 	if err := cfg.LoadYAML([]byte("listen: 127.0.0.1:9\nnonsense: 1\n")); err == nil || !strings.Contains(err.Error(), `line 2: unknown key "nonsense"`) {
@@ -58,11 +58,11 @@ func TestRefusedSourceChangesNothing(t *testing.T) {
 	}
 }
 
-// A variable that a script left empty opens no server that the file closes.
+// An empty environment variable does not disable the tokens set in the file.
 func TestEmptyVariableTakesNoTokensAway(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Tokens = "tokens.yaml"
-	if _, err := cfg.LoadEnv([]string{"COFFER_TOKENS="}); err == nil || !strings.Contains(err.Error(), `COFFER_TOKENS is "" (allowed: a file of tokens; unset it for that of the configuration file, or for none)`) {
+	if _, err := cfg.LoadEnv([]string{"COFFER_TOKENS="}); err == nil || !strings.Contains(err.Error(), `COFFER_TOKENS is "" (allowed: a tokens file; unset the variable to use the configuration file's value)`) {
 		t.Errorf("got %v", err)
 	}
 	if cfg.Tokens != "tokens.yaml" {
@@ -70,7 +70,7 @@ func TestEmptyVariableTakesNoTokensAway(t *testing.T) {
 	}
 }
 
-// Also those of a part's part carry the name of the part.
+// Errors from nested sections also carry the section name.
 func TestValidateNamesFaultsOfParts(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Rebalance.Rate, cfg.Rebalance.SkewLimit, cfg.Rebalance.MaxMoves = 0, 1, 0
@@ -98,7 +98,7 @@ func TestValidateNamesEveryFault(t *testing.T) {
 	}
 }
 
-// Limits of "*" would be those of no tenant, and not those of all others.
+// The tenant "*" is rejected: it would match no tenant rather than all others.
 func TestLimitsAreOneTenants(t *testing.T) {
 	cfg := DefaultConfig()
 	cfg.Executor.Tenants = "acme=1/2,*=100/10"
@@ -127,7 +127,7 @@ func TestLoopback(t *testing.T) {
 	}
 }
 
-// The printed configuration is complete, documented and loads as what it was.
+// The printed configuration is complete, documented and round-trips.
 func TestPrintedConfig(t *testing.T) {
 	cfg := DefaultConfig()
 	all := settings(reflect.ValueOf(&cfg).Elem(), "")
@@ -146,7 +146,7 @@ func TestPrintedConfig(t *testing.T) {
 	if len(settingDocs) != len(all) {
 		t.Errorf("%d settings are documented, there are %d", len(settingDocs), len(all))
 	}
-	loaded := Config{NodeID: cfg.NodeID} // nothing else comes from elsewhere
+	loaded := Config{NodeID: cfg.NodeID} // every other value must come from the file
 	if err := loaded.LoadYAML([]byte(text)); err != nil || !reflect.DeepEqual(loaded, DefaultConfig()) {
 		t.Errorf("printed and loaded: %v\n%+v\nwant\n%+v", err, loaded, DefaultConfig())
 	}

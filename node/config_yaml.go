@@ -15,8 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/paste"
 )
 
-// LoadYAML lays a YAML document over the configuration. On error the
-// configuration is unchanged.
+// LoadYAML overlays a YAML document on c. On error, c is unchanged.
 func (c *Config) LoadYAML(raw []byte) error {
 	next := *c
 	var doc yaml.Node
@@ -32,9 +31,9 @@ func (c *Config) LoadYAML(raw []byte) error {
 	}
 	ignored := dropDeprecated(doc.Content[0])
 	w := newYAMLCheck()
-	w.mapping(doc.Content[0], "")
-	if len(w.faults) > 0 {
-		return paste.Explain(errors.Join(w.faults...), raw)
+	w.checkMapping(doc.Content[0], "")
+	if len(w.errs) > 0 {
+		return paste.Explain(errors.Join(w.errs...), raw)
 	}
 	next.ignored = strings.Join(append(next.IgnoredSettings(), ignored...), " ")
 	if err := doc.Decode(&next); err != nil {
@@ -44,7 +43,7 @@ func (c *Config) LoadYAML(raw []byte) error {
 	return nil
 }
 
-// yamlError says what is wrong in the file's words.
+// yamlError strips the YAML package's prefixes from err.
 func yamlError(err error) error {
 	var te *yaml.TypeError
 	if !errors.As(err, &te) {
@@ -57,13 +56,13 @@ func yamlError(err error) error {
 	return errors.Join(out...)
 }
 
-// yamlCheck compares a document with the settings. It names faults by the
-// file's keys, where the decoder would name Go's types.
+// yamlCheck validates a document against the settings. Its errors name YAML keys, whereas the decoder's name Go
+// types.
 type yamlCheck struct {
 	leaves map[string]setting
 	groups map[string]bool
 	seen   map[visit]bool
-	faults []error
+	errs   []error
 }
 
 type visit struct {
@@ -83,12 +82,12 @@ func newYAMLCheck() *yamlCheck {
 	return w
 }
 
-func (w *yamlCheck) faultf(n *yaml.Node, format string, args ...any) {
-	w.faults = append(w.faults, fmt.Errorf("line %d: "+format, append([]any{n.Line}, args...)...))
+func (w *yamlCheck) errorf(n *yaml.Node, format string, args ...any) {
+	w.errs = append(w.errs, fmt.Errorf("line %d: "+format, append([]any{n.Line}, args...)...))
 }
 
-// mapping checks the keys of one level.
-func (w *yamlCheck) mapping(n *yaml.Node, prefix string) {
+// checkMapping validates the keys of one mapping.
+func (w *yamlCheck) checkMapping(n *yaml.Node, prefix string) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -101,9 +100,9 @@ func (w *yamlCheck) mapping(n *yaml.Node, prefix string) {
 			return
 		}
 		if prefix == "" {
-			w.faultf(n, "the file is %s (allowed: settings, such as listen: %s)", yamlText(n), DefaultListen)
+			w.errorf(n, "the file is %s (allowed: settings, such as listen: %s)", yamlText(n), DefaultListen)
 		} else {
-			w.faultf(n, "%s is %s (allowed: a group of settings)", strings.TrimSuffix(prefix, "."), yamlText(n))
+			w.errorf(n, "%s is %s (allowed: a group of settings)", strings.TrimSuffix(prefix, "."), yamlText(n))
 		}
 		return
 	}
@@ -114,16 +113,16 @@ func (w *yamlCheck) mapping(n *yaml.Node, prefix string) {
 		switch {
 		case key.Tag == "!!merge" && value.Kind == yaml.SequenceNode:
 			for _, merged := range value.Content {
-				w.mapping(merged, prefix)
+				w.checkMapping(merged, prefix)
 			}
 		case key.Tag == "!!merge":
-			w.mapping(value, prefix)
+			w.checkMapping(value, prefix)
 		case prefix == "" && w.groups[name]:
-			w.mapping(value, name+".")
+			w.checkMapping(value, name+".")
 		case !leaf:
-			w.faultf(key, "unknown key %q; remove it or correct its spelling", key.Value)
+			w.errorf(key, "unknown key %q; remove it or correct its spelling", key.Value)
 		default:
-			w.leaf(s, value)
+			w.checkValue(s, value)
 		}
 	}
 }
@@ -131,14 +130,14 @@ func (w *yamlCheck) mapping(n *yaml.Node, prefix string) {
 // wholeNumber matches an integer in base 10, also with underscores or with decimals that are zero.
 var wholeNumber = regexp.MustCompile(`^([-+]?\d[\d_]*)(?:\.0*)?$`)
 
-// leaf checks one value. It rewrites a number or a duration in the one form that the decoder cannot misread: it would
-// take 010 for 8, cut 1.5 to 1, and refuse 500d.
-func (w *yamlCheck) leaf(s setting, n *yaml.Node) {
+// checkValue validates one value. It normalizes numbers and durations, because the decoder would read 010 as 8,
+// truncate 1.5 to 1, and reject 500d.
+func (w *yamlCheck) checkValue(s setting, n *yaml.Node) {
 	if n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
 	if n.Tag == "!!null" {
-		return // as if it were not there
+		return // treated as absent
 	}
 	var err error
 	_, duration := s.value.Interface().(time.Duration)
@@ -157,11 +156,11 @@ func (w *yamlCheck) leaf(s setting, n *yaml.Node) {
 		err = errors.New(s.allowed())
 	}
 	if err != nil {
-		w.faultf(n, "%s is %s (allowed: %w)", s.name, yamlText(n), err)
+		w.errorf(n, "%s is %s (allowed: %w)", s.name, yamlText(n), err)
 	}
 }
 
-// yamlText is a value as an error repeats it.
+// yamlText formats a value for an error message.
 func yamlText(n *yaml.Node) string {
 	switch n.Kind {
 	case yaml.SequenceNode:

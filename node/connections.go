@@ -18,80 +18,74 @@ import (
 const (
 	// maxHeaderBytes bounds the header of a request.
 	maxHeaderBytes = 64 << 10
-	// connectionBytes is what a connection may take of Go's memory: twice a header
-	// that is read, and what its buffer was before it grew.
+	// connectionBytes is the worst-case heap use of a connection: two copies of a header, plus the buffers discarded
+	// while growing.
 	connectionBytes = 4 * maxHeaderBytes
-	// usualConnections is the most connections where no number is set and memory
-	// does not allow fewer.
-	usualConnections = 4096
-	// operatorConnections is the most connections at the operators' address.
+	// defaultMaxConnections is the default connection limit, unless the memory limit requires a lower one.
+	defaultMaxConnections = 4096
+	// operatorConnections is the connection limit of the operator address.
 	operatorConnections = 256
-	// sendBufferBytes bounds what the system keeps of an answer that is not read.
+	// sendBufferBytes bounds the kernel's buffer for a response that the client does not read.
 	sendBufferBytes = 128 << 10
-	// maxRefused is how many calls without a good token a connection may bring one
-	// after the other. Each makes the pause before the next read longer, up to
-	// longestPause, and then the connection closes.
-	maxRefused   = 100
-	longestPause = time.Second
-	// answerWait is how long a stranger's connection is not read while a call of it is
-	// in flight. A call that needs no token may itself wait for the rest of its message.
-	answerWait = 10 * time.Millisecond
-	// strangersPart is the part of the connections, one in so many, that may wait for
-	// their first call while idle ones make room: callers that come at the same
-	// moment do not close each other.
-	strangersPart = 4
+	// maxAuthFailures is the number of consecutive authentication failures after which a connection is closed. Each
+	// failure lengthens the delay before the next read, up to maxReadDelay.
+	maxAuthFailures = 100
+	maxReadDelay    = time.Second
+	// maxResponseWait bounds how long reads on an unauthenticated connection wait for a request in flight. A request
+	// that needs no token may itself be waiting for the rest of its body.
+	maxResponseWait = 10 * time.Millisecond
+	// Idle connections are evicted first while at most 1/untrustedDivisor of the limit is untrusted, so that clients
+	// that connect simultaneously do not evict each other.
+	untrustedDivisor = 4
 )
 
-// connections bounds those of an address. When one comes that is too many, the one
-// is closed that has waited longest for a call: of those that never had a call, or
-// whose last one brought no good token, where they are more than a quarter, else of
-// the others. Only where every connection has a call in flight the new one is closed.
+// limitListener limits the open connections of an address. At the limit, a new connection evicts the one that has
+// waited longest for a request. Untrusted connections (no request yet, or the last one failed authentication) go
+// first if they exceed a quarter of the limit; otherwise idle ones do. The new connection is closed only if all
+// others have a request in flight.
 //
-// The LimitListener of golang.org/x/net/netutil has a bound alone: at it, all callers
-// wait until one of the open connections closes, and whoever opens that many and sends
-// nothing shuts the node for everybody.
-type connections struct {
+// netutil.LimitListener blocks at the limit instead, so one client could lock out all others by opening connections
+// and sending nothing.
+type limitListener struct {
 	net.Listener
 	limit  int
-	tokens bool // calls need a token
+	tokens bool // whether requests need a token
 
 	mu   sync.Mutex
 	open int
-	// strangers and idle wait for a call, those in front since longest.
-	strangers, idle list.List
+	// untrusted and idle hold the connections that wait for a request, longest-waiting first.
+	untrusted, idle list.List
 	closed          prometheus.Counter
 }
 
-// connection is one of an address. The mutex of all guards what is not atomic.
+// connection is a connection accepted by a limitListener. The listener's mutex guards the non-atomic fields.
 type connection struct {
 	*net.TCPConn
-	all  *connections
-	in   *list.List // where it waits for a call, nil while it has one
-	at   *list.Element
-	gone bool
-	// known says that the last call had a good token, or that none is needed. Until
-	// then the connection is a stranger's.
-	known   atomic.Bool
-	refused atomic.Int64 // calls since the last one that had a good token
-	// answered is closed when a stranger's connection has no call in flight any more,
-	// or need not wait for that. It is nil where nothing is to be waited for.
-	answered chan struct{}
+	listener *limitListener
+	queue    *list.List // untrusted or idle; nil while a request is in flight
+	elem     *list.Element
+	removed  bool
+	// authenticated is true if the last request had a valid token, or if none is required.
+	authenticated atomic.Bool
+	authFailures  atomic.Int64 // consecutive requests without a valid token
+	// readGate is closed when an unauthenticated connection may be read again. It is nil if reads need not wait.
+	readGate chan struct{}
 }
 
-// maxConnections is how many there may be where the configuration says so many.
+// maxConnections returns the configured limit if positive, or else a default based on the memory limit.
 func maxConnections(set int) int {
 	if set > 0 {
 		return set
 	}
-	return int(max(1, min(usualConnections, debug.SetMemoryLimit(-1)/connectionBytes)))
+	return int(max(1, min(defaultMaxConnections, debug.SetMemoryLimit(-1)/connectionBytes)))
 }
 
-// newConnections makes them for an address, which names them in metrics.
-func newConnections(address string, limit int, reg prometheus.Registerer) *connections {
+// newLimitListener returns a limitListener whose metrics are labeled with address.
+func newLimitListener(address string, limit int, reg prometheus.Registerer) *limitListener {
 	f, label := promauto.With(reg), prometheus.Labels{"address": address}
-	c := &connections{limit: limit}
+	c := &limitListener{limit: limit}
 	c.closed = f.NewCounter(prometheus.CounterOpts{
-		Name: "coffer_connections_closed_total", Help: "Connections closed since there were too many.", ConstLabels: label,
+		Name: "coffer_connections_closed_total", Help: "Connections closed because the limit was reached.", ConstLabels: label,
 	})
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "coffer_connections_open", Help: "Connections open now.", ConstLabels: label,
@@ -101,19 +95,19 @@ func newConnections(address string, limit int, reg prometheus.Registerer) *conne
 		return float64(c.open)
 	})
 	f.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "coffer_connections_limit", Help: "Connections that may be open.", ConstLabels: label,
+		Name: "coffer_connections_limit", Help: "Maximum open connections.", ConstLabels: label,
 	}, func() float64 { return float64(limit) })
 	return c
 }
 
-// on makes a listener whose connections these are.
-func (c *connections) on(ln net.Listener) net.Listener {
+// wrap sets the underlying listener and returns c.
+func (c *limitListener) wrap(ln net.Listener) net.Listener {
 	c.Listener = ln
 	return c
 }
 
-// Accept gives the next connection, for which another one may have to go.
-func (c *connections) Accept() (net.Conn, error) {
+// Accept returns the next connection, evicting another if necessary.
+func (c *limitListener) Accept() (net.Conn, error) {
 	for {
 		conn, err := c.Listener.Accept()
 		if err != nil {
@@ -123,8 +117,8 @@ func (c *connections) Accept() (net.Conn, error) {
 		if !ok {
 			return conn, nil
 		}
-		k := &connection{TCPConn: tcp, all: c}
-		k.known.Store(!c.tokens)
+		k := &connection{TCPConn: tcp, listener: c}
+		k.authenticated.Store(!c.tokens)
 		if c.add(k) {
 			_ = tcp.SetWriteBuffer(sendBufferBytes)
 			return k, nil
@@ -133,147 +127,146 @@ func (c *connections) Accept() (net.Conn, error) {
 	}
 }
 
-// add takes a connection in, if there is room or can be.
-func (c *connections) add(k *connection) bool {
+// add registers k, evicting another connection if necessary. It reports false if there is no room.
+func (c *limitListener) add(k *connection) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.open >= c.limit {
 		c.closed.Inc()
-		first := c.strangers.Front()
-		if idle := c.idle.Front(); idle != nil && c.strangers.Len() <= c.limit/strangersPart {
+		first := c.untrusted.Front()
+		if idle := c.idle.Front(); idle != nil && c.untrusted.Len() <= c.limit/untrustedDivisor {
 			first = idle
 		}
 		if first == nil {
 			return false
 		}
-		longest, _ := first.Value.(*connection)
-		longest.leave()
-		_ = longest.Close()
+		oldest, _ := first.Value.(*connection)
+		oldest.remove()
+		_ = oldest.Close()
 	}
 	c.open++
-	k.wait(&c.strangers)
+	k.moveTo(&c.untrusted)
 	return true
 }
 
-// changed is told by the server of each connection's state.
-func (c *connections) changed(conn net.Conn, s http.ConnState) {
+// onStateChange is the http.Server.ConnState callback.
+func (c *limitListener) onStateChange(conn net.Conn, s http.ConnState) {
 	k := connectionOf(conn)
 	if k == nil {
 		return
 	}
-	k.free()
+	k.resumeReads()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case k.gone:
+	case k.removed:
 	case s == http.StateActive:
-		k.wait(nil)
-		if !k.known.Load() {
-			k.answered = make(chan struct{})
+		k.moveTo(nil)
+		if !k.authenticated.Load() {
+			k.readGate = make(chan struct{})
 		}
-	case s == http.StateIdle && k.refused.Load() == 0:
-		k.wait(&c.idle)
+	case s == http.StateIdle && k.authFailures.Load() == 0:
+		k.moveTo(&c.idle)
 	case s == http.StateIdle:
-		k.wait(&c.strangers)
+		k.moveTo(&c.untrusted)
 	case s == http.StateClosed, s == http.StateHijacked:
-		k.leave()
+		k.remove()
 	}
 }
 
-// wait puts a connection behind the others of a list, or in none.
-func (k *connection) wait(in *list.List) {
-	if k.in != nil {
-		k.in.Remove(k.at)
+// moveTo moves k to the back of a list. A nil list only removes k from its current one.
+func (k *connection) moveTo(queue *list.List) {
+	if k.queue != nil {
+		k.queue.Remove(k.elem)
 	}
-	if k.in = in; in != nil {
-		k.at = in.PushBack(k)
-	}
-}
-
-func (k *connection) leave() {
-	k.wait(nil)
-	k.gone = true
-	k.all.open--
-}
-
-// free ends the wait of a connection that is not read.
-func (k *connection) free() {
-	k.all.mu.Lock()
-	defer k.all.mu.Unlock()
-	if k.answered != nil {
-		close(k.answered)
-		k.answered = nil
+	if k.queue = queue; queue != nil {
+		k.elem = queue.PushBack(k)
 	}
 }
 
-// SetReadDeadline ends a wait, too, where it ends a read: so HTTP/1.1 ends the one that
-// it begins beside each call.
+func (k *connection) remove() {
+	k.moveTo(nil)
+	k.removed = true
+	k.listener.open--
+}
+
+// resumeReads unblocks a Read that waits on readGate.
+func (k *connection) resumeReads() {
+	k.listener.mu.Lock()
+	defer k.listener.mu.Unlock()
+	if k.readGate != nil {
+		close(k.readGate)
+		k.readGate = nil
+	}
+}
+
+// SetReadDeadline also unblocks a throttled Read if the deadline has passed. The HTTP/1.1 server aborts its
+// background read this way.
 func (k *connection) SetReadDeadline(at time.Time) error {
 	if !at.IsZero() && at.Before(time.Now()) {
-		k.free()
+		k.resumeReads()
 	}
 	return k.TCPConn.SetReadDeadline(at)
 }
 
-// Read reads what the caller sent, of strangers one call after the other.
+// Read reads from the connection. Unauthenticated connections are throttled to one request at a time.
 func (k *connection) Read(p []byte) (int, error) {
-	if !k.known.Load() {
-		k.hold()
+	if !k.authenticated.Load() {
+		k.throttle()
 	}
 	return k.TCPConn.Read(p)
 }
 
-// hold waits until a stranger's connection may be read: its calls have been
-// answered, and a pause is over that grows with the square of the refused calls.
-// A call costs the node nothing until it is read. Then it has a goroutine, and those of
-// other callers wait behind it: HTTP/2 would bring hundreds at once.
-func (k *connection) hold() {
-	k.all.mu.Lock()
-	answered := k.answered
-	k.all.mu.Unlock()
-	if answered != nil {
+// throttle waits for the requests in flight, then sleeps for a time that is quadratic in the number of authentication
+// failures. An unread request costs nothing, whereas HTTP/2 could start hundreds of goroutines at once and delay
+// other clients.
+func (k *connection) throttle() {
+	k.listener.mu.Lock()
+	gate := k.readGate
+	k.listener.mu.Unlock()
+	if gate != nil {
 		select {
-		case <-answered:
-		case <-time.After(answerWait):
+		case <-gate:
+		case <-time.After(maxResponseWait):
 		}
 	}
-	n := min(k.refused.Load(), maxRefused)
-	time.Sleep(longestPause * time.Duration(n*n) / (maxRefused * maxRefused))
+	n := min(k.authFailures.Load(), maxAuthFailures)
+	time.Sleep(maxReadDelay * time.Duration(n*n) / (maxAuthFailures * maxAuthFailures))
 }
 
 type connectionKey struct{}
 
-// withConnection lets the calls of a connection find it.
+// withConnection stores the connection in the context of its requests.
 func withConnection(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, connectionKey{}, connectionOf(conn))
 }
 
-// called notes whether a call brought a good token.
-func called(ctx context.Context, good bool) {
+// recordAuth records on the request's connection whether authentication succeeded.
+func recordAuth(ctx context.Context, valid bool) {
 	k, _ := ctx.Value(connectionKey{}).(*connection)
 	switch {
 	case k == nil:
-	case !good:
-		k.known.Store(false)
-		k.refused.Add(1)
-	case !k.known.Swap(true):
-		k.refused.Store(0)
-		k.free()
+	case !valid:
+		k.authenticated.Store(false)
+		k.authFailures.Add(1)
+	case !k.authenticated.Swap(true):
+		k.authFailures.Store(0)
+		k.resumeReads()
 	}
 }
 
-// closeRefused closes connections that bring nothing but refused calls. The calls that
-// they have brought by then are answered.
-func closeRefused(next http.Handler) http.Handler {
+// closeAfterAuthFailures closes a connection after maxAuthFailures failures in a row. Requests already received still
+// get a response.
+func closeAfterAuthFailures(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if k, _ := r.Context().Value(connectionKey{}).(*connection); k != nil && k.refused.Load() >= maxRefused {
-			w.Header().Set("Connection", "close") // in HTTP/2 it becomes a GOAWAY
+		if k, _ := r.Context().Value(connectionKey{}).(*connection); k != nil && k.authFailures.Load() >= maxAuthFailures {
+			w.Header().Set("Connection", "close") // HTTP/2 turns this into a GOAWAY
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
-// connectionOf finds ours in what the server has; nil where it is of another kind.
+// connectionOf unwraps conn. It returns nil if conn is not from a limitListener.
 func connectionOf(conn net.Conn) *connection {
 	if t, ok := conn.(*tls.Conn); ok {
 		conn = t.NetConn()

@@ -13,14 +13,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// failer is an engine that can say that it has failed for good.
+// failer is an engine that can report a permanent failure.
 type failer interface {
 	Failed() <-chan struct{}
 	Failure() error
 }
 
-// watchEngine returns when the engine says that it has failed for good, such as
-// after a disk fault. Then the node ends, and what starts it again recovers.
+// watchEngine returns an error when the engine fails permanently, for example after a disk fault. The node then
+// exits, and recovers when its supervisor restarts it.
 func watchEngine(ctx context.Context, engine kv.Store) error {
 	e, ok := engine.(failer)
 	if !ok {
@@ -30,17 +30,15 @@ func watchEngine(ctx context.Context, engine kv.Store) error {
 	case <-ctx.Done():
 		return nil
 	case <-e.Failed():
-		return storeFailed{e.Failure()}
+		return storeFailedError{e.Failure()}
 	}
 }
 
-// readFaultsPause is the least time between two lines about reads that the disk
-// does not answer.
-const readFaultsPause = time.Minute
+// readFaultLogInterval is the minimum time between log lines about disk read errors.
+const readFaultLogInterval = time.Minute
 
-// logReadFaults logs what an engine that goes on tells of its disk. Callers are told
-// to send again, which helps where the disk recovers; where it does not, nobody
-// else would say so.
+// logReadFaults logs the engine's non-fatal disk read errors. Clients are only told to retry, so a persistent error
+// would otherwise go unnoticed.
 func logReadFaults(ctx context.Context, log zerolog.Logger, engine any) {
 	e, ok := engine.(interface{ ReadFaults() <-chan error })
 	if !ok {
@@ -51,20 +49,20 @@ func logReadFaults(ctx context.Context, log zerolog.Logger, engine any) {
 		case <-ctx.Done():
 			return
 		case err := <-e.ReadFaults():
-			log.Error().Err(err).Msg("the disk does not give a file of the store; what needs it is refused with UNAVAILABLE until it does: look at the disk")
+			log.Error().Err(err).Msg("cannot read a store file; requests that need it are rejected with UNAVAILABLE: check the disk")
 		}
-		if !pause.For(ctx, readFaultsPause) {
+		if !pause.For(ctx, readFaultLogInterval) {
 			return
 		}
 	}
 }
 
-// storeFailed is the failure of a store in words for a process that ends by it.
-type storeFailed struct{ cause error }
+// storeFailedError is the error with which the node exits after a store failure.
+type storeFailedError struct{ cause error }
 
-// Error gives the reasons and what to do. The words that the engine has put
-// around the reasons are for a process that goes on, and are left out.
-func (e storeFailed) Error() string {
+// Error returns the causes and what to do. It omits the engine's own wrapper message, which assumes that the process
+// keeps running.
+func (e storeFailedError) Error() string {
 	s := "store failed: "
 	if m, ok := e.cause.(interface{ Unwrap() []error }); ok {
 		var reasons []string
@@ -78,17 +76,17 @@ func (e storeFailed) Error() string {
 	if errors.Is(e.cause, kv.ErrDamaged) {
 		return s
 	}
-	return s + "; what was acknowledged is on disk: make room there, or repair it, then start the node again"
+	return s + "; acknowledged writes are on disk: free space or repair the disk, then restart the node"
 }
 
 // Unwrap returns the engine's failure.
-func (e storeFailed) Unwrap() error { return e.cause }
+func (e storeFailedError) Unwrap() error { return e.cause }
 
-// closeEngine adds to err what closing the engine met. A failed engine cannot be
-// closed well; where err tells of the failure, that says nothing new.
+// closeEngine closes the engine and joins any error to err. It drops the close error if err already reports a store
+// failure.
 func closeEngine(engine kv.Store, err error) error {
 	cerr := engine.Close()
-	var failed storeFailed
+	var failed storeFailedError
 	if cerr == nil || errors.As(err, &failed) {
 		return err
 	}

@@ -17,8 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// When the disk fails the log says why, once, before the node drains; the node's
-// own error says it once, too, in words for a process that has ended.
+// A disk failure is logged once before the drain, and Run's error states it once, with restart advice.
 func TestDiskFails(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it breaks the disk")
 	var log bytes.Buffer
@@ -37,7 +36,7 @@ func TestDiskFails(t *testing.T) {
 		t.Fatal("a command succeeded on a broken disk")
 	}
 	err = r.ended(t)
-	const words = "; what was acknowledged is on disk: make room there, or repair it, then start the node again"
+	const words = "; acknowledged writes are on disk: free space or repair the disk, then restart the node"
 	if !errors.Is(err, embedded.ErrFailed) || !strings.HasPrefix(err.Error(), "store failed: store stopped after a disk failure: ") || !strings.HasSuffix(err.Error(), words) {
 		t.Errorf("ended with %v", err)
 	}
@@ -64,9 +63,9 @@ func TestDiskFails(t *testing.T) {
 	}
 }
 
-// What is damaged is not on disk, and a start does not help.
+// The error for a corrupt store does not claim that the data is safe or that a restart helps.
 func TestStoreFailedOfDamage(t *testing.T) {
-	err := storeFailed{fmt.Errorf("%w: %w; more words", embedded.ErrFailed, fmt.Errorf("%w: 000005.sst", kv.ErrDamaged))}
+	err := storeFailedError{fmt.Errorf("%w: %w; more words", embedded.ErrFailed, fmt.Errorf("%w: 000005.sst", kv.ErrDamaged))}
 	if want := "store failed: store stopped after a disk failure: store is damaged: 000005.sst"; err.Error() != want || !errors.Is(err, kv.ErrDamaged) {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

@@ -9,15 +9,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// validateMaxFormat refuses a format that this version cannot write.
-func (c Cluster) validateMaxFormat(f *mistakes) {
+// validateMaxFormat rejects a format that this version cannot write.
+func (c Cluster) validateMaxFormat(f *configErrors) {
 	if c.MaxFormat != 0 && (c.MaxFormat < schema.Format2 || c.MaxFormat > schema.MaxFormat) {
 		f.add("cluster.max_format", fmt.Sprint(c.MaxFormat), fmt.Sprintf("%d to %d, or 0 for the newest", schema.Format2, schema.MaxFormat))
 	}
 }
 
-// startFormat raises the store's format before the node serves, if nothing holds it back.
-func (n *Node) startFormat(ctx context.Context, p *parts) error {
+// startFormat raises the store's format, if possible, before the node serves.
+func (n *Node) startFormat(ctx context.Context, p *components) error {
 	c := p.ledger.Cluster
 	raised, err := c.Format3(ctx)
 	switch {
@@ -40,13 +40,12 @@ func (n *Node) startFormat(ctx context.Context, p *parts) error {
 	case err != nil: // watchFormat tries again
 		n.log.Warn().Err(err).Msg("the store's format could not be checked")
 	case st.Steps != "":
-		n.log.Info().Uint64("format", st.Format).Str("next", st.Steps).Msg("the store keeps its format, and features that need a higher one are refused")
+		n.log.Info().Uint64("format", st.Format).Str("next", st.Steps).Msg("the store keeps its format, and features that need a higher one are rejected")
 	}
 	return nil
 }
 
-// forgetNodes removes all heartbeats from a store that this process has to itself: the
-// processes that wrote them are gone.
+// forgetNodes deletes all heartbeats from a single-process store, since the processes that wrote them are gone.
 func forgetNodes(ctx context.Context, c *cluster.Cluster) error {
 	stale, _, err := c.Members(ctx)
 	for _, m := range stale {
@@ -57,19 +56,19 @@ func forgetNodes(ctx context.Context, c *cluster.Cluster) error {
 	return err
 }
 
-// watchFormat runs checkFormat at the pace of the heartbeats until ctx ends. Every node does:
-// during a rolling upgrade the leader may be of an older release.
-func (n *Node) watchFormat(ctx context.Context, p *parts) error {
+// watchFormat runs checkFormat once per heartbeat interval until ctx is done. It runs on every node, because during a
+// rolling upgrade the leader may be an older release.
+func (n *Node) watchFormat(ctx context.Context, p *components) error {
 	for p.members != nil && pause.For(ctx, n.cfg.Cluster.Heartbeat) {
 		if _, err := n.checkFormat(ctx, p.ledger.Cluster); err != nil && ctx.Err() == nil {
-			n.log.Debug().Err(err).Msg("the store's format could not be checked") // a failed heartbeat warns
+			n.log.Debug().Err(err).Msg("the store's format could not be checked") // the heartbeat loop already warns about store errors
 		}
 	}
 	return nil
 }
 
-// checkFormat raises the format once all nodes allow it, and evicts nodes that are too old
-// for the store. It looks first, because both transactions conflict with every heartbeat.
+// checkFormat raises the format once all nodes allow it, and evicts nodes that are too old for the store. It reads
+// the status first, because both updates conflict with every heartbeat.
 func (n *Node) checkFormat(ctx context.Context, c *cluster.Cluster) (cluster.FormatStatus, error) {
 	st, err := c.FormatStatus(ctx)
 	switch {

@@ -17,8 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// upgrade is a store of format 2 with nodes of this version. A node of release 0.2.0 is
-// represented by the heartbeat that it writes.
+// upgrade is a format 2 store with nodes of this version. A 0.2.0 node is simulated by its heartbeat.
 type upgrade struct {
 	*testing.T
 	store  *storetest.Store
@@ -40,7 +39,7 @@ func (u *upgrade) node(id, kind string, maxFormat int) *Node {
 		cfg.Cluster.Advertise = advertiseAuto
 	}
 	n, err := New(cfg, Deps{
-		OpenStore: func(context.Context) (kv.Store, error) { return open{u.store.Engine}, nil },
+		OpenStore: func(context.Context) (kv.Store, error) { return unclosable{u.store.Engine}, nil },
 		Prefix:    u.store.Keys.Prefix, StoreKind: kind, Log: zerolog.Nop(),
 	})
 	if err != nil {
@@ -76,7 +75,7 @@ func (u *upgrade) stopLegacy(id string) {
 // expect waits for a node to report a format, and places an order through it.
 func (u *upgrade) expect(r *running, format uint32, steps string) {
 	u.Helper()
-	c := client.New(r.url, client.WithAttemptTimeout(patience))
+	c := client.New(r.url, client.WithAttemptTimeout(waitTimeout))
 	defer c.Close()
 	until(u.T, fmt.Sprintf("format %d and steps %q", format, steps), func() bool {
 		st, err := c.GetCluster(u.Context())
@@ -104,7 +103,7 @@ func TestRollingUpgrade(t *testing.T) {
 	u.stopLegacy("n2")
 	n2 := u.start("n2", 0)
 	u.expect(n2, 2, "upgrade these nodes: n3")
-	c := client.New(n1.url, client.WithAttemptTimeout(patience))
+	c := client.New(n1.url, client.WithAttemptTimeout(waitTimeout))
 	defer c.Close()
 	until(t, "the status to give each node's format", func() bool {
 		st, _ := c.GetCluster(t.Context())
@@ -126,7 +125,7 @@ func TestRollingUpgrade(t *testing.T) {
 
 	u.stop(n2)
 	u.expect(n1, 3, "")
-	u.expect(u.start("n2", 2), 3, "") // the setting lowers nothing
+	u.expect(u.start("n2", 2), 3, "") // the setting never lowers the format
 
 	// A node of 0.2.0 that wakes up loses its id, which makes it exit.
 	u.startLegacy("n3")
@@ -160,7 +159,7 @@ func TestHigherFormatIsRefused(t *testing.T) {
 	if err := u.node("n1", "shared", 0).Run(t.Context()); !errors.Is(err, schema.ErrFormat) || !strings.Contains(err.Error(), want) {
 		t.Errorf("start: %v, want %q", err, want)
 	}
-	// A process that had opened the store before is fenced, and its callers try another node.
+	// A process that opened the store earlier is fenced, and its clients try another node.
 	r := u.store.Refused(ledger.Unavailable, ledger.Command{Op: ledger.OpCreate, Budget: ledger.BudgetID{Tenant: "t", Key: "B"}, Currency: "BRL"})
 	if got := storetest.Causes(r); !strings.Contains(got, want) {
 		t.Errorf("command: %s, want %q", got, want)

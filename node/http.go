@@ -22,30 +22,29 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// readyTimeout bounds the store's answer to a readiness probe.
+// readyTimeout bounds the store read of a readiness probe.
 const readyTimeout = 2 * time.Second
 
-// server is the HTTP server of an address, whose connections are bounded.
+// server is an HTTP server with a connection limit.
 type server struct {
 	*http.Server
-	connections *connections
+	connections *limitListener
 }
 
-// server makes the HTTP server of an address: HTTP/1.1 and HTTP/2, with TLS or in
-// plain text.
-func (n *Node) server(h http.Handler, c *connections) (*server, error) {
+// server returns a server for HTTP/1.1 and HTTP/2, with or without TLS.
+func (n *Node) server(h http.Handler, c *limitListener) (*server, error) {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
 	c.tokens = n.cfg.Tokens != ""
 	s := &server{connections: c}
 	s.Server = &http.Server{
-		Handler:           closeRefused(bodyDeadline(h, bodyTimeout)),
+		Handler:           closeAfterAuthFailures(bodyDeadline(h, bodyTimeout)),
 		Protocols:         protocols,
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: n.cfg.HTTP.MaxStreams},
 		ReadHeaderTimeout: n.cfg.HTTP.ReadHeaderTimeout,
 		IdleTimeout:       n.cfg.HTTP.IdleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
-		ConnState:         c.changed,
+		ConnState:         c.onStateChange,
 		ConnContext:       withConnection,
 		ErrorLog:          log.New(logWriter{n.log}, "", 0),
 	}
@@ -56,24 +55,24 @@ func (n *Node) server(h http.Handler, c *connections) (*server, error) {
 	protocols.SetHTTP2(true)
 	var err error
 	if s.TLSConfig, err = n.cfg.TLS.load(n.log); err == nil && n.cfg.Cluster.CAFile != "" {
-		// Clients need no certificate; other nodes show theirs.
+		// Only peers need a client certificate.
 		s.TLSConfig.ClientAuth = tls.VerifyClientCertIfGiven
-		s.TLSConfig.ClientCAs, err = n.cfg.Cluster.authority()
+		s.TLSConfig.ClientCAs, err = n.cfg.Cluster.certPool()
 	}
 	return s, err
 }
 
-// handler is everything the node's address serves.
-func (n *Node) handler(p *parts, exec rpc.Executor, reg *prometheus.Registry) (http.Handler, error) {
+// handler returns the handler for all of the node's endpoints.
+func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registry) (http.Handler, error) {
 	deps := rpc.Deps{
 		Executor: exec, Reader: p.ledger.Auditor(), Lists: p.ledger.Lists, Orders: p.ledger.Reconciler, Archive: p.archive, Previewer: p.ledger, Limits: p.ledger.Limits, Cases: p.ledger.Cases, Regions: p.ledger.Regions, Hear: p.shares.Hear, Sharing: p.shares, Loads: p.exec, Maintainer: interruptible{p.ledger.Auditor(), n.leaving},
 		Queue: p.ledger.Jobs, Facts: p.facts, FactLists: p.ledger.Jobs, Sagas: p.sagas, SagaLists: p.ledger.Jobs, Approvals: p.ledger.Approvals,
-		Payments: p.pays, PaymentStore: p.ledger.Jobs, Leaving: n.leaving,
-		Cluster: clusterView{n, p}, Snapshot: n.snapshot(p.engine), Peers: n.forPeers(p), Tokens: p.known(), Sessions: p.ledger.Cluster,
+		Payments: p.payments, PaymentStore: p.ledger.Jobs, Leaving: n.leaving,
+		Cluster: clusterView{n, p}, Snapshot: n.snapshot(p.engine), Peers: n.peerService(p), Tokens: p.tokenSource(), Sessions: p.ledger.Cluster,
 		Events: p.ledger.Outbox, EventSignals: p.signals, Sinks: p.ledger.Outbox, SinkDrivers: p.drivers,
 		Status:     func(ctx context.Context) rpc.Status { return n.status(ctx, p) },
 		Ready:      func() bool { return n.ready(context.Background(), p) == nil },
-		Called:     called,
+		Called:     recordAuth,
 		Registerer: reg,
 		Tracer:     n.tracer,
 		Log:        n.log.With().Str("part", "rpc").Logger(),
@@ -92,15 +91,14 @@ func (n *Node) handler(p *parts, exec rpc.Executor, reg *prometheus.Registry) (h
 		return nil, err
 	}
 	pages.Mount(mux)
-	n.plain(mux, p, reg)
+	n.mountDiagnostics(mux, p, reg)
 	if n.deps.Faults != nil {
 		mux.Handle("GET /faults", n.deps.Faults)
 	}
 	return mux, nil
 }
 
-// interruptible ends what takes as long as the ledger is large when the node
-// drains; everything else is short enough to be waited for.
+// interruptible cancels whole-ledger operations when the node drains. All other calls are short enough to wait for.
 type interruptible struct {
 	rpc.Maintainer
 	leaving <-chan struct{}
@@ -108,19 +106,19 @@ type interruptible struct {
 
 // Audit checks every invariant, unless the node drains.
 func (m interruptible) Audit(ctx context.Context, progress func(phase string, done uint64)) (r *audit.Report, err error) {
-	err = m.bound(ctx, func(ctx context.Context) error {
+	err = m.cancelOnDrain(ctx, func(ctx context.Context) error {
 		r, err = m.Maintainer.Audit(ctx, progress)
 		return err
 	})
 	return r, err
 }
 
-// RebuildExpiry makes the expiry index again, unless the node drains.
+// RebuildExpiry rebuilds the expiry index, unless the node drains.
 func (m interruptible) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error {
-	return m.bound(ctx, func(ctx context.Context) error { return m.Maintainer.RebuildExpiry(ctx, progress) })
+	return m.cancelOnDrain(ctx, func(ctx context.Context) error { return m.Maintainer.RebuildExpiry(ctx, progress) })
 }
 
-func (m interruptible) bound(ctx context.Context, work func(context.Context) error) error {
+func (m interruptible) cancelOnDrain(ctx context.Context, work func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan struct{})
@@ -143,8 +141,8 @@ func (m interruptible) bound(ctx context.Context, work func(context.Context) err
 	return err
 }
 
-// status is what the node tells operators of itself.
-func (n *Node) status(ctx context.Context, p *parts) rpc.Status {
+// status returns the node status shown to operators.
+func (n *Node) status(ctx context.Context, p *components) rpc.Status {
 	ex := p.expiry.Status(ctx)
 	return rpc.Status{
 		Version: n.deps.Version, NodeID: n.cfg.NodeID, Store: n.deps.StoreKind, Draining: n.draining.Load(),
@@ -152,31 +150,31 @@ func (n *Node) status(ctx context.Context, p *parts) rpc.Status {
 	}
 }
 
-// plain adds what is not RPC to a mux. With tokens, figures and profiles take one;
-// supervisors need none to see whether the node lives.
-func (n *Node) plain(mux *http.ServeMux, p *parts, reg *prometheus.Registry) {
-	figures := func(pattern string, h http.Handler) { mux.Handle(pattern, rpc.GuardMetrics(p.known(), h)) }
-	figures("GET /metrics", metricsHandler(reg, n.log))
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { answer(w, nil) })
+// mountDiagnostics adds the health, metrics and pprof endpoints. If tokens are configured, metrics and pprof require
+// one; health checks never do.
+func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *prometheus.Registry) {
+	guarded := func(pattern string, h http.Handler) { mux.Handle(pattern, rpc.GuardMetrics(p.tokenSource(), h)) }
+	guarded("GET /metrics", metricsHandler(reg, n.log))
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, nil) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		err := n.ready(r.Context(), p)
 		var quiet error
 		if is, _ := p.ledger.Outbox.Quiet(r.Context()); is {
-			quiet = errQuiet
+			quiet = errStandby
 		}
-		answer(w, err, p.clock.Status().Err(), quiet)
+		writeHealth(w, err, p.clock.Status().Err(), quiet)
 	})
 	if n.cfg.Debug.Pprof {
-		figures("/debug/pprof/", http.HandlerFunc(pprof.Index))
-		figures("/debug/pprof/cmdline", http.HandlerFunc(pprof.Cmdline))
-		figures("/debug/pprof/profile", http.HandlerFunc(pprof.Profile))
-		figures("/debug/pprof/symbol", http.HandlerFunc(pprof.Symbol))
-		figures("/debug/pprof/trace", http.HandlerFunc(pprof.Trace))
+		guarded("/debug/pprof/", http.HandlerFunc(pprof.Index))
+		guarded("/debug/pprof/cmdline", http.HandlerFunc(pprof.Cmdline))
+		guarded("/debug/pprof/profile", http.HandlerFunc(pprof.Profile))
+		guarded("/debug/pprof/symbol", http.HandlerFunc(pprof.Symbol))
+		guarded("/debug/pprof/trace", http.HandlerFunc(pprof.Trace))
 	}
 }
 
-// ready says why the node should get no traffic, nil when it should.
-func (n *Node) ready(ctx context.Context, p *parts) error {
+// ready returns nil if the node should receive traffic, or else the reason.
+func (n *Node) ready(ctx context.Context, p *components) error {
 	if n.draining.Load() {
 		return errors.New("the node is draining")
 	}
@@ -192,8 +190,8 @@ func (n *Node) ready(ctx context.Context, p *parts) error {
 	return nil
 }
 
-// answer says whether all is well, and what to look at although it is.
-func answer(w http.ResponseWriter, err error, warnings ...error) {
+// writeHealth writes a health check response: 503 with err, or "ok" followed by any warnings.
+func writeHealth(w http.ResponseWriter, err error, warnings ...error) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
 	if err != nil {
@@ -209,12 +207,12 @@ func answer(w http.ResponseWriter, err error, warnings ...error) {
 	}
 }
 
-// url is the base URL a client on this machine may use.
+// url returns the base URL of ln for local clients.
 func (n *Node) url(ln net.Listener) string { return n.cfg.URL(ln.Addr().String()) }
 
 func addressInUse(err error) bool { return errors.Is(err, syscall.EADDRINUSE) }
 
-// logWriter takes what net/http logs: mostly clients that hung up.
+// logWriter logs net/http's errors, mostly client disconnects, at debug level.
 type logWriter struct{ log zerolog.Logger }
 
 func (w logWriter) Write(p []byte) (int, error) {

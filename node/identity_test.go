@@ -19,8 +19,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/members"
 )
 
-// A second process with the id of one that runs does not start, whether or not
-// the nodes share buckets; once the first has ended, another one starts at once.
+// A second process with a running node's id fails to start, with or without bucket sharing. Once the first has
+// stopped, a new one starts immediately.
 func TestTwoProcessesWithOneID(t *testing.T) {
 	for _, advertise := range []string{advertiseAuto, ""} {
 		t.Run("advertise "+advertise, func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestTwoProcessesWithOneID(t *testing.T) {
 				cfg.Cluster.Advertise = advertise
 				cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter = 20*time.Millisecond, time.Minute
 				n, err := New(cfg, Deps{
-					OpenStore: func(context.Context) (kv.Store, error) { return open{engine}, nil },
+					OpenStore: func(context.Context) (kv.Store, error) { return unclosable{engine}, nil },
 					Prefix:    prefix, StoreKind: "shared", Log: zerolog.Nop(),
 				})
 				if err != nil {
@@ -41,7 +41,7 @@ func TestTwoProcessesWithOneID(t *testing.T) {
 			first := start(t, create(), nil)
 			st := storetest.Open(t, engine, store.Options{Prefix: prefix})
 			var row schema.Member
-			until(t, "the first node's address", func() bool { // it claims the id before it has one
+			until(t, "the first node's address", func() bool { // the node claims its id before it listens
 				rows, _, err := st.Cluster.Members(t.Context())
 				if err != nil || len(rows) != 1 {
 					t.Fatalf("rows %+v, %v", rows, err)
@@ -74,8 +74,7 @@ func TestTwoProcessesWithOneID(t *testing.T) {
 	}
 }
 
-// A node that claimed its id and finds its address taken leaves no heartbeat
-// behind, which the next start would wait for.
+// A node that fails to listen deletes its heartbeat, so that the next start need not wait for it.
 func TestIDIsFreeAfterAFailedStart(t *testing.T) {
 	engine, prefix := testengine.Open(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -86,7 +85,7 @@ func TestIDIsFreeAfterAFailedStart(t *testing.T) {
 	cfg := testConfig()
 	cfg.Listen, cfg.Cluster.Advertise = taken.Addr().String(), advertiseAuto
 	n, err := New(cfg, Deps{
-		OpenStore: func(context.Context) (kv.Store, error) { return open{engine}, nil },
+		OpenStore: func(context.Context) (kv.Store, error) { return unclosable{engine}, nil },
 		Prefix:    prefix, StoreKind: "shared", Log: zerolog.Nop(),
 	})
 	if err != nil {
@@ -101,7 +100,7 @@ func TestIDIsFreeAfterAFailedStart(t *testing.T) {
 	}
 }
 
-// A server on all addresses says on which machine it is.
+// A server on a wildcard address advertises its host name.
 func TestOnThisHost(t *testing.T) {
 	host, err := os.Hostname()
 	if err != nil {
@@ -111,7 +110,7 @@ func TestOnThisHost(t *testing.T) {
 		"http://127.0.0.1:7420": "http://127.0.0.1:7420", "https://[::]:7420": "https://" + host + ":7420", "http://0.0.0.0:1": "http://" + host + ":1",
 		"http://localhost:7420": "http://" + host + ":7420", "http://:7420": "http://" + host + ":7420", "http://a.example:7420": "http://a.example:7420",
 	} {
-		if got := onThisHost(in); got != want {
+		if got := withHostname(in); got != want {
 			t.Errorf("%s is %s, want %s", in, got, want)
 		}
 	}

@@ -7,16 +7,16 @@ import (
 )
 
 var archiveStats = stats[scan.ArchiveStatus]{
-	counter("coffer_archive_files_total", "Files of the archive that this node has finished.", func(s *scan.ArchiveStatus) float64 { return float64(s.Files) }),
+	counter("coffer_archive_files_total", "Archive files that this node has completed.", func(s *scan.ArchiveStatus) float64 { return float64(s.Files) }),
 	counter("coffer_archive_entries_total", "Ledger entries that this node has moved to the archive.", func(s *scan.ArchiveStatus) float64 { return float64(s.Entries) }),
 	counter("coffer_archive_failed_passes_total", "Failed passes of the scanner that moves old entries to the archive.", func(s *scan.ArchiveStatus) float64 { return float64(s.Failed) }),
-	counter("coffer_archive_gone_total", "Commands refused because their order had left for the archive.", func(s *scan.ArchiveStatus) float64 { return float64(s.Gone) }),
-	gauge("coffer_archive_oldest_repeat_seconds", "Age of the oldest command that was sent to this node again.", func(s *scan.ArchiveStatus) float64 { return s.OldestRepeat.Seconds() }),
+	counter("coffer_archive_gone_total", "Commands rejected because their order was archived.", func(s *scan.ArchiveStatus) float64 { return float64(s.Gone) }),
+	gauge("coffer_archive_oldest_repeat_seconds", "Age of the oldest command that was retried on this node.", func(s *scan.ArchiveStatus) float64 { return s.OldestRepeat.Seconds() }),
 }
 
-var repeatAge = prometheus.NewDesc("coffer_archive_repeats_total", "Commands that were sent again, by the age of the first one: up to so many seconds.", []string{"up_to"}, nil)
+var repeatAge = prometheus.NewDesc("coffer_archive_repeats_total", "Retried commands by the age of the original; up_to is the upper bound.", []string{"up_to"}, nil)
 
-// archiveCollector tells how the archive does, and how late callers repeat their commands.
+// archiveCollector exports archive metrics and the age of retried commands.
 type archiveCollector struct{ *scan.Archive }
 
 // Describe implements prometheus.Collector.

@@ -7,26 +7,26 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 )
 
-// budgetStat is a figure of one budget.
+// budgetStat returns a gauge with per-budget labels.
 func budgetStat(name, help string, get func(*scan.BudgetSpending) float64) stat[scan.BudgetSpending] {
 	return stat[scan.BudgetSpending]{prometheus.NewDesc("coffer_budget_"+name, help, []string{"tenant", "budget", "currency"}, nil), prometheus.GaugeValue, get}
 }
 
 var budgetStats = stats[scan.BudgetSpending]{
-	budgetStat("funded_minor", "What the budget was funded with, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Funded) }),
-	budgetStat("available_minor", "What of the budget is available, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Available) }),
-	budgetStat("reserved_minor", "What of the budget is held, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Reserved) }),
-	budgetStat("committed_minor", "What of the budget is spent and not refunded, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Committed - b.Total.Reversed) }),
-	budgetStat("rate_minor", "Minor units of the budget that are held or spent in a second, over the last minutes.", func(b *scan.BudgetSpending) float64 { return b.Rate }),
-	budgetStat("dry_seconds", "Time until the budget runs dry at this rate; infinite where it is not spent.", func(b *scan.BudgetSpending) float64 { return ledger.DryIn(b.Total.Available, b.Rate) }),
+	budgetStat("funded_minor", "Funded amount of the budget, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Funded) }),
+	budgetStat("available_minor", "Available amount of the budget, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Available) }),
+	budgetStat("reserved_minor", "Reserved amount of the budget, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Reserved) }),
+	budgetStat("committed_minor", "Committed amount of the budget, net of refunds, in minor units.", func(b *scan.BudgetSpending) float64 { return float64(b.Total.Committed - b.Total.Reversed) }),
+	budgetStat("rate_minor", "Amount reserved or committed per second over the last few minutes, in minor units.", func(b *scan.BudgetSpending) float64 { return b.Rate }),
+	budgetStat("dry_seconds", "Time until the budget is exhausted at the current rate; infinite if nothing is being spent.", func(b *scan.BudgetSpending) float64 { return ledger.DryIn(b.Total.Available, b.Rate) }),
 }
 
 var spendingStats = stats[scan.SpendingStatus]{
-	counter("coffer_budget_thresholds_total", "Alerts of budgets that this node found reached.", func(s *scan.SpendingStatus) float64 { return float64(s.Reached) }),
-	counter("coffer_spending_failed_passes_total", "Failed passes of the scanner that watches how budgets are spent.", func(s *scan.SpendingStatus) float64 { return float64(s.Failed) }),
+	counter("coffer_budget_thresholds_total", "Budget alert thresholds that this node found crossed.", func(s *scan.SpendingStatus) float64 { return float64(s.Reached) }),
+	counter("coffer_spending_failed_passes_total", "Failed passes of the spending scanner.", func(s *scan.SpendingStatus) float64 { return float64(s.Failed) }),
 }
 
-// budgetCollector gives the figures of the budgets that matter most, on the node that leads.
+// budgetCollector exports the leader's metrics for budgets with alerts or high spend rates.
 type budgetCollector struct{ *scan.Spending }
 
 // Describe implements prometheus.Collector.

@@ -8,16 +8,16 @@ import (
 )
 
 var (
-	callsAgain     = prometheus.NewDesc("coffer_calls_again_total", "Commands that were nothing new: a key that was used with other values, or what had taken effect before, lately or over an hour ago.", []string{"kind"}, nil)
-	callersUnusual = prometheus.NewDesc("coffer_callers_unusual", "Tenants and customers that sent more of these in the last five minutes than they usually do.", []string{"kind"}, nil)
+	duplicateCalls = prometheus.NewDesc("coffer_calls_again_total", "Duplicate commands by kind: a key reused with different values, a recent retry, or a retry after more than an hour.", []string{"kind"}, nil)
+	callersUnusual = prometheus.NewDesc("coffer_callers_unusual", "Tenants and customers that sent unusually many duplicate commands in the last five minutes.", []string{"kind"}, nil)
 )
 
-// callersCollector reads what callers send that is nothing new.
+// callersCollector exports metrics about duplicate requests.
 type callersCollector struct{ *scan.Callers }
 
 // Describe implements prometheus.Collector.
 func (callersCollector) Describe(ch chan<- *prometheus.Desc) {
-	ch <- callsAgain
+	ch <- duplicateCalls
 	ch <- callersUnusual
 }
 
@@ -25,7 +25,7 @@ func (callersCollector) Describe(ch chan<- *prometheus.Desc) {
 func (c callersCollector) Collect(ch chan<- prometheus.Metric) {
 	s := c.Status()
 	for _, how := range []ledger.Again{ledger.KeyReused, ledger.SentAgain, ledger.SentLate} {
-		ch <- prometheus.MustNewConstMetric(callsAgain, prometheus.CounterValue, float64(s.Total[how]), how.String())
+		ch <- prometheus.MustNewConstMetric(duplicateCalls, prometheus.CounterValue, float64(s.Total[how]), how.String())
 		ch <- prometheus.MustNewConstMetric(callersUnusual, prometheus.GaugeValue, float64(s.Unusual[how]), how.String())
 	}
 }

@@ -11,20 +11,20 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 )
 
-// casesTimeout bounds what a scrape reads of the store for cases.
+// casesTimeout bounds the store reads for case metrics.
 const casesTimeout = 2 * time.Second
 
 var (
-	casesOpen   = prometheus.NewDesc("coffer_cases_open", "Cases that wait for a person, of all tenants, counted up to 10,000 of a kind.", []string{"kind", "severity"}, nil)
-	casesOldest = prometheus.NewDesc("coffer_cases_oldest_seconds", "Since when the oldest open case of a kind waits.", []string{"kind", "severity"}, nil)
+	casesOpen   = prometheus.NewDesc("coffer_cases_open", "Open cases across all tenants, counted up to 10,000 per kind.", []string{"kind", "severity"}, nil)
+	casesOldest = prometheus.NewDesc("coffer_cases_oldest_seconds", "Age of the oldest open case of a kind.", []string{"kind", "severity"}, nil)
 )
 
-var gateStats = stats[scan.NotesStatus]{
-	counter("coffer_gate_frozen_total", "Budgets that this node froze since a case was opened.", func(s *scan.NotesStatus) float64 { return float64(s.Frozen) }),
-	counter("coffer_gate_seconds_total", "Time from the opening of such cases until their budgets were frozen, in all.", func(s *scan.NotesStatus) float64 { return s.Took.Seconds() }),
+var freezeStats = stats[scan.NotesStatus]{
+	counter("coffer_gate_frozen_total", "Budgets that this node froze because a case was opened.", func(s *scan.NotesStatus) float64 { return float64(s.Frozen) }),
+	counter("coffer_gate_seconds_total", "Total time from opening such cases until their budgets were frozen.", func(s *scan.NotesStatus) float64 { return s.Took.Seconds() }),
 }
 
-// caseCollector counts what waits for a person. Where the store does not answer there are no figures.
+// caseCollector exports metrics about open cases. It omits the counts if the store read fails.
 type caseCollector struct {
 	cases *cases.Cases
 	notes *scan.Notes
@@ -35,12 +35,12 @@ type caseCollector struct {
 func (caseCollector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- casesOpen
 	ch <- casesOldest
-	gateStats.describe(ch)
+	freezeStats.describe(ch)
 }
 
 // Collect implements prometheus.Collector.
 func (c caseCollector) Collect(ch chan<- prometheus.Metric) {
-	gateStats.collect(ch, c.notes.Status())
+	freezeStats.collect(ch, c.notes.Status())
 	ctx, cancel := context.WithTimeout(context.Background(), casesTimeout)
 	defer cancel()
 	waiting, err := c.cases.Waiting(ctx)

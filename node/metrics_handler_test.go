@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 )
 
-// A collector panics on every scrape, and a saga step gets no clear answer.
+// A collector panics on every scrape, and a saga step gets an ambiguous response.
 func TestMetricsSurviveAFailingCollector(t *testing.T) {
 	t.Parallel()
 	broken := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }))

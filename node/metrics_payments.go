@@ -15,7 +15,7 @@ var (
 	paymentOldest = prometheus.NewDesc("coffer_payments_oldest_unknown_seconds", "Age of the oldest payment whose outcome is unknown; 0 for none.", nil, nil)
 )
 
-// paymentCollector reads the figures of payments.
+// paymentCollector exports payment metrics.
 type paymentCollector struct{ ledger *store.Store }
 
 // Describe implements prometheus.Collector.
@@ -24,9 +24,9 @@ func (paymentCollector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- paymentOldest
 }
 
-// Collect implements prometheus.Collector. What the store does not tell in time is left out.
+// Collect implements prometheus.Collector. It omits metrics whose store read fails or times out.
 func (c paymentCollector) Collect(ch chan<- prometheus.Metric) {
-	ctx, cancel := context.WithTimeout(context.Background(), relayTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
 	g, err := c.ledger.Jobs.PaymentGauges(ctx)
 	if err != nil {

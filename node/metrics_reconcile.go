@@ -9,15 +9,15 @@ import (
 )
 
 var reconcileStats = stats[scan.ReconcileStatus]{
-	gauge("coffer_reconcile_behind_seconds", "Time since all orders were compared that were due to be.", func(s *scan.ReconcileStatus) float64 { return s.Behind.Seconds() }),
-	counter("coffer_reconcile_orders_total", "Orders that this node compared with what is said of them.", func(s *scan.ReconcileStatus) float64 { return float64(s.Orders) }),
+	gauge("coffer_reconcile_behind_seconds", "Time since reconciliation last had no backlog.", func(s *scan.ReconcileStatus) float64 { return s.Behind.Seconds() }),
+	counter("coffer_reconcile_orders_total", "Orders that this node reconciled.", func(s *scan.ReconcileStatus) float64 { return float64(s.Orders) }),
 	counter("coffer_reconcile_unreadable_total", "Orders that could not be read, and were not compared.", func(s *scan.ReconcileStatus) float64 { return float64(s.Unreadable) }),
-	counter("coffer_reconcile_failed_passes_total", "Failed passes of the scanner that compares orders.", func(s *scan.ReconcileStatus) float64 { return float64(s.Failed) }),
+	counter("coffer_reconcile_failed_passes_total", "Failed passes of the reconciliation scanner.", func(s *scan.ReconcileStatus) float64 { return float64(s.Failed) }),
 }
 
-var differencesFound = prometheus.NewDesc("coffer_reconcile_differences_total", "Differences of orders that this node found, by kind.", []string{"kind"}, nil)
+var differencesFound = prometheus.NewDesc("coffer_reconcile_differences_total", "Order discrepancies that this node found, by kind.", []string{"kind"}, nil)
 
-// reconcileCollector tells how reconciliation does.
+// reconcileCollector exports reconciliation metrics.
 type reconcileCollector struct{ *scan.Reconcile }
 
 // Describe implements prometheus.Collector.

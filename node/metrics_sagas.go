@@ -13,12 +13,12 @@ import (
 
 var (
 	sagaCount    = prometheus.NewDesc("coffer_sagas", "Sagas by state.", []string{"state"}, nil)
-	sagaOldest   = prometheus.NewDesc("coffer_sagas_oldest_stuck_seconds", "Age of the oldest saga with a step that was given up; 0 for none.", nil, nil)
-	sagaMessages = prometheus.NewDesc("coffer_saga_messages_total", "Messages that this node sent to the ledger and to services for steps of sagas, by what became of them.", []string{"message", "answer"}, nil)
-	storeQuiet   = prometheus.NewDesc("coffer_store_quiet", "1 while the store is a copy that sends nothing to others, else 0.", nil, nil)
+	sagaOldest   = prometheus.NewDesc("coffer_sagas_oldest_stuck_seconds", "Age of the oldest saga with a step that exhausted its retries; 0 for none.", nil, nil)
+	sagaMessages = prometheus.NewDesc("coffer_saga_messages_total", "Saga step messages that this node sent to the ledger and to services, by outcome.", []string{"message", "answer"}, nil)
+	storeQuiet   = prometheus.NewDesc("coffer_store_quiet", "1 while the store is a restored copy in standby that makes no outbound calls, else 0.", nil, nil)
 )
 
-// sagaCollector reads the figures of sagas.
+// sagaCollector exports saga metrics and the standby flag.
 type sagaCollector struct {
 	sagas  *sagas.Runner
 	ledger *store.Store
@@ -31,12 +31,12 @@ func (c sagaCollector) Describe(ch chan<- *prometheus.Desc) {
 	}
 }
 
-// Collect implements prometheus.Collector. What the store does not tell in time is left out.
+// Collect implements prometheus.Collector. It omits metrics whose store read fails or times out.
 func (c sagaCollector) Collect(ch chan<- prometheus.Metric) {
 	for m, n := range c.sagas.Messages() {
 		ch <- prometheus.MustNewConstMetric(sagaMessages, prometheus.CounterValue, float64(n), string(m.Message), m.Answer.String())
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), relayTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
 	if quiet, err := c.ledger.Outbox.Quiet(ctx); err == nil {
 		is := 0.0

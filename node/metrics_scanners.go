@@ -17,7 +17,7 @@ var scannerStats = stats[scan.Progress]{
 }
 
 // scannerCollector exports the progress of every scanner.
-type scannerCollector struct{ *parts }
+type scannerCollector struct{ *components }
 
 // Describe implements prometheus.Collector.
 func (scannerCollector) Describe(ch chan<- *prometheus.Desc) { scannerStats.describe(ch) }

@@ -12,14 +12,14 @@ func shareStat(name, help string, get func(*region.Share) float64) stat[region.S
 }
 
 var shareStats = stats[region.Share]{
-	shareStat("funded_minor", "What a region has of a shared budget, in minor units, when it was heard of last.", func(s *region.Share) float64 { return float64(s.Balances.Funded) }),
-	shareStat("available_minor", "What of that is available, in minor units.", func(s *region.Share) float64 { return float64(s.Balances.Available) }),
-	shareStat("heard_timestamp_seconds", "When the region was heard of last.", func(s *region.Share) float64 { return float64(s.At.UnixMilli()) / 1000 }),
+	shareStat("funded_minor", "Last reported funds of a region's share of a budget, in minor units.", func(s *region.Share) float64 { return float64(s.Balances.Funded) }),
+	shareStat("available_minor", "Last reported available amount of a region's share, in minor units.", func(s *region.Share) float64 { return float64(s.Balances.Available) }),
+	shareStat("heard_timestamp_seconds", "Time of the region's last report.", func(s *region.Share) float64 { return float64(s.At.UnixMilli()) / 1000 }),
 }
 
-var inTransit = prometheus.NewDesc("coffer_share_in_transit_minor", "Money of a shared budget that has left one region and not arrived in the other, in minor units.", []string{"tenant", "budget", "currency", "from", "to"}, nil)
+var inTransit = prometheus.NewDesc("coffer_share_in_transit_minor", "Funds of a shared budget in transit between two regions, in minor units.", []string{"tenant", "budget", "currency", "from", "to"}, nil)
 
-// shareCollector gives the figures of shared budgets, on the node that leads.
+// shareCollector exports the leader's metrics for shared budgets.
 type shareCollector struct{ *scan.Shares }
 
 // Describe implements prometheus.Collector.

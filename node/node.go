@@ -35,27 +35,26 @@ import (
 	"github.com/coffer-ledger/coffer/shard/record"
 )
 
-// Deps are what a node gets from its caller.
+// Deps holds the dependencies that the caller supplies.
 type Deps struct {
 	// OpenStore opens the engine; the node closes it. Required.
 	OpenStore func(context.Context) (kv.Store, error)
 	// StoreKind names the engine: "embedded" or "fdb".
 	StoreKind string
-	// Prefix leads the keys of the ledger; empty for the default.
+	// Prefix is the ledger's key prefix; empty selects the default.
 	Prefix  []byte
 	Version string
 	Log     zerolog.Logger
 	// OnReady is called once the node serves, with its base URL.
 	OnReady func(url string)
-	// OpenArchive gives the place of the archive's files that archive.files names; it is required where that is set.
+	// OpenArchive opens the location named by archive.files. It is required if that setting is set.
 	OpenArchive func(ctx context.Context, place string) (archive.Files, error)
-	// Collector gives the engine's metrics, nil for none.
+	// Collector, if set, returns the engine's metrics collector.
 	Collector func(kv.Store) prometheus.Collector
-	// Raft gives what the node's Raft works with, where cluster.peers is set;
-	// nil for the configured addresses and directory.
+	// Raft, if set, supplies Raft's transport and storage instead of the configured addresses and directory. It is
+	// used only with cluster.peers.
 	Raft func() (election.Parts, error)
-	// PeerTransport carries calls to other nodes; nil for one that the
-	// configuration gives.
+	// PeerTransport, if set, replaces the configured transport for calls to other nodes.
 	PeerTransport http.RoundTripper
 	// Listen and Dial replace the network in simulations. Listen opens the node's address; Dial connects to
 	// sinks, payment channels, saga participants and other regions. Nil uses the machine's network.
@@ -63,15 +62,15 @@ type Deps struct {
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
 	// Clock replaces the machine's clock as the source of the ledger's time. Nil uses the machine's.
 	Clock *db.Clock
-	// Faults makes the node misbehave towards its callers; nil: it does not. It is no
-	// setting, so that no configuration can do that to a node that serves.
+	// Faults, if set, injects faults for testing clients. It is deliberately not a setting, so that no configuration
+	// can enable it in production.
 	Faults *faults.Faults
 }
 
-// ErrAddressInUse says that something else listens on the node's address.
+// ErrAddressInUse is returned when another process listens on the node's address.
 var ErrAddressInUse = errors.New("address is in use")
 
-// Node is one process of Coffer. Make it with New and run it once with Run.
+// Node is one Coffer process. Create it with New and call Run once.
 type Node struct {
 	cfg  Config
 	deps Deps
@@ -80,10 +79,10 @@ type Node struct {
 	draining atomic.Bool
 	leaving  chan struct{} // closed when the drain begins
 	pause    func(time.Duration)
-	tracer   trace.Tracer // nil: nothing is traced
+	tracer   trace.Tracer // nil if tracing is off
 }
 
-// New checks the configuration and wires the node. It opens nothing.
+// New validates the configuration and returns a node. It does no I/O.
 func New(cfg Config, deps Deps) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("invalid configuration:\n%w", err)
@@ -92,60 +91,58 @@ func New(cfg Config, deps Deps) (*Node, error) {
 		return nil, errors.New("node: no store factory")
 	}
 	if cfg.Archive.Files != "" && deps.OpenArchive == nil {
-		return nil, fmt.Errorf("archive.files is %q (allowed: nothing, since this program cannot write such files)", cfg.Archive.Files)
+		return nil, fmt.Errorf("archive.files is %q (allowed: empty, because this binary cannot write archive files)", cfg.Archive.Files)
 	}
 	return &Node{cfg: cfg, deps: deps, log: deps.Log, leaving: make(chan struct{}), pause: time.Sleep}, nil
 }
 
-// parts are what a running node consists of.
-type parts struct {
-	engine  kv.Store
-	clock   *db.Clock
-	ledger  *store.Store
-	exec    *shard.Executor
-	expiry  *scan.Expiry
-	facts   *intake.Intake
-	record  *record.Record
-	callers *scan.Callers
-	work    *scan.Work
-	notes   *scan.Notes
-	pays    *payments.Payments
-	asks    *scan.Work // looks at payments
-	sagas   *sagas.Runner
-	level   *scan.Rebalance
-	proof   *scan.Integrity
-	lists   *scan.Lists
-	orders  *scan.Reconcile
-	spends  *scan.Spending
-	archive *scan.Archive
-	shares  *scan.Shares
-	sends   *scan.Work // takes money to other regions
-	leader  election.Elector
-	relay   *relay.Relay
-	signals *relay.Signals
-	drivers *relay.Drivers
-	http    *server
-	// operators serves the same on an address of its own; nil where there is none.
-	operators   *server
-	operatorsAt net.Listener
-	// tokens is nil where everybody may call.
-	tokens *tokens
-	// members is nil where the store belongs to this process alone, peers where
-	// the node shares no buckets.
+// components holds the parts of a running node.
+type components struct {
+	engine           kv.Store
+	clock            *db.Clock
+	ledger           *store.Store
+	exec             *shard.Executor
+	expiry           *scan.Expiry
+	facts            *intake.Intake
+	record           *record.Record
+	callers          *scan.Callers
+	work             *scan.Work
+	notes            *scan.Notes
+	payments         *payments.Payments
+	paymentScanner   *scan.Work
+	sagas            *sagas.Runner
+	rebalancer       *scan.Rebalance
+	integrityScanner *scan.Integrity
+	lists            *scan.Lists
+	reconciler       *scan.Reconcile
+	spendingScanner  *scan.Spending
+	archive          *scan.Archive
+	shares           *scan.Shares
+	transferScanner  *scan.Work // sends funds to other regions
+	leader           election.Elector
+	relay            *relay.Relay
+	signals          *relay.Signals
+	drivers          *relay.Drivers
+	http             *server
+	// operatorServer serves operator_listen; nil if that is unset.
+	operatorServer   *server
+	operatorListener net.Listener
+	// tokens is nil if authentication is off.
+	tokens *tokenWatcher
+	// members is nil for a single-process store. peers is nil if the node shares no buckets.
 	members *members.Members
 	peers   *rpc.PeerClient
 }
 
-// Run serves until ctx ends, then drains and returns nil. It returns an error
-// when the node cannot start, when a part of it fails, or when the drain did
-// not finish in time.
+// Run serves until ctx is done, then drains and returns nil. It returns an error if the node cannot start, a
+// component fails, or the drain times out.
 func (n *Node) Run(ctx context.Context) (err error) {
 	engine, err := n.deps.OpenStore(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() { err = closeEngine(engine, err) }()
-	endTracing, err := n.trace(ctx)
+	endTracing, err := n.startTracing(ctx)
 	if err != nil {
 		return err
 	}
@@ -154,23 +151,22 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := n.claim(ctx, p); err != nil {
+	if err := n.claimNodeID(ctx, p); err != nil {
 		return err
 	}
 	if err := n.startFormat(ctx, p); err != nil && ctx.Err() == nil {
 		n.leave(ctx, p)
 		return err
 	}
-	// The address comes last: while a store recovers, connections are refused
-	// and go elsewhere; they do not wait in line at a node that cannot answer.
+	// Listen last. While the store recovers, clients should be refused and try another node rather than queue here.
 	ln, err := n.listen(ctx)
 	if err != nil {
 		n.leave(ctx, p)
 		return err
 	}
-	defer ln.Close() //nolint:errcheck // the server has closed it, or there never was one
-	if p.operators != nil {
-		if p.operatorsAt, err = listen(ctx, n.cfg.OperatorListen, "operator_listen"); err != nil {
+	defer ln.Close() //nolint:errcheck // usually closed by the server already
+	if p.operatorServer != nil {
+		if p.operatorListener, err = listen(ctx, n.cfg.OperatorListen, "operator_listen"); err != nil {
 			n.leave(ctx, p)
 			return err
 		}
@@ -178,7 +174,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	return n.serve(ctx, ln, p)
 }
 
-// listen takes the node's address.
+// listen opens the node's main address.
 func (n *Node) listen(ctx context.Context) (net.Listener, error) {
 	if n.deps.Listen != nil {
 		return n.deps.Listen(ctx, n.cfg.Listen)
@@ -186,8 +182,8 @@ func (n *Node) listen(ctx context.Context) (net.Listener, error) {
 	return listen(ctx, n.cfg.Listen, "--listen")
 }
 
-// listen takes an address, which a setting names. A taken one is the most usual
-// fault of a start, so its error says what to do.
+// listen opens address. Its errors name the setting to change, since a busy address is the most common startup
+// failure.
 func listen(ctx context.Context, address, setting string) (net.Listener, error) {
 	var lc net.ListenConfig
 	ln, err := lc.Listen(ctx, "tcp", address)
@@ -200,9 +196,9 @@ func listen(ctx context.Context, address, setting string) (net.Listener, error) 
 	return nil, fmt.Errorf("listen %s: %w; choose another address with %s", address, err, setting)
 }
 
-// assemble builds the parts over an open engine.
-func (n *Node) assemble(ctx context.Context, engine kv.Store) (*parts, error) {
-	p := &parts{engine: engine, clock: cmp.Or(n.deps.Clock, db.NewClock())}
+// assemble builds the components on an open engine.
+func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, error) {
+	p := &components{engine: engine, clock: cmp.Or(n.deps.Clock, db.NewClock())}
 	var err error
 	if n.cfg.Tokens != "" {
 		if p.tokens, err = loadTokens(n.cfg.Tokens, n.log.With().Str("part", "tokens").Logger()); err != nil {
@@ -219,13 +215,13 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*parts, error) {
 	if p.ledger, err = store.Open(ctx, engine, opt); err != nil {
 		return nil, err
 	}
-	if err = n.settle(ctx, engine, p.ledger); err != nil {
+	if err = n.detectRestore(ctx, engine, p.ledger); err != nil {
 		return nil, err
 	}
 	if p.exec, err = shard.New(n.cfg.Executor, p.ledger); err != nil {
 		return nil, err
 	}
-	m := newMetered(p.exec)
+	m := newMeteredExecutor(p.exec)
 	if p.facts, err = intake.New(n.cfg.Facts, p.ledger.Jobs, m, n.log.With().Str("part", "facts").Logger()); err != nil {
 		return nil, err
 	}
@@ -237,19 +233,19 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*parts, error) {
 	if p.work, err = scan.NewWork(n.cfg.Work, p.ledger.Jobs, p.facts, n.log.With().Str("part", "work").Logger()); err != nil {
 		return nil, err
 	}
-	p.sagas = sagas.New(p.ledger.Jobs, exec, sink.NewCaller(n.outside(p)), n.log.With().Str("part", "sagas").Logger())
+	p.sagas = sagas.New(p.ledger.Jobs, exec, sink.NewCaller(n.outboundDeps(p)), n.log.With().Str("part", "sagas").Logger())
 	p.work.Handle(jobs.LaneSagas, p.sagas.Due)
 	p.notes = scan.NewNotes(p.ledger.Jobs, exec, n.log.With().Str("part", "notes").Logger())
 	p.work.Handle(jobs.LaneNotes, p.notes.Handle)
 	p.work.Handle(jobs.LaneAsked, p.ledger.Approvals.Lapse)
-	if err = n.scanners(p, exec); err != nil {
+	if err = n.newScanners(p, exec); err != nil {
 		return nil, err
 	}
 	if p.leader, err = n.elector(p.ledger); err != nil {
 		return nil, err
 	}
 	p.signals = relay.NewSignals(p.ledger.Outbox, n.cfg.Relay.Poll, n.cfg.Relay.Watch)
-	p.drivers = relay.NewDrivers(n.outside(p))
+	p.drivers = relay.NewDrivers(n.outboundDeps(p))
 	open := relay.Opener(p.drivers.Open)
 	if n.deps.Faults != nil {
 		open = n.deps.Faults.Sinks(open)
@@ -265,18 +261,18 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.http, err = n.server(handler, newConnections("listen", maxConnections(n.cfg.HTTP.MaxConnections), reg))
+	p.http, err = n.server(handler, newLimitListener("listen", maxConnections(n.cfg.HTTP.MaxConnections), reg))
 	if err == nil && n.cfg.OperatorListen != "" {
-		p.operators, err = n.server(handler, newConnections("operator_listen", operatorConnections, reg))
+		p.operatorServer, err = n.server(handler, newLimitListener("operator_listen", operatorConnections, reg))
 	}
 	return p, err
 }
 
-// registry has the figures of all parts.
-func (n *Node) registry(p *parts, m *metered) *prometheus.Registry {
+// registry returns a registry with the metrics of all components.
+func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry {
 	reg := newRegistry(n.deps.Version, n.deps.StoreKind, n.cfg.NodeID)
 	reg.MustRegister(
-		m, collector{p}, budgetCollector{p.spends}, shareCollector{p.shares}, reconcileCollector{p.orders}, archiveCollector{p.archive}, relayCollector{p.relay}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger},
+		m, collector{p}, budgetCollector{p.spendingScanner}, shareCollector{p.shares}, reconcileCollector{p.reconciler}, archiveCollector{p.archive}, relayCollector{p.relay}, clockCollector{p.clock}, sagaCollector{p.sagas, p.ledger},
 		scannerCollector{p}, paymentCollector{p.ledger}, callersCollector{p.callers}, caseCollector{p.ledger.Cases, p.notes, p.clock.Now},
 	)
 	if n.deps.Collector != nil {
@@ -287,8 +283,8 @@ func (n *Node) registry(p *parts, m *metered) *prometheus.Registry {
 	return reg
 }
 
-// outside is what calls to the addresses of others work with.
-func (n *Node) outside(p *parts) sink.Deps {
+// outboundDeps returns the dependencies for calls to sinks, payment channels and saga participants.
+func (n *Node) outboundDeps(p *components) sink.Deps {
 	d := sink.Deps{Private: n.cfg.Relay.PrivateWebhooks, Source: n.cfg.Events.Source, Now: p.clock.Now, Dial: n.deps.Dial}
 	if d.Dial == nil {
 		d.Proxy = http.ProxyFromEnvironment
@@ -296,9 +292,9 @@ func (n *Node) outside(p *parts) sink.Deps {
 	return d
 }
 
-// serveHTTP answers calls until the server is closed.
+// serveHTTP serves requests until the server is closed.
 func (n *Node) serveHTTP(s *server, ln net.Listener) (err error) {
-	ln = s.connections.on(ln)
+	ln = s.connections.wrap(ln)
 	if s.TLSConfig != nil {
 		err = s.ServeTLS(ln, "", "")
 	} else {
@@ -310,8 +306,8 @@ func (n *Node) serveHTTP(s *server, ln net.Listener) (err error) {
 	return fmt.Errorf("serve %s: %w", ln.Addr(), err)
 }
 
-// serve runs the parts and, when ctx ends or one of them fails, drains them.
-func (n *Node) serve(ctx context.Context, ln net.Listener, p *parts) error {
+// serve runs the components, and drains them when ctx is done or one of them fails.
+func (n *Node) serve(ctx context.Context, ln net.Listener, p *components) error {
 	g, gctx := errgroup.WithContext(ctx)
 	scanCtx, stopScan := context.WithCancel(gctx)
 	defer stopScan()
@@ -337,9 +333,9 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *parts) error {
 		return nil
 	})
 	g.Go(func() error { return n.serveHTTP(p.http, ln) })
-	if p.operatorsAt != nil {
-		g.Go(func() error { return n.serveHTTP(p.operators, p.operatorsAt) })
-		n.log.Info().Str("url", n.url(p.operatorsAt)).Msg("serving operators")
+	if p.operatorListener != nil {
+		g.Go(func() error { return n.serveHTTP(p.operatorServer, p.operatorListener) })
+		n.log.Info().Str("url", n.url(p.operatorListener)).Msg("serving operators")
 	}
 	g.Go(func() error { return watchEngine(gctx, p.engine) })
 	g.Go(func() error {
@@ -356,14 +352,14 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *parts) error {
 			return nil
 		})
 	}
-	memberCtx, stopMembers := context.WithCancel(context.WithoutCancel(ctx)) // the drain needs it
+	memberCtx, stopMembers := context.WithCancel(context.WithoutCancel(ctx)) // heartbeats continue during the drain
 	defer stopMembers()
-	g.Go(func() error { return p.record.Run(memberCtx) }) // until the drain has answered the last command
+	g.Go(func() error { return p.record.Run(memberCtx) }) // runs until the last command has completed
 	g.Go(func() error { return p.callers.Run(gctx) })
 	url := n.url(ln)
 	if p.members != nil {
 		g.Go(func() error {
-			if err := p.members.Run(memberCtx, n.advertised(url)); err != nil {
+			if err := p.members.Run(memberCtx, n.advertisedURL(url)); err != nil {
 				return fmt.Errorf("node members: %w", err)
 			}
 			return nil
@@ -371,14 +367,13 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *parts) error {
 	}
 	g.Go(func() error {
 		<-gctx.Done()
-		// A part has failed, rather than the caller asked for the end. Whoever
-		// reads the log must not have to wait for the drain to see why.
+		// If a component failed, log the cause now rather than after the drain.
 		if cause := context.Cause(gctx); !errors.Is(cause, context.Cause(ctx)) {
 			n.log.Error().Err(cause).Msg("failed")
 		}
 		return n.drain(ctx, stopScan, stopMembers, p)
 	})
-	n.warnOpen()
+	n.warnIfUnauthenticated()
 	n.log.Info().Str("url", url).Str("store", n.cfg.Store).Str("node_id", n.cfg.NodeID).Str("version", n.deps.Version).Msg("serving")
 	if n.deps.OnReady != nil {
 		n.deps.OnReady(url)
@@ -388,13 +383,13 @@ func (n *Node) serve(ctx context.Context, ln net.Listener, p *parts) error {
 	return err
 }
 
-// drain ends the node in order: not ready, its buckets with the other nodes, no new commands, no new
-// connections, every accepted command answered.
-func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFunc, p *parts) error {
+// drain shuts down in order: it fails readiness, hands over buckets, stops accepting commands and connections, and
+// finishes the accepted commands.
+func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFunc, p *components) error {
 	n.draining.Store(true)
 	n.log.Info().Int64("pending_commands", p.exec.Stats().Pending).Dur("timeout_ms", n.cfg.Shutdown.Timeout).Msg("draining")
-	if ctx.Err() != nil { // asked to end, not failed
-		n.announce(context.WithoutCancel(ctx), p)
+	if ctx.Err() != nil { // a requested shutdown, not a failure
+		n.announceShutdown(context.WithoutCancel(ctx), p)
 	}
 	close(n.leaving)
 	stopScan()
@@ -409,14 +404,14 @@ func (n *Node) drain(ctx context.Context, stopScan, stopMembers context.CancelFu
 	}
 	stopMembers()
 	n.leave(ctx, p)
-	if p.operators != nil { // it has told until now that the node drains
-		err = errors.Join(err, p.operators.Close())
+	if p.operatorServer != nil { // kept open until now to report the drain
+		err = errors.Join(err, p.operatorServer.Close())
 	}
 	return err
 }
 
-// announce lets load balancers and the other nodes know that this one ends.
-func (n *Node) announce(ctx context.Context, p *parts) {
+// announceShutdown gives load balancers and peers time to stop sending to this node.
+func (n *Node) announceShutdown(ctx context.Context, p *components) {
 	var wg sync.WaitGroup
 	wg.Go(func() { n.pause(n.cfg.Shutdown.Delay) })
 	if p.peers != nil {

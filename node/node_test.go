@@ -27,14 +27,14 @@ import (
 
 func TestMain(m *testing.M) { testengine.Main(m) }
 
-// patience bounds every wait of the tests.
-const patience = 2 * time.Minute
+// waitTimeout bounds every wait in the tests.
+const waitTimeout = 2 * time.Minute
 
 func testConfig() Config {
 	cfg := DefaultConfig()
 	cfg.Listen, cfg.NodeID = "127.0.0.1:0", "test"
 	cfg.Expiry.Interval = 20 * time.Millisecond
-	cfg.Shutdown.Timeout = time.Minute // a drain that is slow is no fault
+	cfg.Shutdown.Timeout = time.Minute // a slow drain must not fail the test
 	return cfg
 }
 
@@ -71,20 +71,20 @@ func start(t testing.TB, n *Node, run func(context.Context) error) *running {
 	case err := <-r.done:
 		r.done <- err
 		t.Fatalf("node ended: %v", err)
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("node did not start")
 	}
 	return r
 }
 
-// ended waits for the node's end.
+// ended waits for Run to return.
 func (r *running) ended(t *testing.T) error {
 	t.Helper()
 	select {
 	case err := <-r.done:
 		r.done <- err
 		return err
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("node did not end")
 		return nil
 	}
@@ -104,15 +104,15 @@ func get(t *testing.T, url string) (int, string) {
 	return res.StatusCode, string(raw)
 }
 
-// until looks at a condition again and again.
+// until polls until ok returns true.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for: %s", patience, what)
+			t.Fatalf("waited %s for: %s", waitTimeout, what)
 		}
 		<-tick.C
 	}
@@ -139,7 +139,7 @@ func TestServes(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := start(t, n, nil)
-	c := client.New(r.url, client.WithAttemptTimeout(patience))
+	c := client.New(r.url, client.WithAttemptTimeout(waitTimeout))
 	defer c.Close()
 	fund(t, c, 4)
 	if err := reserve(t.Context(), c, "o1", time.Hour); err != nil {
@@ -148,7 +148,7 @@ func TestServes(t *testing.T) {
 	if err := reserve(t.Context(), c, "o1", time.Hour); err != nil {
 		t.Fatal(err)
 	}
-	g := client.New(r.url, client.WithProtocol(client.ProtocolGRPC), client.WithAttemptTimeout(patience)) // HTTP/2 without TLS
+	g := client.New(r.url, client.WithProtocol(client.ProtocolGRPC), client.WithAttemptTimeout(waitTimeout)) // HTTP/2 without TLS
 	defer g.Close()
 	if err := reserve(t.Context(), g, "o2", time.Millisecond); err != nil {
 		t.Fatal(err)
@@ -164,7 +164,7 @@ func TestServes(t *testing.T) {
 			t.Errorf("%s: %d %q", path, code, body)
 		}
 	}
-	// The reservation is seen expired before the scanner has its answer.
+	// The reservation shows as expired before the scanner receives the reply.
 	until(t, "the scanner to have its answer", func() bool {
 		_, body := get(t, r.url+"/metrics")
 		return strings.Contains(body, "coffer_expired_total 1") && strings.Contains(body, "coffer_queue_depth 0")
@@ -192,8 +192,7 @@ func TestServes(t *testing.T) {
 	}
 }
 
-// A scanner that is stuck is seen from outside: the oldest overdue rises and
-// readiness fails, while the node lives.
+// A stuck scanner raises the oldest-overdue metric and fails readiness, but not liveness.
 func TestScannerStops(t *testing.T) {
 	cfg := testConfig()
 	cfg.Expiry.StallAfter = 200 * time.Millisecond
@@ -255,7 +254,7 @@ func (f executorFunc) DoAll(ctx context.Context, cmds []ledger.Command) []ledger
 	return make([]ledger.Reply, len(cmds))
 }
 
-// While it drains, a node that is asked says so, and ends without error.
+// A draining node reports that it is draining, and exits without error.
 func TestDrainDelay(t *testing.T) {
 	cfg := testConfig()
 	cfg.Shutdown.Delay = 300 * time.Millisecond
@@ -263,7 +262,7 @@ func TestDrainDelay(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	over := make(chan struct{}) // ends the delay, which is too short for a slow machine
+	over := make(chan struct{}) // ends the delay explicitly, since a fixed one is too short on slow machines
 	end := sync.OnceFunc(func() { close(over) })
 	n.pause = func(d time.Duration) {
 		if d != cfg.Shutdown.Delay {
@@ -273,7 +272,7 @@ func TestDrainDelay(t *testing.T) {
 	}
 	r := start(t, n, nil)
 	t.Cleanup(end)
-	c := client.New(r.url, client.WithMaxAttempts(1), client.WithAttemptTimeout(patience))
+	c := client.New(r.url, client.WithMaxAttempts(1), client.WithAttemptTimeout(waitTimeout))
 	defer c.Close()
 	fund(t, c, 1)
 	r.stop()
@@ -288,7 +287,7 @@ func TestDrainDelay(t *testing.T) {
 	if err := r.ended(t); err != nil {
 		t.Error(err)
 	}
-	// On a new connection: of an old one the client cannot tell when it ended.
+	// Use a new connection: on an old one the client cannot know when it was closed.
 	late := client.New(r.url, client.WithMaxAttempts(1))
 	defer late.Close()
 	if err := reserve(t.Context(), late, "o2", time.Hour); err == nil || errors.Is(err, client.ErrOutcomeUnknown) {
@@ -328,7 +327,7 @@ func TestStartFaults(t *testing.T) {
 	}
 }
 
-// While the store opens nobody waits at the address: it is taken afterwards.
+// The node listens only after the store is open.
 func TestListensOnceTheStoreIsOpen(t *testing.T) {
 	// An address that no other test or connection of this machine uses.
 	free, err := net.Listen("tcp", "127.83.71.5:0")

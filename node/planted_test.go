@@ -17,19 +17,19 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 )
 
-// planted is what is known of a difference that was made on purpose.
+// planted describes a deliberately injected discrepancy.
 type planted struct {
 	order, budget string
 	amount        int64
 }
 
-// sower fills a ledger with orders. Most agree with what is said of them; the others are in want, by the id of their case.
-type sower struct {
+// seeder fills a ledger with orders. Most match the external records; the others are listed in want by case id.
+type seeder struct {
 	*office
 	spring ledger.BudgetID
-	// right are the balances that budgets have once all that can be mended is mended.
+	// right holds the expected balances after all possible repairs.
 	right map[string]*ledger.Balances
-	// steps of all orders are made in turn: what they do first, what they do second, …
+	// steps groups the orders' actions by position, so that all first steps run before all second steps.
 	steps [6]struct {
 		cmds []ledger.Command
 		do   []func()
@@ -37,8 +37,8 @@ type sower struct {
 	want map[string]planted
 }
 
-// made is a command of an operator on a server that asks for no approval yet.
-func (s *sower) made(cmds ...ledger.Command) {
+// made runs operator commands before any approval rules exist.
+func (s *seeder) made(cmds ...ledger.Command) {
 	s.Helper()
 	for i, r := range s.exec.DoAll(context.Background(), cmds) {
 		if r.Err != nil {
@@ -47,7 +47,7 @@ func (s *sower) made(cmds ...ledger.Command) {
 	}
 }
 
-func (s *sower) funded(name string, buckets int, amount int64) ledger.BudgetID {
+func (s *seeder) funded(name string, buckets int, amount int64) ledger.BudgetID {
 	id := ledger.BudgetID{Tenant: "default", Key: name}
 	s.made(ledger.Command{Op: ledger.OpCreate, Budget: id, Currency: "BRL", Buckets: buckets})
 	s.made(ledger.Command{Op: ledger.OpFund, Budget: id, Amount: amount, Currency: "BRL", ID: "fund " + name})
@@ -55,19 +55,19 @@ func (s *sower) funded(name string, buckets int, amount int64) ledger.BudgetID {
 	return id
 }
 
-// ends says what an order comes to once it agrees with what is said of it.
-func (s *sower) ends(held, spent, refunded int64) {
+// ends records an order's expected amounts after repair.
+func (s *seeder) ends(held, spent, refunded int64) {
 	b := s.right[s.spring.Key]
 	b.Reserved, b.Committed, b.Reversed = b.Reserved+held, b.Committed+spent, b.Reversed+refunded
 	b.Available -= held + spent - refunded
 }
 
-func (s *sower) plant(kind casefile.Kind, subject string, p planted) {
+func (s *seeder) plant(kind casefile.Kind, subject string, p planted) {
 	s.want[kind.String()+"/"+subject] = p
 }
 
-// command has something done to a benefit of an order.
-func (s *sower) command(at int, op ledger.Op, order, benefit, id string, amount int64, more ...func(*ledger.Command)) {
+// command schedules a command on one benefit of an order.
+func (s *seeder) command(at int, op ledger.Op, order, benefit, id string, amount int64, more ...func(*ledger.Command)) {
 	c := ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: "default", Order: order, Benefit: benefit}, ID: id, Amount: amount}
 	if op == ledger.OpReserve {
 		c.Budget, c.Currency, c.TTL = s.spring, "BRL", 2*time.Hour
@@ -78,8 +78,8 @@ func (s *sower) command(at int, op ledger.Op, order, benefit, id string, amount 
 	s.steps[at].cmds = append(s.steps[at].cmds, c)
 }
 
-// pays makes a payment of 100.00 with an outcome; 0: it stays under way.
-func (s *sower) pays(at int, order, id string, results ...payment.Result) {
+// pays schedules a payment of 100.00 with the given results; 0 leaves it in progress.
+func (s *seeder) pays(at int, order, id string, results ...payment.Result) {
 	s.steps[at].do = append(s.steps[at].do, func() {
 		r := payment.Request{Tenant: "default", ID: id, Order: order, Amount: 10_000, Currency: "BRL", Channel: "acme"}.Normalize()
 		if _, err := s.store.Jobs.StartPayment(context.Background(), r); err != nil {
@@ -91,14 +91,14 @@ func (s *sower) pays(at int, order, id string, results ...payment.Result) {
 	})
 }
 
-func (s *sower) reports(id string, r payment.Report) {
+func (s *seeder) reports(id string, r payment.Report) {
 	if _, err := s.store.Jobs.ReportPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: id}, r); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
 }
 
-// refunds gives money back, with a part of a benefit.
-func (s *sower) refunds(at int, order, id string, amount int64) {
+// refunds schedules a payment refund that includes part of a benefit.
+func (s *seeder) refunds(at int, order, id string, amount int64) {
 	s.steps[at].do = append(s.steps[at].do, func() {
 		r := payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
 		if _, err := s.store.Jobs.RefundPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: id}, r); err != nil {
@@ -108,44 +108,44 @@ func (s *sower) refunds(at int, order, id string, amount int64) {
 	})
 }
 
-// healthy are orders that agree with what is said of them, though some look as if they did not.
-var healthy = []func(s *sower, o string, amount int64){
-	func(s *sower, o string, amount int64) { // nobody speaks of it
+// healthy lists consistent orders, some of which resemble discrepancies.
+var healthy = []func(s *seeder, o string, amount int64){
+	func(s *seeder, o string, amount int64) { // no external record mentions the order
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.command(2, ledger.OpCommit, o, "a", "", 0)
 		s.ends(0, amount, 0)
 	},
-	func(s *sower, o string, amount int64) {
+	func(s *seeder, o string, amount int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
 		s.ends(0, amount, 0)
 	},
-	func(s *sower, o string, amount int64) { // two vouchers of one amount
+	func(s *seeder, o string, amount int64) { // two vouchers of the same amount
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.command(0, ledger.OpReserve, o, "b", "", amount)
 		s.command(2, ledger.OpCommit, o, "a", "", 0)
 		s.command(2, ledger.OpCommit, o, "b", "", 0)
 		s.ends(0, 2*amount, 0)
 	},
-	func(s *sower, o string, amount int64) { // a voucher was taken out of the cart
+	func(s *seeder, o string, amount int64) { // a voucher was taken out of the cart
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.command(1, ledger.OpRelease, o, "a", "", 0)
 		s.pays(2, o, "p-"+o, payment.SaysSucceeded)
 	},
-	func(s *sower, o string, amount int64) { // the second payment succeeded
+	func(s *seeder, o string, amount int64) { // the second payment succeeded
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.pays(1, o, "p-"+o, payment.SaysFailed)
 		s.pays(2, o, "q-"+o, payment.SaysSucceeded)
 		s.command(3, ledger.OpCommit, o, "a", "q-"+o, 0)
 		s.ends(0, amount, 0)
 	},
-	func(s *sower, o string, amount int64) { // nobody knows yet
+	func(s *seeder, o string, amount int64) { // the outcome is still unknown
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.pays(1, o, "p-"+o, payment.SaysUnknown)
 		s.ends(amount, 0, 0)
 	},
-	func(s *sower, o string, amount int64) {
+	func(s *seeder, o string, amount int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
@@ -155,22 +155,22 @@ var healthy = []func(s *sower, o string, amount int64){
 	},
 }
 
-// sick are orders with one difference each.
-var sick = map[casefile.Kind]func(s *sower, o string, amount int64) (benefit string, stake int64){
-	casefile.PaidNotCommitted: func(s *sower, o string, amount int64) (string, int64) {
+// faultyOrders lists orders with one discrepancy each.
+var faultyOrders = map[casefile.Kind]func(s *seeder, o string, amount int64) (benefit string, stake int64){
+	casefile.PaidNotCommitted: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
 		s.ends(0, amount, 0)
 		return "a", amount
 	},
-	casefile.CommittedNotPaid: func(s *sower, o string, amount int64) (string, int64) {
+	casefile.CommittedNotPaid: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.pays(1, o, "p-"+o, payment.SaysFailed)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
 		s.ends(0, amount, amount)
 		return "a", amount
 	},
-	casefile.HeldTwice: func(s *sower, o string, amount int64) (string, int64) {
+	casefile.HeldTwice: func(s *seeder, o string, amount int64) (string, int64) {
 		quote := func(c *ledger.Command) {
 			c.Quote = &ledger.Quote{ID: "q-" + o, Lines: []ledger.QuoteLine{{ID: "hat", Quantity: 1, Amount: amount}}}
 		}
@@ -181,12 +181,12 @@ var sick = map[casefile.Kind]func(s *sower, o string, amount int64) (benefit str
 		s.ends(0, 2*amount, amount)
 		return "b", amount
 	},
-	casefile.OrphanHold: func(s *sower, o string, amount int64) (string, int64) {
+	casefile.OrphanHold: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount)
 		s.pays(1, o, "p-"+o, payment.SaysFailed)
 		return "a", amount
 	},
-	casefile.RefundNotReversed: func(s *sower, o string, amount int64) (string, int64) {
+	casefile.RefundNotReversed: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount+7)
 		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
@@ -194,7 +194,7 @@ var sick = map[casefile.Kind]func(s *sower, o string, amount int64) (benefit str
 		s.ends(0, amount+7, amount)
 		return "a", amount
 	},
-	casefile.ReversedNotRefunded: func(s *sower, o string, amount int64) (string, int64) {
+	casefile.ReversedNotRefunded: func(s *seeder, o string, amount int64) (string, int64) {
 		s.command(0, ledger.OpReserve, o, "a", "", amount+7)
 		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
 		s.command(2, ledger.OpCommit, o, "a", "p-"+o, 0)
@@ -204,11 +204,11 @@ var sick = map[casefile.Kind]func(s *sower, o string, amount int64) (benefit str
 	},
 }
 
-// payments with one difference each, which the payments themselves know.
-var doubted = map[casefile.Kind]func(s *sower, o string){
-	casefile.PaidAfterAll: func(s *sower, o string) { s.pays(1, o, "p-"+o, payment.SaysFailed, payment.SaysSucceeded) },
-	casefile.StateDiffers: func(s *sower, o string) { s.pays(1, o, "p-"+o, payment.SaysSucceeded, payment.SaysFailed) },
-	casefile.MissingThere: func(s *sower, o string) {
+// faultyPayments lists payments with one discrepancy each, detected by the payment service itself.
+var faultyPayments = map[casefile.Kind]func(s *seeder, o string){
+	casefile.PaidAfterAll: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.SaysFailed, payment.SaysSucceeded) },
+	casefile.StateDiffers: func(s *seeder, o string) { s.pays(1, o, "p-"+o, payment.SaysSucceeded, payment.SaysFailed) },
+	casefile.MissingThere: func(s *seeder, o string) {
 		s.pays(1, o, "p-"+o, payment.SaysSucceeded)
 		s.steps[2].do = append(s.steps[2].do, func() {
 			if _, err := s.store.Jobs.MissPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: "p-" + o}); err != nil {
@@ -218,8 +218,8 @@ var doubted = map[casefile.Kind]func(s *sower, o string){
 	},
 }
 
-// sow makes the steps of all orders, some time apart.
-func (s *sower) sow() {
+// seed runs the steps of all orders, advancing the clock in between.
+func (s *seeder) seed() {
 	s.Helper()
 	for i := range s.steps {
 		for _, do := range s.steps[i].do {
@@ -232,8 +232,8 @@ func (s *sower) sow() {
 	}
 }
 
-// corrupt changes what is stored of budgets: one difference in each.
-func (s *sower) corrupt(n int) {
+// corrupt modifies the stored rows of n budgets, with one discrepancy in each.
+func (s *seeder) corrupt(n int) {
 	s.Helper()
 	pointers := map[ledger.BucketID][]kv.KeyValue{}
 	kinds := []casefile.Kind{casefile.BalanceDrift, casefile.ChainBreak, casefile.EventGap}
@@ -265,13 +265,13 @@ func (s *sower) corrupt(n int) {
 			row.Funded += stake
 			row.Available += stake
 			s.store.Set(s.store.Keys.Bucket(at), schema.EncodeBucket(&row))
-			s.right[id.Key].Funded += stake // nobody can mend that
+			s.right[id.Key].Funded += stake // cannot be repaired
 			s.right[id.Key].Available += stake
 		case kind == casefile.ChainBreak: // the last entry is gone
 			blocks := s.store.Rows(s.store.Keys.Table(schema.TableBlock).Bucket(at).All())
 			s.store.Drop(blocks[len(blocks)-1].Key)
 			stake = int64(i + 3)
-		case kind == casefile.EventGap: // of the first reserve
+		case kind == casefile.EventGap: // the event of the first reserve
 			s.store.Drop(pointers[at][2].Key)
 			subject += "/3"
 		}
@@ -279,27 +279,27 @@ func (s *sower) corrupt(n int) {
 	}
 }
 
-// plantAll makes differences of all kinds among a hundred times as many orders, and lets them rest.
-func (s *sower) plantAll(differences int) {
+// plantAll injects discrepancies of all kinds among a hundred times as many orders, and waits out the grace period.
+func (s *seeder) plantAll(differences int) {
 	s.Helper()
 	s.spring = s.funded("spring", 4, 1<<40)
 	for i := range 99 * differences {
 		healthy[i%len(healthy)](s, fmt.Sprint("h", i), int64(i+1))
 	}
-	kinds := len(sick) + len(doubted) + 3
+	kinds := len(faultyOrders) + len(faultyPayments) + 3
 	for i := range differences / kinds {
-		for kind, sow := range sick {
+		for kind, sow := range faultyOrders {
 			o := fmt.Sprint(kind, i)
 			benefit, stake := sow(s, o, int64(i+1))
 			s.plant(kind, o+"/"+benefit, planted{o, "spring", stake})
 		}
-		for kind, sow := range doubted {
+		for kind, sow := range faultyPayments {
 			o := fmt.Sprint(kind, i)
 			sow(s, o)
 			s.plant(kind, "p-"+o, planted{o, "", 10_000})
 		}
 	}
-	s.sow()
+	s.seed()
 	s.corrupt(differences - len(s.want))
 	s.store.Clock.Advance(scan.DefaultReconcileConfig().Grace)
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// flawed is an engine that cannot read a file.
-type flawed struct{ faults chan error }
+// unreadableEngine is an engine that cannot read a file.
+type unreadableEngine struct{ faults chan error }
 
-func (f flawed) ReadFaults() <-chan error { return f.faults }
+func (f unreadableEngine) ReadFaults() <-chan error { return f.faults }
 
-// What a disk does not give is in the log, with the file, and not each time.
+// Disk read errors are logged with the file name, and rate-limited.
 func TestReadFaultsAreLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		ctx, cancel := context.WithCancel(t.Context())
-		e := flawed{make(chan error, 1)}
+		e := unreadableEngine{make(chan error, 1)}
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -37,14 +37,14 @@ func TestReadFaultsAreLogged(t *testing.T) {
 		for range 100 {
 			tell("read 000012.sst: input/output error")
 		}
-		time.Sleep(readFaultsPause)
+		time.Sleep(readFaultLogInterval)
 		synctest.Wait()
 		cancel()
 		<-ended
-		const line = `{"level":"error","error":"read 000012.sst: input/output error","message":"the disk does not give a file of the store; what needs it is refused with UNAVAILABLE until it does: look at the disk"}` + "\n"
-		if log.String() != line+line { // of the first, and of one while it paused
+		const line = `{"level":"error","error":"read 000012.sst: input/output error","message":"cannot read a store file; requests that need it are rejected with UNAVAILABLE: check the disk"}` + "\n"
+		if log.String() != line+line { // the first error, and one from during the pause
 			t.Errorf("log %s\nwant twice %s", &log, line)
 		}
-		logReadFaults(t.Context(), zerolog.New(&log), struct{}{}) // an engine that tells of none
+		logReadFaults(t.Context(), zerolog.New(&log), struct{}{}) // an engine without ReadFaults
 	})
 }

@@ -14,12 +14,11 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// Regions says how this node works with other regions. Which there are is in the store (coffer region add).
+// Regions configures calls to other regions. The list of regions is kept in the store (coffer region add).
 type Regions struct {
-	// Tokens is a directory with a file for each other region that holds the token to show there.
+	// Tokens is a directory with one token file per remote region.
 	Tokens string `yaml:"tokens"`
-	// CAFile holds the certificates of the authority that has signed those of the other regions. This node shows them
-	// its own certificate then.
+	// CAFile holds the CA certificates for other regions. If set, this node presents its own certificate to them.
 	CAFile string `yaml:"ca_file"`
 	// Interval, Floor and Slack are those of scan.SharesConfig.
 	Interval time.Duration `yaml:"interval"`
@@ -36,36 +35,36 @@ func (r Regions) shares() scan.SharesConfig {
 	return scan.SharesConfig{Interval: r.Interval, Sizing: region.Sizing{Floor: r.Floor, Slack: r.Slack}}
 }
 
-func (c Config) validateRegions(f *mistakes) {
-	f.within("regions", c.Regions.shares().Validate())
+func (c Config) validateRegions(f *configErrors) {
+	f.addSection("regions", c.Regions.shares().Validate())
 	if c.Regions.CAFile != "" && !c.TLS.On() {
-		f.add("regions.ca_file", c.Regions.CAFile, "none without tls.cert_file and tls.key_file")
+		f.add("regions.ca_file", c.Regions.CAFile, "empty unless tls.cert_file and tls.key_file are set")
 	}
 }
 
-// neighbours makes the loops that look after budgets which other regions have shares of.
-func (n *Node) neighbours(p *parts, exec rpc.Executor) (err error) {
+// newRegionScanners creates the scanners for budgets that are shared with other regions.
+func (n *Node) newRegionScanners(p *components, exec rpc.Executor) (err error) {
 	var t *tls.Config
 	if n.cfg.Regions.CAFile != "" {
 		if t, err = n.cfg.TLS.load(n.log); err != nil {
 			return err
 		}
-		if t.RootCAs, err = authorityIn("regions.ca_file", n.cfg.Regions.CAFile); err != nil {
+		if t.RootCAs, err = loadCertPool("regions.ca_file", n.cfg.Regions.CAFile); err != nil {
 			return err
 		}
 	}
 	others := regions.New(n.cfg.Regions.Tokens, t, n.cfg.Insecure)
 	others.Dial = n.deps.Dial
 	log := n.log.With().Str("part", "regions").Logger()
-	if p.sends, err = scan.NewTransfers(n.cfg.Work, p.ledger.Jobs, p.ledger.Regions, others, log); err != nil {
+	if p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Jobs, p.ledger.Regions, others, log); err != nil {
 		return err
 	}
 	p.shares, err = scan.NewShares(n.cfg.Regions.shares(), p.ledger, p.ledger.Regions, others, exec, log)
 	return err
 }
 
-// authorityIn reads the certificates of the authority that a setting names.
-func authorityIn(setting, file string) (*x509.CertPool, error) {
+// loadCertPool reads CA certificates from file. Errors name the setting.
+func loadCertPool(setting, file string) (*x509.CertPool, error) {
 	raw, err := os.ReadFile(file)
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", setting, err)

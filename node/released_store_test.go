@@ -81,7 +81,7 @@ func openReleased(t *testing.T, version string) release {
 	}
 	w := storyWorld(t, engine, dir)
 	w.store.Clock.Advance(storyEnd + time.Second)
-	if err := w.store.AdoptCases(t.Context()); err != nil { // as a leader does first
+	if err := w.store.AdoptCases(t.Context()); err != nil { // as a new leader would
 		t.Fatal(err)
 	}
 	return w
@@ -107,7 +107,7 @@ func (w release) finishOrders() {
 	}
 	w.refused(lastError(w.client.Reserve(ctx, reserve("SPRING", "held", 501))), ledger.IdempotencyConflict)
 	w.refused(lastError(w.client.Reserve(ctx, reserve("SPRING", "cancelled", 1))), ledger.CancelledBeforeReserve)
-	w.fund("SPRING", 100000) // a repeat
+	w.fund("SPRING", 100000) // a duplicate
 	w.ok(w.client.Commit(ctx, commit("held")))
 	w.ok(w.client.Reverse(ctx, &cofferv1.ReverseRequest{
 		OrderId: "quoted", BenefitKey: "coupon:A", RefundId: "r-2", Lines: []*cofferv1.RefundLine{{LineId: "shoes", Quantity: 1}},
@@ -129,7 +129,7 @@ func (w release) finishOrders() {
 	}
 }
 
-// pass runs the scanner of facts, jobs and sagas.
+// pass runs the scanner for facts, tasks and sagas.
 func (w release) pass(after time.Duration) {
 	w.Helper()
 	w.store.Clock.Advance(after)
@@ -140,7 +140,7 @@ func (w release) finishFacts() {
 	w.expect("FACTS", 10000, 9700, 300, 0, 0)
 	w.pass(time.Minute) // applies the fact that was only stored
 	w.expect("FACTS", 10000, 9700, 200, 100, 0)
-	w.tell(says(paid, "refund-first", "p-1"))
+	w.submit(says(paid, "refund-first", "p-1"))
 	w.expect("FACTS", 10000, 9750, 0, 300, 50)
 	w.ok(w.client.Reserve(w.Context(), reserve("FACTS", "paid-first", 400)))
 	w.pass(time.Minute)
@@ -154,7 +154,7 @@ func (w release) finishFacts() {
 
 func (w release) finishWork() {
 	ctx := w.Context()
-	w.pass(0) // the lease of "leased" has run out
+	w.pass(0) // the lease of task "leased" has expired
 	w.must(w.client.ReplayDeadLetter(ctx, "mail", "dead"))
 	w.store.Clock.Advance(time.Minute)
 	jobs, err := w.client.Lease(ctx, &cofferv1.LeaseRequest{Queue: "mail", Worker: "w-1", MaxJobs: 10})
@@ -197,10 +197,10 @@ func (w release) finishPayments() {
 	w.expect("PAY", 10000, 6900, 700, 2400, 0) // a pass has applied the fact of "unapplied"
 	w.expire(20 * time.Minute)                 // the open payments keep their holds
 	w.expect("PAY", 10000, 6900, 700, 2400, 0)
-	w.hears("pending", "", succeeded)
-	w.hears("unknown", "", succeeded)
-	w.hears("lost", "", failed)
-	w.hears("settled", "r-1", succeeded)
+	w.report("pending", "", succeeded)
+	w.report("unknown", "", succeeded)
+	w.report("lost", "", failed)
+	w.report("settled", "r-1", succeeded)
 	w.expect("PAY", 10000, 7600, 0, 2700, 300)
 }
 

@@ -42,16 +42,18 @@ const (
 	parkedKey = "t1/reservations/quoted/coupon:A"
 )
 
-// rowKinds are the kinds of rows that the story must leave: tables, with the sub-table where there is one (see schema/keys*.go).
+// rowKinds lists the tables and sub-tables that the story must populate (see schema/keys*.go).
 const rowKinds = `A B C D E E1 F F0 F1 G0 G1 G2 G3 H0 H1 I J J0 K L M N O P Q0 Q1 Q2 R S T0 T1 T2 T3 U V0 V1 W0 W1 W2 W3 W4 W5 W6 W7 W8 W9
 	X Y0 Y1 Z0 Z1 Z2 Z3 a a0 a1 c e0 e1 e2 f0 f1 f2 f3 f4 f5 g g0 g1 l l1 l2 l3 m0 m1 m2 m3 m4 m5 m6 m7 p r0 r1 r2 r3 s v0 v1 v2 v3 v4`
 
-// The story leaves a store with every kind of row, and with work in flight. With COFFER_TEST_SNAPSHOT=VERSION the test keeps it
-// as that release's store. The store of 0.1.0 has the parts that this release had: orders, facts, work, events and nodes.
+// The story is a fixed workload that leaves every kind of row, and work in flight. COFFER_TEST_SNAPSHOT=VERSION saves
+// the result as that release's store. The 0.1.0 store has only that release's features: orders, facts, work, events
+// and nodes.
 func TestReleasedStory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	// The engine's clock gives the stamps of events. Those that a later test adds must be higher, whatever its machine's date.
+	// Event stamps come from the engine's clock. Fix it, so that stamps added by later tests are higher regardless of
+	// the date.
 	engine, err := embedded.Open(embedded.Options{Dir: "store", FS: vfs.NewMem(), Clock: func() time.Time { return time.Unix(1, 0) }})
 	if err != nil {
 		t.Fatal(err)
@@ -72,7 +74,7 @@ func TestReleasedStory(t *testing.T) {
 		t.Errorf("the story ends after %s, want %s", at, storyEnd)
 	}
 	var rows []kv.KeyValue
-	w.must(w.store.Auditor().Audit(t.Context(), func(string, uint64) { // an audit has a row of its own while it runs
+	w.must(w.store.Auditor().Audit(t.Context(), func(string, uint64) { // a running audit has its own row
 		if rows == nil {
 			rows = w.store.Rows(schema.Key(storyPrefix).All())
 		}
@@ -91,14 +93,14 @@ func TestReleasedStory(t *testing.T) {
 	}
 	if version := os.Getenv("COFFER_TEST_SNAPSHOT"); version != "" {
 		w.must(nil, os.WriteFile(filepath.Join(dir, "rows.txt"), text, 0o600))
-		w.must(nil, os.CopyFS(filepath.Join(releasedStores, version), os.DirFS(dir))) // it overwrites nothing
+		w.must(nil, os.CopyFS(filepath.Join(releasedStores, version), os.DirFS(dir))) // CopyFS never overwrites
 	}
 }
 
-// isKind reports whether a key is of a table, and whether the first number in it is that of a sub-table, if kind has one.
+// isKind reports whether key belongs to kind's table and, if kind names one, its sub-table.
 func isKind(key []byte, kind string) bool {
 	rest := key[3:]
-	for len(rest) > 0 && rest[0] == 0x02 { // a string
+	for len(rest) > 0 && rest[0] == 0x02 { // skip string elements
 		rest = rest[slices.Index(rest, 0)+1:]
 	}
 	if len(kind) == 1 || key[1] != kind[0] {
@@ -150,7 +152,7 @@ func (w release) storyOfArchive() {
 	w.store.Clock.Advance(storyEnd - time.Hour)
 	w.must(w.store.Archiver().Steady(ctx, time.Hour))
 	w.store.Leave("OLD", 24*time.Hour)
-	_, _, err = w.store.Archiver().Sweep(ctx, nil, func(*ledger.Budget) time.Time { return w.store.Now() }) // finds the refused order
+	_, _, err = w.store.Archiver().Sweep(ctx, nil, func(*ledger.Budget) time.Time { return w.store.Now() }) // finds the rejected order
 	w.must(nil, err)
 
 	w.budget("CLOCK", 1, 2, nil)
@@ -182,7 +184,7 @@ func (w release) storyOfOrders() {
 	w.expire(5 * time.Second)
 	w.refused(lastError(w.client.Commit(ctx, commit("late"))), ledger.LateCommitCase)
 
-	w.purse(nil)
+	w.createWallet(nil)
 	w.give("invoice-1", 100, 1000*time.Hour, 1)
 	w.ok(w.client.Charge(ctx, charge("charged", 30)))
 }
@@ -210,7 +212,7 @@ func (w release) storyOfCampaigns() {
 	w.stopSagas()
 }
 
-// storyOfScanners leaves the rows of what follows the ledger.
+// storyOfScanners writes the rows of the scanners that follow the ledger.
 func (w release) storyOfScanners() {
 	ctx := w.Context()
 	w.store.Clock.Advance(5 * time.Second)
@@ -264,7 +266,7 @@ func (w release) eventsOf(partition uint64, order string) []*event.Event {
 	return slices.DeleteFunc(page.Events, func(e *event.Event) bool { return e.Key() != "t1/reservations/"+order+"/coupon:A" })
 }
 
-// storyOfEvents does what a relay does whose receiver refuses an order's three events. A person skips the first.
+// storyOfEvents simulates a relay whose receiver rejects an order's three events. An operator skips the first.
 func (w release) storyOfEvents() {
 	ctx, id := w.Context(), schema.SinkID{Tenant: "t1", Name: "shop"}
 	hook := &cofferv1.WebhookSink{Url: storyURL, Keys: []*cofferv1.WebhookKey{{Id: "1", Secret: "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz"}}}
@@ -301,7 +303,7 @@ func (w release) storyOfNodes() {
 	w.must(nil, nodes.OpenSession(ctx, [32]byte{1}, schema.Session{Token: "ops", Sum: [32]byte{2}, Ends: w.store.Now().Add(time.Hour)}))
 }
 
-// storyOfPayments leaves payments in each state. Each has the name of its order.
+// storyOfPayments leaves a payment in each state, named after its order.
 func (w release) storyOfPayments() {
 	ctx := w.Context()
 	w.budget("PAY", 1, 10000, nil)
@@ -311,13 +313,13 @@ func (w release) storyOfPayments() {
 		w.pay(order, order)
 	}
 	for _, id := range []string{"unknown", "lost", "settled"} {
-		w.hears(id, "", unknown)
+		w.report(id, "", unknown)
 	}
-	w.hears("settled", "", succeeded)
+	w.report("settled", "", succeeded)
 	w.must(w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "settled", RefundId: "r-1", AmountMinor: 2000, Lines: []*cofferv1.FactLine{line(300)}}))
 	w.must(w.client.CloseStatement(ctx, &cofferv1.Statement{Channel: "acme", StatementId: "s-1", Name: "march-1.csv", FromDate: "2026-03-01", ToDate: "2026-03-01"}))
 
-	// The customer changes the cart, as the guide says to, and then pays.
+	// The customer changes the cart in the documented way, and then pays.
 	w.budget("CART", 1, 10000, &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
 	ship, second := reserve("CART", "cart", 500), reserve("CART", "cart", 800)
 	ship.BenefitKey, second.Attempt = "ship", 2
@@ -338,7 +340,7 @@ func (w release) storyOfFacts() {
 	w.budget("FACTS", 1, 10000, nil)
 	w.ok(w.client.Reserve(w.Context(), reserve("FACTS", "stored", 100)))
 	w.ok(w.client.Reserve(w.Context(), reserve("FACTS", "refund-first", 200)))
-	w.tell(says(refunded, "refund-first", "r-1", line(50)), says(paid, "paid-first", "p-1", line(400)))
+	w.submit(says(refunded, "refund-first", "r-1", line(50)), says(paid, "paid-first", "p-1", line(400)))
 	stored := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: says(paid, "stored", "p-1").GetEventId()}, Kind: fact.PaymentSucceeded, Order: "stored", Ref: "p-1"}
 	w.must(w.store.Jobs.SubmitFacts(w.Context(), []fact.Fact{stored.Normalize()}, fact.DefaultSchedule()))
 }

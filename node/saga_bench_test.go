@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// BenchmarkSagas compares commands that sagas send with the same sent by hand, in turn: each order is a
-// reserve and a commit. The ratio is that of the median round.
+// BenchmarkSagas alternates between commands sent by sagas and the same commands sent directly. Each order is a
+// reserve and a commit. It reports the ratio of the median round.
 func BenchmarkSagas(b *testing.B) {
 	const orders, callers = 4000, 64
 	n, err := New(testConfig(), testDeps(b, nil))

@@ -15,30 +15,30 @@ import (
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
-// scanners makes the loops that look at payments, at callers, and at budgets and their ledgers.
-func (n *Node) scanners(p *parts, exec rpc.Executor) (err error) {
-	p.pays = payments.New(p.ledger.Jobs, p.facts, exec, asker.New(n.outside(p)), n.log.With().Str("part", "payments").Logger())
-	p.expiry.Keep(p.pays.Keep)
+// newScanners creates the scanners for payments, callers, budgets and ledgers.
+func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
+	p.payments = payments.New(p.ledger.Jobs, p.facts, exec, asker.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
+	p.expiry.Keep(p.payments.Keep)
 	p.callers = scan.NewCallers(exec, p.ledger.Now, n.log.With().Str("part", "callers").Logger())
-	if p.asks, err = scan.NewPayments(n.cfg.Work, p.ledger.Jobs, p.pays.Look, n.log.With().Str("part", "payments").Logger()); err != nil {
+	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Jobs, p.payments.Look, n.log.With().Str("part", "payments").Logger()); err != nil {
 		return err
 	}
-	if p.level, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.nodes, p.ledger, exec, n.log.With().Str("part", "rebalance").Logger()); err != nil {
+	if p.rebalancer, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.liveNodes, p.ledger, exec, n.log.With().Str("part", "rebalance").Logger()); err != nil {
 		return err
 	}
-	if p.proof, err = scan.NewIntegrity(n.cfg.Integrity, p.ledger.Auditor(), p.ledger.Reconciler, exec, n.log.With().Str("part", "integrity").Logger()); err != nil {
+	if p.integrityScanner, err = scan.NewIntegrity(n.cfg.Integrity, p.ledger.Auditor(), p.ledger.Reconciler, exec, n.log.With().Str("part", "integrity").Logger()); err != nil {
 		return err
 	}
-	if p.orders, err = scan.NewReconcile(n.cfg.Reconcile, p.ledger.Reconciler, n.log.With().Str("part", "reconcile").Logger()); err != nil {
+	if p.reconciler, err = scan.NewReconcile(n.cfg.Reconcile, p.ledger.Reconciler, n.log.With().Str("part", "reconcile").Logger()); err != nil {
 		return err
 	}
 	if p.lists, err = scan.NewLists(n.cfg.Lists, p.ledger.Lists, n.log.With().Str("part", "lists").Logger()); err != nil {
 		return err
 	}
-	if err := n.neighbours(p, exec); err != nil {
+	if err := n.newRegionScanners(p, exec); err != nil {
 		return err
 	}
-	if p.spends, err = scan.NewSpending(n.cfg.Spending, p.ledger, exec, n.log.With().Str("part", "spending").Logger()); err != nil {
+	if p.spendingScanner, err = scan.NewSpending(n.cfg.Spending, p.ledger, exec, n.log.With().Str("part", "spending").Logger()); err != nil {
 		return err
 	}
 	by := archiver.Followers{Lists: n.cfg.Lists.Enabled, Reconciler: n.cfg.Reconcile.Enabled}
@@ -53,12 +53,12 @@ func (n *Node) scanners(p *parts, exec rpc.Executor) (err error) {
 }
 
 // scanners lists the loops that the leader runs. Running, readiness and metrics all use this list.
-func (p *parts) scanners() []scan.Scanner {
-	return []scan.Scanner{p.expiry, p.work, p.asks, p.sends, p.shares, p.level, p.proof, p.orders, p.lists, p.spends, p.archive}
+func (p *components) scanners() []scan.Scanner {
+	return []scan.Scanner{p.expiry, p.work, p.paymentScanner, p.transferScanner, p.shares, p.rebalancer, p.integrityScanner, p.reconciler, p.lists, p.spendingScanner, p.archive}
 }
 
-// stalled returns why a scanner that customers wait for is stalled, or nil. Those scanners have a Ready method.
-func (p *parts) stalled() error {
+// stalled returns an error if a customer-facing scanner has stalled. Only those scanners have a Ready method.
+func (p *components) stalled() error {
 	for _, s := range p.scanners() {
 		if s, ok := s.(interface{ Ready() error }); ok {
 			if err := s.Ready(); err != nil {
@@ -70,11 +70,11 @@ func (p *parts) stalled() error {
 }
 
 // lead runs the scanners, while this node leads.
-func (p *parts) lead(ctx context.Context, log zerolog.Logger) error {
+func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		if err := p.ledger.AdoptCases(ctx); err != nil && ctx.Err() == nil {
-			log.Warn().Err(err).Msg("what waited for a person in an earlier version is missing in the list of cases")
+			log.Warn().Err(err).Msg("could not add review items from an earlier version to the list of cases")
 		}
 		return nil
 	})

@@ -25,13 +25,13 @@ func TestFailingScannerShowsInReadinessAndMetrics(t *testing.T) {
 	t.Parallel()
 	fast := scan.DefaultWorkConfig()
 	fast.Interval, fast.StallAfter = 10*time.Millisecond, 20*time.Millisecond
-	for name, breakIt := range map[string]func(*parts) error{
-		"payments": func(p *parts) (err error) {
-			p.asks, err = scan.NewPayments(fast, brokenIndex{}, nil, zerolog.Nop())
+	for name, breakIt := range map[string]func(*components) error{
+		"payments": func(p *components) (err error) {
+			p.paymentScanner, err = scan.NewPayments(fast, brokenIndex{}, nil, zerolog.Nop())
 			return err
 		},
-		"transfers": func(p *parts) (err error) {
-			p.sends, err = scan.NewTransfers(fast, brokenIndex{}, nil, nil, zerolog.Nop())
+		"transfers": func(p *components) (err error) {
+			p.transferScanner, err = scan.NewTransfers(fast, brokenIndex{}, nil, nil, zerolog.Nop())
 			return err
 		},
 	} {

@@ -9,8 +9,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Who reports what a payment channel has refunded is not known. So he may not make use of what somebody else has asked
-// for, and approve alone what he has made of it.
+// The reporter of a channel refund is anonymous, so they must not be able to reuse someone else's approval request
+// and approve the result alone.
 func TestScenarioReportedRefundUnderAnothersRequest(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -18,12 +18,12 @@ func TestScenarioReportedRefundUnderAnothersRequest(t *testing.T) {
 		id := o.waits("assistant", refund("o-1", "r-1", 4000)).GetApprovalId()
 		o.client = o.as("ana")
 		o.pay("p-1", "o-1")
-		o.hears("p-1", "", succeeded)
+		o.report("p-1", "", succeeded)
 		back := &cofferv1.RefundPaymentRequest{PaymentId: "p-1", RefundId: "r-1", Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: 50000}}}
 		if _, err := o.client.RefundPayment(context.Background(), back); err != nil {
 			t.Fatal(err)
 		}
-		o.hears("p-1", "r-1", succeeded)
+		o.report("p-1", "r-1", succeeded)
 		for i, who := range []string{"ana-phone", "ben"} {
 			o.expect("spring", 100000, 50000, 0, 50000, 0)
 			r := o.request(id)
@@ -38,8 +38,8 @@ func TestScenarioReportedRefundUnderAnothersRequest(t *testing.T) {
 	})
 }
 
-// Nobody makes rules that there are too few people for, by himself or with others: all would stand still, and no rule could
-// be changed any more.
+// Rules that need more approvers than exist are rejected, since they would block everything, including changes to the
+// rules.
 func TestScenarioRulesForMorePeopleThanThereAre(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -53,7 +53,7 @@ func TestScenarioRulesForMorePeopleThanThereAre(t *testing.T) {
 	})
 }
 
-// A saga that fails is undone by whoever makes a step fail, and not by whoever has begun it.
+// Compensation of a failed saga is not attributed to the user who started the saga.
 func TestScenarioNobodyHadTheSagaUndone(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -68,7 +68,7 @@ func TestScenarioNobodyHadTheSagaUndone(t *testing.T) {
 	})
 }
 
-// An approval that was given does not count for another amount, nor once the reservation has changed, nor twice.
+// An approval is invalid for another amount, after the reservation has changed, and on second use.
 func TestScenarioGivenApprovalIsVoidAfterAChange(t *testing.T) {
 	t.Parallel()
 	o := openOffice(t)
@@ -99,7 +99,8 @@ func TestScenarioGivenApprovalIsVoidAfterAChange(t *testing.T) {
 	o.audit()
 }
 
-// A rejection ends when something else is asked for. The first amount then waits for people anew, who see the rejection.
+// A request for a different amount ends a rejection. The first amount can then be requested again, and approvers see
+// the earlier rejection.
 func TestScenarioRejectedAmountIsAskedForAgain(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// Whoever may lift a limit, or have the questions about payments answered elsewhere, may spend a budget in other ways. So a
-// rule can ask for another person there, too, and does where the change is written.
+// Raising a limit or redirecting a payment channel is an indirect way to spend a budget, so rules can require
+// approval for both. They are enforced where the change is written.
 func TestScenarioLimitsAndChannelsNeedApproval(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -39,12 +39,12 @@ func TestScenarioLimitsAndChannelsNeedApproval(t *testing.T) {
 		_, err := o.approve("ana-phone", r)
 		o.refused(err, ledger.PermissionDenied)
 		done("ben", r)
-		done("carla", r) // who comes later is told that it is done
+		done("carla", r) // a late approver is told that it is done
 		if res, err := ana.CreateLimit(ctx, once); err != nil || !res.GetReplayed() || res.GetLimit().GetMax() != 1 {
 			t.Errorf("%v, %v", res, err)
 		}
 
-		// Another change of the same limit takes the place of the first, and whoever made it cannot approve it either.
+		// A second change to the same limit replaces the first, and its author cannot approve it either.
 		five, three := int64(5), int64(3)
 		old := waits(ana.UpdateLimit(ctx, &cofferv1.UpdateLimitRequest{Limit: "once", Max: &five}))
 		_, err = o.store.Limits.Update(ctx, "default", "once", limits.Change{Max: &three}, ledger.Caller{Person: "ben"})
@@ -60,7 +60,7 @@ func TestScenarioLimitsAndChannelsNeedApproval(t *testing.T) {
 		}
 		r = waits(nil, ana.DeleteLimit(ctx, "once"))
 		var wg sync.WaitGroup
-		for range 4 { // who is second finds no limit, and is told that it is done
+		for range 4 { // the second caller finds no limit, and is told that it is done
 			wg.Go(func() { done("ben", r) })
 			wg.Go(func() { done("carla", r) })
 		}
@@ -82,8 +82,7 @@ func TestScenarioLimitsAndChannelsNeedApproval(t *testing.T) {
 	})
 }
 
-// Whoever may only propose can ask for all that mends a case, and does none of it, whichever call he takes and although no
-// rule is for it.
+// A propose-only token can request every repair but execute none, through any API and even without a matching rule.
 func TestScenarioAssistantMendsNothingAlone(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -127,7 +126,7 @@ func TestScenarioAssistantMendsNothingAlone(t *testing.T) {
 	})
 }
 
-// A commit of a part that was proposed is approved as that: the rest stays reserved.
+// Approving a proposed partial commit leaves the rest reserved.
 func TestScenarioProposedCommitOfAPart(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -142,7 +141,7 @@ func TestScenarioProposedCommitOfAPart(t *testing.T) {
 	})
 }
 
-// rulesFor are rules that ask for one approval.
+// rulesFor returns rules that require one approval.
 func rulesFor(ops ...string) (rules []*cofferv1.ApprovalRule) {
 	for _, op := range ops {
 		rules = append(rules, &cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation(cofferv1.ApprovalOperation_value["APPROVAL_OPERATION_"+op])})

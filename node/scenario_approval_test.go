@@ -23,14 +23,14 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// office is a world whose callers have names. Refunds above 100.00 need another person there.
+// office is a world with named users, in which refunds above 100.00 need approval.
 type office struct {
 	*world
 	tokens map[string]string
 	known  *access.Set
 }
 
-// people are the tokens of an office, by their ids.
+// people holds an office's tokens by id.
 var people = map[string]struct {
 	person string
 	roles  access.Roles
@@ -49,7 +49,7 @@ func inOffice(t *testing.T, scenario func(o *office)) {
 	})
 }
 
-// openOffice is an office without budgets and rules.
+// openOffice returns an office without budgets or rules.
 func openOffice(t *testing.T) *office {
 	t.Helper()
 	o := &office{tokens: map[string]string{}}
@@ -72,20 +72,20 @@ func openOffice(t *testing.T) *office {
 	return o
 }
 
-// node is one of the office's over a store.
+// node starts one of the office's nodes on st.
 func (o *office) node(t *testing.T, st *storetest.Store) *world {
 	t.Helper()
 	return newWorld(t, st, func(d *rpc.Deps) { d.Tokens = func() *access.Set { return o.known } })
 }
 
-// as is the client of a token.
+// as returns a client for the token with the given id.
 func (o *office) as(id string) *client.Client {
 	c := client.New(o.url, client.WithAttemptTimeout(time.Minute), client.WithToken(o.tokens[id]))
 	o.Cleanup(c.Close)
 	return c
 }
 
-// sets is the office's first policy.
+// sets installs the office's initial policy.
 func (o *office) sets(rules ...*cofferv1.ApprovalRule) {
 	o.Helper()
 	if _, err := o.client.SetApprovalPolicy(context.Background(), &cofferv1.ApprovalPolicy{Rules: rules}); err != nil {
@@ -93,7 +93,7 @@ func (o *office) sets(rules ...*cofferv1.ApprovalRule) {
 	}
 }
 
-// paid makes an order whose benefit is spent.
+// paid creates an order with a committed benefit.
 func (o *office) paid(order string, amount int64) {
 	o.Helper()
 	o.ok(o.client.Reserve(context.Background(), reserve("spring", order, amount)))
@@ -104,7 +104,7 @@ func refund(order, id string, amount int64) *cofferv1.ReverseRequest {
 	return &cofferv1.ReverseRequest{OrderId: order, BenefitKey: "coupon:A", RefundId: id, AmountMinor: amount}
 }
 
-// waits checks that a refund by somebody needs an approval, and gives the request.
+// waits checks that a user's refund needs approval, and returns the approval request.
 func (o *office) waits(who string, req *cofferv1.ReverseRequest) *cofferv1.Approval {
 	o.Helper()
 	_, err := o.as(who).Reverse(context.Background(), req)
@@ -154,7 +154,7 @@ func TestScenarioWhoeverChangedItCannotApprove(t *testing.T) {
 	})
 }
 
-// S33: two people pressed "approve" at the same moment, and the refund was done twice.
+// S33: two people approved simultaneously, and the refund was made twice.
 func TestScenarioTwoApproveAtOnce(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -185,15 +185,15 @@ func TestScenarioTwoApproveAtOnce(t *testing.T) {
 		if n := o.entries("spring")[cofferv1.EntryType_ENTRY_TYPE_REVERSE]; n != 1 || first != 1 {
 			t.Errorf("%d refunds, and %d were told that theirs was the first", n, first)
 		}
-		// The command itself, sent again, has the same answer.
+		// Retrying the command returns the same response.
 		if out := o.ok(o.as("shop").Reverse(context.Background(), refund("o-1", "r-1", 20000))); !out.GetReplayed() || out.GetAmountMinor() != 20000 {
 			t.Errorf("%v", out)
 		}
 	})
 }
 
-// S34: approval was asked for by one screen only; the same action by another way was carried out at once.
-// The console, the command line and imports have their tests in node/console and cmd/coffer.
+// S34: only one screen required approval, and other paths ran the same action immediately. The console, the CLI and
+// imports are tested in node/console and cmd/coffer.
 func TestScenarioEveryWayAsksForApproval(t *testing.T) {
 	inOffice(t, func(o *office) {
 		ctx := context.Background()
@@ -240,18 +240,18 @@ func TestScenarioEveryWayAsksForApproval(t *testing.T) {
 		if r := o.request(id); r.GetVersion() != 1 || len(r.GetStory()) != 1 {
 			t.Errorf("asking again changed the request: %v", r)
 		}
-		// In small parts it is no other refund.
+		// Splitting the refund does not avoid the rule.
 		o.ok(o.as("shop").Reverse(ctx, refund("o-1", "r-2", 6000)))
 		o.waits("shop", refund("o-1", "r-3", 6000))
 	})
 }
 
-// A refund that was approved is no longer so once its reservation has changed, nor is another one by it.
+// An approval becomes invalid when the reservation changes, and never covers another refund.
 func TestScenarioApprovalsBindWhatWasSeen(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
 		ctx := context.Background()
-		o.sets(&cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, AboveMinor: 10000, Currency: "BRL"}) // as it is: nothing to approve
+		o.sets(&cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, AboveMinor: 10000, Currency: "BRL"}) // unchanged, so nothing to approve
 		o.paid("o-1", 50000)
 		r := o.waits("ana", refund("o-1", "r-1", 20000))
 		o.ok(o.as("shop").Reverse(ctx, refund("o-1", "r-0", 5000)))
@@ -267,13 +267,13 @@ func TestScenarioApprovalsBindWhatWasSeen(t *testing.T) {
 		o.waits("ana", refund("o-1", "r-2", 20000)) // one approval, one refund
 		o.expect("spring", 100000, 75000, 0, 50000, 25000)
 
-		// It expires.
+		// The request expires.
 		r = o.waits("ana", refund("o-1", "r-2", 20000))
 		o.store.Clock.Advance(73 * time.Hour)
 		_, err = o.approve("carla", r)
 		o.refused(err, ledger.ApprovalIllegalState)
 
-		// Rejected is rejected, until something else is asked for.
+		// A rejection stands until something else is requested.
 		r = o.waits("ana", refund("o-1", "r-2", 20000))
 		if _, err := o.as("carla").Reject(ctx, r.GetApprovalId(), r.GetVersion(), "no receipt"); err != nil {
 			t.Fatal(err)
@@ -286,7 +286,7 @@ func TestScenarioApprovalsBindWhatWasSeen(t *testing.T) {
 	})
 }
 
-// Whoever may only propose needs an approval for all that he does, and can do nothing that nobody approves.
+// A propose-only token needs approval for every action, and cannot use actions that do not support approval.
 func TestScenarioAssistantProposes(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -301,14 +301,14 @@ func TestScenarioAssistantProposes(t *testing.T) {
 		if _, err := o.approve("ana", r); err != nil {
 			t.Error(err)
 		}
-		// What somebody does himself who needs no approval ends the request.
+		// The request ends when a user who needs no approval performs the action.
 		r = o.waits("assistant", refund("o-1", "r-2", 100))
 		o.ok(o.as("shop").Reverse(ctx, refund("o-1", "r-2", 100)))
 		if r = o.request(r.GetApprovalId()); r.GetState() != cofferv1.ApprovalState_APPROVAL_STATE_DONE {
 			t.Errorf("%v", r)
 		}
 		o.expect("spring", 100000, 95200, 0, 5000, 200)
-		// What was approved and cannot be done now needs no second look once it can.
+		// An approved action that fails now needs no second approval later.
 		_, err = o.as("assistant").DefundBudget(ctx, &cofferv1.DefundBudgetRequest{Budget: "spring", AmountMinor: 95200, Currency: "BRL", IdempotencyKey: "all of it"})
 		r = o.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId())
 		o.ok(o.client.Reserve(ctx, reserve("spring", "o-3", 1000)))
@@ -323,7 +323,7 @@ func TestScenarioAssistantProposes(t *testing.T) {
 	})
 }
 
-// An operator cannot switch the rules off by himself.
+// An operator cannot disable the rules alone.
 func TestScenarioPolicyNeedsApproval(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -354,8 +354,7 @@ func TestScenarioPolicyNeedsApproval(t *testing.T) {
 	})
 }
 
-// What other systems say, and what sagas do, asks as well: the fact and the saga wait for people, however long they
-// take, and whoever brought them cannot approve.
+// Facts and sagas also need approval. They wait indefinitely, and their submitter cannot approve them.
 func TestScenarioFactsAndSagasWaitForApproval(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
@@ -369,10 +368,10 @@ func TestScenarioFactsAndSagasWaitForApproval(t *testing.T) {
 		if err != nil || res[0].GetFact().GetState() != cofferv1.FactState_FACT_STATE_PENDING {
 			t.Fatalf("%v, %v", res, err)
 		}
-		r := o.waits("shop", refund("o-1", "r-1", 20000)) // the same refund: it joins
+		r := o.waits("shop", refund("o-1", "r-1", 20000)) // the same refund joins the request
 		_, err = o.approve("ana-phone", r)
 		o.refused(err, ledger.PermissionDenied)
-		for range 2 { // beyond the fact's deadline, and that of the request
+		for range 2 { // past the deadlines of the fact and the request
 			o.store.Clock.Advance(48 * time.Hour)
 			if err := o.work.Pass(ctx); err != nil {
 				t.Fatal(err)
@@ -409,7 +408,7 @@ func TestScenarioFactsAndSagasWaitForApproval(t *testing.T) {
 	})
 }
 
-// A ledger that does not agree with itself is called known by two people, and says so by an entry.
+// Acknowledging an inconsistent ledger takes two people, and is recorded as an entry.
 func TestScenarioBrokenLedgerIsKnownToTwo(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {

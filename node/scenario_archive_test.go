@@ -27,18 +27,18 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// years is a world whose old orders leave for files in a folder.
-type years struct {
+// archiveWorld is a world that archives old orders to a directory.
+type archiveWorld struct {
 	*world
-	base  *storetest.Store // has the faults of commits in its hands
+	base  *storetest.Store // controls injected commit faults
 	place string
 	kept  *files.Files
 	old   *scan.Archive
 }
 
-func newYears(t *testing.T) *years {
+func newYears(t *testing.T) *archiveWorld {
 	t.Helper()
-	w := &years{base: storetest.New(t)}
+	w := &archiveWorld{base: storetest.New(t)}
 	var err error
 	if w.place, err = filepath.EvalSymlinks(t.TempDir()); err != nil {
 		t.Fatal(err)
@@ -50,8 +50,8 @@ func newYears(t *testing.T) *years {
 	return w
 }
 
-// start starts a node, which knows nothing but the store and the files.
-func (w *years) start(t *testing.T) {
+// start starts a node with no state beyond the store and the files.
+func (w *archiveWorld) start(t *testing.T) {
 	t.Helper()
 	st := w.base.Beside(w.base.Engine, store.Options{Archive: w.kept})
 	w.world = newWorld(t, st, func(d *rpc.Deps) {
@@ -65,8 +65,8 @@ func (w *years) start(t *testing.T) {
 	})
 }
 
-// written are the paths of all files.
-func (w *years) written() []string {
+// written returns the paths of all archive files.
+func (w *archiveWorld) written() []string {
 	w.Helper()
 	names, err := filepath.Glob(filepath.Join(w.place, "*", "*", "*"))
 	if err != nil {
@@ -75,8 +75,8 @@ func (w *years) written() []string {
 	return names
 }
 
-// follow brings the lists of orders up to date: nothing leaves that they have not read.
-func (w *years) follow() {
+// follow updates the order lists, since only indexed entries can be archived.
+func (w *archiveWorld) follow() {
 	w.Helper()
 	for more := true; more; {
 		var err error
@@ -86,14 +86,14 @@ func (w *years) follow() {
 	}
 }
 
-// S41, S45: orders leave for the archive while their callers repeat old commands. Each gets its first answer or GONE, nothing
-// has a second effect, and the story of an order is the same before and after.
+// S41, S45: orders are archived while clients retry old commands. Each retry gets the original response or GONE,
+// nothing is applied twice, and order timelines are unchanged.
 func TestYearsOfOrders(t *testing.T) {
 	t.Run(testengine.Name(), func(t *testing.T) {
 		ctx, w := context.Background(), newYears(t)
 		st, old, kept, written := w.store, w.old, w.kept, w.written
 		w.budget("SPRING", 2, 100_000, &cofferv1.BudgetPolicy{Retention: durationpb.New(time.Hour)})
-		w.budget("KEPT", 1, 1000, nil) // as long as the server says
+		w.budget("KEPT", 1, 1000, nil) // uses the server's retention
 		const orders = 40
 		firsts := make([]*cofferv1.Outcome, orders)
 		for i := range orders {
@@ -106,7 +106,7 @@ func TestYearsOfOrders(t *testing.T) {
 		if _, err := w.client.SubmitFacts(ctx, &cofferv1.NewFact{Source: "shop", EventId: "e1", OrderId: "o7", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, ReferenceId: "p"}); err != nil {
 			t.Fatal(err)
 		}
-		told := w.story("o7")
+		timelineOf := w.story("o7")
 		w.follow()
 		plan := func() *cofferv1.PlanArchiveResponse {
 			p, err := w.client.PlanArchive(ctx)
@@ -163,7 +163,7 @@ func TestYearsOfOrders(t *testing.T) {
 			w.refused(err, ledger.Gone)
 		}
 		late := &cofferv1.NewFact{Source: "bank", EventId: "chargeback", OrderId: "o8", Kind: refunded, ReferenceId: "r", Lines: []*cofferv1.FactLine{line(100)}}
-		w.tell(late)
+		w.submit(late)
 		cases, err := w.client.ListCases(ctx, &cofferv1.ListCasesRequest{OrderId: "o8"})
 		if err != nil || len(cases.GetCases()) != 1 || !strings.Contains(w.fact(late).GetReason(), "coffer budget fund") {
 			t.Errorf("a chargeback after the order has left: %v, %v, %v", w.fact(late), cases, err)
@@ -173,8 +173,8 @@ func TestYearsOfOrders(t *testing.T) {
 		if n := w.entries("SPRING"); n[cofferv1.EntryType_ENTRY_TYPE_CHECKPOINT] != 1 || n[cofferv1.EntryType_ENTRY_TYPE_COMMIT] != 0 || len(written()) != 1 {
 			t.Errorf("entries %v, files %q", n, written())
 		}
-		if got := w.story("o7"); got != told {
-			t.Errorf("the story was\n%s\nand is\n%s", told, got)
+		if got := w.story("o7"); got != timelineOf {
+			t.Errorf("the story was\n%s\nand is\n%s", timelineOf, got)
 		}
 		got, err := w.client.GetReservation(ctx, "o7", "coupon:A")
 		if err != nil || len(got) != 1 || got[0].GetCommittedMinor() != 100 {
@@ -211,8 +211,8 @@ func TestYearsOfOrders(t *testing.T) {
 	})
 }
 
-// S44: each commit of archiving in turn gets no answer, having landed or not, and its node dies before it writes again. The
-// next node finishes the work: there is one file and one CHECKPOINT, and no order loses its story or takes effect again.
+// S44: each archiver commit in turn has an unknown outcome, applied or not, and the node dies before its next write.
+// The next node finishes with one file and one CHECKPOINT, and no order loses its history or is applied again.
 func TestScenarioKilledWhileArchiving(t *testing.T) {
 	for name, fate := range map[string]embedded.FaultKind{"lost": embedded.FaultUnknownLost, "landed": embedded.FaultUnknownLanded} {
 		commits := int64(0)
@@ -226,7 +226,7 @@ func TestScenarioKilledWhileArchiving(t *testing.T) {
 	}
 }
 
-// killWhileArchiving reports whether archiving came as far as the commit at which its node was to die.
+// killWhileArchiving reports whether archiving reached the commit at which the node is killed.
 func killWhileArchiving(t *testing.T, at int64, fate embedded.FaultKind) (killed bool) {
 	ctx, w := t.Context(), newYears(t)
 	w.budget("SPRING", 2, 1000, &cofferv1.BudgetPolicy{Retention: durationpb.New(time.Hour)})
@@ -293,14 +293,14 @@ func killWhileArchiving(t *testing.T, at int64, fate embedded.FaultKind) (killed
 	return killed
 }
 
-// A clock that is years ahead makes no order old: people have a day to set it right.
+// A clock that jumps years ahead archives nothing for a day, so that operators can correct it.
 func TestArchiveDoubtsTheClock(t *testing.T) {
 	files := &storetest.Files{}
 	base := storetest.New(t)
 	st := base.Beside(base.Engine, store.Options{Archive: files})
 	cfg := scan.DefaultArchiveConfig()
 	cfg.MinEntries = 2
-	old, err := scan.NewArchive(cfg, 0, archiver.Followers{}, st.Archiver(), doer{st}, zerolog.Nop())
+	old, err := scan.NewArchive(cfg, 0, archiver.Followers{}, st.Archiver(), storeExecutor{st}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -315,27 +315,27 @@ func TestArchiveDoubtsTheClock(t *testing.T) {
 		}
 	}
 	st.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1000), storetest.Reserve("spring", "a", 100), storetest.On(ledger.OpCommit, "a", "", 0))
-	const years = 2 * 365 * 24 * time.Hour
+	const archiveWorld = 2 * 365 * 24 * time.Hour
 	pass(time.Minute, 0)
-	pass(years, 0)
+	pass(archiveWorld, 0)
 	pass(time.Minute, 0)
-	pass(-years, 0)
+	pass(-archiveWorld, 0)
 	st.Must(storetest.On(ledger.OpReverse, "a", "r", 10))
-	pass(years, 0)
+	pass(archiveWorld, 0)
 	for range 23 {
 		pass(time.Hour, 0)
 	}
-	pass(time.Hour, 1) // it was right after all
+	pass(time.Hour, 1) // the clock was right after all
 	st.Audit()
 }
 
-// A plan tells of no entry whose event can still be read again, since none leaves before.
+// A plan excludes entries whose events are still retained, since these cannot be archived yet.
 func TestArchivePlanHeedsEvents(t *testing.T) {
 	base := storetest.New(t)
 	st := base.Beside(base.Engine, store.Options{Archive: &storetest.Files{}})
 	cfg := scan.DefaultArchiveConfig()
 	cfg.MinEntries, cfg.Retention = 2, time.Minute
-	old, err := scan.NewArchive(cfg, 24*time.Hour, archiver.Followers{}, st.Archiver(), doer{st}, zerolog.Nop())
+	old, err := scan.NewArchive(cfg, 24*time.Hour, archiver.Followers{}, st.Archiver(), storeExecutor{st}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -349,10 +349,10 @@ func TestArchivePlanHeedsEvents(t *testing.T) {
 	}
 }
 
-// doer sends commands to a store.
-type doer struct{ *storetest.Store }
+// storeExecutor sends commands directly to a store.
+type storeExecutor struct{ *storetest.Store }
 
-func (d doer) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
+func (d storeExecutor) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
 	out := make([]ledger.Reply, len(cmds))
 	for i := range cmds {
 		out[i] = d.Do(cmds[i])
@@ -360,7 +360,7 @@ func (d doer) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
 	return out
 }
 
-// story is what happened to an order, without what callers repeated.
+// story returns an order's timeline, without duplicate requests.
 func (w *world) story(order string) string {
 	w.Helper()
 	ex, err := w.client.ExplainOrder(context.Background(), order, "")

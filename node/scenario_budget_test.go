@@ -12,8 +12,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// A promotion is ended through one node while orders come through the other: that refuses the
-// next order at once, and goes on with those that there are.
+// A promotion is ended through one node while another takes orders. The second node immediately rejects new orders,
+// but still serves existing ones.
 func TestChangedBudgetCountsOnEveryNode(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {

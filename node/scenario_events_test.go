@@ -23,12 +23,12 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// endpoint is a webhook's receiver with an inbox.
+// endpoint is a webhook receiver with an inbox.
 type endpoint struct {
 	*httptest.Server
 	mu     sync.Mutex
 	down   bool
-	refuse string // key that it will not take
+	refuse string // event key to reject
 	seen   map[string]int
 	events []*event.Event // first deliveries
 	got    chan struct{}
@@ -36,12 +36,12 @@ type endpoint struct {
 
 func newEndpoint(t *testing.T) *endpoint {
 	e := &endpoint{seen: map[string]int{}, got: make(chan struct{}, 1)}
-	e.Server = httptest.NewServer(http.HandlerFunc(e.take))
+	e.Server = httptest.NewServer(http.HandlerFunc(e.load))
 	t.Cleanup(e.Close)
 	return e
 }
 
-func (e *endpoint) take(w http.ResponseWriter, r *http.Request) {
+func (e *endpoint) load(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		w.WriteHeader(http.StatusInternalServerError)
@@ -79,7 +79,7 @@ func (e *endpoint) set(change func(e *endpoint)) {
 	change(e)
 }
 
-// keys gives the types that a key's events had, in the order of their arrival.
+// types returns the types of a key's events in arrival order.
 func (e *endpoint) types(key string) (types []string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -91,7 +91,7 @@ func (e *endpoint) types(key string) (types []string) {
 	return types
 }
 
-// until waits for a condition on what the endpoint has.
+// until waits for a condition on the received events.
 func (e *endpoint) until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	deadline := time.After(2 * time.Minute)
@@ -133,9 +133,8 @@ func (w *world) webhook(name string, e *endpoint) *cofferv1.Sink {
 
 const orderOne = "default/reservations/o-1/coupon:A"
 
-// S9: the command committed, the receiver was down, then the node stopped; the
-// event arrives after the restart, and has its effect once. Replays of the
-// commands emit nothing.
+// S9: the command committed, the receiver was down, then the node stopped. The event arrives after the restart and
+// takes effect once. Replayed commands emit nothing.
 func TestEventAfterRestart(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -161,7 +160,7 @@ func TestEventAfterRestart(t *testing.T) {
 		w.relay()
 		want := []string{"coffer.reservation.reserved.v1", "coffer.reservation.committed.v1"}
 		e.until(w.T, "the events", func() bool { return len(e.types(orderOne)) >= 2 })
-		w.ok(w.client.Reserve(ctx, reserve(b, "o-2", 1))) // a later event shows that no other came before
+		w.ok(w.client.Reserve(ctx, reserve(b, "o-2", 1))) // a later event proves that no other came before
 		e.until(w.T, "a later event", func() bool { return len(e.types("default/reservations/o-2/coupon:A")) == 1 })
 		if got := e.types(orderOne); !slices.Equal(got, want) {
 			t.Errorf("events are %v, want %v", got, want)
@@ -169,7 +168,7 @@ func TestEventAfterRestart(t *testing.T) {
 	})
 }
 
-// S13: a hundred callers with one key at once make one event.
+// S13: a hundred concurrent requests with one key produce one event.
 func TestOneEventForManyCallers(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -191,9 +190,8 @@ func TestOneEventForManyCallers(t *testing.T) {
 	})
 }
 
-// A sink over the public API: made, shown without its secrets, changed with them,
-// parked, retried, skipped, paused, rewound, deleted; and another tenant sees
-// nothing of it.
+// Covers the sink API: create, get without secrets, update, park, retry, skip, pause, rewind and delete. Another
+// tenant sees none of it.
 func TestSinkService(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -246,7 +244,7 @@ func TestSinkService(t *testing.T) {
 			t.Errorf("skipping what is no event: %v", err)
 		}
 		skip.EventId = show.GetEvents()[0].GetId()
-		for range 2 { // the second time it finds it skipped
+		for range 2 { // the second call finds the event already skipped
 			ids, err := w.client.SkipParked(ctx, skip)
 			if err != nil || len(ids) != 1 || ids[0] != skip.GetEventId() {
 				t.Errorf("skipped %v (%v)", ids, err)
@@ -301,8 +299,7 @@ func TestSinkService(t *testing.T) {
 	})
 }
 
-// subscribe collects events until there are n, and gives them with where to go
-// on.
+// subscribe collects n events, and returns them with the cursor to resume from.
 func subscribe(t *testing.T, c *client.Client, req *cofferv1.SubscribeRequest, n int) (events []*cofferv1.Event, first *cofferv1.Heartbeat) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
@@ -357,13 +354,13 @@ func TestSubscribe(t *testing.T) {
 		if rest[0].GetId() != some[4].GetId() || rest[5].GetId() != some[9].GetId() {
 			t.Errorf("after %s came %v", some[3].GetId(), rest)
 		}
-		_, now := subscribe(t, w.client, &cofferv1.SubscribeRequest{}, 0) // from now on: nothing but where that is
+		_, now := subscribe(t, w.client, &cofferv1.SubscribeRequest{}, 0) // subscribing from now returns only a cursor
 		w.ok(w.client.Commit(ctx, commit("o-1")))
 		later, _ := subscribe(t, w.client, &cofferv1.SubscribeRequest{Start: &cofferv1.EventStart{Cursors: now.GetCursors()}}, 1)
 		if later[0].GetType() != "coffer.reservation.committed.v1" || later[0].GetSequence() != 2 {
 			t.Errorf("after the cursors of a heartbeat came %v", later[0])
 		}
-		other := w.client.ForTenant("other") // its own events alone, whatever the cursor
+		other := w.client.ForTenant("other") // a tenant sees only its own events, whatever the cursor
 		if _, err := other.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "A", Currency: "EUR", Buckets: 1}); err != nil {
 			t.Fatal(err)
 		}
@@ -376,8 +373,7 @@ func TestSubscribe(t *testing.T) {
 	})
 }
 
-// Events that are written while a subscriber listens arrive; one that does not
-// read holds nothing up; the stream ends when the node drains.
+// A subscriber receives new events, a stalled subscriber blocks nothing, and the stream ends when the node drains.
 func TestSubscribeLive(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {

@@ -19,11 +19,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// Scenarios that need an engine which can be cut off or made to fail.
+// These scenarios need an engine with fault injection.
 
-// S8: the process died between writing the row and the balance. Power is cut
-// at many points under load; after each, balances equal the replay, and what
-// was acknowledged is there.
+// S8: the process died between writing the row and the balance. Power is cut at many points under load. Each time,
+// balances match the replay and acknowledged writes survive.
 func TestPowerCutAtAnyPoint(t *testing.T) {
 	t.Parallel()
 	const cuts = 8
@@ -90,8 +89,8 @@ func (w *world) checkAcked(orders []string) {
 	}
 }
 
-// S11: a key stayed "in progress" for ever after a crash. There is no claim to
-// get stuck: when the first try is lost, the retry simply runs.
+// S11: a key stayed "in progress" forever after a crash. Coffer has no such state: if the first attempt is lost, the
+// retry simply runs.
 func TestLostTryLeavesNoClaim(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, storetest.New(t))
@@ -110,7 +109,7 @@ func TestLostTryLeavesNoClaim(t *testing.T) {
 	if o := w.ok(w.client.Reserve(ctx, reserve(b, "o1", 100))); o.GetReplayed() {
 		t.Error("the retry found a first effect, which never happened")
 	}
-	close(never) // the lost try wakes up, and must not land
+	close(never) // the lost attempt resumes, and must not commit
 	w.expect(b, 1000, 900, 100, 0, 0)
 	w.audit()
 }

@@ -13,8 +13,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// purse makes wallet acme.
-func (w *world) purse(p *cofferv1.WalletPolicy) {
+// createWallet creates wallet acme.
+func (w *world) createWallet(p *cofferv1.WalletPolicy) {
 	w.Helper()
 	if _, err := w.client.CreateWallet(context.Background(), &cofferv1.CreateWalletRequest{Wallet: "acme", Currency: "CREDIT", Policy: p}); err != nil {
 		w.Fatal(err)
@@ -37,7 +37,7 @@ func charge(job string, amount int64) *cofferv1.ChargeRequest {
 	return &cofferv1.ChargeRequest{JobId: job, Wallet: "acme", AmountMinor: amount, Currency: "CREDIT"}
 }
 
-// has compares the balance of wallet acme and what its grants have left.
+// has checks wallet acme's balance and the remainders of its grants.
 func (w *world) has(balance int64, grants string) {
 	w.Helper()
 	got, err := w.client.GetWallet(context.Background(), "acme")
@@ -53,10 +53,10 @@ func (w *world) has(balance int64, grants string) {
 	}
 }
 
-// S18: expired credits are worth nothing whether a scanner runs or not, and are booked once.
+// S18: expired credits cannot be spent, whether or not a scanner runs, and their expiry is booked once.
 func TestExpiredGrantWithoutAScanner(t *testing.T) {
 	onEngine(t, func(w *world) {
-		w.purse(nil)
+		w.createWallet(nil)
 		w.give("plan", 1000, time.Hour, 0)
 		w.store.Clock.Advance(time.Hour + time.Second)
 		w.has(0, "")
@@ -87,11 +87,11 @@ func TestExpiredGrantWithoutAScanner(t *testing.T) {
 	})
 }
 
-// Charge, refund, late success: the job costs what it cost, and the grant that paid pays again.
+// After a charge, a refund and a late success, the net cost is unchanged and is drawn from the same grant.
 func TestGrantsThroughTheStoryOfAJob(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		w.purse(&cofferv1.WalletPolicy{DebtCapMinor: 100, RefundGrace: durationpb.New(24 * time.Hour)})
+		w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: 100, RefundGrace: durationpb.New(24 * time.Hour)})
 		w.give("topup", 50, 0, 0)
 		w.give("bought", 100, 720*time.Hour, 10)
 		if got := w.give("gift", 30, time.Hour, 5, "gpu"); got.GetBalanceMinor() != 180 || got.GetSpendableMinor() != 150 {
@@ -132,7 +132,7 @@ func TestGrantsThroughTheStoryOfAJob(t *testing.T) {
 	})
 }
 
-// work enqueues a job that job id of the wallet paid for.
+// paidWork enqueues a task that is paid for by the charge with the given id.
 func (w *world) paidWork(id string, attempts uint32) {
 	w.Helper()
 	res, err := w.client.Enqueue(context.Background(), "render", &cofferv1.NewJob{JobId: id, ChargeJobId: id, Policy: &cofferv1.JobPolicy{MaxAttempts: attempts}})
@@ -141,7 +141,7 @@ func (w *world) paidWork(id string, attempts uint32) {
 	}
 }
 
-// lease gives the next job of the queue to a worker.
+// lease leases the queue's next task.
 func (w *world) lease() *cofferv1.QueueJob {
 	w.Helper()
 	got, err := w.client.Lease(context.Background(), &cofferv1.LeaseRequest{Queue: "render", Worker: "w", Lease: durationpb.New(time.Minute)})
@@ -151,23 +151,23 @@ func (w *world) lease() *cofferv1.QueueJob {
 	return got[0]
 }
 
-// A worker that dies leaves nobody paying for nothing; and work that is done after all is paid.
+// Work that fails with its worker is refunded, and work that succeeds later is charged.
 func TestWorkAndItsCharge(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		pass := func(d time.Duration) {
 			t.Helper()
 			w.store.Clock.Advance(d)
-			for range 2 { // the first ends leases, the second may settle what that told
+			for range 2 { // the first pass ends leases, the second applies the resulting facts
 				if err := w.work.Pass(ctx); err != nil {
 					t.Fatal(err)
 				}
 			}
 		}
-		w.purse(nil)
+		w.createWallet(nil)
 		w.give("g", 100, 0, 0)
 
-		// Dies twice: in between the charge stands, then it returns.
+		// The worker dies twice. The charge stands after the first failure and is refunded after the second.
 		w.ok(w.client.Charge(ctx, charge("dies", 40)))
 		w.paidWork("dies", 2)
 		w.lease()
@@ -177,7 +177,7 @@ func TestWorkAndItsCharge(t *testing.T) {
 		pass(time.Minute)
 		w.has(100, "")
 
-		// A person replays it, and it succeeds: that is paid.
+		// An operator replays the task. It succeeds and is charged.
 		if _, err := w.client.ReplayDeadLetter(ctx, "render", "dies"); err != nil {
 			t.Fatal(err)
 		}
@@ -190,7 +190,7 @@ func TestWorkAndItsCharge(t *testing.T) {
 			w.has(60, "")
 		}
 
-		// Succeeds at once: a failure that is signalled later refunds nothing.
+		// The task succeeds, so a later failure report refunds nothing.
 		w.ok(w.client.Charge(ctx, charge("works", 10)))
 		w.paidWork("works", 1)
 		if _, err := w.client.Complete(ctx, &cofferv1.CompleteRequest{Queue: "render", JobId: "works", LeaseToken: w.lease().GetLeaseToken()}); err != nil {
@@ -200,7 +200,7 @@ func TestWorkAndItsCharge(t *testing.T) {
 		_, err := w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "works"})
 		w.refused(err, ledger.JobDelivered)
 
-		// A hold is released when the work fails for good.
+		// A hold is released when the task fails permanently.
 		w.ok(w.client.Hold(ctx, &cofferv1.HoldRequest{JobId: "held", Wallet: "acme", AmountMinor: 20, Currency: "CREDIT", Ttl: durationpb.New(time.Hour)}))
 		w.paidWork("held", 5)
 		if _, err := w.client.Fail(ctx, &cofferv1.FailRequest{Queue: "render", JobId: "held", LeaseToken: w.lease().GetLeaseToken(), Permanent: true}); err != nil {
@@ -213,7 +213,7 @@ func TestWorkAndItsCharge(t *testing.T) {
 		if got := w.entries("acme"); got[cofferv1.EntryType_ENTRY_TYPE_REFUND] != 1 || got[cofferv1.EntryType_ENTRY_TYPE_RECLAIM] != 1 || got[cofferv1.EntryType_ENTRY_TYPE_RELEASE] != 1 {
 			t.Errorf("%v", got)
 		}
-		// Callers may use the queues' source, but not the ids of their facts.
+		// Clients may use the queues' fact source, but not their fact ids.
 		res, err := w.client.SubmitFacts(ctx,
 			&cofferv1.NewFact{Source: "$queue", EventId: "0123456789abcdef0123456789abcdef-dead", Kind: cofferv1.FactKind_FACT_KIND_JOB_FAILED, OrderId: "works"},
 			&cofferv1.NewFact{Source: "$queue", EventId: "e", Kind: cofferv1.FactKind_FACT_KIND_JOB_SUCCEEDED, OrderId: "works"})

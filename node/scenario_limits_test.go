@@ -12,7 +12,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// limited makes a budget that lists limits, which it makes first.
+// limited creates the limits and a budget that references them.
 func (w *world) limited(name string, buckets uint32, limits ...*cofferv1.Limit) string {
 	w.Helper()
 	ctx := context.Background()
@@ -38,7 +38,7 @@ func reserveFor(budget, order string, amount int64, attributes ...string) *coffe
 	return r
 }
 
-// left is what a subject has left of a limit.
+// left returns a subject's remaining allowance under a limit.
 func (w *world) left(limit string, attributes map[string]string) int64 {
 	w.Helper()
 	u, err := w.client.GetLimitUsage(context.Background(), &cofferv1.GetLimitUsageRequest{Limit: limit, Attributes: attributes})
@@ -48,8 +48,8 @@ func (w *world) left(limit string, attributes map[string]string) int64 {
 	return u.GetUsage().GetLeft()
 }
 
-// S15: several limits were checked one after the other; when the last one refused, the earlier
-// ones had already counted the try.
+// S15: limits were checked in sequence. When the last one rejected the order, the earlier ones had already counted
+// it.
 func TestRefusedOrderCountsForNoLimit(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -70,7 +70,7 @@ func TestRefusedOrderCountsForNoLimit(t *testing.T) {
 	})
 }
 
-// S16: a daily limit in a time zone nine hours ahead of UTC began anew nine hours late.
+// S16: a daily limit in UTC+9 reset nine hours late.
 func TestDaysBeginInTheirTimeZone(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -89,8 +89,7 @@ func TestDaysBeginInTheirTimeZone(t *testing.T) {
 	})
 }
 
-// S17: a limit per day was put on an old customer; it counted all that he had ever spent and
-// refused him at once.
+// S17: a new daily limit counted an existing customer's lifetime spending and rejected them immediately.
 func TestNewLimitCountsFromNowOn(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -109,7 +108,7 @@ func TestNewLimitCountsFromNowOn(t *testing.T) {
 		if n := w.left("daily", map[string]string{"customer": "c1"}); n != 6_00 {
 			t.Errorf("%d left, want 600", n)
 		}
-		// What was spent before the limit came takes nothing of it when it is refunded.
+		// Refunding an order from before the limit existed does not affect the limit.
 		w.ok(w.client.Reverse(ctx, &cofferv1.ReverseRequest{OrderId: "o1", BenefitKey: "coupon:A", RefundId: "r1", AmountMinor: 100_00}))
 		if n := w.left("daily", map[string]string{"customer": "c1"}); n != 6_00 {
 			t.Errorf("%d left after an older order was refunded, want 600", n)
@@ -117,8 +116,8 @@ func TestNewLimitCountsFromNowOn(t *testing.T) {
 	})
 }
 
-// S19: an operator raised a limit; every other process went on refusing from its own copy, and the
-// refusal did not say whose limit it was.
+// S19: an operator raised a limit, but other processes kept using a cached copy, and the rejection did not name the
+// limit.
 func TestRaisedLimitCountsOnEveryNode(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -138,7 +137,7 @@ func TestRaisedLimitCountsOnEveryNode(t *testing.T) {
 	})
 }
 
-// One customer with one use tries from a thousand phones, on two nodes and two budgets.
+// A customer with one allowed use sends a thousand concurrent orders, to two nodes and two budgets.
 func TestOneUseIsUsedOnce(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -165,8 +164,7 @@ func TestOneUseIsUsedOnce(t *testing.T) {
 	})
 }
 
-// The first 10,000 orders, and not one more: over sixteen buckets of one budget and another one,
-// from many callers at once.
+// A global limit admits exactly 10,000 concurrent orders, across a 16-bucket budget and a second budget.
 func TestFirstOrdersOfEverybody(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {

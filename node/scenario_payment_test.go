@@ -37,8 +37,8 @@ func (w *world) pay(id, order string, more ...func(*cofferv1.StartPaymentRequest
 	return res.GetPayment()
 }
 
-// hears reports what was heard of a payment, or of one of its refunds, and gives how it was taken.
-func (w *world) hears(id, refund string, result cofferv1.PaymentResult) string {
+// report reports the result of a payment or refund, and returns how the report was handled.
+func (w *world) report(id, refund string, result cofferv1.PaymentResult) string {
 	w.Helper()
 	w.store.Clock.Advance(time.Second)
 	res, err := w.client.ReportPayment(context.Background(), &cofferv1.ReportPaymentRequest{PaymentId: id, RefundId: refund, Result: result})
@@ -48,7 +48,7 @@ func (w *world) hears(id, refund string, result cofferv1.PaymentResult) string {
 	return strings.TrimPrefix(res.GetStanding().String(), "PAYMENT_STANDING_")
 }
 
-// payment reads a payment, which must be in the state where one is given.
+// payment reads a payment and, if state is not empty, checks its state.
 func (w *world) payment(id, state string) *cofferv1.GetPaymentResponse {
 	w.Helper()
 	res, err := w.client.GetPayment(context.Background(), id)
@@ -61,8 +61,8 @@ func (w *world) payment(id, state string) *cofferv1.GetPaymentResponse {
 	return res
 }
 
-// asks moves the clock and lets the scanner look at payments.
-func (w *world) asks(d time.Duration) {
+// scanPayments advances the clock and runs the payment scanner.
+func (w *world) scanPayments(d time.Duration) {
 	w.Helper()
 	w.store.Clock.Advance(d)
 	if err := w.pays.Pass(context.Background()); err != nil {
@@ -83,7 +83,7 @@ func (w *world) openCases() (out []string) {
 	return out
 }
 
-// endpoint is a channel's, which answers by what it is told to do.
+// endpoint configures a channel whose status endpoint is served by the given handler.
 func (w *world) endpoint(config *cofferv1.Channel, answer http.HandlerFunc) {
 	w.Helper()
 	srv := httptest.NewServer(answer)
@@ -94,7 +94,7 @@ func (w *world) endpoint(config *cofferv1.Channel, answer http.HandlerFunc) {
 	}
 }
 
-// S20: errors of a channel, and a "not found" that comes too early, say nothing about a payment. Its holds stay.
+// S20: channel errors and a premature "not found" do not change a payment or release its holds.
 func TestChannelErrorsChangeNoPayment(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -114,7 +114,7 @@ func TestChannelErrorsChangeNoPayment(t *testing.T) {
 		})
 		w.pay("p", "o")
 		for i, at := range []time.Duration{30 * time.Second, 30 * time.Second, 4 * time.Minute, 25 * time.Minute} {
-			w.asks(at)
+			w.scanPayments(at)
 			if n.Load() != int64(i+1) {
 				t.Errorf("the channel was asked %d times, want %d", n.Load(), i+1)
 			}
@@ -137,23 +137,23 @@ func TestChannelErrorsChangeNoPayment(t *testing.T) {
 	})
 }
 
-// S21: the first try fails, the second one succeeds, and then the failure is told again. The order stays paid.
+// S21: the first attempt fails, the second succeeds, and then the failure is reported again. The order stays paid.
 func TestLateFailureOfAPaidOrder(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, nil)
 		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
 		w.pay("p-1", "o")
-		w.hears("p-1", "", unknown)
+		w.report("p-1", "", unknown)
 		if _, err := w.client.StartPayment(context.Background(), &cofferv1.StartPaymentRequest{PaymentId: "p-2", OrderId: "o", AmountMinor: 1, Currency: "BRL", Channel: "acme"}); rpcDetail(err).GetReason() != string(ledger.PaymentUnknown) {
 			t.Errorf("a second payment while the first is unknown: %v", err)
 		}
 		w.pay("p-2", "o", func(m *cofferv1.StartPaymentRequest) { m.Supersedes = "p-1" })
-		if got := w.hears("p-2", "", succeeded); got != "APPLIED" {
+		if got := w.report("p-2", "", succeeded); got != "APPLIED" {
 			t.Error(got)
 		}
-		w.hears("p-1", "", failed)
-		if got := w.hears("p-2", "", failed); got != "CONTRARY" {
+		w.report("p-1", "", failed)
+		if got := w.report("p-2", "", failed); got != "CONTRARY" {
 			t.Error(got)
 		}
 		w.payment("p-1", "FAILED")
@@ -168,14 +168,14 @@ func TestLateFailureOfAPaidOrder(t *testing.T) {
 	})
 }
 
-// S24: a refund that fails days after it was done is undone once, and can be made again.
+// S24: a refund that fails days later is reversed once, and can be made again.
 func TestRefundFailsAfterAll(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, nil)
 		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
 		w.pay("p", "o")
-		w.hears("p", "", succeeded)
+		w.report("p", "", succeeded)
 		refund := func(id string) {
 			t.Helper()
 			_, err := w.client.RefundPayment(context.Background(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: 10000, Lines: []*cofferv1.FactLine{line(100)}})
@@ -184,18 +184,18 @@ func TestRefundFailsAfterAll(t *testing.T) {
 			}
 		}
 		refund("r-1")
-		w.hears("p", "r-1", cofferv1.PaymentResult_PAYMENT_RESULT_ACCEPTED)
+		w.report("p", "r-1", cofferv1.PaymentResult_PAYMENT_RESULT_ACCEPTED)
 		w.payment("p", "REFUNDING")
-		w.hears("p", "r-1", succeeded)
+		w.report("p", "r-1", succeeded)
 		w.payment("p", "REFUNDED")
 		w.expect(b, 1000, 1000, 0, 100, 100)
 		w.store.Clock.Advance(72 * time.Hour)
-		w.hears("p", "r-1", failed)
-		w.hears("p", "r-1", failed)
+		w.report("p", "r-1", failed)
+		w.report("p", "r-1", failed)
 		w.payment("p", "SUCCEEDED")
 		w.expect(b, 1000, 900, 0, 100, 0)
 		refund("r-2")
-		w.hears("p", "r-2", succeeded)
+		w.report("p", "r-2", succeeded)
 		w.payment("p", "REFUNDED")
 		w.expect(b, 1000, 1000, 0, 100, 100)
 		if es := w.entries(b); es[cofferv1.EntryType_ENTRY_TYPE_REINSTATE] != 1 || es[cofferv1.EntryType_ENTRY_TYPE_REVERSE] != 2 {
@@ -210,7 +210,7 @@ func TestChargebackOfAPart(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		w.pay("p", "o")
-		w.hears("p", "", succeeded)
+		w.report("p", "", succeeded)
 		res, err := w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: 3000, Chargeback: true})
 		if err != nil || res.GetPayment().GetRestMinor() != 7000 || res.GetPayment().GetState() != cofferv1.PaymentState_PAYMENT_STATE_SUCCEEDED {
 			t.Errorf("%v, %v", res, err)
@@ -224,22 +224,23 @@ func TestChargebackOfAPart(t *testing.T) {
 	})
 }
 
-// A hold lives as long as the question does, up to the budget's longest life; then late_commit decides.
+// A hold is extended while the payment's outcome is unknown, up to the budget's maximum lifetime. After that,
+// late_commit applies.
 func TestHoldsLiveWhileUnknown(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 1, 1000, &cofferv1.BudgetPolicy{MaxLifetime: durationpb.New(30 * 24 * time.Hour), LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
 		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
 		w.pay("p", "o")
-		w.expire(2 * time.Hour) // after an outage holds are looked at before payments are
+		w.expire(2 * time.Hour) // after an outage, holds are scanned before payments
 		w.expect(b, 1000, 900, 100, 0, 0)
 		for start := w.store.Now(); w.store.Now().Sub(start) < 29*24*time.Hour; {
-			w.asks(w.payment("p", "").GetPayment().GetDueTime().AsTime().Sub(w.store.Now()))
+			w.scanPayments(w.payment("p", "").GetPayment().GetDueTime().AsTime().Sub(w.store.Now()))
 			w.expire(0)
 			w.expect(b, 1000, 900, 100, 0, 0)
 		}
-		w.asks(48 * time.Hour)
-		w.expire(0) // it lives up to its last moment
+		w.scanPayments(48 * time.Hour)
+		w.expire(0) // the hold is valid until its last instant
 		w.expire(time.Minute)
 		w.expect(b, 1000, 1000, 0, 0, 0)
 		if es := w.entries(b); es[cofferv1.EntryType_ENTRY_TYPE_EXTEND] > 12 || es[cofferv1.EntryType_ENTRY_TYPE_EXPIRE] != 1 {
@@ -248,7 +249,7 @@ func TestHoldsLiveWhileUnknown(t *testing.T) {
 		if got := w.openCases(); !slices.Equal(got, []string{"STUCK_UNKNOWN p"}) {
 			t.Errorf("cases %q", got)
 		}
-		w.hears("p", "", succeeded)
+		w.report("p", "", succeeded)
 		w.expect(b, 1000, 900, 0, 100, 0)
 		if got := w.openCases(); len(got) != 0 {
 			t.Errorf("cases %q", got)
@@ -256,7 +257,7 @@ func TestHoldsLiveWhileUnknown(t *testing.T) {
 	})
 }
 
-// Questions that go into a queue are answered by its workers.
+// Workers answer payment queries that are sent to a queue.
 func TestQuestionsByQueue(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -265,7 +266,7 @@ func TestQuestionsByQueue(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.pay("p", "o")
-		w.asks(30 * time.Second)
+		w.scanPayments(30 * time.Second)
 		if v := w.payment("p", "UNKNOWN"); !v.GetMayBeRepeated() || v.GetAdvice().GetHigh() != 1 {
 			t.Errorf("%v", v)
 		}
@@ -273,12 +274,12 @@ func TestQuestionsByQueue(t *testing.T) {
 		if err != nil || len(got) != 1 || !strings.Contains(string(got[0].GetPayload()), `"payment_id":"p","order_id":"o","channel":"acme","amount_minor":"10000"`) {
 			t.Fatalf("%v %v", got, err)
 		}
-		w.hears("p", "", succeeded)
+		w.report("p", "", succeeded)
 		w.payment("p", "SUCCEEDED")
 	})
 }
 
-// A channel that answers nothing of use is left alone; one in maintenance is asked nothing.
+// A failing channel is backed off, and a channel in maintenance is not queried.
 func TestChannelsAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -292,8 +293,8 @@ func TestChannelsAreLeftAlone(t *testing.T) {
 		}
 		w.store.Clock.Advance(15 * time.Second)
 		w.pay("late", "late")
-		w.asks(15 * time.Second)
-		w.asks(15 * time.Second)
+		w.scanPayments(15 * time.Second)
+		w.scanPayments(15 * time.Second)
 		if asked.Load() != 5 {
 			t.Errorf("asked %d times, want 5", asked.Load())
 		}
@@ -303,15 +304,15 @@ func TestChannelsAreLeftAlone(t *testing.T) {
 		if _, err := w.client.SetChannel(context.Background(), &cofferv1.Channel{Channel: "acme", Paused: true}); err != nil {
 			t.Fatal(err)
 		}
-		w.asks(time.Hour)
+		w.scanPayments(time.Hour)
 		if w.payment("late", "PROCESSING"); asked.Load() != 5 {
 			t.Errorf("asked %d times in maintenance", asked.Load())
 		}
 	})
 }
 
-// S35: a payment that succeeded here and is in no statement is a case once all statements are in that cover its
-// time, and none before, in whatever order they come. What was unknown has failed then.
+// S35: a successful payment that is in no statement opens a case only once statements cover its whole booking window,
+// in any import order. An unknown payment fails at that point.
 func TestMissingInStatements(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -319,11 +320,11 @@ func TestMissingInStatements(t *testing.T) {
 		b := w.budget("SPRING", 1, 1000, nil)
 		w.ok(w.client.Reserve(ctx, reserve(b, "lost", 100)))
 		w.pay("paid", "a")
-		w.hears("paid", "", succeeded)
+		w.report("paid", "", succeeded)
 		w.pay("lost", "lost")
-		w.hears("lost", "", unknown)
+		w.report("lost", "", unknown)
 		w.pay("booked", "b")
-		w.hears("booked", "", unknown)
+		w.report("booked", "", unknown)
 		if _, err := w.client.SetChannel(ctx, &cofferv1.Channel{Channel: "acme", Statements: true, InStatementsWithin: durationpb.New(72 * time.Hour)}); err != nil {
 			t.Fatal(err)
 		}
@@ -350,7 +351,7 @@ func TestMissingInStatements(t *testing.T) {
 		}
 		w.payment("lost", "FAILED")
 		w.expect(b, 1000, 1000, 0, 0, 0)
-		booking.PaymentId = "paid" // a later statement has it all the same
+		booking.PaymentId = "paid" // the payment appears in a later statement
 		if _, err := w.client.BookStatement(ctx, &cofferv1.BookStatementRequest{Channel: "acme", Bookings: []*cofferv1.StatementBooking{booking}}); err != nil {
 			t.Error(err)
 		}

@@ -17,7 +17,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// reconcile compares all orders, and replays budgets up to the same cutoff. It gives the cutoff and what does not agree.
+// reconcile compares all orders and replays budgets up to the same cutoff. It returns the cutoff and the differences.
 func (w *world) reconcile(budgets ...string) (cutoff time.Time, differences []string) {
 	w.Helper()
 	ctx, req := context.Background(), &cofferv1.ReconcileRequest{Grace: durationpb.New(0)}
@@ -48,8 +48,8 @@ func (w *world) reconcile(budgets ...string) (cutoff time.Time, differences []st
 	return req.CutoffTime.AsTime(), differences
 }
 
-// S32: reconciliation under load finds no difference that is none: both sides are read as of one cutoff, which its report
-// names, and loops beside it open no case.
+// S32: reconciliation under load has no false positives. Both sides are read at the cutoff named in the report, and
+// concurrent scanners open no case.
 func TestReconcileUnderLoad(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -100,8 +100,8 @@ func TestReconcileUnderLoad(t *testing.T) {
 	})
 }
 
-// A commit's answer was lost, and its caller tried again under a name of its own making: the discount was taken twice. The
-// loop finds it once the order rests, and closes the case when it was given back.
+// A commit's response was lost and the client retried with a new key, so the discount was taken twice. The scanner
+// finds this after the grace period, and closes the case after the refund.
 func TestDuplicateDeduction(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -127,7 +127,7 @@ func TestDuplicateDeduction(t *testing.T) {
 			c.BenefitKey = key
 			w.ok(w.client.Commit(ctx, c))
 		}
-		for i := range 2 { // two vouchers of one amount are no difference
+		for i := range 2 { // two vouchers of the same amount are not a discrepancy
 			r := reserve(b, "o-2", 1000)
 			r.BenefitKey = fmt.Sprint("coupon:", i)
 			w.ok(w.client.Reserve(ctx, r))
@@ -150,7 +150,7 @@ func TestDuplicateDeduction(t *testing.T) {
 	})
 }
 
-// What an order file says is compared as of its cutoff, whatever has happened since.
+// An order file is compared as of its cutoff, regardless of later changes.
 func TestReconcileWithOrderFile(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {

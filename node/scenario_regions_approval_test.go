@@ -9,7 +9,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Money that a person sends to another region meets the rule for taking money out, also under a key like the node's own.
+// A manual transfer to another region is subject to the defund rule, even if its key looks like an automatic one.
 func TestShareSentByHandNeedsApproval(t *testing.T) {
 	t.Parallel()
 	o, id := openOffice(t), ledger.ParseBudget("default", "spring")
@@ -30,7 +30,7 @@ func TestShareSentByHandNeedsApproval(t *testing.T) {
 		if _, err := o.approve("carla", r); err != nil {
 			t.Fatal(err)
 		}
-		// A transfer is sent again when the other region has lost it. That moves nothing, and asks nobody.
+		// Resending a transfer that the other region lost moves no funds and needs no approval.
 		if res, err := o.as("ana").SendShare(t.Context(), send); err != nil || !res.GetReplayed() {
 			t.Errorf("%s, sent again: %v, %v", key, res, err)
 		}
@@ -40,11 +40,11 @@ func TestShareSentByHandNeedsApproval(t *testing.T) {
 	o.audit()
 }
 
-// A region is believed once it is known, as the guide warns: money that was put in there meets no rule when it arrives here.
+// As documented, a registered region is trusted: funds arriving from it need no approval.
 func TestMoneyOfAKnownRegionMeetsNoRule(t *testing.T) {
 	t.Parallel()
-	lands := openLands(t, 1000, "us", "eu")
-	us, eu := lands[0], lands[1]
+	testRegions := openRegions(t, 1000, "us", "eu")
+	us, eu := testRegions[0], testRegions[1]
 	p := approval.Policy{Tenant: "default", Rules: []approval.Rule{{Op: ledger.OpFund}}}
 	if _, err := eu.store.Approvals.SetPolicy(t.Context(), p, ledger.Caller{Person: "ana"}); err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestMoneyOfAKnownRegionMeetsNoRule(t *testing.T) {
 	if _, err := us.send("eu", 300, "k"); err != nil {
 		t.Fatal(err)
 	}
-	if err := us.sends.Pass(t.Context()); err != nil {
+	if err := us.transferScanner.Pass(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	eu.expect("SPRING", 300, 300, 0, 0, 0)

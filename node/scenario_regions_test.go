@@ -25,80 +25,80 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// land is a region: a node with a store of its own, whose scanners run when the test says.
-type land struct {
+// testRegion is a node with its own store, whose scanners run only when the test calls them.
+type testRegion struct {
 	*world
-	name   string
-	clock  *storetest.Clock
-	sends  *scan.Work
-	shares *scan.Shares
-	// cut: it reaches no other region.
+	name            string
+	clock           *storetest.Clock
+	transferScanner *scan.Work
+	shares          *scan.Shares
+	// cut is true while the region cannot reach the others.
 	cut *atomic.Bool
 }
 
-// reach is the way to other regions, until it is cut.
-type reach struct {
+// regionLink is a connection to other regions that can be cut.
+type regionLink struct {
 	*regions.Regions
 	cut *atomic.Bool
 }
 
-func (r reach) Take(ctx context.Context, to region.Region, m *region.Pending) error {
+func (r regionLink) Take(ctx context.Context, to region.Region, m *region.Pending) error {
 	if r.cut.Load() {
 		return http.ErrServerClosed
 	}
 	return r.Regions.Take(ctx, to, m)
 }
 
-func (r reach) Share(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error) {
+func (r regionLink) Share(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error) {
 	if r.cut.Load() {
 		return region.Share{}, http.ErrServerClosed
 	}
 	return r.Regions.Share(ctx, of, id)
 }
 
-func (r reach) Sync(ctx context.Context, of region.Region, id ledger.BudgetID, from string) (region.Share, error) {
+func (r regionLink) Sync(ctx context.Context, of region.Region, id ledger.BudgetID, from string) (region.Share, error) {
 	if r.cut.Load() {
 		return region.Share{}, http.ErrServerClosed
 	}
 	return r.Regions.Sync(ctx, of, id, from)
 }
 
-// Sync, ConfirmState and ConfirmLimit give the server the scanner, which is made after it.
-func (l *land) Sync(ctx context.Context, id ledger.BudgetID, region string) error {
+// Sync, ConfirmState and ConfirmLimit delegate to the scanner, which is created after the server.
+func (l *testRegion) Sync(ctx context.Context, id ledger.BudgetID, region string) error {
 	return l.shares.Sync(ctx, id, region)
 }
 
-func (l *land) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirmed, unconfirmed []string, err error) {
+func (l *testRegion) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirmed, unconfirmed []string, err error) {
 	return l.shares.ConfirmState(ctx, id)
 }
 
-func (l *land) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {
+func (l *testRegion) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {
 	return l.shares.ConfirmLimit(ctx, tenant, name)
 }
 
-// openLands makes regions with one budget, SPRING, of which the first has all of the money. Their clocks move together.
-func openLands(t *testing.T, funds int64, names ...string) []*land {
+// openRegions creates regions that share a clock and the budget SPRING. The first region has all the funds.
+func openRegions(t *testing.T, funds int64, names ...string) []*testRegion {
 	t.Helper()
-	return openLandsAt(t, schema.MaxFormat, funds, names...)
+	return openRegionsAt(t, schema.MaxFormat, funds, names...)
 }
 
-// openLandsAt is openLands with stores of a given format.
-func openLandsAt(t *testing.T, format uint64, funds int64, names ...string) []*land {
+// openRegionsAt is like openRegions, with stores of the given format.
+func openRegionsAt(t *testing.T, format uint64, funds int64, names ...string) []*testRegion {
 	t.Helper()
 	ctx, clock := context.Background(), &storetest.Clock{}
-	lands := make([]*land, len(names))
+	testRegions := make([]*testRegion, len(names))
 	for i, name := range names {
 		engine, prefix := testengine.Open(t)
-		l := &land{name: name, clock: clock, cut: &atomic.Bool{}}
+		l := &testRegion{name: name, clock: clock, cut: &atomic.Bool{}}
 		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now, MaxFormat: format}), func(deps *rpc.Deps) {
 			deps.Sharing = l
 			deps.Hear = func(ctx context.Context, id ledger.BudgetID, region string) error {
 				return l.shares.Hear(ctx, id, region)
 			}
 		})
-		others := reach{regions.New("", nil, false), l.cut}
+		others := regionLink{regions.New("", nil, false), l.cut}
 		var err error
-		if l.sends, err = scan.NewTransfers(scan.DefaultWorkConfig(), l.store.Jobs, l.store.Regions, others, zerolog.Nop()); err != nil {
+		if l.transferScanner, err = scan.NewTransfers(scan.DefaultWorkConfig(), l.store.Jobs, l.store.Regions, others, zerolog.Nop()); err != nil {
 			t.Fatal(err)
 		}
 		if l.shares, err = scan.NewShares(scan.DefaultSharesConfig(), l.store, l.store.Regions, others, l.exec, zerolog.Nop()); err != nil {
@@ -107,10 +107,10 @@ func openLandsAt(t *testing.T, format uint64, funds int64, names ...string) []*l
 		if _, err := l.client.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL", Policy: &cofferv1.BudgetPolicy{Region: name}}); err != nil {
 			t.Fatal(err)
 		}
-		lands[i] = l
+		testRegions[i] = l
 	}
-	for _, l := range lands {
-		for _, other := range lands {
+	for _, l := range testRegions {
+		for _, other := range testRegions {
 			if other != l {
 				if _, err := l.client.SetRegion(ctx, other.name, other.url); err != nil {
 					t.Fatal(err)
@@ -118,22 +118,22 @@ func openLandsAt(t *testing.T, format uint64, funds int64, names ...string) []*l
 			}
 		}
 	}
-	lands[0].fund("SPRING", funds)
-	return lands
+	testRegions[0].fund("SPRING", funds)
+	return testRegions
 }
 
-// look has a region hear from the others, and send what it plans.
-func (l *land) look() {
+// poll polls the other regions and sends the planned transfers.
+func (l *testRegion) poll() {
 	l.Helper()
-	for _, pass := range []func(context.Context) error{l.shares.Pass, l.sends.Pass} {
+	for _, pass := range []func(context.Context) error{l.shares.Pass, l.transferScanner.Pass} {
 		if err := pass(context.Background()); err != nil {
 			l.Fatal(err)
 		}
 	}
 }
 
-// heard has a region hear from the others, and keep what it has.
-func (l *land) heard() {
+// heard polls the other regions without transferring funds.
+func (l *testRegion) heard() {
 	l.Helper()
 	for name := range map[string]bool{"eu": true, "us": true} {
 		if name != l.name {
@@ -142,33 +142,33 @@ func (l *land) heard() {
 			}
 		}
 	}
-	l.look()
+	l.poll()
 }
 
-// divided has two regions with a half of the money each.
-func divided(t *testing.T) (eu, us *land) {
+// divided returns two regions with half of the funds each.
+func divided(t *testing.T) (eu, us *testRegion) {
 	t.Helper()
-	lands := openLands(t, 1000, "eu", "us")
+	testRegions := openRegions(t, 1000, "eu", "us")
 	for range 2 {
-		for _, l := range lands {
-			l.look()
+		for _, l := range testRegions {
+			l.poll()
 		}
 	}
-	return lands[0], lands[1]
+	return testRegions[0], testRegions[1]
 }
 
-// undivided has two regions that have heard of each other. The first keeps all of the money.
-func undivided(t *testing.T) (eu, us *land) {
+// undivided returns two regions that have polled each other. The first has all the funds.
+func undivided(t *testing.T) (eu, us *testRegion) {
 	t.Helper()
-	lands := openLands(t, 1000, "eu", "us")
-	for _, l := range lands {
+	testRegions := openRegions(t, 1000, "eu", "us")
+	for _, l := range testRegions {
 		l.heard()
 	}
-	return lands[0], lands[1]
+	return testRegions[0], testRegions[1]
 }
 
-// all is the budget over all regions, as a region tells it: the sum, what each has, and what is on its way.
-func (l *land) all() (funded int64, shares map[string]*cofferv1.Share, ways []*cofferv1.MoneyInTransit) {
+// all returns l's view of the shared budget: the total, the shares and the funds in transit.
+func (l *testRegion) all() (funded int64, shares map[string]*cofferv1.Share, ways []*cofferv1.MoneyInTransit) {
 	l.Helper()
 	res, err := l.client.GetShares(context.Background(), "SPRING")
 	if err != nil {
@@ -189,12 +189,12 @@ func (l *land) all() (funded int64, shares map[string]*cofferv1.Share, ways []*c
 	return res.GetFundedMinor(), shares, res.GetInTransit()
 }
 
-func (l *land) send(to string, amount int64, key string) (*cofferv1.SendShareResponse, error) {
+func (l *testRegion) send(to string, amount int64, key string) (*cofferv1.SendShareResponse, error) {
 	return l.client.SendShare(context.Background(), &cofferv1.SendShareRequest{Budget: "SPRING", ToRegion: to, AmountMinor: amount, IdempotencyKey: key})
 }
 
-// late reports whether a person is to look for money that has not arrived.
-func (l *land) late() bool {
+// late reports whether a case is open for an overdue transfer.
+func (l *testRegion) late() bool {
 	l.Helper()
 	res, err := l.client.ListCases(context.Background(), &cofferv1.ListCasesRequest{Kind: casefile.TransferLate.String()})
 	if err != nil || len(res.GetCases()) > 1 {
@@ -203,18 +203,18 @@ func (l *land) late() bool {
 	return len(res.GetCases()) == 1 && res.GetCases()[0].GetCloseTime() == nil
 }
 
-// S47: money had left one region when the other one went away; nobody could say where it was, and it was sent twice.
+// S47: funds had left one region when the other went down. They could not be traced, and were sent twice.
 func TestMoneyInTransitIsSeenAndArrivesOnce(t *testing.T) {
 	eu, us := undivided(t)
 	eu.cut.Store(true)
-	for range 2 { // the answer of the first was lost
+	for range 2 { // the first response was lost
 		if _, err := eu.send("us", 300, "k1"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, wait := range []time.Duration{0, time.Minute, region.LateAfter} {
 		eu.clock.Advance(wait)
-		eu.look()
+		eu.poll()
 		funded, shares, ways := eu.all()
 		if funded != 1000 || shares["eu"].GetBalances().GetFundedMinor() != 700 || len(ways) != 1 || ways[0].GetAmountMinor() != 300 || ways[0].GetToRegion() != "us" {
 			t.Errorf("after %s: %d, %v, on its way %v", wait, funded, shares, ways)
@@ -225,15 +225,15 @@ func TestMoneyInTransitIsSeenAndArrivesOnce(t *testing.T) {
 	}
 	eu.cut.Store(false)
 	eu.clock.Advance(time.Minute)
-	eu.look()
-	eu.look()
-	if _, err := eu.send("us", 300, "k1"); err != nil { // somebody sends it again, much later
+	eu.poll()
+	eu.poll()
+	if _, err := eu.send("us", 300, "k1"); err != nil { // an operator resends the transfer much later
 		t.Fatal(err)
 	}
 	eu.clock.Advance(time.Minute)
-	eu.look()
-	us.look()
-	for _, l := range []*land{eu, us} {
+	eu.poll()
+	us.poll()
+	for _, l := range []*testRegion{eu, us} {
 		if funded, shares, ways := l.all(); funded != 1000 || shares["us"].GetBalances().GetFundedMinor() != 300 || len(ways) != 0 {
 			t.Errorf("region %s sees %d, %v, on its way %v", l.name, funded, shares, ways)
 		}
@@ -248,54 +248,54 @@ func TestMoneyInTransitIsSeenAndArrivesOnce(t *testing.T) {
 	}
 }
 
-// A region that was restored from a backup has lost money that it had received. Sent again, it arrives again.
+// A region restored from a backup has lost a transfer that it had received. Resending credits it again.
 func TestMoneyThatWasLostWithAStoreIsSentAgain(t *testing.T) {
 	eu, _ := undivided(t)
 	if _, err := eu.send("us", 300, "k1"); err != nil {
 		t.Fatal(err)
 	}
-	eu.look()
-	backup := openLands(t, 1, "us")[0] // a store without that money
+	eu.poll()
+	backup := openRegions(t, 1, "us")[0] // a store without the transfer
 	if _, err := eu.client.SetRegion(t.Context(), "us", backup.url); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := backup.client.SetRegion(t.Context(), "eu", eu.url); err != nil {
 		t.Fatal(err)
 	}
-	eu.look()
+	eu.poll()
 	if _, _, ways := eu.all(); len(ways) != 1 || ways[0].GetAmountMinor() != 300 {
 		t.Errorf("on its way is %v", ways)
 	}
 	if _, err := eu.send("us", 300, "k1"); err != nil {
 		t.Fatal(err)
 	}
-	eu.look()
-	eu.look()
+	eu.poll()
+	eu.poll()
 	if _, shares, ways := eu.all(); len(ways) != 0 || shares["us"].GetBalances().GetAvailableMinor() != 301 || shares["eu"].GetBalances().GetAvailableMinor() != 700 {
 		t.Errorf("%v, on its way %v", shares, ways)
 	}
 }
 
-// S48: a region was cut off; the other one spent the whole budget, and so did the one that was cut off.
+// S48: during a partition, both regions spent the whole budget.
 func TestRegionThatIsCutOffSpendsItsShare(t *testing.T) {
 	ctx := context.Background()
 	eu, us := undivided(t)
 	if _, err := eu.send("us", 300, "k1"); err != nil {
 		t.Fatal(err)
 	}
-	eu.look()
-	eu.look()
-	us.look()
-	for _, l := range []*land{eu, us} {
+	eu.poll()
+	eu.poll()
+	us.poll()
+	for _, l := range []*testRegion{eu, us} {
 		l.cut.Store(true)
 	}
 	since := eu.clock.Now()
 	eu.clock.Advance(time.Hour)
-	for _, l := range []*land{eu, us} {
-		l.look()
+	for _, l := range []*testRegion{eu, us} {
+		l.poll()
 	}
 	spent := map[string]int{}
-	for _, l := range []*land{eu, us} {
+	for _, l := range []*testRegion{eu, us} {
 		for i := range 100 {
 			if _, err := l.client.Reserve(ctx, reserveFor("SPRING", fmt.Sprint("o", i), 10, "home", l.name)); err == nil {
 				spent[l.name] += 10
@@ -317,17 +317,18 @@ func TestRegionThatIsCutOffSpendsItsShare(t *testing.T) {
 	}
 }
 
-// S46: a customer may use a code four times. His orders came to two regions at once, and each counted for itself.
+// S46: a customer may use a code four times. Their orders reached two regions concurrently, and each counted
+// separately.
 func TestCustomerCountsInOneRegion(t *testing.T) {
 	ctx := context.Background()
-	lands := openLands(t, 1000, "eu", "us")
-	for _, l := range lands {
+	testRegions := openRegions(t, 1000, "eu", "us")
+	for _, l := range testRegions {
 		l.limit(&cofferv1.Limit{Limit: "four", By: []string{"customer"}, Max: 4})
 	}
-	byURL := map[string]*land{lands[0].url: lands[0], lands[1].url: lands[1]}
+	byURL := map[string]*testRegion{testRegions[0].url: testRegions[0], testRegions[1].url: testRegions[1]}
 	_, errs := together(20, func(i int) (*cofferv1.Outcome, error) {
 		req := reserveFor("SPRING", fmt.Sprint("o", i), 1, "customer", "c1", "home", "eu")
-		o, err := lands[i%2].client.Reserve(ctx, req)
+		o, err := testRegions[i%2].client.Reserve(ctx, req)
 		if client.ReasonOf(err) != ledger.WrongRegion {
 			return o, err
 		}
@@ -342,7 +343,7 @@ func TestCustomerCountsInOneRegion(t *testing.T) {
 		if err == nil {
 			accepted++
 		} else {
-			lands[0].refused(err, ledger.LimitReachedCode)
+			testRegions[0].refused(err, ledger.LimitReachedCode)
 		}
 	}
 	if accepted != 4 {
@@ -350,8 +351,8 @@ func TestCustomerCountsInOneRegion(t *testing.T) {
 	}
 }
 
-// limit has the region count what SPRING pays.
-func (l *land) limit(limit *cofferv1.Limit) {
+// limit applies a limit to SPRING in this region.
+func (l *testRegion) limit(limit *cofferv1.Limit) {
 	l.Helper()
 	ctx := context.Background()
 	if _, err := l.client.CreateLimit(ctx, limit); err != nil {
@@ -362,18 +363,18 @@ func (l *land) limit(limit *cofferv1.Limit) {
 	}
 }
 
-// Everybody's limit is divided like money: all regions together take as much as there is, and not more.
+// A global limit is divided like funds: all regions together admit exactly the limit.
 func TestEverybodysLimitIsShared(t *testing.T) {
-	lands := openLands(t, 1000, "eu", "us")
-	lands[0].limit(&cofferv1.Limit{Limit: "first-50", Max: 50})
-	lands[1].limit(&cofferv1.Limit{Limit: "first-50"})
+	testRegions := openRegions(t, 1000, "eu", "us")
+	testRegions[0].limit(&cofferv1.Limit{Limit: "first-50", Max: 50})
+	testRegions[1].limit(&cofferv1.Limit{Limit: "first-50"})
 	accepted := map[string]int{}
 	for round := range 8 {
-		for _, l := range lands {
+		for _, l := range testRegions {
 			l.clock.Advance(time.Minute)
-			l.look()
+			l.poll()
 		}
-		for _, l := range lands {
+		for _, l := range testRegions {
 			for i := range 10 {
 				if _, err := l.client.Reserve(t.Context(), reserveFor("SPRING", fmt.Sprint("o", round, "-", i), 1, "home", l.name)); err == nil {
 					accepted[l.name]++
@@ -384,15 +385,15 @@ func TestEverybodysLimitIsShared(t *testing.T) {
 	if accepted["eu"]+accepted["us"] != 50 || accepted["us"] < 10 {
 		t.Errorf("accepted %v, want 50 in all", accepted)
 	}
-	for _, l := range lands {
+	for _, l := range testRegions {
 		l.audit()
 	}
 }
 
-// An order on a shared budget has to say where it belongs, and its retries say the same.
+// An order on a shared budget must name its home region, and its retries must name the same one.
 func TestOrdersNameTheirHome(t *testing.T) {
 	ctx := context.Background()
-	eu := openLands(t, 1000, "eu", "us")[0]
+	eu := openRegions(t, 1000, "eu", "us")[0]
 	d := eu.refused(lastError(eu.client.Reserve(ctx, reserveFor("SPRING", "o1", 1))), ledger.InvalidArgument)
 	if d.GetField() != "attributes.home" || !strings.Contains(d.GetNext(), "this region is eu") {
 		t.Errorf("without a home: %v", d)
@@ -401,7 +402,7 @@ func TestOrdersNameTheirHome(t *testing.T) {
 	if d.GetAddress() != "" || !strings.Contains(d.GetNext(), "no such region is known") {
 		t.Errorf("with an unknown home: %v", d)
 	}
-	// Neither refusal stays: the order is taken once it says where it belongs.
+	// Neither rejection is permanent: the order is accepted once it names its home region.
 	eu.ok(eu.client.Reserve(ctx, reserveFor("SPRING", "o1", 1, "home", "eu")))
 	eu.refused(lastError(eu.client.Reserve(ctx, reserveFor("SPRING", "o1", 1, "home", "us"))), ledger.IdempotencyConflict)
 	if o := eu.ok(eu.client.Reserve(ctx, reserveFor("SPRING", "o1", 1, "home", "eu"))); !o.GetReplayed() {
@@ -409,7 +410,7 @@ func TestOrdersNameTheirHome(t *testing.T) {
 	}
 }
 
-// A region that is drained gives away what it has, though it was said elsewhere.
+// A drained region gives away its funds, even if the drain was requested in another region.
 func TestDrainedRegionGivesItsMoneyAway(t *testing.T) {
 	eu, us := divided(t)
 	if n := us.balances("SPRING").GetAvailableMinor(); n != 500 {
@@ -419,8 +420,8 @@ func TestDrainedRegionGivesItsMoneyAway(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		us.look()
-		eu.look()
+		us.poll()
+		eu.poll()
 	}
 	if here, there := us.balances("SPRING").GetFundedMinor(), eu.balances("SPRING").GetFundedMinor(); here != 0 || there != 1000 {
 		t.Errorf("the drained region has %d, the other one %d", here, there)

@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// endings are how the cases of planted differences end, by their kinds.
+// endings holds the expected resolution of each kind of injected case.
 var endings = map[casefile.Kind]string{
 	casefile.PaidNotCommitted: "settled by a COMMIT", casefile.CommittedNotPaid: "settled by a REVERSE", casefile.HeldTwice: "settled by a REVERSE",
 	casefile.OrphanHold: "settled by a RELEASE", casefile.RefundNotReversed: "settled by a REVERSE", casefile.ReversedNotRefunded: "settled by a REINSTATE",
@@ -27,24 +27,25 @@ var endings = map[casefile.Kind]string{
 	casefile.EventGap: "its events were made again", casefile.ChainBreak: "a disk was restored", casefile.BalanceDrift: "a disk was restored",
 }
 
-// mender repairs what was planted, by the calls that people make: ana asks for it, or the assistant, and ben approves.
-type mender struct {
-	*sower
-	proof               *scan.Integrity
+// repairer fixes injected discrepancies through the API. Ana or the assistant requests each repair, and ben approves
+// it.
+type repairer struct {
+	*seeder
+	integrityScanner    *scan.Integrity
 	ana, ben, assistant *client.Client
 	ctx                 context.Context
 }
 
-// compare looks at all that has changed, and at all orders with cases.
-func (m *mender) compare() {
+// compare reconciles all changed orders and all orders with cases.
+func (m *repairer) compare() {
 	m.Helper()
 	cfg := scan.DefaultReconcileConfig()
-	cfg.Rate, cfg.Interval = 1<<20, time.Hour // orders with cases are looked at once
+	cfg.Rate, cfg.Interval = 1<<20, time.Hour // orders with cases are checked once
 	loop, err := scan.NewReconcile(cfg, m.store.Reconciler, zerolog.Nop())
 	if err != nil {
 		m.Fatal(err)
 	}
-	if err := m.proof.Pass(m.ctx); err != nil {
+	if err := m.integrityScanner.Pass(m.ctx); err != nil {
 		m.Fatal(err)
 	}
 	for seen := ^uint64(0); loop.Status().Orders != seen; {
@@ -58,8 +59,8 @@ func (m *mender) compare() {
 	}
 }
 
-// waiting are the open cases by their ids.
-func (m *mender) waiting() map[string]*cofferv1.Case {
+// waiting returns the open cases by id.
+func (m *repairer) waiting() map[string]*cofferv1.Case {
 	m.Helper()
 	open := map[string]*cofferv1.Case{}
 	for req := (&cofferv1.ListCasesRequest{State: cofferv1.CaseState_CASE_STATE_OPEN, PageSize: 1000}); ; {
@@ -76,8 +77,8 @@ func (m *mender) waiting() map[string]*cofferv1.Case {
 	}
 }
 
-// approved checks that something was refused for want of an approval, and has ben give it.
-func (m *mender) approved(c *cofferv1.Case, reason ledger.Code, id string) {
+// approved checks that a request was rejected for lack of approval, and has ben approve it.
+func (m *repairer) approved(c *cofferv1.Case, reason ledger.Code, id string) {
 	m.Helper()
 	if reason != ledger.ApprovalRequired {
 		m.Errorf("%s is mended without an approval: %q", c.GetCaseId(), reason)
@@ -92,8 +93,8 @@ func (m *mender) approved(c *cofferv1.Case, reason ledger.Code, id string) {
 	}
 }
 
-// mend has a case mended as it suggests itself, and leaves those for which there is only an acknowledgement.
-func (m *mender) mend(c *cofferv1.Case) {
+// repair applies a case's suggested repair. It skips cases that can only be acknowledged.
+func (m *repairer) repair(c *cofferv1.Case) {
 	m.Helper()
 	var err error
 	switch settle := c.GetSettleCommand(); {
@@ -101,7 +102,7 @@ func (m *mender) mend(c *cofferv1.Case) {
 		_, err = m.ana.SettlePayment(m.ctx, &cofferv1.SettlePaymentRequest{PaymentId: c.GetSubject(), Result: cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED, Reason: "seen in the bank"})
 	case settle == "coffer events restore":
 		if _, err = m.ana.RestoreEvents(m.ctx, c.GetCaseId()); client.ReasonOf(err) == ledger.ApprovalRequired {
-			defer func() { // the approval is for the entry; her call does the rest
+			defer func() { // the approval covers the entry; ana's call does the rest
 				if res, err := m.ana.RestoreEvents(m.ctx, c.GetCaseId()); err != nil || res.GetEvents() != 1 {
 					m.Errorf("%s: %v, %v", c.GetCaseId(), res, err)
 				}
@@ -120,7 +121,7 @@ func (m *mender) mend(c *cofferv1.Case) {
 		}
 		who := m.ana
 		if full.GetRepair().GetCommit() != nil || full.GetRepair().GetRelease() != nil {
-			who = m.assistant // no rule is for these, but for whoever may only propose
+			who = m.assistant // these need approval only for propose-only tokens
 		}
 		res, err := who.Execute(m.ctx, []*cofferv1.Command{full.GetRepair()})
 		if err != nil {
@@ -133,8 +134,8 @@ func (m *mender) mend(c *cofferv1.Case) {
 	m.approved(c, client.ReasonOf(err), rpcDetail(err).GetApprovalId())
 }
 
-// acknowledge closes a case that nothing mends, once somebody else has agreed to what it says.
-func (m *mender) acknowledge(c *cofferv1.Case) {
+// acknowledge closes a case that has no repair, with a second user's approval.
+func (m *repairer) acknowledge(c *cofferv1.Case) {
 	m.Helper()
 	const why = "a disk was restored"
 	_, err := m.ana.CloseCase(m.ctx, c.GetCaseId(), "", why)
@@ -148,9 +149,9 @@ func (m *mender) acknowledge(c *cofferv1.Case) {
 	}
 }
 
-// Among many orders each difference is found, and no other. Each is mended by its case's own suggestion, which another
-// person approves, until only ledgers are left that were tampered with: those are acknowledged, and the audit knows them.
-// COFFER_TEST_PLANTED sets how many differences there are; there are a hundred times as many orders.
+// Every injected discrepancy is found, with no false positives, and fixed by its suggested repair after approval.
+// Tampered ledgers are acknowledged instead, which the audit recognizes. COFFER_TEST_PLANTED sets the number of
+// discrepancies; there are a hundred times as many orders.
 func TestPlantedDifferencesAreMended(t *testing.T) {
 	t.Run(testengine.Name(), func(t *testing.T) {
 		differences := 36
@@ -160,13 +161,13 @@ func TestPlantedDifferencesAreMended(t *testing.T) {
 		began := time.Now()
 		took := func(what string) { t.Logf("%s after %s", what, time.Since(began).Round(100*time.Millisecond)) }
 		o := openOffice(t)
-		m := &mender{sower: &sower{office: o, right: map[string]*ledger.Balances{}, want: map[string]planted{}}, ana: o.as("ana"), ben: o.as("ben"), assistant: o.as("assistant"), ctx: t.Context()}
+		m := &repairer{seeder: &seeder{office: o, right: map[string]*ledger.Balances{}, want: map[string]planted{}}, ana: o.as("ana"), ben: o.as("ben"), assistant: o.as("assistant"), ctx: t.Context()}
 		m.plantAll(differences)
 		took("planted")
 		cfg := scan.DefaultIntegrityConfig()
 		cfg.Rate = 1 << 26
 		var err error
-		if m.proof, err = scan.NewIntegrity(cfg, o.store.Auditor(), o.store.Reconciler, o.exec, zerolog.Nop()); err != nil {
+		if m.integrityScanner, err = scan.NewIntegrity(cfg, o.store.Auditor(), o.store.Reconciler, o.exec, zerolog.Nop()); err != nil {
 			t.Fatal(err)
 		}
 		m.compare()
@@ -184,7 +185,7 @@ func TestPlantedDifferencesAreMended(t *testing.T) {
 
 		o.sets(rulesFor("REFUND", "UNDO_REFUND", "RECLAIM", "ACKNOWLEDGE", "SETTLE_PAYMENT")...)
 		for _, c := range open {
-			m.mend(c)
+			m.repair(c)
 		}
 		m.compare()
 		left := m.waiting()
@@ -204,9 +205,9 @@ func TestPlantedDifferencesAreMended(t *testing.T) {
 	})
 }
 
-// agrees checks that nothing is open, that each case says how it ended, that all balances are right, and that the audit
-// finds nothing but what was acknowledged.
-func (m *mender) agrees(acknowledged int) {
+// agrees checks that all cases are closed with a resolution, all balances are right, and the audit finds only
+// acknowledged problems.
+func (m *repairer) agrees(acknowledged int) {
 	m.Helper()
 	for id, c := range m.waiting() {
 		m.Errorf("%s is open: %s", id, c.GetEvidence())

@@ -13,15 +13,15 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// A live budget goes from 1 bucket to 16 and to 4 over the public API, while
-// customers spend it and send everything twice at the same moment.
+// A live budget is resharded from 1 bucket to 16 and then 4, while clients spend it and send every request twice
+// concurrently.
 func TestReshardLiveBudget(t *testing.T) {
 	onEngine(t, func(w *world) {
 		const funded, callers, phase = 1_000_000, 16, 150
 		w.budget("hot", 1, funded, nil)
 		var done, next, paid atomic.Int64
 		var mu sync.Mutex
-		at := map[string]*cofferv1.Outcome{} // the first answers to reserves
+		at := map[string]*cofferv1.Outcome{} // the original reserve responses
 		stop, progress := make(chan struct{}), make(chan struct{}, 1)
 		tell := func() {
 			select {
@@ -32,7 +32,7 @@ func TestReshardLiveBudget(t *testing.T) {
 		var wg sync.WaitGroup
 		for range callers {
 			wg.Go(func() {
-				defer tell() // of a failure, too
+				defer tell() // also on failure
 				for {
 					select {
 					case <-stop:
@@ -85,8 +85,7 @@ func hotReserve(order string) *cofferv1.ReserveRequest {
 	return &cofferv1.ReserveRequest{OrderId: order, BenefitKey: "b", Budget: "hot", AmountMinor: 3, Currency: "BRL", Ttl: durationpb.New(time.Hour)}
 }
 
-// twice makes a call two times at once: both must give the same, one of them
-// as a replay.
+// twice makes a call twice concurrently. Both results must match, and one must be a replay.
 func (w *world) twice(call func() (*cofferv1.Outcome, error)) *cofferv1.Outcome {
 	var got [2]*cofferv1.Outcome
 	var errs [2]error
@@ -136,7 +135,7 @@ func (w *world) checkResharded(at map[string]*cofferv1.Outcome, paid, funded int
 	if b.GetBudget().GetRoutingEpoch() != 3 || b.GetBudget().GetBuckets() != 4 || retired != 12 {
 		w.Errorf("epoch %d, %d buckets, %d retired", b.GetBudget().GetRoutingEpoch(), b.GetBudget().GetBuckets(), retired)
 	}
-	for s := range 3 { // each cutoff: the clock moved after each reshard
+	for s := range 3 { // check each cutoff; the clock advanced after each reshard
 		rep, err := w.store.Auditor().Replay(w.Context(), ledger.BudgetID{Tenant: "default", Key: "hot"}, w.store.Now().Add(time.Duration(-s)*time.Second))
 		if err != nil || !rep.OK() || rep.Total.Funded != funded {
 			w.Errorf("%d s back the replay gives %+v, %v", s, rep, err)

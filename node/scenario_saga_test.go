@@ -33,20 +33,19 @@ const (
 	compensated  = cofferv1.SagaState_SAGA_STATE_COMPENSATED
 )
 
-// service runs a participant and gives its URL.
+// service runs a participant and returns its URL.
 func (w *world) service(s *participanttest.Service) string {
 	srv := httptest.NewServer(s)
 	w.Cleanup(srv.Close)
 	return srv.URL
 }
 
-// runner is a node's part that runs sagas.
+// runner returns a saga runner.
 func (w *world) runner() *sagas.Runner {
 	return sagas.New(w.store.Jobs, w.exec, sink.NewCaller(sink.Deps{Private: true}), zerolog.Nop())
 }
 
-// begin starts a saga whose steps are those of a definition in short: URL stands for that of the
-// service.
+// begin starts a saga from abbreviated step definitions, in which URL stands for the service's URL.
 func (w *world) begin(id, url, steps string) {
 	w.Helper()
 	definition := `{"name":"checkout","steps":[` + strings.ReplaceAll(steps, "URL", `"insecure":true,"url":"`+url+`"`) + `]}`
@@ -62,8 +61,7 @@ func (w *world) begin(id, url, steps string) {
 	}
 }
 
-// becomes waits until a saga is in a state, and gives it. The scan runs meanwhile; the clock stands
-// still.
+// becomes runs the scanner, without advancing the clock, until a saga meets a condition. It returns the saga.
 func (w *world) becomes(id string, is func(*cofferv1.Saga) bool) *cofferv1.Saga {
 	w.Helper()
 	for range 20_000 {
@@ -88,7 +86,7 @@ func is(state cofferv1.SagaState) func(*cofferv1.Saga) bool {
 	return func(s *cofferv1.Saga) bool { return s.GetState() == state }
 }
 
-// stepOf is the state of a step, without its prefix.
+// stepOf returns a step's state without the enum prefix.
 func stepOf(s *cofferv1.Saga, name string) string {
 	for _, p := range s.GetSteps() {
 		if p.GetStep() == name {
@@ -98,8 +96,8 @@ func stepOf(s *cofferv1.Saga, name string) string {
 	return ""
 }
 
-// S26: the saga runs out of time while a step, which has taken effect, still owes its answer. The
-// saga is not over before that step is undone.
+// S26: the saga times out while an applied step has not yet responded. The saga does not end until that step is
+// compensated.
 func TestSagaOutOfTimeWaitsForTheAnswer(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -122,7 +120,7 @@ func TestSagaOutOfTimeWaitsForTheAnswer(t *testing.T) {
 	})
 }
 
-// A step answers after its timeout: by then it was asked again, under the same key, and counts once.
+// A step responds after its timeout. It has been retried with the same key by then, and counts once.
 func TestSagaStepAnswersAfterItsTimeout(t *testing.T) {
 	onEngine(t, func(w *world) {
 		late := make(chan struct{})
@@ -149,7 +147,7 @@ func TestSagaStepAnswersAfterItsTimeout(t *testing.T) {
 	})
 }
 
-// S27: a saga is cancelled after two of its four steps. Both are undone, also by another node.
+// S27: a saga is canceled after two of its four steps. Both are compensated, even on another node.
 func TestCancelledSagaIsUndone(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -176,8 +174,7 @@ func TestCancelledSagaIsUndone(t *testing.T) {
 	})
 }
 
-// S27, and the node that undoes a saga stops while a service does its part of that: another one
-// undoes the rest.
+// Like S27, but the node stops during a compensation call. Another node compensates the rest.
 func TestCancelledSagaIsUndoneByAnotherNode(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -187,7 +184,7 @@ func TestCancelledSagaIsUndoneByAnotherNode(t *testing.T) {
 		to := &participanttest.Service{After: func(b saga.Body) int {
 			if b.Message == saga.Cancel {
 				go stop()
-				<-stopped // nobody hears that it is undone
+				<-stopped // the compensation's response is lost
 			}
 			return 0
 		}}
@@ -204,7 +201,7 @@ func TestCancelledSagaIsUndoneByAnotherNode(t *testing.T) {
 		if s := w.becomes("o", is(compensating)); stepOf(s, "payment") != "CANCELLING" || stepOf(s, "benefit") != "DONE" {
 			t.Errorf("%v", s.GetSteps())
 		}
-		w.store.Clock.Advance(time.Minute) // the answer does not come
+		w.store.Clock.Advance(time.Minute) // no response arrives
 		w.becomes("o", func(s *cofferv1.Saga) bool { return s.GetSteps()[1].GetError() != "" || s.GetEndTime() != nil })
 		w.store.Clock.Advance(time.Minute)
 		if s := w.becomes("o", is(compensated)); stepOf(s, "benefit") != "CANCELLED" || stepOf(s, "payment") != "CANCELLED" || len(to.Standing()) != 0 {
@@ -214,8 +211,8 @@ func TestCancelledSagaIsUndoneByAnotherNode(t *testing.T) {
 	})
 }
 
-// S28: of two steps side by side one fails while the other still works. Its success, whenever it
-// comes, is undone.
+// S28: one of two parallel steps fails while the other is running. The other's success is compensated whenever it
+// arrives.
 func TestSagaUndoesWhatSucceedsLate(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -240,8 +237,8 @@ func TestSagaUndoesWhatSucceedsLate(t *testing.T) {
 	})
 }
 
-// S29: ten sagas wait before their second step when the definition gets another one. They end by
-// the old one, new ones by the new one.
+// S29: a definition changes while ten sagas wait before their second step. They finish with the old definition, and
+// new sagas use the new one.
 func TestSagasKeepTheirDefinition(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -279,8 +276,8 @@ func TestSagasKeepTheirDefinition(t *testing.T) {
 	})
 }
 
-// S30: sagas are started while nodes come and go, all of which look for what is due. Each step has
-// one key and one effect, and each transition is written once.
+// S30: sagas start while nodes that all scan for due work start and stop. Each step has one key and one effect, and
+// each transition is written once.
 func TestSagasWhileNodesComeAndGo(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -302,12 +299,12 @@ func TestSagasWhileNodesComeAndGo(t *testing.T) {
 			})
 		}
 		for i := range n {
-			const again = `"retry":{"attempts":1000,"first":"1ms","longest":"1ms"}` // nodes that go take their calls with them
+			const again = `"retry":{"attempts":1000,"first":"1ms","longest":"1ms"}` // a stopping node aborts its calls
 			w.begin(fmt.Sprint("o-", i), url, `{"name":"a",URL,`+again+`},{"name":"b","after":[],URL,`+again+`},{"name":"c","after":["a","b"],URL,`+again+`}`)
 		}
 		for i := range n {
 			id := fmt.Sprint("o-", i)
-			s := w.becomes(id, func(s *cofferv1.Saga) bool { // what a node had begun that went is asked again
+			s := w.becomes(id, func(s *cofferv1.Saga) bool { // calls begun by a stopped node are retried
 				w.store.Clock.Advance(100 * time.Millisecond)
 				return s.GetState() == completed
 			})
@@ -334,7 +331,7 @@ func TestSagasWhileNodesComeAndGo(t *testing.T) {
 	})
 }
 
-// comeAndGo is a node that adopts what is due, and ends.
+// comeAndGo runs a node that adopts due sagas and then stops.
 func (w *world) comeAndGo() {
 	other := w.runner()
 	work, err := scan.NewWork(scan.DefaultWorkConfig(), w.store.Jobs, w.facts, zerolog.Nop())
@@ -351,7 +348,7 @@ func (w *world) comeAndGo() {
 	<-done
 }
 
-// A worker does a step, and undoes it. Nobody else may make jobs in the name of a saga.
+// A worker runs a step and its compensation. Clients cannot enqueue tasks on behalf of a saga.
 func TestSagaStepsOfWorkers(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -387,7 +384,7 @@ func TestSagaStepsOfWorkers(t *testing.T) {
 	})
 }
 
-// An order tells of the sagas that it went through, also where they have names of their own.
+// An order's timeline lists its sagas, even if their ids differ from the order's.
 func TestOrderTellsOfItsSagas(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -400,15 +397,15 @@ func TestOrderTellsOfItsSagas(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := map[string]string{}
+		timelineOf := map[string]string{}
 		for _, e := range ex.GetTimeline() {
-			told[e.GetText()] = e.GetAbout() + " " + e.GetAboutId()
+			timelineOf[e.GetText()] = e.GetAbout() + " " + e.GetAboutId()
 		}
 		for text, about := range map[string]string{
 			"saga g-1 (checkout): benefit is done": "saga g-1", "saga g-2 (checkout): spend is undone": "saga g-2", "saga g-2 (checkout): the way back begins: step benefit failed": "saga g-2",
 		} {
-			if told[text] != about {
-				t.Errorf("%q is about %q, want %q:\n%v", text, told[text], about, ex.GetTimeline())
+			if timelineOf[text] != about {
+				t.Errorf("%q is about %q, want %q:\n%v", text, timelineOf[text], about, ex.GetTimeline())
 			}
 		}
 	})

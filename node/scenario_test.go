@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// Faults that real reservation, coupon and ledger systems have shipped. Each
-// test goes through the public API, on every engine, and ends with an audit.
+// These scenarios reproduce bugs that real reservation, coupon and ledger systems have shipped. Each uses the public
+// API, runs on every engine, and ends with an audit.
 
 func rpcDetail(err error) *cofferv1.ErrorDetail {
 	var e *client.Error
@@ -29,8 +29,7 @@ func rpcDetail(err error) *cofferv1.ErrorDetail {
 	return nil
 }
 
-// sameAnswers checks that exactly one answer is a first one and all are equal
-// but for that.
+// sameAnswers checks that all responses are equal, and that all but one are replays.
 func (w *world) sameAnswers(outs []*cofferv1.Outcome, errs []error) {
 	w.Helper()
 	first := 0
@@ -51,7 +50,7 @@ func (w *world) sameAnswers(outs []*cofferv1.Outcome, errs []error) {
 	}
 }
 
-// S1: two commits of one hold at the same moment both moved money.
+// S1: two concurrent commits of one hold both moved money.
 func TestTwoCommitsAtOnceMoveMoneyOnce(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
@@ -65,9 +64,8 @@ func TestTwoCommitsAtOnceMoveMoneyOnce(t *testing.T) {
 	})
 }
 
-// S2: the availability check looked only at spent money. Every path that
-// admits spending must count what is held: reserve, commit above the hold,
-// late commit, reclaim and reinstate, all at once for the last money.
+// S2: the availability check ignored held funds. Reserve, commit above the hold, late commit, reclaim and reinstate
+// compete concurrently for the last funds, and each must count holds.
 func TestNoPathSpendsHeldMoney(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
@@ -145,8 +143,8 @@ func TestOverdueReservationsReturnTheirMoney(t *testing.T) {
 
 func lastError[T any](_ T, err error) error { return err }
 
-// S4: a confirm that came after the sweep was thrown away, yet answered as
-// success. The policy decides, and the answer says which.
+// S4: a commit after expiry was dropped, yet reported as a success. The policy decides the outcome, and the response
+// states it.
 func TestLateCommitIsNeverSilentlyLost(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
@@ -179,7 +177,7 @@ func TestLateCommitIsNeverSilentlyLost(t *testing.T) {
 		if err != nil || len(cases.GetCases()) != 1 || cases.GetCases()[0].GetOrderId() != byCase || cases.GetCases()[0].GetAmountMinor() != 300 {
 			t.Errorf("cases %v, %v; want one of 300 for order %q", cases.GetCases(), err, byCase)
 		}
-		// The person decides that it was paid.
+		// An operator decides that the order was paid.
 		w.ok(w.client.Reclaim(ctx, &cofferv1.ReclaimRequest{OrderId: byCase, BenefitKey: "coupon:A"}))
 		if cases, err = w.client.ListCases(ctx, open); err != nil || len(cases.GetCases()) != 0 {
 			t.Errorf("cases %v, %v; want none once the money was taken", cases.GetCases(), err)
@@ -268,7 +266,7 @@ func (w *world) dropExpiryIndex() {
 	w.store.Tamper(func(tx kv.Tx) { tx.ClearRange(index) })
 }
 
-// S10: a key reused with another amount got the first answer.
+// S10: a key reused with another amount got the original response.
 func TestReusedKeyNamesTheDifferingFields(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
@@ -309,7 +307,7 @@ func TestFreshRequestIDReservesOnce(t *testing.T) {
 	})
 }
 
-// S13: a thousand callers with one key at once.
+// S13: a thousand concurrent requests with one key.
 func TestThousandCallersWithOneKey(t *testing.T) {
 	onEngine(t, func(w *world) {
 		b := w.budget("hot", 16, 1_000_000, nil)

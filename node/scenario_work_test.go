@@ -29,8 +29,8 @@ const (
 	refunded = cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED
 )
 
-// tell submits facts that must be taken.
-func (w *world) tell(facts ...*cofferv1.NewFact) []*cofferv1.SubmitFactsResult {
+// submit submits facts that must be accepted.
+func (w *world) submit(facts ...*cofferv1.NewFact) []*cofferv1.SubmitFactsResult {
 	w.Helper()
 	res, err := w.client.SubmitFacts(context.Background(), facts...)
 	if err != nil {
@@ -53,14 +53,13 @@ func (w *world) fact(f *cofferv1.NewFact) *cofferv1.Fact {
 	return got
 }
 
-// Facts in the wrong order, each told 100 times at once by the public API (S1,
-// S5, S13): each takes effect once.
+// Out-of-order facts, each submitted 100 times concurrently, take effect once (S1, S5, S13).
 func TestFactsTwiceAndOutOfOrder(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		b := w.budget("SPRING", 2, 1000, nil)
 		refund, pay := says(refunded, "o", "r1", line(40)), says(paid, "o", "p1")
-		if r := w.tell(refund)[0]; r.GetFact().GetState() != cofferv1.FactState_FACT_STATE_PENDING || r.GetFact().GetReason() == "" {
+		if r := w.submit(refund)[0]; r.GetFact().GetState() != cofferv1.FactState_FACT_STATE_PENDING || r.GetFact().GetReason() == "" {
 			t.Errorf("%v", r)
 		}
 		w.ok(w.client.Reserve(context.Background(), reserve(b, "o", 100)))
@@ -102,7 +101,7 @@ func TestFactsTwiceAndOutOfOrder(t *testing.T) {
 	})
 }
 
-// Two scanners of two nodes look at the same facts and leases at once.
+// The scanners of two nodes process the same facts and leases concurrently.
 func TestTwoWorkScanners(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -115,7 +114,7 @@ func TestTwoWorkScanners(t *testing.T) {
 		const orders = 30
 		var jobs []*cofferv1.NewJob
 		for i := range orders {
-			w.tell(says(paid, fmt.Sprint("o", i), "p"), says(refunded, fmt.Sprint("o", i), "r", line(4)))
+			w.submit(says(paid, fmt.Sprint("o", i), "p"), says(refunded, fmt.Sprint("o", i), "r", line(4)))
 			w.ok(w.client.Reserve(ctx, reserve(b, fmt.Sprint("o", i), 10)))
 			jobs = append(jobs, &cofferv1.NewJob{JobId: fmt.Sprint("j", i)})
 		}
@@ -150,8 +149,7 @@ func TestTwoWorkScanners(t *testing.T) {
 	})
 }
 
-// A flood of facts of one tenant does not keep another's waiting: its one fact
-// is looked at in the first pass.
+// One tenant's flood of facts does not delay another tenant, whose fact is handled in the first pass.
 func TestFactFloodStarvesNobody(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -163,7 +161,7 @@ func TestFactFloodStarvesNobody(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range 20 {
-			w.tell(says(paid, fmt.Sprint("flood", i), "p", line(0)))
+			w.submit(says(paid, fmt.Sprint("flood", i), "p", line(0)))
 		}
 		quiet := w.client.ForTenant("zz")
 		if _, err := quiet.SubmitFacts(ctx, says(paid, "one", "p", line(0))); err != nil {
@@ -192,8 +190,7 @@ func TestFactFloodStarvesNobody(t *testing.T) {
 	})
 }
 
-// A job that is settled is delivered again: its commands move nothing. The
-// worker dies after its command, before it said that the job is done.
+// A worker dies after its command but before completing the task. Redelivery moves no money.
 func TestDeliveringAgainMovesNothing(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -216,16 +213,16 @@ func TestDeliveringAgainMovesNothing(t *testing.T) {
 				t.Errorf("delivery %d: %v", delivery, o)
 			}
 			switch delivery {
-			case 0: // dies: the lease runs out, and a scanner returns the job
+			case 0: // the worker dies, and a scanner requeues the task when the lease expires
 				w.store.Clock.Advance(time.Minute)
 				if err := w.work.Pass(ctx); err != nil {
 					t.Fatal(err)
 				}
 				_, err := w.client.Complete(ctx, &cofferv1.CompleteRequest{Queue: "settle", JobId: "o", LeaseToken: jobs[0].GetLeaseToken()})
 				w.refused(err, ledger.LeaseLost)
-			case 1: // dies: the next worker's call finds the lease run out
+			case 1: // the worker dies, and the next worker's call finds the lease expired
 				w.store.Clock.Advance(time.Minute)
-			case 2: // fails for good, and a person replays it
+			case 2: // the task fails permanently, and an operator replays it
 				if _, err := w.client.Fail(ctx, &cofferv1.FailRequest{Queue: "settle", JobId: "o", LeaseToken: jobs[0].GetLeaseToken(), Permanent: true}); err != nil {
 					t.Fatal(err)
 				}
@@ -245,8 +242,7 @@ func TestDeliveringAgainMovesNothing(t *testing.T) {
 	})
 }
 
-// S4 by facts: the payment that comes after the sweep is counted, or is an
-// exception that a person sees and closes.
+// S4 with facts: a payment after expiry is either counted or becomes an exception that an operator closes.
 func TestPaymentFactAfterTheSweep(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
@@ -255,7 +251,7 @@ func TestPaymentFactAfterTheSweep(t *testing.T) {
 		w.ok(w.client.Reserve(ctx, reserve(b, "o", 100)))
 		w.expire(16 * time.Minute)
 		pay := says(paid, "o", "p1")
-		if r := w.tell(pay)[0].GetFact(); r.GetState() != cofferv1.FactState_FACT_STATE_EXCEPTION || r.GetCode() != string(ledger.LateCommitRejected) {
+		if r := w.submit(pay)[0].GetFact(); r.GetState() != cofferv1.FactState_FACT_STATE_EXCEPTION || r.GetCode() != string(ledger.LateCommitRejected) {
 			t.Errorf("%v", r)
 		}
 		if _, err := w.client.ResolveFact(ctx, "shop", pay.GetEventId(), ""); client.ReasonOf(err) != ledger.InvalidArgument {
@@ -275,15 +271,14 @@ func TestPaymentFactAfterTheSweep(t *testing.T) {
 	})
 }
 
-// Results of a job, told by the public API in the wrong order and again and
-// again: one charge, whatever is told, and a delivered job is not refunded.
+// Duplicate and out-of-order results for a charge bill it once, and delivered work is not refunded.
 func TestJobResultsByFacts(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		const failed, succeeded = cofferv1.FactKind_FACT_KIND_JOB_FAILED, cofferv1.FactKind_FACT_KIND_JOB_SUCCEEDED
 		for _, f := range []*cofferv1.NewFact{says(failed, "j", "1"), says(failed, "j", "2")} {
-			if got := w.tell(f)[0].GetFact(); got.GetState() != cofferv1.FactState_FACT_STATE_PENDING {
+			if got := w.submit(f)[0].GetFact(); got.GetState() != cofferv1.FactState_FACT_STATE_PENDING {
 				t.Errorf("before the charge: %v", got)
 			}
 		}
@@ -303,7 +298,7 @@ func TestJobResultsByFacts(t *testing.T) {
 		if got := w.fact(says(failed, "j", "1")); got.GetState() != cofferv1.FactState_FACT_STATE_APPLIED || got.GetEffects()[0].GetOperation() != cofferv1.Operation_OPERATION_REFUND {
 			t.Errorf("the failure: %v", got)
 		}
-		done := w.tell(says(succeeded, "j", ""), says(failed, "j", "3"))
+		done := w.submit(says(succeeded, "j", ""), says(failed, "j", "3"))
 		if e := done[0].GetFact().GetEffects(); len(e) != 1 || e[0].GetOperation() != cofferv1.Operation_OPERATION_RECLAIM_CHARGE || e[0].GetOutcome().GetAmountMinor() != 70 {
 			t.Errorf("the success: %v", done[0])
 		}

@@ -18,7 +18,7 @@ import (
 var keepAnHour = &cofferv1.BudgetPolicy{Retention: durationpb.New(time.Hour)}
 
 // archiveAll lets everything age beyond its retention of an hour, and runs one pass of the archiver.
-func (w *years) archiveAll() error {
+func (w *archiveWorld) archiveAll() error {
 	w.Helper()
 	w.follow()
 	for range 2 { // in steps, since the archiver distrusts a clock that jumps
@@ -31,13 +31,13 @@ func (w *years) archiveAll() error {
 }
 
 // archivedOrder leaves order o, paid by payment p, in the archive.
-func archivedOrder(t *testing.T) *years {
+func archivedOrder(t *testing.T) *archiveWorld {
 	t.Helper()
 	w := newYears(t)
 	w.ok(w.client.Reserve(t.Context(), reserve(w.budget("SPRING", 1, 1000, keepAnHour), "o", 100)))
 	w.store.Clock.Advance(10 * time.Minute)
 	w.pay("p", "o")
-	w.hears("p", "", succeeded)
+	w.report("p", "", succeeded)
 	if err := w.archiveAll(); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestChargebackOfAnArchivedOrderIsACase(t *testing.T) {
 			if err != nil || res.GetRepair() != nil || !strings.Contains(res.GetCase().GetEvidence(), "coffer budget fund") {
 				t.Errorf("the case is %v, %v", res, err)
 			}
-			w.hears("p", "dispute", failed)
+			w.report("p", "dispute", failed)
 			w.reconcile()
 			w.expectRest(10000)
 		}

@@ -16,14 +16,21 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// checkout plays a script on order "o". Steps are separated by semicolons:
+// checkout runs a script on order "o". Steps are separated by semicolons:
 //
-//	reserve BENEFIT AMOUNT    release BENEFIT    commit BENEFIT    expire
+//	reserve BENEFIT AMOUNT
+//	release BENEFIT
+//	commit BENEFIT
+//	expire
 //	fact KIND [REF] [BENEFIT=AMOUNT]
-//	start PAYMENT [part=NAME] [supersedes=PAYMENT]    succeed PAYMENT    fail PAYMENT
-//	refund PAYMENT AMOUNT [BENEFIT=AMOUNT]    undo PAYMENT    reconcile
+//	start PAYMENT [part=NAME] [supersedes=PAYMENT]
+//	succeed PAYMENT
+//	fail PAYMENT
+//	refund PAYMENT AMOUNT [BENEFIT=AMOUNT]
+//	undo PAYMENT
+//	reconcile
 //
-// A word "#N" anywhere in a step is its attempt. Every payment is of 100.00.
+// "#N" anywhere in a step sets its attempt. Every payment is 100.00.
 func (w *world) checkout(budget, script string) {
 	w.Helper()
 	ctx := context.Background()
@@ -60,23 +67,23 @@ func (w *world) checkout(budget, script string) {
 			w.expire(16 * time.Minute)
 		case "fact":
 			kind := cofferv1.FactKind(cofferv1.FactKind_value["FACT_KIND_"+strings.ToUpper(args[1])])
-			w.tell(&cofferv1.NewFact{
+			w.submit(&cofferv1.NewFact{
 				Source: "shop", EventId: fmt.Sprint(w.store.Now().Unix()), Kind: kind, OrderId: "o", ReferenceId: args[2], Attempt: attempt, Lines: lines,
 			})
 		case "start":
 			pay.PaymentId, pay.Attempt = args[1], attempt
 			_, err = w.client.StartPayment(ctx, pay)
 		case "succeed":
-			w.hears(args[1], "", succeeded)
+			w.report(args[1], "", succeeded)
 		case "fail":
-			w.hears(args[1], "", failed)
+			w.report(args[1], "", failed)
 		case "refund":
 			_, err = w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: args[1], RefundId: "r-" + args[1], AmountMinor: w.number(args[2]), Lines: lines})
 			if err == nil {
-				w.hears(args[1], "r-"+args[1], succeeded)
+				w.report(args[1], "r-"+args[1], succeeded)
 			}
 		case "undo":
-			w.hears(args[1], "r-"+args[1], failed)
+			w.report(args[1], "r-"+args[1], failed)
 		case "reconcile":
 			w.reconcile()
 		default:
@@ -115,7 +122,7 @@ func (w *world) stakes() string {
 	return strings.Join(all, ", ")
 }
 
-// cartRow is a script and the money and cases that it leaves.
+// cartRow is a script with its expected balances and cases.
 type cartRow struct {
 	name, script string
 	late         cofferv1.LateCommit
@@ -132,7 +139,7 @@ const (
 	lostHold   = "reserve coupon 1000; start p; release coupon; succeed p; reconcile; "
 )
 
-// inAnyFormat are right with and without a recorded cart.
+// inAnyFormat lists the scripts that pass with and without a recorded cart.
 var inAnyFormat = []cartRow{
 	{name: "fact pays the attempts that hold money", script: cartChange + "fact payment_succeeded", spent: 1300},
 	{name: "fact reclaims no replaced attempt", script: cartChange + "fact payment_succeeded", late: lateReclaim, spent: 1300},
@@ -180,7 +187,7 @@ var inAnyFormat = []cartRow{
 	{name: "refunded payment spends no later coupon", script: "start p; succeed p; refund p 10000; reserve coupon 1000", held: 1000},
 }
 
-// withCart need the cart that format 3 records.
+// withCart lists the scripts that need the cart recorded by format 3.
 var withCart = []cartRow{
 	{name: "refund before the success releases", script: "reserve coupon 1000; start p; refund p 10000 coupon=1000; succeed p"},
 	{name: "only coupon removed before the payment", script: "reserve coupon 1000; release coupon; start p; succeed p", late: lateReclaim},

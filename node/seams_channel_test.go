@@ -18,7 +18,7 @@ type statementRow struct {
 	ref, refund string
 }
 
-// importRows books a statement of payment p, and returns the standing of each row.
+// importRows imports a statement for payment p, and returns the match status of each row.
 func (w *world) importRows(rows ...statementRow) string {
 	w.Helper()
 	req := &cofferv1.BookStatementRequest{Channel: "acme"}
@@ -66,7 +66,7 @@ func (w *world) reportWithRef(refund string, result cofferv1.PaymentResult, ref 
 	}
 }
 
-// expectRest compares what is left of payment p, and the open cases as "KIND amount".
+// expectRest checks the remaining amount of payment p, and the open cases as "KIND amount".
 func (w *world) expectRest(rest int64, cases ...string) {
 	w.Helper()
 	if p := w.payment("p", "").GetPayment(); p.GetRestMinor() != rest {
@@ -173,7 +173,7 @@ func TestReversalRowsOfAStatement(t *testing.T) {
 				b := w.budget("SPRING", 1, 1000, nil)
 				w.ok(w.client.Reserve(w.Context(), reserve(b, "o", 100)))
 				w.pay("p", "o")
-				w.hears("p", "", unknown)
+				w.report("p", "", unknown)
 				if got := w.importRows(tc.rows...); got != tc.standings {
 					w.Errorf("the rows are %s, want %s", got, tc.standings)
 				}
@@ -216,10 +216,10 @@ func TestNoLimitRefusesAChargeback(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		w.pay("p", "o")
-		w.hears("p", "", succeeded)
+		w.report("p", "", succeeded)
 		for i := range 16 {
 			w.registerRefund(fmt.Sprint("r-", i), 100, false)
-			w.hears("p", fmt.Sprint("r-", i), failed)
+			w.report("p", fmt.Sprint("r-", i), failed)
 		}
 		for i := range 48 {
 			w.registerRefund(fmt.Sprint("d-", i), 10, true)
@@ -236,9 +236,9 @@ func TestNoLimitRefusesAChargeback(t *testing.T) {
 	})
 	onEngine(t, func(w *world) {
 		w.pay("p", "o")
-		w.hears("p", "", succeeded)
+		w.report("p", "", succeeded)
 		w.registerRefund("r", 0, false)
-		w.hears("p", "r", succeeded)
+		w.report("p", "r", succeeded)
 		w.registerRefund("d", 0, true)
 		w.expectRest(0, "OVER_REFUNDED 10000")
 	})
@@ -248,9 +248,9 @@ func TestEarlyNoticesAreApplied(t *testing.T) {
 	t.Parallel()
 	steps := map[byte]func(*world){
 		's': func(w *world) { w.pay("p", "o") },
-		'p': func(w *world) { w.hears("p", "", succeeded) },
+		'p': func(w *world) { w.report("p", "", succeeded) },
 		'r': func(w *world) { w.registerRefund("r", 3000, false, line(30)) },
-		'd': func(w *world) { w.hears("p", "r", succeeded) },
+		'd': func(w *world) { w.report("p", "r", succeeded) },
 		'c': func(w *world) { w.registerRefund("c", 2000, true, line(20)) },
 	}
 	for _, order := range []string{"sprdc", "psrdc", "cdrps", "ccddrrpps", "scrdp", "spdrc", "dcsrp"} {
@@ -273,7 +273,7 @@ func TestEarlyNoticesAreApplied(t *testing.T) {
 func TestNoticeThatDoesNotFitIsACase(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
-		if got := w.hears("p", "", failed); got != "DEFERRED" || !slices.Equal(w.openCases(), []string{"UNAPPLIED_REPORT p"}) {
+		if got := w.report("p", "", failed); got != "DEFERRED" || !slices.Equal(w.openCases(), []string{"UNAPPLIED_REPORT p"}) {
 			w.Errorf("the report is %s, and the cases are %q", got, w.openCases())
 		}
 		w.audit()
@@ -299,7 +299,7 @@ func TestNoticeThatDoesNotFitIsACase(t *testing.T) {
 			w.registerRefund(fmt.Sprint("c-", i), 10, true)
 		}
 		w.pay("p", "o")
-		w.hears("p", "", succeeded)
+		w.report("p", "", succeeded)
 		w.expectRest(9680, "UNAPPLIED_REPORT 0")
 	})
 }
@@ -310,7 +310,7 @@ func TestEarlyReportIsRefusedBelowFormat3(t *testing.T) {
 	_, err := w.client.ReportPayment(t.Context(), &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 	w.refused(err, ledger.PaymentNotFound)
 	w.store.RaiseFormat()
-	w.hears("p", "", succeeded)
+	w.report("p", "", succeeded)
 	if p := w.pay("p", "o"); p.GetRestMinor() != 10000 {
 		t.Error(p)
 	}

@@ -13,7 +13,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// playCredits runs the steps of a story about job j, which costs 400, and its wallet.
+// playCredits runs steps on charge j, which costs 400, and its wallet.
 func (w *world) playCredits(steps ...string) {
 	w.Helper()
 	ctx := w.Context()
@@ -45,7 +45,7 @@ func (w *world) playCredits(steps ...string) {
 	}
 }
 
-// walletIs compares the figures of wallet acme.
+// walletIs checks the balances of wallet acme.
 func (w *world) walletIs(balance, spent, debt int64) {
 	w.Helper()
 	got, err := w.client.GetWallet(w.Context(), "acme")
@@ -75,7 +75,7 @@ func TestJobIsPaidOnceWhenItsGrantExpires(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			onEngine(t, func(w *world) {
-				w.purse(&cofferv1.WalletPolicy{DebtCapMinor: 400, RefundGrace: durationpb.New(tc.grace), LateSettle: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
+				w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: 400, RefundGrace: durationpb.New(tc.grace), LateSettle: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
 				w.give("bought", 500, 0, 0)
 				w.give("plan", 1000, time.Hour, 0)
 				w.playCredits(tc.steps...)
@@ -90,7 +90,7 @@ func TestJobIsPaidOnceWhenItsGrantExpires(t *testing.T) {
 func TestStatementShowsRestoredCredits(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
-		w.purse(nil)
+		w.createWallet(nil)
 		w.give("plan", 1000, time.Hour, 0)
 		w.playCredits("charge", "refund", "scan", "reclaim")
 		res, err := w.client.Statement(w.Context(), &cofferv1.StatementRequest{Wallet: "acme"})
@@ -123,7 +123,7 @@ func TestLapsedCreditsAcrossTheFormatRaise(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, storetest.NewFormat2(t))
-			w.purse(nil)
+			w.createWallet(nil)
 			w.give("bought", 500, 0, 0)
 			w.give("plan", 1000, time.Hour, 0)
 			w.playCredits(tc.steps...)
@@ -133,7 +133,7 @@ func TestLapsedCreditsAcrossTheFormatRaise(t *testing.T) {
 	}
 }
 
-// A grant for some kinds of jobs does not repay a debt, so none of it is withheld for the debt.
+// A grant restricted to certain kinds of charges does not repay debt, so none of it is withheld.
 func TestDebtIsCollectedOnce(t *testing.T) {
 	t.Parallel()
 	for _, grantFirst := range []bool{false, true} {
@@ -144,7 +144,7 @@ func TestDebtIsCollectedOnce(t *testing.T) {
 				req.Attributes = map[string]string{"kind": "gpu"}
 				return w.client.Charge(ctx, req)
 			}
-			w.purse(&cofferv1.WalletPolicy{DebtCapMinor: 30})
+			w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: 30})
 			w.give("bought", 30, 0, 0)
 			if grantFirst {
 				w.give("gift", 100, time.Hour, 0, "gpu")

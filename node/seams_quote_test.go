@@ -10,7 +10,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// shoesQuote has shoes for 10.00, and socks where their amount is not 0.
+// shoesQuote returns a quote with shoes for 10.00, and socks if their amount is not 0.
 func shoesQuote(id string, socks int64) *cofferv1.Quote {
 	q := &cofferv1.Quote{QuoteId: id, Lines: []*cofferv1.QuoteLine{{LineId: "shoes", Quantity: 1, AmountMinor: 1000}}}
 	if socks > 0 {

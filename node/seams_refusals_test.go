@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// plainRefusal is the top level of a refusal in JSON.
+// plainRefusal is the top level of a JSON error response.
 type plainRefusal struct {
 	Reason, Address, Currency string
 	ApprovalID                string `json:"approval_id"`
@@ -65,7 +65,7 @@ func TestRefusalsCarryApprovalAddressAndLimits(t *testing.T) {
 			t.Errorf("a refund of too much: %+v", got)
 		}
 
-		const address = "http://127.0.0.1:1" // it is never called
+		const address = "http://127.0.0.1:1" // never dialed
 		o.budget("shared", 1, 1000, &cofferv1.BudgetPolicy{Region: "eu"})
 		if _, err := o.client.SetRegion(t.Context(), "us", address); err != nil {
 			t.Fatal(err)

@@ -16,30 +16,30 @@ import (
 )
 
 // passes lets every region poll the others and send what it plans, a few times.
-func passes(lands ...*land) {
+func passes(testRegions ...*testRegion) {
 	for range 3 {
-		for _, l := range lands {
+		for _, l := range testRegions {
 			l.clock.Advance(time.Minute)
-			l.look()
+			l.poll()
 		}
 	}
 }
 
-func cutOff(cut bool, lands ...*land) {
-	for _, l := range lands {
+func cutOff(cut bool, testRegions ...*testRegion) {
+	for _, l := range testRegions {
 		l.cut.Store(cut)
 	}
 }
 
-// confirmedBy checks an answer's regions, each list joined by commas.
-func (l *land) confirmedBy(r *cofferv1.RegionConfirmations, confirmed, unconfirmed string) {
+// confirmedBy checks a response's confirmed and unconfirmed regions, given as comma-separated lists.
+func (l *testRegion) confirmedBy(r *cofferv1.RegionConfirmations, confirmed, unconfirmed string) {
 	l.Helper()
 	if strings.Join(r.GetConfirmed(), ",") != confirmed || strings.Join(r.GetUnconfirmed(), ",") != unconfirmed {
 		l.Errorf("regions are %v, want %q confirmed and %q unconfirmed", r, confirmed, unconfirmed)
 	}
 }
 
-func (l *land) freeze(key string) *cofferv1.RegionConfirmations {
+func (l *testRegion) freeze(key string) *cofferv1.RegionConfirmations {
 	l.Helper()
 	res, err := l.client.FreezeBudget(l.Context(), &cofferv1.FreezeBudgetRequest{Budget: "SPRING", IdempotencyKey: key})
 	if err != nil {
@@ -48,7 +48,7 @@ func (l *land) freeze(key string) *cofferv1.RegionConfirmations {
 	return res.GetRegions()
 }
 
-func (l *land) unfreeze(key string) *cofferv1.RegionConfirmations {
+func (l *testRegion) unfreeze(key string) *cofferv1.RegionConfirmations {
 	l.Helper()
 	res, err := l.client.UnfreezeBudget(l.Context(), &cofferv1.UnfreezeBudgetRequest{Budget: "SPRING", IdempotencyKey: key})
 	if err != nil {
@@ -57,7 +57,7 @@ func (l *land) unfreeze(key string) *cofferv1.RegionConfirmations {
 	return res.GetRegions()
 }
 
-func (l *land) changeLimit(req *cofferv1.UpdateLimitRequest) *cofferv1.UpdateLimitResponse {
+func (l *testRegion) changeLimit(req *cofferv1.UpdateLimitRequest) *cofferv1.UpdateLimitResponse {
 	l.Helper()
 	res, err := l.client.UpdateLimit(l.Context(), req)
 	if err != nil {
@@ -66,7 +66,7 @@ func (l *land) changeLimit(req *cofferv1.UpdateLimitRequest) *cofferv1.UpdateLim
 	return res
 }
 
-func (l *land) setTotal(total int64) *cofferv1.RegionConfirmations {
+func (l *testRegion) setTotal(total int64) *cofferv1.RegionConfirmations {
 	l.Helper()
 	res := l.changeLimit(&cofferv1.UpdateLimitRequest{Limit: "first", Max: &total})
 	if got := res.GetLimit().GetMax(); got != total {
@@ -75,13 +75,13 @@ func (l *land) setTotal(total int64) *cofferv1.RegionConfirmations {
 	return res.GetRegions()
 }
 
-func (l *land) order(name string, attributes ...string) error {
+func (l *testRegion) order(name string, attributes ...string) error {
 	return lastError(l.client.Reserve(l.Context(), reserveFor("SPRING", name, 1, append(attributes, "home", l.name)...)))
 }
 
-// accepted counts the orders that the regions accept until each refuses one.
-func accepted(round string, lands ...*land) (n int) {
-	for _, l := range lands {
+// accepted counts the orders that the regions accept until each rejects one.
+func accepted(round string, testRegions ...*testRegion) (n int) {
+	for _, l := range testRegions {
 		for l.order(fmt.Sprint(round, n)) == nil {
 			n++
 		}
@@ -90,17 +90,17 @@ func accepted(round string, lands ...*land) (n int) {
 }
 
 // limitOfTen makes regions that share a limit of 10 uses.
-func limitOfTen(t *testing.T, format uint64, names ...string) []*land {
+func limitOfTen(t *testing.T, format uint64, names ...string) []*testRegion {
 	t.Helper()
-	lands := openLandsAt(t, format, 1000, names...)
-	for i, l := range lands {
+	testRegions := openRegionsAt(t, format, 1000, names...)
+	for i, l := range testRegions {
 		l.limit(&cofferv1.Limit{Limit: "first", Max: []int64{10, 0, 0}[i]})
 	}
-	passes(lands...)
-	return lands
+	passes(testRegions...)
+	return testRegions
 }
 
-func (l *land) casesOf(kind casefile.Kind) []*cofferv1.Case {
+func (l *testRegion) casesOf(kind casefile.Kind) []*cofferv1.Case {
 	l.Helper()
 	res, err := l.client.ListCases(l.Context(), &cofferv1.ListCasesRequest{Kind: kind.String()})
 	if err != nil {
@@ -130,19 +130,19 @@ func TestFreezeAndCloseReachEveryRegion(t *testing.T) {
 
 func TestUnconfirmedRegionFollowsThroughAThird(t *testing.T) {
 	t.Parallel()
-	lands := openLands(t, 900, "eu", "us", "ap")
-	passes(lands...)
-	eu, us, ap := lands[0], lands[1], lands[2]
+	testRegions := openRegions(t, 900, "eu", "us", "ap")
+	passes(testRegions...)
+	eu, us, ap := testRegions[0], testRegions[1], testRegions[2]
 	ap.cut.Store(true)
 	eu.confirmedBy(eu.freeze("f1"), "us", "ap")
 	if err := ap.order("o1"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ap.client.SetRegion(t.Context(), "eu", us.url); err != nil { // it cannot reach eu
+	if _, err := ap.client.SetRegion(t.Context(), "eu", us.url); err != nil { // ap cannot reach eu
 		t.Fatal(err)
 	}
 	ap.cut.Store(false)
-	ap.look()
+	ap.poll()
 	ap.refused(ap.order("o2"), ledger.BudgetFrozenCode)
 	eu.confirmedBy(eu.freeze("f1"), "ap,us", "")
 }
@@ -190,57 +190,57 @@ func TestProtectiveFreezeStaysInItsRegion(t *testing.T) {
 func TestSharedLimitHasOneTotal(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		change func(eu, us *land)
+		change func(eu, us *testRegion)
 		want   int
 	}{
-		"raised": {func(eu, _ *land) { eu.confirmedBy(eu.setTotal(12), "us", "") }, 12},
-		"raised in both": {func(eu, us *land) {
+		"raised": {func(eu, _ *testRegion) { eu.confirmedBy(eu.setTotal(12), "us", "") }, 12},
+		"raised in both": {func(eu, us *testRegion) {
 			eu.setTotal(12)
 			us.confirmedBy(us.setTotal(12), "eu", "")
 		}, 12},
-		"lowered by more than one part": {func(_, us *land) { us.confirmedBy(us.setTotal(3), "eu", "") }, 3},
-		"lowered to one part":           {func(eu, _ *land) { eu.setTotal(5) }, 5},
-		"lowered and raised":            {func(eu, us *land) { eu.setTotal(0); us.setTotal(7) }, 7},
+		"lowered by more than one part": {func(_, us *testRegion) { us.confirmedBy(us.setTotal(3), "eu", "") }, 3},
+		"lowered to one part":           {func(eu, _ *testRegion) { eu.setTotal(5) }, 5},
+		"lowered and raised":            {func(eu, us *testRegion) { eu.setTotal(0); us.setTotal(7) }, 7},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			lands := limitOfTen(t, schema.MaxFormat, "eu", "us")
-			tc.change(lands[0], lands[1])
-			if n := accepted("a", lands...); n != tc.want {
+			testRegions := limitOfTen(t, schema.MaxFormat, "eu", "us")
+			tc.change(testRegions[0], testRegions[1])
+			if n := accepted("a", testRegions...); n != tc.want {
 				t.Errorf("%d orders were accepted, want %d", n, tc.want)
 			}
-			passes(lands...)
-			if n := accepted("b", lands...); n != 0 {
+			passes(testRegions...)
+			if n := accepted("b", testRegions...); n != 0 {
 				t.Errorf("%d more orders were accepted later", n)
 			}
-			lands[0].audit()
+			testRegions[0].audit()
 		})
 	}
 }
 
 func TestIncreasesDuringAPartitionDoNotAddUp(t *testing.T) {
 	t.Parallel()
-	lands := limitOfTen(t, schema.MaxFormat, "eu", "us", "ap")
-	cutOff(true, lands...)
-	lands[0].confirmedBy(lands[0].setTotal(20), "", "ap,us")
-	lands[1].clock.Advance(time.Second)
-	lands[1].setTotal(15)
-	passes(lands...)
-	if n := accepted("a", lands...); n != 10 {
+	testRegions := limitOfTen(t, schema.MaxFormat, "eu", "us", "ap")
+	cutOff(true, testRegions...)
+	testRegions[0].confirmedBy(testRegions[0].setTotal(20), "", "ap,us")
+	testRegions[1].clock.Advance(time.Second)
+	testRegions[1].setTotal(15)
+	passes(testRegions...)
+	if n := accepted("a", testRegions...); n != 10 {
 		t.Errorf("%d orders were accepted during the partition, want 10", n)
 	}
-	cutOff(false, lands...)
-	passes(lands...)
-	if n := accepted("b", lands...); n != 5 {
+	cutOff(false, testRegions...)
+	passes(testRegions...)
+	if n := accepted("b", testRegions...); n != 5 {
 		t.Errorf("%d more orders were accepted afterwards, want 5", n)
 	}
 }
 
 func TestLimitIsRaisedWithoutADrainedRegion(t *testing.T) {
 	t.Parallel()
-	lands := limitOfTen(t, schema.MaxFormat, "eu", "us")
-	eu := lands[0]
-	eu.lose(lands[1], 500)
+	testRegions := limitOfTen(t, schema.MaxFormat, "eu", "us")
+	eu := testRegions[0]
+	eu.lose(testRegions[1], 500)
 	eu.confirmedBy(eu.setTotal(12), "", "us")
 	if n := accepted("a", eu); n != 7 { // the lost region has 5
 		t.Errorf("%d orders were accepted, want 7", n)
@@ -260,7 +260,7 @@ func TestLimitSettingsReachEveryRegion(t *testing.T) {
 	us.changeLimit(&cofferv1.UpdateLimitRequest{Limit: "each", Paused: proto.Bool(true)})
 	cutOff(false, eu, us)
 	passes(eu, us)
-	for _, l := range []*land{eu, us} {
+	for _, l := range []*testRegion{eu, us} {
 		if got, err := l.client.GetLimit(t.Context(), "each"); err != nil || got.GetLimit().GetMax() != 2 || !got.GetLimit().GetPaused() {
 			t.Errorf("region %s has %v, %v", l.name, got, err)
 		}
@@ -277,8 +277,8 @@ func TestLimitSettingsReachEveryRegion(t *testing.T) {
 
 func TestFormat2KeepsChangesLocalAndSaysSo(t *testing.T) {
 	t.Parallel()
-	lands := limitOfTen(t, schema.Format2, "eu", "us")
-	eu, us := lands[0], lands[1]
+	testRegions := limitOfTen(t, schema.Format2, "eu", "us")
+	eu, us := testRegions[0], testRegions[1]
 	eu.confirmedBy(eu.setTotal(6), "", "us")
 	eu.confirmedBy(eu.freeze("f1"), "", "us")
 	eu.lose(us, 500)
@@ -286,7 +286,7 @@ func TestFormat2KeepsChangesLocalAndSaysSo(t *testing.T) {
 	cutOff(false, eu, us)
 	passes(us, eu)
 	id := ledger.ParseBudget("default", "SPRING")
-	for _, l := range lands {
+	for _, l := range testRegions {
 		rows := len(l.store.Rows(l.store.Keys.BudgetSettings(id).All())) + len(l.store.Rows(l.store.Keys.LimitSettings("default", "first").All()))
 		if cases := l.casesOf(casefile.RegionOverspent); rows != 0 || len(cases) != 0 {
 			t.Errorf("region %s wrote format 3: %d settings, cases %v", l.name, rows, cases)
@@ -305,7 +305,7 @@ func TestOverspendingAfterATakeoverOpensACase(t *testing.T) {
 	us.ok(us.client.Reserve(t.Context(), reserveFor("SPRING", "o1", 400, "home", "us")))
 	cutOff(false, eu, us)
 	passes(us, eu)
-	for _, l := range []*land{eu, us} {
+	for _, l := range []*testRegion{eu, us} {
 		c := l.casesOf(casefile.RegionOverspent)
 		if len(c) != 1 || c[0].GetCloseTime() != nil || c[0].GetAmountMinor() != 400 || !strings.Contains(c[0].GetEvidence(), "region us has spent or holds 4.00 BRL") {
 			t.Fatalf("region %s has the cases %v", l.name, c)
@@ -316,7 +316,7 @@ func TestOverspendingAfterATakeoverOpensACase(t *testing.T) {
 		t.Fatal(err)
 	}
 	passes(eu, us)
-	for _, l := range []*land{eu, us} {
+	for _, l := range []*testRegion{eu, us} {
 		if c := l.casesOf(casefile.RegionOverspent); c[0].GetCloseTime() == nil {
 			t.Errorf("region %s still has %v", l.name, c)
 		}
@@ -352,7 +352,7 @@ func TestTransferToALostRegionEnds(t *testing.T) {
 		t.Errorf("%d, %v, in transit %v", funded, shares, ways)
 	}
 
-	us.look() // it returns, and never received the 100
+	us.poll() // us reconnects, and never received the 100
 	us.expect("SPRING", 0, 0, 0, 0, 0)
 	eu.expect("SPRING", 1000, 1000, 0, 0, 0)
 	if _, shares, _ := us.all(); shares["us"].GetState() != cofferv1.BudgetState_BUDGET_STATE_OPEN || len(us.casesOf(casefile.RegionOverspent)) != 0 {
@@ -366,7 +366,7 @@ func TestRepeatedTransferSaysWhatIsInTransit(t *testing.T) {
 	eu, _ := undivided(t)
 	for i, want := range []int64{300, 300, 0} {
 		if i == 2 {
-			eu.look()
+			eu.poll()
 		}
 		if res, err := eu.send("us", 300, "k1"); err != nil || res.GetInTransitMinor() != want || res.GetReplayed() != (i > 0) {
 			t.Errorf("answer %d is %v, %v, want %d in transit", i, res, err, want)

@@ -17,7 +17,7 @@ const (
 	reserveStep = `{"name":"pay","command":"reserve","confirm":true,"with":{"order_id":"o","benefit_key":"coupon:A","budget":"SPRING","amount_minor":10,"currency":"BRL","ttl":"15m"}}`
 )
 
-// answersTry is a participant that answers the tries of one saga with a status.
+// answersTry returns a participant that responds to one saga's try calls with status.
 func answersTry(id string, status int) *participanttest.Service {
 	return &participanttest.Service{Before: func(b saga.Body) int {
 		if b.Saga == id && b.Message == saga.Try {
@@ -34,7 +34,7 @@ func TestSagaStepThatWasUndoneIsRefused(t *testing.T) {
 		reserveStep: "this reservation was made before and is now RELEASED; use another attempt",
 	} {
 		onEngine(t, func(w *world) {
-			w.purse(nil)
+			w.createWallet(nil)
 			w.give("bought", 100, 0, 0)
 			w.budget("SPRING", 1, 100, nil)
 			to := answersTry("first", http.StatusConflict)
@@ -56,7 +56,7 @@ func TestSagaStepThatWasUndoneIsRefused(t *testing.T) {
 func TestSagasThatShareACharge(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
-		w.purse(nil)
+		w.createWallet(nil)
 		w.give("bought", 100, 0, 0)
 		url := w.service(answersTry("after", http.StatusConflict))
 		w.begin("first", url, chargeStep+`,{"name":"work","queue":"render"}`)

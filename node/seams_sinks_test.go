@@ -109,7 +109,7 @@ func TestGoneWebhookPausesItsSink(t *testing.T) {
 				rw.WriteHeader(http.StatusGone)
 				return
 			}
-			e.take(rw, r)
+			e.load(rw, r)
 		}))
 		defer front.Close()
 		w.ok(w.client.Reserve(w.Context(), reserve(w.budget("SPRING", 1, 1000, nil), "o-1", 100)))

@@ -13,24 +13,28 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// The truth, which nobody but the channel knows.
+// These methods define the ground truth, which only the channel knows.
 
 func dice(what string, i int) uint64 { return ledger.Hash64(uint64(i), what) }
 
 func (s *simulation) paid(i int) bool     { return dice("paid", i)%10 < 7 }
-func (s *simulation) refunded(i int) bool { return s.asks(i) && dice("refunded", i)%10 < 8 }
+func (s *simulation) refunded(i int) bool { return s.wantsRefund(i) && dice("refunded", i)%10 < 8 }
 func (s *simulation) disputed(i int) bool { return s.paid(i) && dice("disputed", i)%10 == 0 }
 
-// silent payments are never answered for: only the statement tells.
+// silent reports whether the channel never answers queries about the payment, which then appears only in the
+// statement.
 func (s *simulation) silent(i int) bool { return dice("silent", i)%10 == 0 }
 
-// twice: the customer did not wait for the first payment, and made another one, which succeeds.
+// twice reports whether the customer made a second, successful payment without waiting for the first.
 func (s *simulation) twice(i int) bool { return !s.silent(i) && dice("twice", i)%20 == 0 }
 
-// asks: the customer asks for a part of the money.
-func (s *simulation) asks(i int) bool { return s.paid(i) && !s.silent(i) && dice("refund", i)%5 == 0 }
+// wantsRefund reports whether the customer requests a partial refund.
+func (s *simulation) wantsRefund(i int) bool {
+	return s.paid(i) && !s.silent(i) && dice("refund", i)%5 == 0
+}
 
-// answer is the channel's endpoint. Every other question is answered well, and the seventh about a payment is in any case.
+// answer is the channel's status endpoint. It answers half of the queries correctly, and always the seventh for a
+// payment.
 func (s *simulation) answer(rw http.ResponseWriter, r *http.Request) {
 	var q payment.Question
 	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
@@ -66,7 +70,7 @@ func (s *simulation) answer(rw http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// reports tells the node results in their order.
+// reports sends results to the node in order.
 func (s *simulation) reports(ctx context.Context, id, refund string, results ...cofferv1.PaymentResult) error {
 	for _, r := range results {
 		if _, err := s.w.client.ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: id, RefundId: refund, Result: r}); err != nil {
@@ -83,7 +87,7 @@ func resultOf(truth bool) cofferv1.PaymentResult {
 	return failed
 }
 
-// buy is what a customer does, and what the shop hears of it at once.
+// buy simulates a purchase and the channel's immediate reports.
 func (s *simulation) buy(ctx context.Context, i int) error {
 	order, id, c := fmt.Sprint("o-", i), fmt.Sprint("p-", i), s.w.client
 	if _, err := c.Reserve(ctx, reserve("SPRING", order, 100)); err != nil {
@@ -110,7 +114,7 @@ func (s *simulation) buy(ctx context.Context, i int) error {
 	return s.reports(ctx, id, "", resultOf(s.paid(i)), resultOf(s.paid(i)), unknown, cofferv1.PaymentResult_PAYMENT_RESULT_ACCEPTED)
 }
 
-// lie: the channel says first that a payment failed, and days later that it succeeded.
+// lie reports whether the channel first reports a failure and, days later, a success.
 func (s *simulation) lie(i int) bool {
 	return s.paid(i) && !s.silent(i) && !s.twice(i) && dice("heard", i)%5 == 2
 }
@@ -122,13 +126,13 @@ func (s *simulation) hearLate(ctx context.Context, i int) error {
 	return s.reports(ctx, fmt.Sprint("p-", i), "", succeeded)
 }
 
-// refund gives a part back where the customer asked for it, and all of what was paid twice.
+// refund makes the requested partial refunds, and refunds double payments in full.
 func (s *simulation) refund(ctx context.Context, i int) error {
 	if s.twice(i) && s.paid(i) {
 		_, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: fmt.Sprint("q-", i), RefundId: fmt.Sprint("twice-", i)})
 		return err
 	}
-	if !s.asks(i) {
+	if !s.wantsRefund(i) {
 		return nil
 	}
 	id, refund := fmt.Sprint("p-", i), fmt.Sprint("r-", i)
@@ -138,7 +142,7 @@ func (s *simulation) refund(ctx context.Context, i int) error {
 	return s.reports(ctx, id, refund, []cofferv1.PaymentResult{unknown, resultOf(s.refunded(i))}[dice("heard of refund", i)%2])
 }
 
-// hearOfDispute tells of some chargebacks that the statement had first.
+// hearOfDispute reports some chargebacks that first appeared in the statement.
 func (s *simulation) hearOfDispute(ctx context.Context, i int) error {
 	if !s.disputed(i) || i%2 == 0 {
 		return nil
@@ -147,7 +151,7 @@ func (s *simulation) hearOfDispute(ctx context.Context, i int) error {
 	return err
 }
 
-// statement is all that the channel has moved, in any order, and what it comes to.
+// statement returns all of the channel's bookings, shuffled, and their net total.
 func (s *simulation) statement() (all []*cofferv1.StatementBooking, net int64) {
 	book := func(id string, amount int64) {
 		net += amount

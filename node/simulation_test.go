@@ -23,16 +23,15 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// paymentsEnv is how many orders TestChannelSimulation has, in the place of the few that a run of all tests has. The
-// long form takes some minutes:
+// paymentsEnv overrides the small default order count of TestChannelSimulation. A long run takes a few minutes:
 //
 //	COFFER_TEST_PAYMENTS=10000 go test ./node -run TestChannelSimulation -v -timeout 1h
 const paymentsEnv = "COFFER_TEST_PAYMENTS"
 
-// A channel that knows the truth about its payments and tells it badly, against a node whose power is cut again and again:
-// answers are lost, late, twice and in the wrong order, "not found" comes too early, errors mean nothing, and some
-// payments are never answered for. Its statement comes in the end. Then each payment has the channel's truth,
-// what was paid twice was a case, each benefit is counted once, and the books equal the statement to the cent.
+// An unreliable channel runs against a node that repeatedly loses power. Responses are lost, late, duplicated and
+// reordered, "not found" comes too early, and some payments are never reported. After the final statement, each
+// payment matches the channel's truth, double payments have opened cases, each benefit counts once, and the books
+// equal the statement to the cent.
 func TestChannelSimulation(t *testing.T) {
 	testengine.OnlyEmbedded(t, "its disk is cut off")
 	s := &simulation{T: t, disk: vfs.NewCrashableMem(), clock: &storetest.Clock{}, orders: 100}
@@ -60,9 +59,9 @@ func TestChannelSimulation(t *testing.T) {
 	s.each("refund", s.orders, s.refund)
 	s.days(8)
 	bookings, net := s.statement()
-	parts := slices.Collect(slices.Chunk(bookings, 200))
-	s.each("book", len(parts), func(ctx context.Context, i int) error {
-		_, err := s.w.client.BookStatement(ctx, &cofferv1.BookStatementRequest{Channel: "acme", Bookings: parts[i]})
+	components := slices.Collect(slices.Chunk(bookings, 200))
+	s.each("book", len(components), func(ctx context.Context, i int) error {
+		_, err := s.w.client.BookStatement(ctx, &cofferv1.BookStatementRequest{Channel: "acme", Bookings: components[i]})
 		return err
 	})
 	s.each("close", 2, func(ctx context.Context, _ int) error {
@@ -77,7 +76,7 @@ func TestChannelSimulation(t *testing.T) {
 	t.Logf("%d orders, %d questions, power was cut %d times", s.orders, s.asked.Load(), s.cuts)
 }
 
-// simulation is a shop with its customers, and the channel that their money takes.
+// simulation models a shop, its customers and their payment channel.
 type simulation struct {
 	*testing.T
 	w      *world
@@ -87,7 +86,7 @@ type simulation struct {
 
 	mu   sync.Mutex
 	disk *vfs.MemFS
-	cut  *vfs.MemFS // the disk as it was when power was cut, until a node has started on it
+	cut  *vfs.MemFS // disk image from the last power cut, until a node starts on it
 	cuts int
 }
 
@@ -106,7 +105,7 @@ func (s *simulation) start() {
 	s.w = newWorld(s.T, st)
 }
 
-// powerCut keeps what the disk has at this moment.
+// powerCut captures the disk's current state.
 func (s *simulation) powerCut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,7 +114,7 @@ func (s *simulation) powerCut() {
 	}
 }
 
-// restarted starts a node on what the last power cut has left, if there was one.
+// restarted starts a node on the disk image of the last power cut, if there was one.
 func (s *simulation) restarted() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,8 +127,8 @@ func (s *simulation) restarted() bool {
 	return true
 }
 
-// each makes n calls, several at once. Power is cut when half of them are answered; those that were not answered by then
-// are made again with the next node, whose power is cut in the same way while there are many left.
+// each makes n concurrent calls and cuts power when half have completed. It retries the rest on the next node, and
+// cuts power again while many remain.
 func (s *simulation) each(what string, n int, call func(ctx context.Context, i int) error) {
 	s.Helper()
 	answered, left := make([]bool, n), n
@@ -154,7 +153,7 @@ func (s *simulation) each(what string, n int, call func(ctx context.Context, i i
 				mu.Lock()
 				defer mu.Unlock()
 				if ctx.Err() != nil {
-					return nil // nobody is there any more who could hear it
+					return nil // the node is down, so the response is lost
 				}
 				if err != nil {
 					s.Errorf("%s %d: %v", what, i, err)
@@ -172,7 +171,8 @@ func (s *simulation) each(what string, n int, call func(ctx context.Context, i i
 	}
 }
 
-// days lets time pass, an hour at once, with all that the node does by itself. Power is cut now and then amid questions.
+// days advances the clock hour by hour and runs the node's background work. It occasionally cuts power during payment
+// queries.
 func (s *simulation) days(n int) {
 	s.Helper()
 	ctx := context.Background()
@@ -186,16 +186,16 @@ func (s *simulation) days(n int) {
 			if len(due) == 0 {
 				break
 			}
-			s.w.asks(time.Second)
+			s.w.scanPayments(time.Second)
 			s.restarted()
 		}
-		if err := s.w.work.Pass(ctx); err != nil { // settles facts whose order could not be settled at once
+		if err := s.w.work.Pass(ctx); err != nil { // applies facts that could not be applied immediately
 			s.Fatal(err)
 		}
 	}
 }
 
-// cases compares the open cases with those that there must be.
+// cases checks the open cases against the expected ones.
 func (s *simulation) cases(of func(i int) string) {
 	s.Helper()
 	var want, got []string
@@ -225,7 +225,7 @@ func (s *simulation) cases(of func(i int) string) {
 	}
 }
 
-// compare holds payments, benefits and sums against the truth.
+// compare checks payments, benefits and totals against the ground truth.
 func (s *simulation) compare(budget string, funds, net int64) {
 	s.Helper()
 	rest, committed, reversed := int64(0), int64(0), int64(0)

@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// Pings and events of a node say which installation it belongs to.
+// Pings and events identify the node's installation.
 func TestEventsSource(t *testing.T) {
 	type said struct{ Type, Source string }
 	got := make(chan said, 16)
@@ -32,7 +32,7 @@ func TestEventsSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := start(t, n, nil)
-	c := client.New(r.url, client.WithAttemptTimeout(patience)) // what is sent again pings again
+	c := client.New(r.url, client.WithAttemptTimeout(waitTimeout)) // a retry would ping again
 	defer c.Close()
 	config := &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: &cofferv1.WebhookSink{
 		Url: hook.URL, Insecure: true, Keys: []*cofferv1.WebhookKey{{Id: "k1", Secret: receiver.NewSecret()}},
@@ -54,7 +54,7 @@ func TestEventsSource(t *testing.T) {
 			if g != want {
 				t.Errorf("got %+v, want %+v", g, want)
 			}
-		case <-time.After(patience):
+		case <-time.After(waitTimeout):
 			t.Fatalf("%s did not come", want.Type)
 		}
 	}

@@ -13,8 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// A tenant's limits in the configuration hold at the node's address: what is above
-// them is refused in words that say whose it is, and others do not notice.
+// Configured tenant limits are enforced. The rejection names the tenant, and other tenants are unaffected.
 func TestTenantLimits(t *testing.T) {
 	cfg := testConfig()
 	if err := cfg.LoadYAML([]byte("executor:\n  tenants: hot=0/1, other=5/5\n")); err != nil {
@@ -31,7 +30,7 @@ func TestTenantLimits(t *testing.T) {
 		return c
 	}
 	hot, quiet := calling("hot", client.WithMaxAttempts(1)), calling("quiet")
-	var batch []*cofferv1.Command // lets it in for once, and uses up its rate of 1000 seconds
+	var batch []*cofferv1.Command // one oversized batch is admitted, and uses up 1000 seconds of the rate
 	for i := range 1000 {
 		batch = append(batch, &cofferv1.Command{Command: &cofferv1.Command_Release{Release: &cofferv1.ReleaseRequest{OrderId: fmt.Sprint("o", i), BenefitKey: "coupon:A"}}})
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// names are the values of fields, by their names, with which the tenant "ours"
-// fills the ledger and "theirs" looks for it.
+// names returns request values by field name. Tenant "ours" writes with them, and tenant "theirs" tries to read the
+// result.
 func names(lease string) map[string]any {
 	hook := map[string]any{"webhook": map[string]any{
 		"url": "http://127.0.0.1:1/", "insecure": true, "keys": []any{map[string]any{"id": "1", "secret": "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz"}},
@@ -48,8 +48,8 @@ type calls struct {
 	tenant string
 }
 
-// make calls a procedure with the values that its request has fields for. It
-// gives the answer, and the reason of a refusal.
+// make calls a procedure with the values that match its request fields. It returns the response and any rejection
+// reason.
 func (c calls) make(m protoreflect.MethodDescriptor, values map[string]any) (answer any, reason string) {
 	c.Helper()
 	body := map[string]any{}
@@ -85,7 +85,7 @@ func (c calls) make(m protoreflect.MethodDescriptor, values map[string]any) (ans
 	return withoutZeros(answer), reason
 }
 
-// withoutZeros is an answer without what says nothing: zeros, and empty texts and lists.
+// withoutZeros strips zeros, empty strings and empty lists from a response.
 func withoutZeros(v any) any {
 	if m, ok := v.(map[string]any); ok {
 		for name, v := range m {
@@ -103,9 +103,8 @@ func withoutZeros(v any) any {
 	return v
 }
 
-// ofTenants are the procedures about one tenant that answer once, by service and
-// name. Streams of one tenant have tests of their own.
-func ofTenants() map[string]protoreflect.MethodDescriptor {
+// tenantProcedures returns the unary tenant-scoped procedures by service and name. Streams are tested separately.
+func tenantProcedures() map[string]protoreflect.MethodDescriptor {
 	out := map[string]protoreflect.MethodDescriptor{}
 	protoregistry.GlobalFiles.RangeFilesByPackage("coffer.v1", func(f protoreflect.FileDescriptor) bool {
 		for i := range f.Services().Len() {
@@ -124,17 +123,16 @@ func ofTenants() map[string]protoreflect.MethodDescriptor {
 	return out
 }
 
-// No call of one tenant reads or changes what is another's, by any name, key or
-// lease: it is answered as if there were nothing of that name, and may make its
-// own.
+// No call can read or change another tenant's data by name, key or lease. The server responds as if the name did not
+// exist, and the tenant may create its own.
 func TestTenantsAreApart(t *testing.T) {
 	onEngine(t, func(w *world) {
 		defer http.DefaultClient.CloseIdleConnections()
-		all := ofTenants()
+		all := tenantProcedures()
 		if len(all) < 65 {
 			t.Fatalf("only %d procedures", len(all))
 		}
-		delete(all, "ApprovalService.SetApprovalPolicy") // it takes a server that knows its callers
+		delete(all, "ApprovalService.SetApprovalPolicy") // requires a server with tokens
 		ours, theirs := calls{w, "ours"}, calls{w, "theirs"}
 		lease := "none"
 		for _, name := range []string{
@@ -178,9 +176,9 @@ func TestTenantsAreApart(t *testing.T) {
 		}
 		makers := []string{
 			"BudgetService.CreateBudget", "CreditService.CreateWallet", "QueueService.Enqueue", "FactService.SubmitFacts", "SinkService.CreateSink", "LimitService.CreateLimit",
-			"PaymentService.ReportPayment", "PaymentService.RefundPayment", // they wait for the tenant's own payment
+			"PaymentService.ReportPayment", "PaymentService.RefundPayment", // these wait for the tenant's own payment
 			"SagaService.StartSaga", "PaymentService.StartPayment", "PaymentService.SetChannel", "PaymentService.CloseStatement", "ReservationService.Release", "ReservationService.Resolve", "CreditService.ReleaseHold",
-		} // of tombstones
+		} // these leave tombstones
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			if slices.Contains(makers, name) {
 				continue
@@ -205,20 +203,19 @@ func TestTenantsAreApart(t *testing.T) {
 	})
 }
 
-// valuesOf are the values for a procedure. Keys differ, so that none is refused
-// for a key that was used.
+// valuesOf returns the request values for a procedure. Keys are unique, so that no request is rejected for key reuse.
 func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	out := names(lease)
 	out["idempotency_key"] = string(m.Name())
 	if m.Parent().Name() == "SinkService" {
-		delete(out, "event_id") // there it is that of an event, and not of a fact
+		delete(out, "event_id") // here the field identifies an event, not a fact
 	}
 	switch m.Name() {
 	case "GetSpending":
 		out["period"], out["points"] = "60s", 2
 	case "FindReservations":
 		out["id"] = "r"
-	case "Preview": // it is of one thing
+	case "Preview": // a preview takes only one action
 		delete(out, "approval_id")
 	case "SetChannel":
 		out["config"] = map[string]any{"channel": "acme", "queue": "ours alone"}
@@ -228,8 +225,7 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	return out
 }
 
-// emptyFor is what the answer to a call has that finds nothing and is not refused;
-// empty: it must be refused.
+// emptyFor returns the expected response of a call that finds nothing, or "" if the call must be rejected.
 func emptyFor(name string) string {
 	_, call, _ := strings.Cut(name, ".")
 	switch {

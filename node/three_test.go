@@ -21,28 +21,28 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// wire carries a node's calls to the others, until it is cut.
-type wire struct {
+// peerLink is a transport to other nodes that can be cut.
+type peerLink struct {
 	http.Transport
 	cut atomic.Bool
 }
 
 // RoundTrip makes one call.
-func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
+func (w *peerLink) RoundTrip(r *http.Request) (*http.Response, error) {
 	if w.cut.Load() {
 		return nil, errors.New("network is split")
 	}
 	return w.Transport.RoundTrip(r)
 }
 
-// mortal is a node's way to the store, until the node is killed.
-type mortal struct {
+// killableStore wraps the store, and fails once its node is killed.
+type killableStore struct {
 	kv.Store
 	dead atomic.Bool
 }
 
 // Begin starts a transaction.
-func (m *mortal) Begin(ctx context.Context) (kv.Tx, error) {
+func (m *killableStore) Begin(ctx context.Context) (kv.Tx, error) {
 	if m.dead.Load() {
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin"}
 	}
@@ -50,26 +50,26 @@ func (m *mortal) Begin(ctx context.Context) (kv.Tx, error) {
 }
 
 // Close leaves the engine open for the other nodes.
-func (*mortal) Close() error { return nil }
+func (*killableStore) Close() error { return nil }
 
-// one is one of several nodes in this process.
-type one struct {
+// trioNode is one of several in-process nodes.
+type trioNode struct {
 	*running
 	id     string
-	parts  *parts
-	wire   *wire
-	mortal *mortal
+	parts  *components
+	wire   *peerLink
+	store  *killableStore
 	client *client.Client
 }
 
-// trio is three nodes over one store.
+// trio is three nodes on one store.
 type trio struct {
 	*testing.T
 	cfg    func(*Config)
 	engine kv.Store
 	prefix []byte
-	nodes  [3]*one
-	// clients of the nodes as they run now
+	nodes  [3]*trioNode
+	// clients of the currently running nodes
 	clients [3]atomic.Pointer[client.Client]
 }
 
@@ -84,10 +84,10 @@ func startTrio(t *testing.T, cfg func(*Config)) *trio {
 	return w
 }
 
-// start brings a node up, for the first time or again.
+// start starts or restarts node i.
 func (w *trio) start(i int) {
 	w.Helper()
-	o := &one{id: fmt.Sprint("n", i+1), wire: &wire{}, mortal: &mortal{Store: w.engine}}
+	o := &trioNode{id: fmt.Sprint("n", i+1), wire: &peerLink{}, store: &killableStore{Store: w.engine}}
 	cfg := testConfig()
 	cfg.NodeID, cfg.Cluster.Advertise = o.id, advertiseAuto
 	cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter = 25*time.Millisecond, time.Minute
@@ -96,7 +96,7 @@ func (w *trio) start(i int) {
 		w.cfg(&cfg)
 	}
 	n, err := New(cfg, Deps{
-		OpenStore: func(context.Context) (kv.Store, error) { return o.mortal, nil },
+		OpenStore: func(context.Context) (kv.Store, error) { return o.store, nil },
 		Prefix:    w.prefix, StoreKind: embeddedKind, Version: "v0", Log: zerolog.Nop(), PeerTransport: o.wire,
 	})
 	if err != nil {
@@ -104,7 +104,7 @@ func (w *trio) start(i int) {
 	}
 	o.running = start(w.T, n, func(ctx context.Context) error {
 		var err error
-		if o.parts, err = n.assemble(ctx, o.mortal); err != nil {
+		if o.parts, err = n.assemble(ctx, o.store); err != nil {
 			return err
 		}
 		ln, err := n.listen(ctx)
@@ -113,13 +113,13 @@ func (w *trio) start(i int) {
 		}
 		return n.serve(ctx, ln, o.parts)
 	})
-	o.client = client.New(o.url, client.WithMaxAttempts(1), client.WithAttemptTimeout(patience))
+	o.client = client.New(o.url, client.WithMaxAttempts(1), client.WithAttemptTimeout(waitTimeout))
 	w.Cleanup(o.client.Close)
 	w.nodes[i] = o
 	w.clients[i].Store(o.client)
 }
 
-// together waits until all nodes that run see each other.
+// together waits until all running nodes see each other.
 func (w *trio) together() {
 	w.Helper()
 	until(w.T, "the nodes to see each other", func() bool {
@@ -132,15 +132,14 @@ func (w *trio) together() {
 	})
 }
 
-// kill ends a node without a word to anyone.
-func (o *one) kill() {
-	o.mortal.dead.Store(true)
+// kill stops a node abruptly.
+func (o *trioNode) kill() {
+	o.store.dead.Store(true)
 	o.wire.cut.Store(true)
 	_ = o.parts.http.Close()
 }
 
-// load is what callers do: each order is reserved and committed, through a node
-// that changes from order to order, and through another one when that fails.
+// load reserves and commits orders, rotating through the nodes and failing over on errors.
 type load struct {
 	w      *trio
 	next   atomic.Int64
@@ -188,7 +187,7 @@ func (l *load) order(i int) {
 			l.w.Errorf("order %s: %v", order, err)
 			return
 		}
-		time.Sleep(time.Millisecond) // no node took it; as a client would, wait
+		time.Sleep(time.Millisecond) // no node accepted the request, so back off
 	}
 }
 
@@ -205,8 +204,7 @@ func (l *load) more(n int) {
 	until(l.w.T, fmt.Sprint(n, " more orders"), func() bool { return l.acknowledged() >= want })
 }
 
-// end stops the callers and checks that all that was acknowledged is there,
-// once, and that the store is sound.
+// end stops the load, and checks that every acknowledged order is stored once and that the store is consistent.
 func (l *load) end() {
 	l.w.Helper()
 	l.stop.Store(true)
@@ -229,8 +227,8 @@ func (l *load) end() {
 	}
 }
 
-// Commands on one hot bucket through three nodes: they meet on the node that
-// the bucket prefers, and do not conflict. Without that they do.
+// Commands for a hot bucket, sent through three nodes, are forwarded to its preferred node and do not conflict.
+// Without forwarding they do.
 func TestAffinity(t *testing.T) {
 	rate := map[bool]float64{}
 	for _, on := range []bool{false, true} {
@@ -266,8 +264,7 @@ func TestAffinity(t *testing.T) {
 	}
 }
 
-// All nodes are restarted, one after the other, under load: no order that was
-// acknowledged is lost, and a draining node hands its buckets over first.
+// A rolling restart under load loses no acknowledged order, and each draining node hands over its buckets first.
 func TestRollingRestart(t *testing.T) {
 	w := startTrio(t, nil)
 	fund(t, w.nodes[0].client, 16)
@@ -291,7 +288,7 @@ func TestRollingRestart(t *testing.T) {
 	l.end()
 }
 
-// A node dies under load: the others serve on, and take its buckets over.
+// A node dies under load. The others keep serving and take over its buckets.
 func TestNodeDies(t *testing.T) {
 	w := startTrio(t, func(c *Config) { c.Cluster.DeadAfter, c.Cluster.ForwardTimeout = time.Second, 500*time.Millisecond })
 	fund(t, w.nodes[0].client, 16)
@@ -300,22 +297,21 @@ func TestNodeDies(t *testing.T) {
 	dead := w.nodes[1]
 	dead.kill()
 	l.more(300)
-	for _, o := range []*one{w.nodes[0], w.nodes[2]} {
+	for _, o := range []*trioNode{w.nodes[0], w.nodes[2]} {
 		until(t, "the dead node to be left out", func() bool { return o.parts.members.Live() == 2 })
 	}
 	l.more(100)
 	dead.stop()
-	_ = dead.ended(t) // it cannot end well: its store is gone
+	_ = dead.ended(t) // an error is expected, since its store is gone
 	l.end()
 }
 
-// The nodes do not reach each other: each serves alone, slower and right.
+// When the nodes are partitioned from each other, each keeps serving correctly, though more slowly.
 func TestNetworkSplit(t *testing.T) {
 	w := startTrio(t, nil)
-	// Nodes that are alone with one bucket may keep each other from it for longer
-	// than one call tries; every client tries again then.
+	// Partitioned nodes may contend for a bucket for longer than one call retries, so the client must retry too.
 	for i, o := range w.nodes {
-		c := client.New(o.url, client.WithAttemptTimeout(patience))
+		c := client.New(o.url, client.WithAttemptTimeout(waitTimeout))
 		t.Cleanup(c.Close)
 		w.clients[i].Store(c)
 	}

@@ -26,7 +26,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// certificate makes a self-signed one for 127.0.0.1.
+// certificate creates a self-signed certificate for 127.0.0.1.
 func certificate(t *testing.T) (certFile, keyFile string, pool *x509.CertPool) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -83,7 +83,7 @@ func TestTLS(t *testing.T) {
 	}
 }
 
-// failing is an engine that can say that it failed for good.
+// failing is an engine that can report a permanent failure.
 type failing struct {
 	kv.Store
 	failed chan struct{}
@@ -92,7 +92,7 @@ type failing struct {
 func (f failing) Failed() <-chan struct{} { return f.failed }
 func (failing) Failure() error            { return errors.New("disk is gone") }
 
-// A node whose store has failed ends, so that what started it starts it again.
+// A node exits when its store fails, so that its supervisor restarts it.
 func TestStoreFails(t *testing.T) {
 	deps := testDeps(t, nil)
 	open := deps.OpenStore
@@ -113,7 +113,7 @@ func TestStoreFails(t *testing.T) {
 	}
 }
 
-// slowMaintainer works until it is told to stop.
+// slowMaintainer blocks until it is canceled.
 type slowMaintainer struct {
 	rpc.Maintainer
 	began chan struct{}

@@ -17,41 +17,39 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// tokensPoll is the time between two looks at the tokens file. A change is taken
-// at the second look that sees it.
-const tokensPoll = time.Second
+// tokensPollInterval is how often the tokens file is read. A change takes effect on the second poll that sees it.
+const tokensPollInterval = time.Second
 
-// tokens are those of a file, which is read again when it changes. It is looked
-// at rather than watched or told by a signal: that works on every file system,
-// where files are replaced and where they are links, and for every supervisor.
-type tokens struct {
+// tokenWatcher reloads the tokens file when it changes. It polls instead of using file notifications or signals,
+// because polling works with every file system, supervisor, symlink and atomic replacement.
+type tokenWatcher struct {
 	path string
 	log  zerolog.Logger
 	set  atomic.Pointer[access.Set]
-	// used is the content that set was made of, seen that of the last look. A
-	// file is taken when two looks have seen it the same: it may be half written.
-	used, seen []byte
-	// refused is what is wrong with seen, nil where that was not looked into.
-	refused error
-	// said is the fault that the log has already.
-	said string
+	// loaded is the content behind set; lastRead is from the last poll. New content is loaded only when two polls
+	// agree, since the file may be partly written.
+	loaded, lastRead []byte
+	// parseErr is the cached result of parsing lastRead; nil if it has not failed.
+	parseErr error
+	// lastLogged is the error that was logged last.
+	lastLogged string
 }
 
 // loadTokens reads the file for the first time.
-func loadTokens(path string, log zerolog.Logger) (*tokens, error) {
-	t := &tokens{path: path, log: log}
+func loadTokens(path string, log zerolog.Logger) (*tokenWatcher, error) {
+	t := &tokenWatcher{path: path, log: log}
 	raw, err := t.read()
 	if err != nil {
 		return nil, err
 	}
-	return t, t.take(raw)
+	return t, t.load(raw)
 }
 
-// read refuses what it might have to wait for, such as a pipe: the node's end
-// would wait with it.
-func (t *tokens) read() ([]byte, error) {
+// read returns the file's content. It rejects pipes and other files that could block, which would also block
+// shutdown.
+func (t *tokenWatcher) read() ([]byte, error) {
 	if info, err := os.Stat(t.path); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
-		return nil, fmt.Errorf("read tokens %s: it is no regular file (allowed: one that can be read again, or a link to it)", t.path)
+		return nil, fmt.Errorf("read tokens %s: it is no regular file (allowed: a regular file or a link to one)", t.path)
 	}
 	f, err := os.Open(t.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -68,80 +66,78 @@ func (t *tokens) read() ([]byte, error) {
 	return raw, nil
 }
 
-// take uses a content from now on, if it has no fault.
-func (t *tokens) take(raw []byte) error {
+// load parses raw and, if it is valid, replaces the current tokens.
+func (t *tokenWatcher) load(raw []byte) error {
 	set, err := access.Parse(raw)
 	if err != nil {
 		return fmt.Errorf("tokens %s:\n%w", t.path, err)
 	}
 	t.set.Store(set)
-	t.used, t.seen = raw, raw
+	t.loaded, t.lastRead = raw, raw
 	t.log.Info().Str("file", t.path).Int("tokens", len(set.Entries())).Msg("tokens read")
 	return nil
 }
 
-// run looks at the file until ctx ends.
-func (t *tokens) run(ctx context.Context) {
-	tick := time.NewTicker(tokensPoll)
+// run polls the file until ctx is done.
+func (t *tokenWatcher) run(ctx context.Context) {
+	tick := time.NewTicker(tokensPollInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-			t.look()
+			t.poll()
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// look takes what has changed. With a fault the tokens stay as they are, and the
-// log says it once.
-func (t *tokens) look() {
+// poll reloads the file if it has changed. On error it keeps the current tokens and logs the error once.
+func (t *tokenWatcher) poll() {
 	raw, err := t.read()
 	switch {
 	case err != nil:
-	case bytes.Equal(raw, t.used):
-		t.seen, t.refused = raw, nil
-	case !bytes.Equal(raw, t.seen):
-		t.seen, t.refused = raw, nil
+	case bytes.Equal(raw, t.loaded):
+		t.lastRead, t.parseErr = raw, nil
+	case !bytes.Equal(raw, t.lastRead):
+		t.lastRead, t.parseErr = raw, nil
 		return
 	default:
-		if t.refused == nil {
-			t.refused = t.take(raw)
+		if t.parseErr == nil {
+			t.parseErr = t.load(raw)
 		}
-		err = t.refused
+		err = t.parseErr
 	}
-	fault := ""
+	msg := ""
 	if err != nil {
-		fault = err.Error()
+		msg = err.Error()
 	}
-	if fault != "" && fault != t.said {
+	if msg != "" && msg != t.lastLogged {
 		t.log.Error().Err(err).Msg("the tokens stay as they were")
 	}
-	t.said = fault
+	t.lastLogged = msg
 }
 
-// known are the tokens for the server, nil where everybody may call.
-func (p *parts) known() rpc.Tokens {
+// tokenSource returns the server's token source, or nil if authentication is off.
+func (p *components) tokenSource() rpc.Tokens {
 	if p.tokens == nil {
 		return nil
 	}
 	return p.tokens.set.Load
 }
 
-// validateTokens refuses nodes that would take each other's commands without
-// knowing who sends them: those need no token.
-func (c Config) validateTokens(f *mistakes) {
+// validateTokens requires mutual TLS in a cluster that uses tokens, because forwarded commands carry no token.
+func (c Config) validateTokens(f *configErrors) {
 	if c.Tokens != "" && c.Cluster.CAFile == "" && (c.Cluster.Advertise != "" || c.Cluster.On()) {
-		f.all = append(f.all, errors.New(`cluster.ca_file is "" (allowed: the authority of the nodes, with tls.cert_file and tls.key_file, where tokens and cluster.advertise or cluster.peers are set: `+
-			`by their certificates nodes are told from strangers, whose commands would need no token)`))
+		f.all = append(f.all, errors.New(`cluster.ca_file is "" (allowed: the nodes' CA, with tls.cert_file and tls.key_file, if tokens and cluster.advertise or cluster.peers are set: `+
+			`forwarded commands carry no token, so nodes must authenticate by certificate)`))
 	}
 }
 
-// warnOpen says that the address is open to everybody.
-func (n *Node) warnOpen() {
-	if n.cfg.Tokens == "" && (beyondLoopback(n.cfg.Listen) || beyondLoopback(n.cfg.OperatorListen)) {
+// warnIfUnauthenticated logs a warning if a non-loopback address requires no token.
+func (n *Node) warnIfUnauthenticated() {
+	if n.cfg.Tokens == "" && (isExternal(n.cfg.Listen) || isExternal(n.cfg.OperatorListen)) {
 		n.log.Warn().Str("listen", n.cfg.Listen).
-			Msg("no tokens are set: whoever reaches this address may do everything, for every tenant; make some with coffer token new, and set tokens")
+			Msg("no tokens are set: anyone who can reach this address has full access to every tenant; create tokens with coffer token new, and set tokens")
 	}
 }

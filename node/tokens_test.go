@@ -47,8 +47,7 @@ func write(t *testing.T, file string, raw []byte) {
 	}
 }
 
-// A change of the file is taken at the second look that sees it, one with a
-// fault changes nothing and is logged once.
+// A change takes effect on the second poll that sees it. An invalid file changes nothing and is logged once.
 func TestTokensAreReadAgain(t *testing.T) {
 	var log bytes.Buffer
 	old, raw := oneToken(t, access.Service)
@@ -60,14 +59,14 @@ func TestTokensAreReadAgain(t *testing.T) {
 	}
 	has := func(token string) bool { return tk.set.Load().Find(token) != nil }
 	next, raw := oneToken(t, access.Service)
-	write(t, file, raw[:len(raw)/2]) // half of it is written
-	tk.look()
+	write(t, file, raw[:len(raw)/2]) // a partial write
+	tk.poll()
 	write(t, file, raw)
-	tk.look()
+	tk.poll()
 	if !has(old) || has(next) || strings.Contains(log.String(), "error") {
 		t.Fatalf("a file that is being written was taken:\n%s", &log)
 	}
-	tk.look()
+	tk.poll()
 	if has(old) || !has(next) {
 		t.Fatal("the new file was not taken")
 	}
@@ -80,7 +79,7 @@ func TestTokensAreReadAgain(t *testing.T) {
 	} {
 		change()
 		for range 4 {
-			tk.look()
+			tk.poll()
 		}
 		if !has(next) || faults() != i+1 {
 			t.Errorf("after change %d: the token is there: %v, faults logged: %d", i, has(next), faults())
@@ -90,8 +89,8 @@ func TestTokensAreReadAgain(t *testing.T) {
 		t.Errorf("log:\n%s", text)
 	}
 	write(t, file, []byte("tokens: []\n"))
-	tk.look()
-	tk.look()
+	tk.poll()
+	tk.poll()
 	if has(next) {
 		t.Error("a list of nobody was not taken")
 	}
@@ -103,8 +102,7 @@ func TestTokensAreReadAgain(t *testing.T) {
 	}
 }
 
-// Two looks are two in a row: a file that is written again and again, with what
-// it had, is seen half written more than once.
+// The two polls must be consecutive: a file that is repeatedly rewritten can be seen half-written more than once.
 func TestTokensSeenBetween(t *testing.T) {
 	file, token := tokensFile(t, access.Service)
 	var log bytes.Buffer
@@ -114,16 +112,16 @@ func TestTokensSeenBetween(t *testing.T) {
 	}
 	for _, half := range []string{"", "tokens: []\n", "", "tokens: []\n"} {
 		write(t, file, []byte(half))
-		tk.look()
-		write(t, file, tk.used)
-		tk.look()
+		tk.poll()
+		write(t, file, tk.loaded)
+		tk.poll()
 		if tk.set.Load().Find(token) == nil || strings.Contains(log.String(), "the tokens stay as they were") {
 			t.Fatalf("%q was taken at the first look:\n%s", half, &log)
 		}
 	}
 }
 
-// A large file with a fault is read at each look, and understood but once.
+// A large invalid file is read on every poll, but parsed only once.
 func TestRefusedTokensAreNotParsedAgain(t *testing.T) {
 	file, _ := tokensFile(t, access.Service)
 	tk, err := loadTokens(file, zerolog.Nop())
@@ -131,20 +129,20 @@ func TestRefusedTokensAreNotParsedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, file, []byte("tokens:\n"+strings.Repeat("- {}\n", 1000)))
-	tk.look()
-	if n := testing.AllocsPerRun(10, tk.look); n > 100 {
+	tk.poll()
+	if n := testing.AllocsPerRun(10, tk.poll); n > 100 {
 		t.Errorf("%v allocations a look", n)
 	}
 	_, raw := oneToken(t, access.Service)
 	write(t, file, raw)
-	tk.look()
-	tk.look()
-	if !bytes.Equal(tk.used, raw) {
+	tk.poll()
+	tk.poll()
+	if !bytes.Equal(tk.loaded, raw) {
 		t.Error("the file without a fault was not taken")
 	}
 }
 
-// The file is looked at by itself.
+// The file is polled in the background.
 func TestTokensAreLookedAt(t *testing.T) {
 	file, old := tokensFile(t, access.Service)
 	synctest.Test(t, func(t *testing.T) {
@@ -155,7 +153,7 @@ func TestTokensAreLookedAt(t *testing.T) {
 		go tk.run(t.Context())
 		next, raw := oneToken(t, access.Service)
 		write(t, file, raw)
-		time.Sleep(2*tokensPoll + time.Millisecond)
+		time.Sleep(2*tokensPollInterval + time.Millisecond)
 		synctest.Wait()
 		if s := tk.set.Load(); s.Find(old) != nil || s.Find(next) == nil {
 			t.Error("the new file was not taken")
@@ -163,7 +161,7 @@ func TestTokensAreLookedAt(t *testing.T) {
 	})
 }
 
-// With tokens a node asks for one, but for health; the log has no secret.
+// With tokens configured, everything but health checks requires one. The log contains no secret.
 func TestNodeWithTokens(t *testing.T) {
 	cfg, deps := testConfig(), testDeps(t, nil)
 	var log bytes.Buffer
@@ -214,7 +212,7 @@ func TestNodeWithTokens(t *testing.T) {
 	}
 }
 
-// A node that other machines reach warns when everybody may call it.
+// A node on a non-loopback address warns if it has no tokens.
 func TestOpenNodeWarns(t *testing.T) {
 	for _, open := range []bool{true, false} {
 		cfg, deps := testConfig(), testDeps(t, nil)

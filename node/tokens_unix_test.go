@@ -15,8 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// A pipe gives nothing a second time, and whoever opens it waits: the node's end
-// would, too.
+// A pipe is rejected: it cannot be reread, and opening it could block shutdown.
 func TestTokensOfAPipe(t *testing.T) {
 	file, _ := tokensFile(t, access.Service)
 	var log bytes.Buffer
@@ -30,7 +29,7 @@ func TestTokensOfAPipe(t *testing.T) {
 	if _, err := loadTokens(file, zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "it is no regular file") {
 		t.Errorf("at the start: %v", err)
 	}
-	tk.look()
+	tk.poll()
 	if !strings.Contains(log.String(), "it is no regular file") {
 		t.Errorf("log:\n%s", &log)
 	}

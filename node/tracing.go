@@ -18,26 +18,24 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
-// Tracing sends spans of calls to a collector of OpenTelemetry.
+// Tracing configures the export of spans to an OpenTelemetry collector.
 type Tracing struct {
-	// Endpoint is where the collector takes OTLP over HTTP, a URL such as
-	// http://127.0.0.1:4318. Empty: nothing is traced.
+	// Endpoint is the collector's OTLP/HTTP URL, such as http://127.0.0.1:4318. If empty, tracing is off.
 	Endpoint string `yaml:"endpoint"`
-	// OneIn: of so many calls that belong to no trace one begins a trace. A call
-	// that comes with a trace is recorded when its caller's is and, with tokens,
-	// its own admits it.
+	// OneIn samples one in this many requests that have no parent trace. Other requests are recorded if the parent is
+	// sampled and, with tokens, the request is authenticated.
 	OneIn int `yaml:"one_in"`
 }
 
 // maxOneIn bounds Tracing.OneIn.
 const maxOneIn = 1_000_000
 
-func (t Tracing) validate(f *mistakes) {
-	f.within("tracing", bounds.Check("one_in", t.OneIn, 1, maxOneIn))
+func (t Tracing) validate(f *configErrors) {
+	f.addSection("tracing", bounds.Check("one_in", t.OneIn, 1, maxOneIn))
 	if t.Endpoint == "" {
 		return
 	}
-	// A name or a query would not be sent.
+	// The exporter would drop user info and a query.
 	u, err := url.Parse(t.Endpoint)
 	if err == nil && u.Host != "" && (u.Scheme == "http" || u.Scheme == "https") && u.User == nil && u.RawQuery == "" {
 		return
@@ -46,30 +44,29 @@ func (t Tracing) validate(f *mistakes) {
 	if err == nil {
 		shown = u.Redacted()
 	}
-	f.add("tracing.endpoint", shown, "an http:// or https:// URL without a name and a query, such as http://127.0.0.1:4318, or empty for no tracing; headers for the collector come from OTEL_EXPORTER_OTLP_HEADERS")
+	f.add("tracing.endpoint", shown, "an http:// or https:// URL without user info or a query, such as http://127.0.0.1:4318, or empty for no tracing; headers for the collector come from OTEL_EXPORTER_OTLP_HEADERS")
 }
 
-// spanFlush bounds the delivery of the last spans when the node ends.
-const spanFlush = 3 * time.Second
+// spanFlushTimeout bounds the final span export at shutdown.
+const spanFlushTimeout = 3 * time.Second
 
-// trace sets the node's tracer, unless there is no endpoint. It returns what
-// delivers the last spans and ends it. Neither it nor any call waits for the
-// collector: spans that cannot be delivered are dropped, and logged.
-func (n *Node) trace(ctx context.Context) (end func(context.Context), err error) {
+// startTracing sets the node's tracer if an endpoint is configured, and returns a function that flushes and stops it.
+// Requests never wait for the collector: undeliverable spans are dropped and logged.
+func (n *Node) startTracing(ctx context.Context) (end func(context.Context), err error) {
 	t := n.cfg.Tracing
 	if t.Endpoint == "" {
 		return func(context.Context) {}, nil
 	}
-	where, err := url.JoinPath(t.Endpoint, "v1", "traces")
+	endpoint, err := url.JoinPath(t.Endpoint, "v1", "traces")
 	if err != nil {
 		return nil, fmt.Errorf("tracing.endpoint: %w", err)
 	}
-	out, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(where))
+	out, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint))
 	if err != nil {
 		return nil, fmt.Errorf("tracing to %s: %w", t.Endpoint, err)
 	}
 	log := n.log.With().Str("part", "tracing").Logger()
-	otel.SetErrorHandler(&spanErrors{log: log}) // of all nodes of a process; there is one
+	otel.SetErrorHandler(&spanErrors{log: log}) // process-wide; a process runs one node
 	p := sdktrace.NewTracerProvider(
 		sdktrace.WithBatcher(out),
 		sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.TraceIDRatioBased(1/float64(t.OneIn)))),
@@ -80,7 +77,7 @@ func (n *Node) trace(ctx context.Context) (end func(context.Context), err error)
 	)
 	n.tracer = p.Tracer("github.com/coffer-ledger/coffer/rpc")
 	return func(ctx context.Context) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), spanFlush)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), spanFlushTimeout)
 		defer cancel()
 		if err := p.Shutdown(ctx); err != nil {
 			log.Warn().Err(err).Msg("last spans not delivered")
@@ -88,20 +85,19 @@ func (n *Node) trace(ctx context.Context) (end func(context.Context), err error)
 	}, nil
 }
 
-// Bounds of what is logged of a collector that fails: one line in spanErrorsPause,
-// with so much of what it said.
+// Exporter errors are logged at most once per spanErrorLogInterval, truncated to maxSpanError characters.
 const (
-	spanErrorsPause = time.Minute
-	maxSpanError    = 500
+	spanErrorLogInterval = time.Minute
+	maxSpanError         = 500
 )
 
-// spanErrors logs what the exporter reports, which may be each batch of spans and
-// hold all that the collector answered. It retries by itself.
+// spanErrors rate-limits the logging of exporter errors, which can occur for every batch and include the collector's
+// whole response. The exporter does its own retries.
 type spanErrors struct {
-	log  zerolog.Logger
-	mu   sync.Mutex
-	last time.Time
-	more int // since the last line
+	log        zerolog.Logger
+	mu         sync.Mutex
+	last       time.Time
+	suppressed int // errors since the last log line
 }
 
 // Handle implements otel.ErrorHandler.
@@ -111,10 +107,10 @@ func (h *spanErrors) Handle(err error) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.last.IsZero() && time.Since(h.last) < spanErrorsPause {
-		h.more++
+	if !h.last.IsZero() && time.Since(h.last) < spanErrorLogInterval {
+		h.suppressed++
 		return
 	}
-	h.log.Warn().Int("more", h.more).Str("error", fmt.Sprintf("%.*s", maxSpanError, err)).Msg("spans not delivered")
-	h.last, h.more = time.Now(), 0
+	h.log.Warn().Int("more", h.suppressed).Str("error", fmt.Sprintf("%.*s", maxSpanError, err)).Msg("spans not delivered")
+	h.last, h.suppressed = time.Now(), 0
 }

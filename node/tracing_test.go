@@ -23,7 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// spans is a collector that keeps what it gets.
+// spans is a trace collector that records the spans it receives.
 type spans struct {
 	*httptest.Server
 	mu  sync.Mutex
@@ -63,7 +63,7 @@ func (c traced) RoundTrip(r *http.Request) (*http.Response, error) {
 	return http.DefaultTransport.RoundTrip(r)
 }
 
-// attributes are a span's, as text.
+// attributes returns a span's attributes as strings.
 func attributes(s *otlp.Span) map[string]string {
 	out := map[string]string{}
 	for _, a := range s.Attributes {
@@ -74,9 +74,8 @@ func attributes(s *otlp.Span) map[string]string {
 	return out
 }
 
-// A call's span stands below its caller's and has one of the transaction that
-// the call was part of; a refusal says why, and is no error. A caller that does
-// not record its trace is not recorded here.
+// A request's span is a child of the caller's and has a child span for its transaction. A rejection records its
+// reason but is not an error. Unsampled traces are not recorded.
 func TestTracing(t *testing.T) {
 	sink := collect(t)
 	cfg := testConfig()
@@ -140,7 +139,7 @@ func TestTracing(t *testing.T) {
 	}
 }
 
-// A collector that is not there keeps nobody waiting.
+// An unreachable collector blocks nothing.
 func TestTracingWithoutCollector(t *testing.T) {
 	cfg := testConfig()
 	cfg.Tracing = Tracing{Endpoint: "http://127.0.0.1:1", OneIn: 1}
@@ -160,7 +159,7 @@ func TestTracingWithoutCollector(t *testing.T) {
 	}
 }
 
-// A collector that fails on and on, and what it says, fill no log.
+// A persistently failing collector does not flood the log.
 func TestSpanErrorsAreFew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -169,7 +168,7 @@ func TestSpanErrorsAreFew(t *testing.T) {
 			h.Handle(errors.New("collector says " + strings.Repeat("x", 1<<20)))
 		}
 		h.Handle(context.Canceled)
-		time.Sleep(spanErrorsPause)
+		time.Sleep(spanErrorLogInterval)
 		h.Handle(errors.New("again"))
 		lines := strings.Split(strings.TrimSpace(log.String()), "\n")
 		if len(lines) != 2 || len(lines[0]) > 1000 || !strings.Contains(lines[0], "collector says xxx") || !strings.Contains(lines[1], `"more":99,"error":"again"`) {
@@ -187,8 +186,8 @@ func TestTracingConfig(t *testing.T) {
 		{Tracing{Endpoint: "https://collector.example", OneIn: maxOneIn}, ""},
 		{Tracing{Endpoint: "collector:4318", OneIn: 1}, `tracing.endpoint is "collector:4318"`},
 		{Tracing{Endpoint: "http://c", OneIn: 0}, "tracing.one_in is 0"},
-		{Tracing{Endpoint: "http://me:secret@c", OneIn: 1}, `tracing.endpoint is "http://me:xxxxx@c" (allowed: an http:// or https:// URL without a name and a query`},
-		{Tracing{Endpoint: "http://c/?key=1", OneIn: 1}, "without a name and a query"},
+		{Tracing{Endpoint: "http://me:secret@c", OneIn: 1}, `tracing.endpoint is "http://me:xxxxx@c" (allowed: an http:// or https:// URL without user info or a query`},
+		{Tracing{Endpoint: "http://c/?key=1", OneIn: 1}, "without user info or a query"},
 	} {
 		cfg := testConfig()
 		cfg.Tracing = tc.t

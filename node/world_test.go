@@ -28,8 +28,8 @@ import (
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
-// world is a node's parts behind its public API, with a clock of its own and
-// an expiry scanner that runs when the test says.
+// world is a node's components behind the public API, with a fake clock and scanners that run only when the test
+// calls them.
 type world struct {
 	*testing.T
 	store  *storetest.Store
@@ -37,19 +37,19 @@ type world struct {
 	expiry *scan.Expiry
 	facts  *intake.Intake
 	work   *scan.Work
-	pays   *scan.Work // looks at payments
+	pays   *scan.Work // the payment scanner
 	sagas  *sagas.Runner
 	client *client.Client
 	url    string
-	// signals wake those who wait for events, drivers open sinks; relay runs one.
+	// signals wakes event subscribers, and drivers opens sinks for the relay method.
 	signals *relay.Signals
 	drivers *relay.Drivers
 	leave   func() // begins the drain
-	// stopSagas ends what runs sagas, as if the node was killed.
+	// stopSagas stops the saga runner, as if the node were killed.
 	stopSagas func()
 }
 
-// onEngine runs a scenario on the engine that tests run on.
+// onEngine runs a scenario on the configured test engine.
 func onEngine(t *testing.T, scenario func(w *world)) {
 	t.Run(testengine.Name(), func(t *testing.T) {
 		w := newWorld(t, storetest.New(t))
@@ -105,7 +105,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 	srv.Config.Protocols.SetUnencryptedHTTP2(true)
 	srv.Start()
 	w.url = srv.URL
-	w.client = client.New(srv.URL, client.WithAttemptTimeout(time.Minute)) // a loaded machine is no fault
+	w.client = client.New(srv.URL, client.WithAttemptTimeout(time.Minute)) // tolerate a loaded machine
 	t.Cleanup(func() {
 		w.leave()
 		w.client.Close()
@@ -119,7 +119,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 	return w
 }
 
-// background runs something until the test ends, or stop is called.
+// background calls run in a goroutine until the test ends or stop is called.
 func (w *world) background(run func(context.Context) error) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
@@ -134,7 +134,7 @@ func (w *world) background(run func(context.Context) error) (stop func()) {
 	return stop
 }
 
-// expire moves the clock and lets the scanner do its work.
+// expire advances the clock and runs the expiry scanner.
 func (w *world) expire(d time.Duration) {
 	w.Helper()
 	w.store.Clock.Advance(d)
@@ -143,7 +143,7 @@ func (w *world) expire(d time.Duration) {
 	}
 }
 
-// audit wants an audit that finds nothing wrong.
+// audit runs an audit and requires it to pass.
 func (w *world) audit() *cofferv1.AuditReport {
 	w.Helper()
 	r, err := w.client.Audit(context.Background(), nil)
@@ -161,7 +161,7 @@ func (w *world) audit() *cofferv1.AuditReport {
 	return r
 }
 
-// budget makes a budget with money in it.
+// budget creates and funds a budget.
 func (w *world) budget(name string, buckets uint32, amount int64, p *cofferv1.BudgetPolicy) string {
 	w.Helper()
 	ctx := context.Background()
@@ -171,7 +171,7 @@ func (w *world) budget(name string, buckets uint32, amount int64, p *cofferv1.Bu
 	return w.fund(name, amount)
 }
 
-// fund gives a budget its first money.
+// fund adds a budget's initial funds.
 func (w *world) fund(name string, amount int64) string {
 	w.Helper()
 	if _, err := w.client.FundBudget(context.Background(), &cofferv1.FundBudgetRequest{Budget: name, AmountMinor: amount, Currency: "BRL", IdempotencyKey: "fund " + name}); err != nil {
@@ -191,7 +191,7 @@ func commit(order string) *cofferv1.CommitRequest {
 	return &cofferv1.CommitRequest{OrderId: order, BenefitKey: "coupon:A"}
 }
 
-// ok ends the test when a command that must succeed was refused.
+// ok fails the test if a command was rejected.
 func (w *world) ok(o *cofferv1.Outcome, err error) *cofferv1.Outcome {
 	w.Helper()
 	if err != nil {
@@ -200,7 +200,7 @@ func (w *world) ok(o *cofferv1.Outcome, err error) *cofferv1.Outcome {
 	return o
 }
 
-// refused checks the reason of a refusal and returns its details.
+// refused checks a rejection's code and returns its details.
 func (w *world) refused(err error, want ledger.Code) *cofferv1.ErrorDetail {
 	w.Helper()
 	if got := client.ReasonOf(err); got != want {
@@ -218,7 +218,7 @@ func (w *world) balances(budget string) *cofferv1.Balances {
 	return b.GetBudget().GetBalances()
 }
 
-// expect compares a budget's balances.
+// expect checks a budget's balances.
 func (w *world) expect(budget string, funded, available, reserved, committed, reversed int64) {
 	w.Helper()
 	b := w.balances(budget)
@@ -247,7 +247,7 @@ func (w *world) entries(budget string) map[cofferv1.EntryType]int {
 	}
 }
 
-// together runs n calls at once and returns their answers in order.
+// together runs n calls concurrently and returns their results in order.
 func together(n int, call func(i int) (*cofferv1.Outcome, error)) ([]*cofferv1.Outcome, []error) {
 	outs, errs := make([]*cofferv1.Outcome, n), make([]error, n)
 	start := make(chan struct{})
