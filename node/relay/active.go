@@ -14,39 +14,37 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// active is a running sink with its driver, which the pumps of all partitions
-// share.
-type active struct {
+// activeSink is a running sink and its driver, shared by the pumps of all partitions.
+type activeSink struct {
 	schema.Sink
 	driver sink.Sink
 	totals *totals
 	health *health
-	// slots has an element for each event in flight, and retries has one for each of
-	// those that belong to a parked key.
+	// slots is a semaphore for events in flight. Events of parked keys also acquire retries.
 	slots, retries chan struct{}
 	events         atomic.Int64  // events in the windows of all pumps
 	running        *atomic.Int64 // Relay.running
-	inFlight       sync.Map      // eventKey to event.Position; checkAlone has it
-	pause          func(ctx context.Context, why error) bool
-	pausing        atomic.Bool // pause is under way, or has succeeded
+	inFlight       sync.Map      // eventKey to event.Position, for checkSingleInFlight
+	pause          func(ctx context.Context, cause error) bool
+	pausing        atomic.Bool // true while pause is running or once it has succeeded
 }
 
-func newActive(s *schema.Sink, driver sink.Sink, r *Relay) *active {
+func newActiveSink(s *schema.Sink, driver sink.Sink, r *Relay) *activeSink {
 	l := driver.Limits()
-	return &active{
+	return &activeSink{
 		Sink: *s, driver: driver, totals: r.totalsOf(s.SinkID), health: newHealth(l, r.cfg.MaxBackoff), running: &r.running,
-		pause: func(ctx context.Context, why error) bool { return r.pauseSink(ctx, s, why) },
+		pause: func(ctx context.Context, cause error) bool { return r.pauseSink(ctx, s, cause) },
 		slots: make(chan struct{}, l.AtOnce), retries: make(chan struct{}, max(1, l.AtOnce/4)),
 	}
 }
 
-// full reports whether the sink has used up its part of the memory for events. Events
-// that wait for a sink that takes nothing so leave room for those of other sinks.
-func (a *active) full() bool { return a.events.Load() >= maxEvents/max(1, a.running.Load()) }
+// full reports whether the sink has used its share of maxEvents. Equal shares keep a failing sink from starving the
+// others of memory.
+func (a *activeSink) full() bool { return a.events.Load() >= maxEvents/max(1, a.running.Load()) }
 
-// deliver is one call of the driver, whose panic fails the event and not the node.
-func (a *active) deliver(ctx context.Context, e *event.Event, limit time.Duration) (err error) {
-	defer a.checkAlone(e)()
+// deliver calls the driver once. A driver panic fails the event instead of the node.
+func (a *activeSink) deliver(ctx context.Context, e *event.Event, limit time.Duration) (err error) {
+	defer a.checkSingleInFlight(e)()
 	defer func() {
 		if v := recover(); v != nil {
 			err = fmt.Errorf("panic: %v", v)
@@ -70,33 +68,33 @@ var _ sinkChanger = (*outbox.Outbox)(nil)
 
 // pauseSink pauses a sink whose receiver is gone, unless the sink was changed since it was opened.
 // It reports whether the sink is paused.
-func (r *Relay) pauseSink(ctx context.Context, s *schema.Sink, why error) bool {
+func (r *Relay) pauseSink(ctx context.Context, s *schema.Sink, cause error) bool {
 	st, ok := r.st.(sinkChanger)
 	if !ok {
 		return false
 	}
-	_, err := st.ChangeSink(ctx, s.SinkID, s.Version, func(k *schema.Sink) { k.State, k.Reason = schema.SinkPaused, why.Error() })
+	_, err := st.ChangeSink(ctx, s.SinkID, s.Version, func(k *schema.Sink) { k.State, k.Reason = schema.SinkPaused, cause.Error() })
 	if err != nil {
-		r.fault(ctx, err, "pausing a sink failed")
+		r.warn(ctx, err, "pausing a sink failed")
 		return false
 	}
-	r.log.Warn().Err(why).Str("tenant", s.Tenant).Str("sink", s.Name).Msg("sink paused")
+	r.log.Warn().Err(cause).Str("tenant", s.Tenant).Str("sink", s.Name).Msg("sink paused")
 	return true
 }
 
-// count adds the outcome of a delivery to the sink's figures.
-func (a *active) count(err error) {
+// count records a delivery's outcome in the sink's counters and health.
+func (a *activeSink) count(err error) {
 	if err != nil {
 		a.totals.failed.Add(1)
 		return
 	}
 	a.totals.delivered.Add(1)
-	a.health.took()
+	a.health.recordSuccess()
 }
 
-// again sends an event of a parked key. Parked keys have a quarter of the sink's slots:
-// a receiver that hangs for them still gets the events of other keys.
-func (a *active) again(ctx context.Context, e *event.Event, limit time.Duration) error {
+// redeliver sends an event of a parked key. Parked keys may use only a quarter of the slots, so a receiver that hangs
+// on them still gets other events.
+func (a *activeSink) redeliver(ctx context.Context, e *event.Event, limit time.Duration) error {
 	for _, slots := range []chan struct{}{a.retries, a.slots} {
 		select {
 		case slots <- struct{}{}:
@@ -112,16 +110,16 @@ func (a *active) again(ctx context.Context, e *event.Event, limit time.Duration)
 	return err
 }
 
-// refused reports whether an error says that the receiver will never take the event.
-func refused(err error) bool {
-	var no *sink.Refused
-	return errors.As(err, &no)
+// isRefused reports whether err is a permanent rejection by the receiver.
+func isRefused(err error) bool {
+	var refused *sink.Refused
+	return errors.As(err, &refused)
 }
 
-// broken is the driver of a sink whose configuration cannot be used.
-type broken struct{ err error }
+// brokenDriver stands in for a sink whose configuration cannot be used.
+type brokenDriver struct{ err error }
 
-func (b broken) Deliver(context.Context, *event.Event) error { return b.err }
-func (b broken) Limits() sink.Limits                         { return sink.Limits{AtOnce: 1, Failures: 1} }
-func (b broken) Ping(context.Context) error                  { return b.err }
-func (b broken) Close() error                                { return nil }
+func (b brokenDriver) Deliver(context.Context, *event.Event) error { return b.err }
+func (b brokenDriver) Limits() sink.Limits                         { return sink.Limits{AtOnce: 1, Failures: 1} }
+func (b brokenDriver) Ping(context.Context) error                  { return b.err }
+func (b brokenDriver) Close() error                                { return nil }

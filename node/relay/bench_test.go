@@ -24,7 +24,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// disk is a store on a disk with fsync, and an executor over it.
+// disk is an executor on an on-disk store with fsync.
 type disk struct {
 	st   *store.Store
 	exec *shard.Executor
@@ -58,8 +58,7 @@ func (d *disk) do(b *testing.B, c ledger.Command) {
 	}
 }
 
-// transitions reserves n/2 orders and commits them, from several callers with
-// batches of 100.
+// transitions reserves and commits n/2 orders, concurrently and in batches of 100.
 func (d *disk) transitions(b *testing.B, run string, n int) {
 	b.Helper()
 	var wg sync.WaitGroup
@@ -87,7 +86,7 @@ func (d *disk) transitions(b *testing.B, run string, n int) {
 	wg.Wait()
 }
 
-// measure is a sink that takes everything and notes when.
+// measure is a sink that accepts everything and records the delivery times.
 type measure struct {
 	mu    sync.Mutex
 	n     int
@@ -131,9 +130,8 @@ func (d *disk) relay(b *testing.B, cfg Config, m *measure) {
 	b.Cleanup(func() { cancel(); wg.Wait() })
 }
 
-// BenchmarkThroughput compares the rate at which the executor takes commands with
-// the rate at which the relay empties the outbox behind them, one after the other
-// on the same disk: ratio must be above 1.5 for a relay to follow and to catch up.
+// BenchmarkThroughput compares the executor's command rate with the relay's delivery rate, measured in turn on the
+// same disk. The ratio must exceed 1.5 for the relay to keep up and catch up.
 func BenchmarkThroughput(b *testing.B) {
 	const n = 96_000
 	for b.Loop() {
@@ -154,9 +152,8 @@ func BenchmarkThroughput(b *testing.B) {
 	}
 }
 
-// BenchmarkDelay measures the time from the ledger's time of an event, which is
-// before its commit, to its delivery, at a moderate load: a command every two
-// milliseconds.
+// BenchmarkDelay measures the time from an event's ledger timestamp, taken before the commit, to its delivery, at one
+// command every two milliseconds.
 func BenchmarkDelay(b *testing.B) {
 	for _, watch := range []bool{true, false} {
 		b.Run(fmt.Sprintf("watch=%v", watch), func(b *testing.B) {
@@ -168,7 +165,7 @@ func BenchmarkDelay(b *testing.B) {
 				cfg := DefaultConfig()
 				cfg.Watch = watch
 				d.relay(b, cfg, m)
-				time.Sleep(2 * time.Second) // the leases are taken, the first events delivered
+				time.Sleep(2 * time.Second) // wait for the leases and the first deliveries
 				m.mu.Lock()
 				m.delay = []time.Duration{}
 				m.mu.Unlock()

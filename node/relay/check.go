@@ -6,27 +6,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 
-// checkPage checks that a page continues the window: its events follow each other
-// and all that was read before them.
+// checkPage asserts that a page's events are in order and follow all events read so far.
 func (f *flow) checkPage(page *outbox.EventPage) {
 	if !invariant.Enabled {
 		return
 	}
-	last := f.ahead
+	last := f.readPos
 	for _, e := range page.Events {
 		invariant.Check(last.Before(e.At), "event %s is read after %s", e.At, last)
 		last = e.At
 	}
 }
 
-// checkAdvance checks that a cursor never goes back, nor past what was read, and that
-// each event it passes is delivered or parked by the same transaction.
+// checkAdvance asserts that the cursor never moves back or past readPos, and that each event it passes is delivered
+// or is parked in the same transaction.
 func (f *flow) checkAdvance(a *outbox.Advance) {
 	if !invariant.Enabled {
 		return
 	}
 	invariant.Check(!a.To.Before(f.cursor.At), "the cursor goes back from %s to %s", f.cursor.At, a.To)
-	invariant.Check(!f.ahead.Before(a.To), "the cursor goes to %s, and events are read up to %s", a.To, f.ahead)
+	invariant.Check(!f.readPos.Before(a.To), "the cursor goes to %s, and events are read up to %s", a.To, f.readPos)
 	parks := a.Park
 	for _, en := range f.window {
 		if a.To.Before(en.At) {
@@ -41,7 +40,7 @@ func (f *flow) checkAdvance(a *outbox.Advance) {
 	invariant.Check(len(parks) == 0, "%d events are parked that the cursor does not pass", len(parks))
 }
 
-// checkCounts checks that the flow's counts are those of its keys and entries.
+// checkCounts asserts that the flow's counters match its keys and entries.
 func (f *flow) checkCounts() {
 	if !invariant.Enabled {
 		return
@@ -62,20 +61,20 @@ func (f *flow) checkCounts() {
 	invariant.Check(f.delivered == delivered, "%d events of the window are counted as delivered, and %d are", f.delivered, delivered)
 }
 
-// eventKey names an event key in its partition.
+// eventKey identifies an event key within its partition.
 type eventKey struct {
 	partition uint64
 	name      string
 }
 
-// checkAlone checks that no other event of the same key is in flight to the sink,
-// whichever pump or retry sends it. Call answered once the event is answered.
-func (a *active) checkAlone(e *event.Event) (answered func()) {
+// checkSingleInFlight asserts that no other event of the same key is in flight to the sink, from any pump or retry.
+// Call done when the delivery returns.
+func (a *activeSink) checkSingleInFlight(e *event.Event) (done func()) {
 	if !invariant.Enabled {
 		return func() {}
 	}
 	k := eventKey{e.At.Partition, e.Key()}
-	other, twice := a.inFlight.LoadOrStore(k, e.At)
-	invariant.Check(!twice, "event %s of key %s is sent while %v is in flight", e.At, k.name, other)
+	other, duplicate := a.inFlight.LoadOrStore(k, e.At)
+	invariant.Check(!duplicate, "event %s of key %s is sent while %v is in flight", e.At, k.name, other)
 	return func() { a.inFlight.Delete(k) }
 }

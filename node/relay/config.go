@@ -8,49 +8,45 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 
-// Config shapes the relay of a node.
+// Config configures a node's relay.
 type Config struct {
-	// Lease is how long a relay may go without a heartbeat before others take its
-	// partitions over. A relay gives four heartbeats in that time.
+	// Lease is how long a relay may go without a heartbeat before others take over its partitions. A relay sends four
+	// heartbeats per lease.
 	Lease time.Duration `yaml:"lease"`
-	// Poll is the longest time until the relay notices a change that no watch
-	// reported.
+	// Poll is the polling interval for changes that no watch reports.
 	Poll time.Duration `yaml:"poll"`
-	// Watch lets the relay notice new events at once. Without it the relay polls.
+	// Watch enables store watches, which detect new events immediately.
 	Watch bool `yaml:"watch"`
-	// Batch is the most events of a partition that are in flight to a sink at once.
+	// Batch limits the events in flight per partition and sink.
 	Batch int `yaml:"batch"`
 	// DeliverTimeout bounds the delivery of one event.
 	DeliverTimeout time.Duration `yaml:"deliver_timeout"`
-	// Tries is how often an event is refused before its key waits for a person.
+	// Tries is the number of rejections after which an event's key needs manual review.
 	Tries int `yaml:"tries"`
-	// FailingTries is how often an event fails for other reasons, such as a timeout,
-	// before its key waits for a person. A try does not count while the sink takes
-	// nothing else. The tries are an hour apart in the end, so that the default
-	// gives a receiver some six hours.
+	// FailingTries is the number of other failures, such as timeouts, after which an event's key needs manual review.
+	// Failures count only while the sink accepts other events. The backoff grows to an hour, so the default allows
+	// about six hours.
 	FailingTries int `yaml:"failing_tries"`
-	// MaxParked is the most events of a sink that are parked in one partition. A sink
-	// at that bound gets no more events of the partition.
+	// MaxParked limits the parked events per sink and partition. At the limit, delivery of that partition stops.
 	MaxParked int `yaml:"max_parked"`
-	// MaxBackoff is the longest rest of a sink that takes nothing. The first rest
-	// lasts 100 ms, and each one after it twice as long.
+	// MaxBackoff caps the backoff of an unhealthy sink, which starts at 100 ms and doubles.
 	MaxBackoff time.Duration `yaml:"max_backoff"`
-	// Retention is how long pointers are kept after every sink is past them.
+	// Retention is how long outbox pointers are kept after delivery to every sink.
 	Retention time.Duration `yaml:"retention"`
 	// PrivateWebhooks allows webhooks to loopback, private and link-local
 	// addresses.
 	PrivateWebhooks bool `yaml:"private_webhooks"`
 }
 
-// Constants that depend on each other: these lines do not compile where
+// Compile-time assertions about related constants.
 const (
-	_ = uint(outbox.MaxParked - maxBatch) // one step can park more than a sink may have parked
-	_ = uint(maxWindow - maxBatch)        // a batch in flight is larger than the window it comes from
-	_ = uint(maxWindow - overtaken - 1)   // no window has room for what overtakes an event that hangs
-	_ = uint(maxEvents - maxWindow)       // one window has more than a node's part of the memory
+	_ = uint(outbox.MaxParked - maxBatch)       // one transaction must not exceed the parked limit
+	_ = uint(maxWindow - maxBatch)              // a batch must fit in the window
+	_ = uint(maxWindow - overtakeThreshold - 1) // the window must hold the events that overtake a stalled one
+	_ = uint(maxEvents - maxWindow)             // a window must fit in the node's event limit
 )
 
-// DefaultConfig keeps pointers for a week.
+// DefaultConfig returns the default settings, which retain events for a week.
 func DefaultConfig() Config {
 	return Config{
 		Lease: 6 * time.Second, Poll: time.Second, Watch: true, Batch: 512, DeliverTimeout: time.Minute,
@@ -58,7 +54,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// Validate names every field that is out of range.
+// Validate returns an error for every field that is out of range.
 func (c Config) Validate() error {
 	return errors.Join(
 		bounds.Check("lease", c.Lease, 100*time.Millisecond, 5*time.Minute),
@@ -74,42 +70,37 @@ func (c Config) Validate() error {
 }
 
 const (
-	// maxBatch is the most events that one transaction parks.
+	// maxBatch limits the events that one transaction parks.
 	maxBatch     = 1024
 	firstBackoff = 100 * time.Millisecond
-	// maxKeyBackoff caps the wait between tries of a parked key.
+	// maxKeyBackoff caps the backoff of a parked key.
 	maxKeyBackoff = time.Hour
-	// retriesAtOnce is how many parked keys of a partition are tried at once.
-	retriesAtOnce = 16
-	// patience is how long the relay waits for other events to show whether a key or
-	// its sink is at fault.
-	patience = time.Second
-	// overtaken is how many events must be delivered behind an event that hangs before
-	// its key is parked, so that the cursor can go on.
-	overtaken = 256
-	// maxWindow is about how many events of one partition a sink has in memory at
-	// most. maxEvents is the same for all partitions and sinks of a node together; each
-	// sink has an equal part of it. A sink that has used up its part still reads one
-	// block at a time in each partition.
+	// maxConcurrentRetries limits the parked keys retried concurrently per partition.
+	maxConcurrentRetries = 16
+	// failureGracePeriod is how long the relay waits for other deliveries to show whether a failure is specific to a
+	// key or affects the whole sink.
+	failureGracePeriod = time.Second
+	// overtakeThreshold is the number of later events that must be delivered before a stalled event's key is parked
+	// to unblock the cursor.
+	overtakeThreshold = 256
+	// maxWindow is a soft limit on the events in memory per partition and sink. maxEvents is the limit for the whole
+	// node, divided equally among the sinks. A sink that has used its share still reads one block at a time per
+	// partition.
 	maxWindow = 4096
 	maxEvents = 1 << 16
-	// saveEvery is how often the cursor is written while events are delivered, so that
-	// many small deliveries cost one transaction. passEvery is how often it is written
-	// while it only passes events that the sink's filter leaves out.
-	saveEvery = 50 * time.Millisecond
-	passEvery = time.Second
-	// troubleEvery is how often the reason for a sink's trouble is written when only its
-	// words have changed.
-	troubleEvery = 10 * time.Second
-	// syncEvery is the shortest time between two reads of what people changed.
-	syncEvery = 100 * time.Millisecond
-	// trimEvery is the time between two searches for pointers to trim, and trimPages
-	// the most pages of them that one search trims in a partition.
-	trimEvery = time.Minute
-	trimPages = 64
-	// lagBlocks is the highest lag that Status counts in a partition.
+	// saveInterval is how often the cursor is written during deliveries, so that many share one transaction.
+	// idleSaveInterval applies while the cursor only passes filtered-out events.
+	saveInterval     = 50 * time.Millisecond
+	idleSaveInterval = time.Second
+	// troubleSaveInterval is how often a sink's error is written when only its message has changed.
+	troubleSaveInterval = 10 * time.Second
+	// syncInterval is the minimum time between reads of operator changes.
+	syncInterval = 100 * time.Millisecond
+	// trimInterval is how often the outbox is trimmed, by at most trimPages pages per partition.
+	trimInterval = time.Minute
+	trimPages    = 64
+	// lagBlocks caps the lag that Status counts per partition.
 	lagBlocks = 1000
-	// farewell is how long a relay that ends may take to write its last cursors, and
-	// to give its leases back.
-	farewell = 2 * time.Second
+	// shutdownTimeout bounds writing the final cursors and releasing the leases.
+	shutdownTimeout = 2 * time.Second
 )

@@ -15,14 +15,13 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// Drivers knows the configurations of sinks: how people write them, how they are
-// stored, and how to open them.
+// Drivers parses, displays and opens sink configurations.
 type Drivers struct{ deps sink.Deps }
 
-// NewDrivers makes drivers that work with deps.
+// NewDrivers returns drivers that use deps.
 func NewDrivers(deps sink.Deps) *Drivers { return &Drivers{deps} }
 
-// Open makes the driver of a sink; it is an Opener.
+// Open returns the driver of a sink. It is an Opener.
 func (d *Drivers) Open(_ context.Context, s *schema.Sink) (sink.Sink, error) {
 	c, err := sink.Decode(s.Config)
 	if err != nil {
@@ -33,22 +32,21 @@ func (d *Drivers) Open(_ context.Context, s *schema.Sink) (sink.Sink, error) {
 	return sink.Open(c, deps)
 }
 
-// Parse turns a configuration in JSON into its stored form. Secrets that are not
-// shown are taken from old, the stored form of the configuration that this one
-// replaces; nil for none.
+// Parse converts a JSON configuration to its stored form. Redacted secrets are taken from old, the stored
+// configuration being replaced, which may be nil.
 func (d *Drivers) Parse(config, old []byte) ([]byte, error) {
 	c, err := sink.ParseConfig(config)
 	if err != nil {
 		return nil, badConfig(err)
 	}
-	var was sink.Config
+	var prev sink.Config
 	if old != nil {
-		if was, err = sink.Decode(old); err != nil {
+		if prev, err = sink.Decode(old); err != nil {
 			return nil, fmt.Errorf("stored sink configuration: %w", err)
 		}
-		c.KeepSecrets(&was)
+		c.KeepSecrets(&prev)
 	}
-	if w := c.Webhook; w != nil && redact.Redacted(w.URL) && (was.Webhook == nil || was.Webhook.URL != w.URL) {
+	if w := c.Webhook; w != nil && redact.Redacted(w.URL) && (prev.Webhook == nil || prev.Webhook.URL != w.URL) {
 		return nil, badConfig(errors.New("webhook.url is redacted (allowed: " + redact.Advice + ")"))
 	}
 	if err := c.Validate(); err != nil {
@@ -64,7 +62,7 @@ func badConfig(err error) *ledger.Rejection {
 	}
 }
 
-// Show turns a stored configuration into JSON without its secrets.
+// Show converts a stored configuration to JSON with its secrets redacted.
 func (d *Drivers) Show(stored []byte) ([]byte, error) {
 	c, err := sink.Decode(stored)
 	if err != nil {
@@ -74,13 +72,13 @@ func (d *Drivers) Show(stored []byte) ([]byte, error) {
 		c.Webhook.URL = redact.URL(c.Webhook.URL)
 	}
 	raw, err := json.Marshal(&c)
-	return durations.ReplaceAllFunc(raw, inSeconds), err
+	return durationFields.ReplaceAllFunc(raw, inSeconds), err
 }
 
-// durations are the members of a configuration that are one.
-var durations = regexp.MustCompile(`"(timeout|open)":"[^"]+"`)
+// durationFields matches the JSON members that hold durations.
+var durationFields = regexp.MustCompile(`"(timeout|open)":"[^"]+"`)
 
-// inSeconds writes 1m30s as 90s, which is how the API has durations.
+// inSeconds rewrites a duration member in the API's format: 1m30s becomes 90s.
 func inSeconds(member []byte) []byte {
 	name, text, _ := strings.Cut(strings.Trim(string(member), `"`), `":"`)
 	d, err := time.ParseDuration(text)

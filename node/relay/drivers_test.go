@@ -11,8 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// A NATS sink is pinged by a subject of its own tenant: a stream that has that
-// tenant's subjects and no others answers, and another tenant's does not.
+// A NATS ping uses the sink's tenant in its subject, so it finds that tenant's stream and not another's.
 func TestPingOfATenantsStream(t *testing.T) {
 	t.Parallel()
 	srv, port := natsServer(t, t.TempDir(), -1)

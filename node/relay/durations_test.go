@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// Every duration that a configuration may have is shown as the API reads it.
+// Every valid duration is shown in the format that the API accepts.
 func TestDurationsInSeconds(t *testing.T) {
 	t.Parallel()
 	for d := sink.MinTimeout; d <= sink.MaxTimeout; d += time.Millisecond {

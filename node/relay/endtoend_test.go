@@ -54,8 +54,7 @@ func natsServer(t *testing.T, dir string, port int) (srv *server.Server, at int)
 	return srv, at
 }
 
-// loopback is an address of this machine whose ports nobody else uses: one that
-// a server gives up is free when it comes back.
+// loopback returns a loopback address that nothing else uses, so that a restarted server can reuse its port.
 func loopback() string {
 	const own = "127.83.71.7"
 	ln, err := net.Listen("tcp", own+":0")
@@ -66,17 +65,15 @@ func loopback() string {
 	return own
 }
 
-// patient is a context for calls to a server on a slow machine: those without a
-// deadline get five seconds from the NATS client.
-func patient(t *testing.T) context.Context {
+// slowContext returns a context with a long deadline. Without one, the NATS client times out after five seconds.
+func slowContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// webhook is a receiver whose consumer is w.to; it verifies, loses answers and is
-// down at times.
+// webhook starts a receiver that feeds w.to. It verifies signatures, loses responses and is sometimes down.
 func (w *world) webhook(secret string, rnd *rand.Rand, down func() bool) *httptest.Server {
 	w.t.Helper()
 	key, err := signed.ParseKey("1", secret)
@@ -107,13 +104,13 @@ func (w *world) webhook(secret string, rnd *rand.Rand, down func() bool) *httpte
 			return
 		}
 		w.to.take(schema.SinkID{Tenant: "t1", Name: "webhook"}, e)
-		if rnd.IntN(200) == 0 { // the consumer has it, and its answer is lost
+		if rnd.IntN(200) == 0 { // the event is consumed, but the response is lost
 			rw.WriteHeader(http.StatusBadGateway)
 		}
 	}))
 }
 
-// readNATS hands what a stream has to the consumer, in the stream's order.
+// readNATS feeds a stream's messages to the consumer in order.
 func (w *world) readNATS(ctx context.Context, js jetstream.JetStream) (total int) {
 	w.t.Helper()
 	st, err := js.Stream(ctx, "EVENTS")
@@ -140,8 +137,7 @@ func (w *world) readNATS(ctx context.Context, js jetstream.JetStream) (total int
 	return total
 }
 
-// readKafka hands what a topic has to the consumer, in the order of each
-// partition.
+// readKafka feeds a topic's records to the consumer in partition order.
 func (w *world) readKafka(c *kfake.Cluster) (total int) {
 	w.t.Helper()
 	want := 0
@@ -177,7 +173,7 @@ func (w *world) readKafka(c *kfake.Cluster) (total int) {
 	return total
 }
 
-// create adds a sink of a real driver.
+// create adds a sink with a real driver.
 func (w *world) create(c sink.Config) schema.SinkID {
 	w.t.Helper()
 	raw, err := c.Encode()
@@ -191,10 +187,8 @@ func (w *world) create(c sink.Config) schema.SinkID {
 	return id
 }
 
-// A webhook, a NATS server with JetStream and a Kafka cluster get every event,
-// with one effect by the consumer's inbox and in order, while orders run, the
-// relay is killed twenty times, receivers are down for a while and answers are
-// lost.
+// A webhook, NATS JetStream and Kafka each get every event in order, with one effect after deduplication. Meanwhile
+// orders run, the relay is killed twenty times, receivers go down and responses are lost.
 func TestEndToEnd(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -218,7 +212,7 @@ func TestEndToEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := js.CreateStream(patient(t), jetstream.StreamConfig{Name: "EVENTS", Subjects: []string{"coffer.>"}}); err != nil {
+	if _, err := js.CreateStream(slowContext(t), jetstream.StreamConfig{Name: "EVENTS", Subjects: []string{"coffer.>"}}); err != nil {
 		t.Fatal(err)
 	}
 	kafka, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(3, "events"))
@@ -244,7 +238,7 @@ func TestEndToEnd(t *testing.T) {
 		}
 	}()
 	for i := range 20 {
-		st := &mortal{Store: w.st.Outbox}
+		st := &killableStore{Store: w.st.Outbox}
 		st.left.Store(1 + rnd.Int64N(60))
 		_, end := w.run(cfg, st, "n")
 		time.Sleep(200*time.Millisecond + time.Duration(rnd.Int64N(int64(200*time.Millisecond))))
@@ -263,17 +257,17 @@ func TestEndToEnd(t *testing.T) {
 	}
 	<-done
 	defer func() { srv.Shutdown(); srv.WaitForShutdown() }()
-	cfg.Lease = 2 * time.Second // now it must come to an end, also where time is short
+	cfg.Lease = 2 * time.Second // a longer lease, so that the last run finishes on a slow machine
 	_, end := w.run(cfg, w.st.Outbox, "n")
 	w.caughtUp(ids)
 	end()
 	w.relays.Wait()
-	inNATS, inKafka := w.readNATS(patient(t), js), w.readKafka(kafka)
+	inNATS, inKafka := w.readNATS(slowContext(t), js), w.readKafka(kafka)
 	w.check(ids...)
 	t.Logf("%d events; %d webhook deliveries, %d messages in the stream, %d records", len(w.ledgerEvents()), w.to.delivered-inNATS-inKafka, inNATS, inKafka)
 }
 
-// caughtUp waits until sinks have nothing before them.
+// caughtUp waits until the sinks have no backlog.
 func (w *world) caughtUp(ids []schema.SinkID) {
 	w.t.Helper()
 	ctx := context.Background()

@@ -11,44 +11,44 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// flow is the state of one session of a pump. One goroutine owns it. Deliveries and
-// retries run in goroutines of their own, and answer by its channels.
+// flow is the state of one pump session, owned by one goroutine. Deliveries and retries run in separate goroutines
+// and report back on its channels.
 type flow struct {
 	*pump
-	cursor schema.Cursor // as it is in the store
+	cursor schema.Cursor // as stored
 	saved  time.Time     // when the cursor was last written
-	synced time.Time     // when the flow last read what people changed
+	synced time.Time     // when operator changes were last read
 
-	window []*entry        // the events that were read and not yet passed, in order
-	at     event.Position  // all events up to here are delivered or parked
-	ahead  event.Position  // all events up to here are read
-	behind bool            // there may be events after ahead
-	bell   <-chan struct{} // closed when there are new events; nil: not listening
+	window     []*entry        // events read but not yet passed by the cursor, in order
+	at         event.Position  // all events up to here are delivered or parked
+	readPos    event.Position  // all events up to here are read
+	moreToRead bool            // there may be events after readPos
+	newEvents  <-chan struct{} // closed when new events arrive; nil if not subscribed
 
-	keys      map[string]*key // the keys that have events in the window, or are parked
-	ready     []*key          // wait for their turn
-	failed    []*key          // wait for their turn after the ready ones: they failed while all others did
-	held      []*key          // failed, and wait for the verdict
-	due       []*key          // parked keys in the order of their next tries
-	inFlight  int             // events in flight, without those that retries send
-	retries   int             // parked keys whose events are sent again
-	delivered int             // events of the window that the sink has taken
-	unsaved   int             // events delivered since the cursor was written
-	cond      condition       // of the sink, as of this step
+	keys       map[string]*key // keys that are parked or have events in the window
+	ready      []*key          // keys waiting to send
+	failed     []*key          // keys that failed during a sink outage; sent after ready
+	held       []*key          // failed keys that triage has not yet classified
+	due        []*key          // parked keys, ordered by next retry
+	inFlight   int             // events in flight, excluding retries
+	retries    int             // parked keys being retried
+	delivered  int             // delivered events still in the window
+	unsaved    int             // events delivered since the cursor was written
+	sinkHealth healthState     // the sink's health in this iteration
 
-	answers chan answer
-	retried chan retried
+	results      chan deliveryResult
+	retryResults chan retryResult
 }
 
-// entry is an event of the window.
+// entry is an event in the window.
 type entry struct {
 	*event.Event
 	key  *key
-	done bool // the sink has taken it
+	done bool // delivered
 }
 
-// answer is what came of an event that was sent.
-type answer struct {
+// deliveryResult is the outcome of sending an event.
+type deliveryResult struct {
 	*entry
 	sent time.Time
 	err  error
@@ -56,38 +56,38 @@ type answer struct {
 
 func newFlow(p *pump, c schema.Cursor) *flow {
 	f := &flow{
-		pump: p, cursor: c, at: c.At, ahead: c.At, behind: true, keys: map[string]*key{},
-		answers: make(chan answer, p.r.cfg.Batch), retried: make(chan retried, retriesAtOnce),
+		pump: p, cursor: c, at: c.At, readPos: c.At, moreToRead: true, keys: map[string]*key{},
+		results: make(chan deliveryResult, p.r.cfg.Batch), retryResults: make(chan retryResult, maxConcurrentRetries),
 	}
-	p.where.Store(&c.At)
+	p.position.Store(&c.At)
 	return f
 }
 
-// hungry reports whether more events are to be read. A sink that has used up its part
-// of the memory still reads one block at a time in each partition.
-func (f *flow) hungry() bool {
+// shouldRead reports whether to read more events. A sink that has used its share of memory still reads one block at a
+// time per partition.
+func (f *flow) shouldRead() bool {
 	room := len(f.window) == 0 || len(f.window) < maxWindow && !f.sink.full()
-	return f.behind && room && len(f.ready) < f.r.cfg.Batch
+	return f.moreToRead && room && len(f.ready) < f.r.cfg.Batch
 }
 
-// read takes the next page of events into the window.
+// read appends the next page of events to the window.
 func (f *flow) read(ctx context.Context) error {
-	if !f.hungry() {
+	if !f.shouldRead() {
 		return nil
 	}
-	if f.bell == nil {
-		f.bell = f.r.signals.Wait(f.partition) // before looking: nothing is missed
+	if f.newEvents == nil {
+		f.newEvents = f.r.signals.Wait(f.partition) // subscribe before reading, so that nothing is missed
 	}
 	blocks := outbox.MaxEventBlocks
 	if f.sink.full() {
 		blocks = 1
 	}
-	page, err := f.r.st.ReadEvents(ctx, f.ahead, &f.sink.Filter, blocks)
+	page, err := f.r.st.ReadEvents(ctx, f.readPos, &f.sink.Filter, blocks)
 	if err != nil {
 		return err
 	}
 	f.checkPage(&page)
-	f.ahead, f.behind = page.Next, page.More
+	f.readPos, f.moreToRead = page.Next, page.More
 	f.sink.events.Add(int64(len(page.Events)))
 	for _, e := range page.Events {
 		name := e.Key()
@@ -103,27 +103,25 @@ func (f *flow) read(ctx context.Context) error {
 	return nil
 }
 
-// enqueue puts an idle key among those that wait for their turn, and forgets a key
-// that has nothing to send.
+// enqueue queues an idle key for sending, or deletes it if it has no events.
 func (f *flow) enqueue(k *key) {
 	switch {
 	case k.state != idle:
 	case len(k.queue) == 0:
 		delete(f.keys, k.name)
-	case k.err != nil && !f.cond.healthy:
-		k.become(ready)
+	case k.err != nil && !f.sinkHealth.healthy:
+		k.setState(ready)
 		f.failed = append(f.failed, k)
 	default:
-		k.become(ready)
+		k.setState(ready)
 		f.ready = append(f.ready, k)
 	}
 }
 
-// waiting reports whether a key waits for its turn.
-func (f *flow) waiting() bool { return len(f.ready)+len(f.failed) > 0 }
+// hasReady reports whether any key is waiting to send.
+func (f *flow) hasReady() bool { return len(f.ready)+len(f.failed) > 0 }
 
-// next takes the key whose turn it is. Keys that failed come last: an event of another
-// key says more about a sink that takes nothing.
+// next dequeues the next key. Failed keys come last, because other keys are better probes of an unhealthy sink.
 func (f *flow) next() *key {
 	from := &f.ready
 	if len(*from) == 0 {
@@ -135,19 +133,17 @@ func (f *flow) next() *key {
 	return k
 }
 
-// may reports whether a new event may be sent. A sink that is not healthy gets one
-// event at a time, after its rest.
-func (f *flow) may(now time.Time) bool {
-	if !f.cond.healthy {
-		return f.inFlight == 0 && !now.Before(f.cond.until)
+// canSend reports whether a new event may be sent. An unhealthy sink gets one event at a time, after its backoff.
+func (f *flow) canSend(now time.Time) bool {
+	if !f.sinkHealth.healthy {
+		return f.inFlight == 0 && !now.Before(f.sinkHealth.until)
 	}
 	return f.inFlight < f.r.cfg.Batch
 }
 
-// send sends the first event of each key that is ready, as far as the sink's
-// limits allow.
+// send sends the first event of each ready key, within the sink's limits.
 func (f *flow) send(ctx context.Context, now time.Time) {
-	for f.waiting() && f.may(now) {
+	for f.hasReady() && f.canSend(now) {
 		select {
 		case f.sink.slots <- struct{}{}:
 			f.sendNext(ctx, now)
@@ -157,26 +153,25 @@ func (f *flow) send(ctx context.Context, now time.Time) {
 	}
 }
 
-// sendNext sends the event whose turn it is. The caller has taken a slot of the sink
-// for it.
+// sendNext sends the next key's first event. The caller must have acquired a slot.
 func (f *flow) sendNext(ctx context.Context, now time.Time) {
 	k := f.next()
-	k.become(sending)
-	k.sent, k.before = now, f.sink.health.taken.Load()
+	k.setState(sending)
+	k.sent, k.acceptedAtSend = now, f.sink.health.accepted.Load()
 	f.inFlight++
 	en := k.queue[0]
 	go func() {
 		err := f.sink.deliver(ctx, en.Event, f.r.cfg.DeliverTimeout)
 		<-f.sink.slots
-		f.answers <- answer{en, now, err}
+		f.results <- deliveryResult{en, now, err}
 	}()
 }
 
-// answered moves a key on after the answer to its event.
-func (f *flow) answered(ctx context.Context, a answer) {
+// handleResult updates a key's state after a delivery.
+func (f *flow) handleResult(ctx context.Context, a deliveryResult) {
 	k, s := a.key, f.sink
 	f.inFlight--
-	if ctx.Err() != nil && a.err != nil { // it says nothing of the receiver, and the session ends
+	if ctx.Err() != nil && a.err != nil { // the session is ending, so the error is not the receiver's
 		return
 	}
 	s.count(a.err)
@@ -186,45 +181,45 @@ func (f *flow) answered(ctx context.Context, a answer) {
 	switch {
 	case k.state == emptied:
 		f.release(k)
-	case k.state == lateParked: // the event is in the store by now
-		f.tryAgain(ctx, k, &a)
+	case k.state == lateParked: // the event was parked while in flight
+		f.startRetry(ctx, k, &a)
 	case a.err == nil:
 		invariant.Check(k.queue[0] == a.entry, "event %s of key %s is delivered before %s", a.At, k.name, k.queue[0].At)
 		a.done, k.err = true, nil
 		k.queue = k.queue[1:]
 		f.delivered++
-		k.become(idle)
+		k.setState(idle)
 		f.enqueue(k)
 	case k.state == late:
 		k.err = a.err
-		k.become(parking)
-	case k.err != nil && s.health.taken.Load() > k.seen:
+		k.setState(parking)
+	case k.err != nil && s.health.accepted.Load() > k.acceptedAtFailure:
 		f.park(k, parking, a.err)
 	default:
 		if k.err == nil {
-			k.seen = s.health.taken.Load()
+			k.acceptedAtFailure = s.health.accepted.Load()
 		}
 		k.err, k.since = a.err, time.Now()
-		k.become(held)
+		k.setState(held)
 		f.held = append(f.held, k)
 	}
 }
 
-// judge decides for each held key whether the key or the sink is at fault. It is the key
-// where the sink takes other events meanwhile, or is still healthy after a while.
-func (f *flow) judge(now time.Time) {
-	if f.cond.healthy && len(f.failed) > 0 {
+// triage decides for each held key whether the key or the whole sink is failing. It parks the key if the sink has
+// accepted other events since, or is still healthy after failureGracePeriod.
+func (f *flow) triage(now time.Time) {
+	if f.sinkHealth.healthy && len(f.failed) > 0 {
 		f.ready, f.failed = append(f.ready, f.failed...), nil
 	}
 	undecided := f.held[:0]
 	for _, k := range f.held {
 		switch {
-		case f.sink.health.taken.Load() > k.seen: // others succeed
+		case f.sink.health.accepted.Load() > k.acceptedAtFailure: // other keys succeed
 			f.park(k, parking, k.err)
-		case !f.cond.healthy: // all fail
-			k.become(idle)
+		case !f.sinkHealth.healthy: // the whole sink is failing
+			k.setState(idle)
 			f.enqueue(k)
-		case now.Sub(k.since) >= patience: // few fail, and there is nothing else
+		case now.Sub(k.since) >= failureGracePeriod: // few failures, and no other traffic
 			f.park(k, parking, k.err)
 		default:
 			undecided = append(undecided, k)
@@ -234,12 +229,11 @@ func (f *flow) judge(now time.Time) {
 	f.held = undecided
 }
 
-// park puts a key aside, as parking or late: the next save stores its events, and
-// from then on they are tried again apart from all others.
-func (f *flow) park(k *key, to keyState, why error) {
-	k.become(to)
-	k.err = why
-	line := f.log().Warn().Str("event_key", k.name).Err(why)
+// park moves a key to state parking or late. The next save stores its events, which are then retried separately.
+func (f *flow) park(k *key, to keyState, cause error) {
+	k.setState(to)
+	k.err = cause
+	line := f.log().Warn().Str("event_key", k.name).Err(cause)
 	if len(k.queue) > 0 {
 		e := k.queue[0]
 		d := e.Entry.Delta
@@ -249,11 +243,11 @@ func (f *flow) park(k *key, to keyState, why error) {
 	line.Msg("key parked")
 }
 
-// errLate is why a key is parked whose event got no answer for long.
+// errLate is the reason for parking a key whose delivery has stalled.
 var errLate = errors.New("no answer yet, while the receiver takes other events")
 
-// settle passes the delivered events at the head of the window.
-func (f *flow) settle() {
+// popDelivered removes the delivered events from the head of the window.
+func (f *flow) popDelivered() {
 	n := 0
 	for n < len(f.window) && f.window[n].done {
 		n++
@@ -261,34 +255,32 @@ func (f *flow) settle() {
 	if n > 0 {
 		f.at = f.window[n-1].At
 		f.unsaved += n
-		f.pass(n)
+		f.pop(n)
 	}
 	if len(f.window) == 0 {
-		f.at = f.ahead
+		f.at = f.readPos
 	}
 	at := f.at
-	f.where.Store(&at)
-	f.quiet.Store(len(f.window) == 0 && !f.behind)
+	f.position.Store(&at)
+	f.caughtUp.Store(len(f.window) == 0 && !f.moreToRead)
 }
 
-// parkLate parks the key of an event that many others overtook, because its receiver
-// hangs: the event keeps the cursor back no longer.
+// parkLate parks the key of a stalled event, so that it stops blocking the cursor.
 func (f *flow) parkLate(now time.Time) {
 	if len(f.window) > 0 && f.isLate(f.window[0], now) {
 		f.park(f.window[0].key, late, errLate)
 	}
 }
 
-// isLate reports whether the first event of the window is in flight for long, while
-// the sink took many others, some of them behind it.
+// isLate reports whether the window's first event has stalled in flight while many later events were delivered.
 func (f *flow) isLate(first *entry, now time.Time) bool {
 	k := first.key
-	return f.cond.healthy && k.state == sending && now.Sub(k.sent) >= patience &&
-		f.delivered >= overtaken && f.sink.health.taken.Load()-k.before >= overtaken
+	return f.sinkHealth.healthy && k.state == sending && now.Sub(k.sent) >= failureGracePeriod &&
+		f.delivered >= overtakeThreshold && f.sink.health.accepted.Load()-k.acceptedAtSend >= overtakeThreshold
 }
 
-// pass takes the first n events off the window.
-func (f *flow) pass(n int) {
+// pop removes the first n events from the window.
+func (f *flow) pop(n int) {
 	for _, en := range f.window[:n] {
 		if en.done {
 			f.delivered--
@@ -297,5 +289,5 @@ func (f *flow) pass(n int) {
 	clear(f.window[:n])
 	f.window = f.window[n:]
 	left := f.sink.events.Add(int64(-n))
-	invariant.Check(left >= 0, "%d events more have left the windows of a sink than were read", -left)
+	invariant.Check(left >= 0, "the sink's windows released %d more events than were read", -left)
 }

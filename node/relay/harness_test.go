@@ -32,7 +32,7 @@ type world struct {
 	t      testing.TB
 	st     *storetest.Store
 	to     *receiver
-	open   Opener // nil: the receiver's
+	open   Opener // nil for the test receiver
 	relays sync.WaitGroup
 }
 
@@ -46,7 +46,7 @@ func newWorld(t testing.TB) *world {
 
 var budget = storetest.Budget("spring")
 
-// apply runs commands of one bucket, which have to be accepted.
+// apply runs commands on one bucket and requires them to succeed.
 func (w *world) apply(at ledger.BucketID, cmds ...ledger.Command) {
 	w.t.Helper()
 	for i, r := range w.st.Batch(at, cmds...) {
@@ -76,7 +76,7 @@ func (w *world) orders(prefix string, n int) {
 	}
 }
 
-// add makes a sink that gets everything.
+// add creates a sink without a filter.
 func (w *world) add(id schema.SinkID) {
 	w.t.Helper()
 	if _, _, err := w.st.Outbox.CreateSink(context.Background(), schema.Sink{SinkID: id, Config: []byte("{}")}, outbox.From{}); err != nil {
@@ -84,21 +84,21 @@ func (w *world) add(id schema.SinkID) {
 	}
 }
 
-// testConfig is quick where a test would wait.
+// testConfig returns a configuration with short intervals.
 func testConfig() Config {
 	c := DefaultConfig()
 	c.Lease = 2 * time.Second
 	return c
 }
 
-// slowly is the default without what happens every second, for tests of days.
-func slowly() Config {
+// slowConfig returns the defaults with infrequent polling, for tests that span days.
+func slowConfig() Config {
 	c := DefaultConfig()
 	c.Lease, c.Poll = 5*time.Minute, time.Minute
 	return c
 }
 
-// run starts a relay, with the signals it needs, and gives what ends it.
+// run starts a relay and its signals, and returns a function that stops them.
 func (w *world) run(cfg Config, st Store, name string) (r *Relay, stop func()) {
 	w.t.Helper()
 	signals := NewSignals(st, cfg.Poll, cfg.Watch)
@@ -120,7 +120,7 @@ func (w *world) run(cfg Config, st Store, name string) (r *Relay, stop func()) {
 	return r, cancel
 }
 
-// ledgerEvents counts the entries of the budget that are no moves.
+// ledgerEvents returns the set of the budget's entries, excluding moves.
 func (w *world) ledgerEvents() map[string]bool {
 	w.t.Helper()
 	all := map[string]bool{}
@@ -133,8 +133,7 @@ func (w *world) ledgerEvents() map[string]bool {
 	return all
 }
 
-// wait returns when the condition holds; it looks again when the receiver got
-// something or a while has passed.
+// wait blocks until ok returns true, checking after each delivery and periodically.
 func (w *world) wait(what string, ok func() bool) {
 	w.t.Helper()
 	for range 10_000 {
@@ -149,18 +148,18 @@ func (w *world) wait(what string, ok func() bool) {
 	w.t.Fatalf("%s: never so; the receiver has %d events", what, w.to.count())
 }
 
-// receiver is what all sinks of a test deliver to: an inbox by event id.
+// receiver is the destination of all test sinks. It deduplicates by event id.
 type receiver struct {
 	got chan struct{}
 
 	mu        sync.Mutex
 	seen      map[string]int            // deliveries by sink and event
-	ledger    map[string]bool           // what each first delivery was of
+	ledger    map[string]bool           // ledger entries of the first deliveries
 	order     map[string][]*event.Event // first deliveries by sink and key
-	late      []string                  // first deliveries that overtook
+	late      []string                  // first deliveries that arrived out of order
 	answer    func(e *event.Event) error
-	gate      chan struct{} // non-nil: Deliver waits
-	waiting   atomic.Int64
+	gate      chan struct{} // if not nil, Deliver waits for it
+	hasReady  atomic.Int64
 	down      atomic.Bool
 	opened    int
 	closed    int
@@ -180,7 +179,7 @@ func (r *receiver) open(s *schema.Sink) (sink.Sink, error) {
 	return &driver{to: r, id: s.SinkID}, nil
 }
 
-// answers sets what the receiver says to an event; nil for yes.
+// answers sets the receiver's response to an event; a nil error accepts it.
 func (r *receiver) answers(f func(e *event.Event) error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -193,21 +192,21 @@ func (r *receiver) count() int {
 	return len(r.seen)
 }
 
-// of gives the first deliveries of one sink's key.
+// of returns the first deliveries of a sink's key.
 func (r *receiver) of(id schema.SinkID, key string) []*event.Event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.order[id.String()+" "+key])
 }
 
-// deliveries is how many there were, repeated ones among them.
+// deliveries returns the number of deliveries, including duplicates.
 func (r *receiver) deliveries() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.delivered
 }
 
-// take is the consumer: it does its effect once per event, and in order.
+// take consumes an event, applying each one once and in order.
 func (r *receiver) take(id schema.SinkID, e *event.Event) {
 	at := id.String() + " " + e.ID()
 	r.delivered++
@@ -222,8 +221,7 @@ func (r *receiver) take(id schema.SinkID, e *event.Event) {
 	r.order[k] = append(r.order[k], e)
 }
 
-// check compares what a sink got with the ledger: every event, once by its inbox,
-// in order and without a gap.
+// check verifies that the sinks received every ledger event in order, without gaps.
 func (w *world) check(ids ...schema.SinkID) {
 	w.t.Helper()
 	want := w.ledgerEvents()
@@ -262,9 +260,9 @@ func (d *driver) Deliver(_ context.Context, e *event.Event) error {
 	gate := d.to.gate
 	d.to.mu.Unlock()
 	if gate != nil {
-		d.to.waiting.Add(1)
-		<-gate // also when ctx has ended: a process that hangs
-		d.to.waiting.Add(-1)
+		d.to.hasReady.Add(1)
+		<-gate // ignores ctx, like a hung process
+		d.to.hasReady.Add(-1)
 	}
 	d.to.mu.Lock()
 	defer d.to.mu.Unlock()
@@ -294,31 +292,31 @@ func (d *driver) Close() error {
 	return nil
 }
 
-// mortal is a store whose calls fail once its process was killed.
-type mortal struct {
+// killableStore is a store whose calls fail once its process is killed.
+type killableStore struct {
 	Store
 	dead atomic.Bool
-	// left, if not 0, is how many more cursors move before the process dies.
+	// left, if not 0, is the number of cursor updates before the process dies.
 	left atomic.Int64
 }
 
 var errKilled = errors.New("the process was killed")
 
-func (m *mortal) WaitEvents(ctx context.Context, p, since uint64, limit time.Duration, watch bool) (uint64, error) {
+func (m *killableStore) WaitEvents(ctx context.Context, p, since uint64, limit time.Duration, watch bool) (uint64, error) {
 	if m.dead.Load() {
 		return 0, errKilled
 	}
 	return m.Store.WaitEvents(ctx, p, since, limit, watch)
 }
 
-func (m *mortal) BeatRelay(ctx context.Context, b outbox.RelayBeat) ([]schema.RelayLease, error) {
+func (m *killableStore) BeatRelay(ctx context.Context, b outbox.RelayBeat) ([]schema.RelayLease, error) {
 	if m.dead.Load() {
 		return nil, errKilled
 	}
 	return m.Store.BeatRelay(ctx, b)
 }
 
-func (m *mortal) AdvanceSink(ctx context.Context, f outbox.Fence, id schema.SinkID, a outbox.Advance) (schema.Cursor, error) {
+func (m *killableStore) AdvanceSink(ctx context.Context, f outbox.Fence, id schema.SinkID, a outbox.Advance) (schema.Cursor, error) {
 	if len(a.Trouble) == 0 && m.left.Add(-1) == 0 {
 		m.dead.Store(true)
 	}

@@ -10,91 +10,87 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// health tells whether a sink's receiver takes any event at all, as all pumps of the
-// node see it. It does not judge single keys.
+// health is a circuit breaker for a sink, shared by all pumps of the node. It is safe for concurrent use.
 //
-//	           as many keys in a row as Limits.Failures failed,
-//	           and nothing was taken for a second
-//	HEALTHY ─────────────────────────────────────────────────────▶ RESTING ◀─┐
-//	   ▲                                                             │       │ fails: rest
-//	   │ anything is taken                            the rest is over       │ twice as long
-//	   └──────────────────── TRYING: one new event a partition ◀─────┘ ──────┘
+//	HEALTHY ─▶ BACKOFF   Limits.Failures keys in a row failed, and nothing succeeded for a second
+//	BACKOFF ─▶ PROBING   the backoff is over; each partition sends one event
+//	PROBING ─▶ BACKOFF   the probe fails; the backoff doubles
+//	any     ─▶ HEALTHY   any delivery succeeds
 //
-// A failure counts only when the event's key is not parked: parked keys are known to
-// fail. An event that is taken always counts. A health is safe for concurrent use.
+// Failures of parked keys are expected and do not count. Successes always count.
 type health struct {
-	limit int           // after so many failed keys in a row the sink rests
-	rest  time.Duration // the longest rest
-	taken atomic.Uint64 // events that the receiver took
+	limit      int // consecutive failed keys that start a backoff
+	maxBackoff time.Duration
+	accepted   atomic.Uint64 // successful deliveries
 
-	mu      sync.Mutex
-	failing map[string]bool // keys that failed since the last event was taken, up to limit
-	since   time.Time       // when the first of them did
-	why     error           // the last failure
-	rests   int             // in a row; 0: healthy
-	until   time.Time       // the end of the rest
-	back    chan struct{}   // closed when the sink is healthy again
+	mu        sync.Mutex
+	failing   map[string]bool // keys that failed since the last success, up to limit
+	since     time.Time       // time of the first of these failures
+	lastErr   error           // the last failure
+	backoffs  int             // consecutive backoffs; 0 if healthy
+	until     time.Time       // end of the current backoff
+	recovered chan struct{}   // closed when the sink is healthy again
 }
 
-// condition is how a sink is at one moment.
-type condition struct {
-	healthy bool
-	until   time.Time       // not healthy: rests until then, and is tried after it
-	why     string          // not healthy: the last failure
-	back    <-chan struct{} // not healthy: closed when it is
+// healthState is a snapshot of a sink's health. The other fields are set only if healthy is false.
+type healthState struct {
+	healthy   bool
+	until     time.Time       // end of the backoff
+	lastErr   string          // the last failure
+	recovered <-chan struct{} // closed when the sink is healthy again
 }
 
-func newHealth(l sink.Limits, rest time.Duration) *health {
-	return &health{limit: cmp.Or(l.Failures, sink.DefaultFailures), rest: cmp.Or(l.Rest, rest), failing: map[string]bool{}}
+func newHealth(l sink.Limits, maxBackoff time.Duration) *health {
+	return &health{limit: cmp.Or(l.Failures, sink.DefaultFailures), maxBackoff: cmp.Or(l.Rest, maxBackoff), failing: map[string]bool{}}
 }
 
-// took notes that the receiver has taken an event.
-func (h *health) took() {
-	h.taken.Add(1)
+// recordSuccess records a successful delivery.
+func (h *health) recordSuccess() {
+	h.accepted.Add(1)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(h.failing) > 0 {
 		clear(h.failing)
 	}
-	if h.rests > 0 {
-		h.rests = 0
-		close(h.back)
+	if h.backoffs > 0 {
+		h.backoffs = 0
+		close(h.recovered)
 	}
 }
 
-// failed notes that an event was not taken, of a key that is not parked.
-func (h *health) failed(key string, sent time.Time, why error) {
+// failed records a failed delivery for a key that is not parked.
+func (h *health) failed(key string, sent time.Time, cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()
-	h.why = why
+	h.lastErr = cause
 	if len(h.failing) == 0 {
 		h.since = now
 	}
 	if len(h.failing) < h.limit {
 		h.failing[key] = true
 	}
-	if h.rests > 0 && !sent.Before(h.until) {
-		h.leaveAlone(now)
+	if h.backoffs > 0 && !sent.Before(h.until) {
+		h.backOff(now)
 	}
 }
 
-// look tells how the sink is now, and begins its first rest when that is due.
-func (h *health) look(now time.Time) condition {
+// snapshot returns the sink's current health, and starts the first backoff if it is due.
+func (h *health) snapshot(now time.Time) healthState {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.rests == 0 {
-		if len(h.failing) < h.limit || now.Sub(h.since) < patience {
-			return condition{healthy: true}
+	if h.backoffs == 0 {
+		if len(h.failing) < h.limit || now.Sub(h.since) < failureGracePeriod {
+			return healthState{healthy: true}
 		}
-		h.back = make(chan struct{})
-		h.leaveAlone(now)
+		h.recovered = make(chan struct{})
+		h.backOff(now)
 	}
-	return condition{until: h.until, why: h.why.Error(), back: h.back}
+	return healthState{until: h.until, lastErr: h.lastErr.Error(), recovered: h.recovered}
 }
 
-// leaveAlone begins a rest, at least as long as the receiver asked.
-func (h *health) leaveAlone(now time.Time) {
-	h.until = now.Add(max(pause.Backoff(firstBackoff, h.rest, h.rests), sink.RetryAfter(h.why)))
-	h.rests++
+// backOff starts a backoff that is at least as long as the receiver requested.
+func (h *health) backOff(now time.Time) {
+	h.until = now.Add(max(pause.Backoff(firstBackoff, h.maxBackoff, h.backoffs), sink.RetryAfter(h.lastErr)))
+	h.backoffs++
 }

@@ -14,17 +14,16 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// patientDriver takes a while for each event, whatever its context says, and counts
-// the events that came while another one of their key was on its way.
-type patientDriver struct {
+// overlapDriver delays each event, ignoring its context, and counts overlapping deliveries of the same key.
+type overlapDriver struct {
 	mu       sync.Mutex
 	inFlight map[string]bool
 	twice    int
-	taken    int
-	refuses  string // the order whose events it refuses; empty for none
+	accepted int
+	refuses  string // the order whose events are rejected, if any
 }
 
-func (d *patientDriver) Deliver(_ context.Context, e *event.Event) error {
+func (d *overlapDriver) Deliver(_ context.Context, e *event.Event) error {
 	d.mu.Lock()
 	if d.inFlight[e.Key()] {
 		d.twice++
@@ -38,16 +37,16 @@ func (d *patientDriver) Deliver(_ context.Context, e *event.Event) error {
 	if d.refuses != "" && strings.Contains(e.Key(), d.refuses) {
 		return errors.New("no such order")
 	}
-	d.taken++
+	d.accepted++
 	return nil
 }
 
-func (*patientDriver) Limits() sink.Limits        { return sink.Limits{AtOnce: 64} }
-func (*patientDriver) Ping(context.Context) error { return nil }
-func (*patientDriver) Close() error               { return nil }
+func (*overlapDriver) Limits() sink.Limits        { return sink.Limits{AtOnce: 64} }
+func (*overlapDriver) Ping(context.Context) error { return nil }
+func (*overlapDriver) Close() error               { return nil }
 
-// People move a sink's cursor and change its configuration while events are in
-// flight. The events that are sent after that wait for the answers to those.
+// An operator moves a sink's cursor and changes its configuration during deliveries. Later events wait for those in
+// flight.
 func TestChangedSinkWaitsForWhatIsInFlight(t *testing.T) {
 	t.Parallel()
 	changes := map[string]func(w *world) error{
@@ -61,7 +60,7 @@ func TestChangedSinkWaitsForWhatIsInFlight(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
 				w := newWorld(t)
-				d := &patientDriver{inFlight: map[string]bool{}}
+				d := &overlapDriver{inFlight: map[string]bool{}}
 				w.open = func(context.Context, *schema.Sink) (sink.Sink, error) { return d, nil }
 				w.add(hook)
 				_, stop := w.run(testConfig(), w.st.Outbox, "n1")
@@ -73,8 +72,8 @@ func TestChangedSinkWaitsForWhatIsInFlight(t *testing.T) {
 				}
 				time.Sleep(5 * time.Minute)
 				d.mu.Lock()
-				if n := len(w.ledgerEvents()); d.taken < n || d.twice > 0 {
-					t.Errorf("%d of %d events were taken, %d of them while another one of their key was in flight", d.taken, n, d.twice)
+				if n := len(w.ledgerEvents()); d.accepted < n || d.twice > 0 {
+					t.Errorf("%d of %d events were taken, %d of them while another one of their key was in flight", d.accepted, n, d.twice)
 				}
 				d.mu.Unlock()
 				stop()
@@ -84,13 +83,13 @@ func TestChangedSinkWaitsForWhatIsInFlight(t *testing.T) {
 	}
 }
 
-// A person asks for a parked key while it is being tried again. The key is tried once
-// more after that, and not beside it.
+// An operator requests a retry of a key that is being retried. The second retry runs after the first, not
+// concurrently.
 func TestAskedForWhileTriedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t)
-		d := &patientDriver{inFlight: map[string]bool{}, refuses: "a-0"}
+		d := &overlapDriver{inFlight: map[string]bool{}, refuses: "a-0"}
 		w.open = func(context.Context, *schema.Sink) (sink.Sink, error) { return d, nil }
 		w.add(hook)
 		_, stop := w.run(testConfig(), w.st.Outbox, "n1")

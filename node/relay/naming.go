@@ -2,16 +2,15 @@ package relay
 
 import "github.com/coffer-ledger/coffer/ledger/event"
 
-// Naming says how the ledger's events name where they come from.
+// Naming configures the source attribute of events.
 type Naming struct {
-	// Source names this installation in every event: its CloudEvents source is
-	// Source, a slash and the tenant. It should be the same on all nodes over a
-	// store, and another one wherever one consumer gets events of several.
+	// Source identifies this installation: the CloudEvents source is Source + "/" + tenant. Use the same value on all
+	// nodes of a store, and different values for installations that share a consumer.
 	Source string `yaml:"source"`
 }
 
-// DefaultNaming is the same in every installation.
+// DefaultNaming returns the default source, which is the same in every installation.
 func DefaultNaming() Naming { return Naming{Source: event.DefaultSource} }
 
-// Validate says what is wrong with the source.
+// Validate returns an error if the source is invalid.
 func (n Naming) Validate() error { return event.CheckSource(n.Source) }

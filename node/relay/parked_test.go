@@ -19,8 +19,8 @@ import (
 
 const poison = "t1/reservations/poison-0/coupon"
 
-// A poison event parks its key while 10,000 others pass; what comes later under
-// the key joins it, and its release keeps the order.
+// A poison event parks its key while 10,000 others pass. Later events of the key queue behind it, and keep their
+// order on release.
 func TestPoisonParksItsKeyAlone(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestPoisonParksItsKeyAlone(t *testing.T) {
 			t.Fatalf("only %d others", n)
 		}
 		w.wait("all others", func() bool { return w.to.count() >= n })
-		w.st.Must(storetest.On(ledger.OpReverse, "poison-0", "r", 2)) // joins
+		w.st.Must(storetest.On(ledger.OpReverse, "poison-0", "r", 2)) // queues behind the parked event
 		ctx := context.Background()
 		var keys []schema.ParkedKey
 		w.wait("the reversal to join", func() bool {
@@ -67,7 +67,7 @@ func TestPoisonParksItsKeyAlone(t *testing.T) {
 			c, _, err := w.st.Outbox.Cursor(ctx, hook, p)
 			return err == nil && c.Parked == 0 && len(w.to.of(hook, poison)) == 3
 		})
-		// An event that comes before the store has let go of the key would join it again.
+		// An event that arrives before the key is released in the store would be parked again.
 		w.st.Must(storetest.On(ledger.OpReverse, "poison-0", "s", 2))
 		w.wait("the next one", func() bool { return len(w.to.of(hook, poison)) == 4 })
 		w.check(hook)
@@ -79,9 +79,8 @@ func TestPoisonParksItsKeyAlone(t *testing.T) {
 	})
 }
 
-// A key that fails, without being refused, is tried again by itself, for hours, and
-// then waits for a person. Tries count while the sink takes other events, and not
-// while it takes none.
+// A key with transient failures is retried for hours and then needs manual review. Attempts count only while the sink
+// accepts other events.
 func TestFailingKeyIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -96,7 +95,7 @@ func TestFailingKeyIsTriedAgain(t *testing.T) {
 			}
 			return nil
 		})
-		_, stop := w.run(slowly(), w.st.Outbox, "n1")
+		_, stop := w.run(slowConfig(), w.st.Outbox, "n1")
 		w.orders("early", 50)
 		w.orders("poison", 1)
 		ctx := context.Background()
@@ -113,7 +112,7 @@ func TestFailingKeyIsTriedAgain(t *testing.T) {
 		if before.Tries > 2 || !before.Retrying {
 			t.Errorf("after a minute without other events: %+v", before)
 		}
-		time.Sleep(9 * time.Hour) // longer than all tries take
+		time.Sleep(9 * time.Hour) // longer than all retries take
 		if k := parked(); k != before {
 			t.Errorf("after nine hours in which the sink took nothing: %+v, want %+v", k, before)
 		}
@@ -146,7 +145,7 @@ func TestFailingKeyIsTriedAgain(t *testing.T) {
 	})
 }
 
-// What a person skips is not delivered; what waits behind it is.
+// A skipped event is not delivered, but the events behind it are.
 func TestSkippedEvent(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -178,8 +177,7 @@ func TestSkippedEvent(t *testing.T) {
 	})
 }
 
-// At the bound of parked events the sink stands still and says so; it goes on
-// when there is room, and nothing is lost.
+// At the parked limit the sink stops and reports why. It resumes without loss when there is room.
 func TestTooManyParked(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -208,7 +206,7 @@ func TestTooManyParked(t *testing.T) {
 		reserve("good", 100)
 		_, stop := w.run(cfg, w.st.Outbox, "n1")
 		time.Sleep(time.Minute)
-		reserve("last", 1) // shows that the keys are at fault, and not the sink
+		reserve("last", 1) // a success shows that the sink itself is healthy
 		var full schema.Cursor
 		w.wait("the sink to stand still", func() bool {
 			cursors, err := w.st.Outbox.Cursors(ctx, hook)
@@ -252,8 +250,7 @@ func TestTooManyParked(t *testing.T) {
 	})
 }
 
-// A sink that is full of parked events goes on when a person has them tried
-// again: that makes room, too.
+// Retrying parked events also makes room, so a sink at the limit resumes.
 func TestRetryWhileFull(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -274,7 +271,7 @@ func TestRetryWhileFull(t *testing.T) {
 			}
 			w.apply(lone, cmds...)
 		}
-		w.st.Must(storetest.Reserve("lone", "good", 1)) // shows that the keys are at fault, and not the sink
+		w.st.Must(storetest.Reserve("lone", "good", 1)) // a success shows that the sink itself is healthy
 		_, stop := w.run(cfg, w.st.Outbox, "n1")
 		time.Sleep(time.Minute)
 		w.st.Must(storetest.Reserve("lone", "last", 1))
@@ -291,7 +288,7 @@ func TestRetryWhileFull(t *testing.T) {
 			t.Fatal(len(keys), err)
 		}
 		w.to.answers(nil)
-		keys = keys[:10*retriesAtOnce]
+		keys = keys[:10*maxConcurrentRetries]
 		asked := time.Now()
 		for _, k := range keys {
 			if err := w.st.Outbox.RetryParked(ctx, hook, k.Partition, k.Key); err != nil {

@@ -14,14 +14,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// While one event fails, more others of its partition than a sink has in memory
-// arrive within two seconds of their commit, with default settings. So do more than
-// are in flight at once, whatever the failure is. The events of the failing key
-// arrive in order once the receiver takes them.
+// While one event fails in any way, more than a window of other events in its partition arrive within two seconds of
+// their commit, with default settings. The failing key's events arrive in order once the receiver accepts them.
 func TestOneFailingEventHoldsUpNoOther(t *testing.T) {
 	t.Parallel()
 	for i, f := range failures {
-		orders := DefaultConfig().Batch * 2 / 3 // of two events, and a tenth of them come before the failing one
+		orders := DefaultConfig().Batch * 2 / 3 // two events each; a tenth come before the failing event
 		if i == 0 {
 			orders = maxWindow * 2 / 3
 		}
@@ -32,7 +30,7 @@ func TestOneFailingEventHoldsUpNoOther(t *testing.T) {
 				s, end := w.openShop()
 				s.failOn("poison", f.handle, f.instead)
 				_, stop := w.run(DefaultConfig(), w.st.Outbox, "n1")
-				time.Sleep(time.Second) // the relay has the partitions
+				time.Sleep(time.Second) // wait for the leases
 				s.set(func() { s.delay = 0 })
 				w.pace("early", orders/10)
 				w.spend("poison", 0, 1)
@@ -61,9 +59,8 @@ func TestOneFailingEventHoldsUpNoOther(t *testing.T) {
 	}
 }
 
-// More keys that fail than are in flight at once, one behind the other and before all
-// others, are no reason to take the sink for failing. They arrive once the receiver takes them,
-// also when the relay was started anew in between.
+// More than a batch of consecutive failing keys at the head of a partition does not block the sink. Their events
+// arrive once the receiver accepts them, even after a relay restart.
 func TestManyFailingKeysHoldUpNoOther(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -105,9 +102,8 @@ func TestManyFailingKeysHoldUpNoOther(t *testing.T) {
 	})
 }
 
-// A sink that takes nothing at all rests and is tried again. Its failures are no
-// key's: nothing is parked, and when it is back everything arrives in order,
-// whatever was wrong and also when the relay was started anew in between.
+// A sink that accepts nothing backs off and is probed. Nothing is parked, and after recovery all events arrive in
+// order, for any kind of failure and even after a relay restart.
 func TestFailingSinkRests(t *testing.T) {
 	t.Parallel()
 	for _, f := range failures {
@@ -123,10 +119,10 @@ func TestFailingSinkRests(t *testing.T) {
 				time.Sleep(2 * time.Minute)
 				stop()
 				w.relays.Wait()
-				_, stop = w.run(slowly(), w.st.Outbox, "n2")
+				_, stop = w.run(slowConfig(), w.st.Outbox, "n2")
 				s.set(func() { s.calls = 0 })
 				time.Sleep(20 * time.Minute)
-				if n := s.requests(); n > 680 { // all that is there once, and then one every 15 s or more
+				if n := s.requests(); n > 680 { // each pending event once, then one probe at most every 15 s
 					t.Errorf("%d requests in 20 minutes in which the sink took nothing", n)
 				}
 				if keys := w.parked(webhookID); len(keys) > 0 {
@@ -145,8 +141,7 @@ func TestFailingSinkRests(t *testing.T) {
 	}
 }
 
-// Keys that an earlier version parked wait for a person, as they did; what comes
-// later under them joins, and their order holds.
+// Keys parked by an earlier version still need manual review. Later events queue behind them in order.
 func TestKeysParkedByAnEarlierVersion(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -163,7 +158,7 @@ func TestKeysParkedByAnEarlierVersion(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, l := range held { // as it did: the refused event first, and nothing that says to try again
+		for _, l := range held { // as the earlier version did: the rejected event first, with no retry flag
 			page, err := w.st.Outbox.ReadEvents(ctx, outbox.StartOfEvents(l.Partition), &event.Filter{Tenant: "t1"}, outbox.MaxEventBlocks)
 			if err != nil {
 				t.Fatal(err)
@@ -181,7 +176,7 @@ func TestKeysParkedByAnEarlierVersion(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		_, stop := w.run(slowly(), w.st.Outbox, "n1")
+		_, stop := w.run(slowConfig(), w.st.Outbox, "n1")
 		time.Sleep(time.Minute)
 		w.st.Must(storetest.On(ledger.OpReverse, "poison-0", "r", 2))
 		time.Sleep(3 * maxKeyBackoff)

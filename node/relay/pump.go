@@ -15,28 +15,27 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// errGone says that the sink was deleted: it has no cursor.
-var errGone = errors.New("the sink is gone")
+// errSinkDeleted means that the sink has no cursor because it was deleted.
+var errSinkDeleted = errors.New("the sink is gone")
 
-// pump delivers the events of one partition to one sink, in sessions. A session begins
-// with the cursor and the parked keys that the store has, and ends when somebody else
-// has changed them.
+// pump delivers one partition's events to one sink, in sessions. A session starts from the stored cursor and parked
+// keys, and ends when someone else changes them.
 type pump struct {
 	r         *Relay
-	sink      *active
+	sink      *activeSink
 	partition uint64
 	fence     outbox.Fence
 	cancel    context.CancelFunc
 	done      chan struct{}
-	kick      chan struct{} // has an element when people may have changed something
+	kick      chan struct{} // signals a possible operator change
 
-	// For Status: where is up to where the sink has all events, and quiet says that
-	// there were none after that.
-	where atomic.Pointer[event.Position]
-	quiet atomic.Bool
+	// For Status: all events up to position are delivered or parked, and caughtUp means that there were none after
+	// it.
+	position atomic.Pointer[event.Position]
+	caughtUp atomic.Bool
 }
 
-func newPump(r *Relay, a *active, f outbox.Fence) *pump {
+func newPump(r *Relay, a *activeSink, f outbox.Fence) *pump {
 	return &pump{r: r, sink: a, partition: f.Partition, fence: f, done: make(chan struct{}), kick: make(chan struct{}, 1)}
 }
 
@@ -63,7 +62,7 @@ func (p *pump) ended() bool {
 	}
 }
 
-// wake makes the pump read what people may have changed.
+// wake makes the pump check for operator changes.
 func (p *pump) wake() {
 	select {
 	case p.kick <- struct{}{}:
@@ -71,28 +70,26 @@ func (p *pump) wake() {
 	}
 }
 
-// run begins one session after the other, until ctx ends, the relay has lost the
-// partition, or the sink was deleted.
+// run runs sessions until ctx is done, the partition's lease is lost, or the sink is deleted.
 func (p *pump) run(ctx context.Context) {
-	for faults := 0; ctx.Err() == nil; faults++ {
+	for attempt := 0; ctx.Err() == nil; attempt++ {
 		began := time.Now()
 		err := p.session(ctx)
 		if time.Since(began) > p.r.cfg.MaxBackoff {
-			faults = 0
+			attempt = 0
 		}
 		switch {
-		case ctx.Err() != nil, errors.Is(err, outbox.ErrLeaseLost), errors.Is(err, errGone):
+		case ctx.Err() != nil, errors.Is(err, outbox.ErrLeaseLost), errors.Is(err, errSinkDeleted):
 			return
-		case errors.Is(err, outbox.ErrCursorMoved): // begin anew, from there
+		case errors.Is(err, outbox.ErrCursorMoved): // restart from the new cursor
 		default:
 			p.log().Warn().Err(err).Msg("relay step failed")
-			pause.For(ctx, pause.Backoff(firstBackoff, p.r.cfg.MaxBackoff, faults))
+			pause.For(ctx, pause.Backoff(firstBackoff, p.r.cfg.MaxBackoff, attempt))
 		}
 	}
 }
 
-// session delivers events until something ends it, and then waits for the answers to
-// those in flight.
+// session delivers events until an error occurs, then waits for the deliveries in flight.
 func (p *pump) session(ctx context.Context) error {
 	f, err := p.load(ctx)
 	if err != nil {
@@ -101,19 +98,18 @@ func (p *pump) session(ctx context.Context) error {
 	sctx, cancel := context.WithCancel(sink.WithScope(ctx, fmt.Sprintf("%s/%d", p.sink.Name, f.cursor.Moves)))
 	err = f.serve(sctx)
 	cancel()
-	f.part(ctx)
+	f.finish(ctx)
 	return err
 }
 
-// load makes the state of a new session from the cursor and the parked keys in the
-// store.
+// load builds a session's state from the stored cursor and parked keys.
 func (p *pump) load(ctx context.Context) (*flow, error) {
 	c, ok, err := p.r.st.Cursor(ctx, p.sink.SinkID, p.partition)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
-		return nil, errGone
+		return nil, errSinkDeleted
 	}
 	f := newFlow(p, c)
 	if c.Parked == 0 {
@@ -129,18 +125,18 @@ func (p *pump) load(ctx context.Context) (*flow, error) {
 	return f, f.readRetries(ctx)
 }
 
-// serve makes steps until one fails or ctx ends.
+// serve runs the delivery loop until a step fails or ctx is done.
 func (f *flow) serve(ctx context.Context) error {
 	for {
 		now := time.Now()
-		f.cond = f.sink.health.look(now)
-		f.judge(now)
+		f.sinkHealth = f.sink.health.snapshot(now)
+		f.triage(now)
 		if err := f.read(ctx); err != nil {
 			return err
 		}
 		f.send(ctx, now)
 		f.retry(ctx, now)
-		f.settle()
+		f.popDelivered()
 		f.parkLate(now)
 		if err := f.save(ctx, now); err != nil {
 			return err
@@ -151,19 +147,18 @@ func (f *flow) serve(ctx context.Context) error {
 	}
 }
 
-// wait waits for an answer, a signal or the next time at which there is something to
-// do, and takes it in.
+// wait blocks until the next result, signal or timer, and handles it.
 func (f *flow) wait(ctx context.Context, now time.Time) error {
 	var slots chan struct{}
-	if f.waiting() && f.may(now) {
+	if f.hasReady() && f.canSend(now) {
 		slots = f.sink.slots
 	}
 	kick := f.kick
-	if now.Sub(f.synced) < syncEvery {
+	if now.Sub(f.synced) < syncInterval {
 		kick = nil
 	}
 	wake := f.wakeAt(now)
-	if f.hungry() {
+	if f.shouldRead() {
 		wake = now
 	}
 	t := time.NewTimer(wake.Sub(now))
@@ -171,65 +166,63 @@ func (f *flow) wait(ctx context.Context, now time.Time) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case a := <-f.answers:
-		f.answered(ctx, a)
-		for range len(f.answers) {
-			f.answered(ctx, <-f.answers)
+	case a := <-f.results:
+		f.handleResult(ctx, a)
+		for range len(f.results) {
+			f.handleResult(ctx, <-f.results)
 		}
 		return ctx.Err()
-	case r := <-f.retried:
-		return f.triedAgain(r)
+	case r := <-f.retryResults:
+		return f.handleRetry(r)
 	case slots <- struct{}{}:
 		f.sendNext(ctx, now)
-	case <-f.bell:
-		f.bell, f.behind = nil, true
+	case <-f.newEvents:
+		f.newEvents, f.moreToRead = nil, true
 	case <-kick:
 		return f.sync(ctx)
-	case <-f.cond.back:
+	case <-f.sinkHealth.recovered:
 	case <-t.C:
 	}
 	return nil
 }
 
-// wakeAt is the next time at which there is something to do without an answer or a
-// signal.
+// wakeAt returns the time of the next timed action.
 func (f *flow) wakeAt(now time.Time) time.Time {
 	at := now.Add(time.Minute)
-	sooner := func(t time.Time) {
+	consider := func(t time.Time) {
 		if t.Before(at) {
 			at = t
 		}
 	}
 	if after, ok := f.saveAfter(); ok {
-		sooner(f.saved.Add(after))
+		consider(f.saved.Add(after))
 	}
 	if len(f.held) > 0 {
-		sooner(f.held[0].since.Add(patience))
+		consider(f.held[0].since.Add(failureGracePeriod))
 	}
-	if len(f.window) > 0 && f.isLate(f.window[0], now.Add(patience)) {
-		sooner(f.window[0].key.sent.Add(patience))
+	if len(f.window) > 0 && f.isLate(f.window[0], now.Add(failureGracePeriod)) {
+		consider(f.window[0].key.sent.Add(failureGracePeriod))
 	}
-	if now.Sub(f.synced) < syncEvery {
-		sooner(f.synced.Add(syncEvery))
+	if now.Sub(f.synced) < syncInterval {
+		consider(f.synced.Add(syncInterval))
 	}
 	switch {
-	case !f.cond.healthy && now.Before(f.cond.until):
-		sooner(f.cond.until)
-	case len(f.due) > 0 && f.retries < retriesAtOnce:
-		sooner(f.due[0].next)
+	case !f.sinkHealth.healthy && now.Before(f.sinkHealth.until):
+		consider(f.sinkHealth.until)
+	case len(f.due) > 0 && f.retries < maxConcurrentRetries:
+		consider(f.due[0].next)
 	}
 	return at
 }
 
-// sync reads what people may have changed: the cursor, and which parked keys are to be
-// tried again.
+// sync reads operator changes: the cursor, and retry requests for parked keys.
 func (f *flow) sync(ctx context.Context) error {
 	c, ok, err := f.r.st.Cursor(ctx, f.sink.SinkID, f.partition)
 	switch {
 	case err != nil:
 		return err
 	case !ok:
-		return errGone
+		return errSinkDeleted
 	case c.Moves != f.cursor.Moves:
 		return outbox.ErrCursorMoved
 	}
@@ -240,31 +233,31 @@ func (f *flow) sync(ctx context.Context) error {
 	return f.readRetries(ctx)
 }
 
-// part ends a session. It waits for the answers to all events in flight and writes the
-// cursor, so that no delivered event comes again when another relay goes on.
-func (f *flow) part(ctx context.Context) {
-	over, cancel := context.WithCancel(ctx)
+// finish ends a session. It waits for the deliveries in flight and writes the cursor, so that the next relay does not
+// repeat them.
+func (f *flow) finish(ctx context.Context) {
+	canceled, cancel := context.WithCancel(ctx)
 	cancel()
 	for f.inFlight > 0 || f.retries > 0 {
 		select {
-		case a := <-f.answers:
+		case a := <-f.results:
 			if a.key.state == lateParked || a.key.state == emptied {
 				f.inFlight--
 			} else {
-				f.answered(over, a)
+				f.handleResult(canceled, a)
 			}
-		case <-f.retried:
+		case <-f.retryResults:
 			f.retries--
 		}
 	}
-	f.settle()
+	f.popDelivered()
 	if f.unsaved > 0 {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewell)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 		defer cancel()
 		err := f.advance(ctx, outbox.Advance{To: f.at, Trouble: f.cursor.Trouble})
 		if err != nil && !errors.Is(err, outbox.ErrLeaseLost) && !errors.Is(err, outbox.ErrCursorMoved) {
 			f.log().Warn().Err(err).Msg("some events will be delivered again")
 		}
 	}
-	f.pass(len(f.window))
+	f.pop(len(f.window))
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// Store keeps events, sinks and leases; *outbox.Outbox is one.
+// Store holds events, sinks and leases. *outbox.Outbox implements it.
 type Store interface {
 	Waiter
 	Now() time.Time
@@ -40,11 +40,11 @@ type Store interface {
 	Lag(ctx context.Context, after event.Position, limit int) (outbox.SinkLag, error)
 }
 
-// Opener makes the driver of a sink.
+// Opener returns the driver of a sink.
 type Opener func(ctx context.Context, s *schema.Sink) (sink.Sink, error)
 
-// Relay is the relay of one node. Make it with New, run it once with Run; the
-// other methods are safe at any time.
+// Relay delivers events for one node. Create it with New and call Run once. The other methods are safe for concurrent
+// use.
 type Relay struct {
 	cfg     Config
 	st      Store
@@ -55,16 +55,16 @@ type Relay struct {
 	token   string
 	now     func() time.Time
 
-	// Of the keeper alone.
-	sinks map[schema.SinkID]*active
+	// These fields are owned by Run's goroutine.
+	sinks map[schema.SinkID]*activeSink
 	pumps map[pumpID]*pump
 	watch observer
 	held  []schema.RelayLease
-	beat  time.Time // of the last heartbeat that the store took
+	beat  time.Time // time of the last successful heartbeat
 
-	running atomic.Int64 // how many sinks run: each has an equal part of the memory
+	running atomic.Int64 // number of running sinks, which share maxEvents equally
 
-	mu      sync.Mutex // guards what others read: changes of pumps, and the rest
+	mu      sync.Mutex // guards writes to pumps, and the fields below
 	fences  []outbox.Fence
 	totals  map[schema.SinkID]*totals
 	trimmed uint64
@@ -75,22 +75,20 @@ type pumpID struct {
 	partition uint64
 }
 
-// New makes a relay. signals may be shared with others that wait for events; the caller
-// runs them.
+// New returns a relay. The caller must run signals, and may share it with other event consumers.
 func New(cfg Config, st Store, signals *Signals, open Opener, node string, log zerolog.Logger) (*Relay, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("relay config: %w", err)
 	}
 	r := &Relay{
 		cfg: cfg, st: st, open: open, signals: signals, log: log, node: node, token: rand.Text(), now: time.Now,
-		sinks: map[schema.SinkID]*active{}, pumps: map[pumpID]*pump{}, totals: map[schema.SinkID]*totals{},
+		sinks: map[schema.SinkID]*activeSink{}, pumps: map[pumpID]*pump{}, totals: map[schema.SinkID]*totals{},
 	}
 	r.watch = observer{token: r.token, lease: cfg.Lease}
 	return r, nil
 }
 
-// Run delivers until ctx ends, gives its leases back, and returns nil. What goes
-// wrong is logged and tried again.
+// Run delivers events until ctx is done, then releases its leases and returns nil. Errors are logged and retried.
 func (r *Relay) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -103,19 +101,19 @@ func (r *Relay) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if !known {
 			if err := r.readSinks(ctx); err != nil {
-				r.fault(ctx, err, "reading the sinks failed")
+				r.warn(ctx, err, "reading the sinks failed")
 				pause.For(ctx, r.cfg.Poll)
 				continue
 			}
 			known = true
 		}
-		if err := r.tend(ctx); err != nil {
-			r.fault(ctx, err, "relay beat failed")
+		if err := r.maintain(ctx); err != nil {
+			r.warn(ctx, err, "relay beat failed")
 			pause.For(ctx, r.cfg.Lease/8)
 		}
 		n, err := r.st.WaitSinks(ctx, changes, r.pause(), r.cfg.Watch)
 		if err != nil {
-			r.fault(ctx, err, "waiting for changes of sinks failed")
+			r.warn(ctx, err, "waiting for changes of sinks failed")
 			pause.For(ctx, min(r.cfg.Poll, r.cfg.Lease/4))
 			continue
 		}
@@ -124,7 +122,7 @@ func (r *Relay) Run(ctx context.Context) error {
 	return nil
 }
 
-// pause is the time to the next beat, or to the next look for sinks.
+// pause returns the time until the next heartbeat or poll for sink changes.
 func (r *Relay) pause() time.Duration {
 	if len(r.sinks) == 0 {
 		return r.cfg.Poll
@@ -132,15 +130,14 @@ func (r *Relay) pause() time.Duration {
 	return min(r.cfg.Poll, max(0, r.cfg.Lease/4-r.now().Sub(r.beat)))
 }
 
-func (r *Relay) fault(ctx context.Context, err error, msg string) {
+func (r *Relay) warn(ctx context.Context, err error, msg string) {
 	if ctx.Err() == nil {
 		r.log.Warn().Err(err).Msg(msg)
 	}
 }
 
-// readSinks reads the sinks as they are now. It stops the pumps of those that were
-// changed or deleted, closes their drivers, and opens those of new ones. None runs where the store
-// is quiet.
+// readSinks reloads the sinks. It stops changed and deleted sinks, and opens new ones. No sink runs while the store
+// is in standby.
 func (r *Relay) readSinks(ctx context.Context) error {
 	all, err := r.st.Sinks(ctx, "")
 	if err != nil {
@@ -173,55 +170,54 @@ func (r *Relay) readSinks(ctx context.Context) error {
 		cancel()
 		if err != nil {
 			r.log.Error().Err(err).Str("tenant", id.Tenant).Str("sink", id.Name).Msg("sink cannot be opened")
-			driver = broken{err}
+			driver = brokenDriver{err}
 		}
-		r.sinks[id] = newActive(s, driver, r)
+		r.sinks[id] = newActiveSink(s, driver, r)
 	}
 	r.running.Store(int64(len(r.sinks)))
 	r.forget(exists)
 	for _, p := range r.pumps {
-		p.wake() // a cursor may have been moved, a parked key released
+		p.wake() // a cursor may have moved, or a parked key been released
 	}
 	return nil
 }
 
-// forget drops the figures of sinks that are gone.
+// forget drops the counters of deleted sinks.
 func (r *Relay) forget(exists map[schema.SinkID]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.totals, func(id schema.SinkID, _ *totals) bool { return !exists[id] })
 }
 
-func (r *Relay) close(a *active) {
+func (r *Relay) close(a *activeSink) {
 	if err := a.driver.Close(); err != nil {
 		r.log.Warn().Err(err).Str("tenant", a.Tenant).Str("sink", a.Name).Msg("closing a sink failed")
 	}
 }
 
-// tend gives a heartbeat when it is time, and starts and stops pumps, so that there is
-// one for each running sink in each partition that the relay has.
-func (r *Relay) tend(ctx context.Context) error {
+// maintain sends a heartbeat when one is due, and keeps one pump per running sink and leased partition.
+func (r *Relay) maintain(ctx context.Context) error {
 	if len(r.sinks) == 0 {
 		r.stop(func(*pump) bool { return true })
 		if r.beat.IsZero() {
 			return nil
 		}
-		return r.giveBack(ctx)
+		return r.releaseLeases(ctx)
 	}
 	var err error
 	if r.beat.IsZero() || r.now().Sub(r.beat) >= r.cfg.Lease/4 {
 		err = r.beatOnce(ctx)
 	}
 	if err != nil && r.now().Sub(r.beat) >= r.cfg.Lease {
-		r.stop(func(*pump) bool { return true }) // others may have taken over
+		r.stop(func(*pump) bool { return true }) // other relays may have taken over
 		r.setHeld(nil)
 	}
 	r.start(ctx)
 	return err
 }
 
-// beatOnce gives a heartbeat, which takes free partitions and gives back those beyond
-// the relay's share. The pumps of a partition end before it is given back.
+// beatOnce sends a heartbeat that acquires free partitions and releases those beyond this relay's share. It stops a
+// partition's pumps before releasing it.
 func (r *Relay) beatOnce(ctx context.Context) error {
 	view, err := r.st.RelayView(ctx)
 	if err != nil {
@@ -258,7 +254,7 @@ func (r *Relay) setHeld(held []schema.RelayLease) {
 	r.mu.Unlock()
 }
 
-// start makes the pumps that are missing, also those that ended by themselves.
+// start starts missing pumps and restarts those that have exited.
 func (r *Relay) start(ctx context.Context) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -276,12 +272,12 @@ func (r *Relay) start(ctx context.Context) {
 	}
 }
 
-// stop ends pumps, and returns when they have ended.
-func (r *Relay) stop(which func(*pump) bool) {
+// stop cancels the matching pumps and waits for them.
+func (r *Relay) stop(match func(*pump) bool) {
 	var ending []*pump
 	r.mu.Lock()
 	for key, p := range r.pumps {
-		if which(p) {
+		if match(p) {
 			p.cancel()
 			ending = append(ending, p)
 			delete(r.pumps, key)
@@ -293,8 +289,7 @@ func (r *Relay) stop(which func(*pump) bool) {
 	}
 }
 
-// leave ends everything and gives the leases back, so that others need not wait
-// for them to run out.
+// leave stops all pumps and releases the leases, so that other relays need not wait for them to expire.
 func (r *Relay) leave(ctx context.Context) {
 	r.stop(func(*pump) bool { return true })
 	for _, a := range r.sinks {
@@ -303,14 +298,14 @@ func (r *Relay) leave(ctx context.Context) {
 	if r.beat.IsZero() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), farewell)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 	defer cancel()
-	if err := r.giveBack(ctx); err != nil {
-		r.log.Warn().Err(err).Msg("leases were not given back and run out")
+	if err := r.releaseLeases(ctx); err != nil {
+		r.log.Warn().Err(err).Msg("could not release leases; they will expire")
 	}
 }
 
-func (r *Relay) giveBack(ctx context.Context) error {
+func (r *Relay) releaseLeases(ctx context.Context) error {
 	b := outbox.RelayBeat{Token: r.token, Node: r.node, Gone: true}
 	for _, l := range r.held {
 		b.Drop = append(b.Drop, l.Partition)
@@ -327,15 +322,15 @@ func (r *Relay) giveBack(ctx context.Context) error {
 	return err
 }
 
-// trimmer removes pointers that nobody needs any more.
+// trimmer periodically deletes outbox pointers that are past their retention.
 func (r *Relay) trimmer(ctx context.Context) {
-	for pause.For(ctx, trimEvery) {
+	for pause.For(ctx, trimInterval) {
 		r.mu.Lock()
 		fences := append([]outbox.Fence(nil), r.fences...)
 		r.mu.Unlock()
 		for _, f := range fences {
 			if err := r.trim(ctx, f); err != nil && !errors.Is(err, outbox.ErrLeaseLost) {
-				r.fault(ctx, err, "trimming the outbox failed")
+				r.warn(ctx, err, "trimming the outbox failed")
 			}
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// inBubble runs a test under a clock of its own.
+// inBubble runs a test in a synctest bubble.
 func inBubble(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	testengine.OnlyEmbedded(t, "a cluster's clock cannot be the test's")
@@ -78,8 +78,7 @@ func TestDeliversToEachSink(t *testing.T) {
 	})
 }
 
-// Without a sink there is no lease; a sink that is made, paused, resumed, rewound
-// and deleted at run time is noticed.
+// Without a sink there is no lease. The relay notices when a sink is created, paused, resumed, rewound or deleted.
 func TestSinksChangeAtRunTime(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -135,14 +134,14 @@ func TestSinksChangeAtRunTime(t *testing.T) {
 	})
 }
 
-// A relay that hangs in a delivery loses its partitions; what it does afterwards
-// moves nothing, and each event has its effect once.
+// A relay that hangs in a delivery loses its partitions and cannot move their cursors afterwards. Each event takes
+// effect once.
 func TestTwoRelaysAndALostLease(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.add(hook)
-		first := &mortal{Store: w.st.Outbox}
+		first := &killableStore{Store: w.st.Outbox}
 		r1, stop1 := w.run(testConfig(), first, "n1")
 		time.Sleep(5 * time.Second)
 		r2, stop2 := w.run(testConfig(), w.st.Outbox, "n2")
@@ -157,10 +156,10 @@ func TestTwoRelaysAndALostLease(t *testing.T) {
 		w.to.mu.Unlock()
 		w.orders("a", 400)
 		time.Sleep(time.Second)
-		if w.to.waiting.Load() == 0 {
+		if w.to.hasReady.Load() == 0 {
 			t.Fatal("no delivery hangs")
 		}
-		first.dead.Store(true) // what hangs in r1 goes on after r2 has taken over
+		first.dead.Store(true) // r1's hung delivery resumes after r2 has taken over
 		w.to.mu.Lock()
 		w.to.gate = nil
 		w.to.mu.Unlock()
@@ -184,7 +183,7 @@ func TestTwoRelaysAndALostLease(t *testing.T) {
 	})
 }
 
-// A sink that is down gets everything later, and says meanwhile what is wrong.
+// A sink that is down reports the error, and receives everything later.
 func TestSinkInTrouble(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -250,8 +249,7 @@ func TestBadDriver(t *testing.T) {
 	})
 }
 
-// A relay that is killed again and again, at any moment, delivers every event,
-// and repeats only what has the same id.
+// A relay that is killed repeatedly at random points delivers every event, and duplicates keep their id.
 func TestRelayKilledAgainAndAgain(t *testing.T) {
 	t.Parallel()
 	seed := rand.Uint64()
@@ -268,15 +266,15 @@ func TestRelayKilledAgainAndAgain(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 		}()
-		w.to.answers(func(e *event.Event) error { // now and then the answer is lost, or the sink is down
+		w.to.answers(func(e *event.Event) error { // occasionally the response is lost, or the sink is down
 			if e.Entry.Seq%41 == 0 && len(w.to.seen)%7 == 0 {
 				return &sink.Trouble{Err: errors.New("no answer")}
 			}
 			return nil
 		})
 		for range 20 {
-			st := &mortal{Store: w.st.Outbox}
-			st.left.Store(rnd.Int64N(12)) // it dies between a delivery and its cursor
+			st := &killableStore{Store: w.st.Outbox}
+			st.left.Store(rnd.Int64N(12)) // the relay dies between a delivery and its cursor update
 			_, stop := w.run(testConfig(), st, "n")
 			time.Sleep(time.Duration(rnd.Int64N(int64(6 * time.Second))))
 			st.dead.Store(true)
@@ -299,8 +297,7 @@ func TestRelayKilledAgainAndAgain(t *testing.T) {
 	})
 }
 
-// transitions is how many a test of kills runs; COFFER_TEST_TRANSITIONS sets it
-// for longer runs by hand.
+// transitions returns the size of a kill test. COFFER_TEST_TRANSITIONS overrides it for longer runs.
 func transitions(usual int) int {
 	if n, err := strconv.Atoi(os.Getenv("COFFER_TEST_TRANSITIONS")); err == nil && n >= 100 {
 		return n
@@ -308,9 +305,8 @@ func transitions(usual int) int {
 	return usual
 }
 
-// An older copy of the store, on an engine whose stamps begin again, goes on
-// under a new incarnation: nothing is left out, and what comes again has the id
-// it had.
+// A store restored to an engine whose stamps restart continues under a new incarnation. No event is skipped, and
+// duplicates keep their id.
 func TestRestoredCopy(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -325,14 +321,14 @@ func TestRestoredCopy(t *testing.T) {
 		w.orders("undelivered", 10)
 		restored := newWorld(t)
 		copyStore(t, restored.st.Engine, w.st.Engine)
-		_, stop = w.run(testConfig(), w.st.Outbox, "n1") // the old one goes on for a while
+		_, stop = w.run(testConfig(), w.st.Outbox, "n1") // the original keeps running for a while
 		w.orders("lost", 100)
 		lost := len(w.ledgerEvents())
 		w.wait("all events", func() bool { return w.to.count() >= lost })
 		stop()
 		w.relays.Wait()
 
-		restored.to = w.to // the consumer knows what it has seen
+		restored.to = w.to // the consumer keeps its inbox
 		if _, err := restored.st.Cluster.SetIncarnation(context.Background(), 2); err != nil {
 			t.Fatal(err)
 		}

@@ -16,9 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// Keys that fail while there is nothing else make the sink look as if it failed.
-// The first event of another key shows that it does not: it waits for the end of a
-// rest, and never for the tries of all that failed before it.
+// Failing keys with no other traffic look like a failing sink. The first event of another key waits only for the
+// current backoff, not for retries of all failed keys.
 func TestFailingKeysBeforeAQuietTime(t *testing.T) {
 	t.Parallel()
 	for _, failing := range []int{5, 50, 600} {
@@ -53,7 +52,7 @@ func TestFailingKeysBeforeAQuietTime(t *testing.T) {
 	}
 }
 
-// A receiver that asks to be left alone for a while is left alone.
+// The backoff honors the receiver's Retry-After.
 func TestRestIsAsLongAsTheReceiverAsks(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -64,7 +63,7 @@ func TestRestIsAsLongAsTheReceiverAsks(t *testing.T) {
 			w.Header().Set("Retry-After", "600")
 			w.WriteHeader(http.StatusTooManyRequests)
 		})
-		_, stop := w.run(slowly(), w.st.Outbox, "n1")
+		_, stop := w.run(slowConfig(), w.st.Outbox, "n1")
 		w.spend("order", 0, 50)
 		time.Sleep(5 * time.Second)
 		s.set(func() { s.calls = 0 })
@@ -83,8 +82,7 @@ func TestRestIsAsLongAsTheReceiverAsks(t *testing.T) {
 	})
 }
 
-// A receiver that needs its time is not one that hangs: no key is parked, also not
-// one with many events, each of which waits for its turn.
+// A slow receiver is not treated as stalled: no key is parked, even one with many queued events.
 func TestSlowReceiverParksNothing(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -113,7 +111,7 @@ func TestSlowReceiverParksNothing(t *testing.T) {
 	})
 }
 
-// slowDriver takes every event, some time after it was sent.
+// slowDriver accepts every event after a delay.
 type slowDriver struct {
 	sink.Sink
 	time time.Duration
@@ -124,7 +122,7 @@ func (d slowDriver) Deliver(ctx context.Context, e *event.Event) error {
 	return d.Sink.Deliver(ctx, e)
 }
 
-// What waits for sinks that take nothing leaves others the memory they need.
+// The backlog of failing sinks leaves enough memory for other sinks.
 func TestFailingSinksHoldUpNoOther(t *testing.T) {
 	t.Parallel()
 	inBubble(t, func(t *testing.T) {
@@ -132,7 +130,7 @@ func TestFailingSinksHoldUpNoOther(t *testing.T) {
 		w.addLone()
 		w.open = func(_ context.Context, s *schema.Sink) (sink.Sink, error) {
 			if s.SinkID != hook {
-				return broken{errors.New("connection refused")}, nil
+				return brokenDriver{errors.New("connection refused")}, nil
 			}
 			d, err := w.to.open(s)
 			return slowDriver{d, 50 * time.Millisecond}, err
@@ -141,7 +139,7 @@ func TestFailingSinksHoldUpNoOther(t *testing.T) {
 			w.add(schema.SinkID{Tenant: "t1", Name: fmt.Sprint("failing-", i)})
 		}
 		w.orders("early", 2000)
-		for i := 0; i < 2500; i += 50 { // with those before, more events than the part of each sink
+		for i := 0; i < 2500; i += 50 { // in total, more events than each sink's share
 			w.spend("lone", i, i+50)
 		}
 		_, stop := w.run(DefaultConfig(), w.st.Outbox, "n1")

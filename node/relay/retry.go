@@ -13,30 +13,29 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
-// retried is what came of a parked key that was tried again: it is emptied, or one of
-// its events failed, or the store did.
-type retried struct {
-	key     *key
-	asked   uint64 // key.asked when the try began
-	emptied bool   // no event is left, and the key is parked no longer
-	failed  error  // why an event was not taken
-	gaveUp  bool   // with failed: the key was tried too often, and waits for a person
-	fault   error  // of the store, or the end of the session
+// retryResult is the outcome of retrying a parked key: the key was emptied, a delivery failed, or the store failed.
+type retryResult struct {
+	key          *key
+	retryRequest uint64 // key.retryRequest when the retry began
+	emptied      bool   // no parked events are left
+	failed       error  // the delivery error
+	gaveUp       bool   // with failed: attempts are exhausted, and the key needs manual review
+	err          error  // a store error, or the end of the session
 }
 
-// readRetries reads which parked keys are to be tried again.
+// readRetries reads and schedules the pending retries of parked keys.
 func (f *flow) readRetries(ctx context.Context) error {
-	again, err := f.r.st.ParkedRetries(ctx, f.sink.SinkID, f.partition, outbox.MaxParked)
+	requests, err := f.r.st.ParkedRetries(ctx, f.sink.SinkID, f.partition, outbox.MaxParked)
 	if err != nil {
 		return err
 	}
 	now := time.Now()
-	for _, a := range again {
+	for _, a := range requests {
 		k := f.keys[a.Key]
-		if k == nil || !k.stored() || k.asked == a.Asked {
+		if k == nil || !k.stored() || k.retryRequest == a.Asked {
 			continue
 		}
-		k.asked, k.tries = a.Asked, 0
+		k.retryRequest, k.tries = a.Asked, 0
 		if k.state == parked {
 			f.schedule(k, now)
 		}
@@ -44,7 +43,7 @@ func (f *flow) readRetries(ctx context.Context) error {
 	return nil
 }
 
-// schedule sets when a parked key is tried again.
+// schedule sets the time of a parked key's next retry.
 func (f *flow) schedule(k *key, at time.Time) {
 	f.unschedule(k)
 	k.next = at
@@ -60,65 +59,64 @@ func (f *flow) unschedule(k *key) {
 	}
 }
 
-// retry tries the parked keys again whose time has come, unless the sink rests.
+// retry starts the retries that are due, unless the sink is backing off.
 func (f *flow) retry(ctx context.Context, now time.Time) {
-	if !f.cond.healthy && now.Before(f.cond.until) {
+	if !f.sinkHealth.healthy && now.Before(f.sinkHealth.until) {
 		return
 	}
-	for len(f.due) > 0 && !f.due[0].next.After(now) && f.retries < retriesAtOnce {
+	for len(f.due) > 0 && !f.due[0].next.After(now) && f.retries < maxConcurrentRetries {
 		k := f.due[0]
 		f.unschedule(k)
-		f.tryAgain(ctx, k, nil)
+		f.startRetry(ctx, k, nil)
 	}
 }
 
-// tryAgain delivers the events of a parked key. first is the answer to the first of
-// them, where that event was in flight when the key was parked; nil otherwise.
-func (f *flow) tryAgain(ctx context.Context, k *key, first *answer) {
-	k.become(retrying)
+// startRetry delivers a parked key's events in a new goroutine. If the first event was in flight when the key was
+// parked, first is its result; otherwise first is nil.
+func (f *flow) startRetry(ctx context.Context, k *key, first *deliveryResult) {
+	k.setState(retrying)
 	f.retries++
-	t := retry{pump: f.pump, which: outbox.Retry{Key: k.name, Asked: k.asked}, first: first, seen: k.seen}
+	t := retry{pump: f.pump, request: outbox.Retry{Key: k.name, Asked: k.retryRequest}, first: first, acceptedAtFailure: k.acceptedAtFailure}
 	go func() {
 		r := t.run(ctx)
-		r.key, r.asked = k, t.which.Asked
-		f.retried <- r
+		r.key, r.retryRequest = k, t.request.Asked
+		f.retryResults <- r
 	}()
 }
 
-// triedAgain moves a key on after its events were sent again.
-func (f *flow) triedAgain(r retried) error {
+// handleRetry updates a key's state after a retry.
+func (f *flow) handleRetry(r retryResult) error {
 	f.retries--
 	k := r.key
-	if errors.Is(r.fault, outbox.ErrLeaseLost) {
-		return r.fault
+	if errors.Is(r.err, outbox.ErrLeaseLost) {
+		return r.err
 	}
 	if r.emptied || k.state == emptied {
 		f.release(k)
 		return nil
 	}
-	k.become(parked)
+	k.setState(parked)
 	switch {
-	case r.fault != nil:
-		f.log().Warn().Err(r.fault).Msg("trying a parked key again failed")
+	case r.err != nil:
+		f.log().Warn().Err(r.err).Msg("trying a parked key again failed")
 		f.schedule(k, time.Now().Add(f.r.cfg.MaxBackoff))
-	case r.asked != k.asked: // a person asked meanwhile
+	case r.retryRequest != k.retryRequest: // an operator requested another retry meanwhile
 		f.schedule(k, time.Now())
 	case r.gaveUp:
-		k.asked = 0
+		k.retryRequest = 0
 	default:
-		f.schedule(k, time.Now().Add(f.restOf(k, r.failed)))
+		f.schedule(k, time.Now().Add(f.keyBackoff(k, r.failed)))
 	}
 	return nil
 }
 
-// restOf is how long a key waits after a failure: at least as long as the receiver
-// asked, and longer after each failure. Waits grow up to maxKeyBackoff. Where the sink
-// has taken nothing else since the key's last failure, the sink may be at fault, and
-// they grow up to Config.MaxBackoff alone.
-func (f *flow) restOf(k *key, err error) time.Duration {
+// keyBackoff counts a failure and returns the key's backoff, which is at least what the receiver requested. The
+// backoff grows to maxKeyBackoff, or only to Config.MaxBackoff if nothing else has succeeded since the key's last
+// failure, because then the whole sink may be down.
+func (f *flow) keyBackoff(k *key, err error) time.Duration {
 	limit := f.r.cfg.MaxBackoff
-	if taken := f.sink.health.taken.Load(); taken > k.seen {
-		limit, k.seen = max(limit, maxKeyBackoff), taken
+	if accepted := f.sink.health.accepted.Load(); accepted > k.acceptedAtFailure {
+		limit, k.acceptedAtFailure = max(limit, maxKeyBackoff), accepted
 	}
 	k.tries++
 	return max(pause.Backoff(firstBackoff, limit, k.tries-1), sink.RetryAfter(err))
@@ -126,37 +124,37 @@ func (f *flow) restOf(k *key, err error) time.Duration {
 
 // retry delivers the parked events of a key.
 type retry struct {
-	pump  *pump
-	which outbox.Retry
-	first *answer // to the first event, where one is known already
-	seen  uint64  // how many events the sink had taken at the failure before
+	pump              *pump
+	request           outbox.Retry
+	first             *deliveryResult // result of the first event, if already known
+	acceptedAtFailure uint64          // the sink's success count at the previous failure
 }
 
 // run delivers the key's events until none is left or one fails.
-func (t *retry) run(ctx context.Context) (r retried) {
+func (t *retry) run(ctx context.Context) (r retryResult) {
 	p := t.pump
 	for r.failed == nil {
-		row, events, err := p.r.st.ParkedEvents(ctx, p.sink.SinkID, p.partition, t.which.Key, min(p.r.cfg.Batch, outbox.MaxParkedPage))
+		row, events, err := p.r.st.ParkedEvents(ctx, p.sink.SinkID, p.partition, t.request.Key, min(p.r.cfg.Batch, outbox.MaxParkedPage))
 		if errors.Is(err, &ledger.Rejection{Code: ledger.ParkedNotFound}) {
 			r.emptied = true
 			return r
 		}
 		if err != nil {
-			r.fault = err
+			r.err = err
 			return r
 		}
-		rel := outbox.Released{Retry: t.which}
+		rel := outbox.Released{Retry: t.request}
 		rel.Delivered, r.failed = t.send(ctx, events)
-		if r.fault = ctx.Err(); r.fault != nil {
+		if r.err = ctx.Err(); r.err != nil {
 			return r
 		}
-		if r.failed != nil && (refused(r.failed) || p.sink.health.taken.Load() > t.seen) {
+		if r.failed != nil && (isRefused(r.failed) || p.sink.health.accepted.Load() > t.acceptedAtFailure) {
 			rel.Failed, rel.Reason = true, reason(r.failed)
-			rel.GiveUp = int(row.Tries)+1 >= p.r.cfg.triesOf(r.failed)
+			rel.GiveUp = int(row.Tries)+1 >= p.r.cfg.maxTries(r.failed)
 			r.gaveUp = rel.GiveUp
 		}
 		if len(rel.Delivered) > 0 || rel.Failed {
-			if r.fault = p.r.st.ReleaseParked(ctx, p.fence, p.sink.SinkID, rel); r.fault != nil {
+			if r.err = p.r.st.ReleaseParked(ctx, p.fence, p.sink.SinkID, rel); r.err != nil {
 				return r
 			}
 		}
@@ -164,13 +162,13 @@ func (t *retry) run(ctx context.Context) (r retried) {
 	return r
 }
 
-// send delivers events one after the other, up to the first that fails.
+// send delivers events in order, and stops at the first failure.
 func (t *retry) send(ctx context.Context, events []*event.Event) (delivered []event.Position, err error) {
 	for _, e := range events {
 		if t.first != nil && t.first.At == e.At {
 			err = t.first.err
 		} else {
-			err = t.pump.sink.again(ctx, e, t.pump.r.cfg.DeliverTimeout)
+			err = t.pump.sink.redeliver(ctx, e, t.pump.r.cfg.DeliverTimeout)
 		}
 		t.first = nil
 		if err != nil {
@@ -181,20 +179,19 @@ func (t *retry) send(ctx context.Context, events []*event.Event) (delivered []ev
 	return delivered, nil
 }
 
-// triesOf is how often an event may fail with such an error before its key waits for a
-// person.
-func (c *Config) triesOf(err error) int {
-	if refused(err) {
+// maxTries returns the number of failures like err after which a key needs manual review.
+func (c *Config) maxTries(err error) int {
+	if isRefused(err) {
 		return c.Tries
 	}
 	return c.FailingTries
 }
 
-// reason tells people why an event is parked.
+// reason returns the operator-facing reason for parking an event.
 func reason(err error) string {
-	var no *sink.Refused
-	if errors.As(err, &no) {
-		return no.Reason
+	var refused *sink.Refused
+	if errors.As(err, &refused) {
+		return refused.Reason
 	}
 	return ledger.Cut(err.Error(), sink.MaxReason)
 }

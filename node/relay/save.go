@@ -9,59 +9,56 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 
-// saveAfter is how long after its last write the cursor is to be written again, and
-// whether there is something to write. The cursor is written sooner after deliveries
-// than after events that the sink's filter leaves out: delivered events whose cursor
-// was not written are delivered again after a crash, the others are only read again.
+// saveAfter reports whether the cursor needs writing, and how long after the last write. Deliveries are saved sooner
+// than filtered-out events, because after a crash they would be delivered again rather than merely read again.
 func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	trouble := f.trouble()
 	switch {
 	case f.unsaved >= f.r.cfg.Batch:
 		return 0, true
-	case f.unsaved > 0, f.parking() && f.room() > 0, (trouble == "") != (f.cursor.Trouble == ""):
-		return saveEvery, true
+	case f.unsaved > 0, f.parking() && f.parkCapacity() > 0, (trouble == "") != (f.cursor.Trouble == ""):
+		return saveInterval, true
 	case f.parking():
-		return passEvery, true
+		return idleSaveInterval, true
 	case f.at != f.cursor.At:
-		return passEvery, true
+		return idleSaveInterval, true
 	case trouble != f.cursor.Trouble:
-		return troubleEvery, true
+		return troubleSaveInterval, true
 	default:
 		return 0, false
 	}
 }
 
-// parking reports whether the first event of the window is to be parked: only then can
-// the cursor go on.
+// parking reports whether the window's first event must be parked before the cursor can advance.
 func (f *flow) parking() bool { return len(f.window) > 0 && f.window[0].key.parks() }
 
-// room is how many more events may be parked.
-func (f *flow) room() int {
+// parkCapacity returns how many more events may be parked.
+func (f *flow) parkCapacity() int {
 	return max(0, f.r.cfg.MaxParked-int(min(f.cursor.Parked, outbox.MaxParked)))
 }
 
-// trouble tells people what keeps the sink from going on; it is empty when nothing does.
+// trouble returns the operator-facing reason why the sink is blocked, or "" if it is not.
 func (f *flow) trouble() string {
 	switch {
 	case len(f.window) == 0:
 		return ""
-	case f.parking() && f.room() == 0:
+	case f.parking() && f.parkCapacity() == 0:
 		return fmt.Sprintf("%d events of partition %d are parked, and more are refused (allowed: %d): retry or skip them", f.cursor.Parked, f.partition, f.r.cfg.MaxParked)
-	case !f.cond.healthy:
-		return f.cond.why
+	case !f.sinkHealth.healthy:
+		return f.sinkHealth.lastErr
 	default:
 		return ""
 	}
 }
 
-// save writes the cursor when it is time. The cursor passes the delivered events at the
-// head of the window, and those that the same transaction parks.
+// save writes the cursor when due. The cursor passes the delivered events at the head of the window, and those that
+// the same transaction parks.
 func (f *flow) save(ctx context.Context, now time.Time) error {
 	after, needed := f.saveAfter()
 	if !needed || now.Sub(f.saved) < after {
 		return nil
 	}
-	if f.parking() && f.room() == 0 { // people may have made room since
+	if f.parking() && f.parkCapacity() == 0 { // an operator may have made room
 		if err := f.sync(ctx); err != nil {
 			return err
 		}
@@ -88,17 +85,16 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	f.sink.totals.parked.Add(uint64(len(parks)))
 	for _, en := range f.window[:n] {
 		if !en.done {
-			f.aside(en.key, now)
+			f.markParked(en.key, now)
 		}
 	}
-	f.pass(n)
+	f.pop(n)
 	return nil
 }
 
-// passable counts the events that the cursor can pass, and gives those of them that
-// are to be parked.
+// passable returns the number of events that the cursor can pass, and those among them to park.
 func (f *flow) passable() (n int, parks []outbox.Park) {
-	limit := min(maxBatch, f.room())
+	limit := min(maxBatch, f.parkCapacity())
 	for _, en := range f.window {
 		if !en.done {
 			if !en.key.parks() || len(parks) == limit {
@@ -111,33 +107,33 @@ func (f *flow) passable() (n int, parks []outbox.Park) {
 	return n, parks
 }
 
-// parkOf says how an event is parked: as the first of its key, with the reason, or
-// behind others that are parked already.
+// parkOf returns the request to park an event: either as its key's first, with the reason, or behind already parked
+// events.
 func (f *flow) parkOf(en *entry) outbox.Park {
 	if en.key.stored() {
 		return outbox.Park{Event: en.Event}
 	}
 	err := en.key.err
-	return outbox.Park{Event: en.Event, First: true, Reason: reason(err), Tries: 1, Retry: f.r.cfg.triesOf(err) > 1}
+	return outbox.Park{Event: en.Event, First: true, Reason: reason(err), Tries: 1, Retry: f.r.cfg.maxTries(err) > 1}
 }
 
-// aside notes that the store has parked the first event of a key's queue.
-func (f *flow) aside(k *key, now time.Time) {
+// markParked records that the first event in a key's queue is now stored as parked.
+func (f *flow) markParked(k *key, now time.Time) {
 	k.queue = k.queue[1:]
 	if k.stored() {
 		return
 	}
-	again := f.r.cfg.triesOf(k.err) > 1
-	if again {
-		k.asked = 1
+	canRetry := f.r.cfg.maxTries(k.err) > 1
+	if canRetry {
+		k.retryRequest = 1
 	}
 	if k.state == late {
-		k.become(lateParked)
+		k.setState(lateParked)
 		return
 	}
-	k.become(parked)
-	if again {
-		f.schedule(k, now.Add(f.restOf(k, k.err)))
+	k.setState(parked)
+	if canRetry {
+		f.schedule(k, now.Add(f.keyBackoff(k, k.err)))
 	}
 }
 
@@ -157,8 +153,8 @@ func (f *flow) advance(ctx context.Context, a outbox.Advance) error {
 	return nil
 }
 
-// findEmptied looks for keys that are parked no longer: their last parked event was
-// delivered or skipped while another one was to be parked behind it.
+// findEmptied handles keys whose last parked event was delivered or skipped just as another was about to be parked
+// behind it.
 func (f *flow) findEmptied(ctx context.Context) error {
 	names, err := f.r.st.ParkedNames(ctx, f.sink.SinkID, f.partition)
 	if err != nil {
@@ -170,16 +166,16 @@ func (f *flow) findEmptied(ctx context.Context) error {
 		case k.state == parked:
 			f.release(k)
 		default:
-			k.become(emptied)
+			k.setState(emptied)
 		}
 	}
 	return nil
 }
 
-// release lets a key go on in the window that is parked no longer.
+// release returns a formerly parked key to normal delivery.
 func (f *flow) release(k *key) {
 	f.unschedule(k)
-	k.become(idle)
+	k.setState(idle)
 	*k = key{name: k.name, queue: k.queue}
 	f.enqueue(k)
 }

@@ -8,38 +8,37 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// observer remembers the leases and the other relays as it last saw them, and since
-// when they are unchanged, by this machine's clock alone.
+// observer tracks how long each lease and each other relay has been unchanged, using only the local clock.
 type observer struct {
 	token  string
 	lease  time.Duration
-	leases [schema.Partitions]seen[schema.RelayLease]
-	others map[string]seen[schema.RelayMember]
+	leases [schema.Partitions]observed[schema.RelayLease]
+	others map[string]observed[schema.RelayMember]
 }
 
-// seen is a row of the store and the time since when it is unchanged.
-type seen[T comparable] struct {
-	what  T
+// observed is a stored row and the time of its last observed change.
+type observed[T comparable] struct {
+	value T
 	since time.Time
 }
 
-func (s *seen[T]) see(now time.Time, what T) {
-	if s.since.IsZero() || s.what != what {
-		s.what, s.since = what, now
+func (s *observed[T]) observe(now time.Time, value T) {
+	if s.since.IsZero() || s.value != value {
+		s.value, s.since = value, now
 	}
 }
 
-// plan says which leases a relay keeps, takes and gives back with its next heartbeat.
+// plan returns the leases to keep, acquire and release with the next heartbeat.
 func (o *observer) plan(now time.Time, view outbox.RelayView) (b outbox.RelayBeat) {
 	b.Token = o.token
 	alive := 1 + o.members(now, view.Members, &b)
 	share := (schema.Partitions + alive - 1) / alive
 	var free []schema.RelayLease
-	first := int(ledger.Hash64(0, o.token) % schema.Partitions) // so that not all relays begin with the same partition
+	first := int(ledger.Hash64(0, o.token) % schema.Partitions) // so that relays start at different partitions
 	for i := range schema.Partitions {
 		l := view.Leases[(first+i)%schema.Partitions]
 		s := &o.leases[l.Partition]
-		s.see(now, l)
+		s.observe(now, l)
 		switch {
 		case l.Token == o.token && len(b.Keep) < share:
 			b.Keep = append(b.Keep, l.Partition)
@@ -53,21 +52,20 @@ func (o *observer) plan(now time.Time, view outbox.RelayView) (b outbox.RelayBea
 	return b
 }
 
-// members counts the other relays that are alive, and has the heartbeat forget those
-// that have been silent for ten leases.
+// members counts the other live relays. It adds those that have been silent for ten lease periods to b.Forget.
 func (o *observer) members(now time.Time, all []schema.RelayMember, b *outbox.RelayBeat) (alive int) {
-	known := map[string]seen[schema.RelayMember]{}
+	known := map[string]observed[schema.RelayMember]{}
 	for _, m := range all {
 		if m.Token == o.token {
 			continue
 		}
 		s := o.others[m.Token]
-		s.see(now, m)
+		s.observe(now, m)
 		known[m.Token] = s
-		switch quiet := now.Sub(s.since); {
-		case quiet < o.lease:
+		switch silent := now.Sub(s.since); {
+		case silent < o.lease:
 			alive++
-		case quiet >= 10*o.lease:
+		case silent >= 10*o.lease:
 			b.Forget = append(b.Forget, m)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// cluster is leases and relays, as a store would keep them.
+// cluster simulates the store's leases and relay list.
 type cluster struct {
 	view   outbox.RelayView
 	relays []*observer
@@ -27,7 +27,7 @@ func newCluster(n int) *cluster {
 	return c
 }
 
-// beat lets one relay act at a time of its own clock.
+// beat runs one relay's heartbeat at the given local time.
 func (c *cluster) beat(i int, now time.Time) {
 	o := c.relays[i]
 	view := outbox.RelayView{Leases: slices.Clone(c.view.Leases), Members: slices.Clone(c.view.Members)}
@@ -64,8 +64,8 @@ func (c *cluster) held() []int {
 	return n
 }
 
-// Partitions are spread evenly over the relays that live, whatever their clocks
-// say; one that is gone loses them after a lease, not before.
+// Partitions are spread evenly over live relays, regardless of clock skew. A dead relay loses them after one lease
+// period and not before.
 func TestPartitionsAreShared(t *testing.T) {
 	t.Parallel()
 	c := newCluster(3)

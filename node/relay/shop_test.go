@@ -21,23 +21,21 @@ import (
 	signed "github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// shop is a webhook's receiver, as its owners would write it: the handler of
-// rpc/receiver, behind something that may answer in its place.
+// shop is a realistic webhook receiver: the rpc/receiver handler, behind a hook that may respond instead.
 type shop struct {
 	in      *signed.Receiver
-	instead func(w http.ResponseWriter, r *http.Request) bool // answers in place of the receiver
-	handle  func(e *event.Event) error                        // nil: takes all
+	instead func(w http.ResponseWriter, r *http.Request) bool // responds instead of the receiver
+	handle  func(e *event.Event) error                        // nil accepts everything
 
 	mu    sync.Mutex
-	took  map[string][]*event.Event // by key, without repeats
+	took  map[string][]*event.Event // by key, without duplicates
 	ids   map[string]bool
-	delay time.Duration // the longest from an event's commit to its arrival
-	last  string        // whose it was
+	delay time.Duration // longest time from commit to arrival
+	last  string        // key of the event with that delay
 	calls int
 }
 
-// openShop serves a shop to the relays of the world, which then have a webhook
-// with default settings.
+// openShop starts a shop and points the world's relays at it, as a webhook with default settings.
 func (w *world) openShop() (s *shop, end func()) {
 	w.t.Helper()
 	secret := signed.NewSecret()
@@ -88,27 +86,27 @@ func (s *shop) take(_ context.Context, e *event.Event) error {
 	return nil
 }
 
-// latest is the longest time from an event's commit to its arrival, and the event's key.
+// latest returns the longest time from commit to arrival, and that event's key.
 func (s *shop) latest() (delay time.Duration, key string) {
 	s.set(func() { delay, key = s.delay, s.last })
 	return delay, key
 }
 
-// requests is how many came since the last reset.
+// requests returns the number of requests since the last reset.
 func (s *shop) requests() (n int) {
 	s.set(func() { n = s.calls })
 	return n
 }
 
-// set changes what the shop does.
+// set changes the shop's behavior.
 func (s *shop) set(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change()
 }
 
-// orders counts the events that the shop has of orders whose names begin with a
-// prefix, and checks that those of each order came in order and without a gap.
+// orders counts the received events of orders with a prefix, and checks that each order's events arrived in order
+// without gaps.
 func (s *shop) orders(t *testing.T, prefix string) (n int) {
 	t.Helper()
 	s.mu.Lock()
@@ -144,7 +142,7 @@ func (w *world) parked(id schema.SinkID) (all []schema.ParkedKey) {
 	}
 }
 
-// retryAll is a person who has all parked keys tried again.
+// retryAll requests a retry of all parked keys, as an operator would.
 func (w *world) retryAll(id schema.SinkID) {
 	w.t.Helper()
 	for _, k := range w.parked(id) {
@@ -154,7 +152,7 @@ func (w *world) retryAll(id schema.SinkID) {
 	}
 }
 
-// lone is a budget with one bucket, whose events are all of one partition.
+// lone is a single-bucket budget, so all its events are in one partition.
 var lone = ledger.BucketID{Budget: storetest.Budget("lone")}
 
 func (w *world) addLone() {
@@ -183,13 +181,12 @@ func (w *world) pace(prefix string, n int) {
 	}
 }
 
-// failures are all the ways in which a receiver can fail on an event. Each is
-// either what the handler does, or an answer in place of the receiver's.
+// failures lists the ways a receiver can fail: in the handler, or by a response that bypasses it.
 var failures = []struct {
 	name    string
 	handle  func() error
 	instead http.HandlerFunc
-	refused bool // for good: a person decides
+	refused bool // permanent; needs manual review
 }{
 	{name: "an ordinary error, 500", handle: func() error { return errors.New("no such order") }},
 	{name: "a handler that panics", handle: func() error { panic("no such order") }},
@@ -208,7 +205,7 @@ var failures = []struct {
 	{name: "no answer until the timeout", instead: func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }},
 }
 
-// failOn has a shop fail on the events of orders whose names begin with a prefix.
+// failOn makes the shop fail on the events of orders with a prefix.
 func (s *shop) failOn(prefix string, handle func() error, instead http.HandlerFunc) {
 	bad := func(order string) bool { return strings.HasPrefix(order, prefix) }
 	s.set(func() {
@@ -225,7 +222,7 @@ func (s *shop) failOn(prefix string, handle func() error, instead http.HandlerFu
 			s.instead = func(w http.ResponseWriter, r *http.Request) bool {
 				body, err := io.ReadAll(r.Body)
 				if err != nil {
-					return true // the relay went away
+					return true // the relay disconnected
 				}
 				r.Body = io.NopCloser(strings.NewReader(string(body)))
 				e, err := event.Parse(body)

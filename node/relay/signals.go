@@ -9,27 +9,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Waiter tells when something was written in a partition; *outbox.Outbox is one.
+// Waiter waits for writes to a partition. *outbox.Outbox implements it.
 type Waiter interface {
 	WaitEvents(ctx context.Context, partition, since uint64, limit time.Duration, watch bool) (uint64, error)
 }
 
-// Signals wakes everybody on a node who waits for events, with one watch for each
-// partition. While nobody waits it does nothing.
+// Signals wakes a node's event consumers, using one watch per partition. It is idle while there are no waiters.
 type Signals struct {
 	st    Waiter
 	poll  time.Duration
 	watch bool
 
-	mu    sync.Mutex
-	bells [schema.Partitions]chan struct{} // closed to wake waiters; nil: nobody waits
-	need  [schema.Partitions]chan struct{} // has an element when somebody waits
+	mu      sync.Mutex
+	waiters [schema.Partitions]chan struct{} // closed to wake waiters; nil if there are none
+	need    [schema.Partitions]chan struct{} // signals that there is a waiter
 }
 
-// looks is after how many polls without a change waiters are woken all the same.
-const looks = 30
+// maxIdlePolls is the number of polls without a change after which waiters are woken anyway.
+const maxIdlePolls = 30
 
-// NewSignals makes signals that notice a change at the latest after poll.
+// NewSignals returns Signals that detect a change within poll.
 func NewSignals(st Waiter, poll time.Duration, watch bool) *Signals {
 	s := &Signals{st: st, poll: poll, watch: watch}
 	for p := range s.need {
@@ -38,32 +37,32 @@ func NewSignals(st Waiter, poll time.Duration, watch bool) *Signals {
 	return s
 }
 
-// Wait gives a channel that is closed when there may be new events in a
-// partition. Call it before looking, so that nothing is missed.
+// Wait returns a channel that is closed when a partition may have new events. Call it before reading, so that no
+// event is missed.
 func (s *Signals) Wait(partition uint64) <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.bells[partition] == nil {
-		s.bells[partition] = make(chan struct{})
+	if s.waiters[partition] == nil {
+		s.waiters[partition] = make(chan struct{})
 		select {
 		case s.need[partition] <- struct{}{}:
 		default:
 		}
 	}
-	return s.bells[partition]
+	return s.waiters[partition]
 }
 
-// ring wakes those who wait.
-func (s *Signals) ring(partition uint64) {
+// broadcast wakes all waiters of a partition.
+func (s *Signals) broadcast(partition uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if ch := s.bells[partition]; ch != nil {
+	if ch := s.waiters[partition]; ch != nil {
 		close(ch)
-		s.bells[partition] = nil
+		s.waiters[partition] = nil
 	}
 }
 
-// Run watches until ctx ends.
+// Run watches the partitions until ctx is done.
 func (s *Signals) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for p := range uint64(schema.Partitions) {
@@ -81,21 +80,21 @@ func (s *Signals) run(ctx context.Context, partition uint64) {
 			return
 		case <-s.need[partition]:
 		}
-		last = s.change(ctx, partition, last)
-		s.ring(partition)
+		last = s.waitForChange(ctx, partition, last)
+		s.broadcast(partition)
 	}
 }
 
-// change returns when a partition's signal has changed, and after some polls without a
-// change: those who still wait call Wait again, and where nobody does the watch ends.
-func (s *Signals) change(ctx context.Context, partition, last uint64) uint64 {
-	for range looks {
+// waitForChange returns when a partition's signal changes, or after maxIdlePolls. Remaining waiters then call Wait
+// again; if there are none, the watch ends.
+func (s *Signals) waitForChange(ctx context.Context, partition, last uint64) uint64 {
+	for range maxIdlePolls {
 		now, err := s.st.WaitEvents(ctx, partition, last, s.poll, s.watch)
 		switch {
 		case ctx.Err() != nil:
 			return last
 		case err != nil:
-			pause.For(ctx, s.poll) // the poll that is left
+			pause.For(ctx, s.poll) // fall back to polling
 			return last
 		case now != last:
 			return now

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// totals count what was done for a sink since the start.
+// totals holds a sink's counters since the relay started.
 type totals struct{ delivered, failed, parked atomic.Uint64 }
 
 func (r *Relay) totalsOf(id schema.SinkID) *totals {
@@ -20,27 +20,25 @@ func (r *Relay) totalsOf(id schema.SinkID) *totals {
 	return r.totals[id]
 }
 
-// SinkStatus is what a relay knows of a sink, in the partitions it has.
+// SinkStatus describes a sink in the partitions that this relay holds.
 type SinkStatus struct {
 	schema.SinkID
-	// Delivered and Parked count events, Failed tries, since the start.
+	// Delivered and Parked count events, and Failed counts attempts, since the relay started.
 	Delivered, Failed, Parked uint64
-	// Behind counts the blocks that the sink has not got yet, up to 1,000 a partition,
-	// and Lag is the age of the oldest of them.
+	// Behind counts undelivered blocks, up to 1,000 per partition. Lag is the age of the oldest.
 	Behind int
 	Lag    time.Duration
 }
 
-// Status is what a relay knows of itself.
+// Status is a snapshot of a relay's counters.
 type Status struct {
 	Partitions int
 	Trimmed    uint64
 	Sinks      []SinkStatus
 }
 
-// Status tells what the relay has done and how far its sinks are behind. It reads the
-// store for sinks that are behind; where the store does not answer, Behind and Lag are
-// zero.
+// Status returns the relay's counters and the lag of its sinks. It reads the store for lagging sinks; if that fails,
+// Behind and Lag are zero.
 func (r *Relay) Status(ctx context.Context) Status {
 	r.mu.Lock()
 	st := Status{Partitions: len(r.fences), Trimmed: r.trimmed}
@@ -54,8 +52,8 @@ func (r *Relay) Status(ctx context.Context) Status {
 	}
 	r.mu.Unlock()
 	for _, p := range pumps {
-		at, s := p.where.Load(), sinks[p.sink.SinkID]
-		if at == nil || s == nil || p.quiet.Load() {
+		at, s := p.position.Load(), sinks[p.sink.SinkID]
+		if at == nil || s == nil || p.caughtUp.Load() {
 			continue
 		}
 		lag, err := r.st.Lag(ctx, *at, lagBlocks)

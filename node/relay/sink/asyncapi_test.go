@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// The published description of events has the headers that are sent.
+// The AsyncAPI document lists the headers that are actually sent.
 func TestAsyncAPIHeaders(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join("..", "..", "..", "proto", "events.asyncapi.yaml"))
 	if err != nil {
@@ -83,7 +83,7 @@ func TestAsyncAPIHeaders(t *testing.T) {
 	}
 }
 
-// webhookHeaders are those of a request that begin with webhook-.
+// webhookHeaders returns the names of a request's webhook-* headers.
 func webhookHeaders(t *testing.T) (names []string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -11,8 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 )
 
-// Each delivers a batch of 512 events, of as many keys, to a receiver in this
-// process that does nothing with them.
+// Each benchmark delivers 512 events with distinct keys to an in-process receiver that discards them.
 
 func benchmark(b *testing.B, s Sink) {
 	events := story(512, 1)

@@ -2,21 +2,21 @@ package sink
 
 import "time"
 
-// Kind is what a sink speaks.
+// Kind is a sink's protocol.
 type Kind string
 
-// Kinds.
+// The supported protocols.
 const (
 	KindWebhook Kind = "webhook"
 	KindNATS    Kind = "nats"
 	KindKafka   Kind = "kafka"
 )
 
-// Bounds and defaults of a Config.
+// Limits and defaults of a Config.
 const (
 	MaxURL             = 2048
 	MaxServers         = 16
-	MaxText            = 255 // topics, subjects, names of users
+	MaxText            = 255 // topics, subjects and user names
 	MaxPEM             = 64 << 10
 	MaxSecret          = 4096
 	MaxConcurrency     = 64
@@ -29,8 +29,7 @@ const (
 	MaxOpen            = time.Hour
 )
 
-// Config says where a sink's receiver is and how to speak to it: Kind, and the
-// one of the three that belongs to it. Encode is its stored form.
+// Config describes a sink's receiver. Set Kind and the one matching field. Encode returns the stored form.
 type Config struct {
 	Kind    Kind     `json:"kind"`
 	Webhook *Webhook `json:"webhook,omitempty"`
@@ -40,34 +39,33 @@ type Config struct {
 
 // Webhook posts each event to a URL.
 type Webhook struct {
-	// URL is https, or with Insecure also http.
+	// URL must use https, unless Insecure allows http.
 	URL      string `json:"url"`
 	Insecure bool   `json:"insecure,omitempty"`
-	// Keys all sign each request. To rotate, add the new key after the old one,
-	// give it to the receiver, and then remove the old one.
+	// Keys lists the signing keys; every key signs each request. To rotate, append the new key, give it to the
+	// receiver, then remove the old one.
 	Keys []Key `json:"keys"`
 	// Timeout bounds one request. 0 means DefaultTimeout.
 	Timeout Duration `json:"timeout,omitempty"`
-	// Concurrency is how many requests a node has in flight at once, each for
-	// another key. 0 means DefaultConcurrency. With few of them, receivers that
-	// hang for some keys hold up the others until the timeout.
+	// Concurrency limits a node's requests in flight, each for a different event key. 0 means DefaultConcurrency.
+	// With a low limit, a few hanging keys block the others until the timeout.
 	Concurrency int     `json:"concurrency,omitempty"`
 	Circuit     Circuit `json:"circuit,omitzero"`
 	TLS         TLS     `json:"tls,omitzero"`
 }
 
-// Key is a key of webhook signatures; receiver.ParseSecret has its form.
+// Key is a webhook signing key. See receiver.ParseSecret for the secret's format.
 type Key struct {
 	ID     string `json:"id"`
 	Secret Secret `json:"secret"`
 }
 
-// Circuit says when a receiver is left alone that takes nothing: after so many
-// keys in a row that failed. It is then tried again after a wait that grows.
+// Circuit configures the circuit breaker. After Failures consecutive event keys fail, the receiver is probed with
+// exponential backoff.
 type Circuit struct {
-	// Failures is 0 for DefaultFailures.
+	// Failures defaults to DefaultFailures.
 	Failures int `json:"failures,omitempty"`
-	// Open is the longest such wait; 0 is the relay's own, relay.max_backoff.
+	// Open is the maximum backoff. It defaults to relay.max_backoff.
 	Open Duration `json:"open,omitempty"`
 }
 
@@ -75,9 +73,9 @@ type Circuit struct {
 type NATS struct {
 	// Servers are URLs, nats://host:port or tls://host:port.
 	Servers []string `json:"servers"`
-	// Subject may hold {tenant} and {type}; DefaultSubject where empty.
+	// Subject may contain {tenant} and {type}. It defaults to DefaultSubject.
 	Subject string `json:"subject,omitempty"`
-	// User and Password, or Token, or a user's NKeySeed; or none.
+	// Set at most one of User with Password, Token, or NKeySeed.
 	User     string   `json:"user,omitempty"`
 	Password Secret   `json:"password,omitempty"`
 	Token    Secret   `json:"token,omitempty"`
@@ -86,34 +84,32 @@ type NATS struct {
 	TLS      TLS      `json:"tls,omitzero"`
 }
 
-// DefaultSubject is where NATS events go: coffer.TENANT.TYPE without "coffer."
-// in front of the type.
+// DefaultSubject is the default NATS subject. {type} is the event type without its "coffer." prefix.
 const DefaultSubject = "coffer.{tenant}.{type}"
 
-// Kafka produces records with the event's key as theirs.
+// Kafka produces one record per event, keyed by the event's key.
 type Kafka struct {
-	// Brokers are host:port, some of the cluster's.
+	// Brokers lists the seed brokers as host:port.
 	Brokers []string `json:"brokers"`
 	Topic   string   `json:"topic"`
-	// Mechanism of SASL: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, or empty for
-	// none.
+	// Mechanism is the SASL mechanism: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, or empty for none.
 	Mechanism string `json:"mechanism,omitempty"`
 	User      string `json:"user,omitempty"`
 	Password  Secret `json:"password,omitempty"`
-	// Plaintext speaks without TLS.
+	// Plaintext disables TLS.
 	Plaintext bool     `json:"plaintext,omitempty"`
 	Timeout   Duration `json:"timeout,omitempty"`
 	TLS       TLS      `json:"tls,omitzero"`
 }
 
-// TLS is how the receiver is known, and this side to it. Empty means the
-// machine's roots and no certificate of one's own.
+// TLS configures server verification and the client certificate. The zero value uses the system roots and no client
+// certificate.
 type TLS struct {
-	// CA are PEM certificates that take the place of the machine's roots.
+	// CA holds PEM certificates that replace the system roots.
 	CA string `json:"ca,omitempty"`
-	// Cert and Key are the client's, in PEM.
+	// Cert and Key are the client certificate and key, in PEM.
 	Cert string `json:"cert,omitempty"`
 	Key  Secret `json:"key,omitempty"`
-	// ServerName is expected in place of the host that was dialled.
+	// ServerName overrides the host name that the certificate is verified against.
 	ServerName string `json:"server_name,omitempty"`
 }

@@ -13,9 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// Validate returns all that is wrong with the configuration, joined, or nil.
+// Validate returns all errors in the configuration, joined, or nil.
 func (c *Config) Validate() error {
-	var f faults
+	var f fieldErrors
 	parts := map[Kind]bool{KindWebhook: c.Webhook != nil, KindNATS: c.NATS != nil, KindKafka: c.Kafka != nil}
 	if has, known := parts[c.Kind]; !known {
 		kind := string(c.Kind)
@@ -49,32 +49,32 @@ func (c *Config) Validate() error {
 	return errors.Join(f...)
 }
 
-// faults collects what is wrong, field by field.
-type faults []error
+// fieldErrors collects validation errors.
+type fieldErrors []error
 
-func (f *faults) add(field string, value any, allowed string) {
+func (f *fieldErrors) add(field string, value any, allowed string) {
 	*f = append(*f, fmt.Errorf("%s is %.80s (allowed: %s)", field, fmt.Sprint(value), allowed))
 }
 
-func (f *faults) text(field, s string, limit int, required bool) {
+func (f *fieldErrors) text(field, s string, limit int, required bool) {
 	if required && s == "" || len(s) > limit || strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r == 0x7f }) {
 		f.add(field, fmt.Sprintf("%.40q, %d bytes", s, len(s)), fmt.Sprintf("up to %d bytes without control characters", limit))
 	}
 }
 
-func (f *faults) between(field string, d Duration, least, most time.Duration) {
-	if v := time.Duration(d); v != 0 && (v < least || v > most) {
-		f.add(field, v, fmt.Sprintf("%s to %s", least, most))
+func (f *fieldErrors) between(field string, d Duration, lo, hi time.Duration) {
+	if v := time.Duration(d); v != 0 && (v < lo || v > hi) {
+		f.add(field, v, fmt.Sprintf("%s to %s", lo, hi))
 	}
 }
 
-func (f *faults) count(field string, n, most int) {
-	if n < 0 || n > most {
-		f.add(field, n, fmt.Sprintf("1 to %d, 0 for the default", most))
+func (f *fieldErrors) count(field string, n, hi int) {
+	if n < 0 || n > hi {
+		f.add(field, n, fmt.Sprintf("1 to %d, 0 for the default", hi))
 	}
 }
 
-func (w *Webhook) check(f *faults) {
+func (w *Webhook) check(f *fieldErrors) {
 	u, err := url.Parse(w.URL)
 	switch {
 	case err != nil || len(w.URL) > MaxURL || u.Host == "" || u.User != nil || u.Fragment != "":
@@ -102,7 +102,7 @@ func (w *Webhook) check(f *faults) {
 	w.TLS.check("webhook.tls", f)
 }
 
-func (n *NATS) check(f *faults) {
+func (n *NATS) check(f *fieldErrors) {
 	f.servers("nats.servers", n.Servers, func(s string) bool {
 		u, err := url.Parse(s)
 		return err == nil && (u.Scheme == "nats" || u.Scheme == "tls") && u.Host != "" && u.User == nil
@@ -113,20 +113,20 @@ func (n *NATS) check(f *faults) {
 		f.add("nats.subject", fmt.Sprintf("%q", n.Subject), "parts joined by dots, with {tenant} and {type} alone in braces")
 	}
 	f.text("nats.user", n.User, MaxText, n.Password != "")
-	ways := 0
-	for _, there := range []bool{n.User != "", n.Token != "", n.NKeySeed != ""} {
-		if there {
-			ways++
+	authMethods := 0
+	for _, isSet := range []bool{n.User != "", n.Token != "", n.NKeySeed != ""} {
+		if isSet {
+			authMethods++
 		}
 	}
-	if ways > 1 {
+	if authMethods > 1 {
 		f.add("nats", "user, token and nkey_seed at once", "one of the three, or none")
 	}
 	f.between("nats.timeout", n.Timeout, MinTimeout, MaxTimeout)
 	n.TLS.check("nats.tls", f)
 }
 
-func (k *Kafka) check(f *faults) {
+func (k *Kafka) check(f *fieldErrors) {
 	f.servers("kafka.brokers", k.Brokers, func(s string) bool { return strings.Contains(s, ":") && !strings.Contains(s, "/") }, "host:port")
 	f.text("kafka.topic", k.Topic, 249, true)
 	if strings.Trim(k.Topic, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") != "" || k.Topic == "." || k.Topic == ".." {
@@ -140,7 +140,7 @@ func (k *Kafka) check(f *faults) {
 	k.TLS.check("kafka.tls", f)
 }
 
-func (f *faults) servers(field string, list []string, ok func(string) bool, allowed string) {
+func (f *fieldErrors) servers(field string, list []string, ok func(string) bool, allowed string) {
 	if len(list) == 0 || len(list) > MaxServers {
 		f.add(field, fmt.Sprintf("%d", len(list)), fmt.Sprintf("1 to %d", MaxServers))
 	}
@@ -151,21 +151,21 @@ func (f *faults) servers(field string, list []string, ok func(string) bool, allo
 	}
 }
 
-func (t *TLS) check(field string, f *faults) {
+func (t *TLS) check(field string, f *fieldErrors) {
 	if len(t.CA) > MaxPEM || len(t.Cert) > MaxPEM {
 		f.add(field, fmt.Sprintf("%d and %d bytes", len(t.CA), len(t.Cert)), fmt.Sprintf("certificates of up to %d bytes", MaxPEM))
 		return
 	}
 	f.text(field+".server_name", t.ServerName, MaxText, false)
 	if t.Key == Hidden {
-		return // said elsewhere
+		return // Validate reports the placeholder
 	}
 	if _, err := t.config(); err != nil {
 		*f = append(*f, fmt.Errorf("%s: %w", field, err))
 	}
 }
 
-// config is what the standard library takes.
+// config converts t to a tls.Config.
 func (t *TLS) config() (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: t.ServerName}
 	if t.CA != "" {

@@ -11,26 +11,26 @@ import (
 	"github.com/coffer-ledger/coffer/internal/redact"
 )
 
-// Duration is a time.Duration that is text in JSON, such as "10s".
+// Duration is a time.Duration that is encoded in JSON as a string, such as "10s".
 type Duration time.Duration
 
-// MarshalText writes 1m30s.
+// MarshalText implements encoding.TextMarshaler.
 func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
 
-// UnmarshalText reads 1m30s.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (d *Duration) UnmarshalText(b []byte) error {
 	v, err := time.ParseDuration(string(b))
 	*d = Duration(v)
 	return err
 }
 
-// Hidden stands in for a secret that is not shown.
+// Hidden is the placeholder for a redacted secret.
 const Hidden = "***"
 
-// Secret prints as Hidden. Only Config.Encode writes it out.
+// Secret is a string that prints as Hidden. Only Config.Encode reveals it.
 type Secret string
 
-// String is Hidden, or empty where there is none.
+// String returns Hidden, or "" if s is empty.
 func (s Secret) String() string {
 	if s == "" {
 		return ""
@@ -38,14 +38,13 @@ func (s Secret) String() string {
 	return Hidden
 }
 
-// GoString is String.
+// GoString redacts s like String.
 func (s Secret) GoString() string { return s.String() }
 
-// MarshalText is String: what is encoded for people has no secrets.
+// MarshalText redacts s like String.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// secrets lists all places of secrets, each with a name that stays the same when
-// keys are reordered.
+// secrets returns pointers to all secrets, by names that are stable when keys are reordered.
 func (c *Config) secrets() map[string]*Secret {
 	m := map[string]*Secret{}
 	if w := c.Webhook; w != nil {
@@ -63,14 +62,13 @@ func (c *Config) secrets() map[string]*Secret {
 	return m
 }
 
-// stored is a Config and the secrets that its JSON hides.
+// stored is a Config plus the secrets that its JSON redacts.
 type stored struct {
 	Config  *Config           `json:"config"`
 	Secrets map[string]string `json:"secrets,omitempty"`
 }
 
-// Encode is the stored form, with the secrets. json.Marshal of a Config is the
-// form to show, without them.
+// Encode returns the stored form, including secrets. Use json.Marshal for the redacted form.
 func (c *Config) Encode() ([]byte, error) {
 	s := stored{Config: c, Secrets: map[string]string{}}
 	for name, secret := range c.secrets() {
@@ -81,10 +79,10 @@ func (c *Config) Encode() ([]byte, error) {
 	return json.Marshal(s)
 }
 
-// Decode reads what Encode wrote.
+// Decode parses the output of Encode.
 func Decode(b []byte) (Config, error) {
 	s := stored{Config: &Config{}}
-	if err := strict(b, &s); err != nil {
+	if err := decodeStrict(b, &s); err != nil {
 		return Config{}, fmt.Errorf("decode sink configuration: %w", err)
 	}
 	for name, secret := range s.Config.secrets() {
@@ -93,11 +91,11 @@ func Decode(b []byte) (Config, error) {
 	return *s.Config, nil
 }
 
-// ParseConfig reads a Config as a person writes it: unknown members are errors, and
-// the kind may be left out where the settings tell it. It does not validate.
+// ParseConfig parses a user-written Config without validating it. Unknown fields are errors, and an omitted kind is
+// inferred from the settings.
 func ParseConfig(b []byte) (Config, error) {
 	var c Config
-	if err := strict(b, &c); err != nil {
+	if err := decodeStrict(b, &c); err != nil {
 		return Config{}, fmt.Errorf("read sink configuration: %w", err)
 	}
 	switch {
@@ -112,41 +110,40 @@ func ParseConfig(b []byte) (Config, error) {
 	return c, nil
 }
 
-func strict(b []byte, v any) error {
+func decodeStrict(b []byte, v any) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	if err := d.Decode(v); err != nil {
 		return err
 	}
 	if d.More() {
-		return errors.New("there is more after the end")
+		return errors.New("unexpected data after the JSON value")
 	}
 	return nil
 }
 
-// KeepSecrets gives c the secrets of old where it has Hidden: so that a
-// configuration that was shown can be changed and sent back. What is told to the
-// receiver itself must be given again when the receiver changes, or the way to it:
-// whoever may change a sink does not learn its password so.
+// KeepSecrets replaces Hidden placeholders in c with the secrets of old, so that a redacted configuration can be
+// edited and sent back. Secrets that are sent to the receiver must be supplied again if the receiver or its transport
+// security changes. Otherwise anyone who can edit a sink could capture its password.
 func (c *Config) KeepSecrets(old *Config) {
-	had := old.secrets()
-	if w, o := c.Webhook, old.Webhook; w != nil && o != nil && w.TLS.same(&o.TLS) {
+	oldSecrets := old.secrets()
+	if w, o := c.Webhook, old.Webhook; w != nil && o != nil && w.TLS.sameTrust(&o.TLS) {
 		w.URL = redact.Restore(w.URL, o.URL)
 	}
-	if c.NATS != nil && old.NATS != nil && !(slices.Equal(c.NATS.Servers, old.NATS.Servers) && c.NATS.TLS.same(&old.NATS.TLS)) {
-		delete(had, "nats.password")
-		delete(had, "nats.token")
+	if c.NATS != nil && old.NATS != nil && !(slices.Equal(c.NATS.Servers, old.NATS.Servers) && c.NATS.TLS.sameTrust(&old.NATS.TLS)) {
+		delete(oldSecrets, "nats.password")
+		delete(oldSecrets, "nats.token")
 	}
 	if k, o := c.Kafka, old.Kafka; k != nil && o != nil &&
-		!(slices.Equal(k.Brokers, o.Brokers) && k.Plaintext == o.Plaintext && k.Mechanism == o.Mechanism && k.TLS.same(&o.TLS)) {
-		delete(had, "kafka.password")
+		!(slices.Equal(k.Brokers, o.Brokers) && k.Plaintext == o.Plaintext && k.Mechanism == o.Mechanism && k.TLS.sameTrust(&o.TLS)) {
+		delete(oldSecrets, "kafka.password")
 	}
 	for name, secret := range c.secrets() {
-		if o := had[name]; *secret == Hidden && o != nil {
+		if o := oldSecrets[name]; *secret == Hidden && o != nil {
 			*secret = *o
 		}
 	}
 }
 
-// same reports whether both trust the same receivers.
-func (t *TLS) same(o *TLS) bool { return t.CA == o.CA && t.ServerName == o.ServerName }
+// sameTrust reports whether t and o trust the same servers.
+func (t *TLS) sameTrust(o *TLS) bool { return t.CA == o.CA && t.ServerName == o.ServerName }

@@ -38,7 +38,7 @@ func TestConfigCodec(t *testing.T) {
 			t.Errorf("%s came back as %+v, %v", b, back, err)
 		}
 
-		// What is shown has no secret in it, and can be sent back.
+		// The displayed form contains no secret, and can be sent back.
 		shown, err := json.Marshal(c)
 		if err != nil {
 			t.Fatal(err)
@@ -69,8 +69,7 @@ func TestConfigCodec(t *testing.T) {
 	}
 }
 
-// A password that is not shown is not told to another server, nor told it in
-// another way.
+// A redacted password is never sent to a different server, or with different transport security.
 func TestSecretsStayWithTheirServer(t *testing.T) {
 	all := fullConfigs()
 	for i, c := range []struct {
@@ -108,9 +107,9 @@ func TestSecretsStayWithTheirServer(t *testing.T) {
 func TestConfigFaults(t *testing.T) {
 	long := strings.Repeat("x", 5000)
 	for _, c := range []struct {
-		change func(*Config)
-		kind   int
-		want   []string
+		change      func(*Config)
+		contentType int
+		want        []string
 	}{
 		{func(c *Config) { c.Kind = "smtp" }, 0, []string{"kind is smtp", "webhook is there"}},
 		{func(c *Config) { c.Kind = "" }, 0, []string{"kind is missing (allowed: webhook, nats, kafka)"}},
@@ -140,7 +139,7 @@ func TestConfigFaults(t *testing.T) {
 		{func(c *Config) { c.Kafka.User = "" }, 3, []string{"kafka.user"}},
 		{func(c *Config) { c.Kafka.Brokers = make([]string, MaxServers+1) }, 3, []string{"kafka.brokers is 17 (allowed: 1 to 16)"}},
 	} {
-		cfg := fullConfigs()[c.kind]
+		cfg := fullConfigs()[c.contentType]
 		c.change(&cfg)
 		err := cfg.Validate()
 		if err == nil {

@@ -1,21 +1,14 @@
-// Package sink delivers events to other systems: webhooks, NATS JetStream and
-// Kafka. A sink is configured at run time; its [Config] is stored with the
-// tenant's data. It imports ledger/event and rpc/receiver, which has the other
-// end of the webhooks.
+// Package sink delivers events to webhooks, NATS JetStream and Kafka. Sinks are configured at run time, and each
+// [Config] is stored with the tenant's data. Package rpc/receiver implements the receiving side of webhooks.
 //
-//	relay ── Deliver(event) ──▶ sink ──▶ receiver
-//	   ▲                         │
-//	   └───────── error ─────────┘  nil: it has it · *Refused: never will · else: try again
+// A sink sends one event and returns the outcome: nil if delivered, *Refused if permanently rejected, and any other
+// error to request a retry. The relay handles ordering, retries, parking and backoff uniformly for all sinks. A
+// response can be lost, so an event may arrive twice.
 //
-// A sink sends one event and says what became of it. Order, trying again, parking,
-// and leaving a receiver alone that takes nothing are the relay's, so that they are
-// the same for all sinks. What was sent may arrive twice: its answer can be lost.
+//	         event format                       acknowledged by       deduplicated by
+//	webhook  signed POST, structured JSON       2xx                   webhook-id
+//	nats     message, binary mode, ce- headers  the stream's ack      Nats-Msg-Id, in the server
+//	kafka    record, binary mode, ce_ headers   all in-sync replicas  ce_id; the broker drops producer retries
 //
-//	         an event is                          has it when                      known by
-//	webhook  a signed POST, JSON format           2xx                              webhook-id
-//	nats     a message, binary mode, ce- headers  the stream's ack                 Nats-Msg-Id, which the server knows again
-//	kafka    a record, binary mode, ce_ headers   all in-sync replicas wrote it    ce_id; repeats of one sending are dropped
-//
-// A tenant's configuration says where the node connects to. So connections go to
-// public addresses alone, unless the node's own configuration allows more.
+// Tenants choose the destinations, so only public addresses are dialed unless the node's configuration allows others.
 package sink

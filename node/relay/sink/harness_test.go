@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// story makes the events of some reservations, n of each, one of each in turn.
+// story returns n events for each of the given number of reservations, interleaved.
 func story(keys, n int) []*event.Event {
 	var out []*event.Event
 	for seq := 1; seq <= n; seq++ {
@@ -45,10 +45,10 @@ func story(keys, n int) []*event.Event {
 	return out
 }
 
-// inbox is what a receiver has seen, by key.
+// inbox records the received events by key.
 type inbox struct {
 	mu    sync.Mutex
-	seen  map[string][]uint64 // sequences in the order of arrival, without repeats
+	seen  map[string][]uint64 // sequence numbers in arrival order, without duplicates
 	ids   map[string]int
 	total int
 }
@@ -65,7 +65,7 @@ func (in *inbox) add(e *event.Event) {
 	}
 }
 
-// check wants every event, those of each key in order.
+// check requires that every event arrived, in order per key.
 func (in *inbox) check(t *testing.T, events []*event.Event) {
 	t.Helper()
 	in.mu.Lock()
@@ -84,12 +84,10 @@ func (in *inbox) check(t *testing.T, events []*event.Event) {
 	}
 }
 
-// errHeld is the error of an event that deliver did not send, because one before
-// it, of the same key, failed.
+// errHeld marks an event that deliver skipped because an earlier event of its key failed.
 var errHeld = errors.New("held")
 
-// deliver sends events as a relay does: those of a key one after the other, up to
-// one that fails, and different keys at once.
+// deliver sends events like a relay: keys concurrently, and each key's events in order until one fails.
 func deliver(ctx context.Context, s Sink, events []*event.Event) []error {
 	errs := make([]error, len(events))
 	keys := map[string][]int{}
@@ -115,8 +113,7 @@ func deliver(ctx context.Context, s Sink, events []*event.Event) []error {
 	return errs
 }
 
-// relay delivers until every event was taken or refused. It gives the refused ones,
-// whose keys are done with.
+// relay retries until every event is delivered or rejected, and returns the rejected ones. A rejection stops its key.
 func relay(t *testing.T, s Sink, events []*event.Event) (refused []*event.Event) {
 	t.Helper()
 	for round := 0; len(events) > 0; round++ {
@@ -161,7 +158,7 @@ func errorsOf(errs []error) string {
 	return strings.Join(out, " ")
 }
 
-// hook opens a webhook to a handler. What it gives ends both.
+// hook opens a webhook to h. The returned function closes both.
 func hook(t *testing.T, h http.Handler, change func(*Webhook)) (Sink, func()) {
 	t.Helper()
 	srv := sinktest.Serve(h)
@@ -192,5 +189,5 @@ func verifier(t *testing.T) *receiver.Verifier {
 	return v
 }
 
-// quiet keeps what a server says of failed handshakes out of the output.
+// quiet discards a server's logs of failed handshakes.
 var quiet = log.New(io.Discard, "", 0)

@@ -18,29 +18,26 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 )
 
-// KafkaHeaderPrefix begins the names of the headers that carry attributes over
-// Kafka.
+// KafkaHeaderPrefix is the prefix of Kafka headers that carry CloudEvents attributes.
 const KafkaHeaderPrefix = "ce_"
 
-// metadataMinAge is how soon after one look the client may look again for who
-// leads the partitions.
+// metadataMinAge is the minimum time between refreshes of partition metadata.
 const metadataMinAge = 500 * time.Millisecond
 
-// kafka produces to one topic, idempotently, as CloudEvents in the binary mode of
-// the Kafka binding. The record's key is the event's, so that a key's events are
-// in one partition of the topic, in order.
+// kafka is an idempotent producer of CloudEvents in the binary mode of the Kafka binding. Records use the event's
+// key, so each key's events stay ordered in one topic partition.
 type kafka struct {
 	topic  string
 	client *kgo.Client
-	// room has maxPending units. A record that takes more of them is sent in a smaller batch.
-	room *semaphore.Weighted
+	// capacity has maxPending units. A record that acquires more units is sent in a smaller batch.
+	capacity *semaphore.Weighted
 }
 
-// batchShrink is the factor by which the batch of a refused record shrinks from one try to the next.
+// batchShrink is the factor by which a rejected record's batch shrinks on each attempt.
 const batchShrink = 16
 
 func newKafka(k *Kafka, d Deps) (*kafka, error) {
-	timeout := or(k.Timeout, DefaultTimeout)
+	timeout := durationOr(k.Timeout, DefaultTimeout)
 	dial := d.dialer()
 	if !k.Plaintext {
 		c, err := k.TLS.config()
@@ -53,8 +50,7 @@ func newKafka(k *Kafka, d Deps) (*kafka, error) {
 		kgo.SeedBrokers(k.Brokers...), kgo.ClientID(natsClient), kgo.Dialer(dial), kgo.DefaultProduceTopic(k.Topic),
 		kgo.RequiredAcks(kgo.AllISRAcks()), kgo.RecordDeliveryTimeout(timeout), kgo.ProduceRequestTimeout(timeout), kgo.RetryTimeout(timeout),
 		kgo.MetadataMinAge(metadataMinAge),
-		// A record whose answer is lost is given up when the time is over, and
-		// sent again later: a duplicate, which has the same id.
+		// If an ack is lost, give up at the timeout. The relay then sends a duplicate with the same id.
 		kgo.AllowIdempotentProduceCancellation(),
 	}
 	switch user, pass := k.User, string(k.Password); k.Mechanism {
@@ -69,7 +65,7 @@ func newKafka(k *Kafka, d Deps) (*kafka, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
-	return &kafka{topic: k.Topic, client: client, room: semaphore.NewWeighted(maxPending)}, nil
+	return &kafka{topic: k.Topic, client: client, capacity: semaphore.NewWeighted(maxPending)}, nil
 }
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -95,9 +91,8 @@ func overTLS(dial dialFunc, c *tls.Config) dialFunc {
 	}
 }
 
-// Deliver waits for the record's ack. The client sends the records of calls that
-// come at the same time in one batch, and the broker refuses a batch as a whole. So a refused record
-// is sent again in ever smaller batches, and counts as refused only when it was sent alone.
+// Deliver waits for the record's ack. The client batches concurrent records, and the broker rejects a batch as a
+// whole. A rejected record is therefore retried in smaller batches, and counts as rejected only when sent alone.
 func (k *kafka) Deliver(ctx context.Context, e *event.Event) error {
 	for units := int64(1); ; units = min(units*batchShrink, maxPending) {
 		err := k.produce(ctx, e, units)
@@ -107,20 +102,20 @@ func (k *kafka) Deliver(ctx context.Context, e *event.Event) error {
 	}
 }
 
-// produce sends one record while it holds units of the room.
+// produce sends one record while holding the given units of capacity.
 func (k *kafka) produce(ctx context.Context, e *event.Event, units int64) error {
 	r, err := record(e)
 	if err != nil {
 		return err
 	}
-	if err := k.room.Acquire(ctx, units); err != nil {
+	if err := k.capacity.Acquire(ctx, units); err != nil {
 		return kafkaError(err)
 	}
-	defer k.room.Release(units)
+	defer k.capacity.Release(units)
 	return kafkaError(k.client.ProduceSync(ctx, r).FirstErr())
 }
 
-// Limits are those of the client's buffer.
+// Limits returns the size of the client's buffer.
 func (*kafka) Limits() Limits { return Limits{AtOnce: maxPending} }
 
 func kafkaError(err error) error {
@@ -128,7 +123,7 @@ func kafkaError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge), errors.Is(err, kerr.InvalidRecord):
-		return &Refused{Reason: cut(err.Error())}
+		return &Refused{Reason: quoteReason(err.Error())}
 	default:
 		return &Trouble{Err: fmt.Errorf("kafka: produce: %w", err)}
 	}
@@ -147,8 +142,7 @@ func record(e *event.Event) (*kgo.Record, error) {
 	return r, nil
 }
 
-// Ping asks the cluster about the topic. It produces nothing: the topic would
-// keep it for its consumers.
+// Ping requests the topic's metadata. It produces no record, since consumers would receive it.
 func (k *kafka) Ping(ctx context.Context) error {
 	req := kmsg.NewPtrMetadataRequest()
 	t := kmsg.NewMetadataRequestTopic()

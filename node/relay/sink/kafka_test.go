@@ -43,7 +43,7 @@ func openKafka(t testing.TB, c *kfake.Cluster, change func(*Kafka)) Sink {
 	return s
 }
 
-// consume reads n records, of all partitions, and checks each.
+// consume reads and checks n records from all partitions.
 func consume(t *testing.T, c *kfake.Cluster, n int) *inbox {
 	t.Helper()
 	total := 0
@@ -89,8 +89,7 @@ func TestKafka(t *testing.T) {
 		t.Error(err)
 	}
 	events := story(20, 10)
-	// Answers that are lost after the record was taken: the client sends it
-	// again, and the broker knows it.
+	// Acks are lost after the record is written. The client retries, and the broker deduplicates.
 	lost := c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.RequestTimedOut, Count: 5})
 	relay(t, s, events)
 	if lost.Hits() != 5 {
@@ -117,13 +116,12 @@ func TestKafkaRefuses(t *testing.T) {
 	consume(t, c, 3).check(t, events)
 }
 
-// The broker's limit is on batches. Of 300 records sent at once, only the one that is too large by
-// itself is refused.
+// The broker's size limit applies to batches. Of 300 concurrent records, only the oversized one is rejected.
 func TestKafkaBatchTooLarge(t *testing.T) {
 	t.Parallel()
 	c := kafkaCluster(t, kfake.BrokerConfigs(map[string]string{"message.max.bytes": "4096"}))
 	events := story(300, 1)
-	noise := make([]byte, 8<<10) // it must not compress
+	noise := make([]byte, 8<<10) // incompressible data
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(noise)
 	events[7].Entry.Cause = hex.EncodeToString(noise)
 	for i, err := range deliver(t.Context(), openKafka(t, c, nil), events) {
@@ -134,12 +132,10 @@ func TestKafkaBatchTooLarge(t *testing.T) {
 	consume(t, c, 299).check(t, slices.Delete(events, 7, 8))
 }
 
-// The brokers take nothing for a while: the key's later events are held, and all
-// arrives once, in order, when they do.
+// During a broker outage a key's later events are held back. Afterwards all arrive once, in order.
 func TestKafkaDown(t *testing.T) {
 	c := kafkaCluster(t)
-	// Long enough that what comes after the outage is answered in time on a slow
-	// machine: what is not comes twice.
+	// Use a long timeout: on a slow machine, a timeout after the outage would cause a duplicate.
 	s := openKafka(t, c, func(k *Kafka) { k.Timeout = Duration(5 * time.Second) })
 	down := c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.NotEnoughReplicas, Count: -1})
 	events := story(4, 3)
@@ -158,8 +154,8 @@ func TestKafkaTopicAndLogin(t *testing.T) {
 	if err := openKafka(t, c, login).Ping(t.Context()); err != nil {
 		t.Error(err)
 	}
-	patient := openKafka(t, c, func(k *Kafka) { login(k); k.Topic = "another" })
-	if err := patient.Ping(t.Context()); err == nil || !strings.Contains(err.Error(), "topic another: UNKNOWN_TOPIC_OR_PARTITION") {
+	slowContext := openKafka(t, c, func(k *Kafka) { login(k); k.Topic = "another" })
+	if err := slowContext.Ping(t.Context()); err == nil || !strings.Contains(err.Error(), "topic another: UNKNOWN_TOPIC_OR_PARTITION") {
 		t.Error(err)
 	}
 	other := openKafka(t, c, func(k *Kafka) { login(k); k.Topic = "another"; k.Timeout = Duration(time.Second) })

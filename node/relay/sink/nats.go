@@ -21,7 +21,7 @@ import (
 const (
 	natsClient    = "coffer"
 	reconnectWait = time.Second
-	// maxPending bounds the messages that wait for their acks, also Kafka's.
+	// maxPending limits unacknowledged messages, for both NATS and Kafka.
 	maxPending = 4096
 )
 
@@ -35,28 +35,27 @@ type natsSink struct {
 	timeout time.Duration
 	options []nats.Option
 
-	// alive ends with Close.
-	alive context.Context
-	end   context.CancelFunc
+	// Close cancels ctx.
+	ctx    context.Context
+	cancel context.CancelFunc
 
 	mu      sync.Mutex
 	conn    *nats.Conn
 	js      jetstream.JetStream
-	attempt *attempt // to connect, while one is under way
+	attempt *attempt // connection attempt in progress, if any
 }
 
 func newNATS(n *NATS, d Deps) (*natsSink, error) {
-	s := &natsSink{servers: strings.Join(n.Servers, ","), subject: n.Subject, tenant: cmp.Or(d.Tenant, "ping"), timeout: or(n.Timeout, DefaultTimeout)}
+	s := &natsSink{servers: strings.Join(n.Servers, ","), subject: n.Subject, tenant: cmp.Or(d.Tenant, "ping"), timeout: durationOr(n.Timeout, DefaultTimeout)}
 	if s.subject == "" {
 		s.subject = DefaultSubject
 	}
-	s.alive, s.end = context.WithCancel(context.Background())
+	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.options = []nats.Option{
 		nats.Name(natsClient), nats.Timeout(min(s.timeout, dialTimeout)), nats.MaxReconnects(-1), nats.ReconnectWait(reconnectWait),
-		// Nothing is kept for when the server is back: it would be sent after
-		// this side had said that it was not.
+		// Disable the reconnect buffer, which would send messages that were already reported as failed.
 		nats.ReconnectBufSize(-1),
-		nats.SetCustomDialer(natsDialer{s.alive, d.dialer()}), nats.SkipHostLookup(), // the dialer does, in time
+		nats.SetCustomDialer(natsDialer{s.ctx, d.dialer()}), nats.SkipHostLookup(), // the dialer resolves names, with a timeout
 	}
 	switch {
 	case n.User != "":
@@ -84,20 +83,20 @@ func newNATS(n *NATS, d Deps) (*natsSink, error) {
 	return s, nil
 }
 
-// natsDialer is the node's dialer in the form that the client takes.
+// natsDialer adapts the node's dialer to nats.CustomDialer.
 type natsDialer struct {
-	alive context.Context
-	dial  func(ctx context.Context, network, address string) (net.Conn, error)
+	ctx  context.Context
+	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Dial connects within dialTimeout.
 func (d natsDialer) Dial(network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(d.alive, dialTimeout)
+	ctx, cancel := context.WithTimeout(d.ctx, dialTimeout)
 	defer cancel()
 	return d.dial(ctx, network, address)
 }
 
-// attempt is one try to connect. What came of it can be read once done is closed.
+// attempt is one connection attempt. Its result is valid once done is closed.
 type attempt struct {
 	done chan struct{}
 	js   jetstream.JetStream
@@ -106,13 +105,13 @@ type attempt struct {
 
 var errClosed = errors.New("nats: the sink is closed")
 
-// stream connects where there is no connection yet, and waits for that no longer
-// than ctx. Once there is one, the client connects again by itself.
+// stream returns the JetStream client, connecting on first use and waiting until ctx is done. The client then
+// reconnects automatically.
 func (s *natsSink) stream(ctx context.Context) (jetstream.JetStream, error) {
 	s.mu.Lock()
-	if s.alive.Err() != nil || s.js != nil {
+	if s.ctx.Err() != nil || s.js != nil {
 		defer s.mu.Unlock()
-		if s.alive.Err() != nil {
+		if s.ctx.Err() != nil {
 			return nil, errClosed
 		}
 		return s.js, nil
@@ -142,7 +141,7 @@ func (s *natsSink) connect(a *attempt) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.attempt = nil
-	if err == nil && s.alive.Err() != nil {
+	if err == nil && s.ctx.Err() != nil {
 		err = errClosed
 	}
 	if err != nil {
@@ -181,7 +180,7 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 	}
 }
 
-// Limits are those of the client.
+// Limits returns the client's limit on unacknowledged messages.
 func (*natsSink) Limits() Limits { return Limits{AtOnce: maxPending} }
 
 func natsError(err error, subject string) error {
@@ -191,7 +190,7 @@ func natsError(err error, subject string) error {
 		return nil
 	case errors.Is(err, nats.ErrMaxPayload),
 		errors.As(err, &api) && api.APIError() != nil && api.APIError().ErrorCode == jetstream.JSErrCodeStreamMessageExceedsMaximum:
-		return &Refused{Reason: cut(err.Error())}
+		return &Refused{Reason: quoteReason(err.Error())}
 	case errors.Is(err, jetstream.ErrNoStreamResponse), errors.Is(err, nats.ErrNoResponders):
 		return &Trouble{Err: noStream(subject, err)}
 	default:
@@ -199,8 +198,8 @@ func natsError(err error, subject string) error {
 	}
 }
 
-// noStream is the error of a subject that no stream takes. A sink makes none:
-// how long events are kept there is for their owner to say.
+// noStream returns the error for a subject without a stream. Sinks never create streams, because retention is the
+// owner's decision.
 func noStream(subject string, err error) error {
 	return fmt.Errorf("nats: no stream takes the subject %s; make one, or correct nats.subject: %w", subject, err)
 }
@@ -232,8 +231,8 @@ func msgID(ctx context.Context, e *event.Event) string {
 	return id
 }
 
-// HeaderPrefix begins the names of the headers that carry attributes over NATS.
-// Their values are percent-encoded as in the HTTP binding.
+// HeaderPrefix is the prefix of NATS headers that carry CloudEvents attributes. Values are percent-encoded as in the
+// HTTP binding.
 const HeaderPrefix = "ce-"
 
 func escapeHeader(s string) string {
@@ -249,14 +248,14 @@ func escapeHeader(s string) string {
 	return b.String()
 }
 
-// subjectOf fills a template. A tenant is one token, whatever its name.
+// subjectOf expands a subject template. It escapes the tenant into a single token.
 func subjectOf(template, tenant, typ string) string {
 	token := strings.NewReplacer(".", "%2E", "*", "%2A").Replace(url.PathEscape(tenant))
 	return strings.NewReplacer("{tenant}", token, "{type}", strings.TrimPrefix(typ, "coffer.")).Replace(template)
 }
 
-// Ping connects and looks for a stream that has the tenant's subjects, by that
-// of a ping. It publishes nothing: a stream would keep it for its consumers.
+// Ping connects and checks that a stream covers the tenant's ping subject. It publishes nothing, since consumers
+// would receive it.
 func (s *natsSink) Ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
@@ -278,7 +277,7 @@ func (s *natsSink) Ping(ctx context.Context) error {
 func (s *natsSink) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.end()
+	s.cancel()
 	if s.conn != nil {
 		s.conn.Close()
 	}

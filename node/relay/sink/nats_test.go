@@ -17,8 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 )
 
-// natsServer runs a real server with JetStream in this process, at a port of its
-// own or the one it had.
+// natsServer runs an in-process JetStream server, on a new port or the given one.
 func natsServer(t testing.TB, dir string, port int) *server.Server {
 	t.Helper()
 	srv, err := server.NewServer(&server.Options{
@@ -35,8 +34,7 @@ func natsServer(t testing.TB, dir string, port int) *server.Server {
 	return srv
 }
 
-// loopback is an address of this machine whose ports nobody else uses: one that
-// a server gives up is free when it comes back.
+// loopback returns a loopback address that nothing else uses, so that a restarted server can reuse its port.
 func loopback() string {
 	const own = "127.83.71.6"
 	ln, err := net.Listen("tcp", own+":0")
@@ -47,9 +45,8 @@ func loopback() string {
 	return own
 }
 
-// patient is a context for calls to a server on a slow machine: those without a
-// deadline get five seconds from the NATS client.
-func patient(t testing.TB) context.Context {
+// slowContext returns a context with a long deadline. Without one, the NATS client times out after five seconds.
+func slowContext(t testing.TB) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
@@ -94,21 +91,21 @@ func openNATS(t testing.TB, srv *server.Server, change func(*NATS)) *natsSink {
 
 func streamOf(t testing.TB, s *natsSink, maxSize int32) jetstream.Stream {
 	t.Helper()
-	js, err := s.stream(patient(t))
+	js, err := s.stream(slowContext(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	st, err := js.CreateStream(patient(t), jetstream.StreamConfig{Name: "EVENTS", Subjects: []string{"coffer.>"}, MaxMsgSize: maxSize})
+	st, err := js.CreateStream(slowContext(t), jetstream.StreamConfig{Name: "EVENTS", Subjects: []string{"coffer.>"}, MaxMsgSize: maxSize})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return st
 }
 
-// read takes all that a stream has, as a consumer would.
+// read consumes a stream's messages.
 func read(t *testing.T, st jetstream.Stream, n uint64) *inbox {
 	t.Helper()
-	ctx := patient(t)
+	ctx := slowContext(t)
 	info, err := st.Info(ctx)
 	if err != nil || info.State.Msgs != n {
 		t.Fatalf("the stream has %d messages, want %d (%v)", info.State.Msgs, n, err)
@@ -158,11 +155,11 @@ func TestNATS(t *testing.T) {
 	relay(t, s, events)
 	read(t, st, 200).check(t, events)
 
-	// All of it once more: the server knows each.
+	// Send everything again; the server deduplicates.
 	relay(t, s, events)
 	read(t, st, 200).check(t, events)
 
-	// The server goes away and comes back; what it had taken is not there twice.
+	// The server restarts, and still stores no duplicates.
 	back := s.conn.StatusChanged(nats.CONNECTED)
 	gone := s.conn.StatusChanged(nats.RECONNECTING)
 	port := portOf(t, srv)

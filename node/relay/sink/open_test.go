@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay/sink/sinktest"
 )
 
-// A call that is out of time sends nothing and says so, in every driver.
+// With an expired context, every driver sends nothing and returns an error.
 func TestOutOfTime(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -41,8 +41,7 @@ func TestOutOfTime(t *testing.T) {
 	}
 }
 
-// A server that never answers the call: Deliver keeps to its time all the same,
-// and Close ends the attempt.
+// If the server never responds, Deliver still meets its deadline, and Close ends the connection attempt.
 func TestNATSConnectsInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dials := 0
@@ -59,7 +58,7 @@ func TestNATSConnectsInTime(t *testing.T) {
 		if errorsOf(errs) != "trouble held" || time.Since(start) != time.Second || !errors.Is(errs[0], context.DeadlineExceeded) {
 			t.Errorf("%v after %s", errs, time.Since(start))
 		}
-		// Two more calls wait for the same attempt, up to its end.
+		// Two more calls wait for the same attempt until it ends.
 		done := make(chan error, 2)
 		for range cap(done) {
 			go func() { done <- s.Ping(t.Context()) }()

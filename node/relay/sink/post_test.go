@@ -11,13 +11,12 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// What a service answers to a call is a yes, a certain no, or leaves it open. An answer that breaks
-// off leaves it open, too: its body is a part of it.
+// A call's outcome is success, a definite rejection, or unknown. A truncated body makes it unknown.
 func TestAnswersToCalls(t *testing.T) {
 	key, _ := receiver.ParseKey("k1", receiver.NewSecret())
 	for name, tc := range map[string]struct {
 		answer http.HandlerFunc
-		want   string // of the body, "no" or "open"
+		want   string // the body, "no" or "open"
 	}{
 		"done":                           {func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, " {} ") }, "{}"},
 		"refused":                        {status(http.StatusConflict), "no"},
@@ -33,8 +32,8 @@ func TestAnswersToCalls(t *testing.T) {
 			_, _ = io.WriteString(w, `{"ref":`)
 		}, "open"},
 		"without end": {func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, strings.Repeat("x", maxAnswer+1))
-		}, strings.Repeat("x", maxAnswer)},
+			_, _ = io.WriteString(w, strings.Repeat("x", maxResponseBytes+1))
+		}, strings.Repeat("x", maxResponseBytes)},
 	} {
 		srv := httptest.NewServer(tc.answer)
 		c := NewCaller(Deps{Private: true})

@@ -67,8 +67,8 @@ func (d Deps) dialThrough(ctx context.Context, proxy *url.URL, address string) (
 	return nil, fmt.Errorf("proxy %s: %w", proxy.Host, err)
 }
 
-// allowedTargets returns the addresses to ask a proxy for; there is at least one. Unless private addresses
-// are allowed, they are the host's public IP addresses, so the proxy connects to an address that was checked.
+// allowedTargets returns at least one address to request from a proxy. Unless private addresses are allowed, these
+// are the host's public IP addresses, so that the proxy connects only to a checked address.
 func (d Deps) allowedTargets(ctx context.Context, address string) (targets []string, err error) {
 	if d.Private {
 		return []string{address}, nil
@@ -87,7 +87,7 @@ func (d Deps) allowedTargets(ctx context.Context, address string) (targets []str
 	if err != nil {
 		return nil, err
 	}
-	addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return !public(a) })
+	addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return !isPublic(a) })
 	if len(addrs) == 0 {
 		return nil, errPrivate
 	}
@@ -126,8 +126,8 @@ func (d Deps) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Co
 	return conn, nil
 }
 
-// connect sends CONNECT and reads the response. A TLS server does not speak first, so nothing of the tunnel
-// is left in the buffer.
+// connect sends CONNECT and reads the response. A TLS server never sends first, so no tunnel data is left in the
+// buffer.
 func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target}, Host: target, Header: http.Header{"User-Agent": {userAgent}}}
 	if user != nil {
@@ -137,12 +137,12 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	if err := req.Write(conn); err != nil {
 		return err
 	}
-	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxAnswerHeaders)), req) //nolint:bodyclose // the body is the tunnel
+	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxResponseHeaderBytes)), req) //nolint:bodyclose // the body is the tunnel
 	if err != nil {
 		return err
 	}
 	if res.StatusCode/100 != 2 {
-		return errors.New("CONNECT " + target + " was answered with " + cut(strings.TrimSpace(res.Status)))
+		return errors.New("CONNECT " + target + " was answered with " + quoteReason(strings.TrimSpace(res.Status)))
 	}
 	return nil
 }

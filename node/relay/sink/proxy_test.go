@@ -19,8 +19,8 @@ import (
 	"testing"
 )
 
-// fakeProxy is a network in memory in which every address is a proxy. It answers CONNECT with a status
-// and then plays the receiver, with TLS. Nothing is resolved or dialed for real.
+// fakeProxy is an in-memory network in which every address is a proxy. It responds to CONNECT and then acts as the
+// TLS receiver. Nothing is really resolved or dialed.
 type fakeProxy struct {
 	tls    *tls.Config
 	status string
@@ -62,7 +62,7 @@ func (p *fakeProxy) dial(_ context.Context, _, address string) (net.Conn, error)
 
 func TestWebhookThroughAProxy(t *testing.T) {
 	t.Parallel()
-	certified := httptest.NewTLSServer(nil) // for its certificate, which is good for example.com
+	certified := httptest.NewTLSServer(nil) // only for its certificate, which is valid for example.com
 	certified.Close()
 	ca := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certified.Certificate().Raw}))
 	const toProxy, login = "dial proxy.internal:3128", " Basic dTpwdw=="

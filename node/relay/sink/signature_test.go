@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// verifying starts a receiver that knows one key and answers with the id that it verified.
+// verifying starts a receiver that knows one key and responds with the id that it verified.
 func verifying(t *testing.T, k Key) (url string, key receiver.Key) {
 	t.Helper()
 	key, err := receiver.ParseKey(k.ID, string(k.Secret))

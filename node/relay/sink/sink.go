@@ -12,20 +12,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 )
 
-// Sink hands events to one receiver. It is safe for concurrent use. It knows no
-// order: who calls it sends a key's next event once the one before it is there.
+// Sink delivers events to one receiver. It is safe for concurrent use. It does not order events: the caller must wait
+// for a delivery before sending the same key's next event.
 type Sink interface {
-	// Deliver sends one event, and returns nil once the receiver has it, as
-	// durably as its own rules say. A *Refused says that the receiver will not
-	// take this very event; any other error that it is to be sent again, not
-	// before RetryAfter. An event whose error is not nil may have arrived all the
-	// same. ctx bounds the call.
+	// Deliver sends one event and returns nil once the receiver has acknowledged it. A *Refused error permanently
+	// rejects this event. Any other error requests a retry, no sooner than RetryAfter. The event may have arrived
+	// despite an error.
 	Deliver(ctx context.Context, e *event.Event) error
-	// Limits is what the receiver can bear.
+	// Limits returns the receiver's concurrency and backoff limits.
 	Limits() Limits
-	// Ping checks that the receiver can be reached and lets this sink in.
+	// Ping checks that the receiver is reachable and accepts this sink's credentials.
 	Ping(ctx context.Context) error
-	// Close ends connections. It waits for no delivery.
+	// Close closes the connections without waiting for deliveries.
 	Close() error
 }
 
@@ -37,46 +35,42 @@ func WithScope(ctx context.Context, scope string) context.Context {
 	return context.WithValue(ctx, scopeKey{}, scope)
 }
 
-// ErrGone is wrapped in the Trouble of a receiver that wants no more events. The caller should stop sending.
+// ErrGone is wrapped in a Trouble when the receiver wants no more events. The caller should stop sending.
 var ErrGone = errors.New("the receiver is gone")
 
-// Limits is what a receiver can bear.
+// Limits holds a receiver's concurrency and backoff limits.
 type Limits struct {
-	// AtOnce is how many events may be in flight at once.
+	// AtOnce is the maximum number of events in flight.
 	AtOnce int
-	// Failures is how many keys fail in a row before the receiver itself is taken
-	// to be at fault; 0 means DefaultFailures.
+	// Failures is the number of consecutive failing keys after which the receiver counts as down. 0 means
+	// DefaultFailures.
 	Failures int
-	// Rest is the longest time that a failing receiver is then left alone; 0
-	// leaves it to the caller.
+	// Rest is the maximum backoff for a receiver that is down. 0 lets the caller choose.
 	Rest time.Duration
 }
 
-// Refused is the error of an event that its receiver will not take, however
-// often it is sent.
+// Refused is a permanent delivery error: the receiver rejects the event.
 type Refused struct {
-	// Reason is what the receiver said, cut to MaxReason bytes.
+	// Reason is the receiver's message, truncated to MaxReason bytes.
 	Reason string
 }
 
-// MaxReason bounds what is kept of a receiver's answer.
+// MaxReason is the maximum stored length of a receiver's message, in bytes.
 const MaxReason = 512
 
 func (r *Refused) Error() string { return "refused by the receiver: " + r.Reason }
 
-// Trouble is the error of an event that its receiver did not take now, and may
-// take later.
+// Trouble is a transient delivery error: a retry may succeed.
 type Trouble struct {
 	Err error
-	// After is how long the receiver asked to wait, 0 if it did not.
+	// After is the delay that the receiver requested, or 0.
 	After time.Duration
 }
 
 func (t *Trouble) Error() string { return t.Err.Error() }
 func (t *Trouble) Unwrap() error { return t.Err }
 
-// RetryAfter is how long an error asks to wait before the next try, 0 where it
-// does not say.
+// RetryAfter returns the retry delay that err requests, or 0.
 func RetryAfter(err error) time.Duration {
 	var t *Trouble
 	if errors.As(err, &t) {
@@ -85,20 +79,18 @@ func RetryAfter(err error) time.Duration {
 	return 0
 }
 
-// Deps is what a sink takes from the node.
+// Deps holds the dependencies that the node supplies to sinks.
 type Deps struct {
-	// Private allows webhooks to addresses that are not public: loopback,
-	// private and link-local ones. Whoever may configure a webhook could
-	// reach the node's own network through it.
+	// Private allows loopback, private and link-local addresses. It lets anyone who can configure a webhook reach the
+	// node's own network.
 	Private bool
-	// Source is that of pings, empty for event.DefaultSource.
+	// Source is the CloudEvents source of pings. It defaults to event.DefaultSource.
 	Source string
-	// Tenant is the one whose sink it is, which a NATS ping has in its subject as
-	// that tenant's events do.
+	// Tenant owns the sink. NATS pings use it in their subject, as events do.
 	Tenant string
-	// Now is the time that signatures and pings carry; nil: the machine's.
+	// Now returns the time for signatures and pings. It defaults to time.Now.
 	Now func() time.Time
-	// Dial replaces the network, for tests; nil: the network.
+	// Dial, if set, replaces the network in tests.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Proxy returns the proxy for an https request, or nil for a direct connection;
 	// http.ProxyFromEnvironment is such a function. If Proxy is nil, no proxy is used.

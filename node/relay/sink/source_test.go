@@ -18,8 +18,8 @@ import (
 
 const otherSource = "https://ledger.example.com/eu"
 
-// Two installations whose events have the same ids, into the same stream: the
-// server drops neither's, and their sources tell them apart.
+// Two installations publish events with the same ids to one stream. The server keeps both, and their sources
+// distinguish them.
 func TestNATSOfTwoInstallations(t *testing.T) {
 	srv := natsServer(t, t.TempDir(), server.RANDOM_PORT)
 	defer stop(srv)
@@ -31,17 +31,17 @@ func TestNATSOfTwoInstallations(t *testing.T) {
 	}
 	relay(t, s, ours)
 	relay(t, s, theirs)
-	relay(t, s, theirs) // again: dropped
-	info, err := st.Info(patient(t))
+	relay(t, s, theirs) // duplicates are dropped
+	info, err := st.Info(slowContext(t))
 	if err != nil || info.State.Msgs != 6 {
 		t.Fatalf("the stream has %+v, %v", info, err)
 	}
 	for seq := range uint64(6) {
-		m, err := st.GetMsg(patient(t), seq+1)
+		m, err := st.GetMsg(slowContext(t), seq+1)
 		if err != nil {
 			t.Fatal(err)
 		}
-		id, source := ours[seq%3].ID(), "/coffer/t.1%2520%25C3%25A4" // percent-encoded as all headers
+		id, source := ours[seq%3].ID(), "/coffer/t.1%2520%25C3%25A4" // percent-encoded like all headers
 		msgID := id
 		if seq >= 3 {
 			msgID, source = otherSource+"/"+id, otherSource+"/t.1%2520%25C3%25A4"
@@ -63,7 +63,7 @@ func TestKafkaSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer cl.Close()
-	f := cl.PollFetches(patient(t))
+	f := cl.PollFetches(slowContext(t))
 	if f.Err() != nil || f.NumRecords() != 1 {
 		t.Fatalf("%d records, %v", f.NumRecords(), f.Err())
 	}
@@ -90,7 +90,7 @@ func TestWebhookSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if err := s.Ping(patient(t)); err != nil {
+	if err := s.Ping(slowContext(t)); err != nil {
 		t.Error(err)
 	}
 	e := story(1, 1)

@@ -16,33 +16,33 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// Bounds of a receiver's answer.
+// Limits on a receiver's response.
 const (
-	maxAnswer        = 64 << 10
-	maxAnswerHeaders = 16 << 10
-	userAgent        = "coffer-webhook/1"
-	// MaxRetryAfter bounds how long a receiver may ask to be left alone.
+	maxResponseBytes       = 64 << 10
+	maxResponseHeaderBytes = 16 << 10
+	userAgent              = "coffer-webhook/1"
+	// MaxRetryAfter caps the delay that a receiver may request.
 	MaxRetryAfter = time.Hour
 )
 
-// PingType is the type of the event that a webhook is tested with. It has no
-// data, and a receiver that acknowledges types it does not know passes.
+// PingType is the event type used to test a webhook. It has no data, so any receiver that acknowledges unknown types
+// passes.
 const PingType = "coffer.sink.ping.v1"
 
-// webhook posts each event, as a CloudEvent in the JSON format, and signs it as
-// rpc/receiver describes. What an answer means:
+// webhook posts each event as a structured JSON CloudEvent, signed as described in rpc/receiver. Responses map to
+// outcomes as follows:
 //
-//	2xx                                   the receiver has the event
-//	401 403 404 405 407 408 421 425 426   trouble: the event is sent again later
-//	429, 3xx, 5xx, no answer
-//	410                                   trouble with ErrGone: the relay pauses the sink
-//	other 4xx                             the event is refused
+//	2xx                                   delivered
+//	401 403 404 405 407 408 421 425 426   Trouble: retried later
+//	429, 3xx, 5xx, no response            Trouble: retried later
+//	410                                   Trouble with ErrGone: the relay pauses the sink
+//	other 4xx                             Refused
 //
-// Redirects are not followed. Whether one event or the whole receiver is at fault
-// no answer can say: the relay sees it by what becomes of others.
+// Redirects are not followed. A status cannot show whether one event or the whole receiver is failing; the relay
+// infers that from other deliveries.
 type webhook struct {
 	url     string
-	source  string // of pings
+	source  string // CloudEvents source of pings
 	keys    []receiver.Key
 	timeout time.Duration
 	limits  Limits
@@ -63,7 +63,7 @@ func newWebhook(w *Webhook, d Deps) (*webhook, error) {
 		return nil, err
 	}
 	s := &webhook{
-		url: w.URL, source: cmp.Or(d.Source, event.DefaultSource), keys: keys, timeout: or(w.Timeout, DefaultTimeout),
+		url: w.URL, source: cmp.Or(d.Source, event.DefaultSource), keys: keys, timeout: durationOr(w.Timeout, DefaultTimeout),
 		limits: Limits{AtOnce: cmp.Or(w.Concurrency, DefaultConcurrency), Failures: w.Circuit.Failures, Rest: time.Duration(w.Circuit.Open)},
 		now:    d.Now,
 	}
@@ -87,18 +87,18 @@ func (s *webhook) Deliver(ctx context.Context, e *event.Event) error {
 	return a.err()
 }
 
-// Limits are the configured ones.
+// Limits returns the configured limits.
 func (s *webhook) Limits() Limits { return s.limits }
 
-// answer is what a receiver said.
-type answer struct {
-	status int
-	after  time.Duration
-	body   string
-	cut    error // why body is not all of it
+// response is a receiver's HTTP response.
+type response struct {
+	status  int
+	after   time.Duration
+	body    string
+	readErr error // set if body is incomplete
 }
 
-func (a *answer) refused() bool {
+func (a *response) refused() bool {
 	switch a.status {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired,
 		http.StatusRequestTimeout, http.StatusMisdirectedRequest, http.StatusTooEarly, http.StatusUpgradeRequired, http.StatusTooManyRequests:
@@ -108,36 +108,36 @@ func (a *answer) refused() bool {
 	}
 }
 
-func (a *answer) err() error {
-	said := fmt.Sprintf("status %d", a.status)
+func (a *response) err() error {
+	msg := fmt.Sprintf("status %d", a.status)
 	if a.body != "" {
-		said += ": " + cut(a.body)
+		msg += ": " + quoteReason(a.body)
 	}
 	switch {
 	case a.status >= 200 && a.status < 300:
 		return nil
 	case a.status == http.StatusGone:
-		return &Trouble{Err: fmt.Errorf("%w: %s", ErrGone, said), After: a.after}
+		return &Trouble{Err: fmt.Errorf("%w: %s", ErrGone, msg), After: a.after}
 	case a.refused():
-		return &Refused{Reason: said}
+		return &Refused{Reason: msg}
 	case a.status >= 300 && a.status < 400:
 		return &Trouble{Err: fmt.Errorf("the receiver redirects (status %d), which is not followed: set the new URL", a.status), After: a.after}
 	default:
-		return &Trouble{Err: errors.New("the receiver answered with " + said), After: a.after}
+		return &Trouble{Err: errors.New("the receiver answered with " + msg), After: a.after}
 	}
 }
 
-func (s *webhook) post(ctx context.Context, id string, body []byte) (*answer, error) {
+func (s *webhook) post(ctx context.Context, id string, body []byte) (*response, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	a, err := post(ctx, s.client, message{to: s.url, kind: event.ContentType, keys: s.keys, id: id, body: body, at: s.now()})
+	a, err := post(ctx, s.client, message{to: s.url, contentType: event.ContentType, keys: s.keys, id: id, body: body, at: s.now()})
 	if err != nil {
 		return nil, fmt.Errorf("webhook: %w", err)
 	}
 	return a, nil
 }
 
-// retryAfter reads seconds or a date, up to MaxRetryAfter; 0 where it is neither.
+// retryAfter parses a Retry-After header, capped at MaxRetryAfter. It returns 0 if the header is invalid.
 func retryAfter(s string, now time.Time) time.Duration {
 	d := time.Duration(0)
 	if sec, err := strconv.ParseUint(s, 10, 31); err == nil {
@@ -164,7 +164,7 @@ func (s *webhook) Ping(ctx context.Context) error {
 	return a.err()
 }
 
-// Close ends idle connections.
+// Close closes idle connections.
 func (s *webhook) Close() error {
 	s.client.CloseIdleConnections()
 	return nil

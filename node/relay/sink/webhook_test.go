@@ -22,8 +22,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// A receiver that fails in every way it can, over real connections: every event
-// arrives, each key's in order, and what it refuses stops its key alone.
+// A receiver fails in every possible way, over real connections. Every event arrives in order per key, and a
+// rejection stops only its key.
 func TestWebhookFaults(t *testing.T) {
 	in, v := newInbox(), verifier(t)
 	var mu sync.Mutex
@@ -31,7 +31,7 @@ func TestWebhookFaults(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
-			return // the sender went away
+			return // the sender disconnected
 		}
 		id, err := v.Verify(r.Header, body, time.Now())
 		e, err2 := event.Parse(body)
@@ -51,9 +51,9 @@ func TestWebhookFaults(t *testing.T) {
 		case n == 1 && seq%5 == 1:
 			http.Error(w, "not now", http.StatusInternalServerError)
 			return
-		case n == 1 && seq%5 == 2: // cut off before it was taken
+		case n == 1 && seq%5 == 2: // disconnect before processing
 			panic(http.ErrAbortHandler)
-		case n == 1 && seq%5 == 3: // taken, and the answer is lost
+		case n == 1 && seq%5 == 3: // processed, but the response is lost
 			in.add(e)
 			panic(http.ErrAbortHandler)
 		}
@@ -63,7 +63,7 @@ func TestWebhookFaults(t *testing.T) {
 	defer srv.Close()
 	s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{
 		URL: srv.URL, Insecure: true, Keys: []Key{{ID: "k2", Secret: secretTwo}, {ID: "k1", Secret: secretOne}}, Concurrency: 4,
-		Timeout: Duration(MaxTimeout), // what times out comes twice, too
+		Timeout: Duration(MaxTimeout), // a timeout would add duplicates
 	}}, Deps{Private: true})
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestWebhookAnswers(t *testing.T) {
 	}
 }
 
-// An endpoint that accepts and never answers, and one that never ends its answer.
+// One endpoint never responds, and another never ends its response.
 func TestWebhookSlowAndEndless(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, end := hook(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -207,7 +207,7 @@ func TestWebhookPing(t *testing.T) {
 	})
 }
 
-// What others who know CloudEvents make of an event.
+// Events can be decoded by a third-party CloudEvents reader.
 func TestCloudEvents(t *testing.T) {
 	e := story(1, 1)[0]
 	b, err := e.MarshalJSON()
@@ -254,8 +254,7 @@ func TestWebhookTLS(t *testing.T) {
 	}
 }
 
-// What is said of a receiver that cannot be reached is kept, shown and logged; its
-// URL may hold a token.
+// Connection errors are stored, shown and logged, so they must omit the URL, which may contain a token.
 func TestWebhookErrorsHideTheURL(t *testing.T) {
 	for _, err := range []error{errors.New("connection refused"), context.DeadlineExceeded} {
 		s, e := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: "https://shop.example/hook/hush?token=hush", Keys: []Key{{ID: "k", Secret: secretOne}}}}, Deps{
@@ -273,7 +272,7 @@ func TestWebhookErrorsHideTheURL(t *testing.T) {
 	}
 }
 
-// Whoever configures a webhook does not reach the node's own network.
+// A webhook cannot reach the node's own network.
 func TestPrivateAddresses(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was reached") }))
 	defer srv.Close()
@@ -291,7 +290,7 @@ func TestPrivateAddresses(t *testing.T) {
 		"::ffff:10.0.0.1": false, "64:ff9b::a00:1": false, "64:ff9b:1::a00:1": false, "2002:a00:1::1": false, "2001:0:a00:1::1": false, "::10.0.0.1": false,
 		"::ffff:0:a00:1": false, "fec0::1": false, "0.1.2.3": false, "192.0.0.8": false, "198.18.0.1": false, "240.0.0.1": false, "2001:4860:4860::8888": true,
 	} {
-		if public(netip.MustParseAddr(a)) != want {
+		if isPublic(netip.MustParseAddr(a)) != want {
 			t.Errorf("%s: public %v", a, !want)
 		}
 	}

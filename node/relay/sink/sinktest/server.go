@@ -1,5 +1,4 @@
-// Package sinktest gives the tests of relays and webhooks a receiver that needs no
-// sockets, so that both ends can run under a test's own clock (testing/synctest).
+// Package sinktest provides an in-memory HTTP server, so that relay and webhook tests can run under testing/synctest.
 package sinktest
 
 import (
@@ -12,7 +11,7 @@ import (
 	"sync"
 )
 
-// Server answers the requests that come over connections of Dial.
+// Server serves the connections opened by Dial.
 type Server struct {
 	http   http.Server
 	conns  chan net.Conn
@@ -20,7 +19,7 @@ type Server struct {
 	served sync.WaitGroup
 }
 
-// Serve starts a server. It has to be closed before the test's bubble ends.
+// Serve starts a server. Close it before the synctest bubble ends.
 func Serve(h http.Handler) *Server {
 	s := &Server{conns: make(chan net.Conn), closed: make(chan struct{})}
 	s.http.Handler, s.http.ErrorLog = h, log.New(io.Discard, "", 0)
@@ -28,18 +27,18 @@ func Serve(h http.Handler) *Server {
 	return s
 }
 
-// Close ends the server and its connections.
+// Close closes the server and its connections.
 func (s *Server) Close() {
 	_ = s.http.Close()
 	s.served.Wait()
 }
 
-// Dial connects to the server, whatever the address.
+// Dial connects to the server, ignoring the address.
 func (s *Server) Dial(ctx context.Context, _, _ string) (net.Conn, error) {
-	here, there := net.Pipe()
+	client, server := net.Pipe()
 	select {
-	case s.conns <- there:
-		return here, nil
+	case s.conns <- server:
+		return client, nil
 	case <-s.closed:
 		return nil, errors.New("connection refused")
 	case <-ctx.Done():
