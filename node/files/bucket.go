@@ -18,17 +18,17 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-// bucket is a bucket of a server that speaks S3.
+// bucket stores files in an S3-compatible bucket.
 type bucket struct {
 	client       *minio.Client
 	name, prefix string
-	// keeps: the server was seen to replace nothing when it is told not to.
-	keeps atomic.Bool
+	// verified is true once the server is known to honor If-None-Match.
+	verified atomic.Bool
 }
 
-// newBucket reads BUCKET/PREFIX, and the environment.
-func newBucket(where string, getenv func(string) string) (*bucket, error) {
-	name, prefix, _ := strings.Cut(where, "/")
+// newBucket parses BUCKET/PREFIX and reads the AWS environment variables.
+func newBucket(location string, getenv func(string) string) (*bucket, error) {
+	name, prefix, _ := strings.Cut(location, "/")
 	if name == "" {
 		return nil, errors.New("it names no bucket (allowed: s3://BUCKET/PREFIX)")
 	}
@@ -36,10 +36,10 @@ func newBucket(where string, getenv func(string) string) (*bucket, error) {
 	if id == "" || secret == "" {
 		return nil, errors.New("AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set")
 	}
-	at := cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
-	u, err := url.Parse(at)
+	endpoint := cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
+	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return nil, fmt.Errorf("AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL is %.80q (allowed: a URL such as https://s3.example.com)", at)
+		return nil, fmt.Errorf("AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL is %.80q (allowed: a URL such as https://s3.example.com)", endpoint)
 	}
 	client, err := minio.New(u.Host, &minio.Options{
 		Creds: credentials.NewStaticV4(id, secret, getenv("AWS_SESSION_TOKEN")), Secure: u.Scheme == "https",
@@ -51,12 +51,12 @@ func newBucket(where string, getenv func(string) string) (*bucket, error) {
 	return &bucket{client: client, name: name, prefix: strings.Trim(prefix, "/")}, nil
 }
 
-func (b *bucket) key(name string) string { return path.Join(b.prefix, name) + ending }
+func (b *bucket) key(name string) string { return path.Join(b.prefix, name) + extension }
 
-// temp makes a file where the system keeps temporary ones.
+// temp creates a file in the system's temporary directory.
 func (b *bucket) temp() (*os.File, error) { return os.CreateTemp("", "coffer-archive-*") }
 
-// put sends the file with one request, which the server takes as a whole or not at all.
+// put uploads the file atomically, in a single request.
 func (b *bucket) put(ctx context.Context, name string, f *os.File) error {
 	if err := b.check(ctx); err != nil {
 		return err
@@ -68,51 +68,51 @@ func (b *bucket) put(ctx context.Context, name string, f *os.File) error {
 	return b.create(ctx, b.key(name), io.NewSectionReader(f, 0, info.Size()), info.Size())
 }
 
-// create makes an object that is not there yet.
+// create uploads an object, unless it already exists.
 func (b *bucket) create(ctx context.Context, key string, from io.Reader, size int64) error {
-	// Buckets with Object Lock refuse a put without a checksum.
+	// Buckets with Object Lock reject uploads without a checksum.
 	opt := minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true, ContentType: "application/vnd.apache.parquet"}
 	opt.SetMatchETagExcept("*")
 	_, err := b.client.PutObject(ctx, b.name, key, from, size, opt)
-	return b.explain("write", key, err)
+	return b.wrapError("write", key, err)
 }
 
-// markName is an object that says what the others are.
-const markName = "coffer-archive.txt"
+// markerName is an object that explains the bucket's contents.
+const markerName = "coffer-archive.txt"
 
-const markText = "Files of a coffer archive. Never change or remove them: a ledger goes on where they end.\n"
+const markerText = "Files of a coffer archive. Never change or remove them: a ledger goes on where they end.\n"
 
-// errReplaces refuses a server on which two nodes could write one file over the other's.
-var errReplaces = errors.New("the server does not heed If-None-Match, and would replace files; use one that does, or a folder")
+// errOverwrites rejects a server on which two nodes could overwrite each other's files.
+var errOverwrites = errors.New("the server does not heed If-None-Match, and would replace files; use one that does, or a folder")
 
-// check sees once that the server replaces nothing: it gets an object a second time.
+// check verifies once that the server does not overwrite objects, by uploading the marker twice.
 func (b *bucket) check(ctx context.Context) error {
-	if b.keeps.Load() {
+	if b.verified.Load() {
 		return nil
 	}
-	key := path.Join(b.prefix, markName)
+	key := path.Join(b.prefix, markerName)
 	for range 2 {
-		err := b.create(ctx, key, strings.NewReader(markText), int64(len(markText)))
+		err := b.create(ctx, key, strings.NewReader(markerText), int64(len(markerText)))
 		if errors.Is(err, fs.ErrExist) {
-			b.keeps.Store(true)
+			b.verified.Store(true)
 			return nil
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return fmt.Errorf("write s3://%s/%s: %w", b.name, key, errReplaces)
+	return fmt.Errorf("write s3://%s/%s: %w", b.name, key, errOverwrites)
 }
 
-// get gives the object, of which each read asks the server for a part.
+// get opens the object. Each read is a range request.
 func (b *bucket) get(ctx context.Context, name string) (source, int64, error) {
 	object, err := b.client.GetObject(ctx, b.name, b.key(name), minio.GetObjectOptions{})
 	if err != nil {
-		return nil, 0, b.explain("read", b.key(name), err)
+		return nil, 0, b.wrapError("read", b.key(name), err)
 	}
 	info, err := object.Stat()
 	if err != nil {
-		return nil, 0, errors.Join(b.explain("read", b.key(name), err), object.Close())
+		return nil, 0, errors.Join(b.wrapError("read", b.key(name), err), object.Close())
 	}
 	return object, info.Size, nil
 }
@@ -124,26 +124,26 @@ func (b *bucket) list(ctx context.Context) (names []string, err error) {
 	}
 	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix, Recursive: true}) {
 		if o.Err != nil {
-			return nil, b.explain("list", prefix, o.Err)
+			return nil, b.wrapError("list", prefix, o.Err)
 		}
-		if name, ok := strings.CutSuffix(o.Key, ending); ok {
+		if name, ok := strings.CutSuffix(o.Key, extension); ok {
 			names = append(names, strings.TrimPrefix(name, prefix))
 		}
 	}
 	return names, nil
 }
 
-// explain names the object in an error, and says whether it is there or not.
-func (b *bucket) explain(op, key string, err error) error {
+// wrapError adds the object's URL to err, and maps it to fs.ErrNotExist or fs.ErrExist if applicable.
+func (b *bucket) wrapError(op, key string, err error) error {
 	if err == nil {
 		return nil
 	}
-	said := minio.ToErrorResponse(err)
+	resp := minio.ToErrorResponse(err)
 	err = fmt.Errorf("%s s3://%s/%s: %w", op, b.name, key, err)
 	switch {
-	case said.Code == minio.NoSuchKey:
+	case resp.Code == minio.NoSuchKey:
 		return fmt.Errorf("%w: %w", fs.ErrNotExist, err)
-	case said.StatusCode == http.StatusPreconditionFailed:
+	case resp.StatusCode == http.StatusPreconditionFailed:
 		return fmt.Errorf("%w: %w", fs.ErrExist, err)
 	}
 	return err

@@ -13,28 +13,27 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Checked is a file that was proved.
+// Checked describes a verified file.
 type Checked struct {
 	*archive.Header
 	archive.Sealed
 	Blocks, Entries, Orders int64
-	// earlier are digests of other files, by their names: a CHECKPOINT that has left itself is in a later file.
+	// earlier maps file names to the digests found in this file's CHECKPOINT entries.
 	earlier map[string][32]byte
 }
 
-// ErrChanged says that a file is not what it was when it was written.
+// ErrChanged means that a file was modified after it was written.
 var ErrChanged = errors.New("the file was changed")
 
-// Check proves a file from nothing but the file and its digest: that each byte is as it was, that the blocks follow each other
-// from where the file begins to where it ends, that their entries add up, and that the columns say what the blocks and orders
-// do. A digest of zeros is not compared: then the file is only proved to agree with itself. What is wrong is an error that
-// wraps ErrChanged.
+// Check verifies a file without the store: its digest matches, its blocks form an unbroken chain, its balances add
+// up, and its columns match the stored blocks and orders. A zero digest is not compared, so only internal consistency
+// is checked. Verification failures wrap ErrChanged.
 func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Checked, err error) {
 	from, size, err := f.get(ctx, name)
 	if err != nil {
 		return c, err
 	}
-	defer from.Close() //nolint:errcheck // it is only read
+	defer from.Close() //nolint:errcheck // read only
 	if c.Sealed, err = sum(from, size); err != nil {
 		return c, err
 	}
@@ -45,10 +44,10 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 	if err != nil {
 		return c, fmt.Errorf("%s: %w: %w", name, ErrChanged, err)
 	}
-	p := proof{Checked: Checked{Header: r.header, Sealed: c.Sealed, earlier: map[string][32]byte{}}}
+	p := verifier{Checked: Checked{Header: r.header, Sealed: c.Sealed, earlier: map[string][32]byte{}}}
 	for l, err := range lines[line](ctx, r, 0, r.file.NumRows()) {
 		if err == nil {
-			err = p.see(l)
+			err = p.checkLine(l)
 		}
 		if err != nil {
 			return p.Checked, fmt.Errorf("%s: %w: %w", name, ErrChanged, err)
@@ -60,19 +59,19 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 	return p.Checked, nil
 }
 
-// proof goes through the lines of a file.
-type proof struct {
+// verifier checks a file's lines in order.
+type verifier struct {
 	Checked
 	keys  schema.Keys
-	lines []line // since the last row of the store
-	want  []line // what they must be
-	cut   int    // whose blocks come
-	seq   uint64 // of the last entry
+	lines []line // lines read since the last stored row
+	want  []line // their expected values
+	cut   int    // index of the current cut
+	seq   uint64 // sequence number of the last entry
 	at    archive.Point
 	order []byte // the key of the last order
 }
 
-func (p *proof) see(l *line) (err error) {
+func (p *verifier) checkLine(l *line) (err error) {
 	p.lines = append(p.lines, *l)
 	if l.Key == nil {
 		if l.Value != nil || len(l.More) > 0 {
@@ -83,20 +82,20 @@ func (p *proof) see(l *line) (err error) {
 	if p.cut < len(p.Cuts) {
 		err = p.block(l)
 	} else {
-		err = p.settled(l)
+		err = p.checkOrder(l)
 	}
 	if err != nil {
 		return err
 	}
 	if !slices.EqualFunc(p.lines, p.want, func(a, b line) bool { return a.columns == b.columns }) {
-		return fmt.Errorf("the columns beside row %x do not say what it does", l.Key)
+		return fmt.Errorf("the columns of row %x do not match its stored value", l.Key)
 	}
 	p.lines = p.lines[:0]
 	return nil
 }
 
-// block follows the chain by one block.
-func (p *proof) block(l *line) error {
+// block verifies the next block of the chain.
+func (p *verifier) block(l *line) error {
 	b, err := p.keys.DecodeBlock(l.Key, l.Value)
 	if err != nil {
 		return err
@@ -127,16 +126,16 @@ func (p *proof) block(l *line) error {
 		return nil
 	}
 	if p.seq > c.To || !p.at.Equal(&c.After) {
-		return fmt.Errorf("the blocks of bucket %s come to another end than the header says", b.Bucket)
+		return fmt.Errorf("the blocks of bucket %s do not end where the header says", b.Bucket)
 	}
 	p.cut, p.seq = p.cut+1, 0
 	return nil
 }
 
-// settled looks at an order.
-func (p *proof) settled(l *line) error {
+// checkOrder verifies the next order.
+func (p *verifier) checkOrder(l *line) error {
 	if bytes.Compare(l.Key, p.order) <= 0 {
-		return errors.New("the orders are not in their order")
+		return errors.New("the orders are not sorted by key")
 	}
 	o := orderOf(&l.stored)
 	res, err := p.keys.DecodeReservationRow(kv.KeyValue(o.Row))

@@ -8,36 +8,36 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Seen is a file, and what is wrong with it.
+// Seen is the result of checking one file. Fault is nil if the file is valid.
 type Seen struct {
 	Name string
 	Checked
 	Fault error
 }
 
-// end is where a file ends in a bucket, and the next one begins.
-type end struct {
+// boundary is the point in a bucket's ledger where one file ends and the next begins.
+type boundary struct {
 	bucket ledger.BucketID
 	entry  uint64
 	hash   [32]byte
 }
 
-// known is what files say of each other.
-type known struct {
-	ends    map[end]bool
-	digests map[string][32]byte // by the names of files
-	// begins are the files that begin behind an end.
-	begins map[end]*Seen
+// chainIndex holds the cross-references between files.
+type chainIndex struct {
+	ends    map[boundary]bool
+	digests map[string][32]byte // by file name
+	// begins maps a boundary to the file that starts there.
+	begins map[boundary]*Seen
 }
 
-// CheckAll proves all files, and that each goes on where the one before it ends. Where a later file names the digest of an
-// earlier one, that is compared. progress is told of each file before it is read.
+// CheckAll verifies every file, and that each starts where the previous one ends. It also compares the digests that
+// later files record for earlier ones. It calls progress before reading each file.
 func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]Seen, error) {
 	names, err := f.list(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, k := make([]Seen, len(names)), known{map[end]bool{}, map[string][32]byte{}, map[end]*Seen{}}
+	all, k := make([]Seen, len(names)), chainIndex{map[boundary]bool{}, map[string][32]byte{}, map[boundary]*Seen{}}
 	for i, name := range names {
 		progress(name)
 		all[i].Name = name
@@ -49,9 +49,9 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]See
 		}
 		for _, c := range all[i].Cuts {
 			id := ledger.BucketID{Budget: all[i].Budget, Index: c.Bucket}
-			k.ends[end{id, c.To, c.After.Hash}] = true
-			begin := end{id, c.From - 1, c.Before.Hash}
-			if was := k.begins[begin]; was == nil || was.Incarnation < all[i].Incarnation {
+			k.ends[boundary{id, c.To, c.After.Hash}] = true
+			begin := boundary{id, c.From - 1, c.Before.Hash}
+			if prev := k.begins[begin]; prev == nil || prev.Incarnation < all[i].Incarnation {
 				k.begins[begin] = &all[i]
 			}
 		}
@@ -59,19 +59,19 @@ func (f *Files) CheckAll(ctx context.Context, progress func(name string)) ([]See
 	}
 	for i := range all {
 		if all[i].Fault == nil {
-			all[i].Fault = all[i].joins(&k)
+			all[i].Fault = all[i].checkLinks(&k)
 		}
 	}
 	return all, nil
 }
 
-// joins says what does not fit between the file and the others.
-func (s *Seen) joins(k *known) error {
+// checkLinks returns an error if the file is inconsistent with the others.
+func (s *Seen) checkLinks(k *chainIndex) error {
 	if sum, ok := k.digests[ledger.Cut(s.Header.Name(), ledger.MaxIDBytes)]; ok && sum != s.Digest {
 		return fmt.Errorf("%s: %w: its SHA-256 is %x, and the ledger says %x", s.Name, ErrChanged, s.Digest, sum)
 	}
 	for _, c := range s.Cuts {
-		begin := end{ledger.BucketID{Budget: s.Budget, Index: c.Bucket}, c.From - 1, c.Before.Hash}
+		begin := boundary{ledger.BucketID{Budget: s.Budget, Index: c.Bucket}, c.From - 1, c.Before.Hash}
 		if c.From > 1 && !k.ends[begin] {
 			return fmt.Errorf("%s begins with entry %d of bucket %s: the file with the one before is missing", s.Name, c.From, begin.bucket)
 		}

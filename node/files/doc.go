@@ -1,23 +1,21 @@
-// Package files writes and reads the files of the archive: Parquet, in a folder or in a bucket that speaks S3. README.md
-// beside it is for those who read the files with other tools. It imports ledger, ledger/archive, ledger/kv and
-// ledger/store/schema and views.
+// Package files writes and reads archive files: Parquet, in a directory or an S3-compatible bucket. README.md
+// describes the format for other tools.
 //
-//	archive.Source ─▶ write ─▶ a temporary file ─▶ place.put      the bytes, all of them or none
-//	archive.File   ◀─ reader ◀───────────────────── place.get
+//	archive.Source ─▶ write ─▶ temporary file ─▶ backend.put (atomic)
+//	archive.File   ◀─ reader ◀────────────────── backend.get
 //
 // # Rows
 //
-// First comes a row for each entry, bucket by bucket, and then a row for each attempt of each order ([line]). So the row of
-// an entry is found by counting, and that of an order by the index that Parquet has of its pages.
+// A file has one row ([line]) per entry, bucket by bucket, followed by one row per attempt of each order. An entry's
+// row number can therefore be computed, and an order is found through Parquet's page index.
 //
-// The blocks and the rows of orders stand beside the columns as the store had them, each in the last row that is made of it.
-// Whoever begins to read at an entry comes to its own block first. [Check] makes the columns of the stored rows again, and
-// compares.
+// Each raw block or order from the store is kept in the last row derived from it, so a scan that starts at an entry
+// reaches that entry's block first. [Files.Check] derives the columns from the raw rows again and compares them.
 //
-// Attributes are in the rows of orders alone. An order leaves the store with its last entry, and some of its entries may be
-// in an earlier file: attributes beside entries would be there for some, and sums by campaign would be wrong.
+// Only order rows have attributes. An order is archived with its last entry, and earlier entries may be in earlier
+// files. Attributes on entries would thus be incomplete, and sums by campaign wrong.
 //
-// # The same bytes
+// # Determinism
 //
-// The same content makes the same bytes, as long as the program has the same version of the library that compresses.
+// The same content produces the same bytes, given the same version of the compression library.
 package files

@@ -15,39 +15,39 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/archive"
 )
 
-// ending is what the names of files end with in their place.
-const ending = ".parquet"
+// extension is the file name extension in the backend.
+const extension = ".parquet"
 
-// Files are the files of an archive in one place. They are safe for concurrent use.
-type Files struct{ place }
+// Files is an archive in one directory or bucket. It is safe for concurrent use.
+type Files struct{ backend }
 
 var _ archive.Files = (*Files)(nil)
 
-// place keeps bytes under names. Its errors wrap fs.ErrExist and fs.ErrNotExist as those of archive.Files do.
-type place interface {
-	// temp makes a file on this machine, which put can take.
+// backend stores files by name. Its errors wrap fs.ErrExist and fs.ErrNotExist as archive.Files requires.
+type backend interface {
+	// temp creates a local file to pass to put.
 	temp() (*os.File, error)
-	// put keeps what a temporary file has, unless there is something under the name.
+	// put stores a temporary file under name, unless that name exists.
 	put(ctx context.Context, name string, f *os.File) error
 	get(ctx context.Context, name string) (from source, size int64, err error)
-	// list gives all names.
+	// list returns all file names.
 	list(ctx context.Context) ([]string, error)
 }
 
-// New gives the files in a place: a folder, or a bucket as s3://BUCKET/PREFIX. What a bucket wants beside its name comes from
-// the variables that other tools use, too, such as AWS_ACCESS_KEY_ID; README.md has them. New opens nothing.
-func New(where string, getenv func(string) string) (*Files, error) {
-	if rest, ok := strings.CutPrefix(where, "s3://"); ok {
+// New returns the archive at location: a directory, or s3://BUCKET/PREFIX. Buckets use the standard AWS environment
+// variables listed in README.md. New does no I/O.
+func New(location string, getenv func(string) string) (*Files, error) {
+	if rest, ok := strings.CutPrefix(location, "s3://"); ok {
 		b, err := newBucket(rest, getenv)
 		if err != nil {
-			return nil, fmt.Errorf("archive %s: %w", where, err)
+			return nil, fmt.Errorf("archive %s: %w", location, err)
 		}
 		return &Files{b}, nil
 	}
-	if where == "" || strings.Contains(where, "://") {
-		return nil, fmt.Errorf("archive %q names no place (allowed: a folder, or s3://BUCKET/PREFIX)", where)
+	if location == "" || strings.Contains(location, "://") {
+		return nil, fmt.Errorf("archive %q names no place (allowed: a folder, or s3://BUCKET/PREFIX)", location)
 	}
-	return &Files{folder(where)}, nil
+	return &Files{folder(location)}, nil
 }
 
 // Write implements archive.Files. It writes to a temporary file first, so that memory does not grow with the file.
@@ -71,7 +71,7 @@ func (f *Files) Write(ctx context.Context, name string, content archive.Source) 
 	}
 	err = f.put(ctx, name, temp)
 	if errors.Is(err, fs.ErrExist) {
-		if there, sumErr := f.Sum(ctx, name); sumErr != nil || there == sealed {
+		if existing, sumErr := f.Sum(ctx, name); sumErr != nil || existing == sealed {
 			return sealed, sumErr
 		}
 	}
@@ -105,7 +105,7 @@ func (f *Files) Sum(ctx context.Context, name string) (sealed archive.Sealed, er
 	if err != nil {
 		return sealed, err
 	}
-	defer from.Close() //nolint:errcheck // it is only read
+	defer from.Close() //nolint:errcheck // read only
 	return sum(from, size)
 }
 
@@ -117,14 +117,14 @@ func sum(from io.ReaderAt, size int64) (archive.Sealed, error) {
 	return archive.Sealed{Digest: [32]byte(h.Sum(nil)), Size: size}, nil
 }
 
-// Listed is a file, as it says itself.
+// Listed describes a file, as read from its header.
 type Listed struct {
 	Name string
 	*archive.Header
 	Entries, Size int64
 }
 
-// List gives all files by their names. An error ends it.
+// List iterates over all files in name order. It stops at the first error.
 func (f *Files) List(ctx context.Context) iter.Seq2[*Listed, error] {
 	return func(yield func(*Listed, error) bool) {
 		names, err := f.list(ctx)
@@ -134,7 +134,7 @@ func (f *Files) List(ctx context.Context) iter.Seq2[*Listed, error] {
 		}
 		for _, name := range names {
 			l := &Listed{Name: name}
-			err := f.with(ctx, name, func(r *reader) error {
+			err := f.withFile(ctx, name, func(r *reader) error {
 				l.Header, l.Entries, l.Size = r.header, int64(r.header.Entries()), r.file.Size()
 				return nil
 			})

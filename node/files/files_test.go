@@ -23,23 +23,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// both writes to an archive in memory, too, by which a test knows what must be in the files.
-type both struct {
+// teeFiles also writes to an in-memory archive, which provides the expected content.
+type teeFiles struct {
 	*Files
 	memory storetest.Files
 }
 
-func (b *both) Write(ctx context.Context, name string, content archive.Source) (archive.Sealed, error) {
+func (b *teeFiles) Write(ctx context.Context, name string, content archive.Source) (archive.Sealed, error) {
 	if _, err := b.memory.Write(ctx, name, content); err != nil {
 		return archive.Sealed{}, err
 	}
 	return b.Files.Write(ctx, name, content)
 }
 
-// archived is a store of which most has left for two files.
-func archived(t *testing.T, to *Files) (*storetest.Store, *both) {
+// archived returns a store that has mostly been archived to two files.
+func archived(t *testing.T, to *Files) (*storetest.Store, *teeFiles) {
 	t.Helper()
-	b := &both{Files: to}
+	b := &teeFiles{Files: to}
 	base := storetest.New(t)
 	s := base.Beside(base.Engine, store.Options{Archive: b})
 	s.Must(storetest.Create("spring", 3, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100_000))
@@ -62,7 +62,7 @@ func archived(t *testing.T, to *Files) (*storetest.Store, *both) {
 	return s, b
 }
 
-// all collects what a file gives, which is valid until the next.
+// all collects an iterator's values as strings, since each is valid only until the next.
 func all[T any](t *testing.T, from iter.Seq2[*T, error], text func(*T) string) (out []string) {
 	t.Helper()
 	for v, err := range from {
@@ -78,9 +78,9 @@ func blockText(b *archive.Block) string { return fmt.Sprintf("%x=%x", b.Key, b.V
 
 func orderText(o *archive.Order) string { return fmt.Sprintf("%x=%x %x", o.Key, o.Value, o.More) }
 
-// places are where the tests write: a folder, a bucket of a server of the test's own, and one of a real server, where there is.
+// places runs a test on a directory, on a fake S3 server, and on a real server if one is configured.
 func places(t *testing.T, test func(t *testing.T, f *Files)) {
-	for name, where := range map[string]func(t *testing.T) (string, func(string) string){
+	for name, location := range map[string]func(t *testing.T) (string, func(string) string){
 		"folder": func(t *testing.T) (string, func(string) string) {
 			return filepath.Join(t.TempDir(), "archive"), os.Getenv
 		},
@@ -94,7 +94,7 @@ func places(t *testing.T, test func(t *testing.T, f *Files)) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, err := New(where(t))
+			f, err := New(location(t))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -103,7 +103,7 @@ func places(t *testing.T, test func(t *testing.T, f *Files)) {
 	}
 }
 
-// An order that changed while its file was written is in two files, and is told once, as it was last.
+// An order that changed while its file was written is in two files, but is reported once, in its latest state.
 func TestOrderInTwoFiles(t *testing.T) {
 	f, err := New(t.TempDir(), os.Getenv)
 	if err != nil {
@@ -142,11 +142,11 @@ func TestOrderInTwoFiles(t *testing.T) {
 	}
 }
 
-// What the store gave comes back byte by byte, from any entry and by any order, and the store can live with it.
+// Rows read back byte for byte, from any entry and for any order, and the store works with them.
 func TestFiles(t *testing.T) {
 	places(t, func(t *testing.T, f *Files) {
 		s, b := archived(t, f)
-		s.Audit() // it reads all files
+		s.Audit() // the audit reads all files
 		names, err := f.list(t.Context())
 		if want := b.memory.Names(); err != nil || len(names) != 2 || !slices.Equal(names, want) {
 			t.Fatalf("files are %q, %v, want %q", names, err, want)
@@ -202,11 +202,11 @@ func TestFiles(t *testing.T) {
 	})
 }
 
-// given is what a file has, as a source. change may change what goes into the columns.
+// given replays a file as a source. change may alter the column values.
 type given struct {
 	archive.File
 	change func(*ledger.Block)
-	orders int // how many are left out
+	orders int // number of orders to omit
 }
 
 func (g given) Blocks(ctx context.Context) iter.Seq2[*archive.Block, error] {
@@ -246,7 +246,7 @@ func (g given) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 	}
 }
 
-// A file is written once: the same content makes the same bytes and does no harm, and other content is refused.
+// A file is write-once: rewriting the same content is harmless, and different content is rejected.
 func TestWrittenOnce(t *testing.T) {
 	places(t, func(t *testing.T, f *Files) {
 		_, b := archived(t, f)
@@ -256,23 +256,23 @@ func TestWrittenOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer from.Close()
-		was, err := f.Sum(t.Context(), name)
+		prev, err := f.Sum(t.Context(), name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again, err := f.Write(t.Context(), name, given{File: from}); err != nil || again != was {
-			t.Errorf("the same content is %+v, %v, and was %+v", again, err, was)
+		if again, err := f.Write(t.Context(), name, given{File: from}); err != nil || again != prev {
+			t.Errorf("the same content is %+v, %v, and was %+v", again, err, prev)
 		}
 		if _, err := f.Write(t.Context(), name, given{File: from, orders: 1}); !errors.Is(err, fs.ErrExist) {
 			t.Errorf("other content under the same name: %v", err)
 		}
-		if now, err := f.Sum(t.Context(), name); err != nil || now != was {
-			t.Errorf("the file is %+v, %v, and was %+v", now, err, was)
+		if now, err := f.Sum(t.Context(), name); err != nil || now != prev {
+			t.Errorf("the file is %+v, %v, and was %+v", now, err, prev)
 		}
 	})
 }
 
-// One changed byte is found, wherever it is; and columns that do not say what the blocks do, by whoever has no digest.
+// A changed byte is detected anywhere. Columns that disagree with the blocks are detected even without a digest.
 func TestChangedFiles(t *testing.T) {
 	dir := t.TempDir()
 	f, err := New(dir, nil)
@@ -285,13 +285,13 @@ func TestChangedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(dir, filepath.FromSlash(name)+ending)
-	was, err := os.ReadFile(path)
+	path := filepath.Join(dir, filepath.FromSlash(name)+extension)
+	prev, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for at := 0; at < len(was); at += 1 + len(was)/100 {
-		changed := bytes.Clone(was)
+	for at := 0; at < len(prev); at += 1 + len(prev)/100 {
+		changed := bytes.Clone(prev)
 		changed[at] ^= 1
 		if err := os.WriteFile(path, changed, 0o600); err != nil {
 			t.Fatal(err)
@@ -300,7 +300,7 @@ func TestChangedFiles(t *testing.T) {
 			t.Errorf("byte %d was changed: %v", at, err)
 		}
 	}
-	if err := os.WriteFile(path, was, 0o600); err != nil {
+	if err := os.WriteFile(path, prev, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	from, err := f.Open(t.Context(), name)
@@ -316,23 +316,23 @@ func TestChangedFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Check(t.Context(), "forged", [32]byte{}); !errors.Is(err, ErrChanged) || !strings.Contains(err.Error(), "the columns beside row") {
+	if _, err := f.Check(t.Context(), "forged", [32]byte{}); !errors.Is(err, ErrChanged) || !strings.Contains(err.Error(), "the columns of row") {
 		t.Errorf("an amount was changed in its column: %v", err)
 	}
 }
 
-// A server that replaces objects, although it was told not to, is not written to.
+// A server that ignores If-None-Match is rejected.
 func TestServerThatReplaces(t *testing.T) {
 	f, err := New("s3://ledger", newS3(t, false))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := f.place.(*bucket).check(t.Context()); !errors.Is(err, errReplaces) {
+	if err := f.backend.(*bucket).check(t.Context()); !errors.Is(err, errOverwrites) {
 		t.Errorf("it was taken: %v", err)
 	}
 }
 
-// All files of a place prove each other, and an order is found in them without a store.
+// The files of an archive verify against each other, and an order can be found without a store.
 func TestTogether(t *testing.T) {
 	dir := t.TempDir()
 	f, err := New(dir, nil)
@@ -372,7 +372,7 @@ func TestTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer first.Close()
-	if err := os.Remove(filepath.Join(dir, filepath.FromSlash(names[0])+ending)); err != nil {
+	if err := os.Remove(filepath.Join(dir, filepath.FromSlash(names[0])+extension)); err != nil {
 		t.Fatal(err)
 	}
 	check("the file with the one before is missing")
@@ -381,12 +381,12 @@ func TestTogether(t *testing.T) {
 	}
 	check("and the ledger says", "")
 	later := *first.Header()
-	later.Incarnation++ // as a store writes it that was restored to before it had left
+	later.Incarnation++ // as written by a store restored from before the archiving
 	if _, err := f.Write(t.Context(), later.Name(), given{File: headed{first, &later}}); err != nil {
 		t.Fatal(err)
 	}
 	check("and the ledger says", "", "")
-	if err := os.Remove(filepath.Join(dir, filepath.FromSlash(names[0])+ending)); err != nil {
+	if err := os.Remove(filepath.Join(dir, filepath.FromSlash(names[0])+extension)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := f.Write(t.Context(), names[0], given{File: first}); err != nil {
@@ -395,7 +395,7 @@ func TestTogether(t *testing.T) {
 	check("has entries that t1/spring/00000001-2 has, too", "", "")
 }
 
-// headed is a file with another header.
+// headed is a file with a different header.
 type headed struct {
 	archive.File
 	header *archive.Header
@@ -405,11 +405,11 @@ func (h headed) Header() *archive.Header { return h.header }
 
 func TestNew(t *testing.T) {
 	env := func(set map[string]string) func(string) string { return func(name string) string { return set[name] } }
-	for where, want := range map[string]string{
+	for location, want := range map[string]string{
 		"": "names no place", "gs://b": "names no place", "s3:///x": "names no bucket", "s3://b/x": "AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set",
 	} {
-		if _, err := New(where, env(nil)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %q", where, err, want)
+		if _, err := New(location, env(nil)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", location, err, want)
 		}
 	}
 	set := map[string]string{"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "hush", "AWS_ENDPOINT_URL": "ftp://x"}

@@ -9,22 +9,23 @@ import (
 	"strings"
 )
 
-// folder is a folder with files.
+// folder stores files in a local directory.
 type folder string
 
-// maxSegment is the longest name of a folder that common file systems take, in bytes.
+// maxSegment is the longest directory name on common file systems, in bytes.
 const maxSegment = 255
 
-// path cuts folder names that are too long. They are ASCII, and the file's number keeps the path unique.
+// path returns a file's path, truncating overlong segments. Names are ASCII, and the file number keeps the path
+// unique.
 func (d folder) path(name string) string {
 	segments := strings.Split(name, "/")
 	for i, s := range segments {
 		segments[i] = s[:min(len(s), maxSegment)]
 	}
-	return filepath.Join(string(d), filepath.Join(segments...)+ending)
+	return filepath.Join(string(d), filepath.Join(segments...)+extension)
 }
 
-// temp makes a file on the file system of the folder, which the list leaves out.
+// temp creates a file in the directory itself, with a name that list ignores.
 func (d folder) temp() (*os.File, error) {
 	if err := os.MkdirAll(string(d), 0o750); err != nil {
 		return nil, err
@@ -32,32 +33,32 @@ func (d folder) temp() (*os.File, error) {
 	return os.CreateTemp(string(d), ".new-*")
 }
 
-// put gives the file its name. A link never takes the place of another file, as a rename would.
+// put hard-links the file to its name. Unlike a rename, a link never overwrites a file.
 func (d folder) put(_ context.Context, name string, f *os.File) error {
 	path := d.path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err
 	}
-	if err := f.Chmod(0o640); err != nil { // others than the node read it, by their group
+	if err := f.Chmod(0o640); err != nil { // other tools read the archive through group access
 		return err
 	}
-	linked := os.Link(f.Name(), path)
-	if linked != nil && !errors.Is(linked, fs.ErrExist) {
-		return linked
+	linkErr := os.Link(f.Name(), path)
+	if linkErr != nil && !errors.Is(linkErr, fs.ErrExist) {
+		return linkErr
 	}
-	// Each folder on the way may be new, and a name that is there may be from before a crash.
+	// Sync every directory on the path: each may be new, and an existing link may predate a crash.
 	for at := filepath.Dir(path); ; at = filepath.Dir(at) {
-		if err := syncNames(at); err != nil {
+		if err := syncDir(at); err != nil {
 			return err
 		}
 		if at == filepath.Clean(string(d)) {
-			return linked
+			return linkErr
 		}
 	}
 }
 
-// syncNames makes the names in a folder durable.
-func syncNames(dir string) error {
+// syncDir makes a directory's entries durable.
+func syncDir(dir string) error {
 	f, err := os.Open(dir) //nolint:gosec // the configuration names the folder
 	if err != nil {
 		return err
@@ -82,7 +83,7 @@ func (d folder) list(ctx context.Context) (names []string, err error) {
 		if err != nil || ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
-		if name, ok := strings.CutSuffix(path, ending); ok && e.Type().IsRegular() {
+		if name, ok := strings.CutSuffix(path, extension); ok && e.Type().IsRegular() {
 			rel, err := filepath.Rel(string(d), name)
 			names = append(names, filepath.ToSlash(rel))
 			return err

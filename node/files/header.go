@@ -10,13 +10,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/archive"
 )
 
-// headerKey is where the metadata of a Parquet file has the header.
+// headerKey is the Parquet metadata key of the header.
 const headerKey = "coffer.archive"
 
-// format is the version of the lines and of the header.
+// format is the version of the row schema and the header.
 const format = 1
 
-// header is archive.Header as JSON, which other tools can read, too.
+// header is the JSON form of archive.Header, which other tools also read.
 type header struct {
 	Format      int       `json:"format"`
 	Tenant      string    `json:"tenant"`

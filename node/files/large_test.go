@@ -74,7 +74,7 @@ type inMemory struct{ *bytes.Reader }
 
 func (inMemory) Close() error { return nil }
 
-// What is found by counting lines and by the index of pages is right in a file of many groups, too.
+// Lookups by row number and by page index also work across many row groups.
 func TestLargeFile(t *testing.T) {
 	l := &large{perBlock: 200, orders: 2500}
 	l.header.Budget = ledger.BudgetID{Tenant: "t", Key: "b"}
@@ -94,7 +94,7 @@ func TestLargeFile(t *testing.T) {
 	for _, at := range []struct {
 		bucket uint16
 		entry  uint64
-		first  uint64 // of the block with the entry
+		first  uint64 // first entry of the block
 		blocks int
 	}{{0, 1, 1, 200}, {0, 200, 1, 200}, {0, 201, 201, 199}, {0, 33_333, 33_201, 34}, {0, 40_000, 39_801, 1}, {7, 201, 201, 150}, {7, 30_200, 30_001, 1}} {
 		blocks := all(t, r.Blocks(t.Context(), at.bucket, at.entry), func(b *archive.Block) string { return string(b.Key) })

@@ -8,19 +8,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/archive"
 )
 
-// What a line is about.
+// Values of the record column.
 const (
-	ofEntry = "entry"
-	ofOrder = "order"
+	recordEntry = "entry"
+	recordOrder = "order"
 )
 
-// line is a row of a file: an entry, or an attempt of an order.
+// line is a Parquet row: an entry, or an attempt of an order.
 type line struct {
 	columns
 	stored
 }
 
-// columns are for everybody. README.md tells what each of them means.
+// columns holds the public columns, documented in README.md.
 type columns struct {
 	Record     string `parquet:"record,dict"`
 	Tenant     string `parquet:"tenant,dict"`
@@ -46,11 +46,11 @@ type columns struct {
 	Attributes    string `parquet:"attributes,json,optional"`
 }
 
-// stored are the columns that the store's own rows are in. They are empty but in the last line that is made of a row.
+// stored holds a raw store row. It is set only in the last line derived from that row.
 type stored struct {
 	Key   []byte `parquet:"stored_key,optional"`
 	Value []byte `parquet:"stored_value,optional"`
-	// More are the rows that leave with an order.
+	// More holds the other store rows that are archived with an order.
 	More []pair `parquet:"stored_more,list"`
 }
 
@@ -74,12 +74,12 @@ func millis(t time.Time) int64 {
 	return t.UnixMilli()
 }
 
-// linesOfBlock adds a line for each entry of a block.
+// linesOfBlock appends a line for each entry of a block.
 func linesOfBlock(to []line, currency string, row archive.Row, b *ledger.Block) []line {
 	for i := range b.Entries {
 		e := &b.Entries[i]
 		to = append(to, line{columns: columns{
-			Record: ofEntry, Tenant: b.Bucket.Budget.Tenant, Budget: b.Bucket.Budget.String(), Bucket: int32(b.Bucket.Index), Seq: int64(e.Seq),
+			Record: recordEntry, Tenant: b.Bucket.Budget.Tenant, Budget: b.Bucket.Budget.String(), Bucket: int32(b.Bucket.Index), Seq: int64(e.Seq),
 			Time: millis(b.Time), Type: e.Type.String(), OrderID: e.Order, BenefitKey: e.Benefit, Attempt: int32(e.Attempt),
 			Currency: currency, FundedMinor: e.Delta.Funded, AvailableMinor: e.Delta.Available, ReservedMinor: e.Delta.Reserved,
 			CommittedMinor: e.Delta.Committed, ReversedMinor: e.Delta.Reversed, Cause: e.Cause, CorrelationID: e.Correlation,
@@ -90,15 +90,15 @@ func linesOfBlock(to []line, currency string, row archive.Row, b *ledger.Block) 
 	return to
 }
 
-// linesOfOrder adds a line for each attempt of an order.
+// linesOfOrder appends a line for each attempt of an order.
 func linesOfOrder(to []line, o *archive.Order, res *ledger.Reservation) []line {
-	own := columns{Record: ofOrder, Tenant: res.Key.Tenant, OrderID: res.Key.Order, BenefitKey: res.Key.Benefit}
+	base := columns{Record: recordOrder, Tenant: res.Key.Tenant, OrderID: res.Key.Order, BenefitKey: res.Key.Benefit}
 	if len(res.Attempts) == 0 {
-		to = append(to, line{columns: own})
+		to = append(to, line{columns: base})
 	}
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
-		l := own
+		l := base
 		l.Budget, l.Bucket, l.Currency = a.Leg.Bucket.Budget.String(), int32(a.Leg.Bucket.Index), a.Leg.Currency
 		l.Time, l.Attempt, l.State, l.CorrelationID = millis(a.Created), int32(a.Number), a.State.String(), a.Correlation
 		l.Attributes = attributes(a.Attributes)
@@ -112,7 +112,7 @@ func linesOfOrder(to []line, o *archive.Order, res *ledger.Reservation) []line {
 	return to
 }
 
-// attributes is an object of JSON, its names in their order; empty where there are none.
+// attributes encodes attributes as a JSON object with sorted keys, or returns "" if there are none.
 func attributes(all []ledger.Attribute) string {
 	if len(all) == 0 {
 		return ""
@@ -121,6 +121,6 @@ func attributes(all []ledger.Attribute) string {
 	for _, a := range all {
 		m[a.Name] = a.Value
 	}
-	text, _ := json.Marshal(m) // strings are always marshalled
+	text, _ := json.Marshal(m) // cannot fail for strings
 	return string(text)
 }

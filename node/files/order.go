@@ -15,42 +15,42 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// ErrNoOrder says that no file has an order.
+// ErrNoOrder means that no archive file contains the order.
 var ErrNoOrder = errors.New("no file has this order")
 
-// told is what a file says of one benefit of an order.
-type told struct {
+// archivedBenefit is one benefit of an order, with the header of its file.
+type archivedBenefit struct {
 	*archive.Header
 	*archive.Order
 }
 
-// older reports whether something was written before a file was: an order that changes while its file is written stays in the
-// store, and leaves again later.
-func (t *told) older(h *archive.Header) bool {
+// olderThan reports whether t's file precedes h. An order that changes while its file is written stays in the store
+// and is archived again later.
+func (t *archivedBenefit) olderThan(h *archive.Header) bool {
 	return cmp.Or(cmp.Compare(t.Incarnation, h.Incarnation), cmp.Compare(t.Number, h.Number)) < 0
 }
 
-// Explain tells what happened to an order that is in the archive, from the files alone.
+// Explain returns an archived order's history, using only the files.
 func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Explanation, error) {
 	names, err := f.list(ctx)
 	if err != nil {
 		return nil, err
 	}
 	folder, _, _ := strings.Cut((&archive.Header{Budget: ledger.BudgetID{Tenant: tenant}}).Name(), "/")
-	ex, headers, last := &views.Explanation{Order: order}, map[string]*archive.Header{}, map[string]told{}
+	ex, headers, last := &views.Explanation{Order: order}, map[string]*archive.Header{}, map[string]archivedBenefit{}
 	var keys schema.Keys
 	for _, name := range names {
 		if !strings.HasPrefix(name, folder+"/") {
 			continue
 		}
-		err := f.with(ctx, name, func(r *reader) error {
+		err := f.withFile(ctx, name, func(r *reader) error {
 			headers[name] = r.header
 			for o, err := range r.Orders(ctx, keys.OrderPrefix(tenant, order)) {
 				if err != nil {
 					return err
 				}
-				if was, ok := last[string(o.Key)]; !ok || was.older(r.header) {
-					last[string(o.Key)] = told{r.header, o.Clone()}
+				if prev, ok := last[string(o.Key)]; !ok || prev.olderThan(r.header) {
+					last[string(o.Key)] = archivedBenefit{r.header, o.Clone()}
 				}
 			}
 			return nil
@@ -69,7 +69,7 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 	}
 	for i := range ex.Timeline {
 		if en := ex.Timeline[i].Entry; en != nil {
-			if err := f.complete(ctx, headers, en); err != nil {
+			if err := f.loadEntry(ctx, headers, en); err != nil {
 				return nil, err
 			}
 		}
@@ -77,13 +77,14 @@ func (f *Files) Explain(ctx context.Context, tenant, order string) (*views.Expla
 	return ex, nil
 }
 
-// complete reads what an entry says of which the place is known. One that no file has stays as it is.
-func (f *Files) complete(ctx context.Context, headers map[string]*archive.Header, en *views.Entry) error {
+// loadEntry fills in an entry from its bucket and sequence number. It leaves the entry unchanged if no file contains
+// it.
+func (f *Files) loadEntry(ctx context.Context, headers map[string]*archive.Header, en *views.Entry) error {
 	for name, h := range headers {
 		if c := h.CutOf(en.Bucket.Index); h.Budget != en.Bucket.Budget || c == nil || en.Seq < c.From || en.Seq > c.To {
 			continue
 		}
-		return f.with(ctx, name, func(r *reader) error {
+		return f.withFile(ctx, name, func(r *reader) error {
 			var keys schema.Keys
 			for row, err := range r.Blocks(ctx, en.Bucket.Index, en.Seq) {
 				if err != nil {
@@ -104,8 +105,8 @@ func (f *Files) complete(ctx context.Context, headers map[string]*archive.Header
 	return nil
 }
 
-// with opens a file for a moment.
-func (f *Files) with(ctx context.Context, name string, use func(*reader) error) error {
+// withFile opens a file, calls use, and closes the file.
+func (f *Files) withFile(ctx context.Context, name string, use func(*reader) error) error {
 	r, err := f.open(ctx, name)
 	if err != nil {
 		return err

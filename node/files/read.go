@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// readAtOnce is how many lines are read at once.
-	readAtOnce = 64
-	// readBytes is how much of a file is asked for at once: each time is a request to the server of a bucket.
+	// readBatchLines is the number of lines per read.
+	readBatchLines = 64
+	// readBytes is the read buffer size. For a bucket, each refill is a request.
 	readBytes = 1 << 20
 )
 
@@ -27,21 +27,21 @@ type reader struct {
 	header *archive.Header
 }
 
-// source is where the bytes of a file come from.
+// source provides random access to a file's bytes.
 type source interface {
 	io.ReaderAt
 	io.Closer
 }
 
-// open reads the header of a file, and its index.
+// open reads a file's header and index.
 func open(from source, size int64) (*reader, error) {
 	f, err := parquet.OpenFile(from, size, parquet.OptimisticRead(true), parquet.ReadBufferSize(readBytes))
 	if err != nil {
-		return nil, fmt.Errorf("it is no file of Parquet, or was damaged: %w", err)
+		return nil, fmt.Errorf("not a Parquet file, or damaged: %w", err)
 	}
 	text, ok := f.Lookup(headerKey)
 	if !ok {
-		return nil, fmt.Errorf("it is no file of the archive: its metadata has no %s", headerKey)
+		return nil, fmt.Errorf("not an archive file: its metadata has no %s", headerKey)
 	}
 	h, err := parseHeader(text)
 	if err != nil {
@@ -114,23 +114,23 @@ func orderOf(s *stored) *archive.Order {
 	return o
 }
 
-// firstOrder finds a line from which on all orders are whose keys begin with a prefix. The pages say which keys they have.
+// firstOrder returns a line at or before the first order whose key has prefix, using the page index.
 func (r *reader) firstOrder(prefix []byte) (at int64, err error) {
 	key, _ := r.file.Schema().Lookup("stored_key")
-	entries := int64(r.header.Entries()) // as many lines come before the orders
+	entries := int64(r.header.Entries()) // entry lines precede the orders
 	for _, g := range r.file.RowGroups() {
 		if at >= entries {
 			keys, err := g.ColumnChunks()[key.ColumnIndex].ColumnIndex()
 			if err != nil {
 				return 0, err
 			}
-			places, err := g.ColumnChunks()[key.ColumnIndex].OffsetIndex()
+			offsets, err := g.ColumnChunks()[key.ColumnIndex].OffsetIndex()
 			if err != nil {
 				return 0, err
 			}
 			for p := range keys.NumPages() {
 				if !keys.NullPage(p) && bytes.Compare(keys.MaxValue(p).ByteArray(), prefix) >= 0 {
-					return at + places.FirstRowIndex(p), nil
+					return at + offsets.FirstRowIndex(p), nil
 				}
 			}
 		}
@@ -139,13 +139,14 @@ func (r *reader) firstOrder(prefix []byte) (at int64, err error) {
 	return at, nil
 }
 
-// lines gives lines of a file, or some columns of them, up to end. Each is valid until the next one.
+// lines iterates over the lines from at to end, reading only T's columns. Each value is valid until the next
+// iteration.
 func lines[T any](ctx context.Context, r *reader, at, end int64) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		in := parquet.NewGenericReader[T](r.file)
-		defer in.Close() //nolint:errcheck // it was only read
+		defer in.Close() //nolint:errcheck // read only
 		err := in.SeekToRow(at)
-		for buf := make([]T, readAtOnce); err == nil && at < end; {
+		for buf := make([]T, readBatchLines); err == nil && at < end; {
 			if err = ctx.Err(); err != nil {
 				break
 			}

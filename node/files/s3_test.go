@@ -17,14 +17,14 @@ import (
 	"time"
 )
 
-// fakeS3 is as much of S3 as a bucket needs: objects that are made, read and listed.
+// fakeS3 implements the subset of S3 that bucket uses: put, get and list.
 type fakeS3 struct {
 	mu      sync.Mutex
 	objects map[string][]byte
-	heeds   bool // If-None-Match
+	heeds   bool // whether to honor If-None-Match
 }
 
-// newS3 starts a server, and gives the environment by which it is reached.
+// newS3 starts a server and returns a getenv function that points to it.
 func newS3(t *testing.T, heeds bool) func(string) string {
 	srv := httptest.NewServer(&fakeS3{objects: map[string][]byte{}, heeds: heeds})
 	t.Cleanup(srv.Close)
@@ -79,7 +79,7 @@ func (s *fakeS3) list(w http.ResponseWriter, prefix string) {
 	_ = xml.NewEncoder(w).Encode(out)
 }
 
-// unchunked reads a body that comes in signed parts, each behind its size.
+// unchunked decodes a body in the signed chunked encoding.
 func unchunked(r *http.Request) (body []byte) {
 	if !strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
 		body, _ = io.ReadAll(r.Body)
@@ -91,7 +91,7 @@ func unchunked(r *http.Request) (body []byte) {
 		if _, scanErr := fmt.Sscanf(line, "%x;", &n); err != nil || scanErr != nil || n == 0 {
 			return body
 		}
-		part := make([]byte, n+2) // with the end of its line
+		part := make([]byte, n+2) // including CRLF
 		if _, err := io.ReadFull(in, part); err != nil {
 			return body
 		}

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// maxGroupBytes is about how much of what the store had is in memory until it is written.
+	// maxGroupBytes is the approximate size of raw store rows buffered per row group.
 	maxGroupBytes = 16 << 20
-	// maxKeyBytes is the longest key of an order: its parts, of which each byte can take two, and what is between them.
+	// maxKeyBytes bounds an order's key, allowing for separators and for escaping that can double each byte.
 	maxKeyBytes = 1 << 10
 )
 
-// write writes a file.
+// write encodes content as a Parquet file.
 func write(ctx context.Context, to io.Writer, content archive.Source) error {
 	h := content.Header()
 	text, err := headerText(h)
@@ -30,7 +30,7 @@ func write(ctx context.Context, to io.Writer, content archive.Source) error {
 	if err := w.blocks(ctx, h, content); err != nil {
 		return err
 	}
-	if err := w.to.Flush(); err != nil { // orders begin with a group of their own
+	if err := w.to.Flush(); err != nil { // orders start a new row group
 		return err
 	}
 	for o, err := range content.Orders(ctx) {
@@ -38,7 +38,7 @@ func write(ctx context.Context, to io.Writer, content archive.Source) error {
 			return err
 		}
 		if o.Reservation == nil {
-			return fmt.Errorf("order %x comes without what it says", o.Key)
+			return fmt.Errorf("order %x has no decoded reservation", o.Key)
 		}
 		if err := w.add(linesOfOrder(w.lines[:0], o, o.Reservation)); err != nil {
 			return err
@@ -50,10 +50,10 @@ func write(ctx context.Context, to io.Writer, content archive.Source) error {
 type writer struct {
 	to    *parquet.GenericWriter[line]
 	lines []line
-	size  int // of what was added since the last group
+	size  int // bytes added since the last flush
 }
 
-// blocks writes the entries, and sees that they are those that the header speaks of: readers count on it.
+// blocks writes the entries, and checks that they match the header's ranges, on which readers rely.
 func (w *writer) blocks(ctx context.Context, h *archive.Header, content archive.Source) error {
 	i, next := 0, uint64(0)
 	for b, err := range content.Blocks(ctx) {
@@ -64,7 +64,7 @@ func (w *writer) blocks(ctx context.Context, h *archive.Header, content archive.
 			next = h.Cuts[i].From
 		}
 		if b.Block == nil || i == len(h.Cuts) || b.Block.Bucket.Index != h.Cuts[i].Bucket || b.Block.First != next || len(b.Block.Entries) == 0 {
-			return fmt.Errorf("a block comes that is none of the file's, or not in its place: %x", b.Key)
+			return fmt.Errorf("block does not belong to the file, or is out of order: %x", b.Key)
 		}
 		if err := w.add(linesOfBlock(w.lines[:0], h.Currency, b.Row, b.Block)); err != nil {
 			return err
