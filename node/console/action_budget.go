@@ -12,21 +12,21 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// aboutBudget is a question about a budget.
-func (v *visit) aboutBudget(verb, cli string) (*question, *cofferv1.Budget, error) {
+// budgetForm returns the base confirmation page for a budget action.
+func (v *visit) budgetForm(verb, cli string) (*confirmation, *cofferv1.Budget, error) {
 	id := v.arg("id")
 	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
 	if err != nil {
 		return nil, nil, err
 	}
-	return &question{
-		Title: verb + " " + id, Area: "Budgets", Button: verb, Back: v.To("budget", "id", id), Fields: []field{reason(v, "Kept in the ledger")},
-		CLI: "coffer budget " + cli + " " + quoted(id),
+	return &confirmation{
+		Title: verb + " " + id, Area: "Budgets", Button: verb, Back: v.To("budget", "id", id), Fields: []field{reasonField(v, "Kept in the ledger")},
+		CLI: "coffer budget " + cli + " " + shellQuote(id),
 	}, res.GetBudget(), nil
 }
 
-func (v *visit) askFreeze() (*question, error) {
-	q, _, err := v.aboutBudget("Freeze", "freeze")
+func (v *visit) confirmFreeze() (*confirmation, error) {
+	q, _, err := v.budgetForm("Freeze", "freeze")
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (v *visit) askFreeze() (*question, error) {
 }
 
 func (v *visit) freeze() (string, error) {
-	key, err := v.signed()
+	key, err := v.attributedReason()
 	if err != nil {
 		return "", err
 	}
@@ -45,8 +45,8 @@ func (v *visit) freeze() (string, error) {
 	return v.done(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
-func (v *visit) askUnfreeze() (*question, error) {
-	q, _, err := v.aboutBudget("Unfreeze", "unfreeze")
+func (v *visit) confirmUnfreeze() (*confirmation, error) {
+	q, _, err := v.budgetForm("Unfreeze", "unfreeze")
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (v *visit) askUnfreeze() (*question, error) {
 }
 
 func (v *visit) unfreeze() (string, error) {
-	key, err := v.signed()
+	key, err := v.attributedReason()
 	if err != nil {
 		return "", err
 	}
@@ -65,8 +65,8 @@ func (v *visit) unfreeze() (string, error) {
 	return v.done(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
-func (v *visit) askReshard() (*question, error) {
-	q, b, err := v.aboutBudget("Reshard", "reshard")
+func (v *visit) confirmReshard() (*confirmation, error) {
+	q, b, err := v.budgetForm("Reshard", "reshard")
 	if err != nil {
 		return nil, err
 	}
@@ -74,24 +74,24 @@ func (v *visit) askReshard() (*question, error) {
 	hint := fmt.Sprintf("1 to 256; there are %d", b.GetBuckets())
 	q.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: hint, Value: v.arg("buckets"), Kind: "number", Max: 3}}, q.Fields...)
 	q.CLI += " BUCKETS"
-	return v.check(q, nil, func() (*cofferv1.PreviewRequest, error) {
-		m, err := v.resharding()
+	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+		m, err := v.reshardRequest()
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Reshard{Reshard: m}}, err
 	}), nil
 }
 
-// resharding is the command that the form asks for.
-func (v *visit) resharding() (*cofferv1.ReshardBudgetRequest, error) {
+// reshardRequest builds the request from the form.
+func (v *visit) reshardRequest() (*cofferv1.ReshardBudgetRequest, error) {
 	n, err := strconv.ParseUint(v.arg("buckets"), 10, 32)
 	if err != nil {
 		return nil, badField("Say how many buckets there shall be (allowed: 1 to 256).")
 	}
-	key, err := v.signed()
+	key, err := v.attributedReason()
 	return &cofferv1.ReshardBudgetRequest{Budget: v.arg("id"), Buckets: uint32(n), IdempotencyKey: key}, err
 }
 
 func (v *visit) reshard() (string, error) {
-	m, err := v.resharding()
+	m, err := v.reshardRequest()
 	if err != nil {
 		return "", err
 	}
@@ -99,28 +99,28 @@ func (v *visit) reshard() (string, error) {
 	return v.done(err, "budget", "id", v.arg("id"))
 }
 
-// settings are what people change of a budget here, as it is.
-func settings(b *cofferv1.Budget) []field {
+// budgetFields returns the form fields for a budget's editable settings, with their current values.
+func budgetFields(b *cofferv1.Budget) []field {
 	spent := ""
 	if n := b.GetAlerts().GetSpentPercent(); n > 0 {
 		spent = strconv.FormatUint(uint64(n), 10)
 	}
 	return []field{
 		{Name: "name", Label: "Name", Value: b.GetDisplayName(), Max: maxID, Optional: true},
-		{Name: "from", Label: "New orders from", Hint: "In UTC", Value: typed(b.GetStartTime()), Kind: "datetime-local", Optional: true},
-		{Name: "until", Label: "New orders until", Hint: "In UTC. What is held then can still be paid", Value: typed(b.GetEndTime()), Kind: "datetime-local", Optional: true},
+		{Name: "from", Label: "New orders from", Hint: "In UTC", Value: inputTime(b.GetStartTime()), Kind: "datetime-local", Optional: true},
+		{Name: "until", Label: "New orders until", Hint: "In UTC. What is held then can still be paid", Value: inputTime(b.GetEndTime()), Kind: "datetime-local", Optional: true},
 		{Name: "spent", Label: "Alert when so many percent are spent or held", Value: spent, Kind: "number", Optional: true},
 		{Name: "dry", Label: "Alert so long before it is dry", Hint: "Such as 2h or 90m", Value: duration(b.GetAlerts().GetDryWithin().AsDuration()), Max: 20, Optional: true},
-		{Name: "late", Label: "A payment after the hold has lapsed", Options: lates[1:], Value: lates[max(1, b.GetPolicy().GetLateCommit())]},
+		{Name: "late", Label: "A payment after the hold has lapsed", Options: lateCommitLabels[1:], Value: lateCommitLabels[max(1, b.GetPolicy().GetLateCommit())]},
 	}
 }
 
-func (v *visit) askUpdate() (*question, error) {
-	q, b, err := v.aboutBudget("Change", "update")
+func (v *visit) confirmUpdate() (*confirmation, error) {
+	q, b, err := v.budgetForm("Change", "update")
 	if err != nil {
 		return nil, err
 	}
-	fields := settings(b)
+	fields := budgetFields(b)
 	for i := range fields {
 		if f := &fields[i]; v.r.Form.Has(f.Name) {
 			f.Value = v.arg(f.Name)
@@ -128,44 +128,44 @@ func (v *visit) askUpdate() (*question, error) {
 	}
 	q.Text = "It counts at once, also for what is held."
 	q.Fields = append(append(fields, q.Fields...), field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
-	return v.check(q, nil, func() (*cofferv1.PreviewRequest, error) {
-		m, err := v.updating()
+	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+		m, err := v.updateRequest()
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err
 	}), nil
 }
 
-// updating is the command that makes a budget what the form says. Where somebody else has changed
-// the budget since the form was made, it is refused.
-func (v *visit) updating() (m *cofferv1.UpdateBudgetRequest, err error) {
-	name, late := v.arg("name"), slices.Index(lates, v.arg("late"))
+// updateRequest builds the request from the form. The server rejects it if the budget has changed since the form was
+// rendered.
+func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
+	name, late := v.arg("name"), slices.Index(lateCommitLabels, v.arg("late"))
 	m = &cofferv1.UpdateBudgetRequest{
-		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, late))}, //nolint:gosec // there are four
+		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, late))}, //nolint:gosec // an index into four labels
 	}
 	if m.Version, err = strconv.ParseUint(v.arg("version"), 10, 64); err != nil {
 		return nil, badField("The form does not say of which version of the budget it is; open it again.")
 	}
-	if m.StartTime, err = bound(v.arg("from")); err != nil {
+	if m.StartTime, err = parseBound(v.arg("from")); err != nil {
 		return nil, err
 	}
-	if m.EndTime, err = bound(v.arg("until")); err != nil {
+	if m.EndTime, err = parseBound(v.arg("until")); err != nil {
 		return nil, err
 	}
 	if m.Alerts, err = v.alerts(); err != nil {
 		return nil, err
 	}
-	m.IdempotencyKey, err = v.signed()
+	m.IdempotencyKey, err = v.attributedReason()
 	return m, err
 }
 
-// bound is the time that a form gives for a budget's start or end; the beginning of 1970 removes it.
-func bound(s string) (*timestamppb.Timestamp, error) {
+// parseBound parses a budget's start or end time. Empty input yields the Unix epoch, which clears the bound.
+func parseBound(s string) (*timestamppb.Timestamp, error) {
 	if s == "" {
 		return &timestamppb.Timestamp{}, nil
 	}
-	return timeOf(s)
+	return parseInputTime(s)
 }
 
-// alerts are those that the form says.
+// alerts parses the form's alert settings.
 func (v *visit) alerts() (*cofferv1.BudgetAlerts, error) {
 	a := &cofferv1.BudgetAlerts{}
 	if s := v.arg("spent"); s != "" {
@@ -186,7 +186,7 @@ func (v *visit) alerts() (*cofferv1.BudgetAlerts, error) {
 }
 
 func (v *visit) update() (string, error) {
-	m, err := v.updating()
+	m, err := v.updateRequest()
 	if err != nil {
 		return "", err
 	}

@@ -11,36 +11,36 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-func (v *visit) askGrant() (*question, error) {
+func (v *visit) confirmGrant() (*confirmation, error) {
 	id := v.arg("id")
 	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
 	if err != nil {
 		return nil, err
 	}
-	return v.adding(&question{
+	return v.withFundPreview(&confirmation{
 		Title: "Grant credits to " + id, Area: "Wallets", Button: "Grant", Back: v.To("wallet", "id", id),
 		Fields: []field{
 			{Name: "days", Label: "Days until they expire", Hint: "Empty: they never do", Value: v.arg("days"), Kind: "number", Optional: true},
 			{Name: "kinds", Label: "Only for jobs of these kinds", Hint: "Up to 4, with commas between them. Empty: for all jobs", Value: v.arg("kinds"), Optional: true},
 			{Name: "priority", Label: "Priority", Hint: "0 to 1000; grants with the lowest are spent first", Value: v.arg("priority"), Kind: "number", Optional: true},
-			reason(v, "Shown in the wallet's statement"),
+			reasonField(v, "Shown in the wallet's statement"),
 		},
-		CLI: "coffer wallet grant " + quoted(id) + " --amount AMOUNT",
+		CLI: "coffer wallet grant " + shellQuote(id) + " --amount AMOUNT",
 	}, res.GetWallet().GetCurrency(), func() (*cofferv1.FundBudgetRequest, error) {
-		m, err := v.funding()
+		m, err := v.fundRequest()
 		if err == nil {
-			_, err = v.granting(m)
+			_, err = v.grantRequest(m)
 		}
 		return m, err
 	}), nil
 }
 
-// granting is the command that adds credits on the form's terms.
-func (v *visit) granting(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequest, error) {
+// grantRequest builds a grant from m and the form's expiry, priority and kinds.
+func (v *visit) grantRequest(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequest, error) {
 	g := &cofferv1.GrantRequest{Wallet: m.GetBudget(), AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(), IdempotencyKey: m.GetIdempotencyKey()}
 	if s := v.arg("days"); s != "" {
 		days, err := strconv.ParseUint(s, 10, 16)
-		if err != nil || days == 0 { // which the API takes for ever
+		if err != nil || days == 0 { // the API would treat 0 as "never"
 			return nil, badField(fmt.Sprintf("They expire after %q days (allowed: 1 or more, or nothing).", s))
 		}
 		g.ExpiresIn = durationpb.New(time.Duration(days) * 24 * time.Hour)
@@ -61,11 +61,11 @@ func (v *visit) granting(m *cofferv1.FundBudgetRequest) (*cofferv1.GrantRequest,
 }
 
 func (v *visit) grant() (string, error) {
-	m, err := v.funding()
+	m, err := v.fundRequest()
 	if err != nil {
 		return "", err
 	}
-	g, err := v.granting(m)
+	g, err := v.grantRequest(m)
 	if err != nil {
 		return "", err
 	}

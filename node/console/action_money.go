@@ -10,7 +10,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// amount reads the amount of a form.
+// amount parses the form's amount into minor units.
 func (v *visit) amount(currency string) (int64, error) {
 	minor, err := money.Parse("The amount", v.arg("amount"), currency)
 	switch {
@@ -22,13 +22,12 @@ func (v *visit) amount(currency string) (int64, error) {
 	return minor, nil
 }
 
-// amountField is the field for an amount.
 func (v *visit) amountField(currency string) field {
 	return field{Name: "amount", Label: "Amount in " + currency, Value: v.arg("amount"), Max: 30}
 }
 
-// funding is the command that adds the form's amount to a budget or a wallet.
-func (v *visit) funding() (*cofferv1.FundBudgetRequest, error) {
+// fundRequest builds the request that adds the form's amount to a budget or wallet.
+func (v *visit) fundRequest() (*cofferv1.FundBudgetRequest, error) {
 	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: v.arg("id")})
 	if err != nil {
 		return nil, err
@@ -38,32 +37,32 @@ func (v *visit) funding() (*cofferv1.FundBudgetRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := v.signed()
+	key, err := v.attributedReason()
 	return &cofferv1.FundBudgetRequest{Budget: v.arg("id"), AmountMinor: minor, Currency: cur, IdempotencyKey: key}, err
 }
 
-// adding completes a question about money that comes in; funding reads its form.
-func (v *visit) adding(q *question, currency string, funding func() (*cofferv1.FundBudgetRequest, error)) *question {
+// withFundPreview adds an amount field to q, and a preview of the request that build returns.
+func (v *visit) withFundPreview(q *confirmation, currency string, build func() (*cofferv1.FundBudgetRequest, error)) *confirmation {
 	q.Fields = append([]field{v.amountField(currency)}, q.Fields...)
-	return v.check(q, nil, func() (*cofferv1.PreviewRequest, error) {
-		m, err := funding()
+	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
+		m, err := build()
 		q.Button += " " + money.Text(m.GetAmountMinor(), currency)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: m}}, err
 	})
 }
 
-func (v *visit) askFund() (*question, error) {
-	q, b, err := v.aboutBudget("Add", "fund")
+func (v *visit) confirmFund() (*confirmation, error) {
+	q, b, err := v.budgetForm("Add", "fund")
 	if err != nil {
 		return nil, err
 	}
 	q.Title, q.Text = "Add money to "+b.GetBudget(), "It is spread evenly over the buckets, and can be spent at once."
 	q.CLI += " --amount AMOUNT"
-	return v.adding(q, b.GetCurrency(), v.funding), nil
+	return v.withFundPreview(q, b.GetCurrency(), v.fundRequest), nil
 }
 
 func (v *visit) fund() (string, error) {
-	m, err := v.funding()
+	m, err := v.fundRequest()
 	if err != nil {
 		return "", err
 	}
@@ -71,18 +70,18 @@ func (v *visit) fund() (string, error) {
 	return v.done(err, "budget", "id", m.GetBudget())
 }
 
-// aboutOrder is a question about one attempt of an order's benefit.
-func (v *visit) aboutOrder(title string, r *cofferv1.Reservation) *question {
-	return &question{
+// orderForm returns the base confirmation page for an attempt of an order's benefit.
+func (v *visit) orderForm(title string, r *cofferv1.Reservation) *confirmation {
+	return &confirmation{
 		Title: title + " of order " + r.GetOrderId(), Area: "Orders", Back: v.To("order", "id", r.GetOrderId()),
 		Text: "Benefit " + r.GetBenefitKey() + ", attempt " + strconv.FormatUint(uint64(r.GetAttempt()), 10) + ", paid by budget " + r.GetBudget() + ".",
 	}
 }
 
-// unitsField is the name of the field for the units of an order line.
+// unitsField returns the field name for the units of an order line.
 func unitsField(line int) string { return "units" + strconv.Itoa(line) }
 
-func (v *visit) askRefund() (*question, error) {
+func (v *visit) confirmRefund() (*confirmation, error) {
 	r, err := v.reservation()
 	if err != nil {
 		return nil, err
@@ -90,8 +89,8 @@ func (v *visit) askRefund() (*question, error) {
 	cur, left := r.GetCurrency(), r.GetCommittedMinor()-r.GetReversedMinor()
 	amount := v.amountField(cur)
 	amount.Hint = "Up to " + money.Major(left, cur)
-	q := v.aboutOrder("Refund", r)
-	q.Button, q.CLI = "Refund", "coffer order refund "+quoted(r.GetOrderId())+" "+quoted(r.GetBenefitKey())+" --refund ID --amount AMOUNT"
+	q := v.orderForm("Refund", r)
+	q.Button, q.CLI = "Refund", "coffer order refund "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())+" --refund ID --amount AMOUNT"
 	if r.GetAllocation() == nil {
 		if !v.r.Form.Has("amount") {
 			amount.Value = strings.ReplaceAll(money.Major(left, cur), ",", "")
@@ -108,18 +107,18 @@ func (v *visit) askRefund() (*question, error) {
 			})
 		}
 	}
-	q.Fields = append(q.Fields, reason(v, "Kept in the ledger"))
-	return v.check(q, r, func() (*cofferv1.PreviewRequest, error) {
-		m, err := v.refunding(r)
+	q.Fields = append(q.Fields, reasonField(v, "Kept in the ledger"))
+	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
+		m, err := v.refundRequest(r)
 		if m.GetAmountMinor() > 0 {
 			q.Button += " " + money.Text(m.GetAmountMinor(), cur)
 		}
-		return onOrder(&cofferv1.Command{Command: &cofferv1.Command_Reverse{Reverse: m}}), err
+		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Reverse{Reverse: m}}), err
 	}), nil
 }
 
-// refunding is the command that the form asks for: to refund an amount, or units of order lines.
-func (v *visit) refunding(r *cofferv1.Reservation) (m *cofferv1.ReverseRequest, err error) {
+// refundRequest builds a refund of an amount, or of units of order lines, from the form.
+func (v *visit) refundRequest(r *cofferv1.Reservation) (m *cofferv1.ReverseRequest, err error) {
 	m = &cofferv1.ReverseRequest{
 		OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey(), Attempt: r.GetAttempt(), Budget: r.GetBudget(), RefundId: "console-" + v.key,
 	}
@@ -139,7 +138,7 @@ func (v *visit) refunding(r *cofferv1.Reservation) (m *cofferv1.ReverseRequest, 
 			return nil, err
 		}
 	}
-	m.CorrelationId, err = v.signed()
+	m.CorrelationId, err = v.attributedReason()
 	return m, err
 }
 
@@ -148,7 +147,7 @@ func (v *visit) refund() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	m, err := v.refunding(r)
+	m, err := v.refundRequest(r)
 	if err != nil {
 		return "", err
 	}
@@ -156,23 +155,22 @@ func (v *visit) refund() (string, error) {
 	return v.done(err, "order", "id", r.GetOrderId())
 }
 
-// releasing is the command that gives a hold back.
-func (v *visit) releasing(r *cofferv1.Reservation) *cofferv1.ReleaseRequest {
+func (v *visit) releaseRequest(r *cofferv1.Reservation) *cofferv1.ReleaseRequest {
 	return &cofferv1.ReleaseRequest{
 		OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey(), Attempt: r.GetAttempt(), Budget: r.GetBudget(), OperationId: "console-" + v.key,
 	}
 }
 
-func (v *visit) askRelease() (*question, error) {
+func (v *visit) confirmRelease() (*confirmation, error) {
 	r, err := v.reservation()
 	if err != nil {
 		return nil, err
 	}
-	q := v.aboutOrder("Release the hold", r)
+	q := v.orderForm("Release the hold", r)
 	q.Text += " If the order is paid after all, the money has to be reclaimed."
-	q.Button, q.Danger, q.Fields = "Release "+money.Text(r.GetHeldMinor(), r.GetCurrency()), true, []field{reason(v, "Kept in the ledger")}
-	q.CLI = "coffer order release " + quoted(r.GetOrderId()) + " " + quoted(r.GetBenefitKey())
-	return q, v.preview(q, r, onOrder(&cofferv1.Command{Command: &cofferv1.Command_Release{Release: v.releasing(r)}}))
+	q.Button, q.Danger, q.Fields = "Release "+money.Text(r.GetHeldMinor(), r.GetCurrency()), true, []field{reasonField(v, "Kept in the ledger")}
+	q.CLI = "coffer order release " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey())
+	return q, v.preview(q, r, orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Release{Release: v.releaseRequest(r)}}))
 }
 
 func (v *visit) release() (string, error) {
@@ -180,16 +178,16 @@ func (v *visit) release() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	m := v.releasing(r)
-	if m.CorrelationId, err = v.signed(); err != nil {
+	m := v.releaseRequest(r)
+	if m.CorrelationId, err = v.attributedReason(); err != nil {
 		return "", err
 	}
 	_, err = v.reservations.Release(v.ctx, m)
 	return v.done(err, "order", "id", r.GetOrderId())
 }
 
-// reclaiming is the command that the form asks for: to spend what had gone back to the budget.
-func (v *visit) reclaiming(r *cofferv1.Reservation) (m *cofferv1.ReclaimRequest, err error) {
+// reclaimRequest builds the request to spend funds that had returned to the budget.
+func (v *visit) reclaimRequest(r *cofferv1.Reservation) (m *cofferv1.ReclaimRequest, err error) {
 	m = &cofferv1.ReclaimRequest{
 		OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey(), Attempt: r.GetAttempt(), Budget: r.GetBudget(), OperationId: cmp.Or(v.arg("payment"), "console-"+v.key),
 	}
@@ -198,26 +196,26 @@ func (v *visit) reclaiming(r *cofferv1.Reservation) (m *cofferv1.ReclaimRequest,
 			return nil, err
 		}
 	}
-	m.CorrelationId, err = v.signed()
+	m.CorrelationId, err = v.attributedReason()
 	return m, err
 }
 
-func (v *visit) askReclaim() (*question, error) {
+func (v *visit) confirmReclaim() (*confirmation, error) {
 	r, err := v.reservation()
 	if err != nil {
 		return nil, err
 	}
 	amount := v.amountField(r.GetCurrency())
 	amount.Optional, amount.Hint = true, "Empty: all that went back to the budget"
-	q := v.aboutOrder("Reclaim the money", r)
+	q := v.orderForm("Reclaim the money", r)
 	q.Text += " For an order that was paid after all: the budget pays what had gone back to it."
-	q.Button, q.CLI = "Reclaim", "coffer order reclaim "+quoted(r.GetOrderId())+" "+quoted(r.GetBenefitKey())
+	q.Button, q.CLI = "Reclaim", "coffer order reclaim "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())
 	q.Fields = []field{amount, {
 		Name: "payment", Label: "Payment id", Hint: "So that it counts once, whoever else tells of it", Value: v.arg("payment"), Optional: true, Max: maxID,
-	}, reason(v, "Kept in the ledger")}
-	return v.check(q, r, func() (*cofferv1.PreviewRequest, error) {
-		m, err := v.reclaiming(r)
-		return onOrder(&cofferv1.Command{Command: &cofferv1.Command_Reclaim{Reclaim: m}}), err
+	}, reasonField(v, "Kept in the ledger")}
+	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
+		m, err := v.reclaimRequest(r)
+		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Reclaim{Reclaim: m}}), err
 	}), nil
 }
 
@@ -226,7 +224,7 @@ func (v *visit) reclaim() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	m, err := v.reclaiming(r)
+	m, err := v.reclaimRequest(r)
 	if err != nil {
 		return "", err
 	}
@@ -234,32 +232,32 @@ func (v *visit) reclaim() (string, error) {
 	return v.done(err, "order", "id", r.GetOrderId())
 }
 
-// lost are the commands whose answer may have been lost.
-var lost = []string{"reserve", "commit", "release", "reverse", "reclaim", "reinstate", "extend"}
+// resolvableOps lists the commands whose unknown outcome can be resolved.
+var resolvableOps = []string{"reserve", "commit", "release", "reverse", "reclaim", "reinstate", "extend"}
 
-// resolving is the command that the form asks for.
-func (v *visit) resolving(r *cofferv1.Reservation) *cofferv1.ResolveRequest {
+// resolveRequest builds the request from the form.
+func (v *visit) resolveRequest(r *cofferv1.Reservation) *cofferv1.ResolveRequest {
 	return &cofferv1.ResolveRequest{
 		OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey(), Attempt: r.GetAttempt(), Budget: r.GetBudget(),
 		Operation: cofferv1.Operation(cofferv1.Operation_value["OPERATION_"+strings.ToUpper(v.arg("command"))]), Id: v.arg("command_id"),
 	}
 }
 
-func (v *visit) askResolve() (*question, error) {
+func (v *visit) confirmResolve() (*confirmation, error) {
 	r, err := v.reservation()
 	if err != nil {
 		return nil, err
 	}
-	q := v.aboutOrder("Settle a command", r)
+	q := v.orderForm("Settle a command", r)
 	q.Text += " For a program that never got its answer: if the command took effect, that stays; if not, it never will."
 	q.Button, q.Danger = "Settle it", true
 	q.Fields = []field{
-		{Name: "command", Label: "Command", Options: lost, Value: v.arg("command")},
+		{Name: "command", Label: "Command", Options: resolvableOps, Value: v.arg("command")},
 		{Name: "command_id", Label: "Its payment, refund or operation id", Hint: "Empty where it had none", Value: v.arg("command_id"), Optional: true, Max: maxID},
 	}
-	q.CLI = "coffer order resolve " + quoted(r.GetOrderId()) + " " + quoted(r.GetBenefitKey()) + " --op COMMAND"
-	return v.check(q, r, func() (*cofferv1.PreviewRequest, error) {
-		return onOrder(&cofferv1.Command{Command: &cofferv1.Command_Resolve{Resolve: v.resolving(r)}}), nil
+	q.CLI = "coffer order resolve " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey()) + " --op COMMAND"
+	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
+		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_Resolve{Resolve: v.resolveRequest(r)}}), nil
 	}), nil
 }
 
@@ -268,6 +266,6 @@ func (v *visit) resolve() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	_, err = v.reservations.Resolve(v.ctx, v.resolving(r))
+	_, err = v.reservations.Resolve(v.ctx, v.resolveRequest(r))
 	return v.done(err, "order", "id", r.GetOrderId())
 }

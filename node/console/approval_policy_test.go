@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 )
 
-// Who approves another policy sees all that makes a rule weaker, and that there are none any more.
+// The approver of a policy change sees everything that weakens a rule, including the removal of all rules.
 func TestApprovalsOfPolicies(t *testing.T) {
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))

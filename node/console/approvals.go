@@ -9,20 +9,20 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// approvalStates are those by which requests are listed. Approved ones are among the open ones.
+// approvalStates lists the state filters. The open state includes approved requests.
 var approvalStates = []cofferv1.ApprovalState{
 	cofferv1.ApprovalState_APPROVAL_STATE_OPEN, cofferv1.ApprovalState_APPROVAL_STATE_DONE,
 	cofferv1.ApprovalState_APPROVAL_STATE_REJECTED, cofferv1.ApprovalState_APPROVAL_STATE_EXPIRED,
 }
 
-// approvalsData are the requests of one state.
+// approvalsData is the template data of the approval list.
 type approvalsData struct {
 	State  string
 	States []link
-	listed[approvalRow]
+	listPage[approvalRow]
 }
 
-// approvalRow is a request with what it asks for in words.
+// approvalRow is an approval request with a summary.
 type approvalRow struct {
 	*cofferv1.Approval
 	Asks string
@@ -32,7 +32,7 @@ func (v *visit) approvalList() (*page, error) {
 	d := &approvalsData{State: cmp.Or(v.arg("state"), "open")}
 	chosen := approvalStates[0]
 	for _, s := range approvalStates {
-		word := lower(s)
+		word := enumLabel(s)
 		if word == d.State {
 			chosen = s
 		}
@@ -44,15 +44,15 @@ func (v *visit) approvalList() (*page, error) {
 	}
 	rows := make([]approvalRow, len(res.GetApprovals()))
 	for i, r := range res.GetApprovals() {
-		rows[i] = approvalRow{r, asks(r)}
+		rows[i] = approvalRow{r, approvalSummary(r)}
 	}
-	d.listed = listOf(v, rows, res.GetNextPageToken())
-	return &page{Title: "Approvals", Area: "Approvals", Name: "approvals", Data: d, CLI: "coffer approval list --state " + lower(chosen)}, nil
+	d.listPage = listOf(v, rows, res.GetNextPageToken())
+	return &page{Title: "Approvals", Area: "Approvals", Name: "approvals", Data: d, CLI: "coffer approval list --state " + enumLabel(chosen)}, nil
 }
 
-// asks says in words what a request is for.
-func asks(r *cofferv1.Approval) string {
-	what := lower(r.GetOperation())
+// approvalSummary describes what a request is for.
+func approvalSummary(r *cofferv1.Approval) string {
+	what := enumLabel(r.GetOperation())
 	switch {
 	case r.GetPolicy() != nil:
 		return "Change what needs approval"
@@ -64,11 +64,11 @@ func asks(r *cofferv1.Approval) string {
 	return sentence(what) + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
 }
 
-// approvalData is a request, and whether it still waits.
+// approvalData is the template data of the approval page.
 type approvalData struct {
 	approvalRow
 	Open bool
-	// Terms are all that it says.
+	// Terms lists the request's details.
 	Terms []term
 }
 
@@ -83,7 +83,7 @@ func (v *visit) approval() (*page, error) {
 		return nil, err
 	}
 	s := r.GetState()
-	d := &approvalData{approvalRow: approvalRow{r, asks(r)}, Open: s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED}
+	d := &approvalData{approvalRow: approvalRow{r, approvalSummary(r)}, Open: s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED}
 	if r.GetTotalMinor() != r.GetAmountMinor() {
 		d.Terms = append(d.Terms, term{"With those before", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
@@ -100,12 +100,12 @@ func (v *visit) approval() (*page, error) {
 	for _, rule := range r.GetPolicy().GetRules() {
 		d.Terms = append(d.Terms, term{"Rule", ruleText(rule)})
 	}
-	return &page{Title: "Request " + r.GetApprovalId(), Area: "Approvals", Name: "approval", Data: d, CLI: "coffer approval get " + quoted(r.GetApprovalId())}, nil
+	return &page{Title: "Request " + r.GetApprovalId(), Area: "Approvals", Name: "approval", Data: d, CLI: "coffer approval get " + shellQuote(r.GetApprovalId())}, nil
 }
 
-// ruleText is a rule in words.
+// ruleText describes an approval rule.
 func ruleText(r *cofferv1.ApprovalRule) string {
-	text := lower(r.GetOperation())
+	text := enumLabel(r.GetOperation())
 	if r.GetAboveMinor() > 0 {
 		text += " above " + money.Text(r.GetAboveMinor(), r.GetCurrency())
 	} else if r.GetCurrency() != "" {
@@ -115,16 +115,16 @@ func ruleText(r *cofferv1.ApprovalRule) string {
 		") within " + duration(r.GetValid().AsDuration())
 }
 
-// aboutRequest is a question about a request, as the person has seen it.
-func (v *visit) aboutRequest(verb, cli string) (*question, *cofferv1.Approval, error) {
+// approvalForm returns the base confirmation page for an approval request.
+func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approval, error) {
 	r, err := v.request()
 	if err != nil {
 		return nil, nil, err
 	}
-	q := &question{
+	q := &confirmation{
 		Title: verb + " request " + r.GetApprovalId(), Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
-		Text: asks(r) + ", asked for by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "somebody unknown") + ".",
-		CLI:  "coffer approval " + cli + " " + quoted(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
+		Text: approvalSummary(r) + ", asked for by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "somebody unknown") + ".",
+		CLI:  "coffer approval " + cli + " " + shellQuote(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
 	}
 	if r.GetAmountMinor() > 0 {
 		q.Button += " " + money.Text(r.GetAmountMinor(), r.GetCurrency())
@@ -132,24 +132,24 @@ func (v *visit) aboutRequest(verb, cli string) (*question, *cofferv1.Approval, e
 	return q, r, nil
 }
 
-// seen is the version of the request that the person has looked at: that of the page that led here.
-func (v *visit) seen() uint64 {
-	n, _ := strconv.ParseUint(v.arg("seen"), 10, 64) // the server knows no version 0
+// reviewedVersion returns the request version shown on the page that linked here.
+func (v *visit) reviewedVersion() uint64 {
+	n, _ := strconv.ParseUint(v.arg("seen"), 10, 64) // on error n is 0, which the server rejects
 	return n
 }
 
-func (v *visit) askApprove() (*question, error) {
-	q, r, err := v.aboutRequest("Approve", "approve")
+func (v *visit) confirmApprove() (*confirmation, error) {
+	q, r, err := v.approvalForm("Approve", "approve")
 	if err != nil {
 		return nil, err
 	}
-	why := reason(v, "Kept with the request")
+	why := reasonField(v, "Kept with the request")
 	why.Optional = true
 	q.Fields = []field{why}
 	switch r.GetOperation() {
 	case cofferv1.ApprovalOperation_APPROVAL_OPERATION_UNSPECIFIED, cofferv1.ApprovalOperation_APPROVAL_OPERATION_LIMIT,
 		cofferv1.ApprovalOperation_APPROVAL_OPERATION_CHANNEL, cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT:
-		return q, nil // it changes no balance
+		return q, nil // no balance changes, so there is no preview
 	}
 	var now *cofferv1.Reservation
 	if r.GetOrderId() != "" {
@@ -158,26 +158,26 @@ func (v *visit) askApprove() (*question, error) {
 		}
 	}
 	if err := v.preview(q, now, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_ApprovalId{ApprovalId: r.GetApprovalId()}}); err != nil {
-		t := troubleOf(err)
+		t := userErrorOf(err)
 		q.Fault = &t
 	}
 	return q, nil
 }
 
 func (v *visit) approve() (string, error) {
-	res, err := v.approvals.Approve(v.ctx, &cofferv1.ApproveRequest{ApprovalId: v.arg("id"), Version: v.seen(), Reason: v.arg("reason")})
+	res, err := v.approvals.Approve(v.ctx, &cofferv1.ApproveRequest{ApprovalId: v.arg("id"), Version: v.reviewedVersion(), Reason: v.arg("reason")})
 	return v.done(err, "approval", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
-func (v *visit) askReject() (*question, error) {
-	q, _, err := v.aboutRequest("Reject", "reject")
+func (v *visit) confirmReject() (*confirmation, error) {
+	q, _, err := v.approvalForm("Reject", "reject")
 	if err == nil {
-		q.Danger, q.Fields = true, []field{reason(v, "Whoever asked is told")}
+		q.Danger, q.Fields = true, []field{reasonField(v, "Whoever asked is told")}
 	}
 	return q, err
 }
 
 func (v *visit) reject() (string, error) {
-	_, err := v.approvals.Reject(v.ctx, &cofferv1.RejectRequest{ApprovalId: v.arg("id"), Version: v.seen(), Reason: v.arg("reason")})
+	_, err := v.approvals.Reject(v.ctx, &cofferv1.RejectRequest{ApprovalId: v.arg("id"), Version: v.reviewedVersion(), Reason: v.arg("reason")})
 	return v.done(err, "approval", "id", v.arg("id"))
 }

@@ -22,14 +22,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// screenshots names a folder in which TestBrowser leaves a picture of each page, for people to
-// look at.
+// screenshots is the environment variable that names a directory for TestBrowser's screenshots.
 const screenshots = "COFFER_SCREENSHOTS"
 
 //go:embed testdata/looks.js
-var looks string
+var stateClasses string
 
-// chromium starts a browser, or skips the test where there is none.
+// chromium starts a browser, or skips the test if none is installed.
 func chromium(t *testing.T) context.Context {
 	t.Helper()
 	var path string
@@ -47,7 +46,7 @@ func chromium(t *testing.T) context.Context {
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-sync", true),
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"))
 	if os.Geteuid() == 0 {
-		opts = append(opts, chromedp.NoSandbox) // the browser does not start otherwise
+		opts = append(opts, chromedp.NoSandbox) // required for the browser to start here
 	}
 	ctx, cancel := chromedp.NewExecAllocator(context.Background(), opts...)
 	t.Cleanup(cancel)
@@ -57,13 +56,13 @@ func chromium(t *testing.T) context.Context {
 	return ctx
 }
 
-// TestBrowser uses the console as people do. Each part has a tab of its own.
+// TestBrowser drives the console in a real browser, with one tab per subtest.
 func TestBrowser(t *testing.T) {
 	browser := chromium(t)
 	for _, part := range []struct {
 		name string
 		run  func(*testing.T, context.Context)
-	}{{"looks", looksWell}, {"tabs", manyTabs}, {"keyboard", keyboardAlone}, {"login", fromALink}} {
+	}{{"looks", checkAccessibility}, {"tabs", manyTabs}, {"keyboard", keyboardOnly}, {"login", fromALink}} {
 		t.Run(part.name, func(t *testing.T) {
 			tab, closeTab := chromedp.NewContext(browser)
 			defer closeTab()
@@ -88,12 +87,12 @@ func get[T any](t *testing.T, ctx context.Context, a chromedp.Action[T]) T { //n
 	return v
 }
 
-// looksWell sees that each page is there for everybody: on a phone and on a wide screen, in the
-// dark, and by ear. No script fails, and nothing is done that the page's policy forbids.
-func looksWell(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
+// checkAccessibility checks each page on narrow and wide screens, in dark mode and for screen readers. It also checks
+// for script errors and CSP violations.
+func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
 	w := newWorld(t)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	type mode struct {
 		width  int64
 		scheme string
@@ -119,7 +118,7 @@ func looksWell(t *testing.T, ctx context.Context) { //nolint:revive // t comes f
 				_, err := chromedp.Call(ctx, emulation.SetEmulatedMedia, media)
 				return err
 			}))
-			for _, fault := range get(t, ctx, chromedp.Evaluate[[]string](looks)) {
+			for _, fault := range get(t, ctx, chromedp.Evaluate[[]string](stateClasses)) {
 				t.Errorf("/%s, %d wide, %s: %s", path, m.width, m.scheme, fault)
 			}
 			if folder != "" {
@@ -135,14 +134,14 @@ func looksWell(t *testing.T, ctx context.Context) { //nolint:revive // t comes f
 		if err != nil || m.Text == "the end" {
 			break
 		}
-		if !strings.Contains(m.Text, "404") { // the page of what is not there
+		if !strings.Contains(m.Text, "404") { // the "not found" page is expected
 			t.Errorf("console: %s", m)
 		}
 	}
 }
 
-// manyTabs opens eight live tabs over HTTP/1.1, where browsers have six connections to a server. No
-// tab keeps one, so every page loads and every form is sent.
+// manyTabs opens eight live tabs over HTTP/1.1, which allows six connections per server. No tab holds a connection,
+// so all pages and forms work.
 func manyTabs(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
 	w := newWorld(t)
 	var open atomic.Int64
@@ -166,8 +165,8 @@ func manyTabs(t *testing.T, ctx context.Context) { //nolint:revive // t comes fi
 	}
 }
 
-// keyboardAlone adds money without a mouse, which another tab shows that was open before.
-func keyboardAlone(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
+// keyboardOnly funds a budget without a mouse, and checks that another open tab shows the change.
+func keyboardOnly(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
 	w := newWorld(t)
 	at := serve(t, w.node(t))
 	w.Must(storetest.Create("SPRING", 1, ledger.Policy{}))
@@ -196,14 +195,13 @@ func keyboardAlone(t *testing.T, ctx context.Context) { //nolint:revive // t com
 	if got := w.Totals(storetest.Budget("SPRING")).Funded; got != 123450 {
 		t.Errorf("funded %d", got)
 	}
-	do(t, ctx, chromedp.Evaluate[chromedp.Void](`document.dispatchEvent(new Event('visibilitychange'))`)) // spares the wait for the next time
+	do(t, ctx, chromedp.Evaluate[chromedp.Void](`document.dispatchEvent(new Event('visibilitychange'))`)) // triggers a refresh without waiting
 	if !get(t, ctx, chromedp.Poll[bool](`document.querySelector('#figures').textContent.includes('1,234.50')`, chromedp.WithPollingTimeout(time.Minute))) {
 		t.Error("the other tab does not show it")
 	}
 }
 
-// fromALink logs in on the way to a page that a colleague has sent. A link from another site, with
-// which browsers send no cookie, needs no second login.
+// fromALink logs in on the way to a shared link. A cross-site link, which carries no cookie, needs no second login.
 func fromALink(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
 	w := newWorld(t, access.Operator)
 	at := serve(t, w.node(t))
@@ -221,7 +219,7 @@ func fromALink(t *testing.T, ctx context.Context) { //nolint:revive // t comes f
 	}
 }
 
-// navigate opens a page that may lead on to another one by itself, and does not wait for its end.
+// navigate opens a page that may redirect, without waiting for it to load.
 func navigate(to string) chromedp.Action[chromedp.Void] {
 	return chromedp.Evaluate[chromedp.Void](fmt.Sprintf("location.href = %q", to))
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// listed is a page of a list.
-type listed[T any] struct {
+// listPage is one page of a list.
+type listPage[T any] struct {
 	Rows []T
-	Next string // the address of the next page, empty on the last one
+	Next string // URL of the next page; empty on the last
 }
 
-// listOf adds to rows the address of those that follow.
-func listOf[T any](v *visit, rows []T, next string) listed[T] {
-	l := listed[T]{Rows: rows}
+// listOf returns rows with a link to the page with token next.
+func listOf[T any](v *visit, rows []T, next string) listPage[T] {
+	l := listPage[T]{Rows: rows}
 	if next != "" {
 		l.Next = v.Here("page", next)
 	}
@@ -38,7 +38,7 @@ func (v *visit) budgetList() (*page, error) {
 	return &page{Title: "Budgets", Area: "Budgets", Name: "budgets", Data: listOf(v, rows, res.GetNextPageToken()), CLI: "coffer budget list"}, nil
 }
 
-// periods are how far back a budget's chart goes.
+// periods lists the selectable time ranges of a budget's chart.
 var periods = []struct {
 	Key, Name string
 	length    time.Duration
@@ -50,23 +50,23 @@ var periods = []struct {
 	{"30d", "30 days", 30 * 24 * time.Hour},
 }
 
-// budgetData is what the page of a budget shows.
+// budgetData is the template data of the budget page.
 type budgetData struct {
 	budgetRow
-	Net     int64 // spent, without refunds
+	Net     int64 // spent, net of refunds
 	Terms   []term
-	History []historyRow // the last changes, nil for who may not see them
+	History []historyRow // recent changes; nil if the user may not see them
 	Chart   template.HTML
 	Periods []link
 	Limits  []limitRow
-	Shares  *cofferv1.GetSharesResponse // nil where the budget is of one region
-	Buckets []*cofferv1.BucketStatus    // nil for who may not see them
+	Shares  *cofferv1.GetSharesResponse // nil if the budget is not shared
+	Buckets []*cofferv1.BucketStatus    // nil if the user may not see them
 	Level   string
-	Holds   []*cofferv1.Reservation // the oldest
+	Holds   []*cofferv1.Reservation // the oldest holds
 	More    bool
 }
 
-// maxBuckets is how many buckets the page of a budget shows.
+// maxBuckets limits the buckets shown on the budget page.
 const maxBuckets = 16
 
 func (v *visit) budget() (*page, error) {
@@ -77,7 +77,7 @@ func (v *visit) budget() (*page, error) {
 	}
 	if got.GetBudget().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
 		seeOther(v.w, v.To("wallet", "id", id))
-		return nil, nil //nolint:nilnil // the browser goes on
+		return nil, nil //nolint:nilnil // already redirected
 	}
 	d := &budgetData{Terms: terms(got.GetBudget())}
 	length := periods[1].length
@@ -88,18 +88,18 @@ func (v *visit) budget() (*page, error) {
 		}
 		d.Periods = append(d.Periods, link{v.Here("over", p.Key), p.Name, chosen})
 	}
-	recent, err := v.past(got.GetBudget(), paceWindow, 1)
+	recent, err := v.spendingHistory(got.GetBudget(), paceWindow, 1)
 	if err != nil {
 		return nil, err
 	}
 	d.budgetRow = v.rowOf(got.GetBudget(), recent)
 	length = max(10*time.Second, min(length, v.now.Sub(d.GetCreateTime().AsTime())))
-	had, err := v.past(got.GetBudget(), length, intervals(d.GetBuckets()))
+	history, err := v.spendingHistory(got.GetBudget(), length, intervals(d.GetBuckets()))
 	if err != nil {
 		return nil, err
 	}
 	d.Net = d.GetBalances().GetCommittedMinor() - d.GetBalances().GetReversedMinor()
-	d.Chart = burnDown("What "+id+" had available", d.GetCurrency(), had, d.in, d.Dry != "")
+	d.Chart = burnDown("What "+id+" had available", d.GetCurrency(), history, d.untilExhausted, d.Dry != "")
 	if d.Limits, err = v.limitRows(got.GetBudget().GetLimits()); err != nil {
 		return nil, err
 	}
@@ -128,15 +128,15 @@ func (v *visit) budget() (*page, error) {
 		return nil, err
 	}
 	d.Holds, d.More = holds.GetReservations(), holds.GetNextPageToken() != ""
-	return &page{Title: id, Area: "Budgets", Name: "budget", Data: d, CLI: "coffer budget get " + quoted(id)}, nil
+	return &page{Title: id, Area: "Budgets", Name: "budget", Data: d, CLI: "coffer budget get " + shellQuote(id)}, nil
 }
 
-// entriesData is what the page of a ledger shows.
+// entriesData is the template data of the ledger page.
 type entriesData struct {
 	*cofferv1.Budget
 	Buckets []link
 	Bucket  string
-	listed[*cofferv1.Entry]
+	listPage[*cofferv1.Entry]
 }
 
 func (v *visit) entries() (*page, error) {
@@ -149,12 +149,12 @@ func (v *visit) entries() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	index := uint32(n) //nolint:gosec // it was read with 32 bits
+	index := uint32(n) //nolint:gosec // parsed as 32 bits
 	res, err := v.ledger.ListEntries(v.ctx, &cofferv1.ListEntriesRequest{Budget: id, Bucket: &index, PageSize: pageSize, PageToken: v.arg("page")})
 	if err != nil {
 		return nil, err
 	}
-	d := &entriesData{Budget: got.GetBudget(), Bucket: bucket, listed: listOf(v, res.GetEntries(), res.GetNextPageToken())}
+	d := &entriesData{Budget: got.GetBudget(), Bucket: bucket, listPage: listOf(v, res.GetEntries(), res.GetNextPageToken())}
 	for _, b := range got.GetBuckets() {
 		name := strconv.FormatUint(uint64(b.GetBucket()), 10)
 		l := link{v.To("entries", "id", id, "bucket", name), name, name == bucket}
@@ -163,21 +163,21 @@ func (v *visit) entries() (*page, error) {
 		}
 		d.Buckets = append(d.Buckets, l)
 	}
-	return &page{Title: "Ledger of " + id, Area: "Budgets", Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", quoted(id), bucket)}, nil
+	return &page{Title: "Ledger of " + id, Area: "Budgets", Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
 }
 
-// proof replays a budget's ledger, which is as much work as it is long.
+// proof replays a budget's ledger, in time proportional to its length.
 func (v *visit) proof() (*page, error) {
 	id := v.arg("id")
 	res, err := v.ledger.Replay(v.ctx, &cofferv1.ReplayRequest{Budget: id})
 	if err != nil {
 		return nil, err
 	}
-	return &page{Title: "Proof of " + id, Area: "Budgets", Name: "proof", Data: res, CLI: "coffer ledger replay " + quoted(id)}, nil
+	return &page{Title: "Proof of " + id, Area: "Budgets", Name: "proof", Data: res, CLI: "coffer ledger replay " + shellQuote(id)}, nil
 }
 
-// quoted is an id as a shell takes it.
-func quoted(id string) string {
+// shellQuote quotes an id for a shell, if necessary.
+func shellQuote(id string) string {
 	if strings.IndexFunc(id, func(r rune) bool {
 		return !strings.ContainsRune("-_./:@%+=,", r) && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
 	}) < 0 && id != "" {

@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 )
 
-// A case leads to its own fact, also where source and event contain slashes.
+// A case links to its fact, even if the source and event id contain slashes.
 func TestCaseOfFactWithSlashes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -11,67 +11,67 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// caseStates are those by which cases are listed.
+// caseStates lists the state filters.
 var caseStates = []cofferv1.CaseState{cofferv1.CaseState_CASE_STATE_OPEN, cofferv1.CaseState_CASE_STATE_CLOSED}
 
-// severities are those by which cases are listed, the worst first.
+// severities lists the severity filters, most severe first.
 var severities = []cofferv1.CaseSeverity{cofferv1.CaseSeverity_CASE_SEVERITY_CRITICAL, cofferv1.CaseSeverity_CASE_SEVERITY_WARNING, cofferv1.CaseSeverity_CASE_SEVERITY_NOTICE}
 
-// openFor are how long cases may have to be open to be listed.
-var openFor = []term{{"", "any time"}, {"1h", "an hour or longer"}, {"24h", "a day or longer"}, {"168h", "a week or longer"}}
+// caseAges lists the minimum-age filters.
+var caseAges = []term{{"", "any time"}, {"1h", "an hour or longer"}, {"24h", "a day or longer"}, {"168h", "a week or longer"}}
 
-// casesData are cases of one state, and those of them that were chosen.
+// casesData is the template data of the case list.
 type casesData struct {
 	State, Kind, Budget, Order, Severity, Older string
 
 	States     []link
 	Severities []string
 	OpenFor    []term
-	listed[*cofferv1.Case]
+	listPage[*cofferv1.Case]
 }
 
 func (v *visit) cases() (*page, error) {
-	d := &casesData{Kind: v.arg("kind"), Budget: v.arg("budget"), Order: v.arg("order"), Severity: v.arg("severity"), Older: v.arg("older"), OpenFor: openFor}
+	d := &casesData{Kind: v.arg("kind"), Budget: v.arg("budget"), Order: v.arg("order"), Severity: v.arg("severity"), Older: v.arg("older"), OpenFor: caseAges}
 	chosen, states := tabs(v, caseStates, "cases", "kind", d.Kind, "budget", d.Budget, "order", d.Order, "severity", d.Severity, "older", d.Older)
-	d.State, d.States = lower(chosen), states
+	d.State, d.States = enumLabel(chosen), states
 	req := &cofferv1.ListCasesRequest{State: chosen, Kind: d.Kind, Budget: d.Budget, OrderId: d.Order, PageSize: pageSize, PageToken: v.arg("page")}
 	for _, s := range severities {
-		if d.Severities = append(d.Severities, lower(s)); lower(s) == d.Severity {
+		if d.Severities = append(d.Severities, enumLabel(s)); enumLabel(s) == d.Severity {
 			req.Severity = s
 		}
 	}
 	if older, err := bounds.ParseDuration(d.Older); err == nil && older > 0 {
 		req.OpenBefore = timestamppb.New(time.Now().Add(-older))
 	}
-	res, err := v.waiting.ListCases(v.ctx, req)
+	res, err := v.caseService.ListCases(v.ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	d.listed = listOf(v, res.GetCases(), res.GetNextPageToken())
+	d.listPage = listOf(v, res.GetCases(), res.GetNextPageToken())
 	cli := "coffer case list"
 	for _, f := range [][2]string{
 		{"state", strings.Replace(d.State, "open", "", 1)}, {"kind", d.Kind}, {"severity", d.Severity}, {"budget", d.Budget}, {"order", d.Order}, {"older", d.Older},
 	} {
 		if f[1] != "" {
-			cli += " --" + f[0] + " " + quoted(f[1])
+			cli += " --" + f[0] + " " + shellQuote(f[1])
 		}
 	}
 	return &page{Title: "Cases", Area: "Cases", Name: "cases", Data: d, CLI: cli}, nil
 }
 
-// caseData is a case with how others like it ended.
+// caseData is the template data of the case page.
 type caseData struct {
 	*cofferv1.GetCaseResponse
-	// Place is the page of what the case follows, and Source and Event name a message of another system.
+	// Place links to the case's subject. Source and Event identify its fact, if any.
 	Place         link
 	Source, Event string
-	// Steps are the story of its order.
+	// Steps is the timeline of the case's order.
 	Steps []step
 }
 
-func (v *visit) oneCase() (*page, error) {
+func (v *visit) casePage() (*page, error) {
 	id := v.arg("id")
-	res, err := v.waiting.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: id})
+	res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: id})
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (v *visit) oneCase() (*page, error) {
 	case strings.HasPrefix(c.GetSettleCommand(), "coffer payment"):
 		d.Place = link{To: v.To("payments", "order", c.GetOrderId()), Name: "The order's payments"}
 	}
-	return &page{Title: "Case " + id, Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + quoted(id)}, nil
+	return &page{Title: "Case " + id, Area: "Cases", Name: "case", Data: d, CLI: "coffer case get " + shellQuote(id)}, nil
 }
 
 // factOf finds the fact of a FACT_EXCEPTION case. The subject is SOURCE/EVENT and both may contain slashes, so each
@@ -115,13 +115,13 @@ func (v *visit) factOf(c *cofferv1.Case) (source, event string) {
 	return "", ""
 }
 
-// repairing reads a case with the command that mends it, and the attempt of its order that it is about.
-func (v *visit) repairing() (res *cofferv1.GetCaseResponse, of *cofferv1.Reservation, err error) {
-	if res, err = v.waiting.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: v.arg("id")}); err != nil {
+// loadRepair returns a case with its suggested repair, and the reservation attempt that it concerns.
+func (v *visit) loadRepair() (res *cofferv1.GetCaseResponse, reservation *cofferv1.Reservation, err error) {
+	if res, err = v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: v.arg("id")}); err != nil {
 		return nil, nil, err
 	}
 	if res.GetRepair() == nil {
-		return nil, nil, notThere("Nothing is left to mend, or no command does it.")
+		return nil, nil, notFoundError("Nothing is left to repair, or no command can repair it.")
 	}
 	for _, r := range res.GetReservations() {
 		subject := r.GetOrderId() + "/" + r.GetBenefitKey()
@@ -129,104 +129,104 @@ func (v *visit) repairing() (res *cofferv1.GetCaseResponse, of *cofferv1.Reserva
 			subject += "/" + strconv.FormatUint(uint64(r.GetAttempt()), 10)
 		}
 		if subject == res.GetCase().GetSubject() || r.GetBenefitKey() == jobBenefit {
-			of = r
+			reservation = r
 		}
 	}
-	return res, of, nil
+	return res, reservation, nil
 }
 
-func (v *visit) askRepairCase() (*question, error) {
-	res, of, err := v.repairing()
+func (v *visit) confirmRepairCase() (*confirmation, error) {
+	res, reservation, err := v.loadRepair()
 	if err != nil {
 		return nil, err
 	}
 	id := v.arg("id")
-	q := &question{
+	q := &confirmation{
 		Title: "Mend case " + id, Area: "Cases", Button: sentence(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
 		Text: sentence(res.GetCase().GetEvidence()) + ". What mends it is an entry that names the case; nothing is changed that was written.",
-		CLI:  "coffer case repair " + quoted(id),
+		CLI:  "coffer case repair " + shellQuote(id),
 	}
-	return q, v.preview(q, of, onOrder(res.GetRepair()))
+	return q, v.preview(q, reservation, orderPreview(res.GetRepair()))
 }
 
 func (v *visit) repairCase() (string, error) {
-	res, of, err := v.repairing()
+	res, reservation, err := v.loadRepair()
 	if err != nil {
 		return "", err
 	}
 	got, err := v.reservations.Execute(v.ctx, &cofferv1.ExecuteRequest{Commands: []*cofferv1.Command{res.GetRepair()}})
 	if err == nil {
 		if e := got.GetResults()[0].GetError(); e != nil {
-			err = refusalOf(e, of.GetCurrency())
+			err = rejectionOf(e, reservation.GetCurrency())
 		}
 	}
 	return v.done(err, "case", "id", v.arg("id"))
 }
 
-func (v *visit) askCloseCase() (*question, error) {
+func (v *visit) confirmCloseCase() (*confirmation, error) {
 	id := v.arg("id")
-	res, err := v.waiting.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: id})
+	res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: id})
 	if err != nil {
 		return nil, err
 	}
-	return &question{
+	return &confirmation{
 		Title: "Close case " + id, Area: "Cases", Button: "Close", Back: v.To("case", "id", id),
 		Text:   sentence(res.GetCase().GetEvidence()) + ". Closing it changes nothing about that: say why nothing is to be done. The same difference does not open it again.",
-		Fields: []field{reason(v, "Kept with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
-		CLI:    "coffer case close " + quoted(id) + " --seen " + res.GetCase().GetDigest(),
+		Fields: []field{reasonField(v, "Kept with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
+		CLI:    "coffer case close " + shellQuote(id) + " --seen " + res.GetCase().GetDigest(),
 	}, nil
 }
 
 func (v *visit) closeCase() (string, error) {
 	id := v.arg("id")
-	_, err := v.waiting.CloseCase(v.ctx, &cofferv1.CloseCaseRequest{CaseId: id, Digest: v.arg("seen"), Reason: v.arg("reason")})
+	_, err := v.caseService.CloseCase(v.ctx, &cofferv1.CloseCaseRequest{CaseId: id, Digest: v.arg("seen"), Reason: v.arg("reason")})
 	return v.done(err, "case", "id", id)
 }
 
-func (v *visit) askRestoreEvents() (*question, error) {
+func (v *visit) confirmRestoreEvents() (*confirmation, error) {
 	id := v.arg("id")
-	res, err := v.waiting.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: id})
+	res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: id})
 	if err != nil {
 		return nil, err
 	}
-	return &question{
+	return &confirmation{
 		Title: "Make the events of " + id + " again", Area: "Cases", Button: "Make them again", Back: v.To("case", "id", id),
 		Text: sentence(res.GetCase().GetEvidence()) + ". They get their place in the order of events, and the sinks that are past it get them now.",
-		CLI:  "coffer events restore " + quoted(id),
+		CLI:  "coffer events restore " + shellQuote(id),
 	}, nil
 }
 
 func (v *visit) restoreEvents() (string, error) {
-	_, err := v.waiting.RestoreEvents(v.ctx, &cofferv1.RestoreEventsRequest{CaseId: v.arg("id")})
+	_, err := v.caseService.RestoreEvents(v.ctx, &cofferv1.RestoreEventsRequest{CaseId: v.arg("id")})
 	return v.done(err, "case", "id", v.arg("id"))
 }
 
-// aboutFact is a question about a message of another system.
-func (v *visit) aboutFact(verb, cli string) (*question, error) {
+// factForm returns the base confirmation page for a fact.
+func (v *visit) factForm(verb, cli string) (*confirmation, error) {
 	res, err := v.facts.GetFact(v.ctx, &cofferv1.GetFactRequest{Source: v.arg("source"), EventId: v.arg("id")})
 	if err != nil {
 		return nil, err
 	}
 	f := res.GetFact()
-	return &question{
+	return &confirmation{
 		Title: verb + " message " + v.arg("id") + " of " + v.arg("source"), Area: "Cases", Button: verb, Back: v.To("cases"),
-		Text: "It says " + lower(f.GetFact().GetKind()) + " for " + f.GetFact().GetOrderId() + ". " + sentence(strings.TrimSuffix(f.GetReason(), ".")) + ".",
-		CLI:  "coffer fact " + cli + " " + quoted(v.arg("source")) + " " + quoted(v.arg("id")),
+		Text: "It says " + enumLabel(f.GetFact().GetKind()) + " for " + f.GetFact().GetOrderId() + ". " + sentence(strings.TrimSuffix(f.GetReason(), ".")) + ".",
+		CLI:  "coffer fact " + cli + " " + shellQuote(v.arg("source")) + " " + shellQuote(v.arg("id")),
 	}, nil
 }
 
-func (v *visit) askRetryFact() (*question, error) { return v.aboutFact("Retry", "retry") }
+func (v *visit) confirmRetryFact() (*confirmation, error) { return v.factForm("Retry", "retry") }
 
 func (v *visit) retryFact() (string, error) {
 	_, err := v.facts.RetryFact(v.ctx, &cofferv1.RetryFactRequest{Source: v.arg("source"), EventId: v.arg("id")})
 	return v.done(err, "cases")
 }
 
-func (v *visit) askResolveFact() (*question, error) {
-	q, err := v.aboutFact("Settle", "resolve")
+func (v *visit) confirmResolveFact() (*confirmation, error) {
+	q, err := v.factForm("Settle", "resolve")
 	if err == nil {
 		q.Text += " Settling it moves no money: say what was done about it."
-		q.Fields = []field{reason(v, "Kept with the message")}
+		q.Fields = []field{reasonField(v, "Kept with the message")}
 	}
 	return q, err
 }

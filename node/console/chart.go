@@ -12,30 +12,30 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// Charts are SVG with the classes of the stylesheet. Where a point lies is the only use of an
-// amount as a floating-point number.
+// Charts are SVG styled by the stylesheet. Amounts are converted to floating point only for drawing and rate
+// estimates.
 
-// spent is what a budget had paid by a moment, without what came back.
+// spent returns the amount spent at p, net of refunds.
 func spent(p *cofferv1.SpendingPoint) int64 {
 	return p.GetBalances().GetCommittedMinor() - p.GetBalances().GetReversedMinor()
 }
 
-// taken is what a budget had spent or held by a moment, which is what makes it run dry.
-func taken(p *cofferv1.SpendingPoint) int64 {
+// consumed returns the amount spent or held at p.
+func consumed(p *cofferv1.SpendingPoint) int64 {
 	return p.GetBalances().GetFundedMinor() - p.GetBalances().GetAvailableMinor()
 }
 
-// paceWindow is how much of the past says how fast a sum grows.
+// paceWindow is the period over which a rate is measured.
 const paceWindow = 10 * time.Minute
 
-// pace is how fast a sum of a budget grows.
+// pace is the growth of an amount over a time span.
 type pace struct {
-	more int64 // in span
-	span time.Duration
+	growth int64
+	span   time.Duration
 }
 
-// paceOf is the pace of spent or taken at the end of a history, of a budget that was made at a time.
-func paceOf(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, made time.Time) pace {
+// paceOf returns the recent growth of sum over points, counting no time before the budget was created.
+func paceOf(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) pace {
 	if len(points) < 2 {
 		return pace{}
 	}
@@ -46,27 +46,27 @@ func paceOf(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.Spending
 		from = points[i]
 	}
 	since := from.GetTime().AsTime()
-	if made.After(since) {
-		since = made
+	if created.After(since) {
+		since = created
 	}
 	return pace{max(0, sum(last)-sum(from)), to.Sub(since)}
 }
 
-// minute is how much it grows in a minute. Of a budget that is younger, it is all that it has grown.
-func (p pace) minute() int64 {
-	return int64(math.Round(float64(p.more) * float64(time.Minute) / float64(max(p.span, time.Minute))))
+// perMinute returns the growth per minute. For a span under a minute it returns the total growth.
+func (p pace) perMinute() int64 {
+	return int64(math.Round(float64(p.growth) * float64(time.Minute) / float64(max(p.span, time.Minute))))
 }
 
-// dry is in how long nothing is left; ok is false where that is not to be seen, or not yet.
-func (p pace) dry(available int64) (in time.Duration, ok bool) {
-	if p.span < time.Minute || p.more <= 0 || available <= 0 {
+// timeToExhaust estimates when available runs out. ok is false if there is too little data or no end in sight.
+func (p pace) timeToExhaust(available int64) (in time.Duration, ok bool) {
+	if p.span < time.Minute || p.growth <= 0 || available <= 0 {
 		return 0, false
 	}
-	left := float64(p.span) * float64(available) / float64(p.more)
+	left := float64(p.span) * float64(available) / float64(p.growth)
 	return time.Duration(left), left < float64(400*24*time.Hour)
 }
 
-// Sizes of a chart in its own units.
+// Chart dimensions, in SVG units.
 const (
 	chartWidth  = 680.0
 	chartHeight = 190.0
@@ -75,7 +75,7 @@ const (
 	chartFloor  = 164.0
 )
 
-// axis says where moments and amounts lie in a chart.
+// axis maps times and amounts to chart coordinates.
 type axis struct {
 	from, end time.Time
 	top       int64
@@ -89,27 +89,27 @@ func (a axis) y(v int64) float64 {
 	return chartFloor - (chartFloor-chartTop)*float64(max(0, v))/float64(a.top)
 }
 
-// burnDown draws what a budget had available, and with falls where that leads.
-func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until time.Duration, falls bool) template.HTML {
+// burnDown draws a budget's available funds over time, optionally with a forecast that reaches zero after until.
+func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until time.Duration, forecast bool) template.HTML {
 	if len(points) < 2 {
 		return ""
 	}
 	from, to := points[0].GetTime().AsTime(), points[len(points)-1].GetTime().AsTime()
 	a := axis{from: from, end: to}
-	if falls { // the forecast gets up to a third of the chart
+	if forecast { // the forecast gets up to a third of the chart
 		a.end = to.Add(min(until, to.Sub(from)/2))
 	}
-	most := int64(1)
+	peak := int64(1)
 	for _, p := range points {
-		most = max(most, p.GetBalances().GetAvailableMinor())
+		peak = max(peak, p.GetBalances().GetAvailableMinor())
 	}
-	step := round(most)
-	a.top = (most + step - 1) / step * step
+	step := gridStep(peak)
+	a.top = (peak + step - 1) / step * step
 	var b, line strings.Builder
 	fmt.Fprintf(&b, `<svg class="chart" viewBox="0 0 %g %g" role="img" aria-label="%s">`, chartWidth, chartHeight, template.HTMLEscapeString(title))
 	for v := int64(0); v <= a.top; v += step {
 		fmt.Fprintf(&b, `<path class="grid" d="M%g %.1fH%g"/><text x="%g" y="%.1f" text-anchor="end">%s</text>`,
-			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, short(v, currency))
+			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, compactAmount(v, currency))
 	}
 	every, form := ticks(a.end.Sub(from))
 	for at := from.Truncate(every).Add(every); at.Before(a.end); at = at.Add(every) {
@@ -120,7 +120,7 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until ti
 	}
 	fmt.Fprintf(&b, `<polygon class="area" points="%g,%g %s%.1f,%g"/><polyline class="line" points="%s"/>`,
 		chartLeft, chartFloor, line.String(), a.x(to), chartFloor, strings.TrimSpace(line.String()))
-	if falls {
+	if forecast {
 		left := points[len(points)-1].GetBalances().GetAvailableMinor()
 		rest := int64(float64(left) * (1 - float64(a.end.Sub(to))/float64(until)))
 		fmt.Fprintf(&b, `<path class="forecast" d="M%.1f %.1fL%.1f %.1f"/>`, a.x(to), a.y(left), a.x(a.end), a.y(rest))
@@ -129,13 +129,13 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until ti
 	return template.HTML(b.String()) //nolint:gosec // numbers, times and an escaped title
 }
 
-// round is a round number that goes into an amount two to five times.
-func round(most int64) int64 {
+// gridStep returns a round step that fits two to five times into peak.
+func gridStep(peak int64) int64 {
 	unit := int64(1)
-	for most/unit >= 50 {
+	for peak/unit >= 50 {
 		unit *= 10
 	}
-	switch n := most / unit; {
+	switch n := peak / unit; {
 	case n >= 25:
 		return 10 * unit
 	case n >= 10:
@@ -146,7 +146,7 @@ func round(most int64) int64 {
 	return unit
 }
 
-// ticks says how far apart the times on an axis are, and how they are written.
+// ticks returns the interval and time layout of the labels on a time axis.
 func ticks(length time.Duration) (every time.Duration, form string) {
 	const day = 24 * time.Hour
 	for _, every := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour} {
@@ -157,8 +157,8 @@ func ticks(length time.Duration) (every time.Duration, form string) {
 	return max(day, (length / 6).Truncate(day)), "2 Jan"
 }
 
-// short is an amount for an axis, in major units: 50k.
-func short(v int64, currency string) string {
+// compactAmount formats an axis label in major units, such as 50k.
+func compactAmount(v int64, currency string) string {
 	whole, _, _ := strings.Cut(money.Major(v, currency), ".")
 	if groups := strings.Split(whole, ","); len(groups) > 1 && len(groups) <= 5 {
 		head, next := groups[0], groups[1]
@@ -170,30 +170,30 @@ func short(v int64, currency string) string {
 	return whole
 }
 
-// bars draws amounts side by side, one for each span of time.
+// bars draws a bar chart with one bar per interval.
 func bars(title string, values []int64) template.HTML {
 	const height, width, gap = 48.0, 20.0, 3.0
-	most := int64(1)
+	peak := int64(1)
 	for _, v := range values {
-		most = max(most, v)
+		peak = max(peak, v)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg class="bars" viewBox="0 0 %g %g" preserveAspectRatio="none" role="img" aria-label="%s">`,
 		width*float64(len(values))-gap, height, template.HTMLEscapeString(title))
 	for i, v := range values {
-		h := max(1, height*float64(max(0, v))/float64(most))
+		h := max(1, height*float64(max(0, v))/float64(peak))
 		fmt.Fprintf(&b, `<rect x="%g" y="%.1f" width="%g" height="%.1f"/>`, width*float64(i), height-h, width-gap, h)
 	}
 	b.WriteString("</svg>")
 	return template.HTML(b.String()) //nolint:gosec // numbers and an escaped title
 }
 
-// parts draws how a budget's money is divided: spent, held, and the rest.
-func parts(b *cofferv1.Balances) template.HTML {
+// usageBar draws a budget's funds as a stacked bar: spent, held and available.
+func usageBar(b *cofferv1.Balances) template.HTML {
 	funded := max(1, float64(b.GetFundedMinor()))
-	gone := min(100, 100*float64(b.GetCommittedMinor()-b.GetReversedMinor())/funded)
-	held := min(100-gone, 100*float64(b.GetReservedMinor())/funded)
+	spentPct := min(100, 100*float64(b.GetCommittedMinor()-b.GetReversedMinor())/funded)
+	held := min(100-spentPct, 100*float64(b.GetReservedMinor())/funded)
 	return template.HTML(fmt.Sprintf(`<svg class="parts" viewBox="0 0 100 6" preserveAspectRatio="none" role="img" aria-label="%.0f %% spent, %.0f %% held">`+ //nolint:gosec // numbers
 		`<rect class="all" width="100" height="6"/><rect class="gone" width="%.1f" height="6"/><rect class="kept" x="%.1f" width="%.1f" height="6"/></svg>`,
-		gone, held, gone, gone, held))
+		spentPct, held, spentPct, spentPct, held))
 }

@@ -6,7 +6,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// clusterData is what the nodes are doing.
+// clusterData is the template data of the cluster page.
 type clusterData struct {
 	*cofferv1.GetClusterResponse
 	Status  *cofferv1.GetStatusResponse
@@ -16,7 +16,7 @@ type clusterData struct {
 	Pass    string
 }
 
-// nodeRow is a node as this one sees it.
+// nodeRow is a node as seen by this node.
 type nodeRow struct {
 	*cofferv1.ClusterNode
 	State, Seen string
@@ -50,19 +50,19 @@ func (v *visit) cluster() (*page, error) {
 
 func seconds(s float64) string { return span(time.Duration(s * float64(time.Second))) }
 
-func (v *visit) aboutNode(verb, cli, text string) (*question, error) {
+func (v *visit) nodeForm(verb, cli, text string) (*confirmation, error) {
 	id := v.arg("id")
-	return &question{Title: verb + " " + id, Area: "Cluster", Button: verb, Text: text, Back: v.To("cluster"), CLI: "coffer cluster drain " + quoted(id) + cli}, nil
+	return &confirmation{Title: verb + " " + id, Area: "Cluster", Button: verb, Text: text, Back: v.To("cluster"), CLI: "coffer cluster drain " + shellQuote(id) + cli}, nil
 }
 
-func (v *visit) askDrain() (*question, error) {
-	return v.aboutNode("Drain", "", "The other nodes take over its buckets. It serves on, by way of them, until it is stopped.")
+func (v *visit) confirmDrain() (*confirmation, error) {
+	return v.nodeForm("Drain", "", "The other nodes take over its buckets. It serves on, by way of them, until it is stopped.")
 }
 
 func (v *visit) drain() (string, error) { return v.setDrain(false) }
 
-func (v *visit) askUndrain() (*question, error) {
-	return v.aboutNode("Take buckets again on", " --undo", "The node gets its part of the buckets back.")
+func (v *visit) confirmUndrain() (*confirmation, error) {
+	return v.nodeForm("Take buckets again on", " --undo", "The node gets its part of the buckets back.")
 }
 
 func (v *visit) undrain() (string, error) { return v.setDrain(true) }
@@ -72,8 +72,8 @@ func (v *visit) setDrain(undo bool) (string, error) {
 	return v.done(err, "cluster")
 }
 
-func (v *visit) askLive() (*question, error) {
-	return &question{
+func (v *visit) confirmLive() (*confirmation, error) {
+	return &confirmation{
 		Title: "Make this store the live one", Area: "Cluster", Button: "Go live", Danger: true, Back: v.To("cluster"), CLI: "coffer cluster live",
 		Text: "All that waits is sent: events to sinks, questions to payment channels, steps of sagas. If the store that this one was copied from still lives, others get them twice.",
 	}, nil

@@ -24,7 +24,7 @@ var files embed.FS
 // Console serves the pages. It is safe for concurrent use.
 type Console struct {
 	server *rpc.Server
-	// tenant is that of people who name none.
+	// tenant is the default tenant.
 	tenant string
 	log    zerolog.Logger
 	assets map[string]asset
@@ -36,15 +36,15 @@ type Console struct {
 	operator     cofferv1connect.OperatorServiceClient
 	queues       cofferv1connect.QueueServiceClient
 	facts        cofferv1connect.FactServiceClient
-	pays         cofferv1connect.PaymentServiceClient
+	payments     cofferv1connect.PaymentServiceClient
 	sinks        cofferv1connect.SinkServiceClient
 	limits       cofferv1connect.LimitServiceClient
 	sagas        cofferv1connect.SagaServiceClient
 	approvals    cofferv1connect.ApprovalServiceClient
-	waiting      cofferv1connect.CaseServiceClient
+	caseService  cofferv1connect.CaseServiceClient
 }
 
-// New makes the console of a server; tenant is that of callers who name none.
+// New returns a console for server, with the given default tenant.
 func New(server *rpc.Server, tenant string, log zerolog.Logger) (*Console, error) {
 	c := &Console{server: server, tenant: tenant, log: log, assets: map[string]asset{}}
 	if err := c.loadAssets(); err != nil {
@@ -58,19 +58,19 @@ func New(server *rpc.Server, tenant string, log zerolog.Logger) (*Console, error
 	c.operator = cofferv1connect.NewOperatorServiceClient(to)
 	c.queues = cofferv1connect.NewQueueServiceClient(to)
 	c.facts = cofferv1connect.NewFactServiceClient(to)
-	c.pays = cofferv1connect.NewPaymentServiceClient(to)
+	c.payments = cofferv1connect.NewPaymentServiceClient(to)
 	c.limits = cofferv1connect.NewLimitServiceClient(to)
 	c.sinks = cofferv1connect.NewSinkServiceClient(to)
 	c.sagas = cofferv1connect.NewSagaServiceClient(to)
 	c.approvals = cofferv1connect.NewApprovalServiceClient(to)
-	c.waiting = cofferv1connect.NewCaseServiceClient(to)
+	c.caseService = cofferv1connect.NewCaseServiceClient(to)
 	return c, nil
 }
 
-// view makes a page: what it shows, or why it cannot be shown.
+// view builds a page.
 type view func(*visit) (*page, error)
 
-// views are the pages by their addresses. Some lead on to an action.
+// views holds the read-only pages by path.
 var views = map[string]view{
 	"{$}":      (*visit).overview,
 	"search":   (*visit).search,
@@ -86,7 +86,7 @@ var views = map[string]view{
 	"payments": (*visit).paymentList,
 	"payment":  (*visit).payment,
 	"cases":    (*visit).cases,
-	"case":     (*visit).oneCase,
+	"case":     (*visit).casePage,
 	"events":   (*visit).sinkList,
 	"sink":     (*visit).sink,
 	"parked":   (*visit).parked,
@@ -100,25 +100,24 @@ var views = map[string]view{
 	"approval":  (*visit).approval,
 }
 
-// Mount puts the pages on a mux that has other paths too.
+// Mount registers the pages on mux, which may also serve other paths.
 func (c *Console) Mount(mux *http.ServeMux) {
 	for at, show := range views {
-		mux.HandleFunc("GET /"+at, c.visited(func(v *visit) { v.show(show) }))
+		mux.HandleFunc("GET /"+at, c.authenticated(func(v *visit) { v.show(show) }))
 	}
 	for at, a := range actions {
-		mux.HandleFunc("GET /"+at, c.visited(func(v *visit) { v.ask(at, a) }))
-		mux.HandleFunc("POST /"+at, c.visited(func(v *visit) { v.do(at, a) }))
+		mux.HandleFunc("GET /"+at, c.authenticated(func(v *visit) { v.confirm(at, a) }))
+		mux.HandleFunc("POST /"+at, c.authenticated(func(v *visit) { v.do(at, a) }))
 	}
-	mux.HandleFunc("GET /login", c.open(c.loginPage))
-	mux.HandleFunc("POST /login", c.open(c.login))
-	mux.HandleFunc("POST /logout", c.open(c.logout))
+	mux.HandleFunc("GET /login", c.public(c.loginPage))
+	mux.HandleFunc("POST /login", c.public(c.login))
+	mux.HandleFunc("POST /logout", c.public(c.logout))
 	for name, a := range c.assets {
 		mux.Handle("GET /"+name, a)
 	}
 }
 
-// asset is a file that pages need. Its address changes with its content, so browsers may keep
-// it for good.
+// asset is a static file. Its URL includes a content hash, so browsers may cache it indefinitely.
 type asset struct {
 	kind    string
 	content []byte
@@ -142,7 +141,7 @@ func (c *Console) loadAssets() error {
 	return nil
 }
 
-// ServeHTTP answers with the file.
+// ServeHTTP serves the file.
 func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", a.kind)
 	w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -153,28 +152,27 @@ func (a asset) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(a.content)
 }
 
-// parse reads the template of a page, with frame.html around it. Templates are not kept: all of
-// them would be a third of the objects that live in a node, and orders would wait while the
-// garbage collector goes through those, again and again.
+// parse parses a page's template together with frame.html. Templates are not cached: they would be a third of a
+// node's live heap objects, and scanning them in every garbage collection would delay orders.
 func (c *Console) parse(name string) (*template.Template, error) {
-	return template.New("frame.html").Funcs(words).Funcs(template.FuncMap{
+	return template.New("frame.html").Funcs(templateFuncs).Funcs(template.FuncMap{
 		"asset": func(name string) string { return name + "?v=" + c.assets[name].version },
 	}).ParseFS(files, "pages/frame.html", "pages/parts.html", "pages/"+name+".html")
 }
 
-// bare are the pages for people who are not known.
-var bare = []string{"login", "hop", "closed"}
+// publicPages lists the templates shown without a session.
+var publicPages = []string{"login", "hop", "closed"}
 
-// write sends a page. It is made whole first, so that a fault of its template is not half a page.
+// write renders a page. It buffers the output, so that a template error never sends half a page.
 func (c *Console) write(w http.ResponseWriter, status int, name string, data any) {
 	var b bytes.Buffer
-	around := "frame.html"
-	if slices.Contains(bare, name) {
-		around = "bare"
+	layout := "frame.html"
+	if slices.Contains(publicPages, name) {
+		layout = "bare"
 	}
 	t, err := c.parse(name)
 	if err == nil {
-		err = t.ExecuteTemplate(&b, around, data)
+		err = t.ExecuteTemplate(&b, layout, data)
 	}
 	if err != nil {
 		c.log.Error().Err(err).Str("page", name).Msg("page failed")

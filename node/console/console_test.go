@@ -21,12 +21,12 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// Whoever follows every link, behind a proxy with a prefix, finds every page and every action;
-// all of them are small, safe, and there.
+// Crawling all links behind a proxy with a path prefix reaches every page and action. Each exists, is small and is
+// safe.
 func TestEveryLink(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	to, err := url.Parse(at)
 	if err != nil {
 		t.Fatal(err)
@@ -79,19 +79,19 @@ func TestEveryLink(t *testing.T) {
 	}
 }
 
-// What is held is not yet spent, and what was refunded is spent no more.
+// Spent amounts exclude holds and refunds.
 func TestOverviewSums(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	newBrowser(t, at).open("").has(t, "<dt>Spent</dt><dd>19.00 <", "<dt>Held</dt><dd>37.50 <")
 }
 
-// A budget that other regions have shares of shows them, with when they were heard of; a drained region gets no more.
+// A shared budget shows each region's share and last report. A drained region gets no more funds.
 func TestSharedBudget(t *testing.T) {
 	w := newWorld(t, access.Operator)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	b := newBrowser(t, at)
 	b.login(w.tokens["operator"], "")
 	b.open("budget?id=WORLD").has(t, "300.00 BRL in all", "<td>us<td class=\"num\">300.00", "<td>here")
@@ -99,19 +99,19 @@ func TestSharedBudget(t *testing.T) {
 	b.fill(b.open("undrain-region?id=us")).has(t, "The region may have money again.", "Drain…")
 }
 
-// Cases are found by what they are about, how bad they are and for how long they have waited.
+// Cases can be filtered by subject, severity and age.
 func TestCaseFilters(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	b := newBrowser(t, at)
 	b.open("cases?order=o-3&severity=critical&budget=SPRING&older=24h").has(t, "o-3/coupon", "coffer case list --severity critical --budget SPRING --order o-3 --older 24h")
-	for _, none := range []string{"severity=notice&order=o-3", "budget=none"} {
-		b.open("cases?"+none).has(t, "There is no such case.")
+	for _, emptyCell := range []string{"severity=notice&order=o-3", "budget=none"} {
+		b.open("cases?"+emptyCell).has(t, "There is no such case.")
 	}
 }
 
-// A step that gave up is a case like any other, and is settled where the saga is shown.
+// A stuck saga step opens a case, and is settled from the saga's page.
 func TestStuckSaga(t *testing.T) {
 	w := newWorld(t)
 	d, rej := saga.Parse(`{"name":"checkout","steps":[{"name":"payment","queue":"payments"}]}`)
@@ -135,17 +135,17 @@ func TestStuckSaga(t *testing.T) {
 	b.open("cases?state=closed").has(t, "o-9/payment", "paid back by hand")
 }
 
-// Each change does what it says, and is found in the ledger with who made it and why.
+// Each action takes effect, and the ledger records the user and the reason.
 func TestActions(t *testing.T) {
 	w := newWorld(t, access.Operator)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	b := newBrowser(t, at)
 	b.login(w.tokens["operator"], "")
 	for _, tc := range []struct {
-		ask    string
-		values []string
-		says   []string
+		confirm string
+		values  []string
+		says    []string
 	}{
 		{"fund?id=SPRING", []string{"amount", "12.34", "reason", "the weekend"}, []string{"The money was added.", "1,012.34"}},
 		{"freeze?id=SPRING", []string{"reason", "a wrong coupon"}, []string{"The budget is frozen.", "frozen", "Unfreeze…"}},
@@ -177,14 +177,14 @@ func TestActions(t *testing.T) {
 		{"compensate-saga?id=o-1", []string{"reason", "he left"}, []string{"undone because he left", "All is undone"}},
 		{"discard?queue=mail&id=mail-2", []string{"reason", "he has left"}, []string{"The job was given up."}},
 	} {
-		b.fill(b.open(tc.ask), tc.values...).has(t, tc.says...)
+		b.fill(b.open(tc.confirm), tc.values...).has(t, tc.says...)
 	}
 	b.open("entries?id=SPRING").has(t, "the weekend (operator, ", "a wrong coupon (operator, ")
 	b.fill(b.open("refund?id=o-1&benefit=coupon&attempt=1&amount=1&reason=r"), "amount", "9999").has(t, "Refund exceeds committed", "9,999.00 BRL", "(allowed: 9.00 BRL)")
 	w.Audit()
 }
 
-// S34: what needs the approval of somebody else leads to its request, which he sees, and the refund is made once.
+// S34: an action that needs approval redirects to its request. The approver sees it, and the refund is made once.
 func TestApprovals(t *testing.T) {
 	w := newWorld(t, access.Operator, access.Approver)
 	at := serve(t, w.node(t))
@@ -193,16 +193,16 @@ func TestApprovals(t *testing.T) {
 	if _, err := w.Approvals.SetPolicy(t.Context(), rule, ledger.Caller{Person: "ana"}); err != nil {
 		t.Fatal(err)
 	}
-	asks, agrees := newBrowser(t, at), newBrowser(t, at)
-	asks.login(w.tokens["operator"], "")
+	approvalSummary, agrees := newBrowser(t, at), newBrowser(t, at)
+	approvalSummary.login(w.tokens["operator"], "")
 	agrees.login(w.tokens["approver"], "")
-	p := asks.fill(asks.open("refund?id=o-1&benefit=coupon&attempt=1"), "amount", "5.00", "reason", "it broke")
+	p := approvalSummary.fill(approvalSummary.open("refund?id=o-1&benefit=coupon&attempt=1"), "amount", "5.00", "reason", "it broke")
 	p.has(t, "Refund coupon of order o-1", "open", "Asked by operator: 5.00 BRL", "0 of 1")
 	if got := w.Totals(storetest.Budget("SPRING")); got != (ledger.Balances{Funded: 5000, Available: 3750, Committed: 1250}) {
 		t.Errorf("before the approval the budget has %+v", got)
 	}
 	id := "?id=" + p.url.Query().Get("id")
-	asks.fill(asks.open("approve"+id+"&seen=1")).has(t, "Permission denied", "another person than operator")
+	approvalSummary.fill(approvalSummary.open("approve"+id+"&seen=1")).has(t, "Permission denied", "another person than operator")
 	agrees.open("approvals").has(t, "Refund coupon of order o-1", "5.00")
 	agrees.open("approve"+id+"&seen=1").has(t, "Refunded", "0.00 BRL", "5.00 BRL", "Approve 5.00 BRL")
 	agrees.fill(agrees.open("approve"+id+"&seen=1"), "reason", "I saw it").has(t, "You have approved it.", "done", "Approved by approver: 5.00 BRL", "I saw it")
@@ -210,7 +210,7 @@ func TestApprovals(t *testing.T) {
 	w.Audit()
 }
 
-// A payment that came too late waits as a case, which leads to its repair.
+// A late payment opens a case that links to its repair.
 func TestLatePayment(t *testing.T) {
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))
@@ -224,11 +224,11 @@ func TestLatePayment(t *testing.T) {
 	b.open("cases").has(t, "Nothing waits for a person.")
 }
 
-// Before an action changes anything, its page says what it would change, or why it would be refused.
+// An action's page previews its changes, or the reason why it would be rejected.
 func TestPreviews(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	b := newBrowser(t, at)
 	before := len(w.rows())
 	version := b.open("update?id=SPRING").field("version")
@@ -260,12 +260,12 @@ func TestPreviews(t *testing.T) {
 	}
 }
 
-// Support finds why a customer got nothing: what he has left of a limit, and the commands that were
-// refused, also of an order that never held anything.
+// Support can see why a customer got no benefit: their remaining limit and the rejected commands, even for an order
+// with no holds.
 func TestRefusedOrders(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	now := w.Clock.Now()
 	refused := schema.Calls{
 		CallKey: schema.CallKey{OrderKey: storetest.Order("o-9"), Attempt: 1, Op: ledger.OpCommit, Reason: ledger.ReservationNotFound},
@@ -284,8 +284,7 @@ func TestRefusedOrders(t *testing.T) {
 	b.open("limit?id=once&by.customer=c-18").has(t, "1 use<")
 }
 
-// An amount and an id beyond what a browser's numbers can hold are shown and sent back to the last
-// digit.
+// Amounts and ids beyond JavaScript's integer range round-trip exactly.
 func TestExactNumbers(t *testing.T) {
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))
@@ -299,8 +298,7 @@ func TestExactNumbers(t *testing.T) {
 	}
 }
 
-// A form that is sent twice, also at the same moment, does something once. One that this browser
-// was not given does nothing.
+// A form submitted twice, even concurrently, takes effect once. A form issued to another browser is rejected.
 func TestForms(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
@@ -339,8 +337,7 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// Three nodes behind a proxy take each other's sessions and forms, also those of a node that was
-// started again since.
+// Three nodes behind a proxy accept each other's sessions and forms, even after a restart.
 func TestFormsOfOtherNodes(t *testing.T) {
 	w := newWorld(t, access.Operator)
 	var nodes [3]atomic.Pointer[http.ServeMux]
@@ -373,11 +370,11 @@ func TestFormsOfOtherNodes(t *testing.T) {
 	}
 }
 
-// A dead letter is replayed by its id, wherever it stood in a list that has changed since.
+// A dead letter is replayed by id, even if the list has changed.
 func TestDeadLettersByID(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	one, two := newBrowser(t, at), newBrowser(t, at)
 	ask := two.open("replay?queue=mail&id=mail-5")
 	one.fill(one.open("discard?queue=mail&id=mail-1"), "reason", "gone").has(t, "The job was given up.")
@@ -390,16 +387,16 @@ func TestDeadLettersByID(t *testing.T) {
 	late.has(t, "no dead letter any more: it is discarded")
 }
 
-// rows are all that the store has.
+// rows returns all rows of the store.
 func (w *world) rows() []kv.KeyValue {
 	return w.Rows(kv.Range{Begin: w.Keys.Prefix, End: append(append([]byte(nil), w.Keys.Prefix...), 0xff)})
 }
 
-// An auditor's session sees everything and changes nothing, whatever is sent by hand.
+// An auditor can see everything but change nothing, even with handcrafted requests.
 func TestAuditorChangesNothing(t *testing.T) {
 	w := newWorld(t, access.Operator, access.Auditor)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	b := newBrowser(t, at)
 	home := b.login(w.tokens["auditor"], "")
 	home.has(t, "SPRING", "auditor")
@@ -422,11 +419,11 @@ func TestAuditorChangesNothing(t *testing.T) {
 	}
 }
 
-// A session is its token's: with that it ends, and it may do what that may.
+// A session has its token's permissions, and ends with the token.
 func TestSessions(t *testing.T) {
 	w := newWorld(t, access.Operator, access.Monitor)
 	at := serve(t, w.node(t))
-	w.furnish(at)
+	w.populate(at)
 	b := newBrowser(t, at)
 	if p := b.open("order?id=o-1"); p.status != http.StatusUnauthorized || !strings.Contains(p.body, `url=login?to=order%3Fid%3Do-1`) {
 		t.Errorf("a stranger gets %d:\n%s", p.status, p.body)
@@ -463,7 +460,7 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// Without tokens the console answers on this machine alone, under its own names.
+// Without tokens, the console serves only loopback connections and host names.
 func TestLocalAlone(t *testing.T) {
 	w := newWorld(t)
 	h := w.node(t)

@@ -7,7 +7,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// sinkRow is a sink with how far it is.
+// sinkRow is a sink with its delivery progress.
 type sinkRow struct {
 	*cofferv1.Sink
 	Kind, Where, State string
@@ -19,7 +19,7 @@ type sinkRow struct {
 	Cursors            []*cofferv1.SinkCursor
 }
 
-// sinkRows reads all sinks of the tenant; there are 16 at most.
+// sinkRows reads the tenant's sinks, of which there are at most 16.
 func (v *visit) sinkRows() ([]sinkRow, error) {
 	res, err := v.sinks.ListSinks(v.ctx, &cofferv1.ListSinksRequest{})
 	if err != nil {
@@ -39,8 +39,8 @@ func (v *visit) sinkRow(name string) (row sinkRow, err error) {
 	if err != nil {
 		return row, err
 	}
-	row = sinkRow{Sink: res.GetSink(), State: lower(res.GetSink().GetState()), Cursors: res.GetCursors()}
-	row.Kind, row.Where = receiver(res.GetSink().GetConfig())
+	row = sinkRow{Sink: res.GetSink(), State: enumLabel(res.GetSink().GetState()), Cursors: res.GetCursors()}
+	row.Kind, row.Where = describeReceiver(res.GetSink().GetConfig())
 	for _, c := range res.GetCursors() {
 		row.Delivered += c.GetDelivered()
 		row.Parked += c.GetParked()
@@ -58,8 +58,8 @@ func (v *visit) sinkRow(name string) (row sinkRow, err error) {
 	return row, nil
 }
 
-// receiver says what kind a receiver is, and where.
-func receiver(c *cofferv1.SinkConfig) (kind, where string) {
+// describeReceiver returns a sink's protocol and address.
+func describeReceiver(c *cofferv1.SinkConfig) (kind, where string) {
 	switch to := c.GetReceiver().(type) {
 	case *cofferv1.SinkConfig_Webhook:
 		return "webhook", to.Webhook.GetUrl()
@@ -86,10 +86,10 @@ func (v *visit) sinkList() (*page, error) {
 	return &page{Title: "Events", Area: "Events", Name: "events", Data: rows, CLI: "coffer events sinks list"}, nil
 }
 
-// sinkData is a sink with what it has put aside.
+// sinkData is a sink with its parked keys and skipped events.
 type sinkData struct {
 	sinkRow
-	Keys    listed[*cofferv1.ParkedKey]
+	Keys    listPage[*cofferv1.ParkedKey]
 	Skipped []*cofferv1.SkippedEvent
 }
 
@@ -108,7 +108,7 @@ func (v *visit) sink() (*page, error) {
 		return nil, err
 	}
 	d := &sinkData{sinkRow: row, Keys: listOf(v, parked.GetKeys(), parked.GetNextPageToken()), Skipped: skipped.GetEvents()}
-	return &page{Title: id, Area: "Events", Name: "sink", Data: d, CLI: "coffer events sinks get " + quoted(id)}, nil
+	return &page{Title: id, Area: "Events", Name: "sink", Data: d, CLI: "coffer events sinks get " + shellQuote(id)}, nil
 }
 
 // shownEvents is how many events of a parked key are shown.
@@ -123,7 +123,7 @@ type parkedData struct {
 	More   int
 }
 
-// parkedEvent is an event with what the receiver was sent of the ledger.
+// parkedEvent is an event with its formatted payload.
 type parkedEvent struct {
 	*cofferv1.Event
 	Payload string
@@ -136,7 +136,7 @@ func (v *visit) parked() (*page, error) {
 		return nil, err
 	}
 	if len(res.GetKeys()) == 0 {
-		return nil, notThere("Nothing of this key is parked any more.")
+		return nil, notFoundError("Nothing of this key is parked any more.")
 	}
 	d := &parkedData{Sink: sink, Key: key, Keys: res.GetKeys(), More: max(0, len(res.GetEvents())-shownEvents)}
 	for _, e := range res.GetEvents()[:min(shownEvents, len(res.GetEvents()))] {
@@ -144,24 +144,24 @@ func (v *visit) parked() (*page, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.Events = append(d.Events, parkedEvent{e, payload(raw)})
+		d.Events = append(d.Events, parkedEvent{e, formatPayload(raw)})
 	}
-	return &page{Title: key, Area: "Events", Name: "parked", Data: d, CLI: "coffer events parked get " + quoted(sink) + " " + quoted(key)}, nil
+	return &page{Title: key, Area: "Events", Name: "parked", Data: d, CLI: "coffer events parked get " + shellQuote(sink) + " " + shellQuote(key)}, nil
 }
 
-// aboutSink is a question about a sink.
-func (v *visit) aboutSink(verb, cli string) (*question, error) {
+// sinkForm returns the base confirmation page for a sink.
+func (v *visit) sinkForm(verb, cli string) (*confirmation, error) {
 	id := v.arg("id")
 	if _, err := v.sinks.GetSink(v.ctx, &cofferv1.GetSinkRequest{Name: id}); err != nil {
 		return nil, err
 	}
-	return &question{Title: verb + " sink " + id, Area: "Events", Button: verb, Back: v.To("sink", "id", id), CLI: "coffer events sinks " + cli + " " + quoted(id)}, nil
+	return &confirmation{Title: verb + " sink " + id, Area: "Events", Button: verb, Back: v.To("sink", "id", id), CLI: "coffer events sinks " + cli + " " + shellQuote(id)}, nil
 }
 
-func (v *visit) askPause() (*question, error) {
-	q, err := v.aboutSink("Pause", "pause")
+func (v *visit) confirmPause() (*confirmation, error) {
+	q, err := v.sinkForm("Pause", "pause")
 	if err == nil {
-		q.Text, q.Fields = "Deliveries stop. What is not delivered is kept, however long that lasts.", []field{reason(v, "Shown to everybody who looks at the sink")}
+		q.Text, q.Fields = "Deliveries stop. What is not delivered is kept, however long that lasts.", []field{reasonField(v, "Shown to everybody who looks at the sink")}
 	}
 	return q, err
 }
@@ -171,8 +171,8 @@ func (v *visit) pause() (string, error) {
 	return v.done(err, "sink", "id", v.arg("id"))
 }
 
-func (v *visit) askResume() (*question, error) {
-	q, err := v.aboutSink("Resume", "resume")
+func (v *visit) confirmResume() (*confirmation, error) {
+	q, err := v.sinkForm("Resume", "resume")
 	if err == nil {
 		q.Text = "Deliveries go on where they stopped."
 	}
@@ -184,8 +184,8 @@ func (v *visit) resume() (string, error) {
 	return v.done(err, "sink", "id", v.arg("id"))
 }
 
-func (v *visit) askRewind() (*question, error) {
-	q, err := v.aboutSink("Rewind", "rewind")
+func (v *visit) confirmRewind() (*confirmation, error) {
+	q, err := v.sinkForm("Rewind", "rewind")
 	if err == nil {
 		q.Danger, q.Text = true, "The receiver gets all events since then again, with the ids they had. A later moment than the last delivery leaves events out."
 		q.Fields = []field{{Name: "since", Label: "Since, in UTC", Value: v.arg("since"), Kind: "datetime-local"}}
@@ -195,7 +195,7 @@ func (v *visit) askRewind() (*question, error) {
 }
 
 func (v *visit) rewind() (string, error) {
-	at, err := timeOf(v.arg("since"))
+	at, err := parseInputTime(v.arg("since"))
 	if err != nil {
 		return "", err
 	}
@@ -204,24 +204,24 @@ func (v *visit) rewind() (string, error) {
 	return v.done(err, "sink", "id", v.arg("id"))
 }
 
-// aboutParked is a question about a parked key.
-func (v *visit) aboutParked(verb, cli string) (*question, error) {
+// parkedForm returns the base confirmation page for a parked key.
+func (v *visit) parkedForm(verb, cli string) (*confirmation, error) {
 	sink, key := v.arg("sink"), v.arg("id")
 	res, err := v.sinks.GetParked(v.ctx, &cofferv1.GetParkedRequest{Sink: sink, Key: key})
 	if err != nil {
 		return nil, err
 	}
 	if len(res.GetKeys()) == 0 {
-		return nil, notThere("Nothing of this key is parked any more.")
+		return nil, notFoundError("Nothing of this key is parked any more.")
 	}
-	return &question{
+	return &confirmation{
 		Title: verb + " " + key, Area: "Events", Button: verb, Back: v.To("parked", "sink", sink, "id", key),
-		CLI: "coffer events parked " + cli + " " + quoted(sink) + " " + quoted(key),
+		CLI: "coffer events parked " + cli + " " + shellQuote(sink) + " " + shellQuote(key),
 	}, nil
 }
 
-func (v *visit) askRetry() (*question, error) {
-	q, err := v.aboutParked("Retry", "retry")
+func (v *visit) confirmRetry() (*confirmation, error) {
+	q, err := v.parkedForm("Retry", "retry")
 	if err == nil {
 		q.Text = "Sink " + v.arg("sink") + " gets the events of this key again, in their order."
 	}
@@ -233,16 +233,16 @@ func (v *visit) retry() (string, error) {
 	return v.done(err, "sink", "id", v.arg("sink"))
 }
 
-func (v *visit) askSkip() (*question, error) {
-	q, err := v.aboutParked("Skip", "skip")
+func (v *visit) confirmSkip() (*confirmation, error) {
+	q, err := v.parkedForm("Skip", "skip")
 	if err == nil {
 		q.Danger, q.Text = true, "Sink "+v.arg("sink")+" never gets event "+v.arg("event")+". What waits behind it is delivered."
-		q.Fields = []field{reason(v, "Kept with the event")}
+		q.Fields = []field{reasonField(v, "Kept with the event")}
 	}
 	return q, err
 }
 
-// skip names the event: where another one is the first by now, nothing is skipped.
+// skip sends the event id, so that nothing is skipped if another event is now first.
 func (v *visit) skip() (string, error) {
 	req := &cofferv1.SkipParkedRequest{Sink: v.arg("sink"), Key: v.arg("id"), Reason: v.arg("reason"), EventId: v.arg("event")}
 	if req.EventId == "" {

@@ -2,7 +2,7 @@ package console
 
 import "maps"
 
-// Actions are the addresses of all that people can change.
+// Actions exposes the paths of all actions to tests.
 func Actions() map[string]string {
 	out := map[string]string{}
 	for at, a := range maps.All(actions) {

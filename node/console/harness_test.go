@@ -45,14 +45,14 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 
 const tenant = "t1"
 
-// world is a store, with as many nodes over it as a test wants.
+// world is a store shared by any number of test nodes.
 type world struct {
 	*storetest.Store
-	set    *atomic.Pointer[access.Set] // nil: nobody is asked for a token
-	tokens map[string]string           // by their ids
+	set    *atomic.Pointer[access.Set] // nil if authentication is off
+	tokens map[string]string           // by id
 }
 
-// newWorld makes a store; with roles there is a token for each, whose id is the role.
+// newWorld creates a store, and one token per role with the role as its id.
 func newWorld(t *testing.T, roles ...access.Roles) *world {
 	t.Helper()
 	w := &world{Store: storetest.New(t), tokens: map[string]string{}}
@@ -84,7 +84,7 @@ func (w *world) load(raw []byte) {
 	w.set.Store(set)
 }
 
-// node is a server with its console.
+// node returns a server with its console.
 func (w *world) node(t *testing.T) *http.ServeMux {
 	t.Helper()
 	exec, err := shard.New(shard.DefaultConfig(), w.Store.Store)
@@ -129,11 +129,11 @@ func serve(t *testing.T, h http.Handler) string {
 	return s.URL
 }
 
-// closing waits for the approval of other people.
+// closing is a command that needs approval.
 var closing = storetest.OnBudget(ledger.OpClose, "SPRING", "the season is over", 0)
 
-// furnish puts something on every page.
-func (w *world) furnish(at string) {
+// populate creates data for every page.
+func (w *world) populate(at string) {
 	w.Helper()
 	c := client.New(at, client.WithToken(w.tokens["operator"]), client.WithPlainToken())
 	if w.set == nil {
@@ -196,7 +196,7 @@ func (w *world) furnish(at string) {
 	}
 }
 
-// deadLetters leaves jobs that failed for good, mail-1 and so on.
+// deadLetters creates n dead letters, named mail-1 and so on.
 func (w *world) deadLetters(c *client.Client, n int) {
 	w.Helper()
 	ctx := context.Background()
@@ -216,7 +216,7 @@ func (w *world) deadLetters(c *client.Client, n int) {
 	}
 }
 
-// browser keeps cookies, and follows a form to the page that it leads to.
+// browser keeps cookies and follows redirects.
 type browser struct {
 	*testing.T
 	*http.Client
@@ -232,7 +232,7 @@ func newBrowser(t *testing.T, at string) *browser {
 	return &browser{t, &http.Client{Jar: jar, Timeout: time.Minute}, at}
 }
 
-// page is an answer.
+// page is an HTTP response.
 type page struct {
 	status int
 	url    *url.URL
@@ -264,7 +264,7 @@ func (b *browser) send(path string, values ...string) *page {
 	return b.answer(b.PostForm(b.at+"/"+path, form))
 }
 
-// login logs in with a token, and gives the page that it leads to.
+// login logs in with a token and returns the resulting page.
 func (b *browser) login(token, to string) *page {
 	b.Helper()
 	return b.send("login", "form", b.open("login?to="+url.QueryEscape(to)).field("form"), "token", token, "to", to)
@@ -275,7 +275,7 @@ var (
 	filled = regexp.MustCompile(`name="(\w+)" value="([^"]*)"`)
 )
 
-// fill fills in the page's question and presses its button, also that of the check before it.
+// fill fills in and submits the page's form, including any preview step.
 func (b *browser) fill(p *page, values ...string) *page {
 	b.Helper()
 	m := asked.FindStringSubmatch(p.body)
@@ -295,7 +295,7 @@ func (b *browser) fill(p *page, values ...string) *page {
 	return b.answer(b.PostForm(b.at+"/"+m[2], form))
 }
 
-// field is the value of a form's input.
+// field returns the value of a form input.
 func (p *page) field(name string) string {
 	m := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(p.body)
 	if m == nil {
@@ -304,7 +304,7 @@ func (p *page) field(name string) string {
 	return html.UnescapeString(m[1])
 }
 
-// has reports whether a page shows all of these.
+// has checks that the page contains all the given strings.
 func (p *page) has(t *testing.T, words ...string) {
 	t.Helper()
 	text := html.UnescapeString(p.body)
@@ -317,7 +317,7 @@ func (p *page) has(t *testing.T, words ...string) {
 
 var hrefs = regexp.MustCompile(`(?:href|src)="([^"]*)"`)
 
-// links are the addresses that a page leads to.
+// links returns the page's link targets.
 func (p *page) links(t *testing.T) (out []string) {
 	t.Helper()
 	for _, m := range hrefs.FindAllStringSubmatch(p.body, -1) {

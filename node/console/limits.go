@@ -7,10 +7,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// limitRow is a limit in words.
+// limitRow is a limit formatted for display.
 type limitRow struct{ Name, Text, Left string }
 
-// limitRows reads the limits that a budget or a wallet lists; there are 8 at most.
+// limitRows reads the limits of a budget or wallet, of which there are at most 8.
 func (v *visit) limitRows(names []string) ([]limitRow, error) {
 	out := make([]limitRow, len(names))
 	for i, name := range names {
@@ -21,20 +21,20 @@ func (v *visit) limitRows(names []string) ([]limitRow, error) {
 		l := res.GetLimit()
 		if out[i] = (limitRow{Name: name, Text: limitText(l)}); l.GetPaused() {
 			out[i].Left = "paused"
-		} else if len(l.GetBy()) == 0 { // everybody's: there is one figure to show
+		} else if len(l.GetBy()) == 0 { // a global limit has a single usage figure
 			u, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: name})
 			if err != nil {
 				return nil, err
 			}
-			out[i].Left = much(u.GetUsage().GetLeft(), l.GetCurrency()) + " left"
+			out[i].Left = limitAmount(u.GetUsage().GetLeft(), l.GetCurrency()) + " left"
 		}
 	}
 	return out, nil
 }
 
-// limitText is a limit in words: "3 uses a day for each customer".
+// limitText describes a limit, such as "3 uses a day for each customer".
 func limitText(l *cofferv1.Limit) string {
-	text := much(l.GetMax(), l.GetCurrency())
+	text := limitAmount(l.GetMax(), l.GetCurrency())
 	if l.GetPer() != cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
 		article := " a "
 		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_HOUR {
@@ -48,23 +48,23 @@ func limitText(l *cofferv1.Limit) string {
 	return text + " for each " + strings.Join(l.GetBy(), " and ")
 }
 
-// much is money, or a number of uses.
-func much(n int64, currency string) string {
+// limitAmount formats n as money, or as a number of uses if currency is empty.
+func limitAmount(n int64, currency string) string {
 	if currency == "" {
 		return count(n, "use", "uses")
 	}
 	return money.Text(n, currency)
 }
 
-// limitData is what the page of a limit shows.
+// limitData is the template data of the limit page.
 type limitData struct {
 	*cofferv1.Limit
 	Text string
-	// By are the attributes of the subject that is asked about, and Usage what it has left.
+	// By holds the attributes of the queried subject, and Usage its usage.
 	By    []term
 	Usage *cofferv1.LimitUsage
 	Left  string
-	// Others have a maximum of their own.
+	// Others lists the subjects with an individual maximum.
 	Others []term
 }
 
@@ -75,27 +75,27 @@ func (v *visit) limit() (*page, error) {
 		return nil, err
 	}
 	d := &limitData{Limit: res.GetLimit(), Text: limitText(res.GetLimit())}
-	cli, whose := "coffer limit get "+quoted(id), map[string]string{}
+	cli, attrs := "coffer limit get "+shellQuote(id), map[string]string{}
 	for _, name := range d.GetBy() {
 		value := v.arg("by." + name)
 		if d.By = append(d.By, term{name, value}); value != "" {
-			whose[name] = value
-			cli += " --attribute " + quoted(name+"="+value)
+			attrs[name] = value
+			cli += " --attribute " + shellQuote(name+"="+value)
 		}
 	}
-	if len(whose) == len(d.By) {
-		u, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: id, Attributes: whose})
+	if len(attrs) == len(d.By) {
+		u, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: id, Attributes: attrs})
 		if err != nil {
 			return nil, err
 		}
-		d.Usage, d.Left = u.GetUsage(), much(u.GetUsage().GetLeft(), d.GetCurrency())
+		d.Usage, d.Left = u.GetUsage(), limitAmount(u.GetUsage().GetLeft(), d.GetCurrency())
 	}
 	for _, e := range d.GetExceptions() {
 		var who []string
 		for _, name := range d.GetBy() {
 			who = append(who, name+" "+e.GetAttributes()[name])
 		}
-		d.Others = append(d.Others, term{strings.Join(who, ", "), much(e.GetMax(), d.GetCurrency())})
+		d.Others = append(d.Others, term{strings.Join(who, ", "), limitAmount(e.GetMax(), d.GetCurrency())})
 	}
 	return &page{Title: id, Area: "Budgets", Name: "limit", Data: d, CLI: cli}, nil
 }

@@ -11,30 +11,30 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// jobBenefit is the benefit of an order that is a job's charge.
+// jobBenefit is the benefit key that marks a wallet charge.
 const jobBenefit = "$job"
 
-// found is something that a search has found.
-type found struct {
+// searchResult is one row of search results.
+type searchResult struct {
 	Kind, ID, To string
 	About        string
 }
 
-// searchData is what a search has found.
+// searchData is the template data of the search page.
 type searchData struct {
 	Query string
-	listed[found]
+	listPage[searchResult]
 }
 
-// search finds orders and jobs by any id that belongs to them or, as customer=c-17, by what they
-// were reserved with, and budgets and wallets by their names. What is alone is shown at once.
+// search finds orders and charges by any related id or by an attribute such as customer=c-17, and budgets and wallets
+// by name. It redirects to a single result.
 func (v *visit) search() (*page, error) {
 	if q := v.arg("q"); strings.Contains(q, "=") {
 		seeOther(v.w, v.To("orders", "with", q))
-		return nil, nil //nolint:nilnil // the browser goes on
+		return nil, nil //nolint:nilnil // already redirected
 	}
 	d := &searchData{Query: v.arg("q")}
-	p := &page{Title: "Search", Area: "Orders", Name: "search", Data: d, CLI: "coffer order find " + quoted(d.Query)}
+	p := &page{Title: "Search", Area: "Orders", Name: "search", Data: d, CLI: "coffer order find " + shellQuote(d.Query)}
 	if d.Query == "" {
 		return p, nil
 	}
@@ -42,9 +42,9 @@ func (v *visit) search() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	var rows []found
+	var rows []searchResult
 	seen := map[string]bool{}
-	add := func(f found) {
+	add := func(f searchResult) {
 		if !seen[f.Kind+f.ID] {
 			seen[f.Kind+f.ID] = true
 			rows = append(rows, f)
@@ -52,31 +52,31 @@ func (v *visit) search() (*page, error) {
 	}
 	if b, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: d.Query}); err == nil {
 		if b.GetBudget().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
-			add(found{"wallet", d.Query, v.To("wallet", "id", d.Query), b.GetBudget().GetCurrency()})
+			add(searchResult{"wallet", d.Query, v.To("wallet", "id", d.Query), b.GetBudget().GetCurrency()})
 		} else {
-			add(found{"budget", d.Query, v.To("budget", "id", d.Query), b.GetBudget().GetCurrency()})
+			add(searchResult{"budget", d.Query, v.To("budget", "id", d.Query), b.GetBudget().GetCurrency()})
 		}
 	}
 	for _, r := range res.GetReservations() {
-		add(found{"order", r.GetOrderId(), v.To("order", "id", r.GetOrderId()), r.GetBenefitKey() + " of " + r.GetBudget()})
+		add(searchResult{"order", r.GetOrderId(), v.To("order", "id", r.GetOrderId()), r.GetBenefitKey() + " of " + r.GetBudget()})
 	}
 	for _, id := range res.GetRefusedOrderIds() {
-		add(found{"order", id, v.To("order", "id", id), "nothing was ever held for it"})
+		add(searchResult{"order", id, v.To("order", "id", id), "nothing was ever held for it"})
 	}
 	for _, j := range res.GetJobs() {
-		add(found{"job", j.GetJobId(), v.To("order", "id", j.GetJobId()), "charged to " + j.GetWallet()})
+		add(searchResult{"job", j.GetJobId(), v.To("order", "id", j.GetJobId()), "charged to " + j.GetWallet()})
 	}
-	if d.listed = listOf(v, rows, res.GetNextPageToken()); len(rows) == 1 && d.Next == "" {
+	if d.listPage = listOf(v, rows, res.GetNextPageToken()); len(rows) == 1 && d.Next == "" {
 		seeOther(v.w, rows[0].To)
-		return nil, nil //nolint:nilnil // the browser goes on
+		return nil, nil //nolint:nilnil // already redirected
 	}
 	return p, nil
 }
 
-// orderStates are those by which orders can be listed.
+// orderStates lists the state filters.
 var orderStates = []string{"held", "spent", "partly refunded", "refunded", "released", "expired"}
 
-// ages are those by which orders can be listed.
+// ages lists the age filters.
 var ages = []struct {
 	Key, Name    string
 	older, newer time.Duration
@@ -87,34 +87,34 @@ var ages = []struct {
 	{"old", "older than a day", 24 * time.Hour, 0},
 }
 
-// orderRow is an order in a list, or a job in the same words.
+// orderRow is an order or a charge in a list.
 type orderRow struct {
 	*cofferv1.Reservation
 	State string
 }
 
-// orderRows puts what a list has found into the same words.
+// orderRows converts reservations and charges to a common row type.
 func orderRows(res *cofferv1.ListReservationsResponse) (out []orderRow) {
 	for _, r := range res.GetReservations() {
-		out = append(out, orderRow{r, lower(r.GetState())})
+		out = append(out, orderRow{r, enumLabel(r.GetState())})
 	}
 	for _, j := range res.GetJobs() {
 		out = append(out, orderRow{&cofferv1.Reservation{
 			OrderId: j.GetJobId(), BenefitKey: "charged to " + j.GetWallet(), Currency: j.GetCurrency(), AmountMinor: j.GetAmountMinor(), HeldMinor: j.GetHeldMinor(),
 			CommittedMinor: j.GetChargedMinor(), ReversedMinor: j.GetRefundedMinor(), CreateTime: j.GetCreateTime(),
-		}, lower(j.GetState())})
+		}, enumLabel(j.GetState())})
 	}
 	return out
 }
 
-// ordersData is what the list of orders shows.
+// ordersData is the template data of the order list.
 type ordersData struct {
 	Budget, State, Age, With string
 	Budgets                  []string
 	States                   []string
 	Ages                     any
 	Incomplete               bool
-	listed[orderRow]
+	listPage[orderRow]
 }
 
 func (v *visit) orders() (*page, error) {
@@ -133,7 +133,7 @@ func (v *visit) orders() (*page, error) {
 		if !ok {
 			return nil, badField("Orders are found by what they were reserved with, such as customer=c-17.")
 		}
-		req.Attributes, p.CLI = map[string]string{name: value}, p.CLI+" --attribute "+quoted(d.With)
+		req.Attributes, p.CLI = map[string]string{name: value}, p.CLI+" --attribute "+shellQuote(d.With)
 	} else if d.Budget == "" {
 		if len(d.Budgets) == 0 {
 			return p, nil
@@ -141,7 +141,7 @@ func (v *visit) orders() (*page, error) {
 		d.Budget = d.Budgets[0]
 	}
 	if req.Budget = d.Budget; d.Budget != "" {
-		p.CLI += " " + quoted(d.Budget)
+		p.CLI += " " + shellQuote(d.Budget)
 	}
 	for _, a := range ages {
 		if a.Key != d.Age {
@@ -158,38 +158,38 @@ func (v *visit) orders() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.listed, d.Incomplete = listOf(v, orderRows(res), res.GetNextPageToken()), res.GetIncomplete()
+	d.listPage, d.Incomplete = listOf(v, orderRows(res), res.GetNextPageToken()), res.GetIncomplete()
 	return p, nil
 }
 
-// reservationState finds the state that a word of a list stands for.
+// reservationState returns the state for a filter value, or 0 if there is none.
 func reservationState(word string) cofferv1.ReservationState {
 	for n := range cofferv1.ReservationState_name {
-		if s := cofferv1.ReservationState(n); word != "" && lower(s) == word {
+		if s := cofferv1.ReservationState(n); word != "" && enumLabel(s) == word {
 			return s
 		}
 	}
 	return 0
 }
 
-// orderData is an order's story.
+// orderData is the template data of the order page.
 type orderData struct {
 	*cofferv1.ExplainOrderResponse
 	Job        bool
 	Attributes map[string]string
 	Steps      []step
-	Budgets    []string // whose ledgers have its entries
+	Budgets    []string // budgets with entries for the order
 	Entries    int
 }
 
-// step is something that happened to an order.
+// step is an event in an order's timeline.
 type step struct {
 	*cofferv1.TimelineEvent
-	Dot   string // how its mark looks: held, back, refused, or quiet
+	Dot   string // CSS class of the marker: held, back, refused or quiet
 	Moved template.HTML
 }
 
-// stepOf says what an event moved, in the order's currency.
+// stepOf formats a timeline event and the amount that it moved.
 func stepOf(e *cofferv1.TimelineEvent, currency string) step {
 	d := e.GetEntry().GetDelta()
 	switch {
@@ -200,16 +200,16 @@ func stepOf(e *cofferv1.TimelineEvent, currency string) step {
 	case d.GetReversedMinor() != 0:
 		return step{e, "back", "<span class=\"plus\">" + delta(d.GetReversedMinor(), currency) + "</span>"}
 	case d.GetCommittedMinor() != 0:
-		return step{e, "", "<b>" + some(d.GetCommittedMinor(), currency) + "</b>"}
+		return step{e, "", "<b>" + amountOrDash(d.GetCommittedMinor(), currency) + "</b>"}
 	case d.GetReservedMinor() > 0:
-		return step{e, "held", "<span class=\"dim\">" + some(d.GetReservedMinor(), currency) + " held</span>"}
+		return step{e, "held", "<span class=\"dim\">" + amountOrDash(d.GetReservedMinor(), currency) + " held</span>"}
 	case d.GetReservedMinor() < 0:
-		return step{e, "quiet", "<span class=\"dim\">" + some(-d.GetReservedMinor(), currency) + " back</span>"}
+		return step{e, "quiet", "<span class=\"dim\">" + amountOrDash(-d.GetReservedMinor(), currency) + " back</span>"}
 	}
 	return step{e, "quiet", ""}
 }
 
-// times says how often something happened, where that was more than once.
+// times formats a repeat count, or returns "" if n is below 2.
 func times(n uint64) template.HTML {
 	if n < 2 {
 		return ""
@@ -225,7 +225,7 @@ func (v *visit) order() (*page, error) {
 	}
 	d := &orderData{ExplainOrderResponse: res}
 	seen, currency := map[string]bool{}, ""
-	if r := res.GetReservations(); len(r) > 0 { // otherwise nothing was ever held for it
+	if r := res.GetReservations(); len(r) > 0 { // an order with only rejected commands has none
 		currency, d.Attributes = r[0].GetCurrency(), r[0].GetAttributes()
 	}
 	for _, e := range res.GetTimeline() {
@@ -240,14 +240,14 @@ func (v *visit) order() (*page, error) {
 			d.Budgets = append(d.Budgets, b)
 		}
 	}
-	p := &page{Title: "Order " + id, Area: "Orders", Name: "order", Data: d, CLI: "coffer order explain " + quoted(id)}
+	p := &page{Title: "Order " + id, Area: "Orders", Name: "order", Data: d, CLI: "coffer order explain " + shellQuote(id)}
 	if d.Job {
-		p.Title, p.CLI = "Job "+id, "coffer job explain "+quoted(id)
+		p.Title, p.CLI = "Job "+id, "coffer job explain "+shellQuote(id)
 	}
 	return p, nil
 }
 
-// reservation finds the attempt of an order's benefit that the page is about.
+// reservation returns the attempt that the request's parameters name.
 func (v *visit) reservation() (*cofferv1.Reservation, error) {
 	return v.reservationOf(v.arg("id"), v.arg("benefit"), v.arg("attempt"))
 }
@@ -262,5 +262,5 @@ func (v *visit) reservationOf(order, benefit, attempt string) (*cofferv1.Reserva
 			return r, nil
 		}
 	}
-	return nil, notThere("This benefit of the order has no such attempt.")
+	return nil, notFoundError("This benefit of the order has no such attempt.")
 }

@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// overviewBudgets is how many budgets the overview looks at.
+	// overviewBudgets limits the budgets on the overview.
 	overviewBudgets = 100
-	// overviewPeriod is how far it looks back.
+	// overviewPeriod is the time range of the overview.
 	overviewPeriod = time.Hour
-	// together is how many calls a page has in flight.
-	together = 8
-	// soon is when a budget that runs dry needs attention.
-	soon = time.Hour
+	// maxConcurrentCalls limits the calls in flight per page.
+	maxConcurrentCalls = 8
+	// exhaustionWarning is the remaining time below which a budget is highlighted.
+	exhaustionWarning = time.Hour
 )
 
 // budgetRow is a budget in a list.
@@ -31,22 +31,22 @@ type budgetRow struct {
 	*cofferv1.Budget
 	State  string
 	Parts  template.HTML
-	Minute int64  // taken in a minute
-	Dry    string // when nothing is left
+	Minute int64  // amount consumed per minute
+	Dry    string // formatted time until exhaustion
 
-	in      time.Duration // until then
-	history []*cofferv1.SpendingPoint
+	untilExhausted time.Duration // time until exhaustion
+	history        []*cofferv1.SpendingPoint
 }
 
-// rowOf is a budget with its state as people see it.
+// rowOf returns a budget with its display state and forecast.
 func (v *visit) rowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
-	row := budgetRow{Budget: b, State: lower(b.GetState()), Parts: parts(b.GetBalances()), history: history, in: 1 << 62}
+	row := budgetRow{Budget: b, State: enumLabel(b.GetState()), Parts: usageBar(b.GetBalances()), history: history, untilExhausted: 1 << 62}
 	available := b.GetBalances().GetAvailableMinor()
-	p := paceOf(taken, history, b.GetCreateTime().AsTime())
-	row.Minute = p.minute()
-	in, falls := p.dry(available)
-	if falls {
-		row.Dry, row.in = "in "+span(in), in
+	p := paceOf(consumed, history, b.GetCreateTime().AsTime())
+	row.Minute = p.perMinute()
+	in, forecast := p.timeToExhaust(available)
+	if forecast {
+		row.Dry, row.untilExhausted = "in "+span(in), in
 	}
 	if b.GetState() == cofferv1.BudgetState_BUDGET_STATE_OPEN && b.GetBalances().GetFundedMinor() > 0 {
 		switch {
@@ -55,36 +55,36 @@ func (v *visit) rowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) bud
 		case b.GetEndTime() != nil && !v.now.Before(b.GetEndTime().AsTime()):
 			row.State = "ended"
 		case available <= 0:
-			row.State, row.in = "dry", 0
-		case falls && in < soon:
+			row.State, row.untilExhausted = "dry", 0
+		case forecast && in < exhaustionWarning:
 			row.State = "nearly dry"
 		}
 	}
 	return row
 }
 
-// currencyRow sums up the budgets of a currency.
+// currencyRow totals the budgets of one currency.
 type currencyRow struct {
 	Currency        string
-	Spent, Minute   int64 // in the period, and a minute
+	Spent, Minute   int64 // spent in the period, and per minute
 	Held, Available int64
 	Bars            template.HTML
 	budgets         int
 }
 
-// overviewData is what the overview shows.
+// overviewData is the template data of the overview.
 type overviewData struct {
-	Every      string // the time that a bar stands for
+	Every      string // duration of one bar
 	Currencies []currencyRow
 	Budgets    []budgetRow
 	More       bool
-	Waits      []waiting
+	Waits      []caseSummary
 	Cluster    *cofferv1.GetClusterResponse
 	Live, Away int
 }
 
 func (v *visit) overview() (*page, error) {
-	if !v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) { // a monitor's
+	if !v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) { // for example, the monitor role
 		return v.cluster()
 	}
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: overviewBudgets})
@@ -98,16 +98,16 @@ func (v *visit) overview() (*page, error) {
 	}
 	n := intervals(buckets)
 	var g errgroup.Group
-	g.SetLimit(together)
+	g.SetLimit(maxConcurrentCalls)
 	for i, b := range res.GetBudgets() {
 		g.Go(func() error {
-			h, err := v.past(b, overviewPeriod, n)
+			h, err := v.spendingHistory(b, overviewPeriod, n)
 			d.Budgets[i] = v.rowOf(b, h)
 			return err
 		})
 	}
 	g.Go(func() (err error) {
-		d.Waits, err = v.waits()
+		d.Waits, err = v.openCases()
 		return err
 	})
 	if err := g.Wait(); err != nil {
@@ -116,7 +116,7 @@ func (v *visit) overview() (*page, error) {
 	d.Every = span(overviewPeriod / time.Duration(n))
 	d.Currencies = currencies(d.Budgets, d.Every)
 	slices.SortStableFunc(d.Budgets, func(a, b budgetRow) int {
-		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.in, b.in), cmp.Compare(b.Minute, a.Minute))
+		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.untilExhausted, b.untilExhausted), cmp.Compare(b.Minute, a.Minute))
 	})
 	if v.May(cofferv1connect.OperatorServiceGetClusterProcedure) {
 		if d.Cluster, err = v.operator.GetCluster(v.ctx, &cofferv1.GetClusterRequest{}); err != nil {
@@ -133,8 +133,8 @@ func (v *visit) overview() (*page, error) {
 	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: d, CLI: "coffer budget list"}, nil
 }
 
-// intervals is into how many parts a page divides the past of so many buckets. Each takes a search in
-// the ledger of each bucket, and a page has a tenth of a second.
+// intervals returns the number of chart intervals for a bucket count. Each interval costs one ledger search per
+// bucket, and a page should load in 100 ms.
 func intervals(buckets uint32) uint32 {
 	for _, n := range []uint32{30, 12} {
 		if n*buckets <= 1000 {
@@ -144,21 +144,21 @@ func intervals(buckets uint32) uint32 {
 	return 6
 }
 
-// past is what a budget had at moments of the past, the last of them now.
-func (v *visit) past(b *cofferv1.Budget, period time.Duration, intervals uint32) ([]*cofferv1.SpendingPoint, error) {
+// spendingHistory returns a budget's balances at intervals over period, ending now.
+func (v *visit) spendingHistory(b *cofferv1.Budget, period time.Duration, intervals uint32) ([]*cofferv1.SpendingPoint, error) {
 	h, err := v.budgets.GetSpending(v.ctx, &cofferv1.GetSpendingRequest{Budget: b.GetBudget(), Period: durationpb.New(period), Points: intervals + 1})
-	if err != nil && detailOf(err).GetReason() == "GONE" { // a file of the archive is unreadable: the page has no chart
+	if err != nil && detailOf(err).GetReason() == "GONE" { // an archive file is unreadable, so omit the chart
 		return nil, nil
 	}
 	return h.GetPoints(), err
 }
 
-// urgency sorts budgets by what needs attention.
+// urgency returns a sort key that puts budgets needing attention first.
 func urgency(r budgetRow) int {
 	return slices.Index([]string{"frozen", "dry", "nearly dry", "open", "not begun", "ended", "closed"}, r.State)
 }
 
-// currencies sums up budgets, the currency with most of them first.
+// currencies totals budgets by currency, ordered by descending number of budgets.
 func currencies(budgets []budgetRow, every string) (out []currencyRow) {
 	bar := map[string][]int64{}
 	for _, b := range budgets {
@@ -171,32 +171,32 @@ func currencies(budgets []budgetRow, every string) (out []currencyRow) {
 		c.budgets++
 		c.Held += b.GetBalances().GetReservedMinor()
 		c.Available += b.GetBalances().GetAvailableMinor()
-		c.Minute += paceOf(spent, b.history, b.GetCreateTime().AsTime()).minute()
+		c.Minute += paceOf(spent, b.history, b.GetCreateTime().AsTime()).perMinute()
 		for j := 1; j < len(b.history); j++ {
-			more := spent(b.history[j]) - spent(b.history[j-1])
-			if c.Spent += more; len(bar[cur]) < j {
+			growth := spent(b.history[j]) - spent(b.history[j-1])
+			if c.Spent += growth; len(bar[cur]) < j {
 				bar[cur] = append(bar[cur], 0)
 			}
-			bar[cur][j-1] += max(0, more)
+			bar[cur][j-1] += max(0, growth)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b currencyRow) int { return b.budgets - a.budgets })
 	for i := range out {
-		most := slices.Max(append(bar[out[i].Currency], 0))
-		out[i].Bars = bars(fmt.Sprintf("%s spent in each %s of the last hour, at most %s", out[i].Currency, every, money.Text(most, out[i].Currency)), bar[out[i].Currency])
+		peak := slices.Max(append(bar[out[i].Currency], 0))
+		out[i].Bars = bars(fmt.Sprintf("%s spent in each %s of the last hour, at most %s", out[i].Currency, every, money.Text(peak, out[i].Currency)), bar[out[i].Currency])
 	}
 	return out
 }
 
-// waiting is something that waits for a person.
-type waiting struct{ Text, To string }
+// caseSummary is a link to the open cases of one kind.
+type caseSummary struct{ Text, To string }
 
-// waits tells what waits for a person, by kind, the worst first.
-func (v *visit) waits() (out []waiting, err error) {
+// openCases summarizes the open cases by kind, most severe first.
+func (v *visit) openCases() (out []caseSummary, err error) {
 	if !v.May(cofferv1connect.CaseServiceListCasesProcedure) {
 		return nil, nil
 	}
-	res, err := v.waiting.ListCases(v.ctx, &cofferv1.ListCasesRequest{State: cofferv1.CaseState_CASE_STATE_OPEN, PageSize: pageSize})
+	res, err := v.caseService.ListCases(v.ctx, &cofferv1.ListCasesRequest{State: cofferv1.CaseState_CASE_STATE_OPEN, PageSize: pageSize})
 	if err != nil {
 		return nil, err
 	}
@@ -210,10 +210,10 @@ func (v *visit) waits() (out []waiting, err error) {
 		if n > 1 {
 			text += fmt.Sprintf(" ×%d", n)
 		}
-		out, all = append(out, waiting{sentence(text), v.To("cases", "kind", kind)}), all[n:]
+		out, all = append(out, caseSummary{sentence(text), v.To("cases", "kind", kind)}), all[n:]
 	}
 	if res.GetNextPageToken() != "" {
-		out = append(out, waiting{"And more", v.To("cases")})
+		out = append(out, caseSummary{"And more", v.To("cases")})
 	}
 	return out, nil
 }

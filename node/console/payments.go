@@ -7,36 +7,36 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// paymentStates are those by which payments are listed, first those of which nobody can tell.
+// paymentStates lists the state filters, unknown outcomes first.
 var paymentStates = []cofferv1.PaymentState{
 	cofferv1.PaymentState_PAYMENT_STATE_UNKNOWN, cofferv1.PaymentState_PAYMENT_STATE_REFUND_UNKNOWN, cofferv1.PaymentState_PAYMENT_STATE_PROCESSING,
 	cofferv1.PaymentState_PAYMENT_STATE_SUCCEEDED, cofferv1.PaymentState_PAYMENT_STATE_FAILED, cofferv1.PaymentState_PAYMENT_STATE_REFUNDED,
 }
 
-// paymentsData is payments of one state, or of one order.
+// paymentsData lists the payments of one state or one order.
 type paymentsData struct {
 	Order, State string
 	States       []link
-	listed[*cofferv1.Payment]
+	listPage[*cofferv1.Payment]
 }
 
 func (v *visit) paymentList() (*page, error) {
 	d := &paymentsData{Order: v.arg("order")}
-	chosen, cli := cofferv1.PaymentState_PAYMENT_STATE_UNSPECIFIED, "coffer payment list --order "+quoted(d.Order)
+	chosen, cli := cofferv1.PaymentState_PAYMENT_STATE_UNSPECIFIED, "coffer payment list --order "+shellQuote(d.Order)
 	if d.Order == "" {
 		chosen, d.States = tabs(v, paymentStates, "payments")
-		d.State = lower(chosen)
+		d.State = enumLabel(chosen)
 		cli = "coffer payment list --state " + strings.ReplaceAll(d.State, " ", "-")
 	}
-	res, err := v.pays.ListPayments(v.ctx, &cofferv1.ListPaymentsRequest{OrderId: d.Order, State: chosen, PageSize: pageSize, PageToken: v.arg("page")})
+	res, err := v.payments.ListPayments(v.ctx, &cofferv1.ListPaymentsRequest{OrderId: d.Order, State: chosen, PageSize: pageSize, PageToken: v.arg("page")})
 	if err != nil {
 		return nil, err
 	}
-	d.listed = listOf(v, res.GetPayments(), res.GetNextPageToken())
+	d.listPage = listOf(v, res.GetPayments(), res.GetNextPageToken())
 	return &page{Title: "Payments", Area: "Payments", Name: "payments", Data: d, CLI: cli}, nil
 }
 
-// paymentData is a payment with what belongs to it, and its advice in words.
+// paymentData is the template data of the payment page.
 type paymentData struct {
 	*cofferv1.GetPaymentResponse
 	Advised string
@@ -44,7 +44,7 @@ type paymentData struct {
 
 func (v *visit) payment() (*page, error) {
 	id := v.arg("id")
-	res, err := v.pays.GetPayment(v.ctx, &cofferv1.GetPaymentRequest{PaymentId: id})
+	res, err := v.payments.GetPayment(v.ctx, &cofferv1.GetPaymentRequest{PaymentId: id})
 	if err != nil {
 		return nil, err
 	}
@@ -52,28 +52,28 @@ func (v *visit) payment() (*page, error) {
 	if a := res.GetAdvice(); a.GetCount() >= 20 {
 		d.Advised = fmt.Sprintf("%.0f %% of %d payments like it succeeded in the end", 100*a.GetRate(), a.GetCount())
 	}
-	return &page{Title: "Payment " + id, Area: "Payments", Name: "payment", Data: d, CLI: "coffer payment get " + quoted(id)}, nil
+	return &page{Title: "Payment " + id, Area: "Payments", Name: "payment", Data: d, CLI: "coffer payment get " + shellQuote(id)}, nil
 }
 
-func (v *visit) askSettlePayment() (*question, error) {
+func (v *visit) confirmSettlePayment() (*confirmation, error) {
 	id := v.arg("id")
-	res, err := v.pays.GetPayment(v.ctx, &cofferv1.GetPaymentRequest{PaymentId: id})
+	res, err := v.payments.GetPayment(v.ctx, &cofferv1.GetPaymentRequest{PaymentId: id})
 	if err != nil {
 		return nil, err
 	}
-	why := reason(v, "Kept with the payment")
+	why := reasonField(v, "Kept with the payment")
 	why.Label = "How it was found out"
-	return &question{
+	return &confirmation{
 		Title: "Settle payment " + id, Area: "Payments", Button: "Settle", Back: v.To("payment", "id", id),
-		Text:   "It is " + lower(res.GetPayment().GetState()) + ". What you say ends it, and the cases about it, and moves the benefits of its order.",
+		Text:   "It is " + enumLabel(res.GetPayment().GetState()) + ". What you say ends it, and the cases about it, and moves the benefits of its order.",
 		Fields: []field{{Name: "result", Label: "What became of it", Value: v.arg("result"), Options: []string{"succeeded", "failed", "closed"}}, why},
-		CLI:    "coffer payment settle " + quoted(id),
+		CLI:    "coffer payment settle " + shellQuote(id),
 	}, nil
 }
 
 func (v *visit) settlePayment() (string, error) {
 	id := v.arg("id")
 	result := cofferv1.PaymentResult(cofferv1.PaymentResult_value["PAYMENT_RESULT_"+strings.ToUpper(v.arg("result"))])
-	_, err := v.pays.SettlePayment(v.ctx, &cofferv1.SettlePaymentRequest{PaymentId: id, Result: result, Reason: v.arg("reason")})
+	_, err := v.payments.SettlePayment(v.ctx, &cofferv1.SettlePaymentRequest{PaymentId: id, Result: result, Reason: v.arg("reason")})
 	return v.done(err, "payment", "id", id)
 }

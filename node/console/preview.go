@@ -11,18 +11,18 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// refusal is the answer that a command would get.
-type refusal struct {
+// rejection is the error of a rejected command or preview.
+type rejection struct {
 	*cofferv1.ErrorDetail
 	code connect.Code
 }
 
-// Error gives its words.
-func (r refusal) Error() string { return r.GetMessage() }
+// Error returns the message.
+func (r rejection) Error() string { return r.GetMessage() }
 
-// refusalOf returns the error of a refused command. currency is that of its amounts, unless it names one itself.
-func refusalOf(e *cofferv1.CommandError, currency string) error {
-	r := refusal{ErrorDetail: e.GetDetail()}
+// rejectionOf converts a command's error. currency applies to its amounts unless the error names one.
+func rejectionOf(e *cofferv1.CommandError, currency string) error {
+	r := rejection{ErrorDetail: e.GetDetail()}
 	if err := r.code.UnmarshalText([]byte(e.GetCode())); err != nil {
 		return err
 	}
@@ -32,10 +32,9 @@ func refusalOf(e *cofferv1.CommandError, currency string) error {
 	return r
 }
 
-// check asks a question in two steps: once its form is filled in, it says what the command would
-// do, and the next press does it. command reads the form. r is the order's benefit that the command
-// is about, nil for one on a budget.
-func (v *visit) check(q *question, r *cofferv1.Reservation, command func() (*cofferv1.PreviewRequest, error)) *question {
+// withPreview makes q a two-step form: the first submission shows a preview, and the second performs the action.
+// command builds the preview request from the form. r is the affected reservation, or nil for a budget command.
+func (v *visit) withPreview(q *confirmation, r *cofferv1.Reservation, command func() (*cofferv1.PreviewRequest, error)) *confirmation {
 	q.Check = true
 	if !slices.ContainsFunc(q.Fields, func(f field) bool { return v.r.Form.Has(f.Name) }) {
 		return q
@@ -45,7 +44,7 @@ func (v *visit) check(q *question, r *cofferv1.Reservation, command func() (*cof
 		err = v.preview(q, r, c)
 	}
 	if err != nil {
-		t := troubleOf(err)
+		t := userErrorOf(err)
 		q.Fault = &t
 		return q
 	}
@@ -56,42 +55,41 @@ func (v *visit) check(q *question, r *cofferv1.Reservation, command func() (*cof
 	return q
 }
 
-// onOrder is the preview of a command on an order.
-func onOrder(c *cofferv1.Command) *cofferv1.PreviewRequest {
+// orderPreview wraps an order command in a preview request.
+func orderPreview(c *cofferv1.Command) *cofferv1.PreviewRequest {
 	return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Command{Command: c}}
 }
 
-// resolutions say what a command whose answer was lost has come to.
+// resolutions describes each result of resolving a command.
 var resolutions = map[cofferv1.Resolution]string{
 	cofferv1.Resolution_RESOLUTION_APPLIED:  "It took effect, and that stays.",
 	cofferv1.Resolution_RESOLUTION_REJECTED: "It was refused, and that stays.",
 	cofferv1.Resolution_RESOLUTION_VOID:     "It has not happened. Settled, it never will.",
 }
 
-// preview adds to a question what its command would change now. The error of a command that would
-// be refused says why.
-func (v *visit) preview(q *question, r *cofferv1.Reservation, c *cofferv1.PreviewRequest) error {
+// preview adds the command's effects to q. It returns an error if the command would be rejected.
+func (v *visit) preview(q *confirmation, r *cofferv1.Reservation, c *cofferv1.PreviewRequest) error {
 	res, err := v.reservations.Preview(v.ctx, c)
 	if err != nil {
 		return err
 	}
-	answer := res.GetResult()
-	if e := answer.GetError(); e != nil {
-		return refusalOf(e, cmp.Or(r.GetCurrency(), res.GetBefore().GetCurrency()))
+	result := res.GetResult()
+	if e := result.GetError(); e != nil {
+		return rejectionOf(e, cmp.Or(r.GetCurrency(), res.GetBefore().GetCurrency()))
 	}
-	if s := answer.GetResolution(); s != nil {
+	if s := result.GetResolution(); s != nil {
 		q.Text = resolutions[s.GetResolution()]
 	}
-	var now, then []term
-	if o := answer.GetOutcome(); o != nil {
-		now, then = sums(r, r.GetCurrency()), sums(o, r.GetCurrency())
+	var before, after []term
+	if o := result.GetOutcome(); o != nil {
+		before, after = benefitTerms(r, r.GetCurrency()), benefitTerms(o, r.GetCurrency())
 	}
 	if res.GetAfter() != nil {
-		now, then = append(now, standing(res.GetBefore())...), append(then, standing(res.GetAfter())...)
+		before, after = append(before, previewTerms(res.GetBefore())...), append(after, previewTerms(res.GetAfter())...)
 	}
-	for i, t := range then {
-		if t.Text != now[i].Text {
-			q.Changes = append(q.Changes, change{t.Name, now[i].Text, t.Text})
+	for i, t := range after {
+		if t.Text != before[i].Text {
+			q.Changes = append(q.Changes, change{t.Name, before[i].Text, t.Text})
 		}
 	}
 	for _, l := range res.GetLimits() {
@@ -101,16 +99,16 @@ func (v *visit) preview(q *question, r *cofferv1.Reservation, c *cofferv1.Previe
 	return nil
 }
 
-// limitChange says whose limit a command would change, and what is left of it now and then.
-func limitChange(now, then *cofferv1.LimitUsage) change {
-	name := []string{"Left of limit " + now.GetLimit()}
-	for _, by := range slices.Sorted(maps.Keys(now.GetAttributes())) {
-		name = append(name, by+" "+now.GetAttributes()[by])
+// limitChange describes a limit's subject and its remainder before and after a command.
+func limitChange(before, after *cofferv1.LimitUsage) change {
+	name := []string{"Left of limit " + before.GetLimit()}
+	for _, by := range slices.Sorted(maps.Keys(before.GetAttributes())) {
+		name = append(name, by+" "+before.GetAttributes()[by])
 	}
-	return change{strings.Join(name, ", "), much(now.GetLeft(), now.GetCurrency()), much(then.GetLeft(), then.GetCurrency())}
+	return change{strings.Join(name, ", "), limitAmount(before.GetLeft(), before.GetCurrency()), limitAmount(after.GetLeft(), after.GetCurrency())}
 }
 
-// eventsText counts events and names their types. It is empty where there are none.
+// eventsText returns the number and types of events, or "" if there are none.
 func eventsText(events []*cofferv1.Event) string {
 	if len(events) == 0 {
 		return ""

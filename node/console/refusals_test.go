@@ -16,7 +16,7 @@ func TestPreviewedRefusalHasItsStatus(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))
-	w.furnish(b.at)
+	w.populate(b.at)
 	for path, title := range map[string]string{
 		"unfreeze?id=SPRING":                      "Budget illegal state",
 		"release?id=o-1&benefit=coupon&attempt=1": "COMMIT took 12.50 BRL",
@@ -29,12 +29,12 @@ func TestPreviewedRefusalHasItsStatus(t *testing.T) {
 	b.open("refund?id=o-1&benefit=coupon&attempt=1&amount=15.00&reason=x").has(t, "Amount 15.00 BRL", "(allowed: 10.00 BRL)")
 }
 
-// Every action is asked for and sent on things that are missing or in the wrong state, with good and bad values.
+// Every action is requested and submitted for missing targets and wrong states, with valid and invalid values.
 func TestNoActionAnswers500(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))
-	w.furnish(b.at)
+	w.populate(b.at)
 	token := b.open("freeze?id=SPRING").field("form")
 	for action := range console.Actions() {
 		for _, query := range []string{
@@ -62,11 +62,11 @@ func TestUnconfirmedRegionsAreNamed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	b := newBrowser(t, serve(t, w.node(t)))
-	w.furnish(b.at)
+	w.populate(b.at)
 	b.fill(b.open("freeze?id=WORLD"), "reason", "fraud").has(t, "The budget is frozen. These regions have not confirmed the change, and may not apply it yet: us.")
 }
 
-// silentRegion stands for a region us that does not answer.
+// silentRegion simulates an unresponsive region named us.
 type silentRegion struct{ rpc.Sharing }
 
 func (silentRegion) ConfirmState(context.Context, ledger.BudgetID) (confirmed, unconfirmed []string, err error) {

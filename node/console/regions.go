@@ -14,7 +14,7 @@ type regionRow struct {
 	State string
 }
 
-// regions are the others, none for who may not see them.
+// regions returns the other regions, or nil if the user may not list them.
 func (v *visit) regions() ([]regionRow, error) {
 	if !v.May(cofferv1connect.OperatorServiceListRegionsProcedure) {
 		return nil, nil
@@ -38,28 +38,28 @@ func (v *visit) regions() ([]regionRow, error) {
 	return rows, nil
 }
 
-// shares are what regions have of a budget, nil where it is of one region.
+// shares returns the regions' shares of a budget, or nil if it is not shared or the user may not see them.
 func (v *visit) shares(b *cofferv1.Budget) (*cofferv1.GetSharesResponse, error) {
 	if b.GetPolicy().GetRegion() == "" || !v.May(cofferv1connect.BudgetServiceGetSharesProcedure) {
-		return nil, nil //nolint:nilnil // the page has no such part then
+		return nil, nil //nolint:nilnil // the page omits the section
 	}
 	return v.budgets.GetShares(v.ctx, &cofferv1.GetSharesRequest{Budget: b.GetBudget()})
 }
 
-func (v *visit) askDrainRegion() (*question, error) {
+func (v *visit) confirmDrainRegion() (*confirmation, error) {
 	id := v.arg("id")
-	return &question{
-		Title: "Drain region " + id, Area: "Cluster", Button: "Drain", Back: v.To("cluster"), CLI: "coffer region drain " + quoted(id),
+	return &confirmation{
+		Title: "Drain region " + id, Area: "Cluster", Button: "Drain", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id),
 		Text: "It gets no more money of shared budgets. Once it hears of that, it sends what it has available to the others.",
 	}, nil
 }
 
 func (v *visit) drainRegion() (string, error) { return v.setDrainRegion(false) }
 
-func (v *visit) askUndrainRegion() (*question, error) {
+func (v *visit) confirmUndrainRegion() (*confirmation, error) {
 	id := v.arg("id")
-	return &question{
-		Title: "Let region " + id + " have money again", Area: "Cluster", Button: "Let it have money", Back: v.To("cluster"), CLI: "coffer region drain " + quoted(id) + " --undo",
+	return &confirmation{
+		Title: "Let region " + id + " have money again", Area: "Cluster", Button: "Let it have money", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id) + " --undo",
 		Text: "It gets its part of shared budgets back.",
 	}, nil
 }
@@ -74,7 +74,7 @@ func (v *visit) setDrainRegion(undo bool) (string, error) {
 // regionList matches what unconfirmed returns, so that a link cannot put other text on a page.
 var regionList = regexp.MustCompile(`^[a-z0-9-]{1,32}(,[a-z0-9-]{1,32})*$`)
 
-// unconfirmed lists the regions that have not confirmed a change, for the address of the next page.
+// unconfirmed returns the regions that have not confirmed a change, as a URL parameter.
 func unconfirmed(r *cofferv1.RegionConfirmations) string {
 	return strings.Join(r.GetUnconfirmed(), ",")
 }

@@ -13,17 +13,17 @@ import (
 )
 
 const (
-	// cookieName is the cookie with the browser's secret: that of its session, where people
-	// log in.
+	// cookieName is the cookie that holds the browser's secret, which is also the session secret after login.
 	cookieName = "coffer"
 	// secretLen is the length of a secret.
 	secretLen = 26
-	// maxForm bounds what a form may send.
+	// maxForm limits a request body, in bytes.
 	maxForm = 64 << 10
 )
 
-// open makes a handler of those that need no session.
-func (c *Console) open(h http.HandlerFunc) http.HandlerFunc {
+// public wraps a handler that needs no session. It sets the security headers and, without tokens, rejects remote
+// requests.
+func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		header := w.Header()
 		header.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self'; "+
@@ -32,7 +32,7 @@ func (c *Console) open(h http.HandlerFunc) http.HandlerFunc {
 		header.Set("Referrer-Policy", "same-origin")
 		header.Set("Cache-Control", "no-store")
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
-		if !c.server.AsksForTokens() && !local(r) {
+		if !c.server.AsksForTokens() && !isLocal(r) {
 			c.fail(w, http.StatusForbidden, "The console is for this machine alone",
 				"Coffer asks for no tokens here, so whoever opens this page could do everything. Open it on the machine itself as http://localhost, or make tokens with coffer token new and set tokens.")
 			return
@@ -41,17 +41,17 @@ func (c *Console) open(h http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// local reports whether a request was made on this machine, to a name that only this machine
-// has. The name of a page from elsewhere may turn into a loopback address, but stays in Host.
-func local(r *http.Request) bool {
+// isLocal reports whether both the connection and the Host header are loopback. With DNS rebinding, only the
+// connection would be.
+func isLocal(r *http.Request) bool {
 	at, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	if at == nil || !loopback(at.String()) {
+	if at == nil || !isLoopback(at.String()) {
 		return false
 	}
-	return loopback(r.Host)
+	return isLoopback(r.Host)
 }
 
-func loopback(hostport string) bool {
+func isLoopback(hostport string) bool {
 	host, _, err := net.SplitHostPort(hostport)
 	if err != nil {
 		host = strings.Trim(hostport, "[]")
@@ -60,9 +60,9 @@ func loopback(hostport string) bool {
 	return host == "localhost" || err == nil && ip.Unmap().IsLoopback()
 }
 
-// visited makes a handler for people who are known.
-func (c *Console) visited(h func(*visit)) http.HandlerFunc {
-	return c.open(func(w http.ResponseWriter, r *http.Request) {
+// authenticated wraps a handler that requires a session.
+func (c *Console) authenticated(h func(*visit)) http.HandlerFunc {
+	return c.public(func(w http.ResponseWriter, r *http.Request) {
 		secret := secretOf(r)
 		person, known, err := c.server.Person(r.Context(), secret)
 		if err != nil {
@@ -79,13 +79,13 @@ func (c *Console) visited(h func(*visit)) http.HandlerFunc {
 			return
 		}
 		if secret == "" {
-			secret = c.remember(w, r, rand.Text())
+			secret = c.setCookie(w, r, rand.Text())
 		}
 		h(c.visit(w, r, person, secret))
 	})
 }
 
-// secretOf is what the browser's cookie has, empty where it has none of ours.
+// secretOf returns the secret in the request's cookie, or "".
 func secretOf(r *http.Request) string {
 	if k, err := r.Cookie(cookieName); err == nil && len(k.Value) == secretLen {
 		return k.Value
@@ -93,9 +93,9 @@ func secretOf(r *http.Request) string {
 	return ""
 }
 
-// remember gives the browser a secret. The cookie has no path: then it is for the folder of
-// this page, as the browser sees it.
-func (c *Console) remember(w http.ResponseWriter, r *http.Request, secret string) string {
+// setCookie stores secret in the browser. The cookie has no path, so it applies to the page's directory as the
+// browser sees it.
+func (c *Console) setCookie(w http.ResponseWriter, r *http.Request, secret string) string {
 	http.SetCookie(w, &http.Cookie{
 		Name: cookieName, Value: secret, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https",
@@ -103,36 +103,36 @@ func (c *Console) remember(w http.ResponseWriter, r *http.Request, secret string
 	return secret
 }
 
-// formToken is a command's key with the proof that the browser was given it.
+// formToken returns a CSRF token: key and its HMAC under the browser's secret.
 func formToken(secret, key string) string {
 	mac := hmac.New(sha256.New, []byte(secret))
 	_, _ = mac.Write([]byte(key))
 	return hex.EncodeToString(mac.Sum(nil)) + "." + key
 }
 
-// formKey is the key in the token of a form, which must be from this browser.
+// formKey returns the key in a form token, and reports whether the token is valid for secret.
 func formKey(secret, token string) (string, bool) {
 	_, key, _ := strings.Cut(token, ".")
 	return key, key != "" && secret != "" && hmac.Equal([]byte(token), []byte(formToken(secret, key)))
 }
 
-// gate is what the login page shows.
-type gate struct{ Form, To, Fault string }
+// loginData is the template data of the login page.
+type loginData struct{ Form, To, Fault string }
 
 func (c *Console) loginPage(w http.ResponseWriter, r *http.Request) {
-	secret, to := secretOf(r), destination(r.FormValue("to"))
+	secret, to := secretOf(r), safeRedirect(r.FormValue("to"))
 	if _, known, _ := c.server.Person(r.Context(), secret); known {
 		seeOther(w, to)
 		return
 	}
 	if secret == "" {
-		secret = c.remember(w, r, rand.Text())
+		secret = c.setCookie(w, r, rand.Text())
 	}
-	c.write(w, http.StatusOK, "login", gate{Form: formToken(secret, rand.Text()), To: to})
+	c.write(w, http.StatusOK, "login", loginData{Form: formToken(secret, rand.Text()), To: to})
 }
 
 func (c *Console) login(w http.ResponseWriter, r *http.Request) {
-	g := gate{To: destination(r.FormValue("to"))}
+	g := loginData{To: safeRedirect(r.FormValue("to"))}
 	old := secretOf(r)
 	if _, ok := formKey(old, r.FormValue("form")); !ok || !c.server.AsksForTokens() {
 		seeOther(w, "login?to="+url.QueryEscape(g.To))
@@ -147,7 +147,7 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 	case !known:
 		g.Fault = "The server knows no such token, or it has expired. A token begins with coffer_ and has a name and a secret behind that."
 	default:
-		c.remember(w, r, secret)
+		c.setCookie(w, r, secret)
 		seeOther(w, g.To)
 		return
 	}
@@ -163,13 +163,13 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 			c.fail(w, http.StatusServiceUnavailable, "The store does not answer", "You are still logged in. Try again in a moment.")
 			return
 		}
-		c.remember(w, r, rand.Text())
+		c.setCookie(w, r, rand.Text())
 	}
 	seeOther(w, "login")
 }
 
-// destination is the page of the console that a login leads to, whatever was sent.
-func destination(to string) string {
+// safeRedirect returns to if it is a console page, and the start page otherwise.
+func safeRedirect(to string) string {
 	u, err := url.Parse(to)
 	if err != nil || u.IsAbs() || u.Host != "" || strings.ContainsAny(u.Path, `/\:`) {
 		return "./"
@@ -180,8 +180,7 @@ func destination(to string) string {
 	return u.String()
 }
 
-// seeOther sends the browser on to a page of the console. http.Redirect would make the
-// address absolute, and lose the prefix of a proxy.
+// seeOther redirects to a relative URL. http.Redirect would make it absolute and lose a proxy's path prefix.
 func seeOther(w http.ResponseWriter, to string) {
 	w.Header().Set("Location", to)
 	w.WriteHeader(http.StatusSeeOther)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A node reads a template only when it shows the page, so a fault in one must show here.
+// Templates are parsed only on use, so this test must catch syntax errors.
 func TestEveryTemplateParses(t *testing.T) {
 	list, err := fs.ReadDir(files, "pages")
 	if err != nil {

@@ -12,40 +12,39 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// term is something that people know of a budget or an order, in words.
+// term is a label and its formatted value.
 type term struct{ Name, Text string }
 
-// benefit is that of an order, as it is or as a command would leave it.
+// benefit provides the amounts of a reservation or of a command's outcome.
 type benefit interface {
 	GetHeldMinor() int64
 	GetCommittedMinor() int64
 	GetReversedMinor() int64
 }
 
-// sums are what is held, spent and refunded of an order's benefit.
-func sums(of benefit, currency string) []term {
+// benefitTerms returns a benefit's held, spent and refunded amounts.
+func benefitTerms(b benefit, currency string) []term {
 	return []term{
-		{"Held", money.Text(of.GetHeldMinor(), currency)},
-		{"Spent", money.Text(of.GetCommittedMinor(), currency)},
-		{"Refunded", money.Text(of.GetReversedMinor(), currency)},
+		{"Held", money.Text(b.GetHeldMinor(), currency)},
+		{"Spent", money.Text(b.GetCommittedMinor(), currency)},
+		{"Refunded", money.Text(b.GetReversedMinor(), currency)},
 	}
 }
 
-// standing is all of a budget that commands change: the same terms for each budget.
-func standing(b *cofferv1.Budget) []term {
+// previewTerms returns all budget values that commands can change, in a fixed order.
+func previewTerms(b *cofferv1.Budget) []term {
 	return append([]term{
 		{"Available in " + b.GetBudget(), money.Text(b.GetBalances().GetAvailableMinor(), b.GetCurrency())},
 		{"Funded", money.Text(b.GetBalances().GetFundedMinor(), b.GetCurrency())},
-		{"State", lower(b.GetState())},
+		{"State", enumLabel(b.GetState())},
 		{"Buckets", strconv.FormatUint(uint64(b.GetBuckets()), 10)},
 	}, terms(b)...)
 }
 
-// lates say what becomes of a payment after the hold has lapsed, by the numbers of the policies.
-var lates = []string{"", "is refused", "takes the money again, if it is there", "opens a case for a person"}
+// lateCommitLabels describes the late commit policies, indexed by enum value.
+var lateCommitLabels = []string{"", "is refused", "takes the money again, if it is there", "opens a case for a person"}
 
-// terms are what a budget does: the same terms for each budget, without a text where it does
-// nothing of the kind.
+// terms returns a budget's settings in a fixed order. Unset ones have empty text.
 func terms(b *cofferv1.Budget) []term {
 	p, a := b.GetPolicy(), b.GetAlerts()
 	over, strict, without, frozen := percent(p.GetOverCommit().GetPercent()), "", "", "its ledger does not agree with itself"
@@ -62,11 +61,11 @@ func terms(b *cofferv1.Budget) []term {
 		without = "go on without the benefit"
 	}
 	return []term{
-		{"New orders from", moment(b.GetStartTime())},
-		{"New orders until", moment(b.GetEndTime())},
+		{"New orders from", displayTime(b.GetStartTime())},
+		{"New orders until", displayTime(b.GetEndTime())},
 		{"Alert when spent or held", percent(a.GetSpentPercent())},
 		{"Alert before it is dry", duration(a.GetDryWithin().AsDuration())},
-		{"A payment after the hold has lapsed", lates[max(1, p.GetLateCommit())]},
+		{"A payment after the hold has lapsed", lateCommitLabels[max(1, p.GetLateCommit())]},
 		{"An order may cost more than was held, by", over},
 		{"A hold lasts at most", span(p.GetMaxLifetime().AsDuration())},
 		{"An order that its own bucket cannot pay", strict},
@@ -77,7 +76,7 @@ func terms(b *cofferv1.Budget) []term {
 	}
 }
 
-// percent is a share, empty for none.
+// percent formats a percentage, or returns "" for 0.
 func percent[T int32 | uint32](n T) string {
 	if n == 0 {
 		return ""
@@ -85,7 +84,7 @@ func percent[T int32 | uint32](n T) string {
 	return fmt.Sprintf("%d %%", n)
 }
 
-// duration is a time to the second as people type it, such as 1h30m, empty for none.
+// duration formats d compactly, such as 1h30m, or returns "" for 0.
 func duration(d time.Duration) string {
 	if d == 0 {
 		return ""
@@ -93,24 +92,24 @@ func duration(d time.Duration) string {
 	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
 }
 
-// moment is a time for sentences, empty for none.
-func moment(t *timestamppb.Timestamp) string {
+// displayTime formats t for display, or returns "" for nil.
+func displayTime(t *timestamppb.Timestamp) string {
 	if t == nil {
 		return ""
 	}
 	return t.AsTime().Format("2 Jan 2006, 15:04:05 UTC")
 }
 
-// typed is a time as a form has it, in UTC, empty for none.
-func typed(t *timestamppb.Timestamp) string {
+// inputTime formats t in UTC for a datetime-local input, or returns "" for nil.
+func inputTime(t *timestamppb.Timestamp) string {
 	if t == nil {
 		return ""
 	}
 	return t.AsTime().Format("2006-01-02T15:04:05.999")
 }
 
-// timeOf reads the time of a form. Browsers leave out the seconds where there are none.
-func timeOf(s string) (*timestamppb.Timestamp, error) {
+// parseInputTime parses a datetime-local value. Browsers omit zero seconds.
+func parseInputTime(s string) (*timestamppb.Timestamp, error) {
 	for _, form := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05"} {
 		if t, err := time.Parse(form, s); err == nil {
 			return timestamppb.New(t), nil
@@ -119,13 +118,12 @@ func timeOf(s string) (*timestamppb.Timestamp, error) {
 	return nil, badField(fmt.Sprintf("The time is %q (allowed: a day and a time, such as 2026-11-29T16:30).", s))
 }
 
-// historyRow is a change of a budget in words.
+// historyRow is a budget change formatted for display.
 type historyRow struct {
 	*cofferv1.BudgetChange
 	Fields []change
 }
 
-// historyRows puts the changes of a budget into words.
 func historyRows(changes []*cofferv1.BudgetChange, currency string) []historyRow {
 	out := make([]historyRow, len(changes))
 	for i, c := range changes {
@@ -134,15 +132,15 @@ func historyRows(changes []*cofferv1.BudgetChange, currency string) []historyRow
 			name := strings.TrimPrefix(f.GetField(), "policy.")
 			plain := strings.TrimSuffix(strings.TrimSuffix(name, "_ms"), "_minor")
 			out[i].Fields = append(out[i].Fields, change{
-				strings.NewReplacer("_", " ", ".", " ").Replace(plain), setting(name, f.GetFrom(), currency), setting(name, f.GetTo(), currency),
+				strings.NewReplacer("_", " ", ".", " ").Replace(plain), formatSetting(name, f.GetFrom(), currency), formatSetting(name, f.GetTo(), currency),
 			})
 		}
 	}
 	return out
 }
 
-// setting is the value of a budget's field, whose name says what it is.
-func setting(name, value, currency string) string {
+// formatSetting formats a budget field's value according to the unit in its name.
+func formatSetting(name, value, currency string) string {
 	n, err := strconv.ParseInt(value, 10, 64)
 	switch {
 	case value == "" || value == "0":

@@ -20,10 +20,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// pageSize is how many rows a list shows at once.
+// pageSize is the number of rows per page.
 const pageSize = 50
 
-// visit is one request of a person who is known. Templates use its exported methods.
+// visit is one authenticated request. Templates call its exported methods.
 type visit struct {
 	*Console
 	ctx    context.Context //nolint:containedctx // a visit is a request
@@ -32,9 +32,9 @@ type visit struct {
 	person *rpc.Person
 	secret string
 	now    time.Time
-	// key is that of the command in the page's form.
+	// key is the idempotency key of the page's form.
 	key string
-	// Tenant is whose data is shown.
+	// Tenant is the tenant whose data is shown.
 	Tenant string
 }
 
@@ -45,16 +45,16 @@ func (c *Console) visit(w http.ResponseWriter, r *http.Request, person *rpc.Pers
 	}
 }
 
-// arg is a value of the address or the form.
+// arg returns a trimmed query or form value.
 func (v *visit) arg(name string) string { return strings.TrimSpace(v.r.FormValue(name)) }
 
-// May reports whether the person may make a call. Pages leave out what he may not see.
+// May reports whether the user may call a procedure. Pages omit what the user may not see.
 func (v *visit) May(procedure string) bool { return v.person.May(procedure) }
 
-// Can reports whether the person may do something, by the name of its action.
+// Can reports whether the user may perform the named action.
 func (v *visit) Can(action string) bool { return v.May(actions[action].procedure) }
 
-// CanSee reports whether the person may see a page that not everybody may.
+// CanSee reports whether the user may see a restricted page.
 func (v *visit) CanSee(page string) bool {
 	return v.May(map[string]string{
 		"entries": cofferv1connect.LedgerServiceListEntriesProcedure, "proof": cofferv1connect.LedgerServiceReplayProcedure,
@@ -62,7 +62,7 @@ func (v *visit) CanSee(page string) bool {
 	}[page])
 }
 
-// Elsewhere is the tenant where it has to be named, for forms.
+// Elsewhere returns the tenant if it is not the default, and "" otherwise.
 func (v *visit) Elsewhere() string {
 	if v.Tenant == v.tenant {
 		return ""
@@ -70,20 +70,19 @@ func (v *visit) Elsewhere() string {
 	return v.Tenant
 }
 
-// Who is the person's name, empty where nobody logs in.
+// Who returns the user's name, or "" if authentication is off.
 func (v *visit) Who() string { return v.person.Name }
 
-// AnyTenant reports whether the person may choose a tenant.
+// AnyTenant reports whether the user may choose a tenant.
 func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
 
-// newKey makes the key of a command.
+// newKey returns a random idempotency key.
 func newKey() string { return rand.Text()[:13] }
 
-// Form is the token of the page's form.
+// Form returns the CSRF token of the page's form.
 func (v *visit) Form() string { return formToken(v.secret, v.key) }
 
-// To is the address of a page, from any other: To("budget", "id", "SPRING"). Values that
-// are empty are left out.
+// To returns the relative URL of a page, such as To("budget", "id", "SPRING"). It omits empty values.
 func (v *visit) To(page string, pairs ...string) string {
 	q := url.Values{}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -91,13 +90,13 @@ func (v *visit) To(page string, pairs ...string) string {
 			q.Set(pairs[i], pairs[i+1])
 		}
 	}
-	return v.at(page, q)
+	return v.pageURL(page, q)
 }
 
-// Path is the name of this page, which is also where its form is sent to.
+// Path returns the current page's path, which is also its form's target.
 func (v *visit) Path() string { return strings.TrimPrefix(v.r.URL.Path, "/") }
 
-// Here is the address of this page with one value changed.
+// Here returns the current URL with one parameter changed.
 func (v *visit) Here(name, value string) string {
 	q := url.Values{}
 	for k, values := range v.r.URL.Query() {
@@ -108,11 +107,11 @@ func (v *visit) Here(name, value string) string {
 	if q.Del(name); value != "" {
 		q.Set(name, value)
 	}
-	return v.at(v.Path(), q)
+	return v.pageURL(v.Path(), q)
 }
 
-// at names the tenant where it is not everybody's.
-func (v *visit) at(page string, q url.Values) string {
+// pageURL builds a relative URL, adding the tenant unless it is the default.
+func (v *visit) pageURL(page string, q url.Values) string {
 	if q.Del("tenant"); v.Elsewhere() != "" {
 		q.Set("tenant", v.Tenant)
 	}
@@ -123,34 +122,34 @@ func (v *visit) at(page string, q url.Values) string {
 	return page + "?" + q.Encode()
 }
 
-// page is what a view has made.
+// page is the result of a view.
 type page struct {
-	// Title and Area name the page, and the part of the console that it is in.
+	// Title is the page title, and Area is its navigation section.
 	Title, Area string
-	// CLI is the command that shows the same.
+	// CLI is the equivalent command line.
 	CLI string
-	// Name is the template's, Data what it shows.
+	// Name is the template name, and Data is its input.
 	Name string
 	Data any
-	// Status is 200 where it is 0.
+	// Status is the HTTP status; 0 means 200.
 	Status int
 }
 
-// Command is the command that shows the same, of the same tenant.
+// Command returns the equivalent command line, including the tenant.
 func (f frame) Command() string {
 	if f.Elsewhere() != "" {
-		return f.CLI + " --tenant " + quoted(f.Tenant)
+		return f.CLI + " --tenant " + shellQuote(f.Tenant)
 	}
 	return f.CLI
 }
 
-// frame is all that a template sees.
+// frame is the root value of a template.
 type frame struct {
 	*visit
 	*page
 }
 
-// areas are the parts of the console, with the call that a person must be allowed to make.
+// areas lists the navigation sections and the procedure that each requires.
 var areas = []struct{ Page, Name, Needs string }{
 	{"", "Overview", cofferv1connect.BudgetServiceListBudgetsProcedure},
 	{"budgets", "Budgets", cofferv1connect.BudgetServiceListBudgetsProcedure},
@@ -165,13 +164,13 @@ var areas = []struct{ Page, Name, Needs string }{
 	{"cluster", "Cluster", cofferv1connect.OperatorServiceGetClusterProcedure},
 }
 
-// link is a part of the console that the person may see.
+// link is a navigation link or tab.
 type link struct {
 	To, Name string
 	Current  bool
 }
 
-// Areas are the links to the parts of the console.
+// Areas returns links to the sections that the user may see.
 func (f frame) Areas() (out []link) {
 	for _, a := range areas {
 		if f.May(a.Needs) {
@@ -181,23 +180,23 @@ func (f frame) Areas() (out []link) {
 	return out
 }
 
-// Said is what the action before this page did.
+// Said returns the success message of the action that redirected here.
 func (f frame) Said() string {
 	q := f.r.URL.Query()
-	said := actions[q.Get("said")].said
-	if names := q.Get("unconfirmed"); said != "" && regionList.MatchString(names) {
-		said += " These regions have not confirmed the change, and may not apply it yet: " + strings.ReplaceAll(names, ",", ", ") + "."
+	msg := actions[q.Get("said")].flash
+	if names := q.Get("unconfirmed"); msg != "" && regionList.MatchString(names) {
+		msg += " These regions have not confirmed the change, and may not apply it yet: " + strings.ReplaceAll(names, ",", ", ") + "."
 	}
-	return said
+	return msg
 }
 
-// show answers with a page.
-func (v *visit) show(what view) {
-	p, err := what(v)
+// show builds and renders a page.
+func (v *visit) show(build view) {
+	p, err := build(v)
 	switch {
 	case err != nil:
-		v.refuse(err)
-	case p == nil: // it has sent the browser on
+		v.renderError(err)
+	case p == nil: // the view has redirected
 	default:
 		v.render(p)
 	}
@@ -207,15 +206,15 @@ func (v *visit) render(p *page) {
 	v.write(v.w, cmp.Or(p.Status, http.StatusOK), p.Name, frame{v, p})
 }
 
-// trouble is what went wrong, for people.
-type trouble struct {
+// userError is an error formatted for display.
+type userError struct {
 	Title, Text, Next string
 	status            int
-	// unknown: the command may have taken effect.
+	// unknown is true if the command may have taken effect.
 	unknown bool
 }
 
-// statuses are the HTTP statuses of refusals.
+// statuses maps RPC error codes to HTTP statuses.
 var statuses = map[connect.Code]int{
 	connect.CodeInvalidArgument: http.StatusBadRequest, connect.CodeNotFound: http.StatusNotFound,
 	connect.CodeAlreadyExists: http.StatusConflict, connect.CodeFailedPrecondition: http.StatusConflict,
@@ -225,25 +224,25 @@ var statuses = map[connect.Code]int{
 	connect.CodeCanceled: http.StatusRequestTimeout,
 }
 
-// notThere is the error of something that was asked for and is gone, or never was.
-type notThere string
+// notFoundError reports that the requested item does not exist.
+type notFoundError string
 
-// Error gives its words.
-func (e notThere) Error() string { return string(e) }
+// Error returns the message.
+func (e notFoundError) Error() string { return string(e) }
 
-// troubleOf reads the error of a call.
-func troubleOf(err error) trouble {
-	if e := notThere(""); errors.As(err, &e) {
-		return trouble{Title: "Not found", Text: e.Error(), status: http.StatusNotFound}
+// userErrorOf formats err for display.
+func userErrorOf(err error) userError {
+	if e := notFoundError(""); errors.As(err, &e) {
+		return userError{Title: "Not found", Text: e.Error(), status: http.StatusNotFound}
 	}
 	if e := badField(""); errors.As(err, &e) {
-		return trouble{Title: "Nothing was done", Text: e.Error(), status: http.StatusBadRequest}
+		return userError{Title: "Nothing was done", Text: e.Error(), status: http.StatusBadRequest}
 	}
 	code := connect.CodeOf(err)
-	if r := (refusal{}); errors.As(err, &r) {
+	if r := (rejection{}); errors.As(err, &r) {
 		code = r.code
 	}
-	t := trouble{
+	t := userError{
 		Title: "The server failed", Text: "The log of the node says why.",
 		status: cmp.Or(statuses[code], http.StatusInternalServerError), unknown: code == connect.CodeDeadlineExceeded,
 	}
@@ -267,9 +266,9 @@ func troubleOf(err error) trouble {
 	return t
 }
 
-// detailOf is what a refusal says, nil where it says nothing.
+// detailOf returns the ErrorDetail in err, or nil.
 func detailOf(err error) *cofferv1.ErrorDetail {
-	if r := (refusal{}); errors.As(err, &r) {
+	if r := (rejection{}); errors.As(err, &r) {
 		return r.ErrorDetail
 	}
 	var wire *connect.Error
@@ -286,15 +285,15 @@ func detailOf(err error) *cofferv1.ErrorDetail {
 	return nil
 }
 
-// refuse answers an error.
-func (v *visit) refuse(err error) { v.tell(troubleOf(err)) }
+// renderError renders the error page for err.
+func (v *visit) renderError(err error) { v.renderUserError(userErrorOf(err)) }
 
-// tell answers with a page that says what went wrong.
-func (v *visit) tell(t trouble) {
+// renderUserError renders the error page for t.
+func (v *visit) renderUserError(t userError) {
 	v.render(&page{Title: t.Title, Name: "trouble", Data: t, Status: t.status})
 }
 
-// fail is refuse for those who are not known.
+// fail renders an error page for a request without a session.
 func (c *Console) fail(w http.ResponseWriter, status int, title, text string) {
-	c.write(w, status, "closed", trouble{Title: title, Text: text})
+	c.write(w, status, "closed", userError{Title: title, Text: text})
 }

@@ -19,7 +19,7 @@ func (v *visit) walletList() (*page, error) {
 // walletData is a wallet with its statement.
 type walletData struct {
 	*cofferv1.Wallet
-	From, To  string // days, as the form has them
+	From, To  string // dates as entered in the form
 	Statement *cofferv1.StatementResponse
 	Next      string
 	Limits    []limitRow
@@ -34,18 +34,18 @@ func (v *visit) wallet() (*page, error) {
 	d := &walletData{Wallet: res.GetWallet(), From: v.arg("from"), To: v.arg("to")}
 	req := &cofferv1.StatementRequest{Wallet: id, PageSize: pageSize, PageToken: v.arg("page")}
 	if d.From != "" {
-		from, err := day(d.From)
+		from, err := parseDay(d.From)
 		if err != nil {
 			return nil, err
 		}
 		req.FromTime = timestamppb.New(from)
 	}
 	if d.To != "" {
-		to, err := day(d.To)
+		to, err := parseDay(d.To)
 		if err != nil {
 			return nil, err
 		}
-		if end := to.AddDate(0, 0, 1).Add(-time.Millisecond); end.Before(v.now.Add(-time.Minute)) { // else it has not ended: up to now
+		if end := to.AddDate(0, 0, 1).Add(-time.Millisecond); end.Before(v.now.Add(-time.Minute)) { // otherwise the day is not over, so report up to now
 			req.CutoffTime = timestamppb.New(end)
 		}
 	}
@@ -58,11 +58,11 @@ func (v *visit) wallet() (*page, error) {
 	if next := d.Statement.GetNextPageToken(); next != "" {
 		d.Next = v.Here("page", next)
 	}
-	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + quoted(id)}, nil
+	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id)}, nil
 }
 
-// day reads a day in UTC.
-func day(s string) (time.Time, error) {
+// parseDay parses a date in UTC.
+func parseDay(s string) (time.Time, error) {
 	t, err := time.Parse(time.DateOnly, s)
 	if err != nil {
 		return t, badField("The day is " + s + " (allowed: year, month and day, such as 2026-11-29)")

@@ -17,27 +17,27 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// words are how templates write what there is.
-var words = template.FuncMap{
+// templateFuncs holds the formatting functions for templates.
+var templateFuncs = template.FuncMap{
 	"amount":   money.Major,
 	"money":    money.Text,
-	"time":     clock,
+	"time":     timeElement,
 	"ago":      func(t *timestamppb.Timestamp) string { return since(t, time.Now()) },
 	"count":    count,
-	"state":    state,
-	"lower":    lower,
+	"state":    stateBadge,
+	"lower":    enumLabel,
 	"words":    wordsOf,
-	"text":     payload,
-	"some":     some,
+	"text":     formatPayload,
+	"some":     amountOrDash,
 	"delta":    delta,
 	"sentence": sentence,
-	"answer":   answer,
-	"reclaims": reclaims,
+	"answer":   unquoteReason,
+	"reclaims": reclaimAction,
 }
 
-// clock is a time in UTC; the column or the sentence around it says so. The whole of it is
-// there for programs, and on the mouse.
-func clock(t *timestamppb.Timestamp) template.HTML {
+// timeElement formats t in UTC as a <time> element, with full precision in its attributes. The surrounding text must
+// name the time zone.
+func timeElement(t *timestamppb.Timestamp) template.HTML {
 	if t == nil {
 		return "–"
 	}
@@ -50,7 +50,7 @@ func clock(t *timestamppb.Timestamp) template.HTML {
 		at.Format(time.RFC3339Nano), at.Format("2006-01-02 15:04:05.000 UTC"), at.Format(form)))
 }
 
-// since says how long ago a time was, or how long it is until then.
+// since formats t relative to now, such as "5 min ago" or "in 2 h".
 func since(t *timestamppb.Timestamp, now time.Time) string {
 	if t == nil {
 		return "–"
@@ -65,7 +65,7 @@ func since(t *timestamppb.Timestamp, now time.Time) string {
 	return span(d) + " ago"
 }
 
-// span is a duration by its largest unit.
+// span formats a duration in its largest unit.
 func span(d time.Duration) string {
 	switch {
 	case d < time.Minute:
@@ -78,7 +78,7 @@ func span(d time.Duration) string {
 	return count(int(d.Hours()/24), "day", "days")
 }
 
-// count is a number with its noun.
+// count formats n with the singular or plural noun.
 func count(n any, one, many string) string {
 	if s := fmt.Sprint(n); s != "1" {
 		return s + " " + many
@@ -86,26 +86,26 @@ func count(n any, one, many string) string {
 	return "1 " + one
 }
 
-// none stands in a table where there is nothing.
-const none = template.HTML(`<span class="faint">–</span>`)
+// emptyCell is the placeholder for an empty table cell.
+const emptyCell = template.HTML(`<span class="faint">–</span>`)
 
-// some is an amount, if there is one.
-func some(v int64, currency string) template.HTML {
+// amountOrDash formats an amount, or returns emptyCell for 0.
+func amountOrDash(v int64, currency string) template.HTML {
 	if v == 0 {
-		return none
+		return emptyCell
 	}
 	return template.HTML(template.HTMLEscapeString(money.Major(v, currency))) //nolint:gosec // escaped
 }
 
-// delta is what was added to an amount, or taken from it.
+// delta formats an amount with its sign.
 func delta(v int64, currency string) template.HTML {
 	if v > 0 {
-		return "+" + some(v, currency)
+		return "+" + amountOrDash(v, currency)
 	}
-	return some(v, currency)
+	return amountOrDash(v, currency)
 }
 
-// sentence begins with a capital letter.
+// sentence capitalizes the first letter of s.
 func sentence(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
 	if n == 0 {
@@ -114,8 +114,8 @@ func sentence(s string) string {
 	return string(unicode.ToUpper(r)) + s[n:]
 }
 
-// lower is an enum's value as a word: PARTLY_REVERSED is "partly reversed".
-func lower(v fmt.Stringer) string {
+// enumLabel returns the display label of an enum value, such as "partly refunded" for PARTLY_REVERSED.
+func enumLabel(v fmt.Stringer) string {
 	s := v.String()
 	for _, prefix := range []string{
 		"RESERVATION_STATE_", "JOB_STATE_", "BUDGET_STATE_", "SINK_STATE_", "QUEUE_JOB_STATE_", "ENTRY_TYPE_", "FACT_KIND_", "FACT_STATE_", "OPERATION_",
@@ -127,21 +127,21 @@ func lower(v fmt.Stringer) string {
 			break
 		}
 	}
-	if word, ok := plain[s]; ok {
+	if word, ok := displayNames[s]; ok {
 		return word
 	}
 	return wordsOf(s)
 }
 
-// wordsOf writes a name of the API, such as HELD_TWICE, as words.
+// wordsOf converts an API name such as HELD_TWICE to lower-case words.
 func wordsOf(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", " ")) }
 
-// plain are the words for states whose names are the ledger's: those of the columns beside them.
-var plain = map[string]string{"BREAKAGE": "expired", "DEFUND": "taken out", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded"}
+// displayNames maps ledger terms to the words used in the console's columns.
+var displayNames = map[string]string{"BREAKAGE": "expired", "DEFUND": "taken out", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded"}
 
-// looks are how states look that are not simply well: "held" waits, "bad" needs somebody,
-// "past" is over.
-var looks = map[string]string{
+// stateClasses maps states to CSS classes: "held" is pending, "bad" needs attention, and "past" is finished. Healthy
+// states have none.
+var stateClasses = map[string]string{
 	"held": "held", "leased": "held", "nearly dry": "held", "draining": "held", "drained": "held", "paused": "held", "pending": "held", "retrying": "held", "behind": "held",
 	"processing": "held", "refunding": "held", "created": "held", "unknown": "bad", "refund unknown": "bad", "failed": "past", "revoked": "past",
 	"compensating": "held", "stopped": "held", "waiting": "held", "trying": "held", "confirming": "held", "cancelling": "held", "uncertain": "bad", "stuck": "bad",
@@ -152,18 +152,17 @@ var looks = map[string]string{
 	"discarded": "past", "none": "past", "idle": "past",
 }
 
-// state is a word for a state, in a shape that needs no colour.
-func state(v any) template.HTML {
+// stateBadge renders a state as a badge that does not rely on color.
+func stateBadge(v any) template.HTML {
 	word, ok := v.(string)
 	if s, enum := v.(fmt.Stringer); !ok && enum {
-		word = lower(s)
+		word = enumLabel(s)
 	}
-	return template.HTML(fmt.Sprintf(`<span class="state %s">%s</span>`, looks[word], template.HTMLEscapeString(word))) //nolint:gosec // escaped
+	return template.HTML(fmt.Sprintf(`<span class="state %s">%s</span>`, stateClasses[word], template.HTMLEscapeString(word))) //nolint:gosec // escaped
 }
 
-// reclaims is the action for an order that was paid after all, or a job that succeeded after all: it
-// takes again what went back. It is empty where nothing did.
-func reclaims(benefit string, s cofferv1.ReservationState) string {
+// reclaimAction returns the action that spends a reservation's returned funds again, or "" if none were returned.
+func reclaimAction(benefit string, s cofferv1.ReservationState) string {
 	back := s == cofferv1.ReservationState_RESERVATION_STATE_RELEASED || s == cofferv1.ReservationState_RESERVATION_STATE_EXPIRED
 	switch {
 	case benefit == jobBenefit && (back || s == cofferv1.ReservationState_RESERVATION_STATE_REVERSED):
@@ -174,8 +173,8 @@ func reclaims(benefit string, s cofferv1.ReservationState) string {
 	return ""
 }
 
-// answer is what a receiver answered, whose text comes in quotes behind the status.
-func answer(reason string) string {
+// unquoteReason unquotes the response body that follows the status in a sink's error.
+func unquoteReason(reason string) string {
 	status, quote, ok := strings.Cut(reason, `"`)
 	if text, err := strconv.Unquote(`"` + quote); ok && err == nil {
 		return status + text
@@ -183,12 +182,11 @@ func answer(reason string) string {
 	return reason
 }
 
-// shownBytes bounds what a page shows of a payload.
+// shownBytes limits the displayed size of a payload.
 const shownBytes = 8 << 10
 
-// payload is a message as people read it: JSON in lines, other text as it is, and anything
-// else as its length.
-func payload(b []byte) string {
+// formatPayload returns indented JSON, other text unchanged, or the length of binary data.
+func formatPayload(b []byte) string {
 	var lines bytes.Buffer
 	if json.Indent(&lines, b, "", "  ") == nil {
 		b = lines.Bytes()
