@@ -17,12 +17,12 @@ import (
 // api is the public client. Calls name its methods as expressions: send(a, (*api).Reserve, request).
 type api = client.Client
 
-// patience bounds the fake time that an agent waits for anything.
+// patience bounds every wait of an agent, in fake time.
 const patience = 5 * time.Minute
 
-// send makes a call as a careful program does: it repeats the request until it has a definite answer. It returns the
-// reason of a refusal, and fails the seed unless that reason is among the expected ones. While faults are on, answers
-// are lost and requests arrive again later.
+// send retries a request until it gets a definite response, as a careful client would. It returns any rejection code,
+// and fails the seed unless that code is expected. With faults enabled, responses are lost and duplicates arrive
+// later.
 func send[Q, R any](a *agent, method func(*api, context.Context, Q) (R, error), request Q, expected ...ledger.Code) (R, ledger.Code) {
 	if a.role == roleShop && a.suffers("duplicates", 8) {
 		a.fork(func(a *agent) {
@@ -34,7 +34,7 @@ func send[Q, R any](a *agent, method func(*api, context.Context, Q) (R, error), 
 	return sendOnce(a, method, request, expected...)
 }
 
-// sendOnce is send without late duplicates, for requests that have no idempotency key.
+// sendOnce is like send without late duplicates, for requests that have no idempotency key.
 func sendOnce[Q, R any](a *agent, method func(*api, context.Context, Q) (R, error), request Q, expected ...ledger.Code) (R, ledger.Code) {
 	for deadline := time.Now().Add(patience); ; a.pause(100*time.Millisecond, 2*time.Second) {
 		response, err := attempt(a, method, request)
@@ -55,13 +55,13 @@ func sendOnce[Q, R any](a *agent, method func(*api, context.Context, Q) (R, erro
 	}
 }
 
-// must is send for a request that may not be refused.
+// must is like send, for a request that must not be rejected.
 func must[Q, R any](a *agent, method func(*api, context.Context, Q) (R, error), request Q) R {
 	response, _ := send(a, method, request)
 	return response
 }
 
-// read is must for a query: it is left out of the story, and suffers no faults of its own.
+// read is like must for a query, which is not logged and gets no injected faults.
 func read[Q, R any](a *agent, method func(*api, context.Context, Q) (R, error), request Q) R {
 	for deadline := time.Now().Add(patience); ; a.pause(time.Second, 2*time.Second) {
 		response, err := attempt(a, method, request)
@@ -81,7 +81,7 @@ func attempt[Q, R any](a *agent, method func(*api, context.Context, Q) (R, error
 	return response, err
 }
 
-// suffers decides whether a fault strikes now.
+// suffers reports whether to inject a fault now.
 func (a *agent) suffers(fault string, percent int) bool {
 	if !a.chance(percent) || !a.faulty.Load() || !a.has(fault, 60) {
 		return false
@@ -90,7 +90,7 @@ func (a *agent) suffers(fault string, percent int) bool {
 	return true
 }
 
-// transient reports whether a request that failed for a reason should be sent again.
+// transient reports whether a request that failed with reason should be retried.
 func transient(reason ledger.Code) bool {
 	return reason == "" || slices.Contains([]ledger.Class{ledger.ClassRetry, ledger.ClassUnknown, ledger.ClassExhausted}, reason.Info().Class)
 }
@@ -138,7 +138,7 @@ func execute(c *api, ctx context.Context, command *cofferv1.Command) (*cofferv1.
 	return results[0].GetOutcome(), refusal(results[0].GetError().GetDetail())
 }
 
-// refusal turns the refusal of one item of a batch into an error.
+// refusal converts the rejection of one batch item to an error.
 func refusal(detail *cofferv1.ErrorDetail) error {
 	if detail == nil {
 		return nil

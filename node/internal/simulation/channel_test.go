@@ -22,7 +22,7 @@ const (
 	unknown   = cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN
 )
 
-// channel is the payment provider. It knows what became of every payment and refund, and tells it unreliably.
+// channel is the payment provider. It knows the outcome of every payment and refund, but reports it unreliably.
 type channel struct {
 	*agent
 	// takesLateSuccess is the channel's setting in the ledger.
@@ -40,7 +40,7 @@ type transfer struct {
 	result          cofferv1.PaymentResult
 }
 
-// reference is the channel's own name for the transfer.
+// reference returns the channel's id for the transfer.
 func (t *transfer) reference() string { return "ch-" + t.payment + t.refund }
 
 type payment struct {
@@ -51,7 +51,7 @@ type payment struct {
 	registered bool
 }
 
-// rest is what the shop keeps of the payment.
+// rest returns the amount that the shop keeps after refunds.
 func (p *payment) rest() int64 {
 	if p.result != succeeded {
 		return 0
@@ -69,7 +69,7 @@ func (p *payment) rest() int64 {
 type booking struct {
 	*cofferv1.StatementBooking
 	of *payment
-	// imported is true once the ledger has taken it.
+	// imported is true once the ledger has accepted the booking.
 	imported bool
 }
 
@@ -101,7 +101,7 @@ func (c *channel) find(id string) *payment {
 	return c.payments[slices.IndexFunc(c.payments, func(p *payment) bool { return p.payment == id })]
 }
 
-// answer is the endpoint that the ledger asks about payments whose outcome it does not know.
+// answer is the status endpoint that the ledger queries for unknown payments.
 func (c *channel) answer(rw http.ResponseWriter, r *http.Request) {
 	var q struct {
 		Payment string `json:"payment_id"`
@@ -123,7 +123,7 @@ func (c *channel) answer(rw http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(rw, `{"result":%q,"channel_reference":%q}`, result, t.reference())
 }
 
-// move decides a transfer of a payment, and books it if money moved.
+// move sets a transfer's result, and books it if money moved.
 func (c *channel) move(p *payment, t *transfer, result cofferv1.PaymentResult) *booking {
 	t.result = result
 	c.tell(p.account.id, "(at the channel, %s %s of %d is %s)", t.payment, t.refund, t.amount, result)
@@ -142,7 +142,7 @@ func (c *channel) book(p *payment, t *transfer, reference string) *booking {
 	return b
 }
 
-// process lets the channel take its time over a transfer. Its callbacks are lost, late, repeated and out of order.
+// process completes a transfer after a delay. Its callbacks are lost, late, duplicated and reordered.
 func (c *channel) process(a *agent, p *payment, t *transfer, result cofferv1.PaymentResult) {
 	a.pause(0, pick(a, time.Second, time.Second, 12*time.Second))
 	c.move(p, t, result)
@@ -198,7 +198,7 @@ func (c *channel) closeStatement(a *agent) {
 	})
 }
 
-// settle is the operator who looks the payment up at the channel.
+// settle resolves a case like an operator who looks up the payment at the channel.
 func (c *channel) settle(a *agent, open *cofferv1.Case) {
 	p := c.find(open.GetSubject())
 	send(a, (*api).SettlePayment, &cofferv1.SettlePaymentRequest{PaymentId: p.payment, Result: p.result, Reason: "seen at the channel"}, ledger.ApprovalRequired)

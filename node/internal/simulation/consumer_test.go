@@ -10,7 +10,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// sums are a budget's balances, as events carry them.
+// sums holds a budget's balances as they appear in events.
 type sums struct {
 	Funded    int64 `json:"funded_minor,string"`
 	Available int64 `json:"available_minor,string"`
@@ -57,7 +57,8 @@ func (c *consumer) receive(rw http.ResponseWriter, r *http.Request) {
 		c.fail(c.topic, "an event cannot be read: %v", err)
 	}
 	if !c.seen[e.ID] {
-		// Order is guaranteed within a bucket. After resharding, a benefit's next attempt can lie in another.
+		// Order is guaranteed only within a bucket. After resharding, a benefit's next attempt may use another
+		// bucket.
 		stream := fmt.Sprint(e.PartitionKey, " in bucket ", e.Data.Bucket)
 		if last := c.sequence[stream]; e.Data.Sequence <= last {
 			c.fail(c.topic, "event %d of %s came after event %d", e.Data.Sequence, stream, last)

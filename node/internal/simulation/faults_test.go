@@ -24,7 +24,7 @@ func startFaults(a *agent) {
 		return
 	}
 	a.spawn("pauses", a.home, roleOperator, func(a *agent) {
-		for range 2 { // together shorter than longHold
+		for range 2 { // in total shorter than longHold
 			a.pause(10*time.Second, arrivalPeriod*2/3)
 			a.until("the right time", func() bool { return a.wallError.Load() == 0 })
 			a.skip(time.Duration(a.between(100, 400)) * time.Second)
@@ -40,7 +40,7 @@ func restart(a *agent) {
 	a.site.boot()
 }
 
-// changeLeader starts a second node on the store. The first one is fenced off, but goes on serving its connections.
+// changeLeader starts a second node on the store. The first is fenced, but keeps serving its connections.
 func changeLeader(a *agent) {
 	a.counts["leader changes"]++
 	old := a.site.processes[len(a.site.processes)-1]
@@ -61,7 +61,7 @@ func (a *agent) shutDownNode(p *process) {
 	a.wait(func() { <-p.done })
 }
 
-// jumpClock sets the wall clocks wrong, and right again before the nodes believe them.
+// jumpClock skews the wall clocks, and corrects them before the nodes follow the jump.
 func jumpClock(a *agent) {
 	a.counts["clock jumps"]++
 	jump := time.Duration(a.between(-48, 48)) * time.Hour

@@ -12,7 +12,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// inspect requires that the audit passes, and that the metrics and each account's console page answer.
+// inspect requires that the audit passes, and that the metrics and each account's console page load.
 func (a *agent) inspect() {
 	for _, s := range a.sites {
 		a := a.at(s)

@@ -12,13 +12,14 @@ import (
 	"syscall"
 )
 
-// servicesAddress is where nodes reach the outside world. Like all addresses here it only names an in-memory listener.
+// servicesAddress is the address of the external services. Like all addresses here, it only names an in-memory
+// listener.
 const servicesAddress = "127.0.0.1:1"
 
 // network connects dialers and listeners by pipes, on which goroutines wait in fake time.
 type network struct {
 	mu sync.Mutex
-	// listeners are those of each address; the newest gets the connections, as behind a load balancer.
+	// listeners holds the listeners per address. The newest gets new connections, as behind a load balancer.
 	listeners map[string][]*listener
 	all       []*listener
 }
@@ -101,8 +102,8 @@ func (l *listener) cut() {
 	}
 }
 
-// serveLocked runs a handler under a lock. It reads and writes the connection outside the lock: fake time stands still
-// while a goroutine waits for a mutex.
+// serveLocked runs a handler under a lock. It does I/O outside the lock, because fake time does not advance while a
+// goroutine waits for a mutex.
 func serveLocked(mu *sync.Mutex, handler http.HandlerFunc, rw http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {

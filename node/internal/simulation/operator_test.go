@@ -23,10 +23,10 @@ const (
 	customerLimit = "per-customer"
 )
 
-// budget is what the operator knows about one.
+// budget is the operator's record of a budget.
 type budget struct {
 	funded int64
-	// forgiving is true if a late payment must simply succeed: the policy reclaims, and nothing can be short.
+	// forgiving is true if a late payment must succeed: the policy reclaims, and funds and limits are ample.
 	forgiving bool
 }
 
@@ -164,7 +164,7 @@ func requireApprovals(a *agent) {
 	}
 	a.every(scanInterval, "approver", a.home, roleApprover, func(a *agent) {
 		for _, r := range read(a, (*api).ListApprovals, &cofferv1.ListApprovalsRequest{State: cofferv1.ApprovalState_APPROVAL_STATE_OPEN}).GetApprovals() {
-			// A request that the ledger cannot take yet stays listed. One that never ends is reported by its case.
+			// A request that the ledger cannot apply yet stays listed. If it never ends, its case is reported.
 			for _, a.role = range []string{roleApprover, roleSecondApprover}[:r.GetPeople()] {
 				_, err := attempt(a, approve, &cofferv1.ApproveRequest{ApprovalId: r.GetApprovalId(), Version: r.GetVersion()})
 				a.tell(r.GetOrderId(), "approve %s of %s: %s", r.GetOperation(), r.GetBenefitKey(), verdict(err))
@@ -174,7 +174,7 @@ func requireApprovals(a *agent) {
 	})
 }
 
-// makeRoom gives the repairs the money and the uses that they may need.
+// makeRoom adds the funds and limit allowance that repairs may need.
 func makeRoom(a *agent) {
 	a.fund(scarceBudget, plenty, "for repairs")
 	must(a, (*api).UpdateLimit, &cofferv1.UpdateLimitRequest{Limit: customerLimit, Max: proto.Int64(1000)})
@@ -197,7 +197,7 @@ func (a *agent) remedyAll() (acted int) {
 	return acted
 }
 
-// repair sends the command that a case suggests, as an operator does who trusts it. The oracle judges the result.
+// repair sends a case's suggested command without reviewing it. The oracle checks the result.
 func (a *agent) repair(c *cofferv1.Case) (sent bool) {
 	command := read(a, (*api).GetCase, c.GetCaseId()).GetRepair()
 	if command == nil {

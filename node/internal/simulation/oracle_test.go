@@ -11,38 +11,39 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// account is the truth about one order or job, as its customer experienced it.
+// account is the ground truth about one order or charge, as its customer experienced it.
 type account struct {
 	id, customer string
 	site         *site
 	opened       time.Time
 	// received is what the customer got and kept, by the budget or wallet that has to pay for it.
 	received map[string]int64
-	// incidents are what went wrong for the customer. Without any, the ledger must be exact and no case may be open.
+	// incidents lists what went wrong for the customer. If empty, the ledger must be exact and no case may be open.
 	incidents []incident
-	// aged is true if news of the account came so late that it may have been archived by then.
+	// aged is true if an update came so late that the account may already have been archived.
 	aged bool
-	// ended is true if the ledger was told the outcome long before the holds were due, so none may expire.
+	// ended is true if the ledger learned the outcome long before the holds were due, so none may expire.
 	ended bool
 	// byHand is true if the account has a case that only manual bookkeeping settles.
 	byHand bool
-	// unjudged is true if the ledger refused the outcome as too old, so that the caller knows of the difference.
+	// unjudged is true if the ledger rejected the outcome as too old, so the caller knows of the difference.
 	unjudged bool
-	// books is what the ledger said before the repairs.
+	// books is the ledger's view before the repairs.
 	books books
 }
 
 // incident is an event in the outside world that the ledger may be unable to settle by itself.
 type incident struct {
 	name string
-	// kinds are the cases that it justifies. If required is not 0, one of them must be open, with this amount.
+	// kinds lists the case kinds that the incident justifies. If required is not 0, one must be open with that
+	// amount.
 	kinds    []string
 	required int64
-	// short and over allow the ledger to have spent less or more than the customer received, if a case says so.
+	// short and over allow the ledger to have spent less or more than the customer received, if a case reports it.
 	short, over bool
 }
 
-// afterArchive is the incident of an aged account that really was archived.
+// afterArchive is the incident for an aged account that was in fact archived.
 var afterArchive = incident{
 	name: "news after archiving", kinds: []string{"FACT_EXCEPTION", "PAID_NOT_COMMITTED", "REFUND_NOT_REVERSED"}, short: true, over: true,
 }
@@ -63,10 +64,10 @@ func (acc *account) forget(i incident) {
 	acc.incidents = slices.DeleteFunc(acc.incidents, func(other incident) bool { return other.name == i.name })
 }
 
-// touch records that the ledger has just heard something new about the account.
+// touch records that the ledger has just received an update for the account.
 func (acc *account) touch() { acc.aged = acc.aged || acc.site.now().Sub(acc.opened) >= retention }
 
-// books is what the ledger says about an account.
+// books is the ledger's view of an account.
 type books struct {
 	spent         map[string]int64
 	held, expired bool
@@ -95,7 +96,7 @@ func explainOrder(c *api, ctx context.Context, id string) (*cofferv1.ExplainOrde
 	return res, err
 }
 
-// isArchived asks whether a command on a reservation would be refused as too old.
+// isArchived reports whether a command on a reservation would be rejected as too old.
 func (a *agent) isArchived(r *cofferv1.Reservation) bool {
 	command := &cofferv1.Command{Command: &cofferv1.Command_Release{Release: &cofferv1.ReleaseRequest{OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey()}}}
 	if r.GetBenefitKey() == "$job" {
@@ -198,7 +199,7 @@ func (a *agent) judgeRepaired() {
 	}
 	for _, acc := range a.accounts {
 		truth := acc.received
-		if len(acc.incidents) > 0 { // the others were exact before, and the totals below show if that has changed
+		if len(acc.incidents) > 0 { // the other accounts were exact, and the totals below detect any change
 			truth = a.booksOf(acc).spent
 		}
 		for budget, amount := range truth {

@@ -52,7 +52,7 @@ func startRegions(a *agent) {
 	})
 }
 
-// disturbRegions moves money by hand, or isolates a region for a while.
+// disturbRegions transfers funds manually, or isolates a region for a while.
 func disturbRegions(a *agent, step int) {
 	i := a.rng.IntN(2)
 	from, to := a.sites[i], a.sites[1-i]
@@ -70,7 +70,8 @@ func disturbRegions(a *agent, step int) {
 	from.isolated.Store(false)
 }
 
-// checkShares requires that the regions together have all the money, and that they kept the limit together.
+// checkShares requires that the regions' shares add up to the funds, and that their combined usage is within the
+// limit.
 func checkShares(a *agent) {
 	var funded, uses int64
 	a.until("money in transit to arrive", func() bool {

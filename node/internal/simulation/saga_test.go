@@ -13,13 +13,13 @@ import (
 
 const sagaWallet = "w-sagas"
 
-// behavior is how the participant treats the tries of a saga.
+// behavior is how the participant responds to a saga's try calls.
 type behavior int
 
 const (
 	accepts behavior = iota
 	refuses
-	// staysSilent does the work, and answers every try with an error.
+	// staysSilent does the work, but responds to every try with an error.
 	staysSilent
 )
 
@@ -30,7 +30,7 @@ type task struct {
 	done, cancelled bool
 }
 
-// participant is a service that keeps the contract of sagas, and knows which work it really did.
+// participant is a service that follows the saga protocol and records the work that it really did.
 type participant struct {
 	*agent
 	url   string

@@ -41,6 +41,6 @@ func TestArchivedBenefitDoesNotBlockTheOthers(t *testing.T) {
 		})
 		a.hold("shipping", 500, longHold)
 		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p")
-		a.expect(500, 1) // a person decides whether the archived benefit was part of the price
+		a.expect(500, 1) // an operator decides whether the archived benefit was part of the price
 	})
 }

@@ -11,7 +11,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// script plays a fixed story about order "o" on one node without faults. It pins a fault that a seed has found.
+// script runs a fixed scenario for order "o" on one node without faults, as a regression test for a bug that a seed
+// found.
 func script(t *testing.T, late cofferv1.LateCommit, story func(*agent)) {
 	t.Parallel()
 	testengine.OnlyEmbedded(t, "it runs in fake time")

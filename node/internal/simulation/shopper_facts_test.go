@@ -9,7 +9,7 @@ import (
 // factDelay is how long a stored fact may take to reach the ledger when a node crashes.
 const factDelay = 20 * time.Second
 
-// checkOutWithFacts is a shop that registers no payments, and passes on what it hears as facts.
+// checkOutWithFacts simulates a shop that registers no payments and forwards notifications as facts.
 func checkOutWithFacts(o *order) {
 	if len(o.attempts) == 0 && o.agent.site == o.home {
 		payBeforeReserve(o)
@@ -41,7 +41,7 @@ func (o *order) submit(f *cofferv1.NewFact) {
 	o.touch()
 }
 
-// payBeforeReserve lets the news of a payment overtake the order's only reserve.
+// payBeforeReserve delivers the payment fact before the order's only reserve.
 func payBeforeReserve(o *order) {
 	o.note("slow reserves")
 	o.ttl = longHold

@@ -7,15 +7,15 @@ import (
 )
 
 var (
-	// unnamedRefund is a refund of all money that does not say which benefits go back with it.
+	// unnamedRefund is a full refund that does not list the returned benefits.
 	unnamedRefund = incident{name: "full refund without lines", kinds: []string{"REFUND_NOT_REVERSED"}, over: true}
 	// contradiction is a channel that reports a failure, and later a success.
 	contradiction = incident{name: "success after a failure", kinds: []string{"STATE_DIFFERS"}}
-	// refusedSuccess is a contradiction where the channel's settings leave the success to a person.
+	// refusedSuccess is a contradiction that the channel's settings leave to manual review.
 	refusedSuccess = incident{name: "success left to a person", kinds: []string{"PAID_AFTER_ALL"}, required: anyAmount, short: true}
 )
 
-// checkOutWithPayments is a shop that registers each payment before it sends it to the channel.
+// checkOutWithPayments simulates a shop that registers each payment before sending it to the channel.
 func checkOutWithPayments(o *order) {
 	for o.chance(20) {
 		p := o.startPayment(nil)
@@ -98,7 +98,7 @@ func payBeforeRegistration(o *order) {
 	o.deliver()
 }
 
-// cancelDuringPayment is a shopper who cancels while the channel works. The payment succeeds, and the shop refunds it.
+// cancelDuringPayment cancels while the payment is in progress. The payment succeeds, and the shop refunds it.
 func cancelDuringPayment(o *order) {
 	o.note("cancelled, paid and refunded")
 	p := o.startPayment(nil)
@@ -112,7 +112,7 @@ func cancelDuringPayment(o *order) {
 	o.refund(p, p.amount, o.chooseReturn(true), o.chance(40), succeeded)
 }
 
-// payTwice is a shopper who does not wait for the first payment.
+// payTwice starts a second payment without waiting for the first.
 func payTwice(o *order) {
 	first := o.startPayment(nil)
 	o.judgeLateness(0)
@@ -149,7 +149,7 @@ func payInParts(o *order) {
 	o.deliver()
 }
 
-// payAfterAll is a payment that the channel first reports as failed, although it took the money.
+// payAfterAll makes a payment that the channel first reports as failed, although it took the money.
 func payAfterAll(o *order) {
 	o.note("successes after a failure")
 	p := o.startPayment(nil)
@@ -178,7 +178,7 @@ func returnGoods(o *order, p *payment) {
 	o.refund(p, amount, o.chooseReturn(all), !all || o.chance(70), pick(o.agent, succeeded, succeeded, succeeded, failed))
 }
 
-// partOf is the amount of a partial refund. It is often that of the previous one, which is a different refund all the same.
+// partOf returns the amount of a partial refund. It often repeats the previous amount, for a distinct refund.
 func (o *order) partOf(p *payment) int64 {
 	if len(p.refunds) > 0 && p.refunds[0].amount < p.rest() && o.chance(50) {
 		return p.refunds[0].amount
@@ -226,8 +226,7 @@ func (o *order) refunded(p *payment, lines []*cofferv1.FactLine, named bool) {
 	}
 }
 
-// refundAtChannel is a refund that somebody makes in the channel's own dashboard. The shop's system learns of it later
-// than the statement does, or never.
+// refundAtChannel makes a refund in the channel's dashboard. The shop learns of it after the statement, or never.
 func refundAtChannel(o *order, p *payment) {
 	if !o.channel.statements {
 		return
@@ -248,7 +247,7 @@ func refundAtChannel(o *order, p *payment) {
 	o.refunded(p, lines, true)
 }
 
-// chargeBack is a customer who takes the rest of the money back through the bank.
+// chargeBack takes the remaining amount back through the customer's bank.
 func chargeBack(o *order, p *payment) {
 	o.note("chargebacks")
 	if !o.may("early reports", 30) {

@@ -45,11 +45,11 @@ type order struct {
 	offers []offer
 	ttl    time.Duration
 	cart   []*item
-	// attempts has the last attempt of each benefit; dropped has the attempt numbers of holds that left the cart.
+	// attempts holds each benefit's last attempt; dropped holds the attempt numbers of holds that left the cart.
 	attempts map[string]uint32
 	dropped  map[uint32]bool
-	// looksCancelled is true if the last change released the only hold that had not ended. A fact without lines cannot
-	// tell that from a cancellation of the whole order.
+	// looksCancelled is true if the last change released the only open hold. A fact without lines cannot distinguish
+	// that from canceling the whole order.
 	looksCancelled bool
 	// serial numbers the order's payments, refunds and facts.
 	serial int
@@ -118,7 +118,7 @@ func (o *order) add() {
 	}
 }
 
-// reserve holds a benefit as its next attempt. If the ledger refuses, the shopper goes on without it.
+// reserve holds a benefit as its next attempt. If that is rejected, the shopper continues without the benefit.
 func (o *order) reserve(f offer) {
 	o.attempts[f.key]++
 	it := &item{offer: f, attempt: o.attempts[f.key], amount: o.between(2, 12) * 100}
@@ -173,8 +173,8 @@ func (o *order) edit() {
 	}
 }
 
-// recoverFromFailure is what the shopper does after a failed payment has released the cart: give up, pay the same cart
-// again, or have it reserved anew. It reports whether the shopper pays again.
+// recoverFromFailure runs after a failed payment has released the cart. The shopper gives up, pays the same cart
+// again, or reserves it again. It reports whether the shopper pays again.
 func (o *order) recoverFromFailure() bool {
 	o.note("failed payments")
 	for _, it := range o.cart {
@@ -252,8 +252,8 @@ func (o *order) takeBack(lines []*cofferv1.FactLine) {
 	}
 }
 
-// attemptToSend is the attempt that the shop names for the whole order: none, or the highest in the cart if no dropped
-// hold has the same number.
+// attemptToSend returns the attempt that the shop sends for the whole order: none, or the highest in the cart if no
+// dropped hold has the same number.
 func (o *order) attemptToSend() (attempt uint32) {
 	for _, it := range o.cart {
 		attempt = max(attempt, it.attempt)
@@ -264,20 +264,20 @@ func (o *order) attemptToSend() (attempt uint32) {
 	return attempt
 }
 
-// wasCommitted looks a benefit up, as a shop must whose command is refused as too old.
+// wasCommitted looks up a benefit, as a shop must when its command is rejected as too old.
 func (o *order) wasCommitted(it *item) bool {
 	return slices.ContainsFunc(read(o.agent, explainOrder, o.id).GetReservations(), func(r *cofferv1.Reservation) bool {
 		return r.GetBenefitKey() == it.key && r.GetAttempt() == it.attempt && r.GetCommittedMinor() > 0
 	})
 }
 
-// checkOutDirectly is a shop that commits and refunds each benefit itself, and follows the ledger's answers.
+// checkOutDirectly simulates a shop that commits and refunds each benefit itself, and follows the ledger's responses.
 func checkOutDirectly(o *order) {
 	var spent []*item
 	for _, it := range o.cart {
 		_, refused := send(o.agent, (*api).Commit, &cofferv1.CommitRequest{OrderId: o.id, BenefitKey: it.key, Attempt: it.attempt},
 			ledger.LateCommitRejected, ledger.LateCommitCase, ledger.InsufficientBudget, ledger.LimitReachedCode, ledger.BudgetFrozenCode, ledger.Gone, ledger.ApprovalRequired)
-		if refused == ledger.Gone && o.wasCommitted(it) { // the answer was lost, and the retry came after the retention
+		if refused == ledger.Gone && o.wasCommitted(it) { // the response was lost, and the retry came after the retention period
 			o.received[it.budget] += it.amount
 			continue
 		}
@@ -287,7 +287,7 @@ func checkOutDirectly(o *order) {
 		switch refused {
 		case "":
 			spent = append(spent, it)
-		case ledger.LateCommitCase, ledger.ApprovalRequired: // the customer keeps it, and a person decides
+		case ledger.LateCommitCase, ledger.ApprovalRequired: // the customer keeps the benefit, and an operator decides
 			o.note("late payments")
 			o.suffer(latePayment)
 		default: // the customer pays the full price, unless a duplicate of the commit got through

@@ -46,10 +46,10 @@ const (
 	repairRounds = 4
 )
 
-// regressionSeeds have each found a fault. The default run includes them.
+// regressionSeeds have each found a bug. The default run includes them.
 var regressionSeeds = []uint64{57, 91, 123, 178, 209, 226, 235, 274, 318, 329, 1816}
 
-// exercised are the counts that the default run must reach at least once.
+// exercised lists the counters that the default run must increment at least once.
 var exercised = []string{
 	"orders", "cart changes", "removed coupons", "late payments", "cancelled, paid and refunded", "refunds first seen in a statement",
 	"late successes after a grant expired", "second sagas", "restarts", "leader changes", "archived orders", "cases", "repairs",
@@ -160,7 +160,7 @@ func (w *world) run() {
 	})
 }
 
-// quiesce lets a long time pass, and then the scanners finish all that became due.
+// quiesce skips ahead by d, then lets the scanners finish all due work.
 func (a *agent) quiesce(d time.Duration) {
 	a.sleep(2 * scanInterval)
 	a.skip(d)

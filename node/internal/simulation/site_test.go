@@ -25,7 +25,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// Times of the nodes. Scanners run rarely, since an idle pass costs as much CPU time as a call.
+// Node timings. Scanners run rarely, since an idle pass costs as much CPU time as a call.
 const (
 	scanInterval   = 3 * time.Second
 	reconcileGrace = 20 * time.Second
@@ -38,7 +38,7 @@ const (
 	roleShop     = "shop"
 	roleOperator = "operator"
 	roleApprover = "approver"
-	// roleSecondApprover is needed where nobody in particular asked, as when a channel reports a refund.
+	// roleSecondApprover is needed if the requester is anonymous, as when a channel reports a refund.
 	roleSecondApprover = "second-approver"
 	roleRegion         = "region"
 )
@@ -118,7 +118,7 @@ func (s *site) close() {
 	}
 }
 
-// commitFaults makes commits take time, so that calls overlap, and in some seeds conflict or end unknown.
+// commitFaults delays commits so that calls overlap. In some seeds it also injects conflicts and unknown outcomes.
 func (s *site) commitFaults() func() embedded.Fault {
 	rates := embedded.FaultRates{Latency: 30 * time.Millisecond}
 	if s.has("unknown commits", 50) {
@@ -166,7 +166,7 @@ func (p *process) Begin(ctx context.Context) (kv.Tx, error) {
 
 func (*process) Close() error { return nil }
 
-// crash ends the node without a drain: it can neither write nor answer any more.
+// crash stops the node without a drain. It can neither write nor respond afterwards.
 func (p *process) crash() {
 	p.crashed.Store(true)
 	if l := p.listener.Load(); l != nil {
@@ -175,7 +175,7 @@ func (p *process) crash() {
 	p.stop()
 }
 
-// boot starts a node, which takes the lead and the new connections from any other one.
+// boot starts a node, which takes over leadership and new connections.
 func (s *site) boot() {
 	ctx, stop := context.WithCancel(context.Background())
 	p := &process{Store: s.engine, stop: stop, done: make(chan struct{})}
@@ -233,7 +233,7 @@ func (c *outgoing) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// errorLog fails the seed when a living node logs an error: none of the injected faults calls for one.
+// errorLog fails the seed when a live node logs an error, since no injected fault should cause one.
 type errorLog struct {
 	site    *site
 	process *process

@@ -16,14 +16,14 @@ const (
 	grantLife = 8 * time.Second
 )
 
-// unpaidWork is work that was delivered although its wallet could not owe the price.
+// unpaidWork is work that was delivered although its price exceeded the wallet's debt cap.
 var unpaidWork = incident{name: "work beyond the debt cap", kinds: []string{"UNPAID_WORK", "FACT_EXCEPTION"}, short: true}
 
-// wallet is a customer's credits, as the customer reckons them.
+// wallet is the customer's own record of their credits.
 type wallet struct {
 	*agent
 	name string
-	// own is the credits that never expire.
+	// own holds the credits that never expire.
 	own     int64
 	debtCap int64
 	jobs    []*job
@@ -158,7 +158,7 @@ func (w *wallet) finish(j *job) (late bool) {
 	return len(results) > 1 && results[1]
 }
 
-// signal tells the ledger how a run of the job ended, by a command or by a fact.
+// signal reports a job's outcome to the ledger, by a command or a fact.
 func (w *wallet) signal(j *job, success bool) {
 	var refused ledger.Code
 	switch {
@@ -174,12 +174,12 @@ func (w *wallet) signal(j *job, success bool) {
 	if success {
 		j.received[w.name] = j.price
 	}
-	if refused == ledger.Gone { // the worker was told, and has to settle it with the customer
+	if refused == ledger.Gone { // the worker sees the rejection, and must settle with the customer
 		j.byHand, j.unjudged = true, true
 	}
 }
 
-// workFromQueue has a worker do the job, so that the queue tells the ledger how it ended.
+// workFromQueue runs the job on a queue worker, so that the queue reports the outcome.
 func (w *wallet) workFromQueue(j *job, success bool) {
 	w.counts["queued jobs"]++
 	must(w.agent, func(c *api, ctx context.Context, task *cofferv1.NewJob) ([]*cofferv1.EnqueueResult, error) {

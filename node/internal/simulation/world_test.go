@@ -30,7 +30,7 @@ type world struct {
 	server   *http.Server
 
 	began time.Time
-	// skipped is time that passed without being played; wallError is how wrong the machines' wall clocks are.
+	// skipped is the time skipped without simulation; wallError is the skew of the wall clocks.
 	skipped, wallError atomic.Int64
 	// faulty is true while faults are injected.
 	faulty atomic.Bool
@@ -52,7 +52,7 @@ type world struct {
 	counts   map[string]int
 	story    []line
 	problems []line
-	// topics maps an account to the topic of its story, where the two differ.
+	// topics maps an account to its log topic, where the two differ.
 	topics map[string]string
 
 	// Hooks of actors, in the order in which they run: closers when the customers have left, checks when the world is
@@ -62,7 +62,7 @@ type world struct {
 	remedies map[string]func(*agent, *cofferv1.Case)
 }
 
-// line is one step of the story. Lines without a topic concern everybody.
+// line is one line of the story, the log printed for a failed seed. Lines without a topic apply to all topics.
 type line struct {
 	at     time.Duration
 	topic  string
@@ -100,13 +100,13 @@ func (w *world) shutDown() {
 // now is the true time.
 func (w *world) now() time.Time { return time.Now().Add(time.Duration(w.skipped.Load())) }
 
-// skip moves all clocks ahead without playing the time between, as when machines are suspended.
+// skip advances all clocks without simulating the interval, as when machines are suspended.
 func (w *world) skip(d time.Duration) {
 	w.tell("", "%s pass", d)
 	w.skipped.Add(int64(d))
 }
 
-// random returns the generator of a name. Each agent has its own, so that one's choices do not shift another's.
+// random returns the generator for a name. Each agent has its own, so that agents' choices are independent.
 func (w *world) random(name string) *rand.Rand {
 	h := fnv.New64a()
 	h.Write([]byte(name))
@@ -128,12 +128,12 @@ func (w *world) tell(topic, format string, args ...any) {
 	w.story = append(w.story, line{w.now().Sub(w.began), topic, format, args})
 }
 
-// fail records that the product is wrong about a topic.
+// fail records a failure for a topic.
 func (w *world) fail(topic, format string, args ...any) {
 	w.problems = append(w.problems, line{w.now().Sub(w.began), topic, format, args})
 }
 
-// report describes the problems and tells the story of the first one. It is empty if the seed passed.
+// report describes the failures and prints the story of the first. It is empty if the seed passed.
 func (w *world) report() string {
 	if len(w.problems) == 0 {
 		return ""
@@ -165,11 +165,11 @@ func (w *world) handle(path string, handler http.HandlerFunc) (url string) {
 // agent is one goroutine of an actor.
 type agent struct {
 	*world
-	// topic is what its lines of the story are about, such as an order.
+	// topic labels the agent's story lines, for example with an order id.
 	topic string
 	site  *site
 	rng   *rand.Rand
-	// role names its token.
+	// role selects the agent's token.
 	role string
 }
 
@@ -262,7 +262,7 @@ func (a *agent) abort(format string, args ...any) {
 	runtime.Goexit()
 }
 
-// note counts an event and tells it.
+// note counts an event and adds it to the story.
 func (a *agent) note(event string) {
 	a.counts[event]++
 	a.tell(a.topic, "(%s)", event)
@@ -270,7 +270,7 @@ func (a *agent) note(event string) {
 
 func (a *agent) chance(percent int) bool { return a.rng.IntN(100) < percent }
 
-// may combines a feature of the seed with a chance of this agent.
+// may reports whether the seed has a feature and this agent uses it, with the given probability.
 func (a *agent) may(feature string, percent int) bool {
 	return a.chance(percent) && a.has(feature, 70)
 }
