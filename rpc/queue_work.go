@@ -77,7 +77,7 @@ func (s *queueService) Work(ctx context.Context, m *cofferv1.WorkRequest, stream
 	if r != nil {
 		return r
 	}
-	w := workStream{service: s, leasing: l, stream: stream, held: map[work.Key]string{}, deliveryWindow: deliveryWindow}
+	w := workStream{service: s, leaseParams: l, stream: stream, held: map[work.Key]string{}, deliveryWindow: deliveryWindow}
 	for _, h := range m.GetHeld() {
 		w.held[work.Key{Tenant: l.place.Tenant, Queue: l.place.Queue, ID: h.GetJobId()}] = h.GetLeaseToken()
 	}

@@ -2,7 +2,7 @@
 components:
   parameters:
     tenant:
-      description: The tenant; without it the token's, or the server's default.
+      description: The tenant. Defaults to the token's tenant or the server's default tenant.
       in: header
       name: Coffer-Tenant
       schema:
@@ -13,10 +13,10 @@ components:
         application/json:
           schema:
             $ref: '#/components/schemas/Error'
-      description: 'A refusal: act on its reason.'
+      description: An error. Handle it by its reason.
   schemas:
     Allocation:
-      description: Allocation is who paid what of a quoted benefit and what of it was refunded.
+      description: Allocation breaks down the paid and refunded amounts of a quoted benefit by order line and funder.
       properties:
         lines:
           items:
@@ -25,7 +25,7 @@ components:
         quote_id:
           type: string
         refunds:
-          description: All refunds by their ids, those that were undone included.
+          description: All refunds, including undone ones, ordered by id.
           items:
             $ref: '#/components/schemas/AllocationRefund'
           type: array
@@ -38,7 +38,7 @@ components:
             - ROUNDING_UP
           type: string
         total_minor:
-          description: 'What the lines divide: what was reserved, and from the first refund on what was committed.'
+          description: 'The amount allocated to the lines: the reserved amount until the first refund, and the committed amount afterwards.'
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -46,7 +46,7 @@ components:
     AllocationLine:
       properties:
         funders:
-          description: One where the quote names no funders.
+          description: The funders' shares. Has a single element if the quote names no funders.
           items:
             $ref: '#/components/schemas/FunderShare'
           type: array
@@ -65,7 +65,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         refunded_quantity:
-          description: Units that were refunded by line.
+          description: The number of units refunded through refunds by line.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -92,7 +92,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         funder_amounts_minor:
-          description: In the order of the line's funders.
+          description: The amount per funder, in the same order as the line's funders.
           items:
             example: "1250"
             pattern: ^-?[0-9]+$
@@ -106,10 +106,10 @@ components:
           type: string
       type: object
     Approval:
-      description: Approval is a request that other people have to agree to.
+      description: Approval is a request for other users to approve a command.
       properties:
         amount_minor:
-          description: What it moves.
+          description: The amount that the command moves.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -132,10 +132,10 @@ components:
           format: date-time
           type: string
         id:
-          description: The refund id, operation id or idempotency key of the command; the name of a limit or a channel, or the id of a payment.
+          description: The command's refund id, operation id or idempotency key. For limits, channels and payments, the limit name, channel name or payment id.
           type: string
         operation:
-          description: What is asked for. A change of the policy has none, and the new policy instead.
+          description: The requested operation. Unspecified for a policy change, which sets policy instead.
           enum:
             - APPROVAL_OPERATION_UNSPECIFIED
             - APPROVAL_OPERATION_REFUND
@@ -159,12 +159,12 @@ components:
         order_id:
           type: string
         people:
-          description: How many people it needs in all, and who has approved it as it is now.
+          description: The total number of approvers required. The approvers field lists the users who have approved the request in its current form.
           type: integer
         policy:
           $ref: '#/components/schemas/ApprovalPolicy'
         proposers:
-          description: 'Who asked for it, and who changed it: none of them may approve.'
+          description: The users who created or changed the request. They cannot approve it.
           items:
             type: string
           type: array
@@ -182,17 +182,17 @@ components:
             $ref: '#/components/schemas/ApprovalEvent'
           type: array
         total_minor:
-          description: 'What counts against the rule: for refunds and reclaims all of the benefit, with those before.'
+          description: The amount that is compared with the rule's threshold. For refunds and reclaims, it includes earlier ones of the same benefit.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         values:
-          description: All that the command says beside that; of a limit or a channel, what it shall be, and nothing where it is removed.
+          description: The command's remaining parameters. For a limit or channel, the new settings, or empty if it is being deleted.
           items:
             $ref: '#/components/schemas/ApprovalValue'
           type: array
         version:
-          description: Counts its changes. An approval names the one that its person has seen.
+          description: Increases with every change. Pass the reviewed version to Approve.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -209,12 +209,12 @@ components:
             - APPROVAL_ACT_DONE
           type: string
         amount_minor:
-          description: The request's, as it was then.
+          description: The amount of the request at the time of the event.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         person:
-          description: Empty where nobody is known, as when a payment channel reports a refund, and where approvals have done it.
+          description: The user who acted. Empty if there is no known user, for example when a payment channel reports a refund or when approvals execute the command.
           type: string
         reason:
           type: string
@@ -230,7 +230,7 @@ components:
             $ref: '#/components/schemas/ApprovalRule'
           type: array
         version:
-          description: Counts its changes.
+          description: Increases with every change.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -238,12 +238,12 @@ components:
     ApprovalRule:
       properties:
         above_minor:
-          description: The largest amount that needs no approval. All refunds of a benefit count together.
+          description: The largest amount that does not require approval. All refunds of one benefit are added together.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         currency:
-          description: 'The currency that the rule is for; empty: any.'
+          description: The currency that the rule applies to. Empty matches all currencies.
           maxLength: 12
           type: string
         operation:
@@ -268,15 +268,15 @@ components:
             - APPROVAL_OPERATION_JOB_RECLAIM
           type: string
         people:
-          description: How many have to approve; 0 means 1.
+          description: The number of approvers required. Defaults to 1.
           type: integer
         roles:
-          description: 'The roles of those who may approve: approver, operator; none: both.'
+          description: 'The roles that may approve: "approver", "operator". Defaults to both.'
           items:
             type: string
           type: array
         valid:
-          description: 'How long a request is good, with its approvals; unset: 3 days.'
+          description: How long a request and its approvals remain valid. Defaults to 3 days.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -297,7 +297,7 @@ components:
           maxLength: 200
           type: string
         version:
-          description: The version of the request that you have looked at. Where it has changed since, you are asked to look again.
+          description: The version of the request that you reviewed. If the request has changed since, the call fails and you must review it again.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -313,17 +313,17 @@ components:
         outcome:
           allOf:
             - $ref: '#/components/schemas/Outcome'
-          description: 'What the command did, once it took effect: on an order or a job, or on a budget.'
+          description: The result, once the command has taken effect. Commands on an order or job set outcome; commands on a budget set budget.
         regions:
           allOf:
             - $ref: '#/components/schemas/RegionConfirmations'
           description: Set if the change applies to other regions too.
         replayed:
-          description: It was done before, by the approvals that are listed.
+          description: True if the command had already taken effect with the listed approvals.
           type: boolean
       type: object
     ArchivePlan:
-      description: ArchivePlan is the next file of a budget.
+      description: ArchivePlan describes the next archive file of a budget.
       properties:
         budget:
           type: string
@@ -338,12 +338,12 @@ components:
         tenant:
           type: string
         until_time:
-          description: Entries made before this time leave.
+          description: Entries written before this time will be archived.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         waits_for:
-          description: 'What keeps younger entries that are past the retention; empty: nothing.'
+          description: Why newer entries that are past the retention period cannot be archived yet. Empty if nothing blocks them.
           type: string
       type: object
     AttributesEntry:
@@ -354,7 +354,7 @@ components:
           type: string
       type: object
     Balances:
-      description: 'Balances are the five sums of a bucket or budget: available + reserved + committed - reversed = funded.'
+      description: Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed = funded.
       properties:
         available_minor:
           example: "1250"
@@ -380,7 +380,7 @@ components:
     BookStatementRequest:
       properties:
         bookings:
-          description: Each is checked by itself.
+          description: The bookings to import. Each is validated independently.
           items:
             $ref: '#/components/schemas/StatementBooking'
           type: array
@@ -388,7 +388,7 @@ components:
           maxLength: 128
           type: string
         dry_run:
-          description: 'Nothing is written: the answer is what would be.'
+          description: If true, the results are computed but nothing is written.
           type: boolean
       required:
         - channel
@@ -406,12 +406,12 @@ components:
         error:
           allOf:
             - $ref: '#/components/schemas/ErrorDetail'
-          description: 'Set: it was not taken.'
+          description: Set if the booking was rejected.
         replayed:
-          description: It had been taken before.
+          description: True if the booking had already been imported.
           type: boolean
         standing:
-          description: How the booking stands to what was known of the payment.
+          description: How the booking relates to the known state of the payment.
           enum:
             - PAYMENT_STANDING_UNSPECIFIED
             - PAYMENT_STANDING_APPLIED
@@ -422,7 +422,7 @@ components:
             - PAYMENT_STANDING_DEFERRED
           type: string
         state:
-          description: The payment's state then.
+          description: The payment's state after the booking.
           enum:
             - PAYMENT_STATE_UNSPECIFIED
             - PAYMENT_STATE_CREATED
@@ -448,10 +448,10 @@ components:
           pattern: ^[0-9]+$
           type: string
         retired:
-          description: No new reservation goes here since the budget was resharded; the reservations it has are settled here.
+          description: True if resharding took the bucket out of use. It accepts no new reservations but still settles its existing ones.
           type: boolean
         unallocated:
-          description: The bucket that takes reversals of a closed budget.
+          description: True for the bucket that receives refunds after the budget is closed.
           type: boolean
       type: object
     BucketChain:
@@ -470,10 +470,10 @@ components:
           format: byte
           type: string
         missing:
-          description: The file of the archive that could not be read; empty for none. What had left for the archive was not verified then.
+          description: The archive file that could not be read, if any. If set, the archived entries were not verified.
           type: string
         problem:
-          description: What is wrong; empty when nothing is.
+          description: A description of the inconsistency, or empty if there is none.
           type: string
         unallocated:
           type: boolean
@@ -481,7 +481,7 @@ components:
     BucketReplay:
       properties:
         blocks:
-          description: 'The blocks that were replayed, and the hash of the last one: it stands for all entries up to the cutoff.'
+          description: The number of blocks replayed. head_hash is the hash of the last one, and covers all entries up to the cutoff.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -495,31 +495,31 @@ components:
           format: byte
           type: string
         kind:
-          description: 'With a problem: CHAIN_BREAK or BALANCE_DRIFT, and by how much the balances are wrong.'
+          description: CHAIN_BREAK or BALANCE_DRIFT, if problem is set. off_minor is the amount by which the balances are wrong.
           type: string
         off_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         problem:
-          description: What is wrong; empty when nothing is.
+          description: A description of the inconsistency, or empty if there is none.
           type: string
         replayed:
           $ref: '#/components/schemas/Balances'
         seq:
-          description: The last entry that counted.
+          description: The sequence number of the last entry included.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         stored:
           allOf:
             - $ref: '#/components/schemas/Balances'
-          description: The balances that were stored at the cutoff.
+          description: The stored balances at the cutoff.
         unallocated:
           type: boolean
       type: object
     BucketStatus:
-      description: BucketStatus is a bucket and what the node that answers did to it since it started counting.
+      description: BucketStatus contains a bucket's balances and the load statistics of the node that serves the request.
       properties:
         balances:
           $ref: '#/components/schemas/BucketBalances'
@@ -532,22 +532,22 @@ components:
           pattern: ^[0-9]+$
           type: string
         conflicts:
-          description: Batches that another writer got in the way of, and how often they were tried again.
+          description: The number of batches that conflicted with another writer. The retries field counts the resulting retries.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         queued:
-          description: Commands that wait now.
+          description: The number of commands currently queued.
           type: integer
         rate_per_second:
-          description: Commands of a second, over the last ten seconds or so.
+          description: Commands per second, averaged over about ten seconds.
           type: number
         retries:
           example: "42"
           pattern: ^[0-9]+$
           type: string
         share:
-          description: The part of what the budget has available, 0 to 1.
+          description: The bucket's fraction of the budget's available funds, from 0 to 1.
           type: number
       type: object
     Budget:
@@ -557,7 +557,7 @@ components:
         balances:
           allOf:
             - $ref: '#/components/schemas/Balances'
-          description: The sum over all buckets.
+          description: The totals over all buckets.
         buckets:
           type: integer
         budget:
@@ -569,7 +569,7 @@ components:
         currency:
           type: string
         display_name:
-          description: What people call it.
+          description: A human-readable name.
           type: string
         end_time:
           example: "2026-05-31T12:00:00Z"
@@ -582,7 +582,7 @@ components:
             - BUDGET_KIND_WALLET
           type: string
         limits:
-          description: The limits that count what it pays.
+          description: The names of the limits that apply to spending from this budget.
           items:
             type: string
           type: array
@@ -591,7 +591,7 @@ components:
         routing_epoch:
           type: integer
         start_time:
-          description: 'New reservations are taken from start_time on and before end_time; what was reserved goes on at any time. Unset: no bound.'
+          description: New reservations are accepted from start_time (inclusive) until end_time (exclusive). An unset time means no bound. Existing reservations are not affected.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -603,32 +603,32 @@ components:
             - BUDGET_STATE_CLOSED
           type: string
         version:
-          description: Counts the changes of all but the balances.
+          description: Increases with every change to the budget other than its balances.
           example: "42"
           pattern: ^[0-9]+$
           type: string
       type: object
     BudgetAlerts:
-      description: 'BudgetAlerts say when an event tells that a budget goes to its end: once for each alert and sum that the budget is funded with.'
+      description: BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded total.
       properties:
         dry_within:
-          description: 'When it runs dry within this time, as fast as it is spent now; 0s: never.'
+          description: Alert when the budget would be exhausted within this time at the current spending rate. 0s disables the alert.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         spent_percent:
-          description: 'When so much of its funds is spent or held, in percent; 0: never.'
+          description: Alert when this percentage of the funds is spent or held. 0 disables the alert.
           type: integer
       type: object
     BudgetChange:
-      description: BudgetChange is a command that changed a budget, and what it changed.
+      description: BudgetChange describes one change to a budget's settings or state.
       properties:
         fields:
           items:
             $ref: '#/components/schemas/FieldChange'
           type: array
         idempotency_key:
-          description: Keys that begin with "integrity:" or "adapt:" are those of the nodes.
+          description: Keys that start with "integrity:" or "adapt:" mark changes made automatically by the server.
           type: string
         time:
           example: "2026-05-31T12:00:00Z"
@@ -666,7 +666,7 @@ components:
             - ENTRY_TYPE_BREAKAGE
           type: string
         version:
-          description: The budget's version from then on.
+          description: The budget's version after the change.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -694,7 +694,7 @@ components:
             - LATE_COMMIT_CASE
           type: string
         max_lifetime:
-          description: The longest life of a reservation, extensions included. Default 7 days.
+          description: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -707,16 +707,16 @@ components:
         over_commit:
           $ref: '#/components/schemas/OverCommit'
         region:
-          description: 'The region whose share of the budget this is, where several regions share it: each has a budget of this name, with money of its own. It is given once.'
+          description: For a budget shared by several regions, the region that owns this share. Each region has a budget with the same name and its own funds. The field can be set only once.
           maxLength: 32
           type: string
         retention:
-          description: 'How long entries, and orders that are settled, stay before they leave for the archive. 0s: as long as the server''s archive.retention says.'
+          description: How long entries and settled orders stay in the store before they are archived. If 0s, the server's archive.retention setting applies.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         reversal_sink:
-          description: 'The budget that takes reversals after this one was closed; empty: this budget''s own unallocated bucket.'
+          description: The budget that receives refunds after this budget is closed. If empty, they go to this budget's unallocated bucket.
           maxLength: 257
           type: string
         risk:
@@ -727,10 +727,10 @@ components:
           type: string
       type: object
     Case:
-      description: Case is something that does not agree, or waits, and that a person has to look at.
+      description: Case is a discrepancy or stalled operation that needs manual review.
       properties:
         amount_minor:
-          description: The money at stake.
+          description: The amount in question.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -738,43 +738,43 @@ components:
           type: integer
         benefit_key:
           deprecated: true
-          description: The benefit, the attempt and the attempt's current state. Lists set them for LATE_COMMIT and UNPAID_WORK; use subject, and the reservations of GetCase.
+          description: benefit_key, attempt and state (the attempt's current state) are set only in lists, for LATE_COMMIT and UNPAID_WORK cases. Use subject and GetCaseResponse.reservations instead.
           type: string
         budget:
           type: string
         case_id:
-          description: KIND/SUBJECT. The same difference has the same one, however often it is found.
+          description: The id, in the form KIND/SUBJECT. A discrepancy has the same id each time it is detected.
           type: string
         close_time:
-          description: Set once it is closed, with what closed it.
+          description: Set together with resolution when the case is closed.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         currency:
           type: string
         digest:
-          description: Tells what the case says now from what it said before.
+          description: A fingerprint of the case's current content. Pass it to CloseCase to detect changes made since you read the case.
           type: string
         dismissed:
-          description: A person closed it, and the same difference does not open it again.
+          description: True if an operator closed the case. The same discrepancy does not reopen it.
           type: boolean
         evidence:
-          description: What does not agree, in words.
+          description: A human-readable description of the problem.
           type: string
         kind:
-          description: What does not agree, such as HELD_TWICE.
+          description: The kind of problem, such as HELD_TWICE.
           type: string
         open_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         order_id:
-          description: The order and the budget that it concerns, empty for none.
+          description: The affected order and budget. Either may be empty.
           type: string
         resolution:
           type: string
         settle_command:
-          description: The command that ends what the case is about, and so closes it; empty where CloseCase does.
+          description: The command that resolves the cause and thereby closes the case. Empty if the case can be closed with CloseCase.
           type: string
         severity:
           enum:
@@ -798,29 +798,29 @@ components:
             - RESERVATION_STATE_VOID
           type: string
         subject:
-          description: 'What it is about: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue, a sink.'
+          description: 'The affected object: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue or a sink.'
           type: string
       type: object
     CaseEnding:
-      description: CaseEnding is a way in which cases of a kind ended.
+      description: CaseEnding counts the recent cases of one kind that had the same resolution.
       properties:
         count:
-          description: How many of the latest hundred.
+          description: The number of cases with this resolution among the last 100.
           type: integer
         resolution:
           type: string
       type: object
     Channel:
-      description: Channel is a way that money takes, what it can, and how it is asked.
+      description: Channel is the configuration of a payment channel, such as a payment provider or a bank.
       properties:
         channel:
           maxLength: 128
           type: string
         idempotent:
-          description: A payment that is sent again under the same id is charged once.
+          description: True if the channel charges only once when a payment is resent with the same id.
           type: boolean
         in_statements_within:
-          description: 'How long after a payment began it is in the channel''s statements at the latest. Default: 7 days.'
+          description: 'The booking window: the maximum time from a payment''s start until it appears in the channel''s statements. Defaults to 7 days.'
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -830,43 +830,43 @@ components:
           maxLength: 64
           type: string
         ladder:
-          description: 'When it is asked about a payment of which nobody has said anything, counted from its start or from the loss of its answer; then every day. Default: 30 s, 1 min, 5 min, 30 min, 4 h.'
+          description: The schedule of status queries for an unresolved payment, measured from its start or from the loss of its response. After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
           items:
             example: 900s
             pattern: ^-?[0-9]+(\.[0-9]+)?s$
             type: string
           type: array
         not_found_window:
-          description: 'How long after a payment began "not found" says nothing yet; unset: it never is final.'
+          description: The time after a payment's start from which a NOT_FOUND result is final. If unset, NOT_FOUND is never final.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         not_paid_after:
-          description: 'When customers are told that an unknown payment is not paid; unset: never.'
+          description: The time after its start at which an unresolved payment is shown to the customer as NOT_PAID. If unset, it stays PENDING.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         paused:
-          description: 'It is in maintenance: it is asked nothing, and no payment changes.'
+          description: 'If true, the channel is under maintenance: it is not queried, and its payments do not change.'
           type: boolean
         questions_per_second:
-          description: 0 means 10.
+          description: The rate limit for status queries. Defaults to 10.
           type: integer
         queue:
-          description: The queue that gets the questions as jobs, in place of a url.
+          description: A queue that receives status queries as tasks, as an alternative to url.
           maxLength: 128
           type: string
         secret:
           maxLength: 512
           type: string
         statements:
-          description: 'It sends statements: an unknown payment that is in none of those which cover its time has failed.'
+          description: True if the channel provides statements. An unknown payment that is missing from the statements covering its booking window is treated as failed.
           type: boolean
         take_late_success:
-          description: A payment that had failed and succeeds after all counts. Otherwise it is a case.
+          description: If true, a success reported for a failed payment is applied. Otherwise it opens a case.
           type: boolean
         url:
-          description: The endpoint that answers questions, and the key that signs them as webhooks are signed. The secret is never shown; left out, that of the same url and key stays.
+          description: The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is never returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
           maxLength: 2048
           type: string
       required:
@@ -879,18 +879,18 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: '0 means 1. A job is charged once: a further attempt is for one that was refused, voided or given up.'
+          description: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one was rejected, voided or abandoned.
           type: integer
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: 'What limits count by, such as customer: c-17; and the kind of the work, such as kind: gpu, by which grants of the wallet may pay. They are part of what a repeated request must say again.'
+          description: 'The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu, determines which grants may pay. A retry must send the same attributes.'
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         currency:
-          description: Must be the wallet's.
+          description: Must match the wallet's currency.
           maxLength: 12
           type: string
         job_id:
@@ -939,11 +939,11 @@ components:
           maxLength: 512
           type: string
         digest:
-          description: 'The digest of the case as you have seen it: where it says something else since, it stays open. It may be empty, but not where a ledger does not agree with itself.'
+          description: The digest of the case as you reviewed it. If the case has changed since, it stays open. Required for ledger inconsistencies and optional otherwise.
           maxLength: 64
           type: string
         reason:
-          description: Why nothing is to be done about it.
+          description: Why the case requires no action.
           maxLength: 1024
           type: string
       required:
@@ -970,36 +970,36 @@ components:
     CloseStatementResponse:
       properties:
         missing:
-          description: Payments of this page that are in none of the statements which cover their time.
+          description: The number of payments in this page that are missing from the statements covering their booking window.
           type: integer
         next_page_token:
           type: string
       type: object
     ClusterNode:
-      description: ClusterNode is one node as the node that answers sees it.
+      description: ClusterNode is the status of a node, as seen by the serving node.
       properties:
         address:
           type: string
         buckets:
-          description: Buckets it worked on in the last minute or so.
+          description: The number of buckets that the node worked on in about the last minute.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         draining:
           type: boolean
         format:
-          description: The highest store format that the node reads.
+          description: The highest store format version that the node can read.
           type: integer
         last_seen_seconds:
-          description: Seconds since its heartbeat changed.
+          description: Seconds since the node's heartbeat last changed.
           type: number
         leads_term:
-          description: It says that it leads, in this term; 0 where it does not.
+          description: The term in which the node claims to be the leader, or 0 if it does not.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         live:
-          description: It sent a heartbeat lately.
+          description: True if the node sent a heartbeat recently.
           type: boolean
         node_id:
           type: string
@@ -1009,7 +1009,7 @@ components:
         charge:
           allOf:
             - $ref: '#/components/schemas/ChargeRequest'
-          description: On jobs.
+          description: This command and the following ones belong to CreditService.
         commit:
           $ref: '#/components/schemas/CommitRequest'
         extend:
@@ -1040,7 +1040,7 @@ components:
     CommandError:
       properties:
         code:
-          description: The Connect code the command alone would have failed with, such as "failed_precondition".
+          description: The Connect code that the command would have failed with as a single call, such as "failed_precondition".
           type: string
         detail:
           $ref: '#/components/schemas/ErrorDetail'
@@ -1057,38 +1057,38 @@ components:
     CommitRequest:
       properties:
         amount_minor:
-          description: 0 means all that is held.
+          description: The amount to commit. 0 commits the entire hold.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         benefit_key:
           maxLength: 128
           type: string
         budget:
-          description: 'Optional: saves the server a read. Refused if it is not the reservation''s budget.'
+          description: Optional. Saves the server a lookup. Must match the reservation's budget.
           maxLength: 257
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         order_id:
           maxLength: 128
           type: string
         partial:
-          description: Keep the rest reserved for further commits; needs an amount. Otherwise the rest returns to the budget.
+          description: If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the remainder returns to the budget.
           type: boolean
         payment_id:
-          description: 'Tells several commits of one reservation apart. Without one they all have the same key: the same values again are a replay and commit nothing more, other values are a conflict.'
+          description: 'Distinguishes multiple commits of one reservation. Commits without an id share one idempotency key: the same values are a replay and commit nothing more, and different values are a conflict.'
           maxLength: 128
           type: string
         quote:
           allOf:
             - $ref: '#/components/schemas/Quote'
-          description: The quote of what was really bought. It replaces the reserve's quote, so refunds by line follow it. Its lines add up to everything committed, this commit included. Refused after the first refund. A repeated Commit must send the same quote.
+          description: The quote for the items actually bought. It replaces the reservation's quote for refunds by line. Its lines must add up to the total committed, including this commit. A quote is rejected after the first refund. A retry must send the same quote.
       required:
         - order_id
         - benefit_key
@@ -1101,7 +1101,7 @@ components:
     CompensateSagaRequest:
       properties:
         reason:
-          description: Why; it is kept in the story.
+          description: The reason, which is recorded in the saga's history.
           maxLength: 200
           type: string
         saga_id:
@@ -1144,7 +1144,7 @@ components:
         alerts:
           $ref: '#/components/schemas/BudgetAlerts'
         buckets:
-          description: 1 to 256; 0 means 1, the default.
+          description: The number of buckets, up to 256. Defaults to 1.
           type: integer
         budget:
           maxLength: 257
@@ -1160,7 +1160,7 @@ components:
           format: date-time
           type: string
         limits:
-          description: The limits that count what it pays.
+          description: The names of the limits that apply to spending from this budget.
           items:
             type: string
           type: array
@@ -1186,7 +1186,7 @@ components:
         limit:
           allOf:
             - $ref: '#/components/schemas/Limit'
-          description: create_time and version are not looked at.
+          description: The limit to create. Its create_time and version are ignored.
       required:
         - limit
       type: object
@@ -1215,7 +1215,7 @@ components:
     CreateSinkResponse:
       properties:
         replayed:
-          description: It was created before; this is the sink now.
+          description: True if the sink already existed. The response shows its current state.
           type: boolean
         sink:
           $ref: '#/components/schemas/Sink'
@@ -1226,7 +1226,7 @@ components:
           maxLength: 12
           type: string
         limits:
-          description: The limits that count what it pays.
+          description: The names of the limits that apply to spending from this wallet.
           items:
             type: string
           type: array
@@ -1251,14 +1251,14 @@ components:
         attempt:
           type: integer
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         job_id:
           maxLength: 128
           type: string
         wallet:
-          description: 'Optional: saves the server a read. Refused if it is not the job''s wallet.'
+          description: Optional. Saves the server a lookup. Must match the job's wallet.
           maxLength: 257
           type: string
       required:
@@ -1269,7 +1269,7 @@ components:
         outcome:
           allOf:
             - $ref: '#/components/schemas/Outcome'
-          description: Its entry_seq is 0 where nothing had been refunded.
+          description: Its entry_seq is 0 if the job had not been refunded.
       type: object
     DefundBudgetRequest:
       properties:
@@ -1330,25 +1330,25 @@ components:
     DeleteSinkResponse:
       type: object
     Difference:
-      description: Difference is where the ledger and what is said of an order do not agree.
+      description: Difference is a discrepancy between the ledger and other records of an order.
       properties:
         amount_minor:
-          description: The money at stake.
+          description: The amount in question.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         budget:
           type: string
         case_id:
-          description: The name of its case.
+          description: The id of the case for this discrepancy.
           type: string
         currency:
           type: string
         evidence:
-          description: In words.
+          description: A human-readable description of the discrepancy.
           type: string
         kind:
-          description: What does not agree, such as PAID_NOT_COMMITTED.
+          description: The kind of discrepancy, such as PAID_NOT_COMMITTED.
           type: string
         order_id:
           type: string
@@ -1381,7 +1381,7 @@ components:
         node_id:
           type: string
         undo:
-          description: Take an earlier request back.
+          description: If true, cancels an earlier drain request.
           type: boolean
       type: object
     DrainNodeResponse:
@@ -1389,7 +1389,7 @@ components:
         node:
           allOf:
             - $ref: '#/components/schemas/ClusterNode'
-          description: The node as it was when it was asked.
+          description: The node's status at the time of the request.
       type: object
     DrainRegionRequest:
       properties:
@@ -1397,7 +1397,7 @@ components:
           maxLength: 32
           type: string
         undo:
-          description: Take an earlier request back.
+          description: If true, cancels an earlier drain request.
           type: boolean
       required:
         - region
@@ -1410,7 +1410,7 @@ components:
     EnqueueRequest:
       properties:
         jobs:
-          description: Together up to 512 KiB of payload. Each is checked by itself.
+          description: The tasks, with up to 512 KiB of payload in total. Each is validated independently.
           items:
             $ref: '#/components/schemas/NewJob'
           type: array
@@ -1435,7 +1435,7 @@ components:
         job:
           $ref: '#/components/schemas/QueueJob'
         replayed:
-          description: It was enqueued before; this is its state now.
+          description: True if the task is a duplicate. The result shows its current state.
           type: boolean
       type: object
     Entry:
@@ -1458,23 +1458,23 @@ components:
         delta:
           $ref: '#/components/schemas/Balances'
         digest:
-          description: The entry's fingerprint, which its event carries, too.
+          description: The entry's fingerprint, which is also included in its event.
           type: string
         event_seq:
-          description: Counts the reservation's entries from 1.
+          description: The entry's sequence number within its reservation, starting at 1.
           type: integer
         order_id:
           type: string
         peer:
-          description: 'The other bucket of a move: "budget#index".'
+          description: For a move, the other bucket, as "budget#index".
           type: string
         refers_to:
-          description: The entry this one undoes; 0 if none. Where a wallet got or lost a grant's money, it is the entry that gave the grant.
+          description: The sequence number of the entry that this entry undoes, or 0. For an entry that adds or removes a grant's credits, the entry that created the grant.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         seq:
-          description: Counts the bucket's entries from 1 without gaps.
+          description: The entry's sequence number within its bucket, starting at 1, without gaps.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -1514,59 +1514,59 @@ components:
           type: string
       type: object
     Error:
-      description: A refusal. Act on reason, and not on code or the HTTP status, which several reasons share.
+      description: An error. Handle it by its reason, not by its code or HTTP status, which several reasons share.
       properties:
         address:
           description: The base URL of the region where the order belongs (WRONG_REGION).
           type: string
         approval_id:
-          description: The request that waits for approval (APPROVAL_REQUIRED), or that was rejected.
+          description: The approval request that is pending (APPROVAL_REQUIRED) or was rejected.
           type: string
         code:
-          description: The wire code, such as "failed_precondition".
+          description: The Connect status code, such as "failed_precondition".
           type: string
         currency:
-          description: The currency of the amounts in this refusal, if it is known.
+          description: The currency of the amounts in this error, if known.
           type: string
         details:
-          description: All that is known of the refusal; debug is the readable form of each.
+          description: The full error details. The debug field of each is its readable form.
           items:
             type: object
           type: array
         differing_fields:
-          description: The fields in which a command is another one than the first with its key.
+          description: The fields in which the command differs from the first command with the same key.
           items:
             type: string
           type: array
         field:
-          description: The field that was wrong, empty for none.
+          description: The invalid field, or empty.
           type: string
         limit:
-          description: What is allowed.
+          description: The allowed values.
           type: string
         limits:
-          description: The limits that refused the command (LIMIT_REACHED), each a LimitUsage.
+          description: The limits that the command would exceed (LIMIT_REACHED), each a LimitUsage.
           items:
             type: object
           type: array
         message:
-          description: What is wrong, in a sentence.
+          description: A human-readable description of the error.
           type: string
         next:
           description: What to do next.
           type: string
         reason:
-          description: For programs, such as "INSUFFICIENT_BUDGET".
+          description: The machine-readable error code, such as "INSUFFICIENT_BUDGET".
           type: string
         retry_after_ms:
-          description: 'In how many milliseconds to send the same request again; 0: no advice.'
+          description: The suggested delay before a retry, in milliseconds, or 0 for none.
           format: int64
           type: integer
         state:
-          description: The state of the reservation or budget, where it was the reason.
+          description: The state of the reservation or budget, if it caused the error.
           type: string
         value:
-          description: The value that it had.
+          description: The invalid value.
           type: string
       required:
         - code
@@ -1585,13 +1585,13 @@ components:
         - limits
       type: object
     ErrorDetail:
-      description: 'ErrorDetail comes with every refused call or command: as a detail of the Connect error, and inside each result of a batch.'
+      description: ErrorDetail describes why a call or command was rejected. It is attached to every Connect error as a detail, and included in each failed result of a batch.
       properties:
         address:
-          description: The base URL of the region where the order belongs, which the value names (WRONG_REGION).
+          description: For WRONG_REGION, the base URL of the region that owns the order. The value field contains the region's name.
           type: string
         approval_id:
-          description: The request that waits for other people (APPROVAL_REQUIRED), or that they rejected.
+          description: The id of the pending (APPROVAL_REQUIRED) or rejected approval request.
           type: string
         attempt:
           type: integer
@@ -1600,114 +1600,114 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         currency:
-          description: The currency of the amounts in this refusal, if it has any and the currency is known.
+          description: The currency of the amounts in this error, if there are any and it is known.
           type: string
         differing_fields:
-          description: The fields that differ from the first request of the same key.
+          description: The fields that differ from the original request with the same idempotency key.
           items:
             type: string
           type: array
         field:
-          description: 'What was wrong with the request: the field, the value it had and what is allowed. Long values are shortened.'
+          description: For an invalid request, field, value and limit contain the offending field, its value and the allowed values. Long values are truncated.
           type: string
         limit:
           type: string
         limits:
-          description: The limits that have no room for the command (LIMIT_REACHED).
+          description: For LIMIT_REACHED, the limits that the command would exceed.
           items:
             $ref: '#/components/schemas/LimitUsage'
           type: array
         message:
-          description: What is wrong, in words, without field, value and limit.
+          description: A human-readable description. It does not repeat field, value or limit.
           type: string
         next:
-          description: What to do next.
+          description: The suggested next step.
           type: string
         reason:
-          description: Machine-readable, such as INSUFFICIENT_BUDGET. Act on it and not on the wire code or HTTP status, which several reasons share.
+          description: A machine-readable reason code, such as INSUFFICIENT_BUDGET. Branch on this field, because several reasons share the same Connect code and HTTP status.
           type: string
         replayed:
-          description: The refusal was recorded before and is given again.
+          description: True if this is a replay of a recorded rejection.
           type: boolean
         requested_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         retry_after_ms:
-          description: 'In how many milliseconds to send the same request again; 0: no advice.'
+          description: The suggested delay before a retry, in milliseconds, or 0 if there is none.
           type: integer
         retry_delay:
           deprecated: true
-          description: The same delay as retry_after_ms; use that field.
+          description: The same delay as retry_after_ms. Use that field instead.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         spent:
           allOf:
             - $ref: '#/components/schemas/Outcome'
-          description: What spent the money of a reservation whose state forbids the command, such as the commit that a release came after.
+          description: 'The outcome that already spent the hold, if that is why the command was rejected: for example, the commit that preceded a release.'
         state:
-          description: The current state of the reservation or budget, where it was the reason.
+          description: The current state of the reservation or budget, if it caused the rejection.
           type: string
         value:
           type: string
       type: object
     Event:
-      description: Event is a ledger entry as other systems see it.
+      description: Event is a ledger entry as published to other systems.
       properties:
         currency:
           type: string
         entry:
           $ref: '#/components/schemas/Entry'
         id:
-          description: The same on every delivery, and a cursor to go on after.
+          description: The event's id, which is the same on every delivery. It also works as a cursor to resume after this event.
           type: string
         key:
-          description: What the order of events goes by.
+          description: The ordering key. Events with the same key are delivered in order.
           type: string
         next_sequence:
-          description: What the key's next event will have; 0 where that cannot be said.
+          description: The sequence number of the key's next event, or 0 if unknown.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         sequence:
-          description: Rises with the events of a key.
+          description: Increases with each event of the key.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         type:
-          description: Such as coffer.reservation.committed.v1.
+          description: The event type, such as coffer.reservation.committed.v1.
           type: string
       type: object
     EventFilter:
-      description: 'EventFilter says which events are wanted: those that every list which is not empty has. Names are checked one by one: budgets as everywhere, types against the schema of events.'
+      description: 'EventFilter selects the events that match every non-empty list. Each name is validated: budgets by the usual naming rules, and types against the event schema.'
       properties:
         budgets:
           items:
             type: string
           type: array
         internal:
-          description: Events of the control plane, too.
+          description: If true, control plane events are included.
           type: boolean
         types:
-          description: Types, or beginnings of types with .* at the end.
+          description: Event types, or type prefixes that end in ".*".
           items:
             type: string
           type: array
       type: object
     EventStart:
-      description: 'EventStart says where reading begins; unset: with what comes from now on.'
+      description: EventStart specifies where reading starts. If unset, only new events are read.
       properties:
         beginning:
-          description: The oldest event that is kept.
+          description: Start at the oldest retained event.
           type: boolean
         cursors:
-          description: 'After these positions: ids of events, or cursors. One a partition at most; partitions without one begin where the rest says.'
+          description: Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the other fields specify.
           items:
             type: string
           type: array
         time:
-          description: What was written then or later, as far as the nodes' clocks agree.
+          description: Start with the events written at or after this time, subject to clock skew between nodes.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -1715,7 +1715,7 @@ components:
     ExecuteRequest:
       properties:
         commands:
-          description: 'Each command is checked by itself, so that a bad one harms no other. A key may occur once: its second use is refused with DUPLICATE_IN_BATCH.'
+          description: The commands to run. Each is validated independently, so an invalid command does not affect the others. A command with the same idempotency key as an earlier one in the batch is rejected with DUPLICATE_IN_BATCH.
           items:
             $ref: '#/components/schemas/Command'
           type: array
@@ -1732,7 +1732,7 @@ components:
     ExplainOrderRequest:
       properties:
         benefit_key:
-          description: Only this benefit, if set.
+          description: If set, returns only this benefit.
           maxLength: 128
           type: string
         order_id:
@@ -1760,7 +1760,7 @@ components:
           maxLength: 128
           type: string
         lease:
-          description: Counted from now; never shortens a lease.
+          description: The new lease duration, measured from now. A lease is never shortened.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -1783,28 +1783,28 @@ components:
     ExtendRequest:
       properties:
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         benefit_key:
           maxLength: 128
           type: string
         budget:
-          description: 'Optional: saves the server a read. Refused if it is not the reservation''s budget.'
+          description: Optional. Saves the server a lookup. Must match the reservation's budget.
           maxLength: 257
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         operation_id:
-          description: 'Tells several extensions apart. Without one they all have the same key: the same ttl again is a replay and extends nothing, another is a conflict.'
+          description: 'Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a replay and extends nothing, and a different ttl is a conflict.'
           maxLength: 128
           type: string
         order_id:
           maxLength: 128
           type: string
         ttl:
-          description: The new time to live, counted from now. Never shortens a hold.
+          description: The new time to live, measured from now. A hold is never shortened.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -1821,37 +1821,37 @@ components:
     Fact:
       properties:
         code:
-          description: The reason of the ledger's refusal, where there was one.
+          description: The reason code of the ledger's rejection, if any.
           type: string
         deadline_time:
-          description: When it becomes an exception if it still waits.
+          description: When the fact becomes an exception if it is still pending.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         due_time:
-          description: When it is looked at next.
+          description: When the fact is next retried.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         effects:
-          description: What it did.
+          description: The commands that the fact resulted in.
           items:
             $ref: '#/components/schemas/FactEffect'
           type: array
         fact:
           $ref: '#/components/schemas/NewFact'
         reason:
-          description: Why it waits, why it cannot be applied, or what applied it without a command.
+          description: Why the fact is pending, why it cannot be applied, or why it was applied without a command.
           type: string
         receive_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         resolution:
-          description: The reason a person gave.
+          description: The reason passed to ResolveFact.
           type: string
         settle_time:
-          description: When it was applied, became an exception, or was resolved.
+          description: When the fact was applied, became an exception, or was resolved.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -1864,7 +1864,7 @@ components:
             - FACT_STATE_RESOLVED
           type: string
         tries:
-          description: How often it was looked at in vain.
+          description: The number of unsuccessful tries to apply the fact.
           type: integer
       type: object
     FactEffect:
@@ -1890,17 +1890,17 @@ components:
         outcome:
           allOf:
             - $ref: '#/components/schemas/Outcome'
-          description: 'Replayed: it had been done before the fact came, at its time, and the fact moved nothing.'
+          description: If replayed is set, the command had already taken effect at the outcome's time, and the fact moved no money.
       type: object
     FactLine:
       properties:
         amount_minor:
-          description: Required for a refund. For a payment it is what of the benefit was paid, and 0 is all that is held.
+          description: Required for a refund. For a payment, the part of the benefit that was paid; 0 means the entire hold.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: 0 means the fact's.
+          description: The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once applies to the attempt that was paid, unless it names a committed attempt above 1.
           type: integer
         benefit_key:
           type: string
@@ -1908,7 +1908,7 @@ components:
     FailRequest:
       properties:
         error:
-          description: What went wrong, for people; cut at 1 KiB.
+          description: A human-readable error message. It is truncated to 1 KiB.
           maxLength: 16384
           type: string
         job_id:
@@ -1918,7 +1918,7 @@ components:
           maxLength: 64
           type: string
         permanent:
-          description: 'Trying again is pointless: a dead letter at once.'
+          description: If true, the task becomes a dead letter immediately, without retries.
           type: boolean
         queue:
           maxLength: 128
@@ -1950,7 +1950,7 @@ components:
           maxLength: 128
           type: string
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -1961,22 +1961,22 @@ components:
     FindReservationsResponse:
       properties:
         archive_omitted:
-          description: The tenant has archived orders. Those are found only by their own id or that of a registered payment.
+          description: True if the tenant has archived orders. They can be found only by order id or by the id of a registered payment.
           type: boolean
         jobs:
           items:
             $ref: '#/components/schemas/Job'
           type: array
         next_page_token:
-          description: Empty after the last page.
+          description: Empty on the last page.
           type: string
         refused_order_ids:
-          description: 'Orders and jobs of commands that were refused, where nothing was ever reserved of what the command named: ExplainOrder tells why.'
+          description: The orders and jobs that match only through rejected commands and never reserved the benefit in question. Use ExplainOrder to see the reasons.
           items:
             type: string
           type: array
         reservations:
-          description: All attempts of what was found, without their receipts.
+          description: All attempts of the matching reservations, without receipts.
           items:
             $ref: '#/components/schemas/Reservation'
           type: array
@@ -2017,7 +2017,7 @@ components:
           maxLength: 12
           type: string
         idempotency_key:
-          description: 'Makes the call safe to repeat: the same key moves money once.'
+          description: 'Makes retries safe: requests with the same key move money only once.'
           maxLength: 128
           type: string
       required:
@@ -2087,7 +2087,7 @@ components:
         budget:
           $ref: '#/components/schemas/Budget'
         skew:
-          description: 'How far the fullest and the emptiest bucket in use are apart in what is available, in equal shares: 0 is level.'
+          description: The difference between the highest and lowest available balance of the active buckets, divided by their mean. 0 means perfectly balanced.
           type: number
       type: object
     GetBudgetRequest:
@@ -2126,16 +2126,16 @@ components:
         repair:
           allOf:
             - $ref: '#/components/schemas/Command'
-          description: 'The command that mends the case, and what it does in words; unset where none does. It is one like any other: Preview says what it would change, Execute sends it, and other people may have to approve it. The case closes once what it is about has gone.'
+          description: 'A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause is gone.'
         repair_text:
           type: string
         reservations:
-          description: The order that the case concerns, as ExplainOrder has it, and its payments.
+          description: The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
           items:
             $ref: '#/components/schemas/Reservation'
           type: array
         similar:
-          description: How the latest cases of its kind ended, the most frequent way first.
+          description: The resolutions of recent cases of the same kind, most frequent first.
           items:
             $ref: '#/components/schemas/CaseEnding'
           type: array
@@ -2159,7 +2159,7 @@ components:
         config:
           $ref: '#/components/schemas/Channel'
         foretold:
-          description: 'How well advice would have foretold the channel''s past, each payment from those before it: how many, and the mean squared error (Brier score) of the advice and of the plain rate. Less is better.'
+          description: The number of past payments used to backtest PaymentAdvice, each predicted from the payments before it. brier is the mean squared error (Brier score) of the advice, and plain_brier is that of the overall success rate. Lower is better.
           type: integer
         plain_brier:
           type: number
@@ -2169,29 +2169,29 @@ components:
     GetClusterResponse:
       properties:
         format:
-          description: The store's format.
+          description: The format version of the store.
           type: integer
         format_steps:
-          description: What an operator must do before the format is raised, such as the nodes to upgrade. Empty if the format is the newest, or about to be raised.
+          description: The steps an operator must take before the format can be upgraded, such as the nodes to upgrade. Empty if the format is current or about to be upgraded.
           type: string
         leader:
           type: string
         node_id:
-          description: The node that answers.
+          description: The node that served the request.
           type: string
         nodes:
-          description: Empty on a node without cluster.advertise.
+          description: Empty if the serving node has no cluster.advertise setting.
           items:
             $ref: '#/components/schemas/ClusterNode'
           type: array
         oldest_overdue_seconds:
-          description: Seconds the oldest overdue reservation has waited for its expiry.
+          description: The time in seconds for which the oldest overdue hold has been waiting to be expired.
           type: number
         quiet:
-          description: The store is a copy, and reaches out to nobody until GoLive.
+          description: True if the store is a copy in standby. It contacts no external system until GoLive is called.
           type: boolean
         term:
-          description: The term of the leader that the store knows, 0 for none, and its node.
+          description: The leader's term as recorded in the store, or 0 if there is no leader. The leader field is its node id.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -2224,12 +2224,12 @@ components:
     GetJobResponse:
       properties:
         attempts:
-          description: All attempts, the first one first.
+          description: All attempts, in ascending order.
           items:
             $ref: '#/components/schemas/Job'
           type: array
         timeline:
-          description: What happened to the job, the oldest first.
+          description: The job's history, oldest first.
           items:
             $ref: '#/components/schemas/TimelineEvent'
           type: array
@@ -2252,12 +2252,12 @@ components:
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: 'The subject: a value for each attribute that the limit counts by.'
+          description: 'The subject: a value for each attribute in the limit''s "by" list.'
         limit:
           maxLength: 128
           type: string
         time:
-          description: 'Any time in the period; unset: now.'
+          description: Any time in the requested period. Defaults to now.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -2284,12 +2284,12 @@ components:
     GetParkedResponse:
       properties:
         events:
-          description: The first 100 of each.
+          description: The first 100 events of each element of keys.
           items:
             $ref: '#/components/schemas/Event'
           type: array
         keys:
-          description: More than one where an order's attempts were made on different budgets.
+          description: Has several elements if an order's attempts used different budgets.
           items:
             $ref: '#/components/schemas/ParkedKey'
           type: array
@@ -2307,14 +2307,14 @@ components:
         advice:
           allOf:
             - $ref: '#/components/schemas/PaymentAdvice'
-          description: What became of payments like it; set while its outcome is unknown.
+          description: The success rate of similar payments. Set while the outcome is unknown.
         may_be_repeated:
-          description: The channel charges once however often the payment is sent under its id, and it is open.
+          description: True if it is safe to resend the payment with the same id, because it is still pending and the channel is idempotent.
           type: boolean
         payment:
           $ref: '#/components/schemas/Payment'
         shown:
-          description: What the customer is told now.
+          description: The status to show to the customer now.
           enum:
             - SHOWN_STATE_UNSPECIFIED
             - SHOWN_STATE_PENDING
@@ -2354,7 +2354,7 @@ components:
     GetReservationResponse:
       properties:
         attempts:
-          description: All attempts, the first one first.
+          description: All attempts, in ascending order.
           items:
             $ref: '#/components/schemas/Reservation'
           type: array
@@ -2378,7 +2378,7 @@ components:
           maxLength: 257
           type: string
         sync_region:
-          description: Names a region whose changes the server fetches before it answers, instead of waiting for its next poll. Requires the role region or operator.
+          description: If set, the server fetches this region's changes before it responds, instead of waiting for its next poll. Requires the region or operator role.
           maxLength: 32
           type: string
       required:
@@ -2389,7 +2389,7 @@ components:
         currency:
           type: string
         funded_minor:
-          description: 'What the budget was funded with, in whichever region: the funds of all shares and what is on its way.'
+          description: 'The total funding across regions: the funds of all shares plus the amounts in transit.'
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2398,7 +2398,7 @@ components:
             $ref: '#/components/schemas/MoneyInTransit'
           type: array
         region:
-          description: The region that answers.
+          description: The region that served the request.
           type: string
         shares:
           items:
@@ -2428,12 +2428,12 @@ components:
           maxLength: 257
           type: string
         period:
-          description: How far back the first moment lies.
+          description: The time between the first point and now.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         points:
-          description: How many moments, 2 to 100; 0 means 25.
+          description: The number of points, 2 to 100. Defaults to 25.
           type: integer
       required:
         - budget
@@ -2444,7 +2444,7 @@ components:
         currency:
           type: string
         points:
-          description: The oldest first.
+          description: The points, oldest first.
           items:
             $ref: '#/components/schemas/SpendingPoint'
           type: array
@@ -2461,7 +2461,7 @@ components:
         node_id:
           type: string
         oldest_overdue_seconds:
-          description: Seconds the oldest overdue reservation has waited for its expiry.
+          description: The time in seconds for which the oldest overdue hold has been waiting to be expired.
           type: number
         queued_commands:
           example: "42"
@@ -2500,7 +2500,7 @@ components:
     GoLiveResponse:
       properties:
         was_quiet:
-          description: 'False: it was live before.'
+          description: True if the store was in standby, false if it was already live.
           type: boolean
       type: object
     GotEntry:
@@ -2522,21 +2522,21 @@ components:
           maxLength: 12
           type: string
         expires_in:
-          description: 'How long it can be spent, up to ten years. Unset or 0: for ever.'
+          description: How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         idempotency_key:
-          description: 'Makes the call safe to repeat: the same key grants once.'
+          description: 'Makes retries safe: requests with the same key grant credits only once.'
           maxLength: 128
           type: string
         kinds:
-          description: 'Up to 4 kinds of jobs that it may pay for: those whose attribute "kind" is one of them. None: it pays for all.'
+          description: Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the grant pays for any job.
           items:
             type: string
           type: array
         priority:
-          description: The grant with the lowest is spent first.
+          description: Grants with lower values are spent first.
           type: integer
         wallet:
           maxLength: 257
@@ -2555,21 +2555,21 @@ components:
           $ref: '#/components/schemas/Wallet'
       type: object
     GrantShare:
-      description: GrantShare is what an entry did to one grant of a wallet.
+      description: GrantShare is the effect of an entry on one grant of a wallet.
       properties:
         amount_minor:
-          description: 'Below zero: the grant paid it. Above: it came back.'
+          description: Negative if the grant paid the amount, positive if it was refunded.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         grant:
-          description: The idempotency key that the grant came with.
+          description: The idempotency key of the request that created the grant.
           type: string
       type: object
     HoldRequest:
       properties:
         amount_minor:
-          description: The estimate.
+          description: The estimated cost.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2578,9 +2578,9 @@ components:
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: As in Charge.
+          description: See ChargeRequest.attributes.
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         currency:
@@ -2590,7 +2590,7 @@ components:
           maxLength: 128
           type: string
         ttl:
-          description: How long the hold lasts, up to the wallet's maximum lifetime.
+          description: How long the hold lasts, up to the wallet's max_lifetime.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -2617,17 +2617,17 @@ components:
           type: string
       type: object
     Job:
-      description: Job is one attempt at a job.
+      description: Job is the billing state of one attempt of a job.
       properties:
         amount_minor:
-          description: What Charge or Hold asked for.
+          description: The amount requested by Charge or Hold.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
           type: integer
         charged_minor:
-          description: What was charged or settled, and what of it was refunded.
+          description: The total charged or settled, including the part that was later refunded.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2648,7 +2648,7 @@ components:
         job_id:
           type: string
         overdue:
-          description: 'A hold that is past its expire_time: its credits return within moments. A settlement that comes before that still counts.'
+          description: True if the hold is past its expire_time and is about to be expired. A settlement that arrives before then is still accepted.
           type: boolean
         receipts:
           items:
@@ -2676,10 +2676,10 @@ components:
           type: string
       type: object
     JobPolicy:
-      description: JobPolicy says how often and how fast a job is tried again. A policy out of its bounds refuses its job alone.
+      description: JobPolicy is the retry policy of a task. An invalid policy causes only that task to be rejected.
       properties:
         backoff_base:
-          description: 'The wait after attempt n, counted from 0, is between half of min(base·2^n, max) and all of it. Both from 1ms to 24h; unset or 0: 1s and 5m.'
+          description: The delay after attempt n, counted from 0, is between 50% and 100% of min(backoff_base * 2^n, backoff_max). Both values range from 1ms to 24h. If unset or 0, they default to 1s and 5m.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -2688,31 +2688,31 @@ components:
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         keep:
-          description: 'How long a finished job is remembered, and with it the answer to the same job again: 1m to 90 days. Unset or 0: 7 days.'
+          description: How long a finished task is retained and duplicates of it are detected, from 1 minute to 90 days. If unset or 0, defaults to 7 days.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         max_attempts:
-          description: Attempts that may end without success, up to 1000; 0 means 10.
+          description: The maximum number of failed attempts, up to 1000. Defaults to 10.
           type: integer
       type: object
     KafkaSink:
-      description: KafkaSink produces records with the event's key as theirs.
+      description: KafkaSink produces one record per event, keyed by the event's key.
       properties:
         brokers:
-          description: host:port, some of the cluster's.
+          description: Bootstrap brokers, as host:port.
           items:
             type: string
           type: array
         mechanism:
-          description: 'PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; empty: none.'
+          description: 'The SASL mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Empty disables SASL.'
           maxLength: 32
           type: string
         password:
           maxLength: 4096
           type: string
         plaintext:
-          description: Without TLS.
+          description: If true, the sink connects without TLS.
           type: boolean
         timeout:
           example: 900s
@@ -2730,18 +2730,18 @@ components:
     LeaseRequest:
       properties:
         lease:
-          description: 'How long the leases hold. Unset: 30s.'
+          description: The lease duration. Defaults to 30s.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         max_jobs:
-          description: 0 means 1.
+          description: The maximum number of tasks to lease. Defaults to 1.
           type: integer
         queue:
           maxLength: 128
           type: string
         worker:
-          description: Who works, for people.
+          description: A name that identifies the worker to operators.
           maxLength: 128
           type: string
       required:
@@ -2758,7 +2758,7 @@ components:
     Limit:
       properties:
         by:
-          description: 'The attributes whose values make a subject; none: it is everybody''s together.'
+          description: The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty, the limit is global.
           items:
             type: string
           type: array
@@ -2767,7 +2767,7 @@ components:
           format: date-time
           type: string
         currency:
-          description: 'The currency of the money that it counts; empty: it counts uses.'
+          description: The currency of a limit on amounts. If empty, the limit counts uses.
           type: string
         end_time:
           example: "2026-05-31T12:00:00Z"
@@ -2780,12 +2780,12 @@ components:
         limit:
           type: string
         max:
-          description: 'What each subject may take in a period: uses, or minor units.'
+          description: The maximum per subject and period, in uses or minor units.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         paused:
-          description: It counts nothing now.
+          description: If true, the limit does not count usage.
           type: boolean
         per:
           enum:
@@ -2797,21 +2797,21 @@ components:
             - LIMIT_PERIOD_YEAR
           type: string
         start_time:
-          description: 'It counts from then on, and until then; unset: always.'
+          description: The limit applies from start_time until end_time. An unset time means no bound.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         time_zone:
-          description: 'The time zone in which periods begin, such as America/Sao_Paulo; empty: UTC.'
+          description: The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
           type: string
         version:
-          description: Counts its changes.
+          description: Increases with every change.
           example: "42"
           pattern: ^[0-9]+$
           type: string
       type: object
     LimitChange:
-      description: LimitChange is what is left of a limit before and after a command, in the period that the order or job belongs to.
+      description: LimitChange is a limit's remaining allowance before and after a command, in the period to which the order or job belongs.
       properties:
         after:
           $ref: '#/components/schemas/LimitUsage'
@@ -2819,24 +2819,24 @@ components:
           $ref: '#/components/schemas/LimitUsage'
       type: object
     LimitException:
-      description: LimitException is a subject with a maximum of its own.
+      description: LimitException overrides the maximum for one subject.
       properties:
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: The subject's value of each attribute that the limit counts by.
+          description: 'The subject: a value for each attribute in the limit''s "by" list.'
         max:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
       type: object
     LimitShare:
-      description: LimitShare is a region's part of everybody's limit, which is divided like money.
+      description: LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way as funds.
       properties:
         given:
           allOf:
             - $ref: '#/components/schemas/GivenEntry'
-          description: What it has given to each other region since the beginning, and got from it.
+          description: The cumulative allowance given to and received from other regions, by region.
         got:
           $ref: '#/components/schemas/GotEntry'
         left:
@@ -2846,22 +2846,22 @@ components:
         limit:
           type: string
         max:
-          description: 'The maximum here, and what is left of it now: uses, or minor units.'
+          description: The region's maximum and its remaining allowance, in uses or minor units.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
       type: object
     LimitUsage:
-      description: LimitUsage is what a subject has left of a limit.
+      description: LimitUsage is a subject's remaining allowance under a limit.
       properties:
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: 'Whose it is; none: everybody''s.'
+          description: The attributes that identify the subject. Empty for a global limit.
         currency:
           type: string
         left:
-          description: 'What is left of the maximum: uses, or minor units of the currency. Below zero where the maximum was lowered since.'
+          description: The remaining allowance, in uses or minor units. It is negative if the maximum was lowered below the usage.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2872,7 +2872,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         renew_time:
-          description: 'When it starts anew; unset: never.'
+          description: When the limit resets. Unset if it never does.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -2880,13 +2880,13 @@ components:
     ListApprovalsRequest:
       properties:
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
           type: string
         state:
-          description: 'Only requests in this state; unset: all, by id. Approved ones are listed with the open ones.'
+          description: Returns only requests in this state. OPEN includes APPROVED requests. If unset, all requests are returned, ordered by id.
           enum:
             - APPROVAL_STATE_UNSPECIFIED
             - APPROVAL_STATE_OPEN
@@ -2903,7 +2903,7 @@ components:
             $ref: '#/components/schemas/Approval'
           type: array
         next_page_token:
-          description: Empty after the last page.
+          description: Empty on the last page.
           type: string
       type: object
     ListBudgetChangesRequest:
@@ -2912,7 +2912,7 @@ components:
           maxLength: 257
           type: string
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -2927,13 +2927,13 @@ components:
             $ref: '#/components/schemas/BudgetChange'
           type: array
         next_page_token:
-          description: Empty after the last page.
+          description: Empty on the last page.
           type: string
       type: object
     ListBudgetsRequest:
       properties:
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -2954,20 +2954,20 @@ components:
           maxLength: 257
           type: string
         kind:
-          description: Only this kind, such as HELD_TWICE.
+          description: Returns only cases of this kind, such as HELD_TWICE.
           maxLength: 64
           type: string
         open_before:
-          description: Only those that were opened before this time.
+          description: Returns only cases opened before this time.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         order_id:
-          description: Those of an order are in the order of time.
+          description: Returns only this order's cases, in chronological order.
           maxLength: 128
           type: string
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -2980,7 +2980,7 @@ components:
             - CASE_SEVERITY_CRITICAL
           type: string
         state:
-          description: 'Unset: those in any state.'
+          description: Returns only cases in this state. If unset, all cases are returned.
           enum:
             - CASE_STATE_UNSPECIFIED
             - CASE_STATE_OPEN
@@ -2999,7 +2999,7 @@ components:
     ListChannelsRequest:
       properties:
         page_size:
-          description: 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -3040,13 +3040,13 @@ components:
     ListEntriesRequest:
       properties:
         bucket:
-          description: Only this bucket, if set. One that the budget never had is refused.
+          description: If set, returns only this bucket's entries. The request is rejected if the budget never had this bucket.
           type: integer
         budget:
           maxLength: 257
           type: string
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -3066,13 +3066,13 @@ components:
     ListFactsRequest:
       properties:
         page_size:
-          description: 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
           type: string
         state:
-          description: 'Only facts in this state; unset: all.'
+          description: Returns only facts in this state. If unset, all facts are returned.
           enum:
             - FACT_STATE_UNSPECIFIED
             - FACT_STATE_PENDING
@@ -3094,7 +3094,7 @@ components:
     ListJobsRequest:
       properties:
         page_size:
-          description: 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -3103,7 +3103,7 @@ components:
           maxLength: 128
           type: string
         state:
-          description: 'Only jobs in this state; unset: all.'
+          description: Returns only tasks in this state. If unset, all tasks are returned.
           enum:
             - QUEUE_JOB_STATE_UNSPECIFIED
             - QUEUE_JOB_STATE_READY
@@ -3118,7 +3118,7 @@ components:
     ListJobsResponse:
       properties:
         jobs:
-          description: May be fewer than asked for while there are more.
+          description: A page may be shorter than page_size even if more pages follow.
           items:
             $ref: '#/components/schemas/QueueJob'
           type: array
@@ -3129,7 +3129,7 @@ components:
     ListLimitsRequest:
       properties:
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -3142,7 +3142,7 @@ components:
             $ref: '#/components/schemas/Limit'
           type: array
         next_page_token:
-          description: Empty after the last page.
+          description: Empty on the last page.
           type: string
       type: object
     ListParkedRequest:
@@ -3170,17 +3170,17 @@ components:
     ListPaymentsRequest:
       properties:
         order_id:
-          description: Only this order's.
+          description: Returns only this order's payments.
           maxLength: 128
           type: string
         page_size:
-          description: 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
           type: string
         state:
-          description: Only those in this state.
+          description: Returns only payments in this state.
           enum:
             - PAYMENT_STATE_UNSPECIFIED
             - PAYMENT_STATE_CREATED
@@ -3236,32 +3236,32 @@ components:
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: 'Only those that were reserved with these, such as customer: c-17.'
+          description: 'Returns only reservations with these attributes, such as customer: c-17.'
         budget:
-          description: A budget or a wallet. It may be left out where there are attributes.
+          description: The budget or wallet. Optional if attributes is set.
           maxLength: 257
           type: string
         newer_than:
-          description: Only those that were reserved no longer ago than this.
+          description: Returns only reservations no older than this.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         newest_first:
-          description: The newest first, in place of the oldest.
+          description: If true, results are sorted newest first instead of oldest first.
           type: boolean
         older_than:
-          description: Only those that were reserved longer ago than this.
+          description: Returns only reservations older than this.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
           type: string
         state:
-          description: 'Only those in this state, in which money is or was held: RESERVED, COMMITTED, PARTLY_REVERSED, REVERSED, RELEASED or EXPIRED. Unspecified: all of these.'
+          description: Returns only reservations in this state, which must be RESERVED, COMMITTED, PARTLY_REVERSED, REVERSED, RELEASED or EXPIRED. Defaults to all of these.
           enum:
             - RESERVATION_STATE_UNSPECIFIED
             - RESERVATION_STATE_RESERVED
@@ -3275,21 +3275,21 @@ components:
     ListReservationsResponse:
       properties:
         archive_omitted:
-          description: Older orders are in the archive, and are not listed.
+          description: True if older orders have been archived and are not listed.
           type: boolean
         incomplete:
-          description: The lists are being made, after an upgrade, and lack older orders.
+          description: True while the index is being built after an upgrade. Older orders are missing until it is complete.
           type: boolean
         jobs:
-          description: Those of a wallet.
+          description: The results for a wallet.
           items:
             $ref: '#/components/schemas/Job'
           type: array
         next_page_token:
-          description: Empty after the last page.
+          description: Empty on the last page.
           type: string
         reservations:
-          description: Those of a budget, as they are now, without their receipts. There may be fewer than were asked for although a page follows.
+          description: The results for a budget, in their current state and without receipts. A page may be shorter than page_size even if more pages follow.
           items:
             $ref: '#/components/schemas/Reservation'
           type: array
@@ -3297,13 +3297,13 @@ components:
     ListSagasRequest:
       properties:
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
           type: string
         state:
-          description: 'Only sagas in this state, the oldest first; unset: all, by id.'
+          description: Returns only sagas in this state, oldest first. If unset, all sagas are returned, ordered by id.
           enum:
             - SAGA_STATE_UNSPECIFIED
             - SAGA_STATE_RUNNING
@@ -3317,7 +3317,7 @@ components:
     ListSagasResponse:
       properties:
         next_page_token:
-          description: Empty after the last page.
+          description: Empty on the last page.
           type: string
         sagas:
           items:
@@ -3329,7 +3329,7 @@ components:
     ListSinksResponse:
       properties:
         sinks:
-          description: At most 16.
+          description: All sinks of the tenant, at most 16.
           items:
             $ref: '#/components/schemas/Sink'
           type: array
@@ -3362,7 +3362,7 @@ components:
           maxLength: 128
           type: string
         page_size:
-          description: 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -3383,7 +3383,7 @@ components:
     ListWalletsRequest:
       properties:
         page_size:
-          description: 1 to 1000; 0 means 100. A page may have fewer, and a token.
+          description: Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more pages follow.
           type: integer
         page_token:
           maxLength: 2048
@@ -3410,7 +3410,7 @@ components:
           type: string
       type: object
     NatsSink:
-      description: NatsSink publishes to JetStream; a stream must cover the subjects.
+      description: NatsSink publishes events to NATS JetStream. The subjects must belong to a stream.
       properties:
         nkey_seed:
           maxLength: 4096
@@ -3419,12 +3419,12 @@ components:
           maxLength: 4096
           type: string
         servers:
-          description: nats://host:port or tls://host:port.
+          description: Server URLs, as nats://host:port or tls://host:port.
           items:
             type: string
           type: array
         subject:
-          description: '{tenant} and {type} are replaced; empty: "coffer.{tenant}.{type}".'
+          description: The subject template, in which {tenant} and {type} are substituted. Defaults to "coffer.{tenant}.{type}".
           maxLength: 255
           type: string
         timeout:
@@ -3437,20 +3437,29 @@ components:
           maxLength: 4096
           type: string
         user:
-          description: User and password, or a token, or a user's NKey seed; or none.
+          description: 'Optional credentials: user and password, token, or a user''s nkey_seed.'
           maxLength: 255
           type: string
       type: object
     NewFact:
       properties:
         attempt:
-          description: The attempt of the benefits, or of the job; 0 means 1.
+          description: |-
+            For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
+
+            Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher value selects that attempt of each benefit that has it. For all other benefits, the server selects the attempt as follows.
+
+            The success of a payment registered with StartPayment applies to the holds recorded when the payment started, and to later holds.
+
+            Any other success applies to the attempt that holds money. A benefit that the caller released follows late_commit only if the order holds nothing else and nothing was reserved for it afterwards.
+
+            A refund applies to the attempt that was paid.
           type: integer
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           type: string
         currency:
-          description: If set, checked against the reservations'.
+          description: If set, must match the currency of the reservations.
           type: string
         event_id:
           type: string
@@ -3467,40 +3476,40 @@ components:
             - FACT_KIND_ORDER_COMPLETED
           type: string
         lines:
-          description: 'The benefits it is about, up to 128. None: all that the order has reserved, up to as many. A job has none.'
+          description: The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to 128. Must be empty for a job.
           items:
             $ref: '#/components/schemas/FactLine'
           type: array
         order_id:
-          description: The order, or the job.
+          description: The order id or job id.
           type: string
         reference_id:
-          description: The payment's or the refund's id.
+          description: The payment id or refund id.
           type: string
         source:
-          description: 'Who says it, and its id there: together the fact''s key.'
+          description: The reporting system. Together, source and event_id identify the fact.
           type: string
       type: object
     NewJob:
       properties:
         charge_attempt:
-          description: Its attempt; 0 means 1.
+          description: The attempt number of that charge. Defaults to 1.
           type: integer
         charge_job_id:
-          description: 'The job of a wallet that paid for this work, by Charge or Hold. Once this one is completed, that one is reclaimed: its cost stays. Once this one is a dead letter, that one is refunded, and its hold released.'
+          description: The job_id of the CreditService Charge or Hold that pays for this task. When the task completes, the charge is reclaimed and becomes final. When the task becomes a dead letter, the charge is refunded or the hold is released.
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the queue.
+          description: An id for tracing. It does not affect the result.
           type: string
         delay:
-          description: Not due before this has passed.
+          description: How long after being enqueued the task becomes due.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         job_id:
           type: string
         payload:
-          description: Up to 64 KiB.
+          description: The task's data, up to 64 KiB.
           format: byte
           type: string
         policy:
@@ -3517,10 +3526,10 @@ components:
           type: string
       type: object
     OrderLine:
-      description: OrderLine is what an order file says of an order.
+      description: OrderLine is an order as recorded in an order file.
       properties:
         benefits:
-          description: The benefits that the order has. One without a key is the sum of all.
+          description: The order's benefits. An element without a benefit_key is the total of all benefits.
           items:
             $ref: '#/components/schemas/OrderBenefit'
           type: array
@@ -3531,7 +3540,7 @@ components:
           maxLength: 128
           type: string
         paid_minor:
-          description: 'What the customer paid, and what of it went back. Unset: the file does not say.'
+          description: The amounts that the customer paid and was refunded. Unset if the file does not include them.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -3549,10 +3558,10 @@ components:
         - order_id
       type: object
     Outcome:
-      description: 'Outcome is the answer to an accepted command on an order''s benefit: the reservation as that command left it.'
+      description: Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately after that command.
       properties:
         amount_minor:
-          description: What this command moved.
+          description: The amount that this command moved.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -3561,7 +3570,7 @@ components:
         benefit_key:
           type: string
         bucket:
-          description: 'The ledger entry it wrote: bucket and sequence number; 0 when none.'
+          description: bucket and entry_seq identify the ledger entry that the command wrote. entry_seq is 0 if it wrote none.
           type: integer
         budget:
           type: string
@@ -3582,19 +3591,19 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         late:
-          description: A Commit that came after the expiry and was taken all the same.
+          description: True if a commit was accepted after the hold had expired.
           type: boolean
         order_id:
           type: string
         replayed:
-          description: The command had taken effect before; this is its first answer and nothing was written.
+          description: True if the command had already taken effect. This is its original result, and nothing was written.
           type: boolean
         reversed_minor:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         skipped:
-          description: 'Reserve under the SKIP_BENEFIT policy while the store is unavailable: nothing was reserved, go on without the benefit.'
+          description: True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved; continue without the benefit.
           type: boolean
         state:
           enum:
@@ -3617,7 +3626,7 @@ components:
           type: string
       type: object
     OverCommit:
-      description: OverCommit bounds a Commit above the reserved amount, by the larger of the two. Both zero refuses it.
+      description: OverCommit limits how far a commit may exceed the reserved amount. The larger of the two allowances applies. If both are zero, any excess is rejected.
       properties:
         amount_minor:
           example: "1250"
@@ -3627,7 +3636,7 @@ components:
           type: integer
       type: object
     ParkedKey:
-      description: ParkedKey is a key whose events are put aside, while others are delivered.
+      description: ParkedKey is a key whose events are set aside after a delivery failure, so that other keys are not blocked.
       properties:
         events:
           example: "42"
@@ -3638,10 +3647,10 @@ components:
         partition:
           type: integer
         reason:
-          description: Why the first event was not taken, and after how many tries.
+          description: Why delivery of the first event failed. The tries field counts the attempts.
           type: string
         retrying:
-          description: It is tried again by itself; if not, it waits for a person.
+          description: True if delivery is retried automatically. Otherwise an operator must retry or skip the event.
           type: boolean
         since_time:
           example: "2026-05-31T12:00:00Z"
@@ -3677,14 +3686,14 @@ components:
         channel:
           type: string
         channel_reference:
-          description: The channel's own reference.
+          description: The channel's reference for the payment.
           type: string
         correlation_id:
           type: string
         currency:
           type: string
         due_time:
-          description: 'When it is looked at next, while it or a refund is open: its channel is asked then.'
+          description: When the channel is next queried, while the payment or a refund is pending.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -3701,12 +3710,12 @@ components:
             $ref: '#/components/schemas/PaymentRefund'
           type: array
         reports:
-          description: What was said of it, the oldest first.
+          description: The reports received, oldest first.
           items:
             $ref: '#/components/schemas/PaymentReport'
           type: array
         rest_minor:
-          description: What of it is neither refunded nor on its way back.
+          description: The amount that is neither refunded nor being refunded.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -3736,18 +3745,18 @@ components:
           type: string
       type: object
     PaymentAdvice:
-      description: PaymentAdvice is how often payments like an unknown one succeeded in the end. It decides nothing.
+      description: PaymentAdvice estimates how likely an unknown payment is to have succeeded, based on similar payments. It is informational and affects no decisions.
       properties:
         count:
-          description: How many payments it rests on. With fewer than 20 it says little.
+          description: The sample size. Estimates from fewer than 20 payments are unreliable.
           type: integer
         high:
           type: number
         like:
-          description: What they have in common with this one.
+          description: The properties that the sampled payments share with this payment.
           type: string
         low:
-          description: The rate is between them with 95 % confidence.
+          description: low and high bound the 95% confidence interval of the rate.
           type: number
         rate:
           type: number
@@ -3761,7 +3770,7 @@ components:
         channel_reference:
           type: string
         chargeback:
-          description: The channel took it back by itself.
+          description: True if the channel initiated the refund as a chargeback.
           type: boolean
         lines:
           items:
@@ -3811,7 +3820,7 @@ components:
         message:
           type: string
         refund_id:
-          description: 'Empty: it is about the payment.'
+          description: The refund that the report is about. Empty for the payment itself.
           type: string
         result:
           enum:
@@ -3844,7 +3853,7 @@ components:
             - PAYMENT_STANDING_DEFERRED
           type: string
         time:
-          description: When it came first and last, and how often.
+          description: When the report was first received. It was received count times, most recently at last_time.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -3862,7 +3871,7 @@ components:
         ok:
           type: boolean
         problem:
-          description: What went wrong.
+          description: The error, if ok is false.
           type: string
       type: object
     PlanArchiveRequest:
@@ -3870,15 +3879,15 @@ components:
     PlanArchiveResponse:
       properties:
         enabled:
-          description: 'False: archive.files is not set, so nothing leaves.'
+          description: False if archive.files is not set, in which case nothing is archived.
           type: boolean
         oldest_repeat:
-          description: The age of the oldest command that was sent again since this node started. A command that is repeated after its order has left is refused.
+          description: The age of the oldest command that was retried since this node started. A retry is rejected once its order has been archived.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         plans:
-          description: The next file of each budget that has something to leave.
+          description: The next archive file of each budget that has entries to archive.
           items:
             $ref: '#/components/schemas/ArchivePlan'
           type: array
@@ -3886,7 +3895,7 @@ components:
     PreviewRequest:
       properties:
         approval_id:
-          description: What a request for approval asks for.
+          description: Previews the command of this approval request.
           maxLength: 64
           type: string
         close:
@@ -3894,7 +3903,7 @@ components:
         command:
           allOf:
             - $ref: '#/components/schemas/Command'
-          description: On an order or a job.
+          description: A command on an order or job.
         defund:
           $ref: '#/components/schemas/DefundBudgetRequest'
         freeze:
@@ -3902,7 +3911,7 @@ components:
         fund:
           allOf:
             - $ref: '#/components/schemas/FundBudgetRequest'
-          description: On a budget.
+          description: The fields from fund to update are commands on a budget.
         reshard:
           $ref: '#/components/schemas/ReshardBudgetRequest'
         unfreeze:
@@ -3917,31 +3926,31 @@ components:
         before:
           allOf:
             - $ref: '#/components/schemas/Budget'
-          description: The budget or wallet that the command works on, as it is and as the command would leave it; unset where there is none.
+          description: The affected budget or wallet before and after the command. Unset if there is none.
         events:
-          description: The events of the entries that the command would write, without internal ones. They have no ids yet.
+          description: The events that the command would produce, excluding internal events. They have no ids.
           items:
             $ref: '#/components/schemas/Event'
           type: array
         limits:
-          description: The limits that the command would take from or give back to.
+          description: The limits whose usage the command would change.
           items:
             $ref: '#/components/schemas/LimitChange'
           type: array
         result:
           allOf:
             - $ref: '#/components/schemas/CommandResult'
-          description: The answer that the command would get; unset for a command on a budget that would be accepted.
+          description: The result that the command would have. Unset for a budget command that would succeed.
       type: object
     QueueJob:
       properties:
         attempt:
-          description: Attempts that ended without success since it was enqueued or replayed.
+          description: The number of failed attempts since the task was enqueued or replayed.
           type: integer
         charge_attempt:
           type: integer
         charge_job_id:
-          description: The job of a wallet that paid for this work.
+          description: The job_id of the CreditService Charge or Hold that pays for this task.
           type: string
         correlation_id:
           type: string
@@ -3956,15 +3965,15 @@ components:
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         discard_reason:
-          description: Why it was discarded.
+          description: Why the task was discarded.
           type: string
         due_time:
-          description: When it is due (READY), when the lease runs out (LEASED), when it is forgotten (DONE, DISCARDED).
+          description: When the task is due (READY), when its lease expires (LEASED), or when it is deleted (DONE, DISCARDED).
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         end_time:
-          description: When it became DONE, DEAD or DISCARDED.
+          description: When the task became DONE, DEAD or DISCARDED.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -3973,10 +3982,10 @@ components:
         last_error:
           type: string
         lease_token:
-          description: Proves that the holder has the job; only in the answers of Lease and Work.
+          description: The token that proves ownership of the lease. Returned only by Lease and Work.
           type: string
         leases:
-          description: Counts over the job's life.
+          description: leases, deaths and replays count how often the task has been leased, dead-lettered and replayed over its lifetime.
           type: integer
         payload:
           format: byte
@@ -4000,7 +4009,7 @@ components:
           type: string
       type: object
     QueueStats:
-      description: QueueStats are the figures of one queue.
+      description: QueueStats contains the number of tasks in a queue, by state.
       properties:
         dead:
           example: "1250"
@@ -4011,7 +4020,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         done:
-          description: Finished and not yet forgotten.
+          description: The number of completed tasks that are still retained.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4020,7 +4029,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         oldest_due_time:
-          description: The earliest time a ready job is due.
+          description: The earliest due time of any ready task.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -4032,20 +4041,20 @@ components:
           type: string
       type: object
     Quote:
-      description: Quote divides a benefit over the lines of its order and over who funds it.
+      description: Quote allocates a benefit to the lines of an order and to its funders.
       properties:
         funders:
-          description: 'They share each line by their weights; none: the budget alone pays.'
+          description: The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the only funder.
           items:
             $ref: '#/components/schemas/QuoteFunder'
           type: array
         lines:
-          description: Their amounts add up to what is reserved, or in a Commit to what is committed.
+          description: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
           items:
             $ref: '#/components/schemas/QuoteLine'
           type: array
         quote_id:
-          description: The quote's name at the pricing engine.
+          description: The quote's id in the pricing engine.
           maxLength: 128
           type: string
         rounding:
@@ -4065,7 +4074,7 @@ components:
           maxLength: 128
           type: string
         weight:
-          description: 1 to 1000000000.
+          description: The funder's relative share, 1 to 1000000000.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4076,7 +4085,7 @@ components:
     QuoteLine:
       properties:
         amount_minor:
-          description: The benefit on all units of the line.
+          description: The total benefit for all units of the line.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4084,7 +4093,7 @@ components:
           maxLength: 128
           type: string
         quantity:
-          description: Units, 1 to 1000000000.
+          description: The number of units, 1 to 1000000000.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4096,12 +4105,12 @@ components:
       description: Receipt is the stored outcome of one command.
       properties:
         grants:
-          description: What the grants of the job's wallet paid, or got back. The rest is the wallet's own money.
+          description: For a job, the amounts that individual grants paid or were refunded. Any remainder applies to the wallet's general balance.
           items:
             $ref: '#/components/schemas/GrantShare'
           type: array
         id:
-          description: Payment, refund or operation id.
+          description: The command's payment, refund or operation id.
           type: string
         operation:
           enum:
@@ -4124,14 +4133,14 @@ components:
         outcome:
           $ref: '#/components/schemas/Outcome'
         rejection:
-          description: The reason of a recorded refusal; empty when accepted.
+          description: The reason code if the command was rejected. Empty if it was accepted.
           type: string
         request_hash:
-          description: SHA-256 over the canonical request.
+          description: The SHA-256 hash of the canonical request.
           format: byte
           type: string
         void:
-          description: The command was settled by Resolve as never happening.
+          description: True if Resolve voided the command.
           type: boolean
       type: object
     ReceiveShareRequest:
@@ -4180,26 +4189,26 @@ components:
     ReclaimRequest:
       properties:
         amount_minor:
-          description: What was paid, at most what was released or has expired and was not reclaimed yet; 0 means all of that.
+          description: The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0 reclaims all of it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         benefit_key:
           maxLength: 128
           type: string
         budget:
-          description: 'Optional: saves the server a read. Refused if it is not the reservation''s budget.'
+          description: Optional. Saves the server a lookup. Must match the reservation's budget.
           maxLength: 257
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         operation_id:
-          description: 'Tells several reclaims apart, such as those of an order that is paid in parts: the payment''s id. Without one they all have the same key.'
+          description: Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id. Reclaims without an id share one idempotency key.
           maxLength: 128
           type: string
         order_id:
@@ -4217,17 +4226,17 @@ components:
     ReconcileRequest:
       properties:
         cutoff_time:
-          description: 'The moment at which both sides are compared, such as when the order file was written. Unset: now. The answer names it; further calls repeat it.'
+          description: The time at which both sides are compared, such as when the order file was exported. Defaults to now. Pass the cutoff_time of the first response in the requests for later pages.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         grace:
-          description: 'How long nothing of an order may have changed before the cutoff for a difference to count. Unset: 15 minutes.'
+          description: How long an order must have been unchanged before the cutoff for a discrepancy to count. Defaults to 15 minutes.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         orders:
-          description: 'What an order file says: only these orders are compared then. None: all orders of the tenant, page by page.'
+          description: Orders from an order file. If set, only these orders are compared. If empty, all orders of the tenant are compared, page by page.
           items:
             $ref: '#/components/schemas/OrderLine'
           type: array
@@ -4250,10 +4259,10 @@ components:
         next_page_token:
           type: string
         orders:
-          description: 'Orders that were compared, and those among them of which something had changed within the grace time: they are judged once they rest.'
+          description: The number of orders compared. The moving field counts those that changed within the grace period; reconcile them again later.
           type: integer
         unreadable:
-          description: Orders with rows that cannot be read.
+          description: The orders that have unreadable rows.
           items:
             type: string
           type: array
@@ -4264,7 +4273,7 @@ components:
           maxLength: 257
           type: string
         from_region:
-          description: The region that is lost.
+          description: The lost region.
           maxLength: 32
           type: string
       required:
@@ -4296,15 +4305,15 @@ components:
     RefundPaymentRequest:
       properties:
         amount_minor:
-          description: 0 is all that is paid and not yet refunded.
+          description: The amount to refund. 0 refunds the entire remaining amount.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         chargeback:
-          description: The channel has taken it back already.
+          description: True for a chargeback, where the channel has already taken the money back.
           type: boolean
         lines:
-          description: 'The benefits that go back with it, each with its amount. None: it moves none.'
+          description: The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
           items:
             $ref: '#/components/schemas/FactLine'
           type: array
@@ -4321,12 +4330,12 @@ components:
     RefundPaymentResponse:
       properties:
         deferred:
-          description: The payment has not succeeded yet. The refund is stored and applied then; until then there is a case.
+          description: True if the payment has not succeeded yet. The refund is stored and applied when it does. A case stays open until then.
           type: boolean
         payment:
           allOf:
             - $ref: '#/components/schemas/Payment'
-          description: Only its id is set while the payment is not registered.
+          description: If the payment is not registered yet, only payment_id is set.
         replayed:
           type: boolean
       type: object
@@ -4335,14 +4344,14 @@ components:
         attempt:
           type: integer
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         job_id:
           maxLength: 128
           type: string
         wallet:
-          description: 'Optional: saves the server a read. Refused if it is not the job''s wallet.'
+          description: Optional. Saves the server a lookup. Must match the job's wallet.
           maxLength: 257
           type: string
       required:
@@ -4354,23 +4363,23 @@ components:
           $ref: '#/components/schemas/Outcome'
       type: object
     Region:
-      description: Region is another region, which has a cluster of its own.
+      description: Region is a remote region, which runs its own cluster.
       properties:
         address:
-          description: The base URL of its nodes, for this region and for orders that belong there.
+          description: The base URL of the region's nodes. It is used for calls between regions and returned to clients whose orders belong to that region.
           maxLength: 256
           type: string
         drained:
-          description: It gets no more money.
+          description: True if no more funds are sent to the region.
           type: boolean
         error:
-          description: Why none answers now; empty where one does.
+          description: Why the region is currently unreachable. Empty if it is reachable.
           type: string
         region:
           maxLength: 32
           type: string
         seen_time:
-          description: 'When one of its nodes answered last; unset: none ever did.'
+          description: When one of the region's nodes last responded. Unset if none ever has.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -4379,7 +4388,7 @@ components:
         - address
       type: object
     RegionConfirmations:
-      description: RegionConfirmations tells which other regions have applied a change to a shared budget or to one of its limits.
+      description: RegionConfirmations lists which other regions have applied a change to a shared budget or to one of its limits.
       properties:
         confirmed:
           items:
@@ -4394,24 +4403,24 @@ components:
     ReinstateRequest:
       properties:
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         benefit_key:
           maxLength: 128
           type: string
         budget:
-          description: 'Optional: saves the server a read. Refused if it is not the reservation''s budget.'
+          description: Optional. Saves the server a lookup. Must match the reservation's budget.
           maxLength: 257
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         order_id:
           maxLength: 128
           type: string
         refund_id:
-          description: The refund that was cancelled.
+          description: The id of the refund to undo.
           maxLength: 128
           type: string
       required:
@@ -4450,7 +4459,7 @@ components:
         attempt:
           type: integer
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         job_id:
@@ -4460,7 +4469,7 @@ components:
           maxLength: 128
           type: string
         wallet:
-          description: 'Optional: saves the server a read. Refused if it is not the job''s wallet.'
+          description: Optional. Saves the server a lookup. Must match the job's wallet.
           maxLength: 257
           type: string
       required:
@@ -4474,17 +4483,17 @@ components:
     ReleaseRequest:
       properties:
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         benefit_key:
           maxLength: 128
           type: string
         budget:
-          description: 'Optional: saves the server a read. Refused if it is not the reservation''s budget.'
+          description: Optional. Saves the server a lookup. Must match the reservation's budget.
           maxLength: 257
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         operation_id:
@@ -4527,7 +4536,7 @@ components:
           maxLength: 257
           type: string
         cutoff_time:
-          description: 'Entries up to and including this time. The answer is final: asked again, it is the same. For a time whose second is not over, the call waits up to two seconds. Unset: a snapshot of now.'
+          description: 'Includes entries up to and including this time. A result with a cutoff is final: repeating the request returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the call uses a snapshot of the current state.'
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -4551,7 +4560,7 @@ components:
         ok:
           type: boolean
         snapshot:
-          description: 'No cutoff was sent: this is what the ledger held when it was read, and more may follow with the same time.'
+          description: True if the request had no cutoff. The result shows the ledger as it was when read, and more entries with the same timestamp may follow.
           type: boolean
         total:
           $ref: '#/components/schemas/Balances'
@@ -4559,7 +4568,7 @@ components:
     ReportPaymentRequest:
       properties:
         amount_minor:
-          description: What was paid, where it is said. Another amount than the payment's is a case, and is not booked.
+          description: The amount paid, if reported. An amount that differs from the payment's is not applied and opens a case.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4567,18 +4576,18 @@ components:
           maxLength: 128
           type: string
         code:
-          description: The channel's reason, such as TIMEOUT. Advice on unknown payments rests on it.
+          description: The channel's reason code, such as TIMEOUT. It is an input to PaymentAdvice.
           maxLength: 128
           type: string
         message:
-          description: What it said in words; up to 256 bytes are kept.
+          description: The channel's message. Only the first 256 bytes are stored.
           maxLength: 4096
           type: string
         payment_id:
           maxLength: 128
           type: string
         refund_id:
-          description: 'Set: it is about this refund.'
+          description: If set, the report is about this refund instead of the payment.
           maxLength: 128
           type: string
         result:
@@ -4600,7 +4609,7 @@ components:
         payment:
           allOf:
             - $ref: '#/components/schemas/Payment'
-          description: Only its id is set while the payment is not registered.
+          description: If the payment is not registered yet, only payment_id is set.
         standing:
           enum:
             - PAYMENT_STANDING_UNSPECIFIED
@@ -4613,14 +4622,14 @@ components:
           type: string
       type: object
     Reservation:
-      description: Reservation is the current state of one attempt.
+      description: Reservation is the current state of one attempt to reserve a benefit.
       properties:
         allocation:
           allOf:
             - $ref: '#/components/schemas/Allocation'
-          description: Who paid what, and what was refunded, of a benefit reserved with a quote.
+          description: The paid and refunded amounts by line and funder. Set if the benefit has a quote.
         amount_minor:
-          description: What Reserve asked for.
+          description: The amount requested by Reserve.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -4657,7 +4666,7 @@ components:
         order_id:
           type: string
         overdue:
-          description: 'A hold that is past its expire_time: its money returns within moments. A commit that comes before that still counts.'
+          description: True if the hold is past its expire_time and is about to be expired. A commit that arrives before then is still accepted.
           type: boolean
         receipts:
           items:
@@ -4689,12 +4698,12 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: 'What limits count by, such as customer: c-17. They are part of what a repeated request must say again.'
+          description: 'The attributes by which limits are counted, such as customer: c-17. A retry must send the same attributes.'
         benefit_key:
           maxLength: 128
           type: string
@@ -4702,11 +4711,11 @@ components:
           maxLength: 257
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         currency:
-          description: Must be the budget's.
+          description: Must match the budget's currency.
           maxLength: 12
           type: string
         order_id:
@@ -4715,9 +4724,9 @@ components:
         quote:
           allOf:
             - $ref: '#/components/schemas/Quote'
-          description: What the benefit was priced with. It is kept, so that refunds can be made by order line, and is part of what a repeated Reserve must say again.
+          description: The pricing of the benefit by order line. It is stored to allow refunds by line. A retry must send the same quote.
         ttl:
-          description: How long the hold lasts, up to the budget's maximum lifetime.
+          description: How long the hold lasts, up to the budget's max_lifetime.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -4737,7 +4746,7 @@ components:
     ReshardBudgetRequest:
       properties:
         buckets:
-          description: 1 to 256, and not what the budget has.
+          description: The new number of buckets, 1 to 256. Must differ from the current number.
           type: integer
         budget:
           maxLength: 257
@@ -4763,7 +4772,7 @@ components:
           maxLength: 128
           type: string
         reason:
-          description: How it was settled.
+          description: How the exception was handled.
           maxLength: 512
           type: string
         source:
@@ -4784,20 +4793,20 @@ components:
     ResolveRequest:
       properties:
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         benefit_key:
           maxLength: 128
           type: string
         budget:
-          description: 'Optional: saves the server a read. Refused if it is not the reservation''s budget.'
+          description: Optional. Saves the server a lookup. Must match the reservation's budget.
           maxLength: 257
           type: string
         id:
           maxLength: 128
           type: string
         operation:
-          description: The kind of command whose answer was lost, and its id if it had one. A refund of an order may be called REFUND or REVERSE.
+          description: The operation of the command whose response was lost. Set id to the command's payment, refund or operation id, if it had one. For a refund of an order, REFUND and REVERSE are equivalent.
           enum:
             - OPERATION_RESERVE
             - OPERATION_COMMIT
@@ -4868,7 +4877,7 @@ components:
         case:
           $ref: '#/components/schemas/Case'
         events:
-          description: How many events were made again; 0 where all are there.
+          description: The number of events recreated, or 0 if none were missing.
           type: integer
       type: object
     ResumeSagaRequest:
@@ -4967,26 +4976,26 @@ components:
     ReverseRequest:
       properties:
         amount_minor:
-          description: What to refund; 0 with lines. Of a quoted benefit it is divided over what the lines have left.
+          description: The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is divided over the unrefunded amounts of its lines.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The number of the try for this benefit; 0 means 1.
+          description: The attempt number for this benefit. Defaults to 1.
           type: integer
         benefit_key:
           maxLength: 128
           type: string
         budget:
-          description: 'Optional: saves the server a read. Refused if it is not the reservation''s budget.'
+          description: Optional. Saves the server a lookup. Must match the reservation's budget.
           maxLength: 257
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         lines:
-          description: 'Refund units of the quote''s lines instead: each gives back what was paid on it, as far as refunds by amount have left that on its line.'
+          description: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the amount paid for it, up to the amount that earlier refunds by amount have left on its line.
           items:
             $ref: '#/components/schemas/RefundLine'
           type: array
@@ -5014,7 +5023,7 @@ components:
         start:
           allOf:
             - $ref: '#/components/schemas/EventStart'
-          description: With cursors alone, other partitions stay where they are.
+          description: The new position. If only cursors are set, other partitions do not move.
       required:
         - name
         - start
@@ -5028,10 +5037,10 @@ components:
           format: date-time
           type: string
         definition:
-          description: The definition that it runs by, as JSON, with its defaults.
+          description: The saga's definition as JSON, with defaults filled in. ListSagas omits it.
           type: string
         due_time:
-          description: When something is tried next, or an answer is given up.
+          description: The time of the next retry or response timeout.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -5042,10 +5051,10 @@ components:
         input:
           $ref: '#/components/schemas/InputEntry'
         name:
-          description: The definition's name.
+          description: The name of the saga's definition.
           type: string
         reason:
-          description: Why it is undone.
+          description: Why the saga is being, or was, compensated.
           type: string
         saga_id:
           type: string
@@ -5064,7 +5073,7 @@ components:
             $ref: '#/components/schemas/SagaStep'
           type: array
         story:
-          description: What happened, in words. Lists leave it out, and the definition.
+          description: The saga's human-readable history. ListSagas omits it.
           items:
             $ref: '#/components/schemas/SagaEvent'
           type: array
@@ -5072,7 +5081,7 @@ components:
     SagaEvent:
       properties:
         step:
-          description: 'Empty: it is about the saga as a whole.'
+          description: The step that the event belongs to. Empty for the saga as a whole.
           type: string
         text:
           type: string
@@ -5086,7 +5095,7 @@ components:
         error:
           type: string
         result:
-          description: What the participant answered to the try, as JSON.
+          description: The participant's response to the try message, as JSON.
           type: string
         state:
           enum:
@@ -5106,7 +5115,7 @@ components:
         step:
           type: string
         tries:
-          description: How often the message of this state was sent.
+          description: The number of times the message for the current state was sent.
           type: integer
       type: object
     SendShareRequest:
@@ -5119,7 +5128,7 @@ components:
           maxLength: 257
           type: string
         idempotency_key:
-          description: 'Makes the call safe to repeat: the same key moves money once.'
+          description: 'Makes retries safe: requests with the same key move money only once.'
           maxLength: 53
           type: string
         to_region:
@@ -5136,7 +5145,7 @@ components:
         budget:
           $ref: '#/components/schemas/Budget'
         in_transit_minor:
-          description: Money of the budget, from this and earlier transfers, that has left for that region and is not known to have arrived.
+          description: The amount sent to the destination region whose arrival is not yet confirmed, including earlier transfers of this budget.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5157,7 +5166,7 @@ components:
         policy:
           allOf:
             - $ref: '#/components/schemas/ApprovalPolicy'
-          description: Its version is not looked at.
+          description: The new policy. Its version is ignored.
       required:
         - policy
       type: object
@@ -5201,15 +5210,15 @@ components:
           maxLength: 128
           type: string
         reason:
-          description: How it was found out; it is kept with the payment.
+          description: How the outcome was determined. The reason is stored with the payment.
           maxLength: 256
           type: string
         refund_id:
-          description: 'Set: it is about this refund.'
+          description: If set, this refund is settled instead of the payment.
           maxLength: 128
           type: string
         result:
-          description: Succeeded, failed or closed. What is settled already is confirmed by its own state.
+          description: SUCCEEDED, FAILED or CLOSED. To confirm an outcome that is already recorded, pass that outcome.
           enum:
             - PAYMENT_RESULT_UNSPECIFIED
             - PAYMENT_RESULT_ACCEPTED
@@ -5232,28 +5241,28 @@ components:
     SettleRequest:
       properties:
         amount_minor:
-          description: The actual cost. For nothing at all, release the hold.
+          description: The actual cost. If the job cost nothing, call ReleaseHold instead.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
           type: integer
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         job_id:
           maxLength: 128
           type: string
         operation_id:
-          description: 'Tells several settlements of one job apart. Without one they all have the same key: the same values again are a replay, other values a conflict.'
+          description: 'Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values are a replay, and different values are a conflict.'
           maxLength: 128
           type: string
         partial:
-          description: Keep the rest held for further settlements.
+          description: If true, the remainder stays held for further settlements.
           type: boolean
         wallet:
-          description: 'Optional: saves the server a read. Refused if it is not the job''s wallet.'
+          description: Optional. Saves the server a lookup. Must match the job's wallet.
           maxLength: 257
           type: string
       required:
@@ -5268,7 +5277,7 @@ components:
     SettleSagaStepRequest:
       properties:
         reason:
-          description: What was done; it is kept in the story.
+          description: A description of the manual action, which is recorded in the saga's history.
           maxLength: 200
           type: string
         saga_id:
@@ -5288,19 +5297,19 @@ components:
           $ref: '#/components/schemas/Saga'
       type: object
     Share:
-      description: Share is what a region has of a budget.
+      description: Share is one region's part of a shared budget.
       properties:
         balances:
           allOf:
             - $ref: '#/components/schemas/Balances'
-          description: What the region has, without what it is known to have sent since.
+          description: The region's balances, less any amounts it is known to have sent since.
         drained:
-          description: The regions that it sends nothing to.
+          description: The regions to which this region sends no funds.
           items:
             type: string
           type: array
         limits:
-          description: What it has of everybody's limits that count what the budget pays.
+          description: The region's shares of the budget's global limits (limits without attributes).
           items:
             $ref: '#/components/schemas/LimitShare'
           type: array
@@ -5311,14 +5320,14 @@ components:
         sent_minor:
           allOf:
             - $ref: '#/components/schemas/SentMinorEntry'
-          description: What it has sent to each other region since the beginning, and received from it.
+          description: The cumulative amounts sent to and received from other regions, by region.
         settings:
-          description: The changes to the budget and its limits that apply to all regions. Set only for the region that answers.
+          description: The changes to the budget and its limits that apply to all regions. Set only for the serving region.
           items:
             $ref: '#/components/schemas/SharedSetting'
           type: array
         spent_per_hour_minor:
-          description: What it spends in an hour, over the last minutes.
+          description: The region's hourly spending rate, measured over the last few minutes.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5330,20 +5339,20 @@ components:
             - BUDGET_STATE_CLOSED
           type: string
         time:
-          description: Now for the region that answers, else when it heard of this one last.
+          description: When the share was last reported. For the serving region, the current time.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
       type: object
     SharedSetting:
-      description: SharedSetting is the latest value that any region gave to one setting.
+      description: SharedSetting is the most recent value of a setting across all regions.
       properties:
         attributes:
           allOf:
             - $ref: '#/components/schemas/AttributesEntry'
-          description: The subject of an exception.
+          description: For an exception, the attributes that identify its subject.
         limit:
-          description: The limit that it belongs to; empty for the budget.
+          description: The limit that the setting belongs to. Empty for a budget setting.
           type: string
         name:
           description: '"state" for the budget; "max", "paused", "start_time", "end_time" or "exception" for a limit.'
@@ -5351,12 +5360,12 @@ components:
         region:
           type: string
         time:
-          description: When and where it was set.
+          description: When and in which region the value was set.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         value:
-          description: A BudgetState, a maximum (-1 removes an exception), 0 or 1, or Unix milliseconds.
+          description: 'Depending on name: a BudgetState, a maximum (-1 removes an exception), a boolean as 0 or 1, or a time in Unix milliseconds.'
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5378,7 +5387,7 @@ components:
         name:
           type: string
         reason:
-          description: Why it was paused.
+          description: Why the sink was paused.
           type: string
         state:
           enum:
@@ -5387,19 +5396,19 @@ components:
             - SINK_STATE_PAUSED
           type: string
         version:
-          description: Counts changes.
+          description: Increases with every change.
           example: "42"
           pattern: ^[0-9]+$
           type: string
       type: object
     SinkConfig:
-      description: SinkConfig says where events go, and how to speak to who takes them there. A secret is shown as "***".
+      description: SinkConfig specifies the receiver of a sink and how to connect to it. Responses show secrets as "***".
       properties:
         kafka:
           $ref: '#/components/schemas/KafkaSink'
         kind:
           deprecated: true
-          description: 'The name of the receiver that is set: webhook, nats or kafka. Requests may omit it.'
+          description: 'The type of the configured receiver: webhook, nats or kafka. Optional in requests.'
           maxLength: 32
           type: string
         nats:
@@ -5408,15 +5417,15 @@ components:
           $ref: '#/components/schemas/WebhookSink'
       type: object
     SinkCursor:
-      description: SinkCursor is how far a sink is in one partition.
+      description: SinkCursor is a sink's progress in one partition.
       properties:
         behind_blocks:
-          description: Blocks of entries before the sink, up to 1000, and when the oldest was written. They may be of other tenants.
+          description: The number of ledger blocks that the sink has yet to process, capped at 1000. The count may include other tenants' blocks. The oldest block was written at oldest_time.
           type: integer
         cursor:
           type: string
         delivered:
-          description: Events delivered, counted with repetitions.
+          description: The number of events delivered, including redeliveries.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -5425,14 +5434,14 @@ components:
           format: date-time
           type: string
         parked:
-          description: Events that are parked.
+          description: The number of parked events.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         partition:
           type: integer
         trouble:
-          description: What keeps the sink from going on, and since when.
+          description: The error that blocks delivery, if any. It began at trouble_time.
           type: string
         trouble_time:
           example: "2026-05-31T12:00:00Z"
@@ -5440,31 +5449,31 @@ components:
           type: string
       type: object
     SinkTls:
-      description: 'SinkTls is how the receiver is known, and this side to it. Unset: the machine''s roots, and no certificate.'
+      description: SinkTls configures TLS for connections to the receiver. By default, a sink uses the system's root certificates and no client certificate.
       properties:
         ca:
-          description: PEM certificates in place of the machine's roots.
+          description: PEM certificates to trust instead of the system's root certificates.
           maxLength: 65536
           type: string
         cert:
-          description: The client's own, in PEM.
+          description: The client certificate and its private key, in PEM format.
           maxLength: 65536
           type: string
         key:
           maxLength: 65536
           type: string
         server_name:
-          description: Expected in place of the host that is called.
+          description: The name to verify in the receiver's certificate instead of the host name.
           maxLength: 255
           type: string
       type: object
     SkipParkedRequest:
       properties:
         all:
-          description: Up to 256 events, not the first alone.
+          description: If true, skips up to 256 events instead of only the first.
           type: boolean
         event_id:
-          description: 'The event that is meant, by its id: another one is not skipped. Naming the event makes the call safe to repeat. Not with all.'
+          description: If set, only the event with this id is skipped, which makes the call safe to retry. Cannot be combined with all.
           maxLength: 128
           type: string
         key:
@@ -5502,7 +5511,7 @@ components:
           type: string
       type: object
     SpendingPoint:
-      description: SpendingPoint is what a budget had at a moment.
+      description: SpendingPoint contains a budget's balances at one point in time.
       properties:
         balances:
           $ref: '#/components/schemas/Balances'
@@ -5518,37 +5527,40 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         attempt:
-          description: The attempt of the order's benefits that it pays for; 0 means 1.
+          description: |-
+            Usually omitted. The payment covers the order's cart as it was when the payment started, with the current attempt of each benefit, and any holds that arrive later. Benefits that the caller had already released or replaced are not covered.
+
+            Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each benefit that has it; the other benefits are selected as usual.
           type: integer
         channel:
-          description: The way that the money takes. One that nobody has configured has the defaults, and cannot be asked.
+          description: The payment channel. A channel that is not configured uses the default settings and cannot be queried.
           maxLength: 128
           type: string
         correlation_id:
-          description: A tracing id; it has no meaning for the ledger.
+          description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
         currency:
           maxLength: 12
           type: string
         not_sent:
-          description: 'It is not sent yet: the customer has to act first.'
+          description: True if the payment is not being sent yet because the customer must act first.
           type: boolean
         order_id:
           maxLength: 128
           type: string
         part:
-          description: 'An order may be paid in parts, such as card and balance: the part''s name, and how many there are. 0 means 1. The benefits are committed once all have succeeded.'
+          description: For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
           maxLength: 128
           type: string
         parts:
           type: integer
         payment_id:
-          description: The merchant's own reference. It goes to the channel with every try, and is what the channel is asked by.
+          description: The merchant's reference. Send it to the channel with every try, because status queries identify the payment by this id.
           maxLength: 128
           type: string
         supersedes:
-          description: An earlier payment of the same part whose outcome is not known, and which this one is made in place of.
+          description: The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.
           maxLength: 128
           type: string
       required:
@@ -5568,7 +5580,7 @@ components:
     StartSagaRequest:
       properties:
         definition:
-          description: What to do, as JSON. "coffer saga schema" prints its JSON schema.
+          description: The saga's definition as JSON. "coffer saga schema" prints its JSON schema.
           maxLength: 16384
           type: string
         input:
@@ -5576,13 +5588,13 @@ components:
             - $ref: '#/components/schemas/InputEntry'
           description: Values that the definition refers to as ${input.NAME}.
         saga_id:
-          description: Names the saga, and is its idempotency key. The order's id is a good one.
+          description: The saga's id, which is also its idempotency key. The order id is a good choice.
           maxLength: 80
           type: string
         signing_key:
           allOf:
             - $ref: '#/components/schemas/WebhookKey'
-          description: Signs what is sent to services, which must know the key. It is never shown, and forgotten when the saga is over.
+          description: The key that signs requests to HTTP participants, which need it to verify them. It is never returned, and is deleted when the saga ends.
       required:
         - saga_id
         - definition
@@ -5603,15 +5615,15 @@ components:
         currency:
           type: string
         from_date:
-          description: The first and the last day that it covers.
+          description: The statement covers from_date through to_date, inclusive.
           type: string
         name:
           type: string
         resolution:
-          description: What became of the unknown ones.
+          description: How the unmatched bookings were handled.
           type: string
         statement_id:
-          description: The fingerprint of its file.
+          description: The fingerprint of the statement file.
           type: string
         take_time:
           example: "2026-05-31T12:00:00Z"
@@ -5620,7 +5632,7 @@ components:
         to_date:
           type: string
         unknown:
-          description: Those that name no payment which is known here, and what they add up to, where they have one currency.
+          description: The number of bookings that match no registered payment. unknown_minor is their total, if they are all in one currency.
           type: integer
         unknown_minor:
           example: "1250"
@@ -5628,7 +5640,7 @@ components:
           type: string
       type: object
     StatementBooking:
-      description: StatementBooking is what a statement says of one payment.
+      description: StatementBooking is one transaction in a channel's statement.
       properties:
         amount_minor:
           example: "1250"
@@ -5639,35 +5651,35 @@ components:
         currency:
           type: string
         date:
-          description: Such as 2026-03-01.
+          description: The booking date, such as 2026-03-01.
           type: string
         occurrence:
-          description: 'Counts, from 1, the bookings of the statement that are the same in all of this: identical ones can be genuine.'
+          description: Numbers otherwise identical bookings within a statement, starting at 1, so that they are not mistaken for duplicates.
           type: integer
         payment_id:
-          description: The merchant's own reference.
+          description: The merchant's reference for the payment.
           type: string
         refund_id:
-          description: That of a refund, where the statement has it.
+          description: The merchant's reference for a refund, if the statement includes it.
           type: string
         returned:
-          description: The money went back to the customer.
+          description: True if the money was returned to the customer.
           type: boolean
       type: object
     StatementRequest:
       properties:
         cutoff_time:
-          description: 'The last moment. The answer is final: asked again, it is the same. For a time whose second is not over, the call waits up to two seconds. Unset: a snapshot of now, which the first page fixes for those after it.'
+          description: 'The end of the period, inclusive. A statement with a cutoff is final: repeating the request returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the first page takes a snapshot, and later pages use the same snapshot.'
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         from_time:
-          description: 'The first moment; unset: the beginning.'
+          description: The start of the period, inclusive. Defaults to the wallet's creation.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         page_size:
-          description: 1 to 1000; 0 means 100.
+          description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
         page_token:
           maxLength: 2048
@@ -5697,7 +5709,7 @@ components:
         next_page_token:
           type: string
         opening_balance_minor:
-          description: The balances before and after the whole statement, on each page.
+          description: The opening and closing balances cover the whole statement and are repeated on every page.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5706,7 +5718,7 @@ components:
             $ref: '#/components/schemas/StatementRow'
           type: array
         snapshot:
-          description: 'No cutoff was sent: this is what the ledger held when it was read, and more may follow with the same time.'
+          description: True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with the same timestamp may follow.
           type: boolean
         wallet:
           type: string
@@ -5714,26 +5726,26 @@ components:
     StatementRow:
       properties:
         amount_minor:
-          description: What it added to the balance, or took from it.
+          description: The change to the balance, negative for a debit.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         attempt:
           type: integer
         balance_minor:
-          description: The balance after it.
+          description: The balance after this row.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         cause:
-          description: The idempotency key of a grant, also where it expired; why, for an internal command.
+          description: For a grant or its expiry, the grant's idempotency key. For an internal command, its reason.
           type: string
         entry_seq:
           example: "42"
           pattern: ^[0-9]+$
           type: string
         grants:
-          description: What grants of the wallet paid for a job, or got back.
+          description: The amounts that individual grants paid for the job or were refunded.
           items:
             $ref: '#/components/schemas/GrantShare'
           type: array
@@ -5741,7 +5753,7 @@ components:
           description: Empty for grants.
           type: string
         refers_to:
-          description: The entry it undoes; 0 if none.
+          description: The sequence number of the entry that this entry undoes, or 0.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -5783,7 +5795,7 @@ components:
     StopSagaRequest:
       properties:
         reason:
-          description: Why; it is kept in the story.
+          description: The reason, which is recorded in the saga's history.
           maxLength: 200
           type: string
         saga_id:
@@ -5801,7 +5813,7 @@ components:
     SubmitFactsRequest:
       properties:
         facts:
-          description: Each is checked by itself.
+          description: The facts to submit. Each is validated independently.
           items:
             $ref: '#/components/schemas/NewFact'
           type: array
@@ -5822,14 +5834,14 @@ components:
         fact:
           $ref: '#/components/schemas/Fact'
         replayed:
-          description: It had come before; this is its state now.
+          description: True if the fact is a duplicate. The result shows its current state.
           type: boolean
       type: object
     TimelineEvent:
-      description: 'TimelineEvent is a command that took effect, or commands that changed nothing and are told together: they were sent again, or refused for one reason. Or it is something else that happened to the order, such as an answer about its payment.'
+      description: 'TimelineEvent is one item in an order''s history: a command that took effect, a group of duplicate commands, a group of commands rejected for the same reason, or another event such as a payment report.'
       properties:
         about:
-          description: What it is about where it is no command on a benefit, such as "payment", and its id.
+          description: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the subject's id.
           type: string
         about_id:
           type: string
@@ -5838,21 +5850,21 @@ components:
         benefit_key:
           type: string
         correlation_ids:
-          description: The newest few correlation ids that came with them, the newest first.
+          description: The most recent correlation ids of the group's commands, newest first.
           items:
             type: string
           type: array
         count:
-          description: How many commands changed nothing; 0 for what took effect.
+          description: The number of commands in a group, or 0 for a command that took effect.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         entry:
           allOf:
             - $ref: '#/components/schemas/Entry'
-          description: The ledger entry; unset for refusals and voids, which move nothing.
+          description: The ledger entry. Unset for rejected and voided commands, which move no money.
         last_time:
-          description: When the last of them came.
+          description: For a group, the time of its last command.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -5875,13 +5887,13 @@ components:
             - OPERATION_SETTLE
           type: string
         reason:
-          description: Why they were refused, such as REFUND_EXCEEDS_COMMITTED; empty where they had taken effect before and got the first answer again.
+          description: For a group of rejected commands, the reason code, such as REFUND_EXCEEDS_COMMITTED. Empty for a group of duplicates.
           type: string
         text:
-          description: What happened and why, in words.
+          description: A human-readable description of the event and its cause.
           type: string
         time:
-          description: Of commands that changed nothing, the time of the first.
+          description: When the event happened. For a group, the time of its first command.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -5914,7 +5926,7 @@ components:
         alerts:
           allOf:
             - $ref: '#/components/schemas/BudgetAlerts'
-          description: Both change.
+          description: If set, replaces both alerts.
         budget:
           maxLength: 257
           type: string
@@ -5931,18 +5943,18 @@ components:
         limits:
           allOf:
             - $ref: '#/components/schemas/BudgetLimits'
-          description: 'The limits that count what it pays from now on: all of them.'
+          description: If set, replaces the whole list of limits that apply to the budget.
         policy:
           allOf:
             - $ref: '#/components/schemas/BudgetPolicy'
-          description: Each of its fields that is unset stays as it is. over_commit changes as a whole; the budget itself as reversal_sink stands for its unallocated bucket.
+          description: Unset policy fields are left unchanged. over_commit is replaced as a whole. To send refunds to the budget's unallocated bucket, set reversal_sink to the budget's own name.
         start_time:
-          description: 1970-01-01T00:00:00Z removes the bound.
+          description: Set start_time or end_time to 1970-01-01T00:00:00Z to remove that bound.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         version:
-          description: 'The version that the change is based on; 0: any.'
+          description: If nonzero, the update is rejected unless this is the current version.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -5964,7 +5976,7 @@ components:
           format: date-time
           type: string
         exceptions:
-          description: They replace those of the same subjects. One with a maximum of -1 is removed.
+          description: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1 removes the exception.
           items:
             $ref: '#/components/schemas/LimitException'
           type: array
@@ -5972,7 +5984,7 @@ components:
           maxLength: 128
           type: string
         max:
-          description: What is not set stays as it is.
+          description: The new maximum. Like all fields of this request, it is left unchanged if unset.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5992,23 +6004,23 @@ components:
         regions:
           allOf:
             - $ref: '#/components/schemas/RegionConfirmations'
-          description: Set if a budget that is shared with other regions lists the limit.
+          description: Set if the limit applies to a budget that is shared with other regions.
       type: object
     UpdateSinkRequest:
       properties:
         config:
           allOf:
             - $ref: '#/components/schemas/SinkConfig'
-          description: 'A secret given as "***" stays what it is, but for a password or token whose servers change. Unset: the configuration stays.'
+          description: The new configuration. If unset, it is left unchanged. A secret given as "***" keeps its value, except that a password or token must be sent again when the servers change.
         filter:
           allOf:
             - $ref: '#/components/schemas/EventFilter'
-          description: 'Unset: the filter stays.'
+          description: The new filter. If unset, it is left unchanged.
         name:
           maxLength: 128
           type: string
         version:
-          description: 'The version that the change is based on; 0: any.'
+          description: If nonzero, the update is rejected unless this is the current version.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -6037,13 +6049,13 @@ components:
         budget:
           type: string
         ok:
-          description: Every entry was read and verified. False also if an archive file is missing.
+          description: True if every entry was read and verified. False if verification failed or an archive file is missing.
           type: boolean
       type: object
     Wallet:
       properties:
         balance_minor:
-          description: 'What is available: the sum of the wallet''s entries. Below zero it is owed.'
+          description: The available balance, which is the sum of the wallet's entries. A negative balance is owed.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -6054,17 +6066,17 @@ components:
         currency:
           type: string
         debt_minor:
-          description: What is owed. Grants for some kinds of jobs do not repay it, so the balance can be positive meanwhile.
+          description: The amount owed. Grants restricted to certain kinds of jobs do not repay debt, so a wallet can have debt and a positive balance at the same time.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         granted_minor:
-          description: What was granted, less what was taken out again or has expired.
+          description: The total granted, less withdrawn and expired credits.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         grants:
-          description: Its grants, in the order in which they are spent. What of the balance is in none of them is spent last.
+          description: The wallet's grants in spending order. Credits that belong to no grant are spent last.
           items:
             $ref: '#/components/schemas/WalletGrant'
           type: array
@@ -6073,19 +6085,19 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         limits:
-          description: The limits that count what it pays.
+          description: The names of the limits that apply to spending from this wallet.
           items:
             type: string
           type: array
         policy:
           $ref: '#/components/schemas/WalletPolicy'
         spendable_minor:
-          description: What a charge of no kind may take now, the overdraft included.
+          description: The most that a charge without a kind can spend now, including the overdraft.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         spent_minor:
-          description: What was charged and not refunded.
+          description: The total charged, less refunds.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -6102,20 +6114,20 @@ components:
     WalletGrant:
       properties:
         entry_seq:
-          description: The entry that gave it. Its other entries refer to this one.
+          description: The sequence number of the entry that created the grant. The grant's other entries refer to it.
           example: "42"
           pattern: ^[0-9]+$
           type: string
         expire_time:
-          description: 'Unset: never.'
+          description: Unset if the grant never expires.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         grant:
-          description: The idempotency key that it came with.
+          description: The idempotency key of the request that created the grant.
           type: string
         kinds:
-          description: 'It pays for jobs whose attribute "kind" is one of these; none: for all.'
+          description: The grant pays only for jobs whose "kind" attribute is in this list. If empty, it pays for any job.
           items:
             type: string
           type: array
@@ -6129,12 +6141,12 @@ components:
     WalletPolicy:
       properties:
         debt_cap_minor:
-          description: How far below zero the cost of delivered work may take it; at least the overdraft.
+          description: How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         late_settle:
-          description: 'What a settlement does that comes after the hold expired. Default here: RECLAIM, since the work was done.'
+          description: How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already been done.
           enum:
             - LATE_COMMIT_UNSPECIFIED
             - LATE_COMMIT_REJECT
@@ -6142,45 +6154,45 @@ components:
             - LATE_COMMIT_CASE
           type: string
         max_lifetime:
-          description: The longest life of a hold, extensions included. Default 7 days.
+          description: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         over_commit:
           allOf:
             - $ref: '#/components/schemas/OverCommit'
-          description: What a settlement may take above its hold.
+          description: How far a settlement may exceed its hold.
         overdraft_minor:
           description: How far below zero charges, holds and settlements may take the balance.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         refund_grace:
-          description: 'How long credits can be spent that are refunded to a grant after its expiry. Unset or 0: they expire at once.'
+          description: How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
       type: object
     WebhookCircuit:
-      description: WebhookCircuit says when a receiver that takes nothing is left alone for a while.
+      description: WebhookCircuit configures the circuit breaker, which suspends delivery to a failing receiver.
       properties:
         failures:
-          description: 'After so many keys in a row that failed; 0: 5.'
+          description: The circuit opens after this many consecutive keys fail. Defaults to 5.
           type: integer
         open:
-          description: 'The longest while; unset: the server''s.'
+          description: The maximum time the circuit stays open. Defaults to the server's setting.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
       type: object
     WebhookKey:
-      description: WebhookKey is a key of signatures in the form of Standard Webhooks.
+      description: WebhookKey is a signing key in the Standard Webhooks format.
       properties:
         id:
           maxLength: 128
           type: string
         secret:
-          description: '"whsec_" and base64.'
+          description: '"whsec_" followed by the base64-encoded key.'
           maxLength: 4096
           type: string
       type: object
@@ -6190,34 +6202,34 @@ components:
         circuit:
           $ref: '#/components/schemas/WebhookCircuit'
         concurrency:
-          description: 'How many requests a node has in flight, each for another key; 0: 64.'
+          description: The maximum number of requests in flight per node, each for a different event key. Defaults to 64.
           type: integer
         insecure:
           type: boolean
         keys:
-          description: Every key signs each request. To rotate, add the new key after the old one, give it to the receiver, and then remove the old one.
+          description: The signing keys. Each request is signed with every key. To rotate, add the new key after the old one, give it to the receiver, then remove the old key.
           items:
             $ref: '#/components/schemas/WebhookKey'
           type: array
         timeout:
-          description: 'Of one request; unset: 10s.'
+          description: The timeout per request. Defaults to 10s.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         tls:
           $ref: '#/components/schemas/SinkTls'
         url:
-          description: https, or with insecure also http.
+          description: An https URL. An http URL is allowed only if insecure is set.
           maxLength: 2048
           type: string
       type: object
   securitySchemes:
     token:
-      description: Where the server asks for tokens.
+      description: Required if the server has authentication enabled.
       scheme: bearer
       type: http
 info:
-  description: 'A ledger for promotion budgets, user credits and other money-like benefits. Each call is a POST of a JSON object. A command may be sent again with the same key and values: it takes effect once, and gives its first answer.'
+  description: 'A ledger for promotion budgets, user credits and other money-like benefits. Each call is a POST of a JSON object. Commands are idempotent: a retry with the same key and values takes effect once and returns the first response.'
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -6227,7 +6239,7 @@ openapi: 3.0.3
 paths:
   /coffer.v1.ApprovalService/Approve:
     post:
-      description: Approve agrees to a request. With the last approval that it needs it takes effect, and the answer is that of the command. Whoever approves later is told so.
+      description: Approve approves a request. The last required approval executes the command, and the response contains its result. Approving a request that has already taken effect sets replayed.
       operationId: ApprovalApprove
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6243,7 +6255,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ApproveResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Approve
@@ -6266,7 +6278,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetApprovalResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetApproval
@@ -6274,7 +6286,7 @@ paths:
         - ApprovalService
   /coffer.v1.ApprovalService/GetApprovalPolicy:
     post:
-      description: GetApprovalPolicy tells which commands need approval.
+      description: GetApprovalPolicy returns the rules that determine which commands require approval.
       operationId: ApprovalGetApprovalPolicy
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6290,7 +6302,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetApprovalPolicyResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetApprovalPolicy
@@ -6313,7 +6325,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListApprovalsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListApprovals
@@ -6321,7 +6333,7 @@ paths:
         - ApprovalService
   /coffer.v1.ApprovalService/Reject:
     post:
-      description: Reject ends a request. Those who asked for it may do so as well.
+      description: Reject rejects a request. Proposers may reject their own request.
       operationId: ApprovalReject
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6337,7 +6349,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RejectResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Reject
@@ -6345,7 +6357,7 @@ paths:
         - ApprovalService
   /coffer.v1.ApprovalService/SetApprovalPolicy:
     post:
-      description: SetApprovalPolicy replaces all rules. Where there are some, that needs approval itself.
+      description: SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires approval.
       operationId: ApprovalSetApprovalPolicy
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6361,7 +6373,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SetApprovalPolicyResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SetApprovalPolicy
@@ -6369,7 +6381,7 @@ paths:
         - ApprovalService
   /coffer.v1.BudgetService/CloseBudget:
     post:
-      description: CloseBudget refuses new reservations for ever. What is reserved can still be committed, released and refunded.
+      description: CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be committed, released and refunded.
       operationId: BudgetCloseBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6385,7 +6397,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CloseBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CloseBudget
@@ -6393,7 +6405,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/CreateBudget:
     post:
-      description: CreateBudget makes a budget with no money in it. Creating it again with the same definition is a replay; with another one a conflict.
+      description: CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different definition is a conflict.
       operationId: BudgetCreateBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6409,7 +6421,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CreateBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CreateBudget
@@ -6417,7 +6429,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/DefundBudget:
     post:
-      description: DefundBudget takes unreserved money out again.
+      description: DefundBudget withdraws available funds from a budget.
       operationId: BudgetDefundBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6433,7 +6445,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/DefundBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: DefundBudget
@@ -6441,7 +6453,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/FreezeBudget:
     post:
-      description: FreezeBudget refuses new reservations until UnfreezeBudget. Freezing, unfreezing and closing a shared budget apply to all of its regions.
+      description: FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing or closing a shared budget applies to all of its regions.
       operationId: BudgetFreezeBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6457,7 +6469,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/FreezeBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: FreezeBudget
@@ -6465,7 +6477,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/FundBudget:
     post:
-      description: FundBudget adds money, spread evenly over the buckets.
+      description: FundBudget adds funds to a budget and spreads them evenly over its buckets.
       operationId: BudgetFundBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6481,7 +6493,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/FundBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: FundBudget
@@ -6489,7 +6501,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/GetBuckets:
     post:
-      description: GetBuckets tells how a budget's money and load are divided. Rates and counts are those of the node that answers.
+      description: GetBuckets returns the funds and load of each bucket of a budget. Rates and counters cover only the node that serves the request.
       operationId: BudgetGetBuckets
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6505,7 +6517,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetBucketsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetBuckets
@@ -6528,7 +6540,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetBudget
@@ -6536,7 +6548,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/GetShares:
     post:
-      description: GetShares tells what each region has of a budget that several regions share, and what is on its way between them.
+      description: GetShares returns each region's share of a shared budget and the amounts in transit between regions.
       operationId: BudgetGetShares
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6552,7 +6564,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetSharesResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetShares
@@ -6560,7 +6572,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/GetSpending:
     post:
-      description: 'GetSpending tells what a budget or wallet had at moments of the past that are evenly apart, the last of them now: how fast it is spent, and when it will be dry.'
+      description: GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to estimate the spending rate and when the funds will be exhausted.
       operationId: BudgetGetSpending
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6576,7 +6588,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetSpendingResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetSpending
@@ -6584,7 +6596,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/ListBudgetChanges:
     post:
-      description: ListBudgetChanges tells what was changed of a budget and its state, when, and from what to what, the newest change first.
+      description: ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
       operationId: BudgetListBudgetChanges
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6600,7 +6612,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListBudgetChangesResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListBudgetChanges
@@ -6608,7 +6620,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/ListBudgets:
     post:
-      description: ListBudgets lists promotion budgets; CreditService lists wallets.
+      description: ListBudgets lists promotion budgets. Use CreditService to list wallets.
       operationId: BudgetListBudgets
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6624,7 +6636,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListBudgetsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListBudgets
@@ -6632,7 +6644,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/ReceiveShare:
     post:
-      description: ReceiveShare takes money that another region has sent. The nodes of that region call it.
+      description: ReceiveShare credits funds sent by another region. It is called by the nodes of the sending region.
       operationId: BudgetReceiveShare
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6648,7 +6660,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReceiveShareResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ReceiveShare
@@ -6656,7 +6668,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/RecoverShare:
     post:
-      description: RecoverShare takes over all that a region has left that is lost for good, as far as it is known. The region must be drained before, and other people may have to approve. It takes effect once.
+      description: RecoverShare takes over the last known remaining funds of a permanently lost region. The region must be drained first, and the call may require approval. It takes effect only once.
       operationId: BudgetRecoverShare
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6672,7 +6684,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RecoverShareResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: RecoverShare
@@ -6680,7 +6692,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/ReshardBudget:
     post:
-      description: ReshardBudget divides a budget over another number of buckets while it is in use. Reservations stay in the bucket they were made in; what is available is spread evenly over the new buckets in the same transaction.
+      description: ReshardBudget changes the number of buckets of a live budget. Existing reservations stay in their buckets. The available funds are spread evenly over the new buckets in the same transaction.
       operationId: BudgetReshardBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6696,7 +6708,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReshardBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ReshardBudget
@@ -6704,7 +6716,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/SendShare:
     post:
-      description: SendShare moves money of a shared budget to another region. It leaves this region at once, and arrives there once, as soon as that region answers.
+      description: SendShare transfers funds of a shared budget to another region. The funds leave this region immediately and are credited to the other region exactly once, as soon as it is reachable.
       operationId: BudgetSendShare
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6720,7 +6732,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SendShareResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SendShare
@@ -6743,7 +6755,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/UnfreezeBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: UnfreezeBudget
@@ -6751,7 +6763,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/UpdateBudget:
     post:
-      description: UpdateBudget changes what is given of a budget's policy, name, time and alerts, while it is in use; the rest stays as it is. What is reserved stays reserved, and goes on by the new policy.
+      description: UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset fields are left unchanged. Existing reservations are kept and follow the new policy.
       operationId: BudgetUpdateBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6767,7 +6779,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/UpdateBudgetResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: UpdateBudget
@@ -6775,7 +6787,7 @@ paths:
         - BudgetService
   /coffer.v1.CaseService/CloseCase:
     post:
-      description: 'CloseCase closes a case about which nothing is to be done. The same difference does not open it again. Cases with a settle_command are refused: that command ends what they are about.'
+      description: CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a settle_command cannot be dismissed; run that command instead.
       operationId: CaseCloseCase
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6791,7 +6803,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CloseCaseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CloseCase
@@ -6799,7 +6811,7 @@ paths:
         - CaseService
   /coffer.v1.CaseService/GetCase:
     post:
-      description: 'GetCase gives a case with all that belongs to it: what happened to its order, how the latest cases of its kind ended, and the command that mends it.'
+      description: GetCase returns a case with its order's history, the resolutions of recent cases of the same kind, and a suggested repair command.
       operationId: CaseGetCase
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6815,7 +6827,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetCaseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetCase
@@ -6823,7 +6835,7 @@ paths:
         - CaseService
   /coffer.v1.CaseService/ListCases:
     post:
-      description: ListCases gives the open cases first, the most severe kinds first, and the oldest of a kind first.
+      description: ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first within a kind.
       operationId: CaseListCases
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6839,7 +6851,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListCasesResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListCases
@@ -6847,7 +6859,7 @@ paths:
         - CaseService
   /coffer.v1.CaseService/RestoreEvents:
     post:
-      description: RestoreEvents makes the events again that a case of kind EVENT_GAP misses, in their place in the order of events, and has the sinks get them that are past it. The case closes with it. It needs approval where calling a broken ledger known does.
+      description: RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers them to sinks that have already passed the gap, and closes the case. It is subject to the approval rule for APPROVAL_OPERATION_ACKNOWLEDGE.
       operationId: CaseRestoreEvents
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6863,7 +6875,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RestoreEventsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: RestoreEvents
@@ -6871,7 +6883,7 @@ paths:
         - CaseService
   /coffer.v1.CreditService/Charge:
     post:
-      description: 'Charge takes a job''s cost. Refused for lack of credit, it stays refused: go on with the next attempt.'
+      description: Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next attempt number to try again.
       operationId: CreditCharge
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6887,7 +6899,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ChargeResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Charge
@@ -6895,7 +6907,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/CreateWallet:
     post:
-      description: CreateWallet makes an empty wallet. Creating it again with the same definition is a replay; with another one a conflict.
+      description: CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different definition is a conflict.
       operationId: CreditCreateWallet
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6911,7 +6923,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CreateWalletResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CreateWallet
@@ -6934,7 +6946,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetJobResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetJob
@@ -6957,7 +6969,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetWalletResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetWallet
@@ -6965,7 +6977,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Grant:
     post:
-      description: 'Grant adds credits to a wallet. With an expiry, a priority or kinds they are a grant, which is spent before the wallet''s own money: the lowest priority first, then what expires first. A refund returns to the grant that paid. What is left of one at its expiry is taken by a BREAKAGE entry.'
+      description: Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
       operationId: CreditGrant
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -6981,7 +6993,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GrantResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Grant
@@ -6989,7 +7001,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Hold:
     post:
-      description: Hold keeps an estimate for work whose price is known only afterwards.
+      description: Hold reserves an estimated amount for work whose cost is known only afterwards.
       operationId: CreditHold
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7005,7 +7017,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/HoldResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Hold
@@ -7028,7 +7040,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListWalletsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListWallets
@@ -7036,7 +7048,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Reclaim:
     post:
-      description: 'Reclaim is for every success: it takes a refund back, into debt if need be. Where nothing was refunded it moves nothing, and keeps later failures from being refunded.'
+      description: Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
       operationId: CreditReclaim
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7052,7 +7064,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CreditServiceReclaimResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Reclaim
@@ -7060,7 +7072,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Refund:
     post:
-      description: 'Refund is for every failure: it gives back what was charged, once. Refused with JOB_DELIVERED when the job''s success came first.'
+      description: Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with JOB_DELIVERED if the job's success was reported first.
       operationId: CreditRefund
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7076,7 +7088,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RefundResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Refund
@@ -7084,7 +7096,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/ReleaseHold:
     post:
-      description: ReleaseHold gives a hold back. Before the job was charged or held, it keeps that from happening.
+      description: ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
       operationId: CreditReleaseHold
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7100,7 +7112,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReleaseHoldResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ReleaseHold
@@ -7108,7 +7120,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Settle:
     post:
-      description: Settle charges the actual cost of what is held.
+      description: Settle charges the actual cost of a job against its hold.
       operationId: CreditSettle
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7124,7 +7136,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SettleResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Settle
@@ -7132,7 +7144,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/Statement:
     post:
-      description: Statement is a wallet's account up to a cutoff, page by page.
+      description: Statement returns a page of a wallet's account statement up to a cutoff.
       operationId: CreditStatement
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7148,7 +7160,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/StatementResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Statement
@@ -7171,7 +7183,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetFactResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetFact
@@ -7179,7 +7191,7 @@ paths:
         - FactService
   /coffer.v1.FactService/ListFacts:
     post:
-      description: ListFacts lists facts of one state, the oldest first, or all by order.
+      description: ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
       operationId: FactListFacts
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7195,7 +7207,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListFactsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListFacts
@@ -7203,7 +7215,7 @@ paths:
         - FactService
   /coffer.v1.FactService/ResolveFact:
     post:
-      description: ResolveFact closes an exception that a person has settled.
+      description: ResolveFact closes an exception that an operator has handled manually.
       operationId: FactResolveFact
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7219,7 +7231,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ResolveFactResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ResolveFact
@@ -7227,7 +7239,7 @@ paths:
         - FactService
   /coffer.v1.FactService/RetryFact:
     post:
-      description: RetryFact looks at a fact now, also at an exception.
+      description: RetryFact tries to apply a pending fact or an exception immediately.
       operationId: FactRetryFact
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7243,7 +7255,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RetryFactResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: RetryFact
@@ -7251,7 +7263,7 @@ paths:
         - FactService
   /coffer.v1.FactService/SubmitFacts:
     post:
-      description: SubmitFacts takes up to 100 facts. Each is accepted or refused by itself; the same fact again is answered with its state now.
+      description: SubmitFacts submits up to 100 facts. Each is accepted or rejected independently. Submitting a duplicate returns the fact's current state.
       operationId: FactSubmitFacts
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7267,7 +7279,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SubmitFactsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SubmitFacts
@@ -7275,7 +7287,7 @@ paths:
         - FactService
   /coffer.v1.LedgerService/ExplainOrder:
     post:
-      description: ExplainOrder gives every transition of an order as a timeline, with the commands that were sent again or refused. Those of the last second may be missing.
+      description: ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected commands. Duplicates and rejections from the last second may be missing.
       operationId: LedgerExplainOrder
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7291,7 +7303,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ExplainOrderResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ExplainOrder
@@ -7300,7 +7312,7 @@ paths:
   /coffer.v1.LedgerService/ListCases:
     post:
       deprecated: true
-      description: ListCases lists the cases of late commits and unpaid work. Use CaseService.ListCases, which has every kind.
+      description: ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
       operationId: LedgerListCases
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7316,7 +7328,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListCasesResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListCases
@@ -7324,7 +7336,7 @@ paths:
         - LedgerService
   /coffer.v1.LedgerService/ListEntries:
     post:
-      description: ListEntries gives the entries of a budget, bucket by bucket.
+      description: ListEntries lists the entries of a budget, bucket by bucket.
       operationId: LedgerListEntries
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7340,7 +7352,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListEntriesResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListEntries
@@ -7348,7 +7360,7 @@ paths:
         - LedgerService
   /coffer.v1.LedgerService/Reconcile:
     post:
-      description: 'Reconcile compares orders with their payments and with what other systems say of them, some at a time: call it again with the token while it gives one. Each difference has a case, which closes itself once the difference has gone.'
+      description: Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
       operationId: LedgerReconcile
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7364,7 +7376,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReconcileResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Reconcile
@@ -7372,7 +7384,7 @@ paths:
         - LedgerService
   /coffer.v1.LedgerService/Replay:
     post:
-      description: Replay adds up the entries to a cutoff. Without one it compares the sums with the balances stored at that moment.
+      description: Replay recomputes a budget's balances from its entries up to a cutoff. Without a cutoff, it compares the result with the current stored balances.
       operationId: LedgerReplay
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7388,7 +7400,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReplayResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Replay
@@ -7412,7 +7424,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/VerifyChainResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: VerifyChain
@@ -7420,7 +7432,7 @@ paths:
         - LedgerService
   /coffer.v1.LimitService/CreateLimit:
     post:
-      description: CreateLimit makes a limit. Sent again with the same values, it gives the first answer.
+      description: CreateLimit creates a limit. Repeating the call with the same values returns the original response.
       operationId: LimitCreateLimit
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7436,7 +7448,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CreateLimitResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CreateLimit
@@ -7444,7 +7456,7 @@ paths:
         - LimitService
   /coffer.v1.LimitService/DeleteLimit:
     post:
-      description: DeleteLimit removes a limit that no budget and no wallet lists.
+      description: DeleteLimit deletes a limit. No budget or wallet may still list it.
       operationId: LimitDeleteLimit
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7460,7 +7472,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/DeleteLimitResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: DeleteLimit
@@ -7483,7 +7495,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetLimitResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetLimit
@@ -7491,7 +7503,7 @@ paths:
         - LimitService
   /coffer.v1.LimitService/GetLimitUsage:
     post:
-      description: GetLimitUsage tells what a subject has taken in a period, and what is left.
+      description: GetLimitUsage returns a subject's usage and remaining allowance in a period.
       operationId: LimitGetLimitUsage
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7507,7 +7519,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetLimitUsageResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetLimitUsage
@@ -7530,7 +7542,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListLimitsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListLimits
@@ -7538,7 +7550,7 @@ paths:
         - LimitService
   /coffer.v1.LimitService/UpdateLimit:
     post:
-      description: UpdateLimit changes a limit, for all orders from then on. What is held stays held, also above a lower maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit without attributes is their total.
+      description: UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit without attributes is the total across regions.
       operationId: LimitUpdateLimit
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7554,7 +7566,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/UpdateLimitResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: UpdateLimit
@@ -7562,7 +7574,7 @@ paths:
         - LimitService
   /coffer.v1.OperatorService/DrainNode:
     post:
-      description: DrainNode makes a node give its buckets to the others, or takes that back. The node serves on, by way of the others, until it is stopped.
+      description: DrainNode makes a node hand its buckets over to the other nodes, or cancels that. A draining node keeps serving requests by forwarding them until it is stopped.
       operationId: OperatorDrainNode
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7578,7 +7590,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/DrainNodeResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: DrainNode
@@ -7586,7 +7598,7 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/DrainRegion:
     post:
-      description: DrainRegion keeps money of shared budgets from going to another region, or takes that back.
+      description: DrainRegion stops transfers of shared budget funds to another region, or resumes them.
       operationId: OperatorDrainRegion
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7602,7 +7614,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/DrainRegionResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: DrainRegion
@@ -7610,7 +7622,7 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/GetCluster:
     post:
-      description: GetCluster tells of the nodes over the store, as this node sees them, and who leads.
+      description: GetCluster returns the cluster's nodes and leader, as seen by the serving node.
       operationId: OperatorGetCluster
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7626,7 +7638,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetClusterResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetCluster
@@ -7634,7 +7646,7 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/GetStatus:
     post:
-      description: GetStatus tells what this node is and how it does.
+      description: GetStatus returns the identity and health of the serving node.
       operationId: OperatorGetStatus
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7650,7 +7662,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetStatusResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetStatus
@@ -7658,7 +7670,7 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/GoLive:
     post:
-      description: 'GoLive says that this store is the live one. A store that was restored or copied is quiet until then: it sends no events to sinks, asks no payment channel and sends no steps of sagas.'
+      description: 'GoLive marks this store as the live one. A restored or copied store is in standby until then: it does not deliver events to sinks, query payment channels or run saga steps.'
       operationId: OperatorGoLive
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7674,7 +7686,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GoLiveResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GoLive
@@ -7698,7 +7710,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListRegionsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListRegions
@@ -7706,7 +7718,7 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/PlanArchive:
     post:
-      description: PlanArchive tells which entries would leave for the archive now, and changes nothing.
+      description: PlanArchive reports which entries would be archived now. It changes nothing.
       operationId: OperatorPlanArchive
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7722,7 +7734,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PlanArchiveResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: PlanArchive
@@ -7730,7 +7742,7 @@ paths:
         - OperatorService
   /coffer.v1.OperatorService/SetRegion:
     post:
-      description: SetRegion makes another region known, with which budgets are shared, or changes its address.
+      description: SetRegion registers another region with which budgets are shared, or changes its address.
       operationId: OperatorSetRegion
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7746,7 +7758,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SetRegionResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SetRegion
@@ -7754,7 +7766,7 @@ paths:
         - OperatorService
   /coffer.v1.PaymentService/BookStatement:
     post:
-      description: BookStatement takes up to 200 bookings of a channel's statement, each by itself. One that was taken before, also from a statement that overlaps, changes nothing.
+      description: BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already imported, even from an overlapping statement, has no effect.
       operationId: PaymentBookStatement
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7770,7 +7782,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/BookStatementResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: BookStatement
@@ -7778,7 +7790,10 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/CloseStatement:
     post:
-      description: 'CloseStatement says that all of a statement was taken, and which days it covers. Do not call it where a booking was refused: that may be the payment which seems to be missing. It looks for payments that are in none of the statements that cover their time; call it again with the token while it gives one.'
+      description: |-
+        CloseStatement marks a statement as fully imported and records the days that it covers. It then searches for payments that are missing from the statements covering their booking window. Repeat the call until next_page_token is empty.
+
+        Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as missing.
       operationId: PaymentCloseStatement
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7794,7 +7809,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CloseStatementResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CloseStatement
@@ -7802,7 +7817,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/DeleteChannel:
     post:
-      description: DeleteChannel forgets what was said of a channel. Its payments go on with the defaults.
+      description: DeleteChannel deletes a channel's configuration. Its payments continue with the default settings.
       operationId: PaymentDeleteChannel
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7818,7 +7833,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/DeleteChannelResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: DeleteChannel
@@ -7841,7 +7856,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetChannelResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetChannel
@@ -7864,7 +7879,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetPaymentResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetPayment
@@ -7887,7 +7902,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListChannelsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListChannels
@@ -7895,7 +7910,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/ListPayments:
     post:
-      description: ListPayments lists the payments of an order, those with one status, the oldest first, or all by order.
+      description: ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments sorted by order id.
       operationId: PaymentListPayments
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7911,7 +7926,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListPaymentsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListPayments
@@ -7919,7 +7934,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/ListStatements:
     post:
-      description: ListStatements lists a channel's statements, the latest first.
+      description: ListStatements lists a channel's statements, newest first.
       operationId: PaymentListStatements
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7935,7 +7950,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListStatementsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListStatements
@@ -7943,7 +7958,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/RefundPayment:
     post:
-      description: RefundPayment takes a refund before it is sent to the channel, or a chargeback.
+      description: RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
       operationId: PaymentRefundPayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7959,7 +7974,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RefundPaymentResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: RefundPayment
@@ -7967,7 +7982,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/ReportPayment:
     post:
-      description: 'ReportPayment takes what somebody said about a payment, or about one of its refunds: an answer, a callback, or that the answer was lost. It may come twice, late and in any order; the answer says how it was taken.'
+      description: 'ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response. Reports may be duplicated, late or out of order. The standing field of the response shows how the report was handled.'
       operationId: PaymentReportPayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -7983,7 +7998,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReportPaymentResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ReportPayment
@@ -7991,7 +8006,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/ResolveStatement:
     post:
-      description: ResolveStatement says what became of the bookings in a statement that name no payment, and closes their case. Until then the statement does not prove that a payment is missing. Close it once more to look for those.
+      description: ResolveStatement records how a statement's unmatched bookings were handled, and closes their case. Until then, the statement is not used as evidence that a payment is missing. Call CloseStatement again afterwards to search for missing payments.
       operationId: PaymentResolveStatement
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8007,7 +8022,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ResolveStatementResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ResolveStatement
@@ -8015,7 +8030,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/SetChannel:
     post:
-      description: SetChannel says what a channel can, and how it is asked. It replaces all that was said before.
+      description: SetChannel configures a channel's capabilities and how to query it. It replaces the entire previous configuration.
       operationId: PaymentSetChannel
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8031,7 +8046,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SetChannelResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SetChannel
@@ -8039,7 +8054,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/SettlePayment:
     post:
-      description: SettlePayment is the word of a person who has looked into it. It closes the cases that it settles.
+      description: SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
       operationId: PaymentSettlePayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8055,7 +8070,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SettlePaymentResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SettlePayment
@@ -8063,7 +8078,7 @@ paths:
         - PaymentService
   /coffer.v1.PaymentService/StartPayment:
     post:
-      description: StartPayment takes a payment before it is sent to its channel. The same one again gives it as it is now.
+      description: StartPayment registers a payment and records the holds that it covers. Call it before sending the payment to its channel. Repeating the call returns the payment's current state.
       operationId: PaymentStartPayment
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8079,7 +8094,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/StartPaymentResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: StartPayment
@@ -8087,7 +8102,7 @@ paths:
         - PaymentService
   /coffer.v1.QueueService/Complete:
     post:
-      description: Complete ends a job for good.
+      description: Complete marks a task as done.
       operationId: QueueComplete
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8103,7 +8118,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CompleteResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Complete
@@ -8111,7 +8126,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/DiscardDeadLetter:
     post:
-      description: DiscardDeadLetter gives a dead letter up, and keeps the reason.
+      description: DiscardDeadLetter discards a dead letter and records the reason.
       operationId: QueueDiscardDeadLetter
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8127,7 +8142,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/DiscardDeadLetterResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: DiscardDeadLetter
@@ -8135,7 +8150,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/Enqueue:
     post:
-      description: Enqueue takes up to 100 jobs. Each is accepted or refused by itself; the same job again is answered with its state now.
+      description: Enqueue adds up to 100 tasks. Each is accepted or rejected independently. Enqueuing a duplicate returns the task's current state.
       operationId: QueueEnqueue
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8151,7 +8166,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/EnqueueResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Enqueue
@@ -8159,7 +8174,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/ExtendLease:
     post:
-      description: ExtendLease gives the holder of a job more time.
+      description: ExtendLease extends the lease on a task.
       operationId: QueueExtendLease
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8175,7 +8190,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ExtendLeaseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ExtendLease
@@ -8183,7 +8198,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/Fail:
     post:
-      description: Fail counts an attempt. The job is due again after its backoff, or becomes a dead letter.
+      description: Fail records a failed attempt. The task is retried after its backoff or becomes a dead letter.
       operationId: QueueFail
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8199,7 +8214,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/FailResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Fail
@@ -8222,7 +8237,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetQueueJobResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetQueueJob
@@ -8230,7 +8245,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/Lease:
     post:
-      description: Lease gives up to 100 jobs that are due to a worker, for a time.
+      description: Lease leases up to 100 due tasks to a worker for a limited time.
       operationId: QueueLease
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8246,7 +8261,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/LeaseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Lease
@@ -8254,7 +8269,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/ListDeadLetters:
     post:
-      description: ListDeadLetters lists a queue's dead letters, the oldest first.
+      description: ListDeadLetters lists a queue's dead letters, oldest first.
       operationId: QueueListDeadLetters
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8270,7 +8285,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListDeadLettersResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListDeadLetters
@@ -8278,7 +8293,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/ListJobs:
     post:
-      description: ListJobs lists a queue's jobs by id.
+      description: ListJobs lists a queue's tasks, ordered by id.
       operationId: QueueListJobs
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8294,7 +8309,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListJobsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListJobs
@@ -8302,7 +8317,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/ListQueues:
     post:
-      description: ListQueues lists the tenant's queues with their figures.
+      description: ListQueues lists the tenant's queues with their statistics.
       operationId: QueueListQueues
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8318,7 +8333,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListQueuesResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListQueues
@@ -8326,7 +8341,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/ReplayDeadLetter:
     post:
-      description: ReplayDeadLetter makes a dead letter a job again, under the same id and with all its attempts.
+      description: ReplayDeadLetter requeues a dead letter under the same id and resets its attempt count.
       operationId: QueueReplayDeadLetter
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8342,7 +8357,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReplayDeadLetterResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ReplayDeadLetter
@@ -8350,7 +8365,7 @@ paths:
         - QueueService
   /coffer.v1.QueueService/ReturnLease:
     post:
-      description: 'ReturnLease gives a job back untried: no attempt is counted.'
+      description: ReturnLease returns a task to the queue without counting an attempt.
       operationId: QueueReturnLease
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8366,7 +8381,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReturnLeaseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ReturnLease
@@ -8374,7 +8389,7 @@ paths:
         - QueueService
   /coffer.v1.ReservationService/Commit:
     post:
-      description: Commit spends what is held, whole or in parts.
+      description: Commit spends all or part of a hold.
       operationId: ReservationCommit
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8390,7 +8405,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CommitResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Commit
@@ -8398,7 +8413,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Execute:
     post:
-      description: Execute runs up to 1000 commands and gives one result each, in order. A refused command does not touch the others. Commands on one benefit of one order take effect in the order given; what follows one that is to be sent again did not run, and is to be sent again with it.
+      description: Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable error, the later ones do not run and must be retried with it.
       operationId: ReservationExecute
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8414,7 +8429,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ExecuteResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Execute
@@ -8422,7 +8437,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Extend:
     post:
-      description: Extend gives a hold more time.
+      description: Extend postpones the expiry of a hold.
       operationId: ReservationExtend
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8438,7 +8453,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ExtendResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Extend
@@ -8446,7 +8461,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/FindReservations:
     post:
-      description: 'FindReservations finds orders and jobs by an id that belongs to them: their own, or a payment''s, refund''s, operation''s or correlation id of a command, also of one that was repeated or refused.'
+      description: FindReservations finds orders and jobs by their own id, or by the payment, refund, operation or correlation id of any of their commands, including duplicate and rejected commands.
       operationId: ReservationFindReservations
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8462,7 +8477,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/FindReservationsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: FindReservations
@@ -8485,7 +8500,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetReservationResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetReservation
@@ -8493,7 +8508,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/ListReservations:
     post:
-      description: ListReservations lists what a budget or wallet holds, has spent and has got back, by age. What changed in the last two seconds may be missing.
+      description: ListReservations lists the reservations of a budget or the jobs of a wallet, ordered by age. Changes from the last two seconds may be missing.
       operationId: ReservationListReservations
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8509,7 +8524,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListReservationsResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListReservations
@@ -8517,7 +8532,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Preview:
     post:
-      description: 'Preview says what a command would do now, and writes nothing: for carts, price quotes and dry runs.'
+      description: Preview returns the result that a command would have now, without writing anything. Use it for carts, price quotes and dry runs.
       operationId: ReservationPreview
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8533,7 +8548,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PreviewResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Preview
@@ -8541,7 +8556,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reclaim:
     post:
-      description: 'Reclaim spends what was released or has expired, whole or in parts, also the rest of a hold that was committed in part: the order was paid after all.'
+      description: Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it when an order is paid after its hold has ended.
       operationId: ReservationReclaim
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8557,7 +8572,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReclaimResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Reclaim
@@ -8565,7 +8580,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Refund:
     post:
-      description: Refund is Reverse under the name that most people look for.
+      description: Refund is an alias for Reverse.
       operationId: ReservationRefund
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8581,7 +8596,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReverseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Refund
@@ -8589,7 +8604,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reinstate:
     post:
-      description: Reinstate undoes a refund that was itself cancelled.
+      description: Reinstate undoes a refund that was cancelled.
       operationId: ReservationReinstate
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8605,7 +8620,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReinstateResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Reinstate
@@ -8613,7 +8628,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Release:
     post:
-      description: Release gives a hold back. Released before it was reserved, a later Reserve is refused.
+      description: Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
       operationId: ReservationRelease
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8629,7 +8644,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReleaseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Release
@@ -8637,7 +8652,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reserve:
     post:
-      description: Reserve holds money of a budget for one benefit of one order.
+      description: Reserve holds an amount of a budget for one benefit of one order.
       operationId: ReservationReserve
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8653,7 +8668,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReserveResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Reserve
@@ -8661,7 +8676,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Resolve:
     post:
-      description: 'Resolve settles a command whose answer was lost: it gives the outcome, or makes sure that the command never happens.'
+      description: Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the command so that it can never take effect.
       operationId: ReservationResolve
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8677,7 +8692,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ResolveResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Resolve
@@ -8685,7 +8700,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Reverse:
     post:
-      description: Reverse refunds part or all of what was committed.
+      description: Reverse refunds all or part of the committed amount.
       operationId: ReservationReverse
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8701,7 +8716,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ReverseResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: Reverse
@@ -8709,7 +8724,7 @@ paths:
         - ReservationService
   /coffer.v1.SagaService/CompensateSaga:
     post:
-      description: CompensateSaga has a saga undone that is not done yet.
+      description: CompensateSaga rolls back a saga that has not completed.
       operationId: SagaCompensateSaga
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8725,7 +8740,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CompensateSagaResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CompensateSaga
@@ -8748,7 +8763,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetSagaResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetSaga
@@ -8771,7 +8786,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListSagasResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListSagas
@@ -8779,7 +8794,7 @@ paths:
         - SagaService
   /coffer.v1.SagaService/ResumeSaga:
     post:
-      description: ResumeSaga goes on with a saga that was stopped.
+      description: ResumeSaga resumes a stopped saga.
       operationId: SagaResumeSaga
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8795,7 +8810,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ResumeSagaResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ResumeSaga
@@ -8803,7 +8818,7 @@ paths:
         - SagaService
   /coffer.v1.SagaService/RetrySaga:
     post:
-      description: RetrySaga has tried now what gave up, or waits for its next try.
+      description: RetrySaga immediately retries the steps that are stuck or waiting for a retry.
       operationId: SagaRetrySaga
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8819,7 +8834,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RetrySagaResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: RetrySaga
@@ -8827,7 +8842,7 @@ paths:
         - SagaService
   /coffer.v1.SagaService/SettleSagaStep:
     post:
-      description: 'SettleSagaStep ends a stuck step: a person has done by hand what its participant would not.'
+      description: SettleSagaStep marks a stuck step as finished after an operator has completed it manually.
       operationId: SagaSettleSagaStep
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8843,7 +8858,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SettleSagaStepResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SettleSagaStep
@@ -8851,7 +8866,7 @@ paths:
         - SagaService
   /coffer.v1.SagaService/StartSaga:
     post:
-      description: StartSaga begins a saga and answers at once; its steps go on by themselves. Sent again with the same values, it gives the saga as it is by then.
+      description: StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same values returns the saga's current state.
       operationId: SagaStartSaga
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8867,7 +8882,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/StartSagaResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: StartSaga
@@ -8875,7 +8890,7 @@ paths:
         - SagaService
   /coffer.v1.SagaService/StopSaga:
     post:
-      description: StopSaga has nothing sent any more. Answers that are under way are taken.
+      description: StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
       operationId: SagaStopSaga
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8891,7 +8906,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/StopSagaResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: StopSaga
@@ -8899,7 +8914,7 @@ paths:
         - SagaService
   /coffer.v1.SinkService/CreateSink:
     post:
-      description: CreateSink adds a running sink. The same call again does nothing.
+      description: CreateSink creates and starts a sink. Repeating the call has no effect.
       operationId: SinkCreateSink
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8915,7 +8930,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/CreateSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: CreateSink
@@ -8923,7 +8938,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/DeleteSink:
     post:
-      description: DeleteSink removes a sink with its cursors and what it has parked.
+      description: DeleteSink deletes a sink, its cursors and its parked events.
       operationId: SinkDeleteSink
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8939,7 +8954,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/DeleteSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: DeleteSink
@@ -8947,7 +8962,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/GetParked:
     post:
-      description: GetParked shows a parked key with the first of its events.
+      description: GetParked returns a parked key and its oldest events.
       operationId: SinkGetParked
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8963,7 +8978,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetParkedResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetParked
@@ -8971,7 +8986,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/GetSink:
     post:
-      description: GetSink tells how far the sink is in each partition.
+      description: GetSink returns a sink and its progress in each partition.
       operationId: SinkGetSink
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -8987,7 +9002,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/GetSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: GetSink
@@ -8995,7 +9010,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/ListParked:
     post:
-      description: ListParked lists the keys that are put aside, because the receiver did not take one of their events.
+      description: ListParked lists the keys that are parked because the receiver did not accept one of their events.
       operationId: SinkListParked
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -9011,7 +9026,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListParkedResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListParked
@@ -9034,7 +9049,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListSinksResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListSinks
@@ -9042,7 +9057,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/ListSkipped:
     post:
-      description: ListSkipped lists the events that were skipped.
+      description: ListSkipped lists the skipped events.
       operationId: SinkListSkipped
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -9058,7 +9073,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ListSkippedResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ListSkipped
@@ -9066,7 +9081,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/PauseSink:
     post:
-      description: PauseSink stops deliveries. What the sink has not got is kept, without a limit.
+      description: PauseSink stops deliveries. Undelivered events are retained indefinitely.
       operationId: SinkPauseSink
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -9082,7 +9097,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PauseSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: PauseSink
@@ -9090,7 +9105,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/PingSink:
     post:
-      description: PingSink checks that the receiver can be reached, from this node.
+      description: PingSink checks that the receiver is reachable from the serving node.
       operationId: SinkPingSink
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -9106,7 +9121,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PingSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: PingSink
@@ -9129,7 +9144,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/ResumeSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: ResumeSink
@@ -9137,7 +9152,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/RetryParked:
     post:
-      description: RetryParked has a key's events delivered again, in order.
+      description: RetryParked retries delivery of a parked key's events, in order.
       operationId: SinkRetryParked
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -9153,7 +9168,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RetryParkedResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: RetryParked
@@ -9161,7 +9176,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/RewindSink:
     post:
-      description: RewindSink moves the sink's cursors, back or forth. Events that come again have the ids they had.
+      description: RewindSink moves a sink's cursors backward or forward. Redelivered events keep their ids.
       operationId: SinkRewindSink
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -9177,7 +9192,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/RewindSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: RewindSink
@@ -9185,7 +9200,7 @@ paths:
         - SinkService
   /coffer.v1.SinkService/SkipParked:
     post:
-      description: SkipParked gives up the first event of a parked key, or up to 256 of them, and keeps a record. What waits behind is tried again.
+      description: SkipParked skips the first event of a parked key, or up to 256 events, and records them as skipped. Delivery of the remaining events is retried.
       operationId: SinkSkipParked
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -9201,7 +9216,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/SkipParkedResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: SkipParked
@@ -9225,7 +9240,7 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/UpdateSinkResponse'
-          description: The answer.
+          description: The response.
         default:
           $ref: '#/components/responses/Error'
       summary: UpdateSink
@@ -9235,34 +9250,42 @@ security:
   - {}
   - token: []
 servers:
-  - description: the server that this document is from
+  - description: the server that serves this document
     url: /
 tags:
-  - description: BudgetService defines budgets and moves money in and out of them.
+  - description: BudgetService creates, funds and manages budgets.
     name: BudgetService
-  - description: ApprovalService has people agree to what others ask for. A command that needs an approval is answered with APPROVAL_REQUIRED and the id of its request, whichever way it came, and takes effect with the last approval that it needs. It takes a server with tokens, which name the people.
+  - description: ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes effect when the request receives its last required approval. The server must be configured with tokens, which identify the users.
     name: ApprovalService
-  - description: 'FactService takes what other systems say happened: payments, refunds, cancellations, results of jobs. A fact may come twice, late and in any order. It is stored first, then turned into commands; one that fits no legal transition yet waits, and becomes an exception when it has waited too long.'
+  - description: 'FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and job results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into commands. A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at its deadline.'
     name: FactService
-  - description: 'PaymentService keeps the truth about payments whose outcome may be unknown. It charges nobody: the shop tells which payment it sends to which channel, and what it heard. What is settled moves the benefits of the order.'
+  - description: 'PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the caller registers each payment that it sends to a payment channel and reports the channel''s responses. Once an outcome is known, the server commits, releases or refunds the order''s benefits.'
     name: PaymentService
-  - description: 'CreditService bills usage: a job is charged before the work, refunded when the work fails, and charged again when the "failed" work turns out to have succeeded. A wallet is a budget of kind WALLET; BudgetService freezes, closes and defunds it. A job has one charge, whatever is signalled and how often: send Refund on every failure and Reclaim on every success, without looking. Every command may be sent again, as those of ReservationService; Execute takes them, too. A job is an order with the benefit key "$job": that is its name in ReservationService.Resolve and Extend, in events and in ListEntries.'
+  - description: |-
+      CreditService bills usage against wallets. A job is a unit of billable work. It is charged before the work starts, refunded if the work fails, and charged again if the work later turns out to have succeeded.
+
+      A job is billed at most once, however many signals arrive: call Refund on every failure and Reclaim on every success, without checking its state first. As in ReservationService, every command is safe to retry and can be batched with Execute.
+
+      A wallet is a budget of kind WALLET; use BudgetService to freeze, close or defund it. In ReservationService.Resolve and Extend, in events and in ListEntries, a job appears as an order with the benefit key "$job".
     name: CreditService
-  - description: 'EventService streams the ledger''s events: every entry of the tenant, once it is committed. A subscriber keeps its own cursor; for delivery that is kept here see SinkService.'
+  - description: EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own cursors. For delivery that the server tracks, see SinkService.
     name: EventService
-  - description: 'SinkService keeps the places to which a tenant''s events are delivered: webhooks, NATS JetStream, Kafka. Delivery is at least once and in order per key; an event''s id is the same each time.'
+  - description: SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is at least once and ordered per key. A redelivered event keeps its id.
     name: SinkService
-  - description: 'ReservationService spends benefits: Reserve → Commit → Release / Expire → Reverse. Every command may be sent again with the same key and values: it takes effect once and gives its first answer. The key of a command is tenant, order, benefit, attempt, operation and, where there is one, its id.'
+  - description: |-
+      ReservationService spends budgets on the benefits of orders, such as coupons. Reserve creates a hold, which is then committed, released or left to expire. Reverse refunds a committed amount.
+
+      Every command is idempotent: a retry with the same key and values takes effect once and returns the original response. A command's key consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id.
     name: ReservationService
-  - description: 'CaseService lists all that waits for a person: what does not agree between the ledger, orders, payments and refunds, and what other parts of the ledger could not do by themselves. A case closes itself once what it is about has gone.'
+  - description: 'CaseService manages cases, which are problems that need manual review: discrepancies between the ledger, orders, payments and refunds, and work that could not be completed automatically. A case closes automatically once its cause is gone.'
     name: CaseService
-  - description: LedgerService reads the ledger and proves it.
+  - description: LedgerService reads and verifies the ledger.
     name: LedgerService
-  - description: 'LimitService keeps limits: how often, or how much, a customer, a code or everybody together may take within a period. Budgets and wallets list the limits that count what they pay, and several may list the same one. A reserve, charge or hold counts at once; what is released, expires or is refunded goes back to the period that it was taken from.'
+  - description: 'LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the period in which it was counted.'
     name: LimitService
-  - description: OperatorService is for those who run the cluster; it spans tenants, and where a server asks for tokens it takes one for all of them.
+  - description: OperatorService administers the cluster. It spans all tenants, so a server with authentication requires a token that is valid for all tenants.
     name: OperatorService
-  - description: 'QueueService keeps work that has to be done later, or again: jobs that are delivered at least once, retried with a capped backoff, and kept for a person when they fail too often. A queue belongs to a tenant and is there once a job is enqueued.'
+  - description: QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at least once and retried with capped backoff. A task that fails too often becomes a dead letter for manual review. A queue belongs to a tenant and is created when its first task is enqueued.
     name: QueueService
-  - description: 'SagaService takes an order through several systems: the ledger, services behind a URL, workers of queues. When a step fails, what was done before is undone, also after a crash. Each participant gets the same messages (try, confirm, cancel) under one key for each step, however often they are sent.'
+  - description: 'SagaService coordinates an order across several participants: the ledger, HTTP services and queue workers. If a step fails, the earlier steps are compensated, even after a crash. All participants receive the same message types (try, confirm, cancel). Each step has one idempotency key, which stays the same across retries.'
     name: SagaService

@@ -28,14 +28,14 @@ type ApprovalState int32
 
 const (
 	ApprovalState_APPROVAL_STATE_UNSPECIFIED ApprovalState = 0
-	// It waits for people.
+	// The request is waiting for approvals.
 	ApprovalState_APPROVAL_STATE_OPEN ApprovalState = 1
-	// Enough people have approved, and the ledger has not taken it yet: approve it once more, or send the command again.
+	// The request has enough approvals, but the command has not taken effect yet. Approve it again or resend the command.
 	ApprovalState_APPROVAL_STATE_APPROVED ApprovalState = 2
-	// It has taken effect.
+	// The command has taken effect.
 	ApprovalState_APPROVAL_STATE_DONE     ApprovalState = 3
 	ApprovalState_APPROVAL_STATE_REJECTED ApprovalState = 4
-	// Its time was over. The same command asks for it anew.
+	// The request expired. Resending the command requests approval again.
 	ApprovalState_APPROVAL_STATE_EXPIRED ApprovalState = 5
 )
 
@@ -86,37 +86,38 @@ func (ApprovalState) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_approval_proto_rawDescGZIP(), []int{0}
 }
 
-// ApprovalOperation is a kind of command that can need approval.
+// ApprovalOperation is a kind of command that can require approval.
 type ApprovalOperation int32
 
 const (
 	ApprovalOperation_APPROVAL_OPERATION_UNSPECIFIED ApprovalOperation = 0
-	// Of an order.
+	// Refund a benefit of an order.
 	ApprovalOperation_APPROVAL_OPERATION_REFUND ApprovalOperation = 1
-	// Of an order: what was released or has expired is spent after all.
+	// Spend a benefit of an order after its hold was released or expired.
 	ApprovalOperation_APPROVAL_OPERATION_RECLAIM    ApprovalOperation = 2
 	ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND ApprovalOperation = 3
-	// Of a budget or a wallet.
+	// Add funds to a budget or wallet.
 	ApprovalOperation_APPROVAL_OPERATION_FUND     ApprovalOperation = 4
 	ApprovalOperation_APPROVAL_OPERATION_DEFUND   ApprovalOperation = 5
 	ApprovalOperation_APPROVAL_OPERATION_UPDATE   ApprovalOperation = 6
 	ApprovalOperation_APPROVAL_OPERATION_RESHARD  ApprovalOperation = 7
 	ApprovalOperation_APPROVAL_OPERATION_UNFREEZE ApprovalOperation = 8
 	ApprovalOperation_APPROVAL_OPERATION_CLOSE    ApprovalOperation = 9
-	// Its ledger does not agree with itself, and somebody calls that known.
+	// Acknowledge an inconsistency in a budget's ledger.
 	ApprovalOperation_APPROVAL_OPERATION_ACKNOWLEDGE ApprovalOperation = 10
-	// Of an order: a refund is undone, and its money taken again.
+	// Undo a refund of an order, which spends the amount again.
 	ApprovalOperation_APPROVAL_OPERATION_UNDO_REFUND ApprovalOperation = 11
-	// A limit is made, changed or removed.
+	// Create, update or delete a limit.
 	ApprovalOperation_APPROVAL_OPERATION_LIMIT ApprovalOperation = 12
-	// A payment channel gets other settings, or none.
+	// Change or delete the configuration of a payment channel.
 	ApprovalOperation_APPROVAL_OPERATION_CHANNEL ApprovalOperation = 13
-	// A person says what became of a payment.
+	// Record the outcome of a payment manually.
 	ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT ApprovalOperation = 14
-	// No rule can be for the following. They need approval where somebody asks for them who may only propose.
+	// Rules cannot apply to this operation or the ones after it. They require approval only when the caller is restricted
+	// to proposing commands.
 	ApprovalOperation_APPROVAL_OPERATION_COMMIT  ApprovalOperation = 15
 	ApprovalOperation_APPROVAL_OPERATION_RELEASE ApprovalOperation = 16
-	// Of a job: its work was delivered after all.
+	// Reclaim the charge for a job whose work was delivered.
 	ApprovalOperation_APPROVAL_OPERATION_JOB_RECLAIM ApprovalOperation = 17
 )
 
@@ -196,7 +197,7 @@ type ApprovalAct int32
 const (
 	ApprovalAct_APPROVAL_ACT_UNSPECIFIED ApprovalAct = 0
 	ApprovalAct_APPROVAL_ACT_ASKED       ApprovalAct = 1
-	// Something else is asked for, or what it is about has changed: earlier approvals are void.
+	// The request or its target changed, which voids earlier approvals.
 	ApprovalAct_APPROVAL_ACT_CHANGED  ApprovalAct = 2
 	ApprovalAct_APPROVAL_ACT_APPROVED ApprovalAct = 3
 	ApprovalAct_APPROVAL_ACT_REJECTED ApprovalAct = 4
@@ -253,15 +254,15 @@ func (ApprovalAct) EnumDescriptor() ([]byte, []int) {
 type ApprovalRule struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Operation ApprovalOperation      `protobuf:"varint,1,opt,name=operation,proto3,enum=coffer.v1.ApprovalOperation" json:"operation,omitempty"`
-	// The largest amount that needs no approval. All refunds of a benefit count together.
+	// The largest amount that does not require approval. All refunds of one benefit are added together.
 	AboveMinor int64 `protobuf:"varint,2,opt,name=above_minor,json=aboveMinor,proto3" json:"above_minor,omitempty"`
-	// The currency that the rule is for; empty: any.
+	// The currency that the rule applies to. Empty matches all currencies.
 	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
-	// How many have to approve; 0 means 1.
+	// The number of approvers required. Defaults to 1.
 	People uint32 `protobuf:"varint,4,opt,name=people,proto3" json:"people,omitempty"`
-	// How long a request is good, with its approvals; unset: 3 days.
+	// How long a request and its approvals remain valid. Defaults to 3 days.
 	Valid *durationpb.Duration `protobuf:"bytes,5,opt,name=valid,proto3" json:"valid,omitempty"`
-	// The roles of those who may approve: approver, operator; none: both.
+	// The roles that may approve: "approver", "operator". Defaults to both.
 	Roles         []string `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -342,7 +343,7 @@ func (x *ApprovalRule) GetRoles() []string {
 type ApprovalPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Rules []*ApprovalRule        `protobuf:"bytes,1,rep,name=rules,proto3" json:"rules,omitempty"`
-	// Counts its changes.
+	// Increases with every change.
 	Version       uint64 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -392,35 +393,38 @@ func (x *ApprovalPolicy) GetVersion() uint64 {
 	return 0
 }
 
-// Approval is a request that other people have to agree to.
+// Approval is a request for other users to approve a command.
 type Approval struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	ApprovalId string                 `protobuf:"bytes,1,opt,name=approval_id,json=approvalId,proto3" json:"approval_id,omitempty"`
-	// Counts its changes. An approval names the one that its person has seen.
+	// Increases with every change. Pass the reviewed version to Approve.
 	Version uint64        `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	State   ApprovalState `protobuf:"varint,3,opt,name=state,proto3,enum=coffer.v1.ApprovalState" json:"state,omitempty"`
-	// What is asked for. A change of the policy has none, and the new policy instead.
+	// The requested operation. Unspecified for a policy change, which sets policy instead.
 	Operation  ApprovalOperation `protobuf:"varint,4,opt,name=operation,proto3,enum=coffer.v1.ApprovalOperation" json:"operation,omitempty"`
 	OrderId    string            `protobuf:"bytes,5,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string            `protobuf:"bytes,6,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
 	Attempt    uint32            `protobuf:"varint,7,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Budget     string            `protobuf:"bytes,8,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The refund id, operation id or idempotency key of the command; the name of a limit or a channel, or the id of a payment.
+	// The command's refund id, operation id or idempotency key. For limits, channels and payments, the limit name,
+	// channel name or payment id.
 	Id string `protobuf:"bytes,9,opt,name=id,proto3" json:"id,omitempty"`
-	// What it moves.
+	// The amount that the command moves.
 	AmountMinor int64  `protobuf:"varint,10,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency    string `protobuf:"bytes,11,opt,name=currency,proto3" json:"currency,omitempty"`
-	// All that the command says beside that; of a limit or a channel, what it shall be, and nothing where it is removed.
+	// The command's remaining parameters. For a limit or channel, the new settings, or empty if it is being deleted.
 	Values []*ApprovalValue `protobuf:"bytes,12,rep,name=values,proto3" json:"values,omitempty"`
 	Policy *ApprovalPolicy  `protobuf:"bytes,13,opt,name=policy,proto3" json:"policy,omitempty"`
-	// Who asked for it, and who changed it: none of them may approve.
+	// The users who created or changed the request. They cannot approve it.
 	Proposers []string `protobuf:"bytes,14,rep,name=proposers,proto3" json:"proposers,omitempty"`
-	// How many people it needs in all, and who has approved it as it is now.
+	// The total number of approvers required. The approvers field lists the users who have approved the request in its
+	// current form.
 	People     uint32                 `protobuf:"varint,15,opt,name=people,proto3" json:"people,omitempty"`
 	Approvers  []string               `protobuf:"bytes,16,rep,name=approvers,proto3" json:"approvers,omitempty"`
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	Story      []*ApprovalEvent       `protobuf:"bytes,18,rep,name=story,proto3" json:"story,omitempty"`
-	// What counts against the rule: for refunds and reclaims all of the benefit, with those before.
+	// The amount that is compared with the rule's threshold. For refunds and reclaims, it includes earlier ones of the
+	// same benefit.
 	TotalMinor    int64 `protobuf:"varint,19,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -645,9 +649,10 @@ type ApprovalEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	Act   ApprovalAct            `protobuf:"varint,2,opt,name=act,proto3,enum=coffer.v1.ApprovalAct" json:"act,omitempty"`
-	// Empty where nobody is known, as when a payment channel reports a refund, and where approvals have done it.
+	// The user who acted. Empty if there is no known user, for example when a payment channel reports a refund or when
+	// approvals execute the command.
 	Person string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
-	// The request's, as it was then.
+	// The amount of the request at the time of the event.
 	AmountMinor   int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Reason        string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -801,7 +806,7 @@ func (x *GetApprovalPolicyResponse) GetPolicy() *ApprovalPolicy {
 
 type SetApprovalPolicyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its version is not looked at.
+	// The new policy. Its version is ignored.
 	Policy        *ApprovalPolicy `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -890,9 +895,10 @@ func (x *SetApprovalPolicyResponse) GetPolicy() *ApprovalPolicy {
 
 type ListApprovalsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only requests in this state; unset: all, by id. Approved ones are listed with the open ones.
+	// Returns only requests in this state. OPEN includes APPROVED requests. If unset, all requests are returned, ordered
+	// by id.
 	State ApprovalState `protobuf:"varint,1,opt,name=state,proto3,enum=coffer.v1.ApprovalState" json:"state,omitempty"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -953,7 +959,7 @@ func (x *ListApprovalsRequest) GetPageToken() string {
 type ListApprovalsResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Approvals []*Approval            `protobuf:"bytes,1,rep,name=approvals,proto3" json:"approvals,omitempty"`
-	// Empty after the last page.
+	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1094,7 +1100,8 @@ func (x *GetApprovalResponse) GetApproval() *Approval {
 type ApproveRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	ApprovalId string                 `protobuf:"bytes,1,opt,name=approval_id,json=approvalId,proto3" json:"approval_id,omitempty"`
-	// The version of the request that you have looked at. Where it has changed since, you are asked to look again.
+	// The version of the request that you reviewed. If the request has changed since, the call fails and you must review
+	// it again.
 	Version       uint64 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1155,10 +1162,11 @@ func (x *ApproveRequest) GetReason() string {
 type ApproveResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Approval *Approval              `protobuf:"bytes,1,opt,name=approval,proto3" json:"approval,omitempty"`
-	// What the command did, once it took effect: on an order or a job, or on a budget.
+	// The result, once the command has taken effect. Commands on an order or job set outcome; commands on a budget set
+	// budget.
 	Outcome *Outcome `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Budget  *Budget  `protobuf:"bytes,3,opt,name=budget,proto3" json:"budget,omitempty"`
-	// It was done before, by the approvals that are listed.
+	// True if the command had already taken effect with the listed approvals.
 	Replayed bool `protobuf:"varint,4,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// Set if the change applies to other regions too.
 	Regions       *RegionConfirmations `protobuf:"bytes,5,opt,name=regions,proto3" json:"regions,omitempty"`

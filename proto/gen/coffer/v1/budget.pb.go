@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// BudgetState is the life of a budget.
+// BudgetState is the lifecycle state of a budget.
 type BudgetState int32
 
 const (
@@ -77,16 +77,16 @@ func (BudgetState) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{0}
 }
 
-// LateCommit decides what a Commit does that comes after the expiry.
+// LateCommit determines how a commit is handled after the hold has expired.
 type LateCommit int32
 
 const (
-	// REJECT.
+	// Defaults to REJECT.
 	LateCommit_LATE_COMMIT_UNSPECIFIED LateCommit = 0
 	LateCommit_LATE_COMMIT_REJECT      LateCommit = 1
-	// Take the money from available again; refuse if it does not fit.
+	// Spend the amount from the available funds, or reject the commit if they are insufficient.
 	LateCommit_LATE_COMMIT_RECLAIM LateCommit = 2
-	// Refuse, and open a case for a person.
+	// Reject the commit and open a case for manual review.
 	LateCommit_LATE_COMMIT_CASE LateCommit = 3
 )
 
@@ -133,15 +133,15 @@ func (LateCommit) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{1}
 }
 
-// Exhaustion decides when a Reserve finds too little money.
+// Exhaustion determines when Reserve is rejected for insufficient funds.
 type Exhaustion int32
 
 const (
-	// EXACT.
+	// Defaults to EXACT.
 	Exhaustion_EXHAUSTION_UNSPECIFIED Exhaustion = 0
-	// Only when the whole budget is short.
+	// Reject only if the budget as a whole has insufficient funds.
 	Exhaustion_EXHAUSTION_EXACT Exhaustion = 1
-	// As soon as the order's bucket is short.
+	// Reject as soon as the order's bucket has insufficient funds.
 	Exhaustion_EXHAUSTION_STRICT Exhaustion = 2
 )
 
@@ -186,12 +186,12 @@ func (Exhaustion) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{2}
 }
 
-// OnUnavailable decides what Reserve answers when the store certainly did not
-// take it.
+// OnUnavailable determines the response to Reserve when the store is unavailable and the reservation is known not to
+// have been written.
 type OnUnavailable int32
 
 const (
-	// FAIL_CLOSED.
+	// Defaults to FAIL_CLOSED.
 	OnUnavailable_ON_UNAVAILABLE_UNSPECIFIED  OnUnavailable = 0
 	OnUnavailable_ON_UNAVAILABLE_FAIL_CLOSED  OnUnavailable = 1
 	OnUnavailable_ON_UNAVAILABLE_SKIP_BENEFIT OnUnavailable = 2
@@ -238,16 +238,16 @@ func (OnUnavailable) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{3}
 }
 
-// RiskClass decides which cases freeze a budget at once: it takes no new reservations then, while commits, releases
-// and refunds go on.
+// RiskClass determines which kinds of cases freeze a budget automatically. A frozen budget rejects new reservations but
+// still accepts commits, releases and refunds.
 type RiskClass int32
 
 const (
-	// DEFAULT.
+	// Same as DEFAULT.
 	RiskClass_RISK_CLASS_UNSPECIFIED RiskClass = 0
-	// BALANCE_DRIFT and CHAIN_BREAK: the ledger does not agree with itself.
+	// Freeze on ledger inconsistencies: BALANCE_DRIFT and CHAIN_BREAK.
 	RiskClass_RISK_CLASS_DEFAULT RiskClass = 1
-	// Also HELD_TWICE and PAID_NOT_COMMITTED.
+	// Also freeze on HELD_TWICE and PAID_NOT_COMMITTED.
 	RiskClass_RISK_CLASS_STRICT RiskClass = 2
 )
 
@@ -292,14 +292,14 @@ func (RiskClass) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{4}
 }
 
-// BudgetKind says what a budget's money is for.
+// BudgetKind distinguishes promotion budgets from wallets.
 type BudgetKind int32
 
 const (
 	BudgetKind_BUDGET_KIND_UNSPECIFIED BudgetKind = 0
-	// Benefits of orders.
+	// A budget that pays for benefits on orders.
 	BudgetKind_BUDGET_KIND_PROMOTION BudgetKind = 1
-	// A customer's credits; CreditService has the rest.
+	// A customer's credits, managed through CreditService.
 	BudgetKind_BUDGET_KIND_WALLET BudgetKind = 2
 )
 
@@ -344,8 +344,8 @@ func (BudgetKind) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{5}
 }
 
-// OverCommit bounds a Commit above the reserved amount, by the larger of the
-// two. Both zero refuses it.
+// OverCommit limits how far a commit may exceed the reserved amount. The larger of the two allowances applies. If both
+// are zero, any excess is rejected.
 type OverCommit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Percent       int32                  `protobuf:"varint,1,opt,name=percent,proto3" json:"percent,omitempty"`
@@ -404,17 +404,17 @@ type BudgetPolicy struct {
 	Exhaustion    Exhaustion             `protobuf:"varint,2,opt,name=exhaustion,proto3,enum=coffer.v1.Exhaustion" json:"exhaustion,omitempty"`
 	OnUnavailable OnUnavailable          `protobuf:"varint,3,opt,name=on_unavailable,json=onUnavailable,proto3,enum=coffer.v1.OnUnavailable" json:"on_unavailable,omitempty"`
 	OverCommit    *OverCommit            `protobuf:"bytes,4,opt,name=over_commit,json=overCommit,proto3" json:"over_commit,omitempty"`
-	// The budget that takes reversals after this one was closed; empty: this
-	// budget's own unallocated bucket.
+	// The budget that receives refunds after this budget is closed. If empty, they go to this budget's unallocated
+	// bucket.
 	ReversalSink string `protobuf:"bytes,5,opt,name=reversal_sink,json=reversalSink,proto3" json:"reversal_sink,omitempty"`
-	// The longest life of a reservation, extensions included. Default 7 days.
+	// The maximum lifetime of a hold, including extensions. Defaults to 7 days.
 	MaxLifetime *durationpb.Duration `protobuf:"bytes,6,opt,name=max_lifetime,json=maxLifetime,proto3" json:"max_lifetime,omitempty"`
 	Risk        RiskClass            `protobuf:"varint,7,opt,name=risk,proto3,enum=coffer.v1.RiskClass" json:"risk,omitempty"`
-	// How long entries, and orders that are settled, stay before they leave for the
-	// archive. 0s: as long as the server's archive.retention says.
+	// How long entries and settled orders stay in the store before they are archived. If 0s, the server's
+	// archive.retention setting applies.
 	Retention *durationpb.Duration `protobuf:"bytes,8,opt,name=retention,proto3" json:"retention,omitempty"`
-	// The region whose share of the budget this is, where several regions share it:
-	// each has a budget of this name, with money of its own. It is given once.
+	// For a budget shared by several regions, the region that owns this share. Each region has a budget with the same
+	// name and its own funds. The field can be set only once.
 	Region        string `protobuf:"bytes,9,opt,name=region,proto3" json:"region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -522,19 +522,19 @@ type Budget struct {
 	Buckets      uint32                 `protobuf:"varint,5,opt,name=buckets,proto3" json:"buckets,omitempty"`
 	RoutingEpoch uint32                 `protobuf:"varint,6,opt,name=routing_epoch,json=routingEpoch,proto3" json:"routing_epoch,omitempty"`
 	CreateTime   *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	// The sum over all buckets.
+	// The totals over all buckets.
 	Balances *Balances  `protobuf:"bytes,8,opt,name=balances,proto3" json:"balances,omitempty"`
 	Kind     BudgetKind `protobuf:"varint,9,opt,name=kind,proto3,enum=coffer.v1.BudgetKind" json:"kind,omitempty"`
-	// The limits that count what it pays.
+	// The names of the limits that apply to spending from this budget.
 	Limits []string `protobuf:"bytes,10,rep,name=limits,proto3" json:"limits,omitempty"`
-	// What people call it.
+	// A human-readable name.
 	DisplayName string `protobuf:"bytes,11,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
-	// New reservations are taken from start_time on and before end_time; what was
-	// reserved goes on at any time. Unset: no bound.
+	// New reservations are accepted from start_time (inclusive) until end_time (exclusive). An unset time means no bound.
+	// Existing reservations are not affected.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	Alerts    *BudgetAlerts          `protobuf:"bytes,14,opt,name=alerts,proto3" json:"alerts,omitempty"`
-	// Counts the changes of all but the balances.
+	// Increases with every change to the budget other than its balances.
 	Version       uint64 `protobuf:"varint,15,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -675,13 +675,13 @@ func (x *Budget) GetVersion() uint64 {
 	return 0
 }
 
-// BudgetAlerts say when an event tells that a budget goes to its end: once for
-// each alert and sum that the budget is funded with.
+// BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded
+// total.
 type BudgetAlerts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// When so much of its funds is spent or held, in percent; 0: never.
+	// Alert when this percentage of the funds is spent or held. 0 disables the alert.
 	SpentPercent uint32 `protobuf:"varint,1,opt,name=spent_percent,json=spentPercent,proto3" json:"spent_percent,omitempty"`
-	// When it runs dry within this time, as fast as it is spent now; 0s: never.
+	// Alert when the budget would be exhausted within this time at the current spending rate. 0s disables the alert.
 	DryWithin     *durationpb.Duration `protobuf:"bytes,2,opt,name=dry_within,json=dryWithin,proto3" json:"dry_within,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -734,12 +734,11 @@ func (x *BudgetAlerts) GetDryWithin() *durationpb.Duration {
 type BucketBalances struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Bucket uint32                 `protobuf:"varint,1,opt,name=bucket,proto3" json:"bucket,omitempty"`
-	// The bucket that takes reversals of a closed budget.
+	// True for the bucket that receives refunds after the budget is closed.
 	Unallocated bool      `protobuf:"varint,2,opt,name=unallocated,proto3" json:"unallocated,omitempty"`
 	Balances    *Balances `protobuf:"bytes,3,opt,name=balances,proto3" json:"balances,omitempty"`
 	LastSeq     uint64    `protobuf:"varint,4,opt,name=last_seq,json=lastSeq,proto3" json:"last_seq,omitempty"`
-	// No new reservation goes here since the budget was resharded; the
-	// reservations it has are settled here.
+	// True if resharding took the bucket out of use. It accepts no new reservations but still settles its existing ones.
 	Retired       bool `protobuf:"varint,5,opt,name=retired,proto3" json:"retired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -814,10 +813,10 @@ type CreateBudgetRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Budget   string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	Currency string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	// 1 to 256; 0 means 1, the default.
+	// The number of buckets, up to 256. Defaults to 1.
 	Buckets uint32        `protobuf:"varint,3,opt,name=buckets,proto3" json:"buckets,omitempty"`
 	Policy  *BudgetPolicy `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
-	// The limits that count what it pays.
+	// The names of the limits that apply to spending from this budget.
 	Limits        []string               `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`
 	DisplayName   string                 `protobuf:"bytes,6,opt,name=display_name,json=displayName,proto3" json:"display_name,omitempty"`
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
@@ -1070,7 +1069,7 @@ func (x *GetBudgetResponse) GetBuckets() []*BucketBalances {
 
 type ListBudgetsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1178,7 +1177,7 @@ type FundBudgetRequest struct {
 	Budget      string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	AmountMinor int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency    string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
-	// Makes the call safe to repeat: the same key moves money once.
+	// Makes retries safe: requests with the same key move money only once.
 	IdempotencyKey string `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1757,18 +1756,18 @@ type UpdateBudgetRequest struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Budget         string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	IdempotencyKey string                 `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
-	// The version that the change is based on; 0: any.
+	// If nonzero, the update is rejected unless this is the current version.
 	Version uint64 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"`
-	// Each of its fields that is unset stays as it is. over_commit changes as a
-	// whole; the budget itself as reversal_sink stands for its unallocated bucket.
+	// Unset policy fields are left unchanged. over_commit is replaced as a whole. To send refunds to the budget's
+	// unallocated bucket, set reversal_sink to the budget's own name.
 	Policy      *BudgetPolicy `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
 	DisplayName *string       `protobuf:"bytes,5,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
-	// 1970-01-01T00:00:00Z removes the bound.
+	// Set start_time or end_time to 1970-01-01T00:00:00Z to remove that bound.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// Both change.
+	// If set, replaces both alerts.
 	Alerts *BudgetAlerts `protobuf:"bytes,8,opt,name=alerts,proto3" json:"alerts,omitempty"`
-	// The limits that count what it pays from now on: all of them.
+	// If set, replaces the whole list of limits that apply to the budget.
 	Limits        *BudgetLimits `protobuf:"bytes,9,opt,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1966,7 +1965,7 @@ func (x *UpdateBudgetResponse) GetReplayed() bool {
 type ListBudgetChangesRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2027,7 +2026,7 @@ func (x *ListBudgetChangesRequest) GetPageToken() string {
 type ListBudgetChangesResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Changes []*BudgetChange        `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
-	// Empty after the last page.
+	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2077,15 +2076,15 @@ func (x *ListBudgetChangesResponse) GetNextPageToken() string {
 	return ""
 }
 
-// BudgetChange is a command that changed a budget, and what it changed.
+// BudgetChange describes one change to a budget's settings or state.
 type BudgetChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The budget's version from then on.
+	// The budget's version after the change.
 	Version uint64 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	// FREEZE, UNFREEZE, CLOSE, RESHARD or UPDATE.
 	Type EntryType              `protobuf:"varint,2,opt,name=type,proto3,enum=coffer.v1.EntryType" json:"type,omitempty"`
 	Time *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
-	// Keys that begin with "integrity:" or "adapt:" are those of the nodes.
+	// Keys that start with "integrity:" or "adapt:" mark changes made automatically by the server.
 	IdempotencyKey string         `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	Fields         []*FieldChange `protobuf:"bytes,5,rep,name=fields,proto3" json:"fields,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -2220,7 +2219,7 @@ func (x *FieldChange) GetTo() string {
 type ReshardBudgetRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// 1 to 256, and not what the budget has.
+	// The new number of buckets, 1 to 256. Must differ from the current number.
 	Buckets        uint32 `protobuf:"varint,2,opt,name=buckets,proto3" json:"buckets,omitempty"`
 	IdempotencyKey string `protobuf:"bytes,3,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -2378,8 +2377,8 @@ type GetBucketsResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Budget  *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	Buckets []*BucketStatus        `protobuf:"bytes,2,rep,name=buckets,proto3" json:"buckets,omitempty"`
-	// How far the fullest and the emptiest bucket in use are apart in what is
-	// available, in equal shares: 0 is level.
+	// The difference between the highest and lowest available balance of the active buckets, divided by their mean. 0
+	// means perfectly balanced.
 	Skew          float64 `protobuf:"fixed64,3,opt,name=skew,proto3" json:"skew,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2436,21 +2435,19 @@ func (x *GetBucketsResponse) GetSkew() float64 {
 	return 0
 }
 
-// BucketStatus is a bucket and what the node that answers did to it since it
-// started counting.
+// BucketStatus contains a bucket's balances and the load statistics of the node that serves the request.
 type BucketStatus struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Balances *BucketBalances        `protobuf:"bytes,1,opt,name=balances,proto3" json:"balances,omitempty"`
-	// The part of what the budget has available, 0 to 1.
+	// The bucket's fraction of the budget's available funds, from 0 to 1.
 	Share float64 `protobuf:"fixed64,2,opt,name=share,proto3" json:"share,omitempty"`
-	// Commands of a second, over the last ten seconds or so.
+	// Commands per second, averaged over about ten seconds.
 	RatePerSecond float64 `protobuf:"fixed64,3,opt,name=rate_per_second,json=ratePerSecond,proto3" json:"rate_per_second,omitempty"`
-	// Commands that wait now.
+	// The number of commands currently queued.
 	Queued   uint32 `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
 	Commands uint64 `protobuf:"varint,5,opt,name=commands,proto3" json:"commands,omitempty"`
 	Batches  uint64 `protobuf:"varint,6,opt,name=batches,proto3" json:"batches,omitempty"`
-	// Batches that another writer got in the way of, and how often they were
-	// tried again.
+	// The number of batches that conflicted with another writer. The retries field counts the resulting retries.
 	Conflicts     uint64 `protobuf:"varint,7,opt,name=conflicts,proto3" json:"conflicts,omitempty"`
 	Retries       uint64 `protobuf:"varint,8,opt,name=retries,proto3" json:"retries,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2546,9 +2543,9 @@ func (x *BucketStatus) GetRetries() uint64 {
 type GetSpendingRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// How far back the first moment lies.
+	// The time between the first point and now.
 	Period *durationpb.Duration `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
-	// How many moments, 2 to 100; 0 means 25.
+	// The number of points, 2 to 100. Defaults to 25.
 	Points        uint32 `protobuf:"varint,3,opt,name=points,proto3" json:"points,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2608,7 +2605,7 @@ func (x *GetSpendingRequest) GetPoints() uint32 {
 type GetSpendingResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Currency string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The oldest first.
+	// The points, oldest first.
 	Points        []*SpendingPoint `protobuf:"bytes,2,rep,name=points,proto3" json:"points,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2658,7 +2655,7 @@ func (x *GetSpendingResponse) GetPoints() []*SpendingPoint {
 	return nil
 }
 
-// SpendingPoint is what a budget had at a moment.
+// SpendingPoint contains a budget's balances at one point in time.
 type SpendingPoint struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Time          *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
@@ -2714,8 +2711,8 @@ func (x *SpendingPoint) GetBalances() *Balances {
 type GetSharesRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// Names a region whose changes the server fetches before it answers, instead of
-	// waiting for its next poll. Requires the role region or operator.
+	// If set, the server fetches this region's changes before it responds, instead of waiting for its next poll. Requires
+	// the region or operator role.
 	SyncRegion    string `protobuf:"bytes,2,opt,name=sync_region,json=syncRegion,proto3" json:"sync_region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2767,11 +2764,10 @@ func (x *GetSharesRequest) GetSyncRegion() string {
 
 type GetSharesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The region that answers.
+	// The region that served the request.
 	Region   string `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	// What the budget was funded with, in whichever region: the funds of all shares and
-	// what is on its way.
+	// The total funding across regions: the funds of all shares plus the amounts in transit.
 	FundedMinor   int64             `protobuf:"varint,3,opt,name=funded_minor,json=fundedMinor,proto3" json:"funded_minor,omitempty"`
 	Shares        []*Share          `protobuf:"bytes,4,rep,name=shares,proto3" json:"shares,omitempty"`
 	InTransit     []*MoneyInTransit `protobuf:"bytes,5,rep,name=in_transit,json=inTransit,proto3" json:"in_transit,omitempty"`
@@ -2844,26 +2840,25 @@ func (x *GetSharesResponse) GetInTransit() []*MoneyInTransit {
 	return nil
 }
 
-// Share is what a region has of a budget.
+// Share is one region's part of a shared budget.
 type Share struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Region string                 `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
 	State  BudgetState            `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.BudgetState" json:"state,omitempty"`
-	// What the region has, without what it is known to have sent since.
+	// The region's balances, less any amounts it is known to have sent since.
 	Balances *Balances `protobuf:"bytes,3,opt,name=balances,proto3" json:"balances,omitempty"`
-	// Now for the region that answers, else when it heard of this one last.
+	// When the share was last reported. For the serving region, the current time.
 	Time *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=time,proto3" json:"time,omitempty"`
-	// What it has sent to each other region since the beginning, and received from it.
+	// The cumulative amounts sent to and received from other regions, by region.
 	SentMinor     map[string]int64 `protobuf:"bytes,5,rep,name=sent_minor,json=sentMinor,proto3" json:"sent_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	ReceivedMinor map[string]int64 `protobuf:"bytes,6,rep,name=received_minor,json=receivedMinor,proto3" json:"received_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// The regions that it sends nothing to.
+	// The regions to which this region sends no funds.
 	Drained []string `protobuf:"bytes,7,rep,name=drained,proto3" json:"drained,omitempty"`
-	// What it spends in an hour, over the last minutes.
+	// The region's hourly spending rate, measured over the last few minutes.
 	SpentPerHourMinor int64 `protobuf:"varint,8,opt,name=spent_per_hour_minor,json=spentPerHourMinor,proto3" json:"spent_per_hour_minor,omitempty"`
-	// What it has of everybody's limits that count what the budget pays.
+	// The region's shares of the budget's global limits (limits without attributes).
 	Limits []*LimitShare `protobuf:"bytes,9,rep,name=limits,proto3" json:"limits,omitempty"`
-	// The changes to the budget and its limits that apply to all regions. Set only
-	// for the region that answers.
+	// The changes to the budget and its limits that apply to all regions. Set only for the serving region.
 	Settings      []*SharedSetting `protobuf:"bytes,10,rep,name=settings,proto3" json:"settings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2969,19 +2964,20 @@ func (x *Share) GetSettings() []*SharedSetting {
 	return nil
 }
 
-// SharedSetting is the latest value that any region gave to one setting.
+// SharedSetting is the most recent value of a setting across all regions.
 type SharedSetting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The limit that it belongs to; empty for the budget.
+	// The limit that the setting belongs to. Empty for a budget setting.
 	Limit string `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
 	// "state" for the budget; "max", "paused", "start_time", "end_time" or
 	// "exception" for a limit.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The subject of an exception.
+	// For an exception, the attributes that identify its subject.
 	Attributes map[string]string `protobuf:"bytes,3,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// A BudgetState, a maximum (-1 removes an exception), 0 or 1, or Unix milliseconds.
+	// Depending on name: a BudgetState, a maximum (-1 removes an exception), a boolean as 0 or 1, or a time in Unix
+	// milliseconds.
 	Value int64 `protobuf:"varint,4,opt,name=value,proto3" json:"value,omitempty"`
-	// When and where it was set.
+	// When and in which region the value was set.
 	Time          *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`
 	Region        string                 `protobuf:"bytes,6,opt,name=region,proto3" json:"region,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3060,14 +3056,15 @@ func (x *SharedSetting) GetRegion() string {
 	return ""
 }
 
-// LimitShare is a region's part of everybody's limit, which is divided like money.
+// LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way as
+// funds.
 type LimitShare struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// The maximum here, and what is left of it now: uses, or minor units.
+	// The region's maximum and its remaining allowance, in uses or minor units.
 	Max  int64 `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
 	Left int64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
-	// What it has given to each other region since the beginning, and got from it.
+	// The cumulative allowance given to and received from other regions, by region.
 	Given         map[string]int64 `protobuf:"bytes,4,rep,name=given,proto3" json:"given,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Got           map[string]int64 `protobuf:"bytes,5,rep,name=got,proto3" json:"got,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
@@ -3204,7 +3201,7 @@ type SendShareRequest struct {
 	Budget      string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	ToRegion    string                 `protobuf:"bytes,2,opt,name=to_region,json=toRegion,proto3" json:"to_region,omitempty"`
 	AmountMinor int64                  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Makes the call safe to repeat: the same key moves money once.
+	// Makes retries safe: requests with the same key move money only once.
 	IdempotencyKey string `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3272,8 +3269,8 @@ type SendShareResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Budget   *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Money of the budget, from this and earlier transfers, that has left for that
-	// region and is not known to have arrived.
+	// The amount sent to the destination region whose arrival is not yet confirmed, including earlier transfers of this
+	// budget.
 	InTransitMinor int64 `protobuf:"varint,3,opt,name=in_transit_minor,json=inTransitMinor,proto3" json:"in_transit_minor,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -3461,7 +3458,7 @@ func (x *ReceiveShareResponse) GetReplayed() bool {
 type RecoverShareRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The region that is lost.
+	// The lost region.
 	FromRegion    string `protobuf:"bytes,2,opt,name=from_region,json=fromRegion,proto3" json:"from_region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

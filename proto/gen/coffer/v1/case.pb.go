@@ -76,11 +76,11 @@ type CaseSeverity int32
 
 const (
 	CaseSeverity_CASE_SEVERITY_UNSPECIFIED CaseSeverity = 0
-	// Worth knowing.
+	// The case is informational.
 	CaseSeverity_CASE_SEVERITY_NOTICE CaseSeverity = 1
-	// Money may be wrong, and nothing gets worse by waiting a day.
+	// An amount may be wrong, but review can safely wait a day.
 	CaseSeverity_CASE_SEVERITY_WARNING CaseSeverity = 2
-	// Money is wrong, or the ledger is.
+	// An amount is wrong, or the ledger is inconsistent.
 	CaseSeverity_CASE_SEVERITY_CRITICAL CaseSeverity = 3
 )
 
@@ -127,36 +127,36 @@ func (CaseSeverity) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_case_proto_rawDescGZIP(), []int{1}
 }
 
-// Case is something that does not agree, or waits, and that a person has to look at.
+// Case is a discrepancy or stalled operation that needs manual review.
 type Case struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// KIND/SUBJECT. The same difference has the same one, however often it is found.
+	// The id, in the form KIND/SUBJECT. A discrepancy has the same id each time it is detected.
 	CaseId string `protobuf:"bytes,14,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	// What does not agree, such as HELD_TWICE.
+	// The kind of problem, such as HELD_TWICE.
 	Kind     string       `protobuf:"bytes,8,opt,name=kind,proto3" json:"kind,omitempty"`
 	Severity CaseSeverity `protobuf:"varint,15,opt,name=severity,proto3,enum=coffer.v1.CaseSeverity" json:"severity,omitempty"`
-	// What it is about: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue, a sink.
+	// The affected object: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue or a sink.
 	Subject string `protobuf:"bytes,9,opt,name=subject,proto3" json:"subject,omitempty"`
-	// The order and the budget that it concerns, empty for none.
+	// The affected order and budget. Either may be empty.
 	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	Budget  string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The money at stake.
+	// The amount in question.
 	AmountMinor int64  `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency    string `protobuf:"bytes,10,opt,name=currency,proto3" json:"currency,omitempty"`
-	// What does not agree, in words.
+	// A human-readable description of the problem.
 	Evidence string                 `protobuf:"bytes,11,opt,name=evidence,proto3" json:"evidence,omitempty"`
 	OpenTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=open_time,json=openTime,proto3" json:"open_time,omitempty"`
-	// Set once it is closed, with what closed it.
+	// Set together with resolution when the case is closed.
 	CloseTime  *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=close_time,json=closeTime,proto3" json:"close_time,omitempty"`
 	Resolution string                 `protobuf:"bytes,13,opt,name=resolution,proto3" json:"resolution,omitempty"`
-	// A person closed it, and the same difference does not open it again.
+	// True if an operator closed the case. The same discrepancy does not reopen it.
 	Dismissed bool `protobuf:"varint,16,opt,name=dismissed,proto3" json:"dismissed,omitempty"`
-	// The command that ends what the case is about, and so closes it; empty where CloseCase does.
+	// The command that resolves the cause and thereby closes the case. Empty if the case can be closed with CloseCase.
 	SettleCommand string `protobuf:"bytes,17,opt,name=settle_command,json=settleCommand,proto3" json:"settle_command,omitempty"`
-	// Tells what the case says now from what it said before.
+	// A fingerprint of the case's current content. Pass it to CloseCase to detect changes made since you read the case.
 	Digest string `protobuf:"bytes,18,opt,name=digest,proto3" json:"digest,omitempty"`
-	// The benefit, the attempt and the attempt's current state. Lists set them for LATE_COMMIT and UNPAID_WORK; use
-	// subject, and the reservations of GetCase.
+	// benefit_key, attempt and state (the attempt's current state) are set only in lists, for LATE_COMMIT and UNPAID_WORK
+	// cases. Use subject and GetCaseResponse.reservations instead.
 	//
 	// Deprecated: Marked as deprecated in coffer/v1/case.proto.
 	BenefitKey string `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
@@ -329,18 +329,18 @@ func (x *Case) GetState() ReservationState {
 
 type ListCasesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize  uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// Unset: those in any state.
+	// Returns only cases in this state. If unset, all cases are returned.
 	State CaseState `protobuf:"varint,3,opt,name=state,proto3,enum=coffer.v1.CaseState" json:"state,omitempty"`
-	// Only this kind, such as HELD_TWICE.
+	// Returns only cases of this kind, such as HELD_TWICE.
 	Kind     string       `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
 	Severity CaseSeverity `protobuf:"varint,5,opt,name=severity,proto3,enum=coffer.v1.CaseSeverity" json:"severity,omitempty"`
-	// Those of an order are in the order of time.
+	// Returns only this order's cases, in chronological order.
 	OrderId string `protobuf:"bytes,6,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	Budget  string `protobuf:"bytes,7,opt,name=budget,proto3" json:"budget,omitempty"`
-	// Only those that were opened before this time.
+	// Returns only cases opened before this time.
 	OpenBefore    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=open_before,json=openBefore,proto3" json:"open_before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -528,11 +528,11 @@ func (x *GetCaseRequest) GetCaseId() string {
 	return ""
 }
 
-// CaseEnding is a way in which cases of a kind ended.
+// CaseEnding counts the recent cases of one kind that had the same resolution.
 type CaseEnding struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Resolution string                 `protobuf:"bytes,1,opt,name=resolution,proto3" json:"resolution,omitempty"`
-	// How many of the latest hundred.
+	// The number of cases with this resolution among the last 100.
 	Count         uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -585,14 +585,14 @@ func (x *CaseEnding) GetCount() uint32 {
 type GetCaseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Case  *Case                  `protobuf:"bytes,1,opt,name=case,proto3" json:"case,omitempty"`
-	// How the latest cases of its kind ended, the most frequent way first.
+	// The resolutions of recent cases of the same kind, most frequent first.
 	Similar []*CaseEnding `protobuf:"bytes,2,rep,name=similar,proto3" json:"similar,omitempty"`
-	// The command that mends the case, and what it does in words; unset where none does. It is one like any other: Preview
-	// says what it would change, Execute sends it, and other people may have to approve it. The case closes once what it
-	// is about has gone.
+	// A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass
+	// it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause
+	// is gone.
 	Repair     *Command `protobuf:"bytes,3,opt,name=repair,proto3" json:"repair,omitempty"`
 	RepairText string   `protobuf:"bytes,4,opt,name=repair_text,json=repairText,proto3" json:"repair_text,omitempty"`
-	// The order that the case concerns, as ExplainOrder has it, and its payments.
+	// The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
 	Reservations  []*Reservation   `protobuf:"bytes,5,rep,name=reservations,proto3" json:"reservations,omitempty"`
 	Timeline      []*TimelineEvent `protobuf:"bytes,6,rep,name=timeline,proto3" json:"timeline,omitempty"`
 	Payments      []*Payment       `protobuf:"bytes,7,rep,name=payments,proto3" json:"payments,omitempty"`
@@ -725,10 +725,10 @@ func (x *ExportCaseRequest) GetCaseId() string {
 
 type ExportCaseResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// In the first message alone.
+	// Set only in the first message of the stream.
 	Case *GetCaseResponse `protobuf:"bytes,1,opt,name=case,proto3" json:"case,omitempty"`
-	// For each bucket of a budget that the case rests on: its row, and then its blocks in order, from the earliest that the
-	// case is about up to the last.
+	// For each bucket involved in the case, the bucket's row followed by its blocks in order, from the earliest relevant
+	// block to the latest block.
 	Rows          []*StoredRow `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -778,7 +778,7 @@ func (x *ExportCaseResponse) GetRows() []*StoredRow {
 	return nil
 }
 
-// StoredRow is a row as it is stored. Hashes are of its key and value.
+// StoredRow is a raw row of the store. Hashes cover its key and value.
 type StoredRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           []byte                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
@@ -834,10 +834,10 @@ func (x *StoredRow) GetValue() []byte {
 type CloseCaseRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	CaseId string                 `protobuf:"bytes,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	// Why nothing is to be done about it.
+	// Why the case requires no action.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The digest of the case as you have seen it: where it says something else since, it stays open. It may be empty, but not
-	// where a ledger does not agree with itself.
+	// The digest of the case as you reviewed it. If the case has changed since, it stays open. Required for ledger
+	// inconsistencies and optional otherwise.
 	Digest        string `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -993,7 +993,7 @@ func (x *RestoreEventsRequest) GetCaseId() string {
 type RestoreEventsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Case  *Case                  `protobuf:"bytes,1,opt,name=case,proto3" json:"case,omitempty"`
-	// How many events were made again; 0 where all are there.
+	// The number of events recreated, or 0 if none were missing.
 	Events        uint32 `protobuf:"varint,2,opt,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -23,13 +23,12 @@ const (
 
 type ForwardCommandsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node that forwards.
+	// The forwarding node.
 	From string `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	// The start of the node that is meant, as its heartbeat in the store tells
-	// it. Any other process at the address refuses the call: it may be over
-	// another store, and answer for a ledger that is not the caller's.
+	// The run of the target node, as recorded in its heartbeat in the store. Any other process at that address rejects
+	// the call, because it might be serving a different store.
 	ToRun uint64 `protobuf:"varint,2,opt,name=to_run,json=toRun,proto3" json:"to_run,omitempty"`
-	// 1 to 1000.
+	// The commands to run, 1 to 1000.
 	Commands      []*ForwardedCommand `protobuf:"bytes,3,rep,name=commands,proto3" json:"commands,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -86,22 +85,22 @@ func (x *ForwardCommandsRequest) GetCommands() []*ForwardedCommand {
 	return nil
 }
 
-// ForwardedCommand is a command as clients send it, with what only their call or
-// another node says.
+// ForwardedCommand is a command together with its request metadata and the fields that only nodes can set.
 type ForwardedCommand struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The tenant, which clients name with their call.
+	// The tenant of the original request.
 	Tenant string `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	// Types that are valid to be assigned to Command:
 	//
 	//	*ForwardedCommand_Client
 	//	*ForwardedCommand_Expire
 	Command isForwardedCommand_Command `protobuf_oneof:"command"`
-	// The term of the leader that sends the command; 0 for a client's.
+	// The term of the leader that issued the command, or 0 for a client command.
 	Term uint64 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
-	// The tracing id of a resolve, whose request has no place for one.
+	// The tracing id of a Resolve command, since ResolveRequest has no such field.
 	CorrelationId string `protobuf:"bytes,5,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
-	// Who sends a command that may need approval, and whether he may only propose.
+	// The user who sent a command that may require approval. The proposes field is true if the user is restricted to
+	// proposing commands.
 	Person        string `protobuf:"bytes,6,opt,name=person,proto3" json:"person,omitempty"`
 	Proposes      bool   `protobuf:"varint,7,opt,name=proposes,proto3" json:"proposes,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -203,12 +202,12 @@ type isForwardedCommand_Command interface {
 }
 
 type ForwardedCommand_Client struct {
-	// A command that clients may send, too.
+	// A command of the public API.
 	Client *Command `protobuf:"bytes,2,opt,name=client,proto3,oneof"`
 }
 
 type ForwardedCommand_Expire struct {
-	// EXPIRE: the hold's time is over. It names the hold as a release does.
+	// An EXPIRE command for an overdue hold. It identifies the hold with the same fields as a release.
 	Expire *ReleaseRequest `protobuf:"bytes,3,opt,name=expire,proto3,oneof"`
 }
 
@@ -218,7 +217,7 @@ func (*ForwardedCommand_Expire) isForwardedCommand_Command() {}
 
 type ForwardCommandsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One for each command, in order.
+	// One result per command, in request order.
 	Results       []*CommandResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -24,28 +24,28 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// JobState is where a job's charge stands.
+// JobState is the state of a job's charge.
 type JobState int32
 
 const (
 	JobState_JOB_STATE_UNSPECIFIED JobState = 0
-	// Nothing was charged or held yet; a Resolve has settled other commands.
+	// Nothing has been charged or held. The attempt exists only because Resolve was called for another command.
 	JobState_JOB_STATE_NONE JobState = 1
 	JobState_JOB_STATE_HELD JobState = 2
-	// The cost is charged; a failure refunds it.
+	// The job is charged. A failure refunds the charge.
 	JobState_JOB_STATE_CHARGED  JobState = 3
 	JobState_JOB_STATE_REFUNDED JobState = 4
-	// The work was done and is charged, for good.
+	// The work was delivered and the charge is final.
 	JobState_JOB_STATE_DELIVERED JobState = 5
-	// The hold was given up.
+	// The hold was released.
 	JobState_JOB_STATE_RELEASED JobState = 6
-	// The hold lapsed.
+	// The hold expired.
 	JobState_JOB_STATE_EXPIRED JobState = 7
-	// The charge or hold was refused and stays refused.
+	// The charge or hold was rejected. The rejection is final for this attempt.
 	JobState_JOB_STATE_REJECTED JobState = 8
-	// ReleaseHold came first.
+	// ReleaseHold arrived before the Charge or Hold.
 	JobState_JOB_STATE_CANCELLED JobState = 9
-	// Resolve settled that the charge or hold never happens.
+	// Resolve voided the charge or hold, so it can never take effect.
 	JobState_JOB_STATE_VOID JobState = 10
 )
 
@@ -110,18 +110,16 @@ type WalletPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How far below zero charges, holds and settlements may take the balance.
 	OverdraftMinor int64 `protobuf:"varint,1,opt,name=overdraft_minor,json=overdraftMinor,proto3" json:"overdraft_minor,omitempty"`
-	// How far below zero the cost of delivered work may take it; at least the
-	// overdraft.
+	// How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
 	DebtCapMinor int64 `protobuf:"varint,2,opt,name=debt_cap_minor,json=debtCapMinor,proto3" json:"debt_cap_minor,omitempty"`
-	// What a settlement may take above its hold.
+	// How far a settlement may exceed its hold.
 	OverCommit *OverCommit `protobuf:"bytes,3,opt,name=over_commit,json=overCommit,proto3" json:"over_commit,omitempty"`
-	// What a settlement does that comes after the hold expired. Default here:
-	// RECLAIM, since the work was done.
+	// How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already been
+	// done.
 	LateSettle LateCommit `protobuf:"varint,4,opt,name=late_settle,json=lateSettle,proto3,enum=coffer.v1.LateCommit" json:"late_settle,omitempty"`
-	// The longest life of a hold, extensions included. Default 7 days.
+	// The maximum lifetime of a hold, including extensions. Defaults to 7 days.
 	MaxLifetime *durationpb.Duration `protobuf:"bytes,5,opt,name=max_lifetime,json=maxLifetime,proto3" json:"max_lifetime,omitempty"`
-	// How long credits can be spent that are refunded to a grant after its expiry.
-	// Unset or 0: they expire at once.
+	// How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
 	RefundGrace   *durationpb.Duration `protobuf:"bytes,6,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -206,22 +204,21 @@ type Wallet struct {
 	State      BudgetState            `protobuf:"varint,3,opt,name=state,proto3,enum=coffer.v1.BudgetState" json:"state,omitempty"`
 	Policy     *WalletPolicy          `protobuf:"bytes,4,opt,name=policy,proto3" json:"policy,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	// What is available: the sum of the wallet's entries. Below zero it is owed.
+	// The available balance, which is the sum of the wallet's entries. A negative balance is owed.
 	BalanceMinor int64 `protobuf:"varint,6,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
-	// What is owed. Grants for some kinds of jobs do not repay it, so the balance
-	// can be positive meanwhile.
+	// The amount owed. Grants restricted to certain kinds of jobs do not repay debt, so a wallet can have debt and a
+	// positive balance at the same time.
 	DebtMinor int64 `protobuf:"varint,7,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
-	// What a charge of no kind may take now, the overdraft included.
+	// The most that a charge without a kind can spend now, including the overdraft.
 	SpendableMinor int64 `protobuf:"varint,8,opt,name=spendable_minor,json=spendableMinor,proto3" json:"spendable_minor,omitempty"`
 	HeldMinor      int64 `protobuf:"varint,9,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
-	// What was charged and not refunded.
+	// The total charged, less refunds.
 	SpentMinor int64 `protobuf:"varint,10,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
-	// What was granted, less what was taken out again or has expired.
+	// The total granted, less withdrawn and expired credits.
 	GrantedMinor int64 `protobuf:"varint,11,opt,name=granted_minor,json=grantedMinor,proto3" json:"granted_minor,omitempty"`
-	// The limits that count what it pays.
+	// The names of the limits that apply to spending from this wallet.
 	Limits []string `protobuf:"bytes,12,rep,name=limits,proto3" json:"limits,omitempty"`
-	// Its grants, in the order in which they are spent. What of the balance is in
-	// none of them is spent last.
+	// The wallet's grants in spending order. Credits that belong to no grant are spent last.
 	Grants        []*WalletGrant `protobuf:"bytes,13,rep,name=grants,proto3" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -350,15 +347,15 @@ func (x *Wallet) GetGrants() []*WalletGrant {
 
 type WalletGrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The idempotency key that it came with.
+	// The idempotency key of the request that created the grant.
 	Grant     string `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
 	LeftMinor int64  `protobuf:"varint,2,opt,name=left_minor,json=leftMinor,proto3" json:"left_minor,omitempty"`
 	Priority  uint32 `protobuf:"varint,3,opt,name=priority,proto3" json:"priority,omitempty"`
-	// Unset: never.
+	// Unset if the grant never expires.
 	ExpireTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
-	// It pays for jobs whose attribute "kind" is one of these; none: for all.
+	// The grant pays only for jobs whose "kind" attribute is in this list. If empty, it pays for any job.
 	Kinds []string `protobuf:"bytes,5,rep,name=kinds,proto3" json:"kinds,omitempty"`
-	// The entry that gave it. Its other entries refer to this one.
+	// The sequence number of the entry that created the grant. The grant's other entries refer to it.
 	EntrySeq      uint64 `protobuf:"varint,6,opt,name=entry_seq,json=entrySeq,proto3" json:"entry_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -441,7 +438,7 @@ type CreateWalletRequest struct {
 	Wallet   string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Currency string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	Policy   *WalletPolicy          `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
-	// The limits that count what it pays.
+	// The names of the limits that apply to spending from this wallet.
 	Limits        []string `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -562,14 +559,14 @@ type GrantRequest struct {
 	Wallet      string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	AmountMinor int64                  `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency    string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
-	// Makes the call safe to repeat: the same key grants once.
+	// Makes retries safe: requests with the same key grant credits only once.
 	IdempotencyKey string `protobuf:"bytes,4,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
-	// How long it can be spent, up to ten years. Unset or 0: for ever.
+	// How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
 	ExpiresIn *durationpb.Duration `protobuf:"bytes,5,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
-	// The grant with the lowest is spent first.
+	// Grants with lower values are spent first.
 	Priority uint32 `protobuf:"varint,6,opt,name=priority,proto3" json:"priority,omitempty"`
-	// Up to 4 kinds of jobs that it may pay for: those whose attribute "kind" is one
-	// of them. None: it pays for all.
+	// Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the grant pays for
+	// any job.
 	Kinds         []string `protobuf:"bytes,7,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -796,7 +793,7 @@ func (x *GetWalletResponse) GetWallet() *Wallet {
 
 type ListWalletsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 1000; 0 means 100. A page may have fewer, and a token.
+	// Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more pages follow.
 	PageSize      uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -902,13 +899,13 @@ func (x *ListWalletsResponse) GetNextPageToken() string {
 type StatementRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The first moment; unset: the beginning.
+	// The start of the period, inclusive. Defaults to the wallet's creation.
 	FromTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=from_time,json=fromTime,proto3" json:"from_time,omitempty"`
-	// The last moment. The answer is final: asked again, it is the same. For a time
-	// whose second is not over, the call waits up to two seconds. Unset: a snapshot
-	// of now, which the first page fixes for those after it.
+	// The end of the period, inclusive. A statement with a cutoff is final: repeating the request returns the same
+	// result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the first page
+	// takes a snapshot, and later pages use the same snapshot.
 	CutoffTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=cutoff_time,json=cutoffTime,proto3" json:"cutoff_time,omitempty"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -986,13 +983,13 @@ type StatementResponse struct {
 	Currency   string                 `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	FromTime   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=from_time,json=fromTime,proto3" json:"from_time,omitempty"`
 	CutoffTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=cutoff_time,json=cutoffTime,proto3" json:"cutoff_time,omitempty"`
-	// The balances before and after the whole statement, on each page.
+	// The opening and closing balances cover the whole statement and are repeated on every page.
 	OpeningBalanceMinor int64           `protobuf:"varint,5,opt,name=opening_balance_minor,json=openingBalanceMinor,proto3" json:"opening_balance_minor,omitempty"`
 	ClosingBalanceMinor int64           `protobuf:"varint,6,opt,name=closing_balance_minor,json=closingBalanceMinor,proto3" json:"closing_balance_minor,omitempty"`
 	Rows                []*StatementRow `protobuf:"bytes,7,rep,name=rows,proto3" json:"rows,omitempty"`
 	NextPageToken       string          `protobuf:"bytes,8,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// No cutoff was sent: this is what the ledger held when it was read, and more
-	// may follow with the same time.
+	// True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with the
+	// same timestamp may follow.
 	Snapshot      bool `protobuf:"varint,9,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1098,17 +1095,16 @@ type StatementRow struct {
 	// Empty for grants.
 	JobId   string `protobuf:"bytes,3,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	Attempt uint32 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// What it added to the balance, or took from it.
+	// The change to the balance, negative for a debit.
 	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// The balance after it.
+	// The balance after this row.
 	BalanceMinor int64  `protobuf:"varint,6,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	EntrySeq     uint64 `protobuf:"varint,7,opt,name=entry_seq,json=entrySeq,proto3" json:"entry_seq,omitempty"`
-	// The entry it undoes; 0 if none.
+	// The sequence number of the entry that this entry undoes, or 0.
 	RefersTo uint64 `protobuf:"varint,8,opt,name=refers_to,json=refersTo,proto3" json:"refers_to,omitempty"`
-	// The idempotency key of a grant, also where it expired; why, for an internal
-	// command.
+	// For a grant or its expiry, the grant's idempotency key. For an internal command, its reason.
 	Cause string `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"`
-	// What grants of the wallet paid for a job, or got back.
+	// The amounts that individual grants paid for the job or were refunded.
 	Grants        []*GrantShare `protobuf:"bytes,10,rep,name=grants,proto3" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1217,18 +1213,17 @@ func (x *StatementRow) GetGrants() []*GrantShare {
 type ChargeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	JobId string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
-	// 0 means 1. A job is charged once: a further attempt is for one that was
-	// refused, voided or given up.
+	// The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one was
+	// rejected, voided or abandoned.
 	Attempt     uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Wallet      string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	AmountMinor int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Must be the wallet's.
+	// Must match the wallet's currency.
 	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
-	// What limits count by, such as customer: c-17; and the kind of the work, such as
-	// kind: gpu, by which grants of the wallet may pay. They are part of what a repeated
-	// request must say again.
+	// The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu,
+	// determines which grants may pay. A retry must send the same attributes.
 	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1361,9 +1356,9 @@ type RefundRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the job's wallet.
+	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1475,9 +1470,9 @@ type CreditServiceReclaimRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the job's wallet.
+	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1543,7 +1538,7 @@ func (x *CreditServiceReclaimRequest) GetCorrelationId() string {
 
 type CreditServiceReclaimResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its entry_seq is 0 where nothing had been refunded.
+	// Its entry_seq is 0 if the job had not been refunded.
 	Outcome       *Outcome `protobuf:"bytes,1,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1591,14 +1586,14 @@ type HoldRequest struct {
 	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Wallet  string                 `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The estimate.
+	// The estimated cost.
 	AmountMinor int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency    string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
-	// How long the hold lasts, up to the wallet's maximum lifetime.
+	// How long the hold lasts, up to the wallet's max_lifetime.
 	Ttl *durationpb.Duration `protobuf:"bytes,6,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	// As in Charge.
+	// See ChargeRequest.attributes.
 	Attributes map[string]string `protobuf:"bytes,7,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1738,16 +1733,16 @@ type SettleRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the job's wallet.
+	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The actual cost. For nothing at all, release the hold.
+	// The actual cost. If the job cost nothing, call ReleaseHold instead.
 	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Keep the rest held for further settlements.
+	// If true, the remainder stays held for further settlements.
 	Partial bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
-	// Tells several settlements of one job apart. Without one they all have the
-	// same key: the same values again are a replay, other values a conflict.
+	// Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values
+	// are a replay, and different values are a conflict.
 	OperationId string `protobuf:"bytes,6,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1880,10 +1875,10 @@ type ReleaseHoldRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	JobId   string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	Attempt uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the job's wallet.
+	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet      string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	OperationId string `protobuf:"bytes,4,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1998,7 +1993,7 @@ func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
 	return nil
 }
 
-// Job is one attempt at a job.
+// Job is the billing state of one attempt of a job.
 type Job struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	JobId    string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
@@ -2006,17 +2001,17 @@ type Job struct {
 	Wallet   string                 `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Currency string                 `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	State    JobState               `protobuf:"varint,5,opt,name=state,proto3,enum=coffer.v1.JobState" json:"state,omitempty"`
-	// What Charge or Hold asked for.
+	// The amount requested by Charge or Hold.
 	AmountMinor int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	HeldMinor   int64 `protobuf:"varint,7,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
-	// What was charged or settled, and what of it was refunded.
+	// The total charged or settled, including the part that was later refunded.
 	ChargedMinor  int64                  `protobuf:"varint,8,opt,name=charged_minor,json=chargedMinor,proto3" json:"charged_minor,omitempty"`
 	RefundedMinor int64                  `protobuf:"varint,9,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
 	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	ExpireTime    *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	Receipts      []*Receipt             `protobuf:"bytes,12,rep,name=receipts,proto3" json:"receipts,omitempty"`
-	// A hold that is past its expire_time: its credits return within moments. A
-	// settlement that comes before that still counts.
+	// True if the hold is past its expire_time and is about to be expired. A settlement that arrives before then is still
+	// accepted.
 	Overdue       bool `protobuf:"varint,13,opt,name=overdue,proto3" json:"overdue,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2189,9 +2184,9 @@ func (x *GetJobRequest) GetJobId() string {
 
 type GetJobResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// All attempts, the first one first.
+	// All attempts, in ascending order.
 	Attempts []*Job `protobuf:"bytes,1,rep,name=attempts,proto3" json:"attempts,omitempty"`
-	// What happened to the job, the oldest first.
+	// The job's history, oldest first.
 	Timeline      []*TimelineEvent `protobuf:"bytes,2,rep,name=timeline,proto3" json:"timeline,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

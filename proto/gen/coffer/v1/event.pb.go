@@ -73,18 +73,18 @@ func (SinkState) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_event_proto_rawDescGZIP(), []int{0}
 }
 
-// Event is a ledger entry as other systems see it.
+// Event is a ledger entry as published to other systems.
 type Event struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The same on every delivery, and a cursor to go on after.
+	// The event's id, which is the same on every delivery. It also works as a cursor to resume after this event.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Such as coffer.reservation.committed.v1.
+	// The event type, such as coffer.reservation.committed.v1.
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	// What the order of events goes by.
+	// The ordering key. Events with the same key are delivered in order.
 	Key string `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
-	// Rises with the events of a key.
+	// Increases with each event of the key.
 	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// What the key's next event will have; 0 where that cannot be said.
+	// The sequence number of the key's next event, or 0 if unknown.
 	NextSequence  uint64 `protobuf:"varint,5,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
 	Currency      string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	Entry         *Entry `protobuf:"bytes,7,opt,name=entry,proto3" json:"entry,omitempty"`
@@ -171,15 +171,14 @@ func (x *Event) GetEntry() *Entry {
 	return nil
 }
 
-// EventFilter says which events are wanted: those that every list which is not
-// empty has. Names are checked one by one: budgets as everywhere, types against
-// the schema of events.
+// EventFilter selects the events that match every non-empty list. Each name is validated: budgets by the usual naming
+// rules, and types against the event schema.
 type EventFilter struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Budgets []string               `protobuf:"bytes,1,rep,name=budgets,proto3" json:"budgets,omitempty"`
-	// Types, or beginnings of types with .* at the end.
+	// Event types, or type prefixes that end in ".*".
 	Types []string `protobuf:"bytes,2,rep,name=types,proto3" json:"types,omitempty"`
-	// Events of the control plane, too.
+	// If true, control plane events are included.
 	Internal      bool `protobuf:"varint,3,opt,name=internal,proto3" json:"internal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -236,7 +235,7 @@ func (x *EventFilter) GetInternal() bool {
 	return false
 }
 
-// EventStart says where reading begins; unset: with what comes from now on.
+// EventStart specifies where reading starts. If unset, only new events are read.
 type EventStart struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to At:
@@ -244,8 +243,8 @@ type EventStart struct {
 	//	*EventStart_Beginning
 	//	*EventStart_Time
 	At isEventStart_At `protobuf_oneof:"at"`
-	// After these positions: ids of events, or cursors. One a partition at most;
-	// partitions without one begin where the rest says.
+	// Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the other
+	// fields specify.
 	Cursors       []string `protobuf:"bytes,3,rep,name=cursors,proto3" json:"cursors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -318,12 +317,12 @@ type isEventStart_At interface {
 }
 
 type EventStart_Beginning struct {
-	// The oldest event that is kept.
+	// Start at the oldest retained event.
 	Beginning bool `protobuf:"varint,1,opt,name=beginning,proto3,oneof"`
 }
 
 type EventStart_Time struct {
-	// What was written then or later, as far as the nodes' clocks agree.
+	// Start with the events written at or after this time, subject to clock skew between nodes.
 	Time *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=time,proto3,oneof"`
 }
 
@@ -465,11 +464,11 @@ func (*SubscribeResponse_Event) isSubscribeResponse_Message() {}
 
 func (*SubscribeResponse_Heartbeat) isSubscribeResponse_Message() {}
 
-// Heartbeat comes at once, and then every ten seconds. Its cursors are past
-// everything that was sent, and past what the filter held back.
+// Heartbeat is sent when the stream opens and then every ten seconds. Its cursors point past all events that were sent
+// or filtered out.
 type Heartbeat struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One for each partition.
+	// One cursor per partition.
 	Cursors       []string `protobuf:"bytes,1,rep,name=cursors,proto3" json:"cursors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -512,8 +511,7 @@ func (x *Heartbeat) GetCursors() []string {
 	return nil
 }
 
-// SinkConfig says where events go, and how to speak to who takes them there. A secret
-// is shown as "***".
+// SinkConfig specifies the receiver of a sink and how to connect to it. Responses show secrets as "***".
 type SinkConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Receiver:
@@ -522,7 +520,7 @@ type SinkConfig struct {
 	//	*SinkConfig_Nats
 	//	*SinkConfig_Kafka
 	Receiver isSinkConfig_Receiver `protobuf_oneof:"receiver"`
-	// The name of the receiver that is set: webhook, nats or kafka. Requests may omit it.
+	// The type of the configured receiver: webhook, nats or kafka. Optional in requests.
 	//
 	// Deprecated: Marked as deprecated in coffer/v1/event.proto.
 	Kind          string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -627,15 +625,15 @@ func (*SinkConfig_Kafka) isSinkConfig_Receiver() {}
 // WebhookSink posts each event to a URL.
 type WebhookSink struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// https, or with insecure also http.
+	// An https URL. An http URL is allowed only if insecure is set.
 	Url      string `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
 	Insecure bool   `protobuf:"varint,2,opt,name=insecure,proto3" json:"insecure,omitempty"`
-	// Every key signs each request. To rotate, add the new key after the old one, give it
-	// to the receiver, and then remove the old one.
+	// The signing keys. Each request is signed with every key. To rotate, add the new key after the old one, give it to
+	// the receiver, then remove the old key.
 	Keys []*WebhookKey `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
-	// Of one request; unset: 10s.
+	// The timeout per request. Defaults to 10s.
 	Timeout *durationpb.Duration `protobuf:"bytes,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// How many requests a node has in flight, each for another key; 0: 64.
+	// The maximum number of requests in flight per node, each for a different event key. Defaults to 64.
 	Concurrency   uint32          `protobuf:"varint,5,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
 	Circuit       *WebhookCircuit `protobuf:"bytes,6,opt,name=circuit,proto3" json:"circuit,omitempty"`
 	Tls           *SinkTls        `protobuf:"bytes,7,opt,name=tls,proto3" json:"tls,omitempty"`
@@ -722,11 +720,11 @@ func (x *WebhookSink) GetTls() *SinkTls {
 	return nil
 }
 
-// WebhookKey is a key of signatures in the form of Standard Webhooks.
+// WebhookKey is a signing key in the Standard Webhooks format.
 type WebhookKey struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// "whsec_" and base64.
+	// "whsec_" followed by the base64-encoded key.
 	Secret        string `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -776,12 +774,12 @@ func (x *WebhookKey) GetSecret() string {
 	return ""
 }
 
-// WebhookCircuit says when a receiver that takes nothing is left alone for a while.
+// WebhookCircuit configures the circuit breaker, which suspends delivery to a failing receiver.
 type WebhookCircuit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// After so many keys in a row that failed; 0: 5.
+	// The circuit opens after this many consecutive keys fail. Defaults to 5.
 	Failures uint32 `protobuf:"varint,1,opt,name=failures,proto3" json:"failures,omitempty"`
-	// The longest while; unset: the server's.
+	// The maximum time the circuit stays open. Defaults to the server's setting.
 	Open          *durationpb.Duration `protobuf:"bytes,2,opt,name=open,proto3" json:"open,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -831,14 +829,14 @@ func (x *WebhookCircuit) GetOpen() *durationpb.Duration {
 	return nil
 }
 
-// NatsSink publishes to JetStream; a stream must cover the subjects.
+// NatsSink publishes events to NATS JetStream. The subjects must belong to a stream.
 type NatsSink struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// nats://host:port or tls://host:port.
+	// Server URLs, as nats://host:port or tls://host:port.
 	Servers []string `protobuf:"bytes,1,rep,name=servers,proto3" json:"servers,omitempty"`
-	// {tenant} and {type} are replaced; empty: "coffer.{tenant}.{type}".
+	// The subject template, in which {tenant} and {type} are substituted. Defaults to "coffer.{tenant}.{type}".
 	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
-	// User and password, or a token, or a user's NKey seed; or none.
+	// Optional credentials: user and password, token, or a user's nkey_seed.
 	User          string               `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
 	Password      string               `protobuf:"bytes,4,opt,name=password,proto3" json:"password,omitempty"`
 	Token         string               `protobuf:"bytes,5,opt,name=token,proto3" json:"token,omitempty"`
@@ -935,17 +933,17 @@ func (x *NatsSink) GetTls() *SinkTls {
 	return nil
 }
 
-// KafkaSink produces records with the event's key as theirs.
+// KafkaSink produces one record per event, keyed by the event's key.
 type KafkaSink struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// host:port, some of the cluster's.
+	// Bootstrap brokers, as host:port.
 	Brokers []string `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	Topic   string   `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
-	// PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; empty: none.
+	// The SASL mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Empty disables SASL.
 	Mechanism string `protobuf:"bytes,3,opt,name=mechanism,proto3" json:"mechanism,omitempty"`
 	User      string `protobuf:"bytes,4,opt,name=user,proto3" json:"user,omitempty"`
 	Password  string `protobuf:"bytes,5,opt,name=password,proto3" json:"password,omitempty"`
-	// Without TLS.
+	// If true, the sink connects without TLS.
 	Plaintext     bool                 `protobuf:"varint,6,opt,name=plaintext,proto3" json:"plaintext,omitempty"`
 	Timeout       *durationpb.Duration `protobuf:"bytes,7,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	Tls           *SinkTls             `protobuf:"bytes,8,opt,name=tls,proto3" json:"tls,omitempty"`
@@ -1039,16 +1037,16 @@ func (x *KafkaSink) GetTls() *SinkTls {
 	return nil
 }
 
-// SinkTls is how the receiver is known, and this side to it. Unset: the machine's
-// roots, and no certificate.
+// SinkTls configures TLS for connections to the receiver. By default, a sink uses the system's root certificates and no
+// client certificate.
 type SinkTls struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// PEM certificates in place of the machine's roots.
+	// PEM certificates to trust instead of the system's root certificates.
 	Ca string `protobuf:"bytes,1,opt,name=ca,proto3" json:"ca,omitempty"`
-	// The client's own, in PEM.
+	// The client certificate and its private key, in PEM format.
 	Cert string `protobuf:"bytes,2,opt,name=cert,proto3" json:"cert,omitempty"`
 	Key  string `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
-	// Expected in place of the host that is called.
+	// The name to verify in the receiver's certificate instead of the host name.
 	ServerName    string `protobuf:"bytes,4,opt,name=server_name,json=serverName,proto3" json:"server_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1118,9 +1116,9 @@ type Sink struct {
 	Config *SinkConfig            `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
 	Filter *EventFilter           `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	State  SinkState              `protobuf:"varint,4,opt,name=state,proto3,enum=coffer.v1.SinkState" json:"state,omitempty"`
-	// Why it was paused.
+	// Why the sink was paused.
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Counts changes.
+	// Increases with every change.
 	Version       uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`
 	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	ChangeTime    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=change_time,json=changeTime,proto3" json:"change_time,omitempty"`
@@ -1214,20 +1212,20 @@ func (x *Sink) GetChangeTime() *timestamppb.Timestamp {
 	return nil
 }
 
-// SinkCursor is how far a sink is in one partition.
+// SinkCursor is a sink's progress in one partition.
 type SinkCursor struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Cursor    string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// Events delivered, counted with repetitions.
+	// The number of events delivered, including redeliveries.
 	Delivered uint64 `protobuf:"varint,3,opt,name=delivered,proto3" json:"delivered,omitempty"`
-	// Events that are parked.
+	// The number of parked events.
 	Parked uint64 `protobuf:"varint,4,opt,name=parked,proto3" json:"parked,omitempty"`
-	// What keeps the sink from going on, and since when.
+	// The error that blocks delivery, if any. It began at trouble_time.
 	Trouble     string                 `protobuf:"bytes,5,opt,name=trouble,proto3" json:"trouble,omitempty"`
 	TroubleTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=trouble_time,json=troubleTime,proto3" json:"trouble_time,omitempty"`
-	// Blocks of entries before the sink, up to 1000, and when the oldest was
-	// written. They may be of other tenants.
+	// The number of ledger blocks that the sink has yet to process, capped at 1000. The count may include other tenants'
+	// blocks. The oldest block was written at oldest_time.
 	BehindBlocks  uint32                 `protobuf:"varint,7,opt,name=behind_blocks,json=behindBlocks,proto3" json:"behind_blocks,omitempty"`
 	OldestTime    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=oldest_time,json=oldestTime,proto3" json:"oldest_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1391,7 +1389,7 @@ func (x *CreateSinkRequest) GetStart() *EventStart {
 type CreateSinkResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Sink  *Sink                  `protobuf:"bytes,1,opt,name=sink,proto3" json:"sink,omitempty"`
-	// It was created before; this is the sink now.
+	// True if the sink already existed. The response shows its current state.
 	Replayed      bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1444,12 +1442,12 @@ func (x *CreateSinkResponse) GetReplayed() bool {
 type UpdateSinkRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// A secret given as "***" stays what it is, but for a password or token whose
-	// servers change. Unset: the configuration stays.
+	// The new configuration. If unset, it is left unchanged. A secret given as "***" keeps its value, except that a
+	// password or token must be sent again when the servers change.
 	Config *SinkConfig `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
-	// Unset: the filter stays.
+	// The new filter. If unset, it is left unchanged.
 	Filter *EventFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
-	// The version that the change is based on; 0: any.
+	// If nonzero, the update is rejected unless this is the current version.
 	Version       uint64 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1691,7 +1689,7 @@ func (*ListSinksRequest) Descriptor() ([]byte, []int) {
 
 type ListSinksResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// At most 16.
+	// All sinks of the tenant, at most 16.
 	Sinks         []*Sink `protobuf:"bytes,1,rep,name=sinks,proto3" json:"sinks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1921,7 +1919,7 @@ func (x *ResumeSinkResponse) GetSink() *Sink {
 type RewindSinkRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// With cursors alone, other partitions stay where they are.
+	// The new position. If only cursors are set, other partitions do not move.
 	Start         *EventStart `protobuf:"bytes,2,opt,name=start,proto3" json:"start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2054,7 +2052,7 @@ func (x *PingSinkRequest) GetName() string {
 type PingSinkResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Ok    bool                   `protobuf:"varint,1,opt,name=ok,proto3" json:"ok,omitempty"`
-	// What went wrong.
+	// The error, if ok is false.
 	Problem       string `protobuf:"bytes,2,opt,name=problem,proto3" json:"problem,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2184,17 +2182,17 @@ func (*DeleteSinkResponse) Descriptor() ([]byte, []int) {
 	return file_coffer_v1_event_proto_rawDescGZIP(), []int{32}
 }
 
-// ParkedKey is a key whose events are put aside, while others are delivered.
+// ParkedKey is a key whose events are set aside after a delivery failure, so that other keys are not blocked.
 type ParkedKey struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Key       string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Partition uint32                 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	SinceTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since_time,json=sinceTime,proto3" json:"since_time,omitempty"`
-	// Why the first event was not taken, and after how many tries.
+	// Why delivery of the first event failed. The tries field counts the attempts.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Tries  uint32 `protobuf:"varint,5,opt,name=tries,proto3" json:"tries,omitempty"`
 	Events uint64 `protobuf:"varint,6,opt,name=events,proto3" json:"events,omitempty"`
-	// It is tried again by itself; if not, it waits for a person.
+	// True if delivery is retried automatically. Otherwise an operator must retry or skip the event.
 	Retrying      bool `protobuf:"varint,7,opt,name=retrying,proto3" json:"retrying,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2445,9 +2443,9 @@ func (x *GetParkedRequest) GetKey() string {
 
 type GetParkedResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// More than one where an order's attempts were made on different budgets.
+	// Has several elements if an order's attempts used different budgets.
 	Keys []*ParkedKey `protobuf:"bytes,1,rep,name=keys,proto3" json:"keys,omitempty"`
-	// The first 100 of each.
+	// The first 100 events of each element of keys.
 	Events        []*Event `protobuf:"bytes,2,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2590,10 +2588,9 @@ type SkipParkedRequest struct {
 	Sink   string                 `protobuf:"bytes,1,opt,name=sink,proto3" json:"sink,omitempty"`
 	Key    string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Reason string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Up to 256 events, not the first alone.
+	// If true, skips up to 256 events instead of only the first.
 	All bool `protobuf:"varint,4,opt,name=all,proto3" json:"all,omitempty"`
-	// The event that is meant, by its id: another one is not skipped. Naming the
-	// event makes the call safe to repeat. Not with all.
+	// If set, only the event with this id is skipped, which makes the call safe to retry. Cannot be combined with all.
 	EventId       string `protobuf:"bytes,5,opt,name=event_id,json=eventId,proto3" json:"event_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -27,28 +27,28 @@ type FactKind int32
 
 const (
 	FactKind_FACT_KIND_UNSPECIFIED FactKind = 0
-	// Commits what is held, or what its lines say, and then the rest stays held for
-	// other payments. What was released or has expired goes by the budget's
-	// late_commit policy.
+	// Commits the held benefits. If the fact has lines, it commits their amounts and leaves the remainder held for other
+	// payments. Released and expired holds follow the budget's late_commit policy. See NewFact.attempt for which holds
+	// are selected.
 	FactKind_FACT_KIND_PAYMENT_SUCCEEDED FactKind = 1
-	// Releases what is held, unless another payment has paid a part of it; before
-	// the reserve it leaves a tombstone.
+	// Releases the holds, unless another payment covers them or has paid part of them. Without lines, it affects only
+	// holds that existed when the fact was received. A line that arrives before its Reserve leaves a tombstone, which
+	// rejects that Reserve.
 	FactKind_FACT_KIND_PAYMENT_FAILED FactKind = 2
-	// Releases what is held, and then waits until what was paid is refunded; before
-	// the reserve it leaves a tombstone.
+	// Releases the holds, then stays pending until any paid amount is refunded. A line that arrives before its Reserve
+	// leaves a tombstone, which rejects that Reserve.
 	FactKind_FACT_KIND_ORDER_CANCELLED FactKind = 3
-	// Reverses what its lines say.
+	// Refunds the amounts in the fact's lines.
 	FactKind_FACT_KIND_REFUND_SUCCEEDED FactKind = 4
-	// Reinstates what its refund reversed.
+	// Undoes the refund identified by reference_id.
 	FactKind_FACT_KIND_REFUND_CANCELLED FactKind = 5
-	// Notes that the work of a job was delivered, and takes back its refund or a
-	// hold that was given up. While money is held it waits for the settlement.
+	// Marks a job as delivered, and reclaims its refunded charge or released hold. While credits are held, the fact waits
+	// for the settlement.
 	FactKind_FACT_KIND_JOB_SUCCEEDED FactKind = 6
-	// Refunds the charge of a job, or releases its hold; never after the job was
-	// delivered.
+	// Refunds a job's charge or releases its hold. It has no effect once the job is delivered.
 	FactKind_FACT_KIND_JOB_FAILED FactKind = 7
-	// No payment will follow: releases the rest of what was paid in part. While
-	// nothing of a benefit is paid it waits for a payment, or the end of the hold.
+	// Declares that no further payment will follow, and releases the remainder of partly paid benefits. For a benefit
+	// that is entirely unpaid, the fact waits for a payment or for the hold to end.
 	FactKind_FACT_KIND_ORDER_COMPLETED FactKind = 8
 )
 
@@ -109,13 +109,13 @@ type FactState int32
 
 const (
 	FactState_FACT_STATE_UNSPECIFIED FactState = 0
-	// Stored, and not in the ledger yet.
+	// The fact is stored but not yet applied to the ledger.
 	FactState_FACT_STATE_PENDING FactState = 1
 	FactState_FACT_STATE_APPLIED FactState = 2
-	// It cannot be applied: a person has to look. It is applied all the same when
-	// what it needs comes later.
+	// The fact cannot be applied and needs manual review. It is still applied automatically if its precondition is met
+	// later.
 	FactState_FACT_STATE_EXCEPTION FactState = 3
-	// A person settled it.
+	// An operator resolved the exception.
 	FactState_FACT_STATE_RESOLVED FactState = 4
 )
 
@@ -167,10 +167,10 @@ func (FactState) EnumDescriptor() ([]byte, []int) {
 type FactLine struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	BenefitKey string                 `protobuf:"bytes,1,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// 0 means the fact's.
+	// The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once applies to
+	// the attempt that was paid, unless it names a committed attempt above 1.
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Required for a refund. For a payment it is what of the benefit was paid, and 0
-	// is all that is held.
+	// Required for a refund. For a payment, the part of the benefit that was paid; 0 means the entire hold.
 	AmountMinor   int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -229,22 +229,34 @@ func (x *FactLine) GetAmountMinor() int64 {
 
 type NewFact struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who says it, and its id there: together the fact's key.
+	// The reporting system. Together, source and event_id identify the fact.
 	Source  string   `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	EventId string   `protobuf:"bytes,2,opt,name=event_id,json=eventId,proto3" json:"event_id,omitempty"`
 	Kind    FactKind `protobuf:"varint,3,opt,name=kind,proto3,enum=coffer.v1.FactKind" json:"kind,omitempty"`
-	// The order, or the job.
+	// The order id or job id.
 	OrderId string `protobuf:"bytes,4,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// The payment's or the refund's id.
+	// The payment id or refund id.
 	ReferenceId string `protobuf:"bytes,5,opt,name=reference_id,json=referenceId,proto3" json:"reference_id,omitempty"`
-	// The attempt of the benefits, or of the job; 0 means 1.
+	// For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
+	//
+	// Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher value
+	// selects that attempt of each benefit that has it. For all other benefits, the server selects the attempt as
+	// follows.
+	//
+	// The success of a payment registered with StartPayment applies to the holds recorded when the payment started, and
+	// to later holds.
+	//
+	// Any other success applies to the attempt that holds money. A benefit that the caller released follows late_commit
+	// only if the order holds nothing else and nothing was reserved for it afterwards.
+	//
+	// A refund applies to the attempt that was paid.
 	Attempt uint32 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// The benefits it is about, up to 128. None: all that the order has reserved,
-	// up to as many. A job has none.
+	// The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to
+	// 128. Must be empty for a job.
 	Lines []*FactLine `protobuf:"bytes,7,rep,name=lines,proto3" json:"lines,omitempty"`
-	// If set, checked against the reservations'.
+	// If set, must match the currency of the reservations.
 	Currency string `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -346,8 +358,7 @@ func (x *NewFact) GetCorrelationId() string {
 type FactEffect struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Operation Operation              `protobuf:"varint,1,opt,name=operation,proto3,enum=coffer.v1.Operation" json:"operation,omitempty"`
-	// Replayed: it had been done before the fact came, at its time, and the fact
-	// moved nothing.
+	// If replayed is set, the command had already taken effect at the outcome's time, and the fact moved no money.
 	Outcome       *Outcome `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -401,23 +412,22 @@ type Fact struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Fact  *NewFact               `protobuf:"bytes,1,opt,name=fact,proto3" json:"fact,omitempty"`
 	State FactState              `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.FactState" json:"state,omitempty"`
-	// Why it waits, why it cannot be applied, or what applied it without a
-	// command.
+	// Why the fact is pending, why it cannot be applied, or why it was applied without a command.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The reason of the ledger's refusal, where there was one.
+	// The reason code of the ledger's rejection, if any.
 	Code        string                 `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
 	ReceiveTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=receive_time,json=receiveTime,proto3" json:"receive_time,omitempty"`
-	// When it was applied, became an exception, or was resolved.
+	// When the fact was applied, became an exception, or was resolved.
 	SettleTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=settle_time,json=settleTime,proto3" json:"settle_time,omitempty"`
-	// When it becomes an exception if it still waits.
+	// When the fact becomes an exception if it is still pending.
 	DeadlineTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=deadline_time,json=deadlineTime,proto3" json:"deadline_time,omitempty"`
-	// When it is looked at next.
+	// When the fact is next retried.
 	DueTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=due_time,json=dueTime,proto3" json:"due_time,omitempty"`
-	// How often it was looked at in vain.
+	// The number of unsuccessful tries to apply the fact.
 	Tries uint32 `protobuf:"varint,9,opt,name=tries,proto3" json:"tries,omitempty"`
-	// What it did.
+	// The commands that the fact resulted in.
 	Effects []*FactEffect `protobuf:"bytes,10,rep,name=effects,proto3" json:"effects,omitempty"`
-	// The reason a person gave.
+	// The reason passed to ResolveFact.
 	Resolution    string `protobuf:"bytes,11,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -532,7 +542,7 @@ func (x *Fact) GetResolution() string {
 
 type SubmitFactsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Each is checked by itself.
+	// The facts to submit. Each is validated independently.
 	Facts         []*NewFact `protobuf:"bytes,1,rep,name=facts,proto3" json:"facts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -626,7 +636,7 @@ type SubmitFactsResult struct {
 	//	*SubmitFactsResult_Fact
 	//	*SubmitFactsResult_Error
 	Result isSubmitFactsResult_Result `protobuf_oneof:"result"`
-	// It had come before; this is its state now.
+	// True if the fact is a duplicate. The result shows its current state.
 	Replayed      bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -808,9 +818,9 @@ func (x *GetFactResponse) GetFact() *Fact {
 
 type ListFactsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only facts in this state; unset: all.
+	// Returns only facts in this state. If unset, all facts are returned.
 	State FactState `protobuf:"varint,1,opt,name=state,proto3,enum=coffer.v1.FactState" json:"state,omitempty"`
-	// 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      int32  `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1021,7 +1031,7 @@ type ResolveFactRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Source  string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	EventId string                 `protobuf:"bytes,2,opt,name=event_id,json=eventId,proto3" json:"event_id,omitempty"`
-	// How it was settled.
+	// How the exception was handled.
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

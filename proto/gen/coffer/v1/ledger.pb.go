@@ -24,11 +24,11 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// OrderState is how an order ended, as an order file says.
+// OrderState is the final state of an order according to an order file.
 type OrderState int32
 
 const (
-	// The file does not say, or the order goes on: then its benefits are not compared.
+	// The state is unknown or the order is still open. Its benefits are not compared.
 	OrderState_ORDER_STATE_UNSPECIFIED OrderState = 0
 	OrderState_ORDER_STATE_PAID        OrderState = 1
 	OrderState_ORDER_STATE_CANCELLED   OrderState = 2
@@ -78,9 +78,9 @@ func (OrderState) EnumDescriptor() ([]byte, []int) {
 type ListEntriesRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// Only this bucket, if set. One that the budget never had is refused.
+	// If set, returns only this bucket's entries. The request is rejected if the budget never had this bucket.
 	Bucket *uint32 `protobuf:"varint,2,opt,name=bucket,proto3,oneof" json:"bucket,omitempty"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -200,9 +200,9 @@ func (x *ListEntriesResponse) GetNextPageToken() string {
 type ReplayRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// Entries up to and including this time. The answer is final: asked again, it is
-	// the same. For a time whose second is not over, the call waits up to two seconds.
-	// Unset: a snapshot of now.
+	// Includes entries up to and including this time. A result with a cutoff is final: repeating the request returns the
+	// same result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the call uses
+	// a snapshot of the current state.
 	CutoffTime    *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=cutoff_time,json=cutoffTime,proto3" json:"cutoff_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -256,18 +256,18 @@ type BucketReplay struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Bucket      uint32                 `protobuf:"varint,1,opt,name=bucket,proto3" json:"bucket,omitempty"`
 	Unallocated bool                   `protobuf:"varint,2,opt,name=unallocated,proto3" json:"unallocated,omitempty"`
-	// The last entry that counted.
+	// The sequence number of the last entry included.
 	Seq      uint64    `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Entries  uint64    `protobuf:"varint,4,opt,name=entries,proto3" json:"entries,omitempty"`
 	Replayed *Balances `protobuf:"bytes,5,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// The balances that were stored at the cutoff.
+	// The stored balances at the cutoff.
 	Stored *Balances `protobuf:"bytes,6,opt,name=stored,proto3" json:"stored,omitempty"`
-	// What is wrong; empty when nothing is.
+	// A description of the inconsistency, or empty if there is none.
 	Problem string `protobuf:"bytes,7,opt,name=problem,proto3" json:"problem,omitempty"`
-	// The blocks that were replayed, and the hash of the last one: it stands for all entries up to the cutoff.
+	// The number of blocks replayed. head_hash is the hash of the last one, and covers all entries up to the cutoff.
 	Blocks   uint64 `protobuf:"varint,8,opt,name=blocks,proto3" json:"blocks,omitempty"`
 	HeadHash []byte `protobuf:"bytes,9,opt,name=head_hash,json=headHash,proto3" json:"head_hash,omitempty"`
-	// With a problem: CHAIN_BREAK or BALANCE_DRIFT, and by how much the balances are wrong.
+	// CHAIN_BREAK or BALANCE_DRIFT, if problem is set. off_minor is the amount by which the balances are wrong.
 	Kind          string `protobuf:"bytes,10,opt,name=kind,proto3" json:"kind,omitempty"`
 	OffMinor      int64  `protobuf:"varint,11,opt,name=off_minor,json=offMinor,proto3" json:"off_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -389,8 +389,8 @@ type ReplayResponse struct {
 	Buckets    []*BucketReplay        `protobuf:"bytes,4,rep,name=buckets,proto3" json:"buckets,omitempty"`
 	Total      *Balances              `protobuf:"bytes,5,opt,name=total,proto3" json:"total,omitempty"`
 	Ok         bool                   `protobuf:"varint,6,opt,name=ok,proto3" json:"ok,omitempty"`
-	// No cutoff was sent: this is what the ledger held when it was read, and more
-	// may follow with the same time.
+	// True if the request had no cutoff. The result shows the ledger as it was when read, and more entries with the same
+	// timestamp may follow.
 	Snapshot      bool `protobuf:"varint,7,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -478,7 +478,7 @@ func (x *ReplayResponse) GetSnapshot() bool {
 type ExplainOrderRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// Only this benefit, if set.
+	// If set, returns only this benefit.
 	BenefitKey    string `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -639,10 +639,9 @@ type BucketChain struct {
 	Blocks      uint64                 `protobuf:"varint,3,opt,name=blocks,proto3" json:"blocks,omitempty"`
 	Entries     uint64                 `protobuf:"varint,4,opt,name=entries,proto3" json:"entries,omitempty"`
 	HeadHash    []byte                 `protobuf:"bytes,5,opt,name=head_hash,json=headHash,proto3" json:"head_hash,omitempty"`
-	// What is wrong; empty when nothing is.
+	// A description of the inconsistency, or empty if there is none.
 	Problem string `protobuf:"bytes,6,opt,name=problem,proto3" json:"problem,omitempty"`
-	// The file of the archive that could not be read; empty for none. What had left
-	// for the archive was not verified then.
+	// The archive file that could not be read, if any. If set, the archived entries were not verified.
 	Missing       string `protobuf:"bytes,7,opt,name=missing,proto3" json:"missing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -731,7 +730,7 @@ type VerifyChainResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Budget  string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	Buckets []*BucketChain         `protobuf:"bytes,2,rep,name=buckets,proto3" json:"buckets,omitempty"`
-	// Every entry was read and verified. False also if an archive file is missing.
+	// True if every entry was read and verified. False if verification failed or an archive file is missing.
 	Ok            bool `protobuf:"varint,3,opt,name=ok,proto3" json:"ok,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -790,12 +789,13 @@ func (x *VerifyChainResponse) GetOk() bool {
 
 type ReconcileRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The moment at which both sides are compared, such as when the order file was written. Unset: now. The answer names
-	// it; further calls repeat it.
+	// The time at which both sides are compared, such as when the order file was exported. Defaults to now. Pass the
+	// cutoff_time of the first response in the requests for later pages.
 	CutoffTime *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=cutoff_time,json=cutoffTime,proto3" json:"cutoff_time,omitempty"`
-	// How long nothing of an order may have changed before the cutoff for a difference to count. Unset: 15 minutes.
+	// How long an order must have been unchanged before the cutoff for a discrepancy to count. Defaults to 15 minutes.
 	Grace *durationpb.Duration `protobuf:"bytes,2,opt,name=grace,proto3" json:"grace,omitempty"`
-	// What an order file says: only these orders are compared then. None: all orders of the tenant, page by page.
+	// Orders from an order file. If set, only these orders are compared. If empty, all orders of the tenant are compared,
+	// page by page.
 	Orders        []*OrderLine `protobuf:"bytes,3,rep,name=orders,proto3" json:"orders,omitempty"`
 	PageToken     string       `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -860,16 +860,16 @@ func (x *ReconcileRequest) GetPageToken() string {
 	return ""
 }
 
-// OrderLine is what an order file says of an order.
+// OrderLine is an order as recorded in an order file.
 type OrderLine struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	OrderId  string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	State    OrderState             `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.OrderState" json:"state,omitempty"`
 	Currency string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
-	// What the customer paid, and what of it went back. Unset: the file does not say.
+	// The amounts that the customer paid and was refunded. Unset if the file does not include them.
 	PaidMinor     *int64 `protobuf:"varint,4,opt,name=paid_minor,json=paidMinor,proto3,oneof" json:"paid_minor,omitempty"`
 	RefundedMinor *int64 `protobuf:"varint,5,opt,name=refunded_minor,json=refundedMinor,proto3,oneof" json:"refunded_minor,omitempty"`
-	// The benefits that the order has. One without a key is the sum of all.
+	// The order's benefits. An element without a benefit_key is the total of all benefits.
 	Benefits      []*OrderBenefit `protobuf:"bytes,6,rep,name=benefits,proto3" json:"benefits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -999,19 +999,19 @@ func (x *OrderBenefit) GetAmountMinor() int64 {
 	return 0
 }
 
-// Difference is where the ledger and what is said of an order do not agree.
+// Difference is a discrepancy between the ledger and other records of an order.
 type Difference struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name of its case.
+	// The id of the case for this discrepancy.
 	CaseId string `protobuf:"bytes,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
-	// What does not agree, such as PAID_NOT_COMMITTED.
+	// The kind of discrepancy, such as PAID_NOT_COMMITTED.
 	Kind    string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	OrderId string `protobuf:"bytes,3,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	Budget  string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The money at stake.
+	// The amount in question.
 	AmountMinor int64  `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency    string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
-	// In words.
+	// A human-readable description of the discrepancy.
 	Evidence      string `protobuf:"bytes,7,opt,name=evidence,proto3" json:"evidence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1099,13 +1099,13 @@ func (x *Difference) GetEvidence() string {
 type ReconcileResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	CutoffTime *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=cutoff_time,json=cutoffTime,proto3" json:"cutoff_time,omitempty"`
-	// Orders that were compared, and those among them of which something had changed within the grace time: they are
-	// judged once they rest.
+	// The number of orders compared. The moving field counts those that changed within the grace period; reconcile them
+	// again later.
 	Orders        uint32        `protobuf:"varint,2,opt,name=orders,proto3" json:"orders,omitempty"`
 	Moving        uint32        `protobuf:"varint,3,opt,name=moving,proto3" json:"moving,omitempty"`
 	Differences   []*Difference `protobuf:"bytes,4,rep,name=differences,proto3" json:"differences,omitempty"`
 	NextPageToken string        `protobuf:"bytes,5,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// Orders with rows that cannot be read.
+	// The orders that have unreadable rows.
 	Unreadable    []string `protobuf:"bytes,6,rep,name=unreadable,proto3" json:"unreadable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

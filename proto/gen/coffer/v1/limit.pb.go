@@ -23,15 +23,15 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// LimitPeriod is how often a limit starts anew.
+// LimitPeriod is how often a limit resets.
 type LimitPeriod int32
 
 const (
-	// It never does.
+	// The limit never resets.
 	LimitPeriod_LIMIT_PERIOD_UNSPECIFIED LimitPeriod = 0
 	LimitPeriod_LIMIT_PERIOD_HOUR        LimitPeriod = 1
 	LimitPeriod_LIMIT_PERIOD_DAY         LimitPeriod = 2
-	// From Monday on.
+	// Weeks start on Monday.
 	LimitPeriod_LIMIT_PERIOD_WEEK  LimitPeriod = 3
 	LimitPeriod_LIMIT_PERIOD_MONTH LimitPeriod = 4
 	LimitPeriod_LIMIT_PERIOD_YEAR  LimitPeriod = 5
@@ -87,23 +87,24 @@ func (LimitPeriod) EnumDescriptor() ([]byte, []int) {
 type Limit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// The currency of the money that it counts; empty: it counts uses.
+	// The currency of a limit on amounts. If empty, the limit counts uses.
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The attributes whose values make a subject; none: it is everybody's together.
+	// The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty, the
+	// limit is global.
 	By []string `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`
-	// What each subject may take in a period: uses, or minor units.
+	// The maximum per subject and period, in uses or minor units.
 	Max        int64             `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`
 	Exceptions []*LimitException `protobuf:"bytes,5,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	Per        LimitPeriod       `protobuf:"varint,6,opt,name=per,proto3,enum=coffer.v1.LimitPeriod" json:"per,omitempty"`
-	// The time zone in which periods begin, such as America/Sao_Paulo; empty: UTC.
+	// The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
 	TimeZone string `protobuf:"bytes,7,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
-	// It counts from then on, and until then; unset: always.
+	// The limit applies from start_time until end_time. An unset time means no bound.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// It counts nothing now.
+	// If true, the limit does not count usage.
 	Paused     bool                   `protobuf:"varint,10,opt,name=paused,proto3" json:"paused,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	// Counts its changes.
+	// Increases with every change.
 	Version       uint64 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -223,10 +224,10 @@ func (x *Limit) GetVersion() uint64 {
 	return 0
 }
 
-// LimitException is a subject with a maximum of its own.
+// LimitException overrides the maximum for one subject.
 type LimitException struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The subject's value of each attribute that the limit counts by.
+	// The subject: a value for each attribute in the limit's "by" list.
 	Attributes    map[string]string `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Max           int64             `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -279,7 +280,7 @@ func (x *LimitException) GetMax() int64 {
 
 type CreateLimitRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// create_time and version are not looked at.
+	// The limit to create. Its create_time and version are ignored.
 	Limit         *Limit `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -377,12 +378,12 @@ func (x *CreateLimitResponse) GetReplayed() bool {
 type UpdateLimitRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// What is not set stays as it is.
+	// The new maximum. Like all fields of this request, it is left unchanged if unset.
 	Max       *int64                 `protobuf:"varint,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	Paused    *bool                  `protobuf:"varint,3,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// They replace those of the same subjects. One with a maximum of -1 is removed.
+	// Exceptions to add. Each replaces any existing exception for the same subject. A max of -1 removes the exception.
 	Exceptions    []*LimitException `protobuf:"bytes,6,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -463,7 +464,7 @@ func (x *UpdateLimitRequest) GetExceptions() []*LimitException {
 type UpdateLimitResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit *Limit                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Set if a budget that is shared with other regions lists the limit.
+	// Set if the limit applies to a budget that is shared with other regions.
 	Regions       *RegionConfirmations `protobuf:"bytes,2,opt,name=regions,proto3" json:"regions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -683,7 +684,7 @@ func (x *GetLimitResponse) GetLimit() *Limit {
 
 type ListLimitsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -737,7 +738,7 @@ func (x *ListLimitsRequest) GetPageToken() string {
 type ListLimitsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Limits []*Limit               `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
-	// Empty after the last page.
+	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -790,9 +791,9 @@ func (x *ListLimitsResponse) GetNextPageToken() string {
 type GetLimitUsageRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// The subject: a value for each attribute that the limit counts by.
+	// The subject: a value for each attribute in the limit's "by" list.
 	Attributes map[string]string `protobuf:"bytes,2,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Any time in the period; unset: now.
+	// Any time in the requested period. Defaults to now.
 	Time          *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -194,16 +194,16 @@ func (x *AuditProgress) GetDone() uint64 {
 	return 0
 }
 
-// AuditCheck is one invariant and what checking it found.
+// AuditCheck is the result of checking one invariant.
 type AuditCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Short and stable, such as "balances_match_replay".
+	// A short, stable name, such as "balances_match_replay".
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// The invariant, in words.
+	// A human-readable statement of the invariant.
 	Statement string `protobuf:"bytes,2,opt,name=statement,proto3" json:"statement,omitempty"`
 	Checked   uint64 `protobuf:"varint,3,opt,name=checked,proto3" json:"checked,omitempty"`
 	Problems  uint64 `protobuf:"varint,4,opt,name=problems,proto3" json:"problems,omitempty"`
-	// Up to ten problems, each naming the row.
+	// Up to ten problems, each identifying the affected row.
 	Examples      []string `protobuf:"bytes,5,rep,name=examples,proto3" json:"examples,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -286,10 +286,9 @@ type AuditReport struct {
 	Events       uint64                 `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
 	Cases        uint64                 `protobuf:"varint,9,opt,name=cases,proto3" json:"cases,omitempty"`
 	Totals       []*CurrencyTotal       `protobuf:"bytes,10,rep,name=totals,proto3" json:"totals,omitempty"`
-	// What does not agree in ledgers and people have acknowledged, by closing its case.
+	// Ledger inconsistencies that an operator acknowledged by closing their cases.
 	Known []string `protobuf:"bytes,11,rep,name=known,proto3" json:"known,omitempty"`
-	// Files of the archive that are not where they should be. What the store has
-	// was checked all the same.
+	// Archive files that were not found. The data in the store was still checked.
 	Missing       []string `protobuf:"bytes,12,rep,name=missing,proto3" json:"missing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -601,7 +600,7 @@ type GetStatusResponse struct {
 	Store          string `protobuf:"bytes,3,opt,name=store,proto3" json:"store,omitempty"`
 	Draining       bool   `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"`
 	QueuedCommands uint64 `protobuf:"varint,5,opt,name=queued_commands,json=queuedCommands,proto3" json:"queued_commands,omitempty"`
-	// Seconds the oldest overdue reservation has waited for its expiry.
+	// The time in seconds for which the oldest overdue hold has been waiting to be expired.
 	OldestOverdueSeconds float64 `protobuf:"fixed64,6,opt,name=oldest_overdue_seconds,json=oldestOverdueSeconds,proto3" json:"oldest_overdue_seconds,omitempty"`
 	// Seconds since the expiry scanner last finished a pass.
 	LastExpiryPassSeconds float64 `protobuf:"fixed64,7,opt,name=last_expiry_pass_seconds,json=lastExpiryPassSeconds,proto3" json:"last_expiry_pass_seconds,omitempty"`
@@ -726,7 +725,7 @@ func (*GoLiveRequest) Descriptor() ([]byte, []int) {
 
 type GoLiveResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False: it was live before.
+	// True if the store was in standby, false if it was already live.
 	WasQuiet      bool `protobuf:"varint,1,opt,name=was_quiet,json=wasQuiet,proto3" json:"was_quiet,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -807,10 +806,10 @@ func (*TakeSnapshotRequest) Descriptor() ([]byte, []int) {
 
 type TakeSnapshotResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How many bytes of the copy were read for their checksums, and of how many.
+	// The number of bytes of the copy that have been checksummed, out of total_bytes.
 	DoneBytes  uint64 `protobuf:"varint,1,opt,name=done_bytes,json=doneBytes,proto3" json:"done_bytes,omitempty"`
 	TotalBytes uint64 `protobuf:"varint,2,opt,name=total_bytes,json=totalBytes,proto3" json:"total_bytes,omitempty"`
-	// The last message alone has it.
+	// Set only in the last message of the stream.
 	Snapshot      *Snapshot `protobuf:"bytes,3,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -867,10 +866,10 @@ func (x *TakeSnapshotResponse) GetSnapshot() *Snapshot {
 	return nil
 }
 
-// Snapshot is a copy of a store that is complete.
+// Snapshot is a complete copy of a store.
 type Snapshot struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Where it is, on the node's machine.
+	// The snapshot's path on the node's file system.
 	Path          string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	Bytes         uint64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -959,21 +958,21 @@ func (*GetClusterRequest) Descriptor() ([]byte, []int) {
 
 type GetClusterResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node that answers.
+	// The node that served the request.
 	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// The term of the leader that the store knows, 0 for none, and its node.
+	// The leader's term as recorded in the store, or 0 if there is no leader. The leader field is its node id.
 	Term   uint64 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	Leader string `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
-	// Empty on a node without cluster.advertise.
+	// Empty if the serving node has no cluster.advertise setting.
 	Nodes []*ClusterNode `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`
-	// Seconds the oldest overdue reservation has waited for its expiry.
+	// The time in seconds for which the oldest overdue hold has been waiting to be expired.
 	OldestOverdueSeconds float64 `protobuf:"fixed64,5,opt,name=oldest_overdue_seconds,json=oldestOverdueSeconds,proto3" json:"oldest_overdue_seconds,omitempty"`
-	// The store is a copy, and reaches out to nobody until GoLive.
+	// True if the store is a copy in standby. It contacts no external system until GoLive is called.
 	Quiet bool `protobuf:"varint,6,opt,name=quiet,proto3" json:"quiet,omitempty"`
-	// The store's format.
+	// The format version of the store.
 	Format uint32 `protobuf:"varint,7,opt,name=format,proto3" json:"format,omitempty"`
-	// What an operator must do before the format is raised, such as the nodes to
-	// upgrade. Empty if the format is the newest, or about to be raised.
+	// The steps an operator must take before the format can be upgraded, such as the nodes to upgrade. Empty if the
+	// format is current or about to be upgraded.
 	FormatSteps   string `protobuf:"bytes,8,opt,name=format_steps,json=formatSteps,proto3" json:"format_steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1065,21 +1064,21 @@ func (x *GetClusterResponse) GetFormatSteps() string {
 	return ""
 }
 
-// ClusterNode is one node as the node that answers sees it.
+// ClusterNode is the status of a node, as seen by the serving node.
 type ClusterNode struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	NodeId  string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	Address string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	// It sent a heartbeat lately.
+	// True if the node sent a heartbeat recently.
 	Live     bool `protobuf:"varint,3,opt,name=live,proto3" json:"live,omitempty"`
 	Draining bool `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"`
-	// It says that it leads, in this term; 0 where it does not.
+	// The term in which the node claims to be the leader, or 0 if it does not.
 	LeadsTerm uint64 `protobuf:"varint,5,opt,name=leads_term,json=leadsTerm,proto3" json:"leads_term,omitempty"`
-	// Buckets it worked on in the last minute or so.
+	// The number of buckets that the node worked on in about the last minute.
 	Buckets uint64 `protobuf:"varint,6,opt,name=buckets,proto3" json:"buckets,omitempty"`
-	// Seconds since its heartbeat changed.
+	// Seconds since the node's heartbeat last changed.
 	LastSeenSeconds float64 `protobuf:"fixed64,7,opt,name=last_seen_seconds,json=lastSeenSeconds,proto3" json:"last_seen_seconds,omitempty"`
-	// The highest store format that the node reads.
+	// The highest store format version that the node can read.
 	Format        uint32 `protobuf:"varint,8,opt,name=format,proto3" json:"format,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1174,7 +1173,7 @@ func (x *ClusterNode) GetFormat() uint32 {
 type DrainNodeRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// Take an earlier request back.
+	// If true, cancels an earlier drain request.
 	Undo          bool `protobuf:"varint,2,opt,name=undo,proto3" json:"undo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1226,7 +1225,7 @@ func (x *DrainNodeRequest) GetUndo() bool {
 
 type DrainNodeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The node as it was when it was asked.
+	// The node's status at the time of the request.
 	Node          *ClusterNode `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1307,12 +1306,12 @@ func (*PlanArchiveRequest) Descriptor() ([]byte, []int) {
 
 type PlanArchiveResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False: archive.files is not set, so nothing leaves.
+	// False if archive.files is not set, in which case nothing is archived.
 	Enabled bool `protobuf:"varint,1,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	// The next file of each budget that has something to leave.
+	// The next archive file of each budget that has entries to archive.
 	Plans []*ArchivePlan `protobuf:"bytes,2,rep,name=plans,proto3" json:"plans,omitempty"`
-	// The age of the oldest command that was sent again since this node started. A
-	// command that is repeated after its order has left is refused.
+	// The age of the oldest command that was retried since this node started. A retry is rejected once its order has been
+	// archived.
 	OldestRepeat  *durationpb.Duration `protobuf:"bytes,3,opt,name=oldest_repeat,json=oldestRepeat,proto3" json:"oldest_repeat,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1369,16 +1368,16 @@ func (x *PlanArchiveResponse) GetOldestRepeat() *durationpb.Duration {
 	return nil
 }
 
-// ArchivePlan is the next file of a budget.
+// ArchivePlan describes the next archive file of a budget.
 type ArchivePlan struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Tenant    string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
 	Budget    string                 `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
 	Retention *durationpb.Duration   `protobuf:"bytes,3,opt,name=retention,proto3" json:"retention,omitempty"`
 	Entries   uint64                 `protobuf:"varint,4,opt,name=entries,proto3" json:"entries,omitempty"`
-	// Entries made before this time leave.
+	// Entries written before this time will be archived.
 	UntilTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=until_time,json=untilTime,proto3" json:"until_time,omitempty"`
-	// What keeps younger entries that are past the retention; empty: nothing.
+	// Why newer entries that are past the retention period cannot be archived yet. Empty if nothing blocks them.
 	WaitsFor      string `protobuf:"bytes,6,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1456,17 +1455,18 @@ func (x *ArchivePlan) GetWaitsFor() string {
 	return ""
 }
 
-// Region is another region, which has a cluster of its own.
+// Region is a remote region, which runs its own cluster.
 type Region struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Region string                 `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
-	// The base URL of its nodes, for this region and for orders that belong there.
+	// The base URL of the region's nodes. It is used for calls between regions and returned to clients whose orders
+	// belong to that region.
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	// It gets no more money.
+	// True if no more funds are sent to the region.
 	Drained bool `protobuf:"varint,3,opt,name=drained,proto3" json:"drained,omitempty"`
-	// When one of its nodes answered last; unset: none ever did.
+	// When one of the region's nodes last responded. Unset if none ever has.
 	SeenTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=seen_time,json=seenTime,proto3" json:"seen_time,omitempty"`
-	// Why none answers now; empty where one does.
+	// Why the region is currently unreachable. Empty if it is reachable.
 	Error         string `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1716,7 +1716,7 @@ func (x *ListRegionsResponse) GetRegions() []*Region {
 type DrainRegionRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Region string                 `protobuf:"bytes,1,opt,name=region,proto3" json:"region,omitempty"`
-	// Take an earlier request back.
+	// If true, cancels an earlier drain request.
 	Undo          bool `protobuf:"varint,2,opt,name=undo,proto3" json:"undo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

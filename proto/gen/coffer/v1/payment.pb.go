@@ -28,21 +28,21 @@ type PaymentState int32
 
 const (
 	PaymentState_PAYMENT_STATE_UNSPECIFIED PaymentState = 0
-	// Known, and not sent to the channel yet.
+	// The payment is registered but has not been sent to the channel.
 	PaymentState_PAYMENT_STATE_CREATED    PaymentState = 1
 	PaymentState_PAYMENT_STATE_PROCESSING PaymentState = 2
-	// It may have been paid: only the channel, its statement or a person can tell.
+	// The payment may have succeeded. Only the channel, its statement or an operator can determine the outcome.
 	PaymentState_PAYMENT_STATE_UNKNOWN   PaymentState = 3
 	PaymentState_PAYMENT_STATE_SUCCEEDED PaymentState = 4
 	PaymentState_PAYMENT_STATE_FAILED    PaymentState = 5
-	// Given up while nobody knew.
+	// The payment was abandoned while its outcome was unknown.
 	PaymentState_PAYMENT_STATE_CLOSED PaymentState = 6
-	// It succeeded, and a refund is on its way.
+	// The payment succeeded, and a refund is in progress.
 	PaymentState_PAYMENT_STATE_REFUNDING PaymentState = 7
-	// It succeeded, and nobody knows what became of a refund.
+	// The payment succeeded, and the outcome of a refund is unknown.
 	PaymentState_PAYMENT_STATE_REFUND_UNKNOWN PaymentState = 8
 	PaymentState_PAYMENT_STATE_REFUNDED       PaymentState = 9
-	// The channel took all of it back, or the rest of it.
+	// The channel charged back the whole payment or its unrefunded remainder.
 	PaymentState_PAYMENT_STATE_REVOKED PaymentState = 10
 )
 
@@ -103,22 +103,22 @@ func (PaymentState) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_payment_proto_rawDescGZIP(), []int{0}
 }
 
-// PaymentResult is what somebody says became of a payment or a refund.
+// PaymentResult is the reported outcome of a payment or refund.
 type PaymentResult int32
 
 const (
 	PaymentResult_PAYMENT_RESULT_UNSPECIFIED PaymentResult = 0
-	// The channel has it and works on it.
+	// The channel received the request and is processing it.
 	PaymentResult_PAYMENT_RESULT_ACCEPTED  PaymentResult = 1
 	PaymentResult_PAYMENT_RESULT_SUCCEEDED PaymentResult = 2
 	PaymentResult_PAYMENT_RESULT_FAILED    PaymentResult = 3
-	// The answer was lost.
+	// The channel's response was lost.
 	PaymentResult_PAYMENT_RESULT_UNKNOWN PaymentResult = 4
-	// The channel does not know it. That is final once the channel's window has passed.
+	// The channel has no record of the request. This result is final once the channel's not_found_window has passed.
 	PaymentResult_PAYMENT_RESULT_NOT_FOUND PaymentResult = 5
-	// The channel has a fault, or is in maintenance: it says nothing about the money.
+	// The channel returned an error or is under maintenance, which implies nothing about the outcome.
 	PaymentResult_PAYMENT_RESULT_NOTHING PaymentResult = 6
-	// The shop gives it up.
+	// The merchant abandoned the request.
 	PaymentResult_PAYMENT_RESULT_CLOSED PaymentResult = 7
 )
 
@@ -173,22 +173,23 @@ func (PaymentResult) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_payment_proto_rawDescGZIP(), []int{1}
 }
 
-// PaymentStanding is how a report stands to what is known.
+// PaymentStanding describes how a report relates to the known state.
 type PaymentStanding int32
 
 const (
 	PaymentStanding_PAYMENT_STANDING_UNSPECIFIED PaymentStanding = 0
-	// It changed the state.
+	// The report changed the state.
 	PaymentStanding_PAYMENT_STANDING_APPLIED PaymentStanding = 1
-	// It says what is known.
+	// The report confirms the known state.
 	PaymentStanding_PAYMENT_STANDING_AGREES PaymentStanding = 2
-	// It says nothing about the money.
+	// The report has no information about the outcome.
 	PaymentStanding_PAYMENT_STANDING_IDLE PaymentStanding = 3
-	// It does not fit any more: it is kept and not applied.
+	// The report is outdated. It is stored but not applied.
 	PaymentStanding_PAYMENT_STANDING_LATE PaymentStanding = 4
-	// It contradicts what is known: it is kept and not applied, and there is a case for a person.
+	// The report contradicts the known state. It is stored but not applied, and a case is opened.
 	PaymentStanding_PAYMENT_STANDING_CONTRARY PaymentStanding = 5
-	// Its payment or refund is not registered yet. It is stored and applied then; until then there is a case.
+	// The payment or refund is not registered yet. The report is stored and applied on registration. A case stays open
+	// until then.
 	PaymentStanding_PAYMENT_STANDING_DEFERRED PaymentStanding = 6
 )
 
@@ -241,17 +242,17 @@ func (PaymentStanding) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_payment_proto_rawDescGZIP(), []int{2}
 }
 
-// PaymentSource is who said something.
+// PaymentSource is the origin of a report.
 type PaymentSource int32
 
 const (
 	PaymentSource_PAYMENT_SOURCE_UNSPECIFIED PaymentSource = 0
-	// The shop, or a callback that it passed on.
+	// The caller, including callbacks that it forwarded.
 	PaymentSource_PAYMENT_SOURCE_CALLER PaymentSource = 1
-	// The channel, which was asked.
+	// The channel's response to a status query.
 	PaymentSource_PAYMENT_SOURCE_QUERY     PaymentSource = 2
 	PaymentSource_PAYMENT_SOURCE_STATEMENT PaymentSource = 3
-	// Nobody said anything in time.
+	// No report arrived in time.
 	PaymentSource_PAYMENT_SOURCE_SILENCE PaymentSource = 4
 	PaymentSource_PAYMENT_SOURCE_PERSON  PaymentSource = 5
 )
@@ -303,7 +304,7 @@ func (PaymentSource) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_payment_proto_rawDescGZIP(), []int{3}
 }
 
-// ShownState is what the customer is told.
+// ShownState is the payment status to show to the customer.
 type ShownState int32
 
 const (
@@ -358,24 +359,30 @@ func (ShownState) EnumDescriptor() ([]byte, []int) {
 
 type StartPaymentRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The merchant's own reference. It goes to the channel with every try, and is what the channel is asked by.
+	// The merchant's reference. Send it to the channel with every try, because status queries identify the payment by
+	// this id.
 	PaymentId   string `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	OrderId     string `protobuf:"bytes,2,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	AmountMinor int64  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency    string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The way that the money takes. One that nobody has configured has the defaults, and cannot be asked.
+	// The payment channel. A channel that is not configured uses the default settings and cannot be queried.
 	Channel string `protobuf:"bytes,5,opt,name=channel,proto3" json:"channel,omitempty"`
-	// The attempt of the order's benefits that it pays for; 0 means 1.
+	// Usually omitted. The payment covers the order's cart as it was when the payment started, with the current attempt
+	// of each benefit, and any holds that arrive later. Benefits that the caller had already released or replaced are not
+	// covered.
+	//
+	// Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each
+	// benefit that has it; the other benefits are selected as usual.
 	Attempt uint32 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// An order may be paid in parts, such as card and balance: the part's name, and how many there are. 0 means 1. The
-	// benefits are committed once all have succeeded.
+	// For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the
+	// number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
 	Part  string `protobuf:"bytes,7,opt,name=part,proto3" json:"part,omitempty"`
 	Parts uint32 `protobuf:"varint,8,opt,name=parts,proto3" json:"parts,omitempty"`
-	// An earlier payment of the same part whose outcome is not known, and which this one is made in place of.
+	// The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.
 	Supersedes string `protobuf:"bytes,9,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
-	// It is not sent yet: the customer has to act first.
+	// True if the payment is not being sent yet because the customer must act first.
 	NotSent bool `protobuf:"varint,10,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -546,7 +553,7 @@ type Payment struct {
 	OrderId     string                 `protobuf:"bytes,2,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	State       PaymentState           `protobuf:"varint,3,opt,name=state,proto3,enum=coffer.v1.PaymentState" json:"state,omitempty"`
 	AmountMinor int64                  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// What of it is neither refunded nor on its way back.
+	// The amount that is neither refunded nor being refunded.
 	RestMinor  int64  `protobuf:"varint,5,opt,name=rest_minor,json=restMinor,proto3" json:"rest_minor,omitempty"`
 	Currency   string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	Channel    string `protobuf:"bytes,7,opt,name=channel,proto3" json:"channel,omitempty"`
@@ -554,14 +561,14 @@ type Payment struct {
 	Part       string `protobuf:"bytes,9,opt,name=part,proto3" json:"part,omitempty"`
 	Parts      uint32 `protobuf:"varint,10,opt,name=parts,proto3" json:"parts,omitempty"`
 	Supersedes string `protobuf:"bytes,11,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
-	// The channel's own reference.
+	// The channel's reference for the payment.
 	ChannelReference string                 `protobuf:"bytes,12,opt,name=channel_reference,json=channelReference,proto3" json:"channel_reference,omitempty"`
 	StartTime        *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	SettleTime       *timestamppb.Timestamp `protobuf:"bytes,14,opt,name=settle_time,json=settleTime,proto3" json:"settle_time,omitempty"`
-	// When it is looked at next, while it or a refund is open: its channel is asked then.
+	// When the channel is next queried, while the payment or a refund is pending.
 	DueTime *timestamppb.Timestamp `protobuf:"bytes,15,opt,name=due_time,json=dueTime,proto3" json:"due_time,omitempty"`
 	Refunds []*PaymentRefund       `protobuf:"bytes,16,rep,name=refunds,proto3" json:"refunds,omitempty"`
-	// What was said of it, the oldest first.
+	// The reports received, oldest first.
 	Reports       []*PaymentReport `protobuf:"bytes,17,rep,name=reports,proto3" json:"reports,omitempty"`
 	CorrelationId string           `protobuf:"bytes,18,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -729,7 +736,7 @@ type PaymentRefund struct {
 	RefundId    string                 `protobuf:"bytes,1,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	State       PaymentState           `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.PaymentState" json:"state,omitempty"`
 	AmountMinor int64                  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// The channel took it back by itself.
+	// True if the channel initiated the refund as a chargeback.
 	Chargeback       bool                   `protobuf:"varint,4,opt,name=chargeback,proto3" json:"chargeback,omitempty"`
 	Lines            []*FactLine            `protobuf:"bytes,5,rep,name=lines,proto3" json:"lines,omitempty"`
 	ChannelReference string                 `protobuf:"bytes,6,opt,name=channel_reference,json=channelReference,proto3" json:"channel_reference,omitempty"`
@@ -827,7 +834,7 @@ func (x *PaymentRefund) GetSettleTime() *timestamppb.Timestamp {
 
 type PaymentReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Empty: it is about the payment.
+	// The refund that the report is about. Empty for the payment itself.
 	RefundId         string          `protobuf:"bytes,1,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	Result           PaymentResult   `protobuf:"varint,2,opt,name=result,proto3,enum=coffer.v1.PaymentResult" json:"result,omitempty"`
 	Standing         PaymentStanding `protobuf:"varint,3,opt,name=standing,proto3,enum=coffer.v1.PaymentStanding" json:"standing,omitempty"`
@@ -836,7 +843,7 @@ type PaymentReport struct {
 	Code             string          `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"`
 	Message          string          `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
 	AmountMinor      int64           `protobuf:"varint,8,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// When it came first and last, and how often.
+	// When the report was first received. It was received count times, most recently at last_time.
 	Time          *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=time,proto3" json:"time,omitempty"`
 	LastTime      *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=last_time,json=lastTime,proto3" json:"last_time,omitempty"`
 	Count         uint32                 `protobuf:"varint,11,opt,name=count,proto3" json:"count,omitempty"`
@@ -954,15 +961,15 @@ func (x *PaymentReport) GetCount() uint32 {
 type ReportPaymentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	PaymentId string                 `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// Set: it is about this refund.
+	// If set, the report is about this refund instead of the payment.
 	RefundId         string        `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	Result           PaymentResult `protobuf:"varint,3,opt,name=result,proto3,enum=coffer.v1.PaymentResult" json:"result,omitempty"`
 	ChannelReference string        `protobuf:"bytes,4,opt,name=channel_reference,json=channelReference,proto3" json:"channel_reference,omitempty"`
-	// The channel's reason, such as TIMEOUT. Advice on unknown payments rests on it.
+	// The channel's reason code, such as TIMEOUT. It is an input to PaymentAdvice.
 	Code string `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`
-	// What it said in words; up to 256 bytes are kept.
+	// The channel's message. Only the first 256 bytes are stored.
 	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
-	// What was paid, where it is said. Another amount than the payment's is a case, and is not booked.
+	// The amount paid, if reported. An amount that differs from the payment's is not applied and opens a case.
 	AmountMinor   int64 `protobuf:"varint,7,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1049,7 +1056,7 @@ func (x *ReportPaymentRequest) GetAmountMinor() int64 {
 
 type ReportPaymentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only its id is set while the payment is not registered.
+	// If the payment is not registered yet, only payment_id is set.
 	Payment       *Payment        `protobuf:"bytes,1,opt,name=payment,proto3" json:"payment,omitempty"`
 	Standing      PaymentStanding `protobuf:"varint,2,opt,name=standing,proto3,enum=coffer.v1.PaymentStanding" json:"standing,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1104,11 +1111,11 @@ type RefundPaymentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	PaymentId string                 `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	RefundId  string                 `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
-	// 0 is all that is paid and not yet refunded.
+	// The amount to refund. 0 refunds the entire remaining amount.
 	AmountMinor int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// The benefits that go back with it, each with its amount. None: it moves none.
+	// The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
 	Lines []*FactLine `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
-	// The channel has taken it back already.
+	// True for a chargeback, where the channel has already taken the money back.
 	Chargeback    bool `protobuf:"varint,5,opt,name=chargeback,proto3" json:"chargeback,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1181,10 +1188,11 @@ func (x *RefundPaymentRequest) GetChargeback() bool {
 
 type RefundPaymentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only its id is set while the payment is not registered.
+	// If the payment is not registered yet, only payment_id is set.
 	Payment  *Payment `protobuf:"bytes,1,opt,name=payment,proto3" json:"payment,omitempty"`
 	Replayed bool     `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// The payment has not succeeded yet. The refund is stored and applied then; until then there is a case.
+	// True if the payment has not succeeded yet. The refund is stored and applied when it does. A case stays open until
+	// then.
 	Deferred      bool `protobuf:"varint,3,opt,name=deferred,proto3" json:"deferred,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1244,11 +1252,11 @@ func (x *RefundPaymentResponse) GetDeferred() bool {
 type SettlePaymentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	PaymentId string                 `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// Set: it is about this refund.
+	// If set, this refund is settled instead of the payment.
 	RefundId string `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
-	// Succeeded, failed or closed. What is settled already is confirmed by its own state.
+	// SUCCEEDED, FAILED or CLOSED. To confirm an outcome that is already recorded, pass that outcome.
 	Result PaymentResult `protobuf:"varint,3,opt,name=result,proto3,enum=coffer.v1.PaymentResult" json:"result,omitempty"`
-	// How it was found out; it is kept with the payment.
+	// How the outcome was determined. The reason is stored with the payment.
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1403,11 +1411,12 @@ func (x *GetPaymentRequest) GetPaymentId() string {
 type GetPaymentResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Payment *Payment               `protobuf:"bytes,1,opt,name=payment,proto3" json:"payment,omitempty"`
-	// What the customer is told now.
+	// The status to show to the customer now.
 	Shown ShownState `protobuf:"varint,2,opt,name=shown,proto3,enum=coffer.v1.ShownState" json:"shown,omitempty"`
-	// The channel charges once however often the payment is sent under its id, and it is open.
+	// True if it is safe to resend the payment with the same id, because it is still pending and the channel is
+	// idempotent.
 	MayBeRepeated bool `protobuf:"varint,3,opt,name=may_be_repeated,json=mayBeRepeated,proto3" json:"may_be_repeated,omitempty"`
-	// What became of payments like it; set while its outcome is unknown.
+	// The success rate of similar payments. Set while the outcome is unknown.
 	Advice        *PaymentAdvice `protobuf:"bytes,4,opt,name=advice,proto3" json:"advice,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1471,16 +1480,17 @@ func (x *GetPaymentResponse) GetAdvice() *PaymentAdvice {
 	return nil
 }
 
-// PaymentAdvice is how often payments like an unknown one succeeded in the end. It decides nothing.
+// PaymentAdvice estimates how likely an unknown payment is to have succeeded, based on similar payments. It is
+// informational and affects no decisions.
 type PaymentAdvice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Rate  float64                `protobuf:"fixed64,1,opt,name=rate,proto3" json:"rate,omitempty"`
-	// The rate is between them with 95 % confidence.
+	// low and high bound the 95% confidence interval of the rate.
 	Low  float64 `protobuf:"fixed64,2,opt,name=low,proto3" json:"low,omitempty"`
 	High float64 `protobuf:"fixed64,3,opt,name=high,proto3" json:"high,omitempty"`
-	// How many payments it rests on. With fewer than 20 it says little.
+	// The sample size. Estimates from fewer than 20 payments are unreliable.
 	Count uint32 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
-	// What they have in common with this one.
+	// The properties that the sampled payments share with this payment.
 	Like          string `protobuf:"bytes,5,opt,name=like,proto3" json:"like,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1553,11 +1563,11 @@ func (x *PaymentAdvice) GetLike() string {
 
 type ListPaymentsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only this order's.
+	// Returns only this order's payments.
 	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// Only those in this state.
+	// Returns only payments in this state.
 	State PaymentState `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.PaymentState" json:"state,omitempty"`
-	// 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      int32  `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1675,36 +1685,39 @@ func (x *ListPaymentsResponse) GetNextPageToken() string {
 	return ""
 }
 
-// Channel is a way that money takes, what it can, and how it is asked.
+// Channel is the configuration of a payment channel, such as a payment provider or a bank.
 type Channel struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel string                 `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
-	// A payment that is sent again under the same id is charged once.
+	// True if the channel charges only once when a payment is resent with the same id.
 	Idempotent bool `protobuf:"varint,2,opt,name=idempotent,proto3" json:"idempotent,omitempty"`
-	// It sends statements: an unknown payment that is in none of those which cover its time has failed.
+	// True if the channel provides statements. An unknown payment that is missing from the statements covering its
+	// booking window is treated as failed.
 	Statements bool `protobuf:"varint,3,opt,name=statements,proto3" json:"statements,omitempty"`
-	// When it is asked about a payment of which nobody has said anything, counted from its start or from the loss of
-	// its answer; then every day. Default: 30 s, 1 min, 5 min, 30 min, 4 h.
+	// The schedule of status queries for an unresolved payment, measured from its start or from the loss of its response.
+	// After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
 	Ladder []*durationpb.Duration `protobuf:"bytes,4,rep,name=ladder,proto3" json:"ladder,omitempty"`
-	// How long after a payment began "not found" says nothing yet; unset: it never is final.
+	// The time after a payment's start from which a NOT_FOUND result is final. If unset, NOT_FOUND is never final.
 	NotFoundWindow *durationpb.Duration `protobuf:"bytes,5,opt,name=not_found_window,json=notFoundWindow,proto3" json:"not_found_window,omitempty"`
-	// When customers are told that an unknown payment is not paid; unset: never.
+	// The time after its start at which an unresolved payment is shown to the customer as NOT_PAID. If unset, it stays
+	// PENDING.
 	NotPaidAfter *durationpb.Duration `protobuf:"bytes,6,opt,name=not_paid_after,json=notPaidAfter,proto3" json:"not_paid_after,omitempty"`
-	// A payment that had failed and succeeds after all counts. Otherwise it is a case.
+	// If true, a success reported for a failed payment is applied. Otherwise it opens a case.
 	TakeLateSuccess bool `protobuf:"varint,7,opt,name=take_late_success,json=takeLateSuccess,proto3" json:"take_late_success,omitempty"`
-	// It is in maintenance: it is asked nothing, and no payment changes.
+	// If true, the channel is under maintenance: it is not queried, and its payments do not change.
 	Paused bool `protobuf:"varint,8,opt,name=paused,proto3" json:"paused,omitempty"`
-	// The endpoint that answers questions, and the key that signs them as webhooks are signed. The secret is never shown;
-	// left out, that of the same url and key stays.
+	// The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is never
+	// returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
 	Url      string `protobuf:"bytes,9,opt,name=url,proto3" json:"url,omitempty"`
 	Insecure bool   `protobuf:"varint,10,opt,name=insecure,proto3" json:"insecure,omitempty"`
 	KeyId    string `protobuf:"bytes,11,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
 	Secret   string `protobuf:"bytes,12,opt,name=secret,proto3" json:"secret,omitempty"`
-	// The queue that gets the questions as jobs, in place of a url.
+	// A queue that receives status queries as tasks, as an alternative to url.
 	Queue string `protobuf:"bytes,13,opt,name=queue,proto3" json:"queue,omitempty"`
-	// 0 means 10.
+	// The rate limit for status queries. Defaults to 10.
 	QuestionsPerSecond uint32 `protobuf:"varint,14,opt,name=questions_per_second,json=questionsPerSecond,proto3" json:"questions_per_second,omitempty"`
-	// How long after a payment began it is in the channel's statements at the latest. Default: 7 days.
+	// The booking window: the maximum time from a payment's start until it appears in the channel's statements. Defaults
+	// to 7 days.
 	InStatementsWithin *durationpb.Duration `protobuf:"bytes,15,opt,name=in_statements_within,json=inStatementsWithin,proto3" json:"in_statements_within,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -1845,21 +1858,22 @@ func (x *Channel) GetInStatementsWithin() *durationpb.Duration {
 	return nil
 }
 
-// StatementBooking is what a statement says of one payment.
+// StatementBooking is one transaction in a channel's statement.
 type StatementBooking struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The merchant's own reference.
+	// The merchant's reference for the payment.
 	PaymentId string `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// That of a refund, where the statement has it.
+	// The merchant's reference for a refund, if the statement includes it.
 	RefundId string `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
-	// The money went back to the customer.
+	// True if the money was returned to the customer.
 	Returned         bool   `protobuf:"varint,3,opt,name=returned,proto3" json:"returned,omitempty"`
 	AmountMinor      int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency         string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
 	ChannelReference string `protobuf:"bytes,6,opt,name=channel_reference,json=channelReference,proto3" json:"channel_reference,omitempty"`
-	// Such as 2026-03-01.
+	// The booking date, such as 2026-03-01.
 	Date string `protobuf:"bytes,7,opt,name=date,proto3" json:"date,omitempty"`
-	// Counts, from 1, the bookings of the statement that are the same in all of this: identical ones can be genuine.
+	// Numbers otherwise identical bookings within a statement, starting at 1, so that they are not mistaken for
+	// duplicates.
 	Occurrence    uint32 `protobuf:"varint,8,opt,name=occurrence,proto3" json:"occurrence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1954,9 +1968,9 @@ func (x *StatementBooking) GetOccurrence() uint32 {
 type BookStatementRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel string                 `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
-	// Each is checked by itself.
+	// The bookings to import. Each is validated independently.
 	Bookings []*StatementBooking `protobuf:"bytes,2,rep,name=bookings,proto3" json:"bookings,omitempty"`
-	// Nothing is written: the answer is what would be.
+	// If true, the results are computed but nothing is written.
 	DryRun        bool `protobuf:"varint,3,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2059,13 +2073,13 @@ func (x *BookStatementResponse) GetResults() []*BookingResult {
 
 type BookingResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How the booking stands to what was known of the payment.
+	// How the booking relates to the known state of the payment.
 	Standing PaymentStanding `protobuf:"varint,1,opt,name=standing,proto3,enum=coffer.v1.PaymentStanding" json:"standing,omitempty"`
-	// The payment's state then.
+	// The payment's state after the booking.
 	State PaymentState `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.PaymentState" json:"state,omitempty"`
-	// It had been taken before.
+	// True if the booking had already been imported.
 	Replayed bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Set: it was not taken.
+	// Set if the booking was rejected.
 	Error         *ErrorDetail `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2132,19 +2146,20 @@ func (x *BookingResult) GetError() *ErrorDetail {
 type Statement struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel string                 `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
-	// The fingerprint of its file.
+	// The fingerprint of the statement file.
 	StatementId string `protobuf:"bytes,2,opt,name=statement_id,json=statementId,proto3" json:"statement_id,omitempty"`
 	Name        string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	// The first and the last day that it covers.
+	// The statement covers from_date through to_date, inclusive.
 	FromDate string `protobuf:"bytes,4,opt,name=from_date,json=fromDate,proto3" json:"from_date,omitempty"`
 	ToDate   string `protobuf:"bytes,5,opt,name=to_date,json=toDate,proto3" json:"to_date,omitempty"`
 	Bookings uint32 `protobuf:"varint,6,opt,name=bookings,proto3" json:"bookings,omitempty"`
-	// Those that name no payment which is known here, and what they add up to, where they have one currency.
+	// The number of bookings that match no registered payment. unknown_minor is their total, if they are all in one
+	// currency.
 	Unknown      uint32                 `protobuf:"varint,7,opt,name=unknown,proto3" json:"unknown,omitempty"`
 	UnknownMinor int64                  `protobuf:"varint,8,opt,name=unknown_minor,json=unknownMinor,proto3" json:"unknown_minor,omitempty"`
 	Currency     string                 `protobuf:"bytes,9,opt,name=currency,proto3" json:"currency,omitempty"`
 	TakeTime     *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=take_time,json=takeTime,proto3" json:"take_time,omitempty"`
-	// What became of the unknown ones.
+	// How the unmatched bookings were handled.
 	Resolution    string `protobuf:"bytes,11,opt,name=resolution,proto3" json:"resolution,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2311,7 +2326,7 @@ func (x *CloseStatementRequest) GetPageToken() string {
 
 type CloseStatementResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Payments of this page that are in none of the statements which cover their time.
+	// The number of payments in this page that are missing from the statements covering their booking window.
 	Missing       uint32 `protobuf:"varint,1,opt,name=missing,proto3" json:"missing,omitempty"`
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2365,7 +2380,7 @@ func (x *CloseStatementResponse) GetNextPageToken() string {
 type ListStatementsRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel string                 `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"`
-	// 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      int32  `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2715,8 +2730,9 @@ func (x *GetChannelRequest) GetChannel() string {
 type GetChannelResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Config *Channel               `protobuf:"bytes,1,opt,name=config,proto3" json:"config,omitempty"`
-	// How well advice would have foretold the channel's past, each payment from those before it: how many, and the mean
-	// squared error (Brier score) of the advice and of the plain rate. Less is better.
+	// The number of past payments used to backtest PaymentAdvice, each predicted from the payments before it. brier is
+	// the mean squared error (Brier score) of the advice, and plain_brier is that of the overall success rate. Lower is
+	// better.
 	Foretold      uint32  `protobuf:"varint,2,opt,name=foretold,proto3" json:"foretold,omitempty"`
 	Brier         float64 `protobuf:"fixed64,3,opt,name=brier,proto3" json:"brier,omitempty"`
 	PlainBrier    float64 `protobuf:"fixed64,4,opt,name=plain_brier,json=plainBrier,proto3" json:"plain_brier,omitempty"`
@@ -2784,7 +2800,7 @@ func (x *GetChannelResponse) GetPlainBrier() float64 {
 
 type ListChannelsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      int32  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields

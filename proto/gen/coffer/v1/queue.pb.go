@@ -28,14 +28,14 @@ type QueueJobState int32
 
 const (
 	QueueJobState_QUEUE_JOB_STATE_UNSPECIFIED QueueJobState = 0
-	// May be leased once it is due.
+	// The task can be leased once it is due.
 	QueueJobState_QUEUE_JOB_STATE_READY QueueJobState = 1
-	// A worker has it.
+	// A worker holds a lease on the task.
 	QueueJobState_QUEUE_JOB_STATE_LEASED QueueJobState = 2
 	QueueJobState_QUEUE_JOB_STATE_DONE   QueueJobState = 3
-	// It failed too often and waits for a person.
+	// The task is a dead letter and needs manual review.
 	QueueJobState_QUEUE_JOB_STATE_DEAD QueueJobState = 4
-	// A person gave it up.
+	// An operator discarded the task.
 	QueueJobState_QUEUE_JOB_STATE_DISCARDED QueueJobState = 5
 )
 
@@ -86,19 +86,17 @@ func (QueueJobState) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_queue_proto_rawDescGZIP(), []int{0}
 }
 
-// JobPolicy says how often and how fast a job is tried again. A policy out of
-// its bounds refuses its job alone.
+// JobPolicy is the retry policy of a task. An invalid policy causes only that task to be rejected.
 type JobPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Attempts that may end without success, up to 1000; 0 means 10.
+	// The maximum number of failed attempts, up to 1000. Defaults to 10.
 	MaxAttempts uint32 `protobuf:"varint,1,opt,name=max_attempts,json=maxAttempts,proto3" json:"max_attempts,omitempty"`
-	// The wait after attempt n, counted from 0, is between half of
-	// min(base·2^n, max) and all of it. Both from 1ms to 24h; unset or 0: 1s and
-	// 5m.
+	// The delay after attempt n, counted from 0, is between 50% and 100% of min(backoff_base * 2^n, backoff_max). Both
+	// values range from 1ms to 24h. If unset or 0, they default to 1s and 5m.
 	BackoffBase *durationpb.Duration `protobuf:"bytes,2,opt,name=backoff_base,json=backoffBase,proto3" json:"backoff_base,omitempty"`
 	BackoffMax  *durationpb.Duration `protobuf:"bytes,3,opt,name=backoff_max,json=backoffMax,proto3" json:"backoff_max,omitempty"`
-	// How long a finished job is remembered, and with it the answer to the same
-	// job again: 1m to 90 days. Unset or 0: 7 days.
+	// How long a finished task is retained and duplicates of it are detected, from 1 minute to 90 days. If unset or 0,
+	// defaults to 7 days.
 	Keep          *durationpb.Duration `protobuf:"bytes,4,opt,name=keep,proto3" json:"keep,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -165,18 +163,17 @@ func (x *JobPolicy) GetKeep() *durationpb.Duration {
 type NewJob struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	JobId string                 `protobuf:"bytes,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
-	// Up to 64 KiB.
+	// The task's data, up to 64 KiB.
 	Payload []byte     `protobuf:"bytes,2,opt,name=payload,proto3" json:"payload,omitempty"`
 	Policy  *JobPolicy `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
-	// Not due before this has passed.
+	// How long after being enqueued the task becomes due.
 	Delay *durationpb.Duration `protobuf:"bytes,4,opt,name=delay,proto3" json:"delay,omitempty"`
-	// The job of a wallet that paid for this work, by Charge or Hold. Once this one
-	// is completed, that one is reclaimed: its cost stays. Once this one is a dead
-	// letter, that one is refunded, and its hold released.
+	// The job_id of the CreditService Charge or Hold that pays for this task. When the task completes, the charge is
+	// reclaimed and becomes final. When the task becomes a dead letter, the charge is refunded or the hold is released.
 	ChargeJobId string `protobuf:"bytes,5,opt,name=charge_job_id,json=chargeJobId,proto3" json:"charge_job_id,omitempty"`
-	// Its attempt; 0 means 1.
+	// The attempt number of that charge. Defaults to 1.
 	ChargeAttempt uint32 `protobuf:"varint,6,opt,name=charge_attempt,json=chargeAttempt,proto3" json:"charge_attempt,omitempty"`
-	// A tracing id; it has no meaning for the queue.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -269,26 +266,25 @@ type QueueJob struct {
 	Payload []byte                 `protobuf:"bytes,4,opt,name=payload,proto3" json:"payload,omitempty"`
 	Policy  *JobPolicy             `protobuf:"bytes,5,opt,name=policy,proto3" json:"policy,omitempty"`
 	Delay   *durationpb.Duration   `protobuf:"bytes,6,opt,name=delay,proto3" json:"delay,omitempty"`
-	// Attempts that ended without success since it was enqueued or replayed.
+	// The number of failed attempts since the task was enqueued or replayed.
 	Attempt uint32 `protobuf:"varint,7,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// When it is due (READY), when the lease runs out (LEASED), when it is
-	// forgotten (DONE, DISCARDED).
+	// When the task is due (READY), when its lease expires (LEASED), or when it is deleted (DONE, DISCARDED).
 	DueTime    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=due_time,json=dueTime,proto3" json:"due_time,omitempty"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	// When it became DONE, DEAD or DISCARDED.
+	// When the task became DONE, DEAD or DISCARDED.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// Proves that the holder has the job; only in the answers of Lease and Work.
+	// The token that proves ownership of the lease. Returned only by Lease and Work.
 	LeaseToken string `protobuf:"bytes,11,opt,name=lease_token,json=leaseToken,proto3" json:"lease_token,omitempty"`
 	Worker     string `protobuf:"bytes,12,opt,name=worker,proto3" json:"worker,omitempty"`
 	LastError  string `protobuf:"bytes,13,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
-	// Why it was discarded.
+	// Why the task was discarded.
 	DiscardReason string `protobuf:"bytes,14,opt,name=discard_reason,json=discardReason,proto3" json:"discard_reason,omitempty"`
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
-	// Counts over the job's life.
+	// leases, deaths and replays count how often the task has been leased, dead-lettered and replayed over its lifetime.
 	Leases  uint32 `protobuf:"varint,16,opt,name=leases,proto3" json:"leases,omitempty"`
 	Deaths  uint32 `protobuf:"varint,17,opt,name=deaths,proto3" json:"deaths,omitempty"`
 	Replays uint32 `protobuf:"varint,18,opt,name=replays,proto3" json:"replays,omitempty"`
-	// The job of a wallet that paid for this work.
+	// The job_id of the CreditService Charge or Hold that pays for this task.
 	ChargeJobId   string `protobuf:"bytes,19,opt,name=charge_job_id,json=chargeJobId,proto3" json:"charge_job_id,omitempty"`
 	ChargeAttempt uint32 `protobuf:"varint,20,opt,name=charge_attempt,json=chargeAttempt,proto3" json:"charge_attempt,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -468,7 +464,7 @@ func (x *QueueJob) GetChargeAttempt() uint32 {
 type EnqueueRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Queue string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
-	// Together up to 512 KiB of payload. Each is checked by itself.
+	// The tasks, with up to 512 KiB of payload in total. Each is validated independently.
 	Jobs          []*NewJob `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -569,7 +565,7 @@ type EnqueueResult struct {
 	//	*EnqueueResult_Job
 	//	*EnqueueResult_Error
 	Result isEnqueueResult_Result `protobuf_oneof:"result"`
-	// It was enqueued before; this is its state now.
+	// True if the task is a duplicate. The result shows its current state.
 	Replayed      bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -656,11 +652,11 @@ func (*EnqueueResult_Error) isEnqueueResult_Result() {}
 type LeaseRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Queue string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
-	// 0 means 1.
+	// The maximum number of tasks to lease. Defaults to 1.
 	MaxJobs uint32 `protobuf:"varint,2,opt,name=max_jobs,json=maxJobs,proto3" json:"max_jobs,omitempty"`
-	// How long the leases hold. Unset: 30s.
+	// The lease duration. Defaults to 30s.
 	Lease *durationpb.Duration `protobuf:"bytes,3,opt,name=lease,proto3" json:"lease,omitempty"`
-	// Who works, for people.
+	// A name that identifies the worker to operators.
 	Worker        string `protobuf:"bytes,4,opt,name=worker,proto3" json:"worker,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -771,12 +767,11 @@ func (x *LeaseResponse) GetJobs() []*QueueJob {
 type WorkRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Queue string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
-	// The most jobs the worker holds at once; 0 means 1.
+	// The maximum number of tasks that the worker holds at once. Defaults to 1.
 	MaxJobs uint32               `protobuf:"varint,2,opt,name=max_jobs,json=maxJobs,proto3" json:"max_jobs,omitempty"`
 	Lease   *durationpb.Duration `protobuf:"bytes,3,opt,name=lease,proto3" json:"lease,omitempty"`
 	Worker  string               `protobuf:"bytes,4,opt,name=worker,proto3" json:"worker,omitempty"`
-	// Leases that the worker holds already, from a stream that broke. They count
-	// against max_jobs.
+	// Leases that the worker still holds from an interrupted stream. They count toward max_jobs.
 	Held          []*HeldLease `protobuf:"bytes,5,rep,name=held,proto3" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -899,7 +894,7 @@ func (x *HeldLease) GetLeaseToken() string {
 	return ""
 }
 
-// WorkResponse without a job says that the stream lives.
+// WorkResponse carries a leased task. A message without one is a keepalive.
 type WorkResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           *QueueJob              `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -949,7 +944,7 @@ type ExtendLeaseRequest struct {
 	Queue      string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	JobId      string                 `protobuf:"bytes,2,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	LeaseToken string                 `protobuf:"bytes,3,opt,name=lease_token,json=leaseToken,proto3" json:"lease_token,omitempty"`
-	// Counted from now; never shortens a lease.
+	// The new lease duration, measured from now. A lease is never shortened.
 	Lease         *durationpb.Duration `protobuf:"bytes,4,opt,name=lease,proto3" json:"lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1174,9 +1169,9 @@ type FailRequest struct {
 	Queue      string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	JobId      string                 `protobuf:"bytes,2,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	LeaseToken string                 `protobuf:"bytes,3,opt,name=lease_token,json=leaseToken,proto3" json:"lease_token,omitempty"`
-	// What went wrong, for people; cut at 1 KiB.
+	// A human-readable error message. It is truncated to 1 KiB.
 	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// Trying again is pointless: a dead letter at once.
+	// If true, the task becomes a dead letter immediately, without retries.
 	Permanent     bool `protobuf:"varint,5,opt,name=permanent,proto3" json:"permanent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1510,9 +1505,9 @@ func (x *GetQueueJobResponse) GetJob() *QueueJob {
 type ListJobsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Queue string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
-	// Only jobs in this state; unset: all.
+	// Returns only tasks in this state. If unset, all tasks are returned.
 	State QueueJobState `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.QueueJobState" json:"state,omitempty"`
-	// 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      int32  `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1579,7 +1574,7 @@ func (x *ListJobsRequest) GetPageToken() string {
 
 type ListJobsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// May be fewer than asked for while there are more.
+	// A page may be shorter than page_size even if more pages follow.
 	Jobs []*QueueJob `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
@@ -1631,17 +1626,17 @@ func (x *ListJobsResponse) GetNextPageToken() string {
 	return ""
 }
 
-// QueueStats are the figures of one queue.
+// QueueStats contains the number of tasks in a queue, by state.
 type QueueStats struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Queue  string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	Ready  int64                  `protobuf:"varint,2,opt,name=ready,proto3" json:"ready,omitempty"`
 	Leased int64                  `protobuf:"varint,3,opt,name=leased,proto3" json:"leased,omitempty"`
 	Dead   int64                  `protobuf:"varint,4,opt,name=dead,proto3" json:"dead,omitempty"`
-	// Finished and not yet forgotten.
+	// The number of completed tasks that are still retained.
 	Done      int64 `protobuf:"varint,5,opt,name=done,proto3" json:"done,omitempty"`
 	Discarded int64 `protobuf:"varint,6,opt,name=discarded,proto3" json:"discarded,omitempty"`
-	// The earliest time a ready job is due.
+	// The earliest due time of any ready task.
 	OldestDueTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=oldest_due_time,json=oldestDueTime,proto3" json:"oldest_due_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

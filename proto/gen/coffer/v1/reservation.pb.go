@@ -23,16 +23,16 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Resolution is what became of a command.
+// Resolution is the final result of a command.
 type Resolution int32
 
 const (
 	Resolution_RESOLUTION_UNSPECIFIED Resolution = 0
-	// It took effect; the outcome is its answer.
+	// The command took effect. The outcome field contains its result.
 	Resolution_RESOLUTION_APPLIED Resolution = 1
-	// It was refused; the rejection is its answer.
+	// The command was rejected. The rejection field contains the error.
 	Resolution_RESOLUTION_REJECTED Resolution = 2
-	// It did not happen and never will.
+	// The command did not take effect and never will.
 	Resolution_RESOLUTION_VOID Resolution = 3
 )
 
@@ -83,21 +83,19 @@ type ReserveRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt     uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Budget      string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
 	AmountMinor int64  `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Must be the budget's.
+	// Must match the budget's currency.
 	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
-	// How long the hold lasts, up to the budget's maximum lifetime.
+	// How long the hold lasts, up to the budget's max_lifetime.
 	Ttl *durationpb.Duration `protobuf:"bytes,7,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	// What the benefit was priced with. It is kept, so that refunds can be made
-	// by order line, and is part of what a repeated Reserve must say again.
+	// The pricing of the benefit by order line. It is stored to allow refunds by line. A retry must send the same quote.
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
-	// What limits count by, such as customer: c-17. They are part of what a repeated
-	// request must say again.
+	// The attributes by which limits are counted, such as customer: c-17. A retry must send the same attributes.
 	Attributes map[string]string `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -203,15 +201,16 @@ func (x *ReserveRequest) GetCorrelationId() string {
 	return ""
 }
 
-// Quote divides a benefit over the lines of its order and over who funds it.
+// Quote allocates a benefit to the lines of an order and to its funders.
 type Quote struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The quote's name at the pricing engine.
+	// The quote's id in the pricing engine.
 	QuoteId  string   `protobuf:"bytes,1,opt,name=quote_id,json=quoteId,proto3" json:"quote_id,omitempty"`
 	Rounding Rounding `protobuf:"varint,2,opt,name=rounding,proto3,enum=coffer.v1.Rounding" json:"rounding,omitempty"`
-	// Their amounts add up to what is reserved, or in a Commit to what is committed.
+	// The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
 	Lines []*QuoteLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
-	// They share each line by their weights; none: the budget alone pays.
+	// The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the only
+	// funder.
 	Funders       []*QuoteFunder `protobuf:"bytes,4,rep,name=funders,proto3" json:"funders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -278,9 +277,9 @@ func (x *Quote) GetFunders() []*QuoteFunder {
 type QuoteLine struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	LineId string                 `protobuf:"bytes,1,opt,name=line_id,json=lineId,proto3" json:"line_id,omitempty"`
-	// Units, 1 to 1000000000.
+	// The number of units, 1 to 1000000000.
 	Quantity int64 `protobuf:"varint,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
-	// The benefit on all units of the line.
+	// The total benefit for all units of the line.
 	AmountMinor   int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -340,7 +339,7 @@ func (x *QuoteLine) GetAmountMinor() int64 {
 type QuoteFunder struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	FunderId string                 `protobuf:"bytes,1,opt,name=funder_id,json=funderId,proto3" json:"funder_id,omitempty"`
-	// 1 to 1000000000.
+	// The funder's relative share, 1 to 1000000000.
 	Weight        int64 `protobuf:"varint,2,opt,name=weight,proto3" json:"weight,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -438,26 +437,23 @@ type CommitRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the
-	// reservation's budget.
+	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// 0 means all that is held.
+	// The amount to commit. 0 commits the entire hold.
 	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Keep the rest reserved for further commits; needs an amount. Otherwise
-	// the rest returns to the budget.
+	// If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the remainder
+	// returns to the budget.
 	Partial bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
-	// Tells several commits of one reservation apart. Without one they all have
-	// the same key: the same values again are a replay and commit nothing more,
-	// other values are a conflict.
+	// Distinguishes multiple commits of one reservation. Commits without an id share one idempotency key: the same values
+	// are a replay and commit nothing more, and different values are a conflict.
 	PaymentId string `protobuf:"bytes,7,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
-	// The quote of what was really bought. It replaces the reserve's quote, so
-	// refunds by line follow it. Its lines add up to everything committed, this
-	// commit included. Refused after the first refund. A repeated Commit must
-	// send the same quote.
+	// The quote for the items actually bought. It replaces the reservation's quote for refunds by line. Its lines must
+	// add up to the total committed, including this commit. A quote is rejected after the first refund. A retry must send
+	// the same quote.
 	Quote *Quote `protobuf:"bytes,8,opt,name=quote,proto3" json:"quote,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -604,17 +600,16 @@ type ExtendRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the
-	// reservation's budget.
+	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The new time to live, counted from now. Never shortens a hold.
+	// The new time to live, measured from now. A hold is never shortened.
 	Ttl *durationpb.Duration `protobuf:"bytes,5,opt,name=ttl,proto3" json:"ttl,omitempty"`
-	// Tells several extensions apart. Without one they all have the same key: the
-	// same ttl again is a replay and extends nothing, another is a conflict.
+	// Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a replay and
+	// extends nothing, and a different ttl is a conflict.
 	OperationId string `protobuf:"bytes,6,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -747,13 +742,12 @@ type ReleaseRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the
-	// reservation's budget.
+	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget      string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
 	OperationId string `protobuf:"bytes,5,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -879,18 +873,16 @@ type ReclaimRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the
-	// reservation's budget.
+	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// Tells several reclaims apart, such as those of an order that is paid in
-	// parts: the payment's id. Without one they all have the same key.
+	// Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id. Reclaims without an id
+	// share one idempotency key.
 	OperationId string `protobuf:"bytes,5,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// What was paid, at most what was released or has expired and was not
-	// reclaimed yet; 0 means all of that.
+	// The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0 reclaims all of it.
 	AmountMinor int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1023,19 +1015,18 @@ type ReverseRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the
-	// reservation's budget.
+	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget   string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
 	RefundId string `protobuf:"bytes,5,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
-	// What to refund; 0 with lines. Of a quoted benefit it is divided over what
-	// the lines have left.
+	// The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is divided over the
+	// unrefunded amounts of its lines.
 	AmountMinor int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// Refund units of the quote's lines instead: each gives back what was paid on
-	// it, as far as refunds by amount have left that on its line.
+	// The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the amount paid for
+	// it, up to the amount that earlier refunds by amount have left on its line.
 	Lines []*RefundLine `protobuf:"bytes,7,rep,name=lines,proto3" json:"lines,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1227,14 +1218,13 @@ type ReinstateRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the
-	// reservation's budget.
+	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The refund that was cancelled.
+	// The id of the refund to undo.
 	RefundId string `protobuf:"bytes,5,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
-	// A tracing id; it has no meaning for the ledger.
+	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1360,13 +1350,12 @@ type ResolveRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// The number of the try for this benefit; 0 means 1.
+	// The attempt number for this benefit. Defaults to 1.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Optional: saves the server a read. Refused if it is not the
-	// reservation's budget.
+	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The kind of command whose answer was lost, and its id if it had one. A refund of
-	// an order may be called REFUND or REVERSE.
+	// The operation of the command whose response was lost. Set id to the command's payment, refund or operation id, if
+	// it had one. For a refund of an order, REFUND and REVERSE are equivalent.
 	Operation     Operation `protobuf:"varint,5,opt,name=operation,proto3,enum=coffer.v1.Operation" json:"operation,omitempty"`
 	Id            string    `protobuf:"bytes,6,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1559,7 +1548,7 @@ func (x *GetReservationRequest) GetBenefitKey() string {
 
 type GetReservationResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// All attempts, the first one first.
+	// All attempts, in ascending order.
 	Attempts      []*Reservation `protobuf:"bytes,1,rep,name=attempts,proto3" json:"attempts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1604,21 +1593,21 @@ func (x *GetReservationResponse) GetAttempts() []*Reservation {
 
 type ListReservationsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A budget or a wallet. It may be left out where there are attributes.
+	// The budget or wallet. Optional if attributes is set.
 	Budget string `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	// Only those in this state, in which money is or was held: RESERVED, COMMITTED,
-	// PARTLY_REVERSED, REVERSED, RELEASED or EXPIRED. Unspecified: all of these.
+	// Returns only reservations in this state, which must be RESERVED, COMMITTED, PARTLY_REVERSED, REVERSED, RELEASED or
+	// EXPIRED. Defaults to all of these.
 	State ReservationState `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.ReservationState" json:"state,omitempty"`
-	// Only those that were reserved longer ago than this.
+	// Returns only reservations older than this.
 	OlderThan *durationpb.Duration `protobuf:"bytes,3,opt,name=older_than,json=olderThan,proto3" json:"older_than,omitempty"`
-	// Only those that were reserved no longer ago than this.
+	// Returns only reservations no older than this.
 	NewerThan *durationpb.Duration `protobuf:"bytes,4,opt,name=newer_than,json=newerThan,proto3" json:"newer_than,omitempty"`
-	// The newest first, in place of the oldest.
+	// If true, results are sorted newest first instead of oldest first.
 	NewestFirst bool `protobuf:"varint,5,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize  uint32 `protobuf:"varint,6,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken string `protobuf:"bytes,7,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	// Only those that were reserved with these, such as customer: c-17.
+	// Returns only reservations with these attributes, such as customer: c-17.
 	Attributes    map[string]string `protobuf:"bytes,8,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1712,16 +1701,16 @@ func (x *ListReservationsRequest) GetAttributes() map[string]string {
 
 type ListReservationsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Those of a budget, as they are now, without their receipts. There may be fewer
-	// than were asked for although a page follows.
+	// The results for a budget, in their current state and without receipts. A page may be shorter than page_size even if
+	// more pages follow.
 	Reservations []*Reservation `protobuf:"bytes,1,rep,name=reservations,proto3" json:"reservations,omitempty"`
-	// Those of a wallet.
+	// The results for a wallet.
 	Jobs []*Job `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	// Empty after the last page.
+	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// The lists are being made, after an upgrade, and lack older orders.
+	// True while the index is being built after an upgrade. Older orders are missing until it is complete.
 	Incomplete bool `protobuf:"varint,4,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
-	// Older orders are in the archive, and are not listed.
+	// True if older orders have been archived and are not listed.
 	ArchiveOmitted bool `protobuf:"varint,5,opt,name=archive_omitted,json=archiveOmitted,proto3" json:"archive_omitted,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1795,7 +1784,7 @@ func (x *ListReservationsResponse) GetArchiveOmitted() bool {
 type FindReservationsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1855,15 +1844,15 @@ func (x *FindReservationsRequest) GetPageToken() string {
 
 type FindReservationsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// All attempts of what was found, without their receipts.
+	// All attempts of the matching reservations, without receipts.
 	Reservations []*Reservation `protobuf:"bytes,1,rep,name=reservations,proto3" json:"reservations,omitempty"`
 	Jobs         []*Job         `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
-	// Empty after the last page.
+	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// Orders and jobs of commands that were refused, where nothing was ever
-	// reserved of what the command named: ExplainOrder tells why.
+	// The orders and jobs that match only through rejected commands and never reserved the benefit in question. Use
+	// ExplainOrder to see the reasons.
 	RefusedOrderIds []string `protobuf:"bytes,4,rep,name=refused_order_ids,json=refusedOrderIds,proto3" json:"refused_order_ids,omitempty"`
-	// The tenant has archived orders. Those are found only by their own id or that of a registered payment.
+	// True if the tenant has archived orders. They can be found only by order id or by the id of a registered payment.
 	ArchiveOmitted bool `protobuf:"varint,5,opt,name=archive_omitted,json=archiveOmitted,proto3" json:"archive_omitted,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -2157,7 +2146,7 @@ type Command_Resolve struct {
 }
 
 type Command_Charge struct {
-	// On jobs.
+	// This command and the following ones belong to CreditService.
 	Charge *ChargeRequest `protobuf:"bytes,32,opt,name=charge,proto3,oneof"`
 }
 
@@ -2211,8 +2200,8 @@ func (*Command_ReleaseHold) isCommand_Command() {}
 
 type ExecuteRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Each command is checked by itself, so that a bad one harms no other. A key
-	// may occur once: its second use is refused with DUPLICATE_IN_BATCH.
+	// The commands to run. Each is validated independently, so an invalid command does not affect the others. A command
+	// with the same idempotency key as an earlier one in the batch is rejected with DUPLICATE_IN_BATCH.
 	Commands      []*Command `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2355,8 +2344,7 @@ func (*CommandResult_Error) isCommandResult_Result() {}
 
 type CommandError struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The Connect code the command alone would have failed with, such as
-	// "failed_precondition".
+	// The Connect code that the command would have failed with as a single call, such as "failed_precondition".
 	Code          string       `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	Detail        *ErrorDetail `protobuf:"bytes,2,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2592,12 +2580,12 @@ type isPreviewRequest_Of interface {
 }
 
 type PreviewRequest_Command struct {
-	// On an order or a job.
+	// A command on an order or job.
 	Command *Command `protobuf:"bytes,1,opt,name=command,proto3,oneof"`
 }
 
 type PreviewRequest_Fund struct {
-	// On a budget.
+	// The fields from fund to update are commands on a budget.
 	Fund *FundBudgetRequest `protobuf:"bytes,2,opt,name=fund,proto3,oneof"`
 }
 
@@ -2626,7 +2614,7 @@ type PreviewRequest_Update struct {
 }
 
 type PreviewRequest_ApprovalId struct {
-	// What a request for approval asks for.
+	// Previews the command of this approval request.
 	ApprovalId string `protobuf:"bytes,9,opt,name=approval_id,json=approvalId,proto3,oneof"`
 }
 
@@ -2650,17 +2638,14 @@ func (*PreviewRequest_ApprovalId) isPreviewRequest_Of() {}
 
 type PreviewResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The answer that the command would get; unset for a command on a budget that
-	// would be accepted.
+	// The result that the command would have. Unset for a budget command that would succeed.
 	Result *CommandResult `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
-	// The budget or wallet that the command works on, as it is and as the command
-	// would leave it; unset where there is none.
+	// The affected budget or wallet before and after the command. Unset if there is none.
 	Before *Budget `protobuf:"bytes,2,opt,name=before,proto3" json:"before,omitempty"`
 	After  *Budget `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
-	// The limits that the command would take from or give back to.
+	// The limits whose usage the command would change.
 	Limits []*LimitChange `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
-	// The events of the entries that the command would write, without internal ones.
-	// They have no ids yet.
+	// The events that the command would produce, excluding internal events. They have no ids.
 	Events        []*Event `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2731,8 +2716,8 @@ func (x *PreviewResponse) GetEvents() []*Event {
 	return nil
 }
 
-// LimitChange is what is left of a limit before and after a command, in the period
-// that the order or job belongs to.
+// LimitChange is a limit's remaining allowance before and after a command, in the period to which the order or job
+// belongs.
 type LimitChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Before        *LimitUsage            `protobuf:"bytes,1,opt,name=before,proto3" json:"before,omitempty"`

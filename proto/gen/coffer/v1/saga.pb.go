@@ -28,9 +28,9 @@ type SagaState int32
 const (
 	SagaState_SAGA_STATE_UNSPECIFIED SagaState = 0
 	SagaState_SAGA_STATE_RUNNING     SagaState = 1
-	// What was done is being undone.
+	// The saga's steps are being undone.
 	SagaState_SAGA_STATE_COMPENSATING SagaState = 2
-	// A confirmation or a cancellation was given up: a person has to see to it.
+	// A confirm or cancel message failed permanently. The saga needs manual review.
 	SagaState_SAGA_STATE_STUCK       SagaState = 3
 	SagaState_SAGA_STATE_STOPPED     SagaState = 4
 	SagaState_SAGA_STATE_COMPLETED   SagaState = 5
@@ -93,17 +93,17 @@ const (
 	SagaStepState_SAGA_STEP_STATE_WAITING     SagaStepState = 1
 	SagaStepState_SAGA_STEP_STATE_TRYING      SagaStepState = 2
 	SagaStepState_SAGA_STEP_STATE_DONE        SagaStepState = 3
-	// It has no effect.
+	// The participant rejected the step, so it had no effect.
 	SagaStepState_SAGA_STEP_STATE_REFUSED SagaStepState = 4
-	// It gave no answer, and may have taken effect.
+	// The participant did not respond. The step may have taken effect.
 	SagaStepState_SAGA_STEP_STATE_UNCERTAIN  SagaStepState = 5
 	SagaStepState_SAGA_STEP_STATE_CONFIRMING SagaStepState = 6
 	SagaStepState_SAGA_STEP_STATE_CONFIRMED  SagaStepState = 7
 	SagaStepState_SAGA_STEP_STATE_CANCELLING SagaStepState = 8
 	SagaStepState_SAGA_STEP_STATE_CANCELLED  SagaStepState = 9
-	// It was never sent.
+	// The step was never sent.
 	SagaStepState_SAGA_STEP_STATE_SKIPPED SagaStepState = 10
-	// Its confirmation or its cancellation was given up.
+	// The step's confirm or cancel message failed permanently.
 	SagaStepState_SAGA_STEP_STATE_STUCK SagaStepState = 11
 )
 
@@ -169,20 +169,20 @@ func (SagaStepState) EnumDescriptor() ([]byte, []int) {
 type Saga struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	SagaId string                 `protobuf:"bytes,1,opt,name=saga_id,json=sagaId,proto3" json:"saga_id,omitempty"`
-	// The definition's name.
+	// The name of the saga's definition.
 	Name       string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	State      SagaState              `protobuf:"varint,3,opt,name=state,proto3,enum=coffer.v1.SagaState" json:"state,omitempty"`
 	Steps      []*SagaStep            `protobuf:"bytes,4,rep,name=steps,proto3" json:"steps,omitempty"`
 	Input      map[string]string      `protobuf:"bytes,5,rep,name=input,proto3" json:"input,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	CreateTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
 	EndTime    *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// When something is tried next, or an answer is given up.
+	// The time of the next retry or response timeout.
 	DueTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=due_time,json=dueTime,proto3" json:"due_time,omitempty"`
-	// Why it is undone.
+	// Why the saga is being, or was, compensated.
 	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
-	// What happened, in words. Lists leave it out, and the definition.
+	// The saga's human-readable history. ListSagas omits it.
 	Story []*SagaEvent `protobuf:"bytes,10,rep,name=story,proto3" json:"story,omitempty"`
-	// The definition that it runs by, as JSON, with its defaults.
+	// The saga's definition as JSON, with defaults filled in. ListSagas omits it.
 	Definition    string `protobuf:"bytes,11,opt,name=definition,proto3" json:"definition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -299,10 +299,10 @@ type SagaStep struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Step  string                 `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`
 	State SagaStepState          `protobuf:"varint,2,opt,name=state,proto3,enum=coffer.v1.SagaStepState" json:"state,omitempty"`
-	// How often the message of this state was sent.
+	// The number of times the message for the current state was sent.
 	Tries uint32 `protobuf:"varint,3,opt,name=tries,proto3" json:"tries,omitempty"`
 	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// What the participant answered to the try, as JSON.
+	// The participant's response to the try message, as JSON.
 	Result        string `protobuf:"bytes,5,opt,name=result,proto3" json:"result,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -376,7 +376,7 @@ func (x *SagaStep) GetResult() string {
 type SagaEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
-	// Empty: it is about the saga as a whole.
+	// The step that the event belongs to. Empty for the saga as a whole.
 	Step          string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
 	Text          string `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -436,13 +436,14 @@ func (x *SagaEvent) GetText() string {
 
 type StartSagaRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Names the saga, and is its idempotency key. The order's id is a good one.
+	// The saga's id, which is also its idempotency key. The order id is a good choice.
 	SagaId string `protobuf:"bytes,1,opt,name=saga_id,json=sagaId,proto3" json:"saga_id,omitempty"`
-	// What to do, as JSON. "coffer saga schema" prints its JSON schema.
+	// The saga's definition as JSON. "coffer saga schema" prints its JSON schema.
 	Definition string `protobuf:"bytes,2,opt,name=definition,proto3" json:"definition,omitempty"`
 	// Values that the definition refers to as ${input.NAME}.
 	Input map[string]string `protobuf:"bytes,3,rep,name=input,proto3" json:"input,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Signs what is sent to services, which must know the key. It is never shown, and forgotten when the saga is over.
+	// The key that signs requests to HTTP participants, which need it to verify them. It is never returned, and is
+	// deleted when the saga ends.
 	SigningKey    *WebhookKey `protobuf:"bytes,4,opt,name=signing_key,json=signingKey,proto3" json:"signing_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -648,9 +649,9 @@ func (x *GetSagaResponse) GetSaga() *Saga {
 
 type ListSagasRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only sagas in this state, the oldest first; unset: all, by id.
+	// Returns only sagas in this state, oldest first. If unset, all sagas are returned, ordered by id.
 	State SagaState `protobuf:"varint,1,opt,name=state,proto3,enum=coffer.v1.SagaState" json:"state,omitempty"`
-	// 1 to 1000; 0 means 100.
+	// Maximum number of results, up to 1000. Defaults to 100.
 	PageSize      uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -711,7 +712,7 @@ func (x *ListSagasRequest) GetPageToken() string {
 type ListSagasResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Sagas []*Saga                `protobuf:"bytes,1,rep,name=sagas,proto3" json:"sagas,omitempty"`
-	// Empty after the last page.
+	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -764,7 +765,7 @@ func (x *ListSagasResponse) GetNextPageToken() string {
 type CompensateSagaRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	SagaId string                 `protobuf:"bytes,1,opt,name=saga_id,json=sagaId,proto3" json:"saga_id,omitempty"`
-	// Why; it is kept in the story.
+	// The reason, which is recorded in the saga's history.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -949,7 +950,7 @@ func (x *RetrySagaResponse) GetSaga() *Saga {
 type StopSagaRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	SagaId string                 `protobuf:"bytes,1,opt,name=saga_id,json=sagaId,proto3" json:"saga_id,omitempty"`
-	// Why; it is kept in the story.
+	// The reason, which is recorded in the saga's history.
 	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1135,7 +1136,7 @@ type SettleSagaStepRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	SagaId string                 `protobuf:"bytes,1,opt,name=saga_id,json=sagaId,proto3" json:"saga_id,omitempty"`
 	Step   string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
-	// What was done; it is kept in the story.
+	// A description of the manual action, which is recorded in the saga's history.
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

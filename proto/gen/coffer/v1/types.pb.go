@@ -23,30 +23,30 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// ReservationState is the state of one attempt.
+// ReservationState is the state of one attempt of a reservation.
 type ReservationState int32
 
 const (
 	ReservationState_RESERVATION_STATE_UNSPECIFIED ReservationState = 0
-	// No Reserve has come; a Resolve has settled other commands.
+	// No Reserve has arrived. The attempt exists only because Resolve was called for another command.
 	ReservationState_RESERVATION_STATE_NONE ReservationState = 1
-	// Money is held.
+	// The amount is held.
 	ReservationState_RESERVATION_STATE_RESERVED ReservationState = 2
-	// Money is spent.
+	// The amount is spent.
 	ReservationState_RESERVATION_STATE_COMMITTED ReservationState = 3
-	// Part of what was spent was refunded.
+	// Part of the committed amount was refunded.
 	ReservationState_RESERVATION_STATE_PARTLY_REVERSED ReservationState = 4
-	// All of it was refunded.
+	// The entire committed amount was refunded.
 	ReservationState_RESERVATION_STATE_REVERSED ReservationState = 5
-	// The hold was given up.
+	// The hold was released.
 	ReservationState_RESERVATION_STATE_RELEASED ReservationState = 6
-	// The hold lapsed.
+	// The hold expired.
 	ReservationState_RESERVATION_STATE_EXPIRED ReservationState = 7
-	// Reserve was refused and stays refused.
+	// Reserve was rejected. The rejection is final for this attempt.
 	ReservationState_RESERVATION_STATE_REJECTED ReservationState = 8
-	// Release came before Reserve; a Reserve of this attempt is refused.
+	// Release arrived before Reserve, so a Reserve for this attempt is rejected.
 	ReservationState_RESERVATION_STATE_CANCELLED ReservationState = 9
-	// Resolve settled that Reserve never happens.
+	// Resolve voided the Reserve, so it can never take effect.
 	ReservationState_RESERVATION_STATE_VOID ReservationState = 10
 )
 
@@ -119,11 +119,11 @@ const (
 	Operation_OPERATION_RECLAIM     Operation = 5
 	Operation_OPERATION_REVERSE     Operation = 6
 	Operation_OPERATION_REINSTATE   Operation = 7
-	// The hold lapsed; only the server's expiry scanner sends it.
+	// Expires an overdue hold. Only the server's expiry scanner sends it.
 	Operation_OPERATION_EXPIRE Operation = 8
-	// Appears in timelines only.
+	// Appears only in timelines.
 	Operation_OPERATION_RESOLVE Operation = 9
-	// On jobs, whose benefit key is "$job".
+	// This operation and the following ones apply to CreditService jobs, whose benefit key is "$job".
 	Operation_OPERATION_CHARGE         Operation = 32
 	Operation_OPERATION_REFUND         Operation = 33
 	Operation_OPERATION_RECLAIM_CHARGE Operation = 34
@@ -196,7 +196,7 @@ func (Operation) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_types_proto_rawDescGZIP(), []int{1}
 }
 
-// EntryType says which transition a ledger entry records.
+// EntryType is the kind of transition that a ledger entry records.
 type EntryType int32
 
 const (
@@ -217,25 +217,24 @@ const (
 	EntryType_ENTRY_TYPE_CLOSE       EntryType = 14
 	EntryType_ENTRY_TYPE_MOVE_OUT    EntryType = 15
 	EntryType_ENTRY_TYPE_MOVE_IN     EntryType = 16
-	// Its peer is the last bucket that orders go to from then on.
+	// The number of buckets changed. The entry's peer is the last bucket that receives new orders.
 	EntryType_ENTRY_TYPE_RESHARD EntryType = 17
 	EntryType_ENTRY_TYPE_UPDATE  EntryType = 18
-	// The budget reached one of its alerts; the cause says which.
+	// The budget reached an alert threshold. The entry's cause identifies the alert.
 	EntryType_ENTRY_TYPE_THRESHOLD EntryType = 19
-	// Something happened that concerns the budget and moves no money: the cause
-	// says what, the correlation id to what.
+	// An event that concerns the budget but moves no money. The entry's cause describes the event, and its correlation_id
+	// identifies the subject.
 	EntryType_ENTRY_TYPE_NOTE EntryType = 20
-	// Older entries are in a file of the archive; the cause has its number and
-	// digest, the correlation id its name.
+	// Older entries were moved to an archive file. The entry's cause contains the file's number and digest, and its
+	// correlation_id is the file's name.
 	EntryType_ENTRY_TYPE_CHECKPOINT EntryType = 21
-	// Of jobs; their reclaims are RECLAIM.
+	// CHARGE, REFUND, HOLD and SETTLE apply to CreditService jobs. A reclaimed charge is recorded as RECLAIM.
 	EntryType_ENTRY_TYPE_CHARGE EntryType = 32
 	EntryType_ENTRY_TYPE_REFUND EntryType = 33
 	EntryType_ENTRY_TYPE_HOLD   EntryType = 34
 	EntryType_ENTRY_TYPE_SETTLE EntryType = 35
-	// Of a wallet: what a grant had left when it expired, also where that was
-	// nothing. A positive amount restores expired credits that pay for a job's
-	// late success.
+	// A wallet's grant expired. The entry removes the grant's remaining credits and is written even if none remained. A
+	// positive amount restores expired credits to pay for a job's late success.
 	EntryType_ENTRY_TYPE_BREAKAGE EntryType = 36
 )
 
@@ -328,11 +327,11 @@ func (EntryType) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_types_proto_rawDescGZIP(), []int{2}
 }
 
-// Rounding says how a line's share of a refund becomes whole minor units.
+// Rounding determines how a line's share of a refund is rounded to minor units.
 type Rounding int32
 
 const (
-	// HALF_UP.
+	// Defaults to HALF_UP.
 	Rounding_ROUNDING_UNSPECIFIED Rounding = 0
 	Rounding_ROUNDING_HALF_UP     Rounding = 1
 	Rounding_ROUNDING_HALF_EVEN   Rounding = 2
@@ -385,8 +384,8 @@ func (Rounding) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_types_proto_rawDescGZIP(), []int{3}
 }
 
-// Balances are the five sums of a bucket or budget:
-// available + reserved + committed - reversed = funded.
+// Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed =
+// funded.
 type Balances struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	FundedMinor    int64                  `protobuf:"varint,1,opt,name=funded_minor,json=fundedMinor,proto3" json:"funded_minor,omitempty"`
@@ -463,8 +462,8 @@ func (x *Balances) GetReversedMinor() int64 {
 	return 0
 }
 
-// Outcome is the answer to an accepted command on an order's benefit: the
-// reservation as that command left it.
+// Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately after that
+// command.
 type Outcome struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
@@ -472,7 +471,7 @@ type Outcome struct {
 	Attempt    uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Budget     string                 `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
 	State      ReservationState       `protobuf:"varint,5,opt,name=state,proto3,enum=coffer.v1.ReservationState" json:"state,omitempty"`
-	// What this command moved.
+	// The amount that this command moved.
 	AmountMinor    int64                  `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	HeldMinor      int64                  `protobuf:"varint,7,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
 	CommittedMinor int64                  `protobuf:"varint,8,opt,name=committed_minor,json=committedMinor,proto3" json:"committed_minor,omitempty"`
@@ -480,16 +479,15 @@ type Outcome struct {
 	ExpireTime     *timestamppb.Timestamp `protobuf:"bytes,10,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	// When the command took effect.
 	Time *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=time,proto3" json:"time,omitempty"`
-	// The ledger entry it wrote: bucket and sequence number; 0 when none.
+	// bucket and entry_seq identify the ledger entry that the command wrote. entry_seq is 0 if it wrote none.
 	Bucket   uint32 `protobuf:"varint,12,opt,name=bucket,proto3" json:"bucket,omitempty"`
 	EntrySeq uint64 `protobuf:"varint,13,opt,name=entry_seq,json=entrySeq,proto3" json:"entry_seq,omitempty"`
-	// A Commit that came after the expiry and was taken all the same.
+	// True if a commit was accepted after the hold had expired.
 	Late bool `protobuf:"varint,14,opt,name=late,proto3" json:"late,omitempty"`
-	// The command had taken effect before; this is its first answer and
-	// nothing was written.
+	// True if the command had already taken effect. This is its original result, and nothing was written.
 	Replayed bool `protobuf:"varint,15,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Reserve under the SKIP_BENEFIT policy while the store is unavailable:
-	// nothing was reserved, go on without the benefit.
+	// True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved;
+	// continue without the benefit.
 	Skipped       bool `protobuf:"varint,16,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -637,7 +635,7 @@ func (x *Outcome) GetSkipped() bool {
 	return false
 }
 
-// Reservation is the current state of one attempt.
+// Reservation is the current state of one attempt to reserve a benefit.
 type Reservation struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	OrderId    string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
@@ -647,7 +645,7 @@ type Reservation struct {
 	Bucket     uint32                 `protobuf:"varint,5,opt,name=bucket,proto3" json:"bucket,omitempty"`
 	Currency   string                 `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
 	State      ReservationState       `protobuf:"varint,7,opt,name=state,proto3,enum=coffer.v1.ReservationState" json:"state,omitempty"`
-	// What Reserve asked for.
+	// The amount requested by Reserve.
 	AmountMinor    int64                  `protobuf:"varint,8,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	HeldMinor      int64                  `protobuf:"varint,9,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
 	CommittedMinor int64                  `protobuf:"varint,10,opt,name=committed_minor,json=committedMinor,proto3" json:"committed_minor,omitempty"`
@@ -656,10 +654,10 @@ type Reservation struct {
 	ExpireTime     *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=expire_time,json=expireTime,proto3" json:"expire_time,omitempty"`
 	CorrelationId  string                 `protobuf:"bytes,14,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	Receipts       []*Receipt             `protobuf:"bytes,15,rep,name=receipts,proto3" json:"receipts,omitempty"`
-	// Who paid what, and what was refunded, of a benefit reserved with a quote.
+	// The paid and refunded amounts by line and funder. Set if the benefit has a quote.
 	Allocation *Allocation `protobuf:"bytes,16,opt,name=allocation,proto3" json:"allocation,omitempty"`
-	// A hold that is past its expire_time: its money returns within moments. A
-	// commit that comes before that still counts.
+	// True if the hold is past its expire_time and is about to be expired. A commit that arrives before then is still
+	// accepted.
 	Overdue       bool              `protobuf:"varint,17,opt,name=overdue,proto3" json:"overdue,omitempty"`
 	Attributes    map[string]string `protobuf:"bytes,18,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
@@ -822,16 +820,15 @@ func (x *Reservation) GetAttributes() map[string]string {
 	return nil
 }
 
-// Allocation is who paid what of a quoted benefit and what of it was refunded.
+// Allocation breaks down the paid and refunded amounts of a quoted benefit by order line and funder.
 type Allocation struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	QuoteId  string                 `protobuf:"bytes,1,opt,name=quote_id,json=quoteId,proto3" json:"quote_id,omitempty"`
 	Rounding Rounding               `protobuf:"varint,2,opt,name=rounding,proto3,enum=coffer.v1.Rounding" json:"rounding,omitempty"`
-	// What the lines divide: what was reserved, and from the first refund on
-	// what was committed.
+	// The amount allocated to the lines: the reserved amount until the first refund, and the committed amount afterwards.
 	TotalMinor int64             `protobuf:"varint,3,opt,name=total_minor,json=totalMinor,proto3" json:"total_minor,omitempty"`
 	Lines      []*AllocationLine `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
-	// All refunds by their ids, those that were undone included.
+	// All refunds, including undone ones, ordered by id.
 	Refunds       []*AllocationRefund `protobuf:"bytes,5,rep,name=refunds,proto3" json:"refunds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -906,11 +903,11 @@ type AllocationLine struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	LineId   string                 `protobuf:"bytes,1,opt,name=line_id,json=lineId,proto3" json:"line_id,omitempty"`
 	Quantity int64                  `protobuf:"varint,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
-	// Units that were refunded by line.
+	// The number of units refunded through refunds by line.
 	RefundedQuantity int64 `protobuf:"varint,3,opt,name=refunded_quantity,json=refundedQuantity,proto3" json:"refunded_quantity,omitempty"`
 	PaidMinor        int64 `protobuf:"varint,4,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
 	RefundedMinor    int64 `protobuf:"varint,5,opt,name=refunded_minor,json=refundedMinor,proto3" json:"refunded_minor,omitempty"`
-	// One where the quote names no funders.
+	// The funders' shares. Has a single element if the quote names no funders.
 	Funders       []*FunderShare `protobuf:"bytes,6,rep,name=funders,proto3" json:"funders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1129,7 +1126,7 @@ type AllocationRefundLine struct {
 	LineId      string                 `protobuf:"bytes,1,opt,name=line_id,json=lineId,proto3" json:"line_id,omitempty"`
 	Quantity    int64                  `protobuf:"varint,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
 	AmountMinor int64                  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	// In the order of the line's funders.
+	// The amount per funder, in the same order as the line's funders.
 	FunderAmountsMinor []int64 `protobuf:"varint,4,rep,packed,name=funder_amounts_minor,json=funderAmountsMinor,proto3" json:"funder_amounts_minor,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -1197,17 +1194,17 @@ func (x *AllocationRefundLine) GetFunderAmountsMinor() []int64 {
 type Receipt struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Operation Operation              `protobuf:"varint,1,opt,name=operation,proto3,enum=coffer.v1.Operation" json:"operation,omitempty"`
-	// Payment, refund or operation id.
+	// The command's payment, refund or operation id.
 	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	// SHA-256 over the canonical request.
+	// The SHA-256 hash of the canonical request.
 	RequestHash []byte `protobuf:"bytes,3,opt,name=request_hash,json=requestHash,proto3" json:"request_hash,omitempty"`
-	// The command was settled by Resolve as never happening.
+	// True if Resolve voided the command.
 	Void bool `protobuf:"varint,4,opt,name=void,proto3" json:"void,omitempty"`
-	// The reason of a recorded refusal; empty when accepted.
+	// The reason code if the command was rejected. Empty if it was accepted.
 	Rejection string   `protobuf:"bytes,5,opt,name=rejection,proto3" json:"rejection,omitempty"`
 	Outcome   *Outcome `protobuf:"bytes,6,opt,name=outcome,proto3" json:"outcome,omitempty"`
-	// What the grants of the job's wallet paid, or got back. The rest is the
-	// wallet's own money.
+	// For a job, the amounts that individual grants paid or were refunded. Any remainder applies to the wallet's general
+	// balance.
 	Grants        []*GrantShare `protobuf:"bytes,7,rep,name=grants,proto3" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1292,12 +1289,12 @@ func (x *Receipt) GetGrants() []*GrantShare {
 	return nil
 }
 
-// GrantShare is what an entry did to one grant of a wallet.
+// GrantShare is the effect of an entry on one grant of a wallet.
 type GrantShare struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The idempotency key that the grant came with.
+	// The idempotency key of the request that created the grant.
 	Grant string `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
-	// Below zero: the grant paid it. Above: it came back.
+	// Negative if the grant paid the amount, positive if it was refunded.
 	AmountMinor   int64 `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1352,25 +1349,25 @@ type Entry struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
 	Bucket uint32                 `protobuf:"varint,2,opt,name=bucket,proto3" json:"bucket,omitempty"`
-	// Counts the bucket's entries from 1 without gaps.
+	// The entry's sequence number within its bucket, starting at 1, without gaps.
 	Seq        uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
 	Type       EntryType              `protobuf:"varint,4,opt,name=type,proto3,enum=coffer.v1.EntryType" json:"type,omitempty"`
 	Time       *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`
 	OrderId    string                 `protobuf:"bytes,6,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	BenefitKey string                 `protobuf:"bytes,7,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
 	Attempt    uint32                 `protobuf:"varint,8,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Counts the reservation's entries from 1.
+	// The entry's sequence number within its reservation, starting at 1.
 	EventSeq uint32    `protobuf:"varint,9,opt,name=event_seq,json=eventSeq,proto3" json:"event_seq,omitempty"`
 	Delta    *Balances `protobuf:"bytes,10,opt,name=delta,proto3" json:"delta,omitempty"`
 	After    *Balances `protobuf:"bytes,11,opt,name=after,proto3" json:"after,omitempty"`
-	// The entry this one undoes; 0 if none. Where a wallet got or lost a grant's money,
-	// it is the entry that gave the grant.
+	// The sequence number of the entry that this entry undoes, or 0. For an entry that adds or removes a grant's credits,
+	// the entry that created the grant.
 	RefersTo      uint64 `protobuf:"varint,12,opt,name=refers_to,json=refersTo,proto3" json:"refers_to,omitempty"`
 	Cause         string `protobuf:"bytes,13,opt,name=cause,proto3" json:"cause,omitempty"`
 	CorrelationId string `protobuf:"bytes,14,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
-	// The other bucket of a move: "budget#index".
+	// For a move, the other bucket, as "budget#index".
 	Peer string `protobuf:"bytes,15,opt,name=peer,proto3" json:"peer,omitempty"`
-	// The entry's fingerprint, which its event carries, too.
+	// The entry's fingerprint, which is also included in its event.
 	Digest        string `protobuf:"bytes,16,opt,name=digest,proto3" json:"digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1518,30 +1515,30 @@ func (x *Entry) GetDigest() string {
 	return ""
 }
 
-// TimelineEvent is a command that took effect, or commands that changed nothing
-// and are told together: they were sent again, or refused for one reason. Or it is something
-// else that happened to the order, such as an answer about its payment.
+// TimelineEvent is one item in an order's history: a command that took effect, a group of duplicate commands, a group
+// of commands rejected for the same reason, or another event such as a payment report.
 type TimelineEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Of commands that changed nothing, the time of the first.
+	// When the event happened. For a group, the time of its first command.
 	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
-	// What happened and why, in words.
+	// A human-readable description of the event and its cause.
 	Text       string    `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	BenefitKey string    `protobuf:"bytes,3,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
 	Attempt    uint32    `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Operation  Operation `protobuf:"varint,5,opt,name=operation,proto3,enum=coffer.v1.Operation" json:"operation,omitempty"`
-	// The ledger entry; unset for refusals and voids, which move nothing.
+	// The ledger entry. Unset for rejected and voided commands, which move no money.
 	Entry *Entry `protobuf:"bytes,6,opt,name=entry,proto3" json:"entry,omitempty"`
-	// How many commands changed nothing; 0 for what took effect.
+	// The number of commands in a group, or 0 for a command that took effect.
 	Count uint64 `protobuf:"varint,7,opt,name=count,proto3" json:"count,omitempty"`
-	// When the last of them came.
+	// For a group, the time of its last command.
 	LastTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=last_time,json=lastTime,proto3" json:"last_time,omitempty"`
-	// Why they were refused, such as REFUND_EXCEEDS_COMMITTED; empty where they had
-	// taken effect before and got the first answer again.
+	// For a group of rejected commands, the reason code, such as REFUND_EXCEEDS_COMMITTED. Empty for a group of
+	// duplicates.
 	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The newest few correlation ids that came with them, the newest first.
+	// The most recent correlation ids of the group's commands, newest first.
 	CorrelationIds []string `protobuf:"bytes,10,rep,name=correlation_ids,json=correlationIds,proto3" json:"correlation_ids,omitempty"`
-	// What it is about where it is no command on a benefit, such as "payment", and its id.
+	// For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
+	// subject's id.
 	About         string `protobuf:"bytes,11,opt,name=about,proto3" json:"about,omitempty"`
 	AboutId       string `protobuf:"bytes,12,opt,name=about_id,json=aboutId,proto3" json:"about_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1662,46 +1659,45 @@ func (x *TimelineEvent) GetAboutId() string {
 	return ""
 }
 
-// ErrorDetail comes with every refused call or command: as a detail of the
-// Connect error, and inside each result of a batch.
+// ErrorDetail describes why a call or command was rejected. It is attached to every Connect error as a detail, and
+// included in each failed result of a batch.
 type ErrorDetail struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Machine-readable, such as INSUFFICIENT_BUDGET. Act on it and not on the
-	// wire code or HTTP status, which several reasons share.
+	// A machine-readable reason code, such as INSUFFICIENT_BUDGET. Branch on this field, because several reasons share
+	// the same Connect code and HTTP status.
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	// What is wrong, in words, without field, value and limit.
+	// A human-readable description. It does not repeat field, value or limit.
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// What to do next.
+	// The suggested next step.
 	Next string `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
-	// What was wrong with the request: the field, the value it had and what is
-	// allowed. Long values are shortened.
+	// For an invalid request, field, value and limit contain the offending field, its value and the allowed values. Long
+	// values are truncated.
 	Field string `protobuf:"bytes,4,opt,name=field,proto3" json:"field,omitempty"`
 	Value string `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
 	Limit string `protobuf:"bytes,6,opt,name=limit,proto3" json:"limit,omitempty"`
-	// The fields that differ from the first request of the same key.
+	// The fields that differ from the original request with the same idempotency key.
 	DifferingFields []string `protobuf:"bytes,7,rep,name=differing_fields,json=differingFields,proto3" json:"differing_fields,omitempty"`
-	// The current state of the reservation or budget, where it was the reason.
+	// The current state of the reservation or budget, if it caused the rejection.
 	State          string `protobuf:"bytes,8,opt,name=state,proto3" json:"state,omitempty"`
 	Attempt        uint32 `protobuf:"varint,9,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	RequestedMinor int64  `protobuf:"varint,10,opt,name=requested_minor,json=requestedMinor,proto3" json:"requested_minor,omitempty"`
 	AvailableMinor int64  `protobuf:"varint,11,opt,name=available_minor,json=availableMinor,proto3" json:"available_minor,omitempty"`
-	// In how many milliseconds to send the same request again; 0: no advice.
+	// The suggested delay before a retry, in milliseconds, or 0 if there is none.
 	RetryAfterMs uint32 `protobuf:"varint,15,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// The refusal was recorded before and is given again.
+	// True if this is a replay of a recorded rejection.
 	Replayed bool `protobuf:"varint,13,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// What spent the money of a reservation whose state forbids the command, such as
-	// the commit that a release came after.
+	// The outcome that already spent the hold, if that is why the command was rejected: for example, the commit that
+	// preceded a release.
 	Spent *Outcome `protobuf:"bytes,14,opt,name=spent,proto3" json:"spent,omitempty"`
-	// The limits that have no room for the command (LIMIT_REACHED).
+	// For LIMIT_REACHED, the limits that the command would exceed.
 	Limits []*LimitUsage `protobuf:"bytes,16,rep,name=limits,proto3" json:"limits,omitempty"`
-	// The request that waits for other people (APPROVAL_REQUIRED), or that they rejected.
+	// The id of the pending (APPROVAL_REQUIRED) or rejected approval request.
 	ApprovalId string `protobuf:"bytes,17,opt,name=approval_id,json=approvalId,proto3" json:"approval_id,omitempty"`
-	// The base URL of the region where the order belongs, which the value names
-	// (WRONG_REGION).
+	// For WRONG_REGION, the base URL of the region that owns the order. The value field contains the region's name.
 	Address string `protobuf:"bytes,18,opt,name=address,proto3" json:"address,omitempty"`
-	// The currency of the amounts in this refusal, if it has any and the currency is known.
+	// The currency of the amounts in this error, if there are any and it is known.
 	Currency string `protobuf:"bytes,19,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The same delay as retry_after_ms; use that field.
+	// The same delay as retry_after_ms. Use that field instead.
 	//
 	// Deprecated: Marked as deprecated in coffer/v1/types.proto.
 	RetryDelay    *durationpb.Duration `protobuf:"bytes,12,opt,name=retry_delay,json=retryDelay,proto3" json:"retry_delay,omitempty"`
@@ -1873,18 +1869,17 @@ func (x *ErrorDetail) GetRetryDelay() *durationpb.Duration {
 	return nil
 }
 
-// LimitUsage is what a subject has left of a limit.
+// LimitUsage is a subject's remaining allowance under a limit.
 type LimitUsage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Limit string                 `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Whose it is; none: everybody's.
+	// The attributes that identify the subject. Empty for a global limit.
 	Attributes map[string]string `protobuf:"bytes,2,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// What is left of the maximum: uses, or minor units of the currency. Below zero where the
-	// maximum was lowered since.
+	// The remaining allowance, in uses or minor units. It is negative if the maximum was lowered below the usage.
 	Left     int64  `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
 	Max      int64  `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`
 	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
-	// When it starts anew; unset: never.
+	// When the limit resets. Unset if it never does.
 	RenewTime     *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=renew_time,json=renewTime,proto3" json:"renew_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1962,8 +1957,7 @@ func (x *LimitUsage) GetRenewTime() *timestamppb.Timestamp {
 	return nil
 }
 
-// RegionConfirmations tells which other regions have applied a change to a shared
-// budget or to one of its limits.
+// RegionConfirmations lists which other regions have applied a change to a shared budget or to one of its limits.
 type RegionConfirmations struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Confirmed []string               `protobuf:"bytes,1,rep,name=confirmed,proto3" json:"confirmed,omitempty"`

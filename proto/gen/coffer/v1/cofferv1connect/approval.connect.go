@@ -92,16 +92,16 @@ var (
 
 // ApprovalServiceClient is a client for the coffer.v1.ApprovalService service.
 type ApprovalServiceClient interface {
-	// GetApprovalPolicy tells which commands need approval.
+	// GetApprovalPolicy returns the rules that determine which commands require approval.
 	GetApprovalPolicy(context.Context, *v1.GetApprovalPolicyRequest) (*v1.GetApprovalPolicyResponse, error)
-	// SetApprovalPolicy replaces all rules. Where there are some, that needs approval itself.
+	// SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires approval.
 	SetApprovalPolicy(context.Context, *v1.SetApprovalPolicyRequest) (*v1.SetApprovalPolicyResponse, error)
 	ListApprovals(context.Context, *v1.ListApprovalsRequest) (*v1.ListApprovalsResponse, error)
 	GetApproval(context.Context, *v1.GetApprovalRequest) (*v1.GetApprovalResponse, error)
-	// Approve agrees to a request. With the last approval that it needs it takes effect, and the answer is that of
-	// the command. Whoever approves later is told so.
+	// Approve approves a request. The last required approval executes the command, and the response contains its result.
+	// Approving a request that has already taken effect sets replayed.
 	Approve(context.Context, *v1.ApproveRequest) (*v1.ApproveResponse, error)
-	// Reject ends a request. Those who asked for it may do so as well.
+	// Reject rejects a request. Proposers may reject their own request.
 	Reject(context.Context, *v1.RejectRequest) (*v1.RejectResponse, error)
 }
 
@@ -113,16 +113,16 @@ func NewApprovalServiceClient(client *connect.Client) ApprovalServiceClient {
 
 // ApprovalServiceHandler is an implementation of the coffer.v1.ApprovalService service.
 type ApprovalServiceHandler interface {
-	// GetApprovalPolicy tells which commands need approval.
+	// GetApprovalPolicy returns the rules that determine which commands require approval.
 	GetApprovalPolicy(context.Context, *v1.GetApprovalPolicyRequest) (*v1.GetApprovalPolicyResponse, error)
-	// SetApprovalPolicy replaces all rules. Where there are some, that needs approval itself.
+	// SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires approval.
 	SetApprovalPolicy(context.Context, *v1.SetApprovalPolicyRequest) (*v1.SetApprovalPolicyResponse, error)
 	ListApprovals(context.Context, *v1.ListApprovalsRequest) (*v1.ListApprovalsResponse, error)
 	GetApproval(context.Context, *v1.GetApprovalRequest) (*v1.GetApprovalResponse, error)
-	// Approve agrees to a request. With the last approval that it needs it takes effect, and the answer is that of
-	// the command. Whoever approves later is told so.
+	// Approve approves a request. The last required approval executes the command, and the response contains its result.
+	// Approving a request that has already taken effect sets replayed.
 	Approve(context.Context, *v1.ApproveRequest) (*v1.ApproveResponse, error)
-	// Reject ends a request. Those who asked for it may do so as well.
+	// Reject rejects a request. Proposers may reject their own request.
 	Reject(context.Context, *v1.RejectRequest) (*v1.RejectResponse, error)
 }
 

@@ -193,52 +193,46 @@ var (
 
 // BudgetServiceClient is a client for the coffer.v1.BudgetService service.
 type BudgetServiceClient interface {
-	// CreateBudget makes a budget with no money in it. Creating it again with
-	// the same definition is a replay; with another one a conflict.
+	// CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different
+	// definition is a conflict.
 	CreateBudget(context.Context, *v1.CreateBudgetRequest) (*v1.CreateBudgetResponse, error)
 	GetBudget(context.Context, *v1.GetBudgetRequest) (*v1.GetBudgetResponse, error)
-	// ListBudgets lists promotion budgets; CreditService lists wallets.
+	// ListBudgets lists promotion budgets. Use CreditService to list wallets.
 	ListBudgets(context.Context, *v1.ListBudgetsRequest) (*v1.ListBudgetsResponse, error)
-	// FundBudget adds money, spread evenly over the buckets.
+	// FundBudget adds funds to a budget and spreads them evenly over its buckets.
 	FundBudget(context.Context, *v1.FundBudgetRequest) (*v1.FundBudgetResponse, error)
-	// DefundBudget takes unreserved money out again.
+	// DefundBudget withdraws available funds from a budget.
 	DefundBudget(context.Context, *v1.DefundBudgetRequest) (*v1.DefundBudgetResponse, error)
-	// FreezeBudget refuses new reservations until UnfreezeBudget. Freezing,
-	// unfreezing and closing a shared budget apply to all of its regions.
+	// FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing or closing
+	// a shared budget applies to all of its regions.
 	FreezeBudget(context.Context, *v1.FreezeBudgetRequest) (*v1.FreezeBudgetResponse, error)
 	UnfreezeBudget(context.Context, *v1.UnfreezeBudgetRequest) (*v1.UnfreezeBudgetResponse, error)
-	// CloseBudget refuses new reservations for ever. What is reserved can still
-	// be committed, released and refunded.
+	// CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be committed,
+	// released and refunded.
 	CloseBudget(context.Context, *v1.CloseBudgetRequest) (*v1.CloseBudgetResponse, error)
-	// UpdateBudget changes what is given of a budget's policy, name, time and
-	// alerts, while it is in use; the rest stays as it is. What is reserved stays
-	// reserved, and goes on by the new policy.
+	// UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset fields are
+	// left unchanged. Existing reservations are kept and follow the new policy.
 	UpdateBudget(context.Context, *v1.UpdateBudgetRequest) (*v1.UpdateBudgetResponse, error)
-	// ListBudgetChanges tells what was changed of a budget and its state, when, and
-	// from what to what, the newest change first.
+	// ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
 	ListBudgetChanges(context.Context, *v1.ListBudgetChangesRequest) (*v1.ListBudgetChangesResponse, error)
-	// ReshardBudget divides a budget over another number of buckets while it is
-	// in use. Reservations stay in the bucket they were made in; what is
-	// available is spread evenly over the new buckets in the same transaction.
+	// ReshardBudget changes the number of buckets of a live budget. Existing reservations stay in their buckets. The
+	// available funds are spread evenly over the new buckets in the same transaction.
 	ReshardBudget(context.Context, *v1.ReshardBudgetRequest) (*v1.ReshardBudgetResponse, error)
-	// GetBuckets tells how a budget's money and load are divided. Rates and
-	// counts are those of the node that answers.
+	// GetBuckets returns the funds and load of each bucket of a budget. Rates and counters cover only the node that
+	// serves the request.
 	GetBuckets(context.Context, *v1.GetBucketsRequest) (*v1.GetBucketsResponse, error)
-	// GetSpending tells what a budget or wallet had at moments of the past that are
-	// evenly apart, the last of them now: how fast it is spent, and when it will be dry.
+	// GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to estimate the
+	// spending rate and when the funds will be exhausted.
 	GetSpending(context.Context, *v1.GetSpendingRequest) (*v1.GetSpendingResponse, error)
-	// GetShares tells what each region has of a budget that several regions share,
-	// and what is on its way between them.
+	// GetShares returns each region's share of a shared budget and the amounts in transit between regions.
 	GetShares(context.Context, *v1.GetSharesRequest) (*v1.GetSharesResponse, error)
-	// SendShare moves money of a shared budget to another region. It leaves this
-	// region at once, and arrives there once, as soon as that region answers.
+	// SendShare transfers funds of a shared budget to another region. The funds leave this region immediately and are
+	// credited to the other region exactly once, as soon as it is reachable.
 	SendShare(context.Context, *v1.SendShareRequest) (*v1.SendShareResponse, error)
-	// ReceiveShare takes money that another region has sent. The nodes of that
-	// region call it.
+	// ReceiveShare credits funds sent by another region. It is called by the nodes of the sending region.
 	ReceiveShare(context.Context, *v1.ReceiveShareRequest) (*v1.ReceiveShareResponse, error)
-	// RecoverShare takes over all that a region has left that is lost for good, as far
-	// as it is known. The region must be drained before, and other people may have to
-	// approve. It takes effect once.
+	// RecoverShare takes over the last known remaining funds of a permanently lost region. The region must be drained
+	// first, and the call may require approval. It takes effect only once.
 	RecoverShare(context.Context, *v1.RecoverShareRequest) (*v1.RecoverShareResponse, error)
 }
 
@@ -250,52 +244,46 @@ func NewBudgetServiceClient(client *connect.Client) BudgetServiceClient {
 
 // BudgetServiceHandler is an implementation of the coffer.v1.BudgetService service.
 type BudgetServiceHandler interface {
-	// CreateBudget makes a budget with no money in it. Creating it again with
-	// the same definition is a replay; with another one a conflict.
+	// CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different
+	// definition is a conflict.
 	CreateBudget(context.Context, *v1.CreateBudgetRequest) (*v1.CreateBudgetResponse, error)
 	GetBudget(context.Context, *v1.GetBudgetRequest) (*v1.GetBudgetResponse, error)
-	// ListBudgets lists promotion budgets; CreditService lists wallets.
+	// ListBudgets lists promotion budgets. Use CreditService to list wallets.
 	ListBudgets(context.Context, *v1.ListBudgetsRequest) (*v1.ListBudgetsResponse, error)
-	// FundBudget adds money, spread evenly over the buckets.
+	// FundBudget adds funds to a budget and spreads them evenly over its buckets.
 	FundBudget(context.Context, *v1.FundBudgetRequest) (*v1.FundBudgetResponse, error)
-	// DefundBudget takes unreserved money out again.
+	// DefundBudget withdraws available funds from a budget.
 	DefundBudget(context.Context, *v1.DefundBudgetRequest) (*v1.DefundBudgetResponse, error)
-	// FreezeBudget refuses new reservations until UnfreezeBudget. Freezing,
-	// unfreezing and closing a shared budget apply to all of its regions.
+	// FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing or closing
+	// a shared budget applies to all of its regions.
 	FreezeBudget(context.Context, *v1.FreezeBudgetRequest) (*v1.FreezeBudgetResponse, error)
 	UnfreezeBudget(context.Context, *v1.UnfreezeBudgetRequest) (*v1.UnfreezeBudgetResponse, error)
-	// CloseBudget refuses new reservations for ever. What is reserved can still
-	// be committed, released and refunded.
+	// CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be committed,
+	// released and refunded.
 	CloseBudget(context.Context, *v1.CloseBudgetRequest) (*v1.CloseBudgetResponse, error)
-	// UpdateBudget changes what is given of a budget's policy, name, time and
-	// alerts, while it is in use; the rest stays as it is. What is reserved stays
-	// reserved, and goes on by the new policy.
+	// UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset fields are
+	// left unchanged. Existing reservations are kept and follow the new policy.
 	UpdateBudget(context.Context, *v1.UpdateBudgetRequest) (*v1.UpdateBudgetResponse, error)
-	// ListBudgetChanges tells what was changed of a budget and its state, when, and
-	// from what to what, the newest change first.
+	// ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
 	ListBudgetChanges(context.Context, *v1.ListBudgetChangesRequest) (*v1.ListBudgetChangesResponse, error)
-	// ReshardBudget divides a budget over another number of buckets while it is
-	// in use. Reservations stay in the bucket they were made in; what is
-	// available is spread evenly over the new buckets in the same transaction.
+	// ReshardBudget changes the number of buckets of a live budget. Existing reservations stay in their buckets. The
+	// available funds are spread evenly over the new buckets in the same transaction.
 	ReshardBudget(context.Context, *v1.ReshardBudgetRequest) (*v1.ReshardBudgetResponse, error)
-	// GetBuckets tells how a budget's money and load are divided. Rates and
-	// counts are those of the node that answers.
+	// GetBuckets returns the funds and load of each bucket of a budget. Rates and counters cover only the node that
+	// serves the request.
 	GetBuckets(context.Context, *v1.GetBucketsRequest) (*v1.GetBucketsResponse, error)
-	// GetSpending tells what a budget or wallet had at moments of the past that are
-	// evenly apart, the last of them now: how fast it is spent, and when it will be dry.
+	// GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to estimate the
+	// spending rate and when the funds will be exhausted.
 	GetSpending(context.Context, *v1.GetSpendingRequest) (*v1.GetSpendingResponse, error)
-	// GetShares tells what each region has of a budget that several regions share,
-	// and what is on its way between them.
+	// GetShares returns each region's share of a shared budget and the amounts in transit between regions.
 	GetShares(context.Context, *v1.GetSharesRequest) (*v1.GetSharesResponse, error)
-	// SendShare moves money of a shared budget to another region. It leaves this
-	// region at once, and arrives there once, as soon as that region answers.
+	// SendShare transfers funds of a shared budget to another region. The funds leave this region immediately and are
+	// credited to the other region exactly once, as soon as it is reachable.
 	SendShare(context.Context, *v1.SendShareRequest) (*v1.SendShareResponse, error)
-	// ReceiveShare takes money that another region has sent. The nodes of that
-	// region call it.
+	// ReceiveShare credits funds sent by another region. It is called by the nodes of the sending region.
 	ReceiveShare(context.Context, *v1.ReceiveShareRequest) (*v1.ReceiveShareResponse, error)
-	// RecoverShare takes over all that a region has left that is lost for good, as far
-	// as it is known. The region must be drained before, and other people may have to
-	// approve. It takes effect once.
+	// RecoverShare takes over the last known remaining funds of a permanently lost region. The region must be drained
+	// first, and the call may require approval. It takes effect only once.
 	RecoverShare(context.Context, *v1.RecoverShareRequest) (*v1.RecoverShareResponse, error)
 }
 

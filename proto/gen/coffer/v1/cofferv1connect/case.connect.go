@@ -79,19 +79,20 @@ var (
 
 // CaseServiceClient is a client for the coffer.v1.CaseService service.
 type CaseServiceClient interface {
-	// ListCases gives the open cases first, the most severe kinds first, and the oldest of a kind first.
+	// ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first within a kind.
 	ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error)
-	// GetCase gives a case with all that belongs to it: what happened to its order, how the latest cases of its kind
-	// ended, and the command that mends it.
+	// GetCase returns a case with its order's history, the resolutions of recent cases of the same kind, and a suggested
+	// repair command.
 	GetCase(context.Context, *v1.GetCaseRequest) (*v1.GetCaseResponse, error)
-	// ExportCase gives a case with what proves it: the ledgers that it rests on, as they are stored. coffer case verify
-	// proves them without a server.
+	// ExportCase streams a case with its evidence: the stored rows of the ledgers involved. "coffer case verify" verifies
+	// the export offline.
 	ExportCase(context.Context, *v1.ExportCaseRequest) (CaseServiceExportCaseClientStream, error)
-	// CloseCase closes a case about which nothing is to be done. The same difference does not open it again. Cases with a
-	// settle_command are refused: that command ends what they are about.
+	// CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
+	// settle_command cannot be dismissed; run that command instead.
 	CloseCase(context.Context, *v1.CloseCaseRequest) (*v1.CloseCaseResponse, error)
-	// RestoreEvents makes the events again that a case of kind EVENT_GAP misses, in their place in the order of events, and
-	// has the sinks get them that are past it. The case closes with it. It needs approval where calling a broken ledger known does.
+	// RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers them to sinks
+	// that have already passed the gap, and closes the case. It is subject to the approval rule for
+	// APPROVAL_OPERATION_ACKNOWLEDGE.
 	RestoreEvents(context.Context, *v1.RestoreEventsRequest) (*v1.RestoreEventsResponse, error)
 }
 
@@ -123,19 +124,20 @@ func (s CaseServiceExportCaseClientStream) Close() error {
 
 // CaseServiceHandler is an implementation of the coffer.v1.CaseService service.
 type CaseServiceHandler interface {
-	// ListCases gives the open cases first, the most severe kinds first, and the oldest of a kind first.
+	// ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first within a kind.
 	ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error)
-	// GetCase gives a case with all that belongs to it: what happened to its order, how the latest cases of its kind
-	// ended, and the command that mends it.
+	// GetCase returns a case with its order's history, the resolutions of recent cases of the same kind, and a suggested
+	// repair command.
 	GetCase(context.Context, *v1.GetCaseRequest) (*v1.GetCaseResponse, error)
-	// ExportCase gives a case with what proves it: the ledgers that it rests on, as they are stored. coffer case verify
-	// proves them without a server.
+	// ExportCase streams a case with its evidence: the stored rows of the ledgers involved. "coffer case verify" verifies
+	// the export offline.
 	ExportCase(context.Context, *v1.ExportCaseRequest, CaseServiceExportCaseServerStream) error
-	// CloseCase closes a case about which nothing is to be done. The same difference does not open it again. Cases with a
-	// settle_command are refused: that command ends what they are about.
+	// CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
+	// settle_command cannot be dismissed; run that command instead.
 	CloseCase(context.Context, *v1.CloseCaseRequest) (*v1.CloseCaseResponse, error)
-	// RestoreEvents makes the events again that a case of kind EVENT_GAP misses, in their place in the order of events, and
-	// has the sinks get them that are past it. The case closes with it. It needs approval where calling a broken ledger known does.
+	// RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers them to sinks
+	// that have already passed the gap, and closes the case. It is subject to the approval rule for
+	// APPROVAL_OPERATION_ACKNOWLEDGE.
 	RestoreEvents(context.Context, *v1.RestoreEventsRequest) (*v1.RestoreEventsResponse, error)
 }
 

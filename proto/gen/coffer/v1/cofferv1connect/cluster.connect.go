@@ -50,10 +50,9 @@ var (
 
 // ClusterServiceClient is a client for the coffer.v1.ClusterService service.
 type ClusterServiceClient interface {
-	// ForwardCommands runs commands on the node that is called, and on no other. A
-	// node that does not know the procedure, or all that a command says, refuses
-	// the call, and the caller runs the commands itself: so nodes of two versions
-	// work side by side.
+	// ForwardCommands runs commands on the called node, which never forwards them again. A node rejects the call if it
+	// does not know the method or any field of a command, and the caller then runs the commands itself. This lets nodes
+	// of different versions run side by side.
 	ForwardCommands(context.Context, *v1.ForwardCommandsRequest) (*v1.ForwardCommandsResponse, error)
 	// Forward always fails with UNIMPLEMENTED, so its caller runs the commands itself. Use ForwardCommands.
 	//
@@ -69,10 +68,9 @@ func NewClusterServiceClient(client *connect.Client) ClusterServiceClient {
 
 // ClusterServiceHandler is an implementation of the coffer.v1.ClusterService service.
 type ClusterServiceHandler interface {
-	// ForwardCommands runs commands on the node that is called, and on no other. A
-	// node that does not know the procedure, or all that a command says, refuses
-	// the call, and the caller runs the commands itself: so nodes of two versions
-	// work side by side.
+	// ForwardCommands runs commands on the called node, which never forwards them again. A node rejects the call if it
+	// does not know the method or any field of a command, and the caller then runs the commands itself. This lets nodes
+	// of different versions run side by side.
 	ForwardCommands(context.Context, *v1.ForwardCommandsRequest) (*v1.ForwardCommandsResponse, error)
 	// Forward always fails with UNIMPLEMENTED, so its caller runs the commands itself. Use ForwardCommands.
 	//

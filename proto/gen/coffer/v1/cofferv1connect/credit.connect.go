@@ -143,34 +143,31 @@ var (
 
 // CreditServiceClient is a client for the coffer.v1.CreditService service.
 type CreditServiceClient interface {
-	// CreateWallet makes an empty wallet. Creating it again with the same
-	// definition is a replay; with another one a conflict.
+	// CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different
+	// definition is a conflict.
 	CreateWallet(context.Context, *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error)
-	// Grant adds credits to a wallet. With an expiry, a priority or kinds they
-	// are a grant, which is spent before the wallet's own money: the lowest
-	// priority first, then what expires first. A refund returns to the grant that
-	// paid. What is left of one at its expiry is taken by a BREAKAGE entry.
+	// Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants
+	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
+	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
-	// Statement is a wallet's account up to a cutoff, page by page.
+	// Statement returns a page of a wallet's account statement up to a cutoff.
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
-	// Charge takes a job's cost. Refused for lack of credit, it stays refused: go
-	// on with the next attempt.
+	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
+	// attempt number to try again.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
-	// Refund is for every failure: it gives back what was charged, once. Refused
-	// with JOB_DELIVERED when the job's success came first.
+	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
+	// JOB_DELIVERED if the job's success was reported first.
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
-	// Reclaim is for every success: it takes a refund back, into debt if need be.
-	// Where nothing was refunded it moves nothing, and keeps later failures from
-	// being refunded.
+	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
+	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
-	// Hold keeps an estimate for work whose price is known only afterwards.
+	// Hold reserves an estimated amount for work whose cost is known only afterwards.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
-	// Settle charges the actual cost of what is held.
+	// Settle charges the actual cost of a job against its hold.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
-	// ReleaseHold gives a hold back. Before the job was charged or held, it
-	// keeps that from happening.
+	// ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 	GetJob(context.Context, *v1.GetJobRequest) (*v1.GetJobResponse, error)
 }
@@ -183,34 +180,31 @@ func NewCreditServiceClient(client *connect.Client) CreditServiceClient {
 
 // CreditServiceHandler is an implementation of the coffer.v1.CreditService service.
 type CreditServiceHandler interface {
-	// CreateWallet makes an empty wallet. Creating it again with the same
-	// definition is a replay; with another one a conflict.
+	// CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different
+	// definition is a conflict.
 	CreateWallet(context.Context, *v1.CreateWalletRequest) (*v1.CreateWalletResponse, error)
-	// Grant adds credits to a wallet. With an expiry, a priority or kinds they
-	// are a grant, which is spent before the wallet's own money: the lowest
-	// priority first, then what expires first. A refund returns to the grant that
-	// paid. What is left of one at its expiry is taken by a BREAKAGE entry.
+	// Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants
+	// are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
+	// to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListWallets(context.Context, *v1.ListWalletsRequest) (*v1.ListWalletsResponse, error)
-	// Statement is a wallet's account up to a cutoff, page by page.
+	// Statement returns a page of a wallet's account statement up to a cutoff.
 	Statement(context.Context, *v1.StatementRequest) (*v1.StatementResponse, error)
-	// Charge takes a job's cost. Refused for lack of credit, it stays refused: go
-	// on with the next attempt.
+	// Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
+	// attempt number to try again.
 	Charge(context.Context, *v1.ChargeRequest) (*v1.ChargeResponse, error)
-	// Refund is for every failure: it gives back what was charged, once. Refused
-	// with JOB_DELIVERED when the job's success came first.
+	// Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
+	// JOB_DELIVERED if the job's success was reported first.
 	Refund(context.Context, *v1.RefundRequest) (*v1.RefundResponse, error)
-	// Reclaim is for every success: it takes a refund back, into debt if need be.
-	// Where nothing was refunded it moves nothing, and keeps later failures from
-	// being refunded.
+	// Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
+	// if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
 	Reclaim(context.Context, *v1.CreditServiceReclaimRequest) (*v1.CreditServiceReclaimResponse, error)
-	// Hold keeps an estimate for work whose price is known only afterwards.
+	// Hold reserves an estimated amount for work whose cost is known only afterwards.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
-	// Settle charges the actual cost of what is held.
+	// Settle charges the actual cost of a job against its hold.
 	Settle(context.Context, *v1.SettleRequest) (*v1.SettleResponse, error)
-	// ReleaseHold gives a hold back. Before the job was charged or held, it
-	// keeps that from happening.
+	// ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
 	ReleaseHold(context.Context, *v1.ReleaseHoldRequest) (*v1.ReleaseHoldResponse, error)
 	GetJob(context.Context, *v1.GetJobRequest) (*v1.GetJobResponse, error)
 }

@@ -70,10 +70,9 @@ var (
 
 // EventServiceClient is a client for the coffer.v1.EventService service.
 type EventServiceClient interface {
-	// Subscribe streams events as they are committed. Order holds per key, and the
-	// events of one partition come in the order of their commits. Where the
-	// subscriber does not read, the stream waits. It ends when the subscriber
-	// leaves or the node drains; then subscribe again with the cursors.
+	// Subscribe streams events as they are committed. Events are ordered per key, and the events of a partition arrive in
+	// commit order. The stream pauses while the subscriber is not reading. It ends when the subscriber disconnects or the
+	// node drains; to resume, subscribe again with the last cursors.
 	Subscribe(context.Context, *v1.SubscribeRequest) (EventServiceSubscribeClientStream, error)
 }
 
@@ -105,10 +104,9 @@ func (s EventServiceSubscribeClientStream) Close() error {
 
 // EventServiceHandler is an implementation of the coffer.v1.EventService service.
 type EventServiceHandler interface {
-	// Subscribe streams events as they are committed. Order holds per key, and the
-	// events of one partition come in the order of their commits. Where the
-	// subscriber does not read, the stream waits. It ends when the subscriber
-	// leaves or the node drains; then subscribe again with the cursors.
+	// Subscribe streams events as they are committed. Events are ordered per key, and the events of a partition arrive in
+	// commit order. The stream pauses while the subscriber is not reading. It ends when the subscriber disconnects or the
+	// node drains; to resume, subscribe again with the last cursors.
 	Subscribe(context.Context, *v1.SubscribeRequest, EventServiceSubscribeServerStream) error
 }
 
@@ -272,35 +270,32 @@ var (
 
 // SinkServiceClient is a client for the coffer.v1.SinkService service.
 type SinkServiceClient interface {
-	// CreateSink adds a running sink. The same call again does nothing.
+	// CreateSink creates and starts a sink. Repeating the call has no effect.
 	CreateSink(context.Context, *v1.CreateSinkRequest) (*v1.CreateSinkResponse, error)
 	// UpdateSink replaces a sink's configuration and filter.
 	UpdateSink(context.Context, *v1.UpdateSinkRequest) (*v1.UpdateSinkResponse, error)
-	// GetSink tells how far the sink is in each partition.
+	// GetSink returns a sink and its progress in each partition.
 	GetSink(context.Context, *v1.GetSinkRequest) (*v1.GetSinkResponse, error)
 	ListSinks(context.Context, *v1.ListSinksRequest) (*v1.ListSinksResponse, error)
-	// PauseSink stops deliveries. What the sink has not got is kept, without a
-	// limit.
+	// PauseSink stops deliveries. Undelivered events are retained indefinitely.
 	PauseSink(context.Context, *v1.PauseSinkRequest) (*v1.PauseSinkResponse, error)
 	ResumeSink(context.Context, *v1.ResumeSinkRequest) (*v1.ResumeSinkResponse, error)
-	// RewindSink moves the sink's cursors, back or forth. Events that come again
-	// have the ids they had.
+	// RewindSink moves a sink's cursors backward or forward. Redelivered events keep their ids.
 	RewindSink(context.Context, *v1.RewindSinkRequest) (*v1.RewindSinkResponse, error)
-	// PingSink checks that the receiver can be reached, from this node.
+	// PingSink checks that the receiver is reachable from the serving node.
 	PingSink(context.Context, *v1.PingSinkRequest) (*v1.PingSinkResponse, error)
-	// DeleteSink removes a sink with its cursors and what it has parked.
+	// DeleteSink deletes a sink, its cursors and its parked events.
 	DeleteSink(context.Context, *v1.DeleteSinkRequest) (*v1.DeleteSinkResponse, error)
-	// ListParked lists the keys that are put aside, because the receiver did not
-	// take one of their events.
+	// ListParked lists the keys that are parked because the receiver did not accept one of their events.
 	ListParked(context.Context, *v1.ListParkedRequest) (*v1.ListParkedResponse, error)
-	// GetParked shows a parked key with the first of its events.
+	// GetParked returns a parked key and its oldest events.
 	GetParked(context.Context, *v1.GetParkedRequest) (*v1.GetParkedResponse, error)
-	// RetryParked has a key's events delivered again, in order.
+	// RetryParked retries delivery of a parked key's events, in order.
 	RetryParked(context.Context, *v1.RetryParkedRequest) (*v1.RetryParkedResponse, error)
-	// SkipParked gives up the first event of a parked key, or up to 256 of them,
-	// and keeps a record. What waits behind is tried again.
+	// SkipParked skips the first event of a parked key, or up to 256 events, and records them as skipped. Delivery of the
+	// remaining events is retried.
 	SkipParked(context.Context, *v1.SkipParkedRequest) (*v1.SkipParkedResponse, error)
-	// ListSkipped lists the events that were skipped.
+	// ListSkipped lists the skipped events.
 	ListSkipped(context.Context, *v1.ListSkippedRequest) (*v1.ListSkippedResponse, error)
 }
 
@@ -312,35 +307,32 @@ func NewSinkServiceClient(client *connect.Client) SinkServiceClient {
 
 // SinkServiceHandler is an implementation of the coffer.v1.SinkService service.
 type SinkServiceHandler interface {
-	// CreateSink adds a running sink. The same call again does nothing.
+	// CreateSink creates and starts a sink. Repeating the call has no effect.
 	CreateSink(context.Context, *v1.CreateSinkRequest) (*v1.CreateSinkResponse, error)
 	// UpdateSink replaces a sink's configuration and filter.
 	UpdateSink(context.Context, *v1.UpdateSinkRequest) (*v1.UpdateSinkResponse, error)
-	// GetSink tells how far the sink is in each partition.
+	// GetSink returns a sink and its progress in each partition.
 	GetSink(context.Context, *v1.GetSinkRequest) (*v1.GetSinkResponse, error)
 	ListSinks(context.Context, *v1.ListSinksRequest) (*v1.ListSinksResponse, error)
-	// PauseSink stops deliveries. What the sink has not got is kept, without a
-	// limit.
+	// PauseSink stops deliveries. Undelivered events are retained indefinitely.
 	PauseSink(context.Context, *v1.PauseSinkRequest) (*v1.PauseSinkResponse, error)
 	ResumeSink(context.Context, *v1.ResumeSinkRequest) (*v1.ResumeSinkResponse, error)
-	// RewindSink moves the sink's cursors, back or forth. Events that come again
-	// have the ids they had.
+	// RewindSink moves a sink's cursors backward or forward. Redelivered events keep their ids.
 	RewindSink(context.Context, *v1.RewindSinkRequest) (*v1.RewindSinkResponse, error)
-	// PingSink checks that the receiver can be reached, from this node.
+	// PingSink checks that the receiver is reachable from the serving node.
 	PingSink(context.Context, *v1.PingSinkRequest) (*v1.PingSinkResponse, error)
-	// DeleteSink removes a sink with its cursors and what it has parked.
+	// DeleteSink deletes a sink, its cursors and its parked events.
 	DeleteSink(context.Context, *v1.DeleteSinkRequest) (*v1.DeleteSinkResponse, error)
-	// ListParked lists the keys that are put aside, because the receiver did not
-	// take one of their events.
+	// ListParked lists the keys that are parked because the receiver did not accept one of their events.
 	ListParked(context.Context, *v1.ListParkedRequest) (*v1.ListParkedResponse, error)
-	// GetParked shows a parked key with the first of its events.
+	// GetParked returns a parked key and its oldest events.
 	GetParked(context.Context, *v1.GetParkedRequest) (*v1.GetParkedResponse, error)
-	// RetryParked has a key's events delivered again, in order.
+	// RetryParked retries delivery of a parked key's events, in order.
 	RetryParked(context.Context, *v1.RetryParkedRequest) (*v1.RetryParkedResponse, error)
-	// SkipParked gives up the first event of a parked key, or up to 256 of them,
-	// and keeps a record. What waits behind is tried again.
+	// SkipParked skips the first event of a parked key, or up to 256 events, and records them as skipped. Delivery of the
+	// remaining events is retried.
 	SkipParked(context.Context, *v1.SkipParkedRequest) (*v1.SkipParkedResponse, error)
-	// ListSkipped lists the events that were skipped.
+	// ListSkipped lists the skipped events.
 	ListSkipped(context.Context, *v1.ListSkippedRequest) (*v1.ListSkippedResponse, error)
 }
 

@@ -78,15 +78,15 @@ var (
 
 // FactServiceClient is a client for the coffer.v1.FactService service.
 type FactServiceClient interface {
-	// SubmitFacts takes up to 100 facts. Each is accepted or refused by itself;
-	// the same fact again is answered with its state now.
+	// SubmitFacts submits up to 100 facts. Each is accepted or rejected independently. Submitting a duplicate returns the
+	// fact's current state.
 	SubmitFacts(context.Context, *v1.SubmitFactsRequest) (*v1.SubmitFactsResponse, error)
 	GetFact(context.Context, *v1.GetFactRequest) (*v1.GetFactResponse, error)
-	// ListFacts lists facts of one state, the oldest first, or all by order.
+	// ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
 	ListFacts(context.Context, *v1.ListFactsRequest) (*v1.ListFactsResponse, error)
-	// RetryFact looks at a fact now, also at an exception.
+	// RetryFact tries to apply a pending fact or an exception immediately.
 	RetryFact(context.Context, *v1.RetryFactRequest) (*v1.RetryFactResponse, error)
-	// ResolveFact closes an exception that a person has settled.
+	// ResolveFact closes an exception that an operator has handled manually.
 	ResolveFact(context.Context, *v1.ResolveFactRequest) (*v1.ResolveFactResponse, error)
 }
 
@@ -98,15 +98,15 @@ func NewFactServiceClient(client *connect.Client) FactServiceClient {
 
 // FactServiceHandler is an implementation of the coffer.v1.FactService service.
 type FactServiceHandler interface {
-	// SubmitFacts takes up to 100 facts. Each is accepted or refused by itself;
-	// the same fact again is answered with its state now.
+	// SubmitFacts submits up to 100 facts. Each is accepted or rejected independently. Submitting a duplicate returns the
+	// fact's current state.
 	SubmitFacts(context.Context, *v1.SubmitFactsRequest) (*v1.SubmitFactsResponse, error)
 	GetFact(context.Context, *v1.GetFactRequest) (*v1.GetFactResponse, error)
-	// ListFacts lists facts of one state, the oldest first, or all by order.
+	// ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
 	ListFacts(context.Context, *v1.ListFactsRequest) (*v1.ListFactsResponse, error)
-	// RetryFact looks at a fact now, also at an exception.
+	// RetryFact tries to apply a pending fact or an exception immediately.
 	RetryFact(context.Context, *v1.RetryFactRequest) (*v1.RetryFactResponse, error)
-	// ResolveFact closes an exception that a person has settled.
+	// ResolveFact closes an exception that an operator has handled manually.
 	ResolveFact(context.Context, *v1.ResolveFactRequest) (*v1.ResolveFactResponse, error)
 }
 

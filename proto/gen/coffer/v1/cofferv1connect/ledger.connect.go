@@ -90,21 +90,20 @@ var (
 
 // LedgerServiceClient is a client for the coffer.v1.LedgerService service.
 type LedgerServiceClient interface {
-	// ListEntries gives the entries of a budget, bucket by bucket.
+	// ListEntries lists the entries of a budget, bucket by bucket.
 	ListEntries(context.Context, *v1.ListEntriesRequest) (*v1.ListEntriesResponse, error)
-	// Replay adds up the entries to a cutoff. Without one it compares the sums
-	// with the balances stored at that moment.
+	// Replay recomputes a budget's balances from its entries up to a cutoff. Without a cutoff, it compares the result
+	// with the current stored balances.
 	Replay(context.Context, *v1.ReplayRequest) (*v1.ReplayResponse, error)
-	// ExplainOrder gives every transition of an order as a timeline, with the commands
-	// that were sent again or refused. Those of the last second may be missing.
+	// ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected commands.
+	// Duplicates and rejections from the last second may be missing.
 	ExplainOrder(context.Context, *v1.ExplainOrderRequest) (*v1.ExplainOrderResponse, error)
 	// VerifyChain recomputes the hash chain of every bucket of a budget.
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
-	// Reconcile compares orders with their payments and with what other systems say of them, some at a time: call it
-	// again with the token while it gives one. Each difference has a case, which closes itself once the difference has
-	// gone.
+	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
+	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
-	// ListCases lists the cases of late commits and unpaid work. Use CaseService.ListCases, which has every kind.
+	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
 	//
 	// Deprecated: do not use.
 	ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error)
@@ -118,21 +117,20 @@ func NewLedgerServiceClient(client *connect.Client) LedgerServiceClient {
 
 // LedgerServiceHandler is an implementation of the coffer.v1.LedgerService service.
 type LedgerServiceHandler interface {
-	// ListEntries gives the entries of a budget, bucket by bucket.
+	// ListEntries lists the entries of a budget, bucket by bucket.
 	ListEntries(context.Context, *v1.ListEntriesRequest) (*v1.ListEntriesResponse, error)
-	// Replay adds up the entries to a cutoff. Without one it compares the sums
-	// with the balances stored at that moment.
+	// Replay recomputes a budget's balances from its entries up to a cutoff. Without a cutoff, it compares the result
+	// with the current stored balances.
 	Replay(context.Context, *v1.ReplayRequest) (*v1.ReplayResponse, error)
-	// ExplainOrder gives every transition of an order as a timeline, with the commands
-	// that were sent again or refused. Those of the last second may be missing.
+	// ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected commands.
+	// Duplicates and rejections from the last second may be missing.
 	ExplainOrder(context.Context, *v1.ExplainOrderRequest) (*v1.ExplainOrderResponse, error)
 	// VerifyChain recomputes the hash chain of every bucket of a budget.
 	VerifyChain(context.Context, *v1.VerifyChainRequest) (*v1.VerifyChainResponse, error)
-	// Reconcile compares orders with their payments and with what other systems say of them, some at a time: call it
-	// again with the token while it gives one. Each difference has a case, which closes itself once the difference has
-	// gone.
+	// Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
+	// next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
-	// ListCases lists the cases of late commits and unpaid work. Use CaseService.ListCases, which has every kind.
+	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
 	//
 	// Deprecated: do not use.
 	ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error)

@@ -88,17 +88,17 @@ var (
 
 // LimitServiceClient is a client for the coffer.v1.LimitService service.
 type LimitServiceClient interface {
-	// CreateLimit makes a limit. Sent again with the same values, it gives the first answer.
+	// CreateLimit creates a limit. Repeating the call with the same values returns the original response.
 	CreateLimit(context.Context, *v1.CreateLimitRequest) (*v1.CreateLimitResponse, error)
-	// UpdateLimit changes a limit, for all orders from then on. What is held stays held, also above
-	// a lower maximum. If a shared budget lists the limit, the change applies to all of its regions,
-	// and the maximum of a limit without attributes is their total.
+	// UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
+	// maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit
+	// without attributes is the total across regions.
 	UpdateLimit(context.Context, *v1.UpdateLimitRequest) (*v1.UpdateLimitResponse, error)
-	// DeleteLimit removes a limit that no budget and no wallet lists.
+	// DeleteLimit deletes a limit. No budget or wallet may still list it.
 	DeleteLimit(context.Context, *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error)
 	GetLimit(context.Context, *v1.GetLimitRequest) (*v1.GetLimitResponse, error)
 	ListLimits(context.Context, *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error)
-	// GetLimitUsage tells what a subject has taken in a period, and what is left.
+	// GetLimitUsage returns a subject's usage and remaining allowance in a period.
 	GetLimitUsage(context.Context, *v1.GetLimitUsageRequest) (*v1.GetLimitUsageResponse, error)
 }
 
@@ -110,17 +110,17 @@ func NewLimitServiceClient(client *connect.Client) LimitServiceClient {
 
 // LimitServiceHandler is an implementation of the coffer.v1.LimitService service.
 type LimitServiceHandler interface {
-	// CreateLimit makes a limit. Sent again with the same values, it gives the first answer.
+	// CreateLimit creates a limit. Repeating the call with the same values returns the original response.
 	CreateLimit(context.Context, *v1.CreateLimitRequest) (*v1.CreateLimitResponse, error)
-	// UpdateLimit changes a limit, for all orders from then on. What is held stays held, also above
-	// a lower maximum. If a shared budget lists the limit, the change applies to all of its regions,
-	// and the maximum of a limit without attributes is their total.
+	// UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
+	// maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit
+	// without attributes is the total across regions.
 	UpdateLimit(context.Context, *v1.UpdateLimitRequest) (*v1.UpdateLimitResponse, error)
-	// DeleteLimit removes a limit that no budget and no wallet lists.
+	// DeleteLimit deletes a limit. No budget or wallet may still list it.
 	DeleteLimit(context.Context, *v1.DeleteLimitRequest) (*v1.DeleteLimitResponse, error)
 	GetLimit(context.Context, *v1.GetLimitRequest) (*v1.GetLimitResponse, error)
 	ListLimits(context.Context, *v1.ListLimitsRequest) (*v1.ListLimitsResponse, error)
-	// GetLimitUsage tells what a subject has taken in a period, and what is left.
+	// GetLimitUsage returns a subject's usage and remaining allowance in a period.
 	GetLimitUsage(context.Context, *v1.GetLimitUsageRequest) (*v1.GetLimitUsageResponse, error)
 }
 

@@ -139,36 +139,30 @@ var (
 
 // OperatorServiceClient is a client for the coffer.v1.OperatorService service.
 type OperatorServiceClient interface {
-	// Audit checks every invariant on the live store. It reports progress and
-	// ends with the report.
+	// Audit checks every invariant on the live store. It streams progress messages followed by the report.
 	Audit(context.Context, *v1.AuditRequest) (OperatorServiceAuditClientStream, error)
-	// RebuildExpiry drops the expiry index and makes it again from the
-	// reservations.
+	// RebuildExpiry drops the expiry index and rebuilds it from the reservations.
 	RebuildExpiry(context.Context, *v1.RebuildExpiryRequest) (OperatorServiceRebuildExpiryClientStream, error)
-	// GetStatus tells what this node is and how it does.
+	// GetStatus returns the identity and health of the serving node.
 	GetStatus(context.Context, *v1.GetStatusRequest) (*v1.GetStatusResponse, error)
-	// GetCluster tells of the nodes over the store, as this node sees them, and
-	// who leads.
+	// GetCluster returns the cluster's nodes and leader, as seen by the serving node.
 	GetCluster(context.Context, *v1.GetClusterRequest) (*v1.GetClusterResponse, error)
-	// DrainNode makes a node give its buckets to the others, or takes that back.
-	// The node serves on, by way of the others, until it is stopped.
+	// DrainNode makes a node hand its buckets over to the other nodes, or cancels that. A draining node keeps serving
+	// requests by forwarding them until it is stopped.
 	DrainNode(context.Context, *v1.DrainNodeRequest) (*v1.DrainNodeResponse, error)
-	// GoLive says that this store is the live one. A store that was restored or copied is quiet until
-	// then: it sends no events to sinks, asks no payment channel and sends no steps of sagas.
+	// GoLive marks this store as the live one. A restored or copied store is in standby until then: it does not deliver
+	// events to sinks, query payment channels or run saga steps.
 	GoLive(context.Context, *v1.GoLiveRequest) (*v1.GoLiveResponse, error)
-	// TakeSnapshot copies an embedded store while it serves, into the folder that the node's
-	// configuration names. It reports progress and ends with the snapshot. A cluster has backups of its own.
+	// TakeSnapshot copies a running embedded store into the directory set in the node's configuration. It streams
+	// progress messages followed by the snapshot. For a FoundationDB cluster, use its own backup tools.
 	TakeSnapshot(context.Context, *v1.TakeSnapshotRequest) (OperatorServiceTakeSnapshotClientStream, error)
-	// PlanArchive tells which entries would leave for the archive now, and changes
-	// nothing.
+	// PlanArchive reports which entries would be archived now. It changes nothing.
 	PlanArchive(context.Context, *v1.PlanArchiveRequest) (*v1.PlanArchiveResponse, error)
-	// SetRegion makes another region known, with which budgets are shared, or changes
-	// its address.
+	// SetRegion registers another region with which budgets are shared, or changes its address.
 	SetRegion(context.Context, *v1.SetRegionRequest) (*v1.SetRegionResponse, error)
 	// ListRegions lists the other regions.
 	ListRegions(context.Context, *v1.ListRegionsRequest) (*v1.ListRegionsResponse, error)
-	// DrainRegion keeps money of shared budgets from going to another region, or takes
-	// that back.
+	// DrainRegion stops transfers of shared budget funds to another region, or resumes them.
 	DrainRegion(context.Context, *v1.DrainRegionRequest) (*v1.DrainRegionResponse, error)
 }
 
@@ -242,36 +236,30 @@ func (s OperatorServiceTakeSnapshotClientStream) Close() error {
 
 // OperatorServiceHandler is an implementation of the coffer.v1.OperatorService service.
 type OperatorServiceHandler interface {
-	// Audit checks every invariant on the live store. It reports progress and
-	// ends with the report.
+	// Audit checks every invariant on the live store. It streams progress messages followed by the report.
 	Audit(context.Context, *v1.AuditRequest, OperatorServiceAuditServerStream) error
-	// RebuildExpiry drops the expiry index and makes it again from the
-	// reservations.
+	// RebuildExpiry drops the expiry index and rebuilds it from the reservations.
 	RebuildExpiry(context.Context, *v1.RebuildExpiryRequest, OperatorServiceRebuildExpiryServerStream) error
-	// GetStatus tells what this node is and how it does.
+	// GetStatus returns the identity and health of the serving node.
 	GetStatus(context.Context, *v1.GetStatusRequest) (*v1.GetStatusResponse, error)
-	// GetCluster tells of the nodes over the store, as this node sees them, and
-	// who leads.
+	// GetCluster returns the cluster's nodes and leader, as seen by the serving node.
 	GetCluster(context.Context, *v1.GetClusterRequest) (*v1.GetClusterResponse, error)
-	// DrainNode makes a node give its buckets to the others, or takes that back.
-	// The node serves on, by way of the others, until it is stopped.
+	// DrainNode makes a node hand its buckets over to the other nodes, or cancels that. A draining node keeps serving
+	// requests by forwarding them until it is stopped.
 	DrainNode(context.Context, *v1.DrainNodeRequest) (*v1.DrainNodeResponse, error)
-	// GoLive says that this store is the live one. A store that was restored or copied is quiet until
-	// then: it sends no events to sinks, asks no payment channel and sends no steps of sagas.
+	// GoLive marks this store as the live one. A restored or copied store is in standby until then: it does not deliver
+	// events to sinks, query payment channels or run saga steps.
 	GoLive(context.Context, *v1.GoLiveRequest) (*v1.GoLiveResponse, error)
-	// TakeSnapshot copies an embedded store while it serves, into the folder that the node's
-	// configuration names. It reports progress and ends with the snapshot. A cluster has backups of its own.
+	// TakeSnapshot copies a running embedded store into the directory set in the node's configuration. It streams
+	// progress messages followed by the snapshot. For a FoundationDB cluster, use its own backup tools.
 	TakeSnapshot(context.Context, *v1.TakeSnapshotRequest, OperatorServiceTakeSnapshotServerStream) error
-	// PlanArchive tells which entries would leave for the archive now, and changes
-	// nothing.
+	// PlanArchive reports which entries would be archived now. It changes nothing.
 	PlanArchive(context.Context, *v1.PlanArchiveRequest) (*v1.PlanArchiveResponse, error)
-	// SetRegion makes another region known, with which budgets are shared, or changes
-	// its address.
+	// SetRegion registers another region with which budgets are shared, or changes its address.
 	SetRegion(context.Context, *v1.SetRegionRequest) (*v1.SetRegionResponse, error)
 	// ListRegions lists the other regions.
 	ListRegions(context.Context, *v1.ListRegionsRequest) (*v1.ListRegionsResponse, error)
-	// DrainRegion keeps money of shared budgets from going to another region, or takes
-	// that back.
+	// DrainRegion stops transfers of shared budget funds to another region, or resumes them.
 	DrainRegion(context.Context, *v1.DrainRegionRequest) (*v1.DrainRegionResponse, error)
 }
 

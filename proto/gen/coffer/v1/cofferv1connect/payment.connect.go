@@ -173,35 +173,42 @@ var (
 
 // PaymentServiceClient is a client for the coffer.v1.PaymentService service.
 type PaymentServiceClient interface {
-	// StartPayment takes a payment before it is sent to its channel. The same one again gives it as it is now.
+	// StartPayment registers a payment and records the holds that it covers. Call it before sending the payment to its
+	// channel. Repeating the call returns the payment's current state.
 	StartPayment(context.Context, *v1.StartPaymentRequest) (*v1.StartPaymentResponse, error)
-	// ReportPayment takes what somebody said about a payment, or about one of its refunds: an answer, a callback,
-	// or that the answer was lost. It may come twice, late and in any order; the answer says how it was taken.
+	// ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response.
+	// Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
+	// handled.
 	ReportPayment(context.Context, *v1.ReportPaymentRequest) (*v1.ReportPaymentResponse, error)
-	// RefundPayment takes a refund before it is sent to the channel, or a chargeback.
+	// RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
 	RefundPayment(context.Context, *v1.RefundPaymentRequest) (*v1.RefundPaymentResponse, error)
-	// SettlePayment is the word of a person who has looked into it. It closes the cases that it settles.
+	// SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
 	SettlePayment(context.Context, *v1.SettlePaymentRequest) (*v1.SettlePaymentResponse, error)
 	GetPayment(context.Context, *v1.GetPaymentRequest) (*v1.GetPaymentResponse, error)
-	// ListPayments lists the payments of an order, those with one status, the oldest first, or all by order.
+	// ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments sorted by
+	// order id.
 	ListPayments(context.Context, *v1.ListPaymentsRequest) (*v1.ListPaymentsResponse, error)
-	// SetChannel says what a channel can, and how it is asked. It replaces all that was said before.
+	// SetChannel configures a channel's capabilities and how to query it. It replaces the entire previous configuration.
 	SetChannel(context.Context, *v1.SetChannelRequest) (*v1.SetChannelResponse, error)
 	GetChannel(context.Context, *v1.GetChannelRequest) (*v1.GetChannelResponse, error)
 	ListChannels(context.Context, *v1.ListChannelsRequest) (*v1.ListChannelsResponse, error)
-	// DeleteChannel forgets what was said of a channel. Its payments go on with the defaults.
+	// DeleteChannel deletes a channel's configuration. Its payments continue with the default settings.
 	DeleteChannel(context.Context, *v1.DeleteChannelRequest) (*v1.DeleteChannelResponse, error)
-	// BookStatement takes up to 200 bookings of a channel's statement, each by itself. One that was taken before, also
-	// from a statement that overlaps, changes nothing.
+	// BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already
+	// imported, even from an overlapping statement, has no effect.
 	BookStatement(context.Context, *v1.BookStatementRequest) (*v1.BookStatementResponse, error)
-	// CloseStatement says that all of a statement was taken, and which days it covers. Do not call it where a booking was
-	// refused: that may be the payment which seems to be missing. It looks for payments that are in none of the statements
-	// that cover their time; call it again with the token while it gives one.
+	// CloseStatement marks a statement as fully imported and records the days that it covers. It then searches for
+	// payments that are missing from the statements covering their booking window. Repeat the call until next_page_token
+	// is empty.
+	//
+	// Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as
+	// missing.
 	CloseStatement(context.Context, *v1.CloseStatementRequest) (*v1.CloseStatementResponse, error)
-	// ListStatements lists a channel's statements, the latest first.
+	// ListStatements lists a channel's statements, newest first.
 	ListStatements(context.Context, *v1.ListStatementsRequest) (*v1.ListStatementsResponse, error)
-	// ResolveStatement says what became of the bookings in a statement that name no payment, and closes their case. Until
-	// then the statement does not prove that a payment is missing. Close it once more to look for those.
+	// ResolveStatement records how a statement's unmatched bookings were handled, and closes their case. Until then, the
+	// statement is not used as evidence that a payment is missing. Call CloseStatement again afterwards to search for
+	// missing payments.
 	ResolveStatement(context.Context, *v1.ResolveStatementRequest) (*v1.ResolveStatementResponse, error)
 }
 
@@ -213,35 +220,42 @@ func NewPaymentServiceClient(client *connect.Client) PaymentServiceClient {
 
 // PaymentServiceHandler is an implementation of the coffer.v1.PaymentService service.
 type PaymentServiceHandler interface {
-	// StartPayment takes a payment before it is sent to its channel. The same one again gives it as it is now.
+	// StartPayment registers a payment and records the holds that it covers. Call it before sending the payment to its
+	// channel. Repeating the call returns the payment's current state.
 	StartPayment(context.Context, *v1.StartPaymentRequest) (*v1.StartPaymentResponse, error)
-	// ReportPayment takes what somebody said about a payment, or about one of its refunds: an answer, a callback,
-	// or that the answer was lost. It may come twice, late and in any order; the answer says how it was taken.
+	// ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response.
+	// Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
+	// handled.
 	ReportPayment(context.Context, *v1.ReportPaymentRequest) (*v1.ReportPaymentResponse, error)
-	// RefundPayment takes a refund before it is sent to the channel, or a chargeback.
+	// RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
 	RefundPayment(context.Context, *v1.RefundPaymentRequest) (*v1.RefundPaymentResponse, error)
-	// SettlePayment is the word of a person who has looked into it. It closes the cases that it settles.
+	// SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
 	SettlePayment(context.Context, *v1.SettlePaymentRequest) (*v1.SettlePaymentResponse, error)
 	GetPayment(context.Context, *v1.GetPaymentRequest) (*v1.GetPaymentResponse, error)
-	// ListPayments lists the payments of an order, those with one status, the oldest first, or all by order.
+	// ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments sorted by
+	// order id.
 	ListPayments(context.Context, *v1.ListPaymentsRequest) (*v1.ListPaymentsResponse, error)
-	// SetChannel says what a channel can, and how it is asked. It replaces all that was said before.
+	// SetChannel configures a channel's capabilities and how to query it. It replaces the entire previous configuration.
 	SetChannel(context.Context, *v1.SetChannelRequest) (*v1.SetChannelResponse, error)
 	GetChannel(context.Context, *v1.GetChannelRequest) (*v1.GetChannelResponse, error)
 	ListChannels(context.Context, *v1.ListChannelsRequest) (*v1.ListChannelsResponse, error)
-	// DeleteChannel forgets what was said of a channel. Its payments go on with the defaults.
+	// DeleteChannel deletes a channel's configuration. Its payments continue with the default settings.
 	DeleteChannel(context.Context, *v1.DeleteChannelRequest) (*v1.DeleteChannelResponse, error)
-	// BookStatement takes up to 200 bookings of a channel's statement, each by itself. One that was taken before, also
-	// from a statement that overlaps, changes nothing.
+	// BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already
+	// imported, even from an overlapping statement, has no effect.
 	BookStatement(context.Context, *v1.BookStatementRequest) (*v1.BookStatementResponse, error)
-	// CloseStatement says that all of a statement was taken, and which days it covers. Do not call it where a booking was
-	// refused: that may be the payment which seems to be missing. It looks for payments that are in none of the statements
-	// that cover their time; call it again with the token while it gives one.
+	// CloseStatement marks a statement as fully imported and records the days that it covers. It then searches for
+	// payments that are missing from the statements covering their booking window. Repeat the call until next_page_token
+	// is empty.
+	//
+	// Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as
+	// missing.
 	CloseStatement(context.Context, *v1.CloseStatementRequest) (*v1.CloseStatementResponse, error)
-	// ListStatements lists a channel's statements, the latest first.
+	// ListStatements lists a channel's statements, newest first.
 	ListStatements(context.Context, *v1.ListStatementsRequest) (*v1.ListStatementsResponse, error)
-	// ResolveStatement says what became of the bookings in a statement that name no payment, and closes their case. Until
-	// then the statement does not prove that a payment is missing. Close it once more to look for those.
+	// ResolveStatement records how a statement's unmatched bookings were handled, and closes their case. Until then, the
+	// statement is not used as evidence that a payment is missing. Call CloseStatement again afterwards to search for
+	// missing payments.
 	ResolveStatement(context.Context, *v1.ResolveStatementRequest) (*v1.ResolveStatementResponse, error)
 }
 

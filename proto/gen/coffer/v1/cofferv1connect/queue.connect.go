@@ -155,35 +155,33 @@ var (
 
 // QueueServiceClient is a client for the coffer.v1.QueueService service.
 type QueueServiceClient interface {
-	// Enqueue takes up to 100 jobs. Each is accepted or refused by itself; the
-	// same job again is answered with its state now.
+	// Enqueue adds up to 100 tasks. Each is accepted or rejected independently. Enqueuing a duplicate returns the task's
+	// current state.
 	Enqueue(context.Context, *v1.EnqueueRequest) (*v1.EnqueueResponse, error)
-	// Lease gives up to 100 jobs that are due to a worker, for a time.
+	// Lease leases up to 100 due tasks to a worker for a limited time.
 	Lease(context.Context, *v1.LeaseRequest) (*v1.LeaseResponse, error)
-	// Work streams jobs to a worker as they come due, never more than the worker
-	// can hold: what it has neither completed, failed nor returned counts. The
-	// stream ends when the worker leaves or the node drains.
+	// Work streams leased tasks to a worker as they become due. At most max_jobs tasks are outstanding at a time; a task
+	// is outstanding until it is completed, failed or returned. The stream ends when the worker disconnects or the node
+	// drains.
 	Work(context.Context, *v1.WorkRequest) (QueueServiceWorkClientStream, error)
-	// ExtendLease gives the holder of a job more time.
+	// ExtendLease extends the lease on a task.
 	ExtendLease(context.Context, *v1.ExtendLeaseRequest) (*v1.ExtendLeaseResponse, error)
-	// Complete ends a job for good.
+	// Complete marks a task as done.
 	Complete(context.Context, *v1.CompleteRequest) (*v1.CompleteResponse, error)
-	// Fail counts an attempt. The job is due again after its backoff, or becomes
-	// a dead letter.
+	// Fail records a failed attempt. The task is retried after its backoff or becomes a dead letter.
 	Fail(context.Context, *v1.FailRequest) (*v1.FailResponse, error)
-	// ReturnLease gives a job back untried: no attempt is counted.
+	// ReturnLease returns a task to the queue without counting an attempt.
 	ReturnLease(context.Context, *v1.ReturnLeaseRequest) (*v1.ReturnLeaseResponse, error)
 	GetQueueJob(context.Context, *v1.GetQueueJobRequest) (*v1.GetQueueJobResponse, error)
-	// ListJobs lists a queue's jobs by id.
+	// ListJobs lists a queue's tasks, ordered by id.
 	ListJobs(context.Context, *v1.ListJobsRequest) (*v1.ListJobsResponse, error)
-	// ListQueues lists the tenant's queues with their figures.
+	// ListQueues lists the tenant's queues with their statistics.
 	ListQueues(context.Context, *v1.ListQueuesRequest) (*v1.ListQueuesResponse, error)
-	// ListDeadLetters lists a queue's dead letters, the oldest first.
+	// ListDeadLetters lists a queue's dead letters, oldest first.
 	ListDeadLetters(context.Context, *v1.ListDeadLettersRequest) (*v1.ListDeadLettersResponse, error)
-	// ReplayDeadLetter makes a dead letter a job again, under the same id and with
-	// all its attempts.
+	// ReplayDeadLetter requeues a dead letter under the same id and resets its attempt count.
 	ReplayDeadLetter(context.Context, *v1.ReplayDeadLetterRequest) (*v1.ReplayDeadLetterResponse, error)
-	// DiscardDeadLetter gives a dead letter up, and keeps the reason.
+	// DiscardDeadLetter discards a dead letter and records the reason.
 	DiscardDeadLetter(context.Context, *v1.DiscardDeadLetterRequest) (*v1.DiscardDeadLetterResponse, error)
 }
 
@@ -215,35 +213,33 @@ func (s QueueServiceWorkClientStream) Close() error {
 
 // QueueServiceHandler is an implementation of the coffer.v1.QueueService service.
 type QueueServiceHandler interface {
-	// Enqueue takes up to 100 jobs. Each is accepted or refused by itself; the
-	// same job again is answered with its state now.
+	// Enqueue adds up to 100 tasks. Each is accepted or rejected independently. Enqueuing a duplicate returns the task's
+	// current state.
 	Enqueue(context.Context, *v1.EnqueueRequest) (*v1.EnqueueResponse, error)
-	// Lease gives up to 100 jobs that are due to a worker, for a time.
+	// Lease leases up to 100 due tasks to a worker for a limited time.
 	Lease(context.Context, *v1.LeaseRequest) (*v1.LeaseResponse, error)
-	// Work streams jobs to a worker as they come due, never more than the worker
-	// can hold: what it has neither completed, failed nor returned counts. The
-	// stream ends when the worker leaves or the node drains.
+	// Work streams leased tasks to a worker as they become due. At most max_jobs tasks are outstanding at a time; a task
+	// is outstanding until it is completed, failed or returned. The stream ends when the worker disconnects or the node
+	// drains.
 	Work(context.Context, *v1.WorkRequest, QueueServiceWorkServerStream) error
-	// ExtendLease gives the holder of a job more time.
+	// ExtendLease extends the lease on a task.
 	ExtendLease(context.Context, *v1.ExtendLeaseRequest) (*v1.ExtendLeaseResponse, error)
-	// Complete ends a job for good.
+	// Complete marks a task as done.
 	Complete(context.Context, *v1.CompleteRequest) (*v1.CompleteResponse, error)
-	// Fail counts an attempt. The job is due again after its backoff, or becomes
-	// a dead letter.
+	// Fail records a failed attempt. The task is retried after its backoff or becomes a dead letter.
 	Fail(context.Context, *v1.FailRequest) (*v1.FailResponse, error)
-	// ReturnLease gives a job back untried: no attempt is counted.
+	// ReturnLease returns a task to the queue without counting an attempt.
 	ReturnLease(context.Context, *v1.ReturnLeaseRequest) (*v1.ReturnLeaseResponse, error)
 	GetQueueJob(context.Context, *v1.GetQueueJobRequest) (*v1.GetQueueJobResponse, error)
-	// ListJobs lists a queue's jobs by id.
+	// ListJobs lists a queue's tasks, ordered by id.
 	ListJobs(context.Context, *v1.ListJobsRequest) (*v1.ListJobsResponse, error)
-	// ListQueues lists the tenant's queues with their figures.
+	// ListQueues lists the tenant's queues with their statistics.
 	ListQueues(context.Context, *v1.ListQueuesRequest) (*v1.ListQueuesResponse, error)
-	// ListDeadLetters lists a queue's dead letters, the oldest first.
+	// ListDeadLetters lists a queue's dead letters, oldest first.
 	ListDeadLetters(context.Context, *v1.ListDeadLettersRequest) (*v1.ListDeadLettersResponse, error)
-	// ReplayDeadLetter makes a dead letter a job again, under the same id and with
-	// all its attempts.
+	// ReplayDeadLetter requeues a dead letter under the same id and resets its attempt count.
 	ReplayDeadLetter(context.Context, *v1.ReplayDeadLetterRequest) (*v1.ReplayDeadLetterResponse, error)
-	// DiscardDeadLetter gives a dead letter up, and keeps the reason.
+	// DiscardDeadLetter discards a dead letter and records the reason.
 	DiscardDeadLetter(context.Context, *v1.DiscardDeadLetterRequest) (*v1.DiscardDeadLetterResponse, error)
 }
 

@@ -165,42 +165,39 @@ var (
 
 // ReservationServiceClient is a client for the coffer.v1.ReservationService service.
 type ReservationServiceClient interface {
-	// Reserve holds money of a budget for one benefit of one order.
+	// Reserve holds an amount of a budget for one benefit of one order.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
-	// Commit spends what is held, whole or in parts.
+	// Commit spends all or part of a hold.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
-	// Extend gives a hold more time.
+	// Extend postpones the expiry of a hold.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
-	// Release gives a hold back. Released before it was reserved, a later
-	// Reserve is refused.
+	// Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
 	Release(context.Context, *v1.ReleaseRequest) (*v1.ReleaseResponse, error)
-	// Reclaim spends what was released or has expired, whole or in parts, also
-	// the rest of a hold that was committed in part: the order was paid after all.
+	// Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
+	// when an order is paid after its hold has ended.
 	Reclaim(context.Context, *v1.ReclaimRequest) (*v1.ReclaimResponse, error)
-	// Reverse refunds part or all of what was committed.
+	// Reverse refunds all or part of the committed amount.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Refund is Reverse under the name that most people look for.
+	// Refund is an alias for Reverse.
 	Refund(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Reinstate undoes a refund that was itself cancelled.
+	// Reinstate undoes a refund that was cancelled.
 	Reinstate(context.Context, *v1.ReinstateRequest) (*v1.ReinstateResponse, error)
-	// Resolve settles a command whose answer was lost: it gives the outcome, or
-	// makes sure that the command never happens.
+	// Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the
+	// command so that it can never take effect.
 	Resolve(context.Context, *v1.ResolveRequest) (*v1.ResolveResponse, error)
 	GetReservation(context.Context, *v1.GetReservationRequest) (*v1.GetReservationResponse, error)
-	// ListReservations lists what a budget or wallet holds, has spent and has got
-	// back, by age. What changed in the last two seconds may be missing.
+	// ListReservations lists the reservations of a budget or the jobs of a wallet, ordered by age. Changes from the last
+	// two seconds may be missing.
 	ListReservations(context.Context, *v1.ListReservationsRequest) (*v1.ListReservationsResponse, error)
-	// FindReservations finds orders and jobs by an id that belongs to them: their
-	// own, or a payment's, refund's, operation's or correlation id of a command,
-	// also of one that was repeated or refused.
+	// FindReservations finds orders and jobs by their own id, or by the payment, refund, operation or correlation id of
+	// any of their commands, including duplicate and rejected commands.
 	FindReservations(context.Context, *v1.FindReservationsRequest) (*v1.FindReservationsResponse, error)
-	// Preview says what a command would do now, and writes nothing: for carts, price
-	// quotes and dry runs.
+	// Preview returns the result that a command would have now, without writing anything. Use it for carts, price quotes
+	// and dry runs.
 	Preview(context.Context, *v1.PreviewRequest) (*v1.PreviewResponse, error)
-	// Execute runs up to 1000 commands and gives one result each, in order. A
-	// refused command does not touch the others. Commands on one benefit of one
-	// order take effect in the order given; what follows one that is to be sent
-	// again did not run, and is to be sent again with it.
+	// Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect
+	// the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
+	// error, the later ones do not run and must be retried with it.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
 }
 
@@ -212,42 +209,39 @@ func NewReservationServiceClient(client *connect.Client) ReservationServiceClien
 
 // ReservationServiceHandler is an implementation of the coffer.v1.ReservationService service.
 type ReservationServiceHandler interface {
-	// Reserve holds money of a budget for one benefit of one order.
+	// Reserve holds an amount of a budget for one benefit of one order.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
-	// Commit spends what is held, whole or in parts.
+	// Commit spends all or part of a hold.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
-	// Extend gives a hold more time.
+	// Extend postpones the expiry of a hold.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
-	// Release gives a hold back. Released before it was reserved, a later
-	// Reserve is refused.
+	// Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
 	Release(context.Context, *v1.ReleaseRequest) (*v1.ReleaseResponse, error)
-	// Reclaim spends what was released or has expired, whole or in parts, also
-	// the rest of a hold that was committed in part: the order was paid after all.
+	// Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
+	// when an order is paid after its hold has ended.
 	Reclaim(context.Context, *v1.ReclaimRequest) (*v1.ReclaimResponse, error)
-	// Reverse refunds part or all of what was committed.
+	// Reverse refunds all or part of the committed amount.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Refund is Reverse under the name that most people look for.
+	// Refund is an alias for Reverse.
 	Refund(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Reinstate undoes a refund that was itself cancelled.
+	// Reinstate undoes a refund that was cancelled.
 	Reinstate(context.Context, *v1.ReinstateRequest) (*v1.ReinstateResponse, error)
-	// Resolve settles a command whose answer was lost: it gives the outcome, or
-	// makes sure that the command never happens.
+	// Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the
+	// command so that it can never take effect.
 	Resolve(context.Context, *v1.ResolveRequest) (*v1.ResolveResponse, error)
 	GetReservation(context.Context, *v1.GetReservationRequest) (*v1.GetReservationResponse, error)
-	// ListReservations lists what a budget or wallet holds, has spent and has got
-	// back, by age. What changed in the last two seconds may be missing.
+	// ListReservations lists the reservations of a budget or the jobs of a wallet, ordered by age. Changes from the last
+	// two seconds may be missing.
 	ListReservations(context.Context, *v1.ListReservationsRequest) (*v1.ListReservationsResponse, error)
-	// FindReservations finds orders and jobs by an id that belongs to them: their
-	// own, or a payment's, refund's, operation's or correlation id of a command,
-	// also of one that was repeated or refused.
+	// FindReservations finds orders and jobs by their own id, or by the payment, refund, operation or correlation id of
+	// any of their commands, including duplicate and rejected commands.
 	FindReservations(context.Context, *v1.FindReservationsRequest) (*v1.FindReservationsResponse, error)
-	// Preview says what a command would do now, and writes nothing: for carts, price
-	// quotes and dry runs.
+	// Preview returns the result that a command would have now, without writing anything. Use it for carts, price quotes
+	// and dry runs.
 	Preview(context.Context, *v1.PreviewRequest) (*v1.PreviewResponse, error)
-	// Execute runs up to 1000 commands and gives one result each, in order. A
-	// refused command does not touch the others. Commands on one benefit of one
-	// order take effect in the order given; what follows one that is to be sent
-	// again did not run, and is to be sent again with it.
+	// Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect
+	// the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
+	// error, the later ones do not run and must be retried with it.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
 }
 

@@ -105,20 +105,20 @@ var (
 
 // SagaServiceClient is a client for the coffer.v1.SagaService service.
 type SagaServiceClient interface {
-	// StartSaga begins a saga and answers at once; its steps go on by themselves. Sent again with the
-	// same values, it gives the saga as it is by then.
+	// StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same
+	// values returns the saga's current state.
 	StartSaga(context.Context, *v1.StartSagaRequest) (*v1.StartSagaResponse, error)
 	GetSaga(context.Context, *v1.GetSagaRequest) (*v1.GetSagaResponse, error)
 	ListSagas(context.Context, *v1.ListSagasRequest) (*v1.ListSagasResponse, error)
-	// CompensateSaga has a saga undone that is not done yet.
+	// CompensateSaga rolls back a saga that has not completed.
 	CompensateSaga(context.Context, *v1.CompensateSagaRequest) (*v1.CompensateSagaResponse, error)
-	// RetrySaga has tried now what gave up, or waits for its next try.
+	// RetrySaga immediately retries the steps that are stuck or waiting for a retry.
 	RetrySaga(context.Context, *v1.RetrySagaRequest) (*v1.RetrySagaResponse, error)
-	// StopSaga has nothing sent any more. Answers that are under way are taken.
+	// StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
 	StopSaga(context.Context, *v1.StopSagaRequest) (*v1.StopSagaResponse, error)
-	// ResumeSaga goes on with a saga that was stopped.
+	// ResumeSaga resumes a stopped saga.
 	ResumeSaga(context.Context, *v1.ResumeSagaRequest) (*v1.ResumeSagaResponse, error)
-	// SettleSagaStep ends a stuck step: a person has done by hand what its participant would not.
+	// SettleSagaStep marks a stuck step as finished after an operator has completed it manually.
 	SettleSagaStep(context.Context, *v1.SettleSagaStepRequest) (*v1.SettleSagaStepResponse, error)
 }
 
@@ -130,20 +130,20 @@ func NewSagaServiceClient(client *connect.Client) SagaServiceClient {
 
 // SagaServiceHandler is an implementation of the coffer.v1.SagaService service.
 type SagaServiceHandler interface {
-	// StartSaga begins a saga and answers at once; its steps go on by themselves. Sent again with the
-	// same values, it gives the saga as it is by then.
+	// StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same
+	// values returns the saga's current state.
 	StartSaga(context.Context, *v1.StartSagaRequest) (*v1.StartSagaResponse, error)
 	GetSaga(context.Context, *v1.GetSagaRequest) (*v1.GetSagaResponse, error)
 	ListSagas(context.Context, *v1.ListSagasRequest) (*v1.ListSagasResponse, error)
-	// CompensateSaga has a saga undone that is not done yet.
+	// CompensateSaga rolls back a saga that has not completed.
 	CompensateSaga(context.Context, *v1.CompensateSagaRequest) (*v1.CompensateSagaResponse, error)
-	// RetrySaga has tried now what gave up, or waits for its next try.
+	// RetrySaga immediately retries the steps that are stuck or waiting for a retry.
 	RetrySaga(context.Context, *v1.RetrySagaRequest) (*v1.RetrySagaResponse, error)
-	// StopSaga has nothing sent any more. Answers that are under way are taken.
+	// StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
 	StopSaga(context.Context, *v1.StopSagaRequest) (*v1.StopSagaResponse, error)
-	// ResumeSaga goes on with a saga that was stopped.
+	// ResumeSaga resumes a stopped saga.
 	ResumeSaga(context.Context, *v1.ResumeSagaRequest) (*v1.ResumeSagaResponse, error)
-	// SettleSagaStep ends a stuck step: a person has done by hand what its participant would not.
+	// SettleSagaStep marks a stuck step as finished after an operator has completed it manually.
 	SettleSagaStep(context.Context, *v1.SettleSagaStepRequest) (*v1.SettleSagaStepResponse, error)
 }
 

@@ -28,35 +28,35 @@ export type ApprovalRule = Message<"coffer.v1.ApprovalRule"> & {
   operation: ApprovalOperation;
 
   /**
-   * The largest amount that needs no approval. All refunds of a benefit count together.
+   * The largest amount that does not require approval. All refunds of one benefit are added together.
    *
    * @generated from field: int64 above_minor = 2;
    */
   aboveMinor: bigint;
 
   /**
-   * The currency that the rule is for; empty: any.
+   * The currency that the rule applies to. Empty matches all currencies.
    *
    * @generated from field: string currency = 3;
    */
   currency: string;
 
   /**
-   * How many have to approve; 0 means 1.
+   * The number of approvers required. Defaults to 1.
    *
    * @generated from field: uint32 people = 4;
    */
   people: number;
 
   /**
-   * How long a request is good, with its approvals; unset: 3 days.
+   * How long a request and its approvals remain valid. Defaults to 3 days.
    *
    * @generated from field: google.protobuf.Duration valid = 5;
    */
   valid?: Duration | undefined;
 
   /**
-   * The roles of those who may approve: approver, operator; none: both.
+   * The roles that may approve: "approver", "operator". Defaults to both.
    *
    * @generated from field: repeated string roles = 6;
    */
@@ -80,7 +80,7 @@ export type ApprovalPolicy = Message<"coffer.v1.ApprovalPolicy"> & {
   rules: ApprovalRule[];
 
   /**
-   * Counts its changes.
+   * Increases with every change.
    *
    * @generated from field: uint64 version = 2;
    */
@@ -95,7 +95,7 @@ export const ApprovalPolicySchema: GenMessage<ApprovalPolicy> = /*@__PURE__*/
   messageDesc(file_coffer_v1_approval, 1);
 
 /**
- * Approval is a request that other people have to agree to.
+ * Approval is a request for other users to approve a command.
  *
  * @generated from message coffer.v1.Approval
  */
@@ -106,7 +106,7 @@ export type Approval = Message<"coffer.v1.Approval"> & {
   approvalId: string;
 
   /**
-   * Counts its changes. An approval names the one that its person has seen.
+   * Increases with every change. Pass the reviewed version to Approve.
    *
    * @generated from field: uint64 version = 2;
    */
@@ -118,7 +118,7 @@ export type Approval = Message<"coffer.v1.Approval"> & {
   state: ApprovalState;
 
   /**
-   * What is asked for. A change of the policy has none, and the new policy instead.
+   * The requested operation. Unspecified for a policy change, which sets policy instead.
    *
    * @generated from field: coffer.v1.ApprovalOperation operation = 4;
    */
@@ -145,14 +145,15 @@ export type Approval = Message<"coffer.v1.Approval"> & {
   budget: string;
 
   /**
-   * The refund id, operation id or idempotency key of the command; the name of a limit or a channel, or the id of a payment.
+   * The command's refund id, operation id or idempotency key. For limits, channels and payments, the limit name,
+   * channel name or payment id.
    *
    * @generated from field: string id = 9;
    */
   id: string;
 
   /**
-   * What it moves.
+   * The amount that the command moves.
    *
    * @generated from field: int64 amount_minor = 10;
    */
@@ -164,7 +165,7 @@ export type Approval = Message<"coffer.v1.Approval"> & {
   currency: string;
 
   /**
-   * All that the command says beside that; of a limit or a channel, what it shall be, and nothing where it is removed.
+   * The command's remaining parameters. For a limit or channel, the new settings, or empty if it is being deleted.
    *
    * @generated from field: repeated coffer.v1.ApprovalValue values = 12;
    */
@@ -176,14 +177,15 @@ export type Approval = Message<"coffer.v1.Approval"> & {
   policy?: ApprovalPolicy | undefined;
 
   /**
-   * Who asked for it, and who changed it: none of them may approve.
+   * The users who created or changed the request. They cannot approve it.
    *
    * @generated from field: repeated string proposers = 14;
    */
   proposers: string[];
 
   /**
-   * How many people it needs in all, and who has approved it as it is now.
+   * The total number of approvers required. The approvers field lists the users who have approved the request in its
+   * current form.
    *
    * @generated from field: uint32 people = 15;
    */
@@ -205,7 +207,8 @@ export type Approval = Message<"coffer.v1.Approval"> & {
   story: ApprovalEvent[];
 
   /**
-   * What counts against the rule: for refunds and reclaims all of the benefit, with those before.
+   * The amount that is compared with the rule's threshold. For refunds and reclaims, it includes earlier ones of the
+   * same benefit.
    *
    * @generated from field: int64 total_minor = 19;
    */
@@ -256,14 +259,15 @@ export type ApprovalEvent = Message<"coffer.v1.ApprovalEvent"> & {
   act: ApprovalAct;
 
   /**
-   * Empty where nobody is known, as when a payment channel reports a refund, and where approvals have done it.
+   * The user who acted. Empty if there is no known user, for example when a payment channel reports a refund or when
+   * approvals execute the command.
    *
    * @generated from field: string person = 3;
    */
   person: string;
 
   /**
-   * The request's, as it was then.
+   * The amount of the request at the time of the event.
    *
    * @generated from field: int64 amount_minor = 4;
    */
@@ -317,7 +321,7 @@ export const GetApprovalPolicyResponseSchema: GenMessage<GetApprovalPolicyRespon
  */
 export type SetApprovalPolicyRequest = Message<"coffer.v1.SetApprovalPolicyRequest"> & {
   /**
-   * Its version is not looked at.
+   * The new policy. Its version is ignored.
    *
    * @generated from field: coffer.v1.ApprovalPolicy policy = 1;
    */
@@ -353,14 +357,15 @@ export const SetApprovalPolicyResponseSchema: GenMessage<SetApprovalPolicyRespon
  */
 export type ListApprovalsRequest = Message<"coffer.v1.ListApprovalsRequest"> & {
   /**
-   * Only requests in this state; unset: all, by id. Approved ones are listed with the open ones.
+   * Returns only requests in this state. OPEN includes APPROVED requests. If unset, all requests are returned, ordered
+   * by id.
    *
    * @generated from field: coffer.v1.ApprovalState state = 1;
    */
   state: ApprovalState;
 
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 2;
    */
@@ -389,7 +394,7 @@ export type ListApprovalsResponse = Message<"coffer.v1.ListApprovalsResponse"> &
   approvals: Approval[];
 
   /**
-   * Empty after the last page.
+   * Empty on the last page.
    *
    * @generated from field: string next_page_token = 2;
    */
@@ -447,7 +452,8 @@ export type ApproveRequest = Message<"coffer.v1.ApproveRequest"> & {
   approvalId: string;
 
   /**
-   * The version of the request that you have looked at. Where it has changed since, you are asked to look again.
+   * The version of the request that you reviewed. If the request has changed since, the call fails and you must review
+   * it again.
    *
    * @generated from field: uint64 version = 2;
    */
@@ -476,7 +482,8 @@ export type ApproveResponse = Message<"coffer.v1.ApproveResponse"> & {
   approval?: Approval | undefined;
 
   /**
-   * What the command did, once it took effect: on an order or a job, or on a budget.
+   * The result, once the command has taken effect. Commands on an order or job set outcome; commands on a budget set
+   * budget.
    *
    * @generated from field: coffer.v1.Outcome outcome = 2;
    */
@@ -488,7 +495,7 @@ export type ApproveResponse = Message<"coffer.v1.ApproveResponse"> & {
   budget?: Budget | undefined;
 
   /**
-   * It was done before, by the approvals that are listed.
+   * True if the command had already taken effect with the listed approvals.
    *
    * @generated from field: bool replayed = 4;
    */
@@ -563,21 +570,21 @@ export enum ApprovalState {
   UNSPECIFIED = 0,
 
   /**
-   * It waits for people.
+   * The request is waiting for approvals.
    *
    * @generated from enum value: APPROVAL_STATE_OPEN = 1;
    */
   OPEN = 1,
 
   /**
-   * Enough people have approved, and the ledger has not taken it yet: approve it once more, or send the command again.
+   * The request has enough approvals, but the command has not taken effect yet. Approve it again or resend the command.
    *
    * @generated from enum value: APPROVAL_STATE_APPROVED = 2;
    */
   APPROVED = 2,
 
   /**
-   * It has taken effect.
+   * The command has taken effect.
    *
    * @generated from enum value: APPROVAL_STATE_DONE = 3;
    */
@@ -589,7 +596,7 @@ export enum ApprovalState {
   REJECTED = 4,
 
   /**
-   * Its time was over. The same command asks for it anew.
+   * The request expired. Resending the command requests approval again.
    *
    * @generated from enum value: APPROVAL_STATE_EXPIRED = 5;
    */
@@ -603,7 +610,7 @@ export const ApprovalStateSchema: GenEnum<ApprovalState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_approval, 0);
 
 /**
- * ApprovalOperation is a kind of command that can need approval.
+ * ApprovalOperation is a kind of command that can require approval.
  *
  * @generated from enum coffer.v1.ApprovalOperation
  */
@@ -614,14 +621,14 @@ export enum ApprovalOperation {
   UNSPECIFIED = 0,
 
   /**
-   * Of an order.
+   * Refund a benefit of an order.
    *
    * @generated from enum value: APPROVAL_OPERATION_REFUND = 1;
    */
   REFUND = 1,
 
   /**
-   * Of an order: what was released or has expired is spent after all.
+   * Spend a benefit of an order after its hold was released or expired.
    *
    * @generated from enum value: APPROVAL_OPERATION_RECLAIM = 2;
    */
@@ -633,7 +640,7 @@ export enum ApprovalOperation {
   JOB_REFUND = 3,
 
   /**
-   * Of a budget or a wallet.
+   * Add funds to a budget or wallet.
    *
    * @generated from enum value: APPROVAL_OPERATION_FUND = 4;
    */
@@ -665,42 +672,43 @@ export enum ApprovalOperation {
   CLOSE = 9,
 
   /**
-   * Its ledger does not agree with itself, and somebody calls that known.
+   * Acknowledge an inconsistency in a budget's ledger.
    *
    * @generated from enum value: APPROVAL_OPERATION_ACKNOWLEDGE = 10;
    */
   ACKNOWLEDGE = 10,
 
   /**
-   * Of an order: a refund is undone, and its money taken again.
+   * Undo a refund of an order, which spends the amount again.
    *
    * @generated from enum value: APPROVAL_OPERATION_UNDO_REFUND = 11;
    */
   UNDO_REFUND = 11,
 
   /**
-   * A limit is made, changed or removed.
+   * Create, update or delete a limit.
    *
    * @generated from enum value: APPROVAL_OPERATION_LIMIT = 12;
    */
   LIMIT = 12,
 
   /**
-   * A payment channel gets other settings, or none.
+   * Change or delete the configuration of a payment channel.
    *
    * @generated from enum value: APPROVAL_OPERATION_CHANNEL = 13;
    */
   CHANNEL = 13,
 
   /**
-   * A person says what became of a payment.
+   * Record the outcome of a payment manually.
    *
    * @generated from enum value: APPROVAL_OPERATION_SETTLE_PAYMENT = 14;
    */
   SETTLE_PAYMENT = 14,
 
   /**
-   * No rule can be for the following. They need approval where somebody asks for them who may only propose.
+   * Rules cannot apply to this operation or the ones after it. They require approval only when the caller is restricted
+   * to proposing commands.
    *
    * @generated from enum value: APPROVAL_OPERATION_COMMIT = 15;
    */
@@ -712,7 +720,7 @@ export enum ApprovalOperation {
   RELEASE = 16,
 
   /**
-   * Of a job: its work was delivered after all.
+   * Reclaim the charge for a job whose work was delivered.
    *
    * @generated from enum value: APPROVAL_OPERATION_JOB_RECLAIM = 17;
    */
@@ -740,7 +748,7 @@ export enum ApprovalAct {
   ASKED = 1,
 
   /**
-   * Something else is asked for, or what it is about has changed: earlier approvals are void.
+   * The request or its target changed, which voids earlier approvals.
    *
    * @generated from enum value: APPROVAL_ACT_CHANGED = 2;
    */
@@ -769,15 +777,16 @@ export const ApprovalActSchema: GenEnum<ApprovalAct> = /*@__PURE__*/
   enumDesc(file_coffer_v1_approval, 2);
 
 /**
- * ApprovalService has people agree to what others ask for. A command that needs an approval is answered with
- * APPROVAL_REQUIRED and the id of its request, whichever way it came, and takes effect with the last approval
- * that it needs. It takes a server with tokens, which name the people.
+ * ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails with
+ * APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes effect
+ * when the request receives its last required approval. The server must be configured with tokens, which identify the
+ * users.
  *
  * @generated from service coffer.v1.ApprovalService
  */
 export const ApprovalService: GenService<{
   /**
-   * GetApprovalPolicy tells which commands need approval.
+   * GetApprovalPolicy returns the rules that determine which commands require approval.
    *
    * @generated from rpc coffer.v1.ApprovalService.GetApprovalPolicy
    */
@@ -787,7 +796,7 @@ export const ApprovalService: GenService<{
     output: typeof GetApprovalPolicyResponseSchema;
   },
   /**
-   * SetApprovalPolicy replaces all rules. Where there are some, that needs approval itself.
+   * SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires approval.
    *
    * @generated from rpc coffer.v1.ApprovalService.SetApprovalPolicy
    */
@@ -813,8 +822,8 @@ export const ApprovalService: GenService<{
     output: typeof GetApprovalResponseSchema;
   },
   /**
-   * Approve agrees to a request. With the last approval that it needs it takes effect, and the answer is that of
-   * the command. Whoever approves later is told so.
+   * Approve approves a request. The last required approval executes the command, and the response contains its result.
+   * Approving a request that has already taken effect sets replayed.
    *
    * @generated from rpc coffer.v1.ApprovalService.Approve
    */
@@ -824,7 +833,7 @@ export const ApprovalService: GenService<{
     output: typeof ApproveResponseSchema;
   },
   /**
-   * Reject ends a request. Those who asked for it may do so as well.
+   * Reject rejects a request. Proposers may reject their own request.
    *
    * @generated from rpc coffer.v1.ApprovalService.Reject
    */

@@ -17,8 +17,8 @@ export const file_coffer_v1_budget: GenFile = /*@__PURE__*/
   fileDesc("ChZjb2ZmZXIvdjEvYnVkZ2V0LnByb3RvEgljb2ZmZXIudjEiMwoKT3ZlckNvbW1pdBIPCgdwZXJjZW50GAEgASgFEhQKDGFtb3VudF9taW5vchgCIAEoAyLtAgoMQnVkZ2V0UG9saWN5EioKC2xhdGVfY29tbWl0GAEgASgOMhUuY29mZmVyLnYxLkxhdGVDb21taXQSKQoKZXhoYXVzdGlvbhgCIAEoDjIVLmNvZmZlci52MS5FeGhhdXN0aW9uEjAKDm9uX3VuYXZhaWxhYmxlGAMgASgOMhguY29mZmVyLnYxLk9uVW5hdmFpbGFibGUSKgoLb3Zlcl9jb21taXQYBCABKAsyFS5jb2ZmZXIudjEuT3ZlckNvbW1pdBIVCg1yZXZlcnNhbF9zaW5rGAUgASgJEi8KDG1heF9saWZldGltZRgGIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIiCgRyaXNrGAcgASgOMhQuY29mZmVyLnYxLlJpc2tDbGFzcxIsCglyZXRlbnRpb24YCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDgoGcmVnaW9uGAkgASgJIt0DCgZCdWRnZXQSDgoGYnVkZ2V0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEiUKBXN0YXRlGAMgASgOMhYuY29mZmVyLnYxLkJ1ZGdldFN0YXRlEicKBnBvbGljeRgEIAEoCzIXLmNvZmZlci52MS5CdWRnZXRQb2xpY3kSDwoHYnVja2V0cxgFIAEoDRIVCg1yb3V0aW5nX2Vwb2NoGAYgASgNEi8KC2NyZWF0ZV90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIlCghiYWxhbmNlcxgIIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIjCgRraW5kGAkgASgOMhUuY29mZmVyLnYxLkJ1ZGdldEtpbmQSDgoGbGltaXRzGAogAygJEhQKDGRpc3BsYXlfbmFtZRgLIAEoCRIuCgpzdGFydF90aW1lGAwgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgNIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoGYWxlcnRzGA4gASgLMhcuY29mZmVyLnYxLkJ1ZGdldEFsZXJ0cxIPCgd2ZXJzaW9uGA8gASgEIlQKDEJ1ZGdldEFsZXJ0cxIVCg1zcGVudF9wZXJjZW50GAEgASgNEi0KCmRyeV93aXRoaW4YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24ifwoOQnVja2V0QmFsYW5jZXMSDgoGYnVja2V0GAEgASgNEhMKC3VuYWxsb2NhdGVkGAIgASgIEiUKCGJhbGFuY2VzGAMgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzEhAKCGxhc3Rfc2VxGAQgASgEEg8KB3JldGlyZWQYBSABKAgingIKE0NyZWF0ZUJ1ZGdldFJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhAKCGN1cnJlbmN5GAIgASgJEg8KB2J1Y2tldHMYAyABKA0SJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLkJ1ZGdldFBvbGljeRIOCgZsaW1pdHMYBSADKAkSFAoMZGlzcGxheV9uYW1lGAYgASgJEi4KCnN0YXJ0X3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBInCgZhbGVydHMYCSABKAsyFy5jb2ZmZXIudjEuQnVkZ2V0QWxlcnRzIksKFENyZWF0ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiIgoQR2V0QnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkiYgoRR2V0QnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIqCgdidWNrZXRzGAIgAygLMhkuY29mZmVyLnYxLkJ1Y2tldEJhbGFuY2VzIjsKEkxpc3RCdWRnZXRzUmVxdWVzdBIRCglwYWdlX3NpemUYASABKA0SEgoKcGFnZV90b2tlbhgCIAEoCSJSChNMaXN0QnVkZ2V0c1Jlc3BvbnNlEiIKB2J1ZGdldHMYASADKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSJkChFGdW5kQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDEhAKCGN1cnJlbmN5GAMgASgJEhcKD2lkZW1wb3RlbmN5X2tleRgEIAEoCSJJChJGdW5kQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCCJmChNEZWZ1bmRCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIUCgxhbW91bnRfbWlub3IYAiABKAMSEAoIY3VycmVuY3kYAyABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAQgASgJIksKFERlZnVuZEJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiPgoTRnJlZXplQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJInwKFEZyZWV6ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgSLwoHcmVnaW9ucxgDIAEoCzIeLmNvZmZlci52MS5SZWdpb25Db25maXJtYXRpb25zIkAKFVVuZnJlZXplQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJIn4KFlVuZnJlZXplQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCBIvCgdyZWdpb25zGAMgASgLMh4uY29mZmVyLnYxLlJlZ2lvbkNvbmZpcm1hdGlvbnMiPQoSQ2xvc2VCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIXCg9pZGVtcG90ZW5jeV9rZXkYAiABKAkiewoTQ2xvc2VCdWRnZXRSZXNwb25zZRIhCgZidWRnZXQYASABKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhAKCHJlcGxheWVkGAIgASgIEi8KB3JlZ2lvbnMYAyABKAsyHi5jb2ZmZXIudjEuUmVnaW9uQ29uZmlybWF0aW9ucyLUAgoTVXBkYXRlQnVkZ2V0UmVxdWVzdBIOCgZidWRnZXQYASABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAIgASgJEg8KB3ZlcnNpb24YAyABKAQSJwoGcG9saWN5GAQgASgLMhcuY29mZmVyLnYxLkJ1ZGdldFBvbGljeRIZCgxkaXNwbGF5X25hbWUYBSABKAlIAIgBARIuCgpzdGFydF90aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgHIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASJwoGYWxlcnRzGAggASgLMhcuY29mZmVyLnYxLkJ1ZGdldEFsZXJ0cxInCgZsaW1pdHMYCSABKAsyFy5jb2ZmZXIudjEuQnVkZ2V0TGltaXRzQg8KDV9kaXNwbGF5X25hbWUiHQoMQnVkZ2V0TGltaXRzEg0KBW5hbWVzGAEgAygJIksKFFVwZGF0ZUJ1ZGdldFJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSEAoIcmVwbGF5ZWQYAiABKAgiUQoYTGlzdEJ1ZGdldENoYW5nZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIRCglwYWdlX3NpemUYAiABKA0SEgoKcGFnZV90b2tlbhgDIAEoCSJeChlMaXN0QnVkZ2V0Q2hhbmdlc1Jlc3BvbnNlEigKB2NoYW5nZXMYASADKAsyFy5jb2ZmZXIudjEuQnVkZ2V0Q2hhbmdlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSKuAQoMQnVkZ2V0Q2hhbmdlEg8KB3ZlcnNpb24YASABKAQSIgoEdHlwZRgCIAEoDjIULmNvZmZlci52MS5FbnRyeVR5cGUSKAoEdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASFwoPaWRlbXBvdGVuY3lfa2V5GAQgASgJEiYKBmZpZWxkcxgFIAMoCzIWLmNvZmZlci52MS5GaWVsZENoYW5nZSI2CgtGaWVsZENoYW5nZRINCgVmaWVsZBgBIAEoCRIMCgRmcm9tGAIgASgJEgoKAnRvGAMgASgJIlAKFFJlc2hhcmRCdWRnZXRSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIPCgdidWNrZXRzGAIgASgNEhcKD2lkZW1wb3RlbmN5X2tleRgDIAEoCSJMChVSZXNoYXJkQnVkZ2V0UmVzcG9uc2USIQoGYnVkZ2V0GAEgASgLMhEuY29mZmVyLnYxLkJ1ZGdldBIQCghyZXBsYXllZBgCIAEoCCIjChFHZXRCdWNrZXRzUmVxdWVzdBIOCgZidWRnZXQYASABKAkibwoSR2V0QnVja2V0c1Jlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSKAoHYnVja2V0cxgCIAMoCzIXLmNvZmZlci52MS5CdWNrZXRTdGF0dXMSDAoEc2tldxgDIAEoASK6AQoMQnVja2V0U3RhdHVzEisKCGJhbGFuY2VzGAEgASgLMhkuY29mZmVyLnYxLkJ1Y2tldEJhbGFuY2VzEg0KBXNoYXJlGAIgASgBEhcKD3JhdGVfcGVyX3NlY29uZBgDIAEoARIOCgZxdWV1ZWQYBCABKA0SEAoIY29tbWFuZHMYBSABKAQSDwoHYmF0Y2hlcxgGIAEoBBIRCgljb25mbGljdHMYByABKAQSDwoHcmV0cmllcxgIIAEoBCJfChJHZXRTcGVuZGluZ1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEikKBnBlcmlvZBgCIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZwb2ludHMYAyABKA0iUQoTR2V0U3BlbmRpbmdSZXNwb25zZRIQCghjdXJyZW5jeRgBIAEoCRIoCgZwb2ludHMYAiADKAsyGC5jb2ZmZXIudjEuU3BlbmRpbmdQb2ludCJgCg1TcGVuZGluZ1BvaW50EigKBHRpbWUYASABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiUKCGJhbGFuY2VzGAIgASgLMhMuY29mZmVyLnYxLkJhbGFuY2VzIjcKEEdldFNoYXJlc1JlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhMKC3N5bmNfcmVnaW9uGAIgASgJIpwBChFHZXRTaGFyZXNSZXNwb25zZRIOCgZyZWdpb24YASABKAkSEAoIY3VycmVuY3kYAiABKAkSFAoMZnVuZGVkX21pbm9yGAMgASgDEiAKBnNoYXJlcxgEIAMoCzIQLmNvZmZlci52MS5TaGFyZRItCgppbl90cmFuc2l0GAUgAygLMhkuY29mZmVyLnYxLk1vbmV5SW5UcmFuc2l0IusDCgVTaGFyZRIOCgZyZWdpb24YASABKAkSJQoFc3RhdGUYAiABKA4yFi5jb2ZmZXIudjEuQnVkZ2V0U3RhdGUSJQoIYmFsYW5jZXMYAyABKAsyEy5jb2ZmZXIudjEuQmFsYW5jZXMSKAoEdGltZRgEIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASMwoKc2VudF9taW5vchgFIAMoCzIfLmNvZmZlci52MS5TaGFyZS5TZW50TWlub3JFbnRyeRI7Cg5yZWNlaXZlZF9taW5vchgGIAMoCzIjLmNvZmZlci52MS5TaGFyZS5SZWNlaXZlZE1pbm9yRW50cnkSDwoHZHJhaW5lZBgHIAMoCRIcChRzcGVudF9wZXJfaG91cl9taW5vchgIIAEoAxIlCgZsaW1pdHMYCSADKAsyFS5jb2ZmZXIudjEuTGltaXRTaGFyZRIqCghzZXR0aW5ncxgKIAMoCzIYLmNvZmZlci52MS5TaGFyZWRTZXR0aW5nGjAKDlNlbnRNaW5vckVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEaNAoSUmVjZWl2ZWRNaW5vckVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEi5gEKDVNoYXJlZFNldHRpbmcSDQoFbGltaXQYASABKAkSDAoEbmFtZRgCIAEoCRI8CgphdHRyaWJ1dGVzGAMgAygLMiguY29mZmVyLnYxLlNoYXJlZFNldHRpbmcuQXR0cmlidXRlc0VudHJ5Eg0KBXZhbHVlGAQgASgDEigKBHRpbWUYBSABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlZ2lvbhgGIAEoCRoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASLuAQoKTGltaXRTaGFyZRINCgVsaW1pdBgBIAEoCRILCgNtYXgYAiABKAMSDAoEbGVmdBgDIAEoAxIvCgVnaXZlbhgEIAMoCzIgLmNvZmZlci52MS5MaW1pdFNoYXJlLkdpdmVuRW50cnkSKwoDZ290GAUgAygLMh4uY29mZmVyLnYxLkxpbWl0U2hhcmUuR290RW50cnkaLAoKR2l2ZW5FbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAM6AjgBGioKCEdvdEVudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoAzoCOAEiTgoOTW9uZXlJblRyYW5zaXQSEwoLZnJvbV9yZWdpb24YASABKAkSEQoJdG9fcmVnaW9uGAIgASgJEhQKDGFtb3VudF9taW5vchgDIAEoAyJkChBTZW5kU2hhcmVSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIRCgl0b19yZWdpb24YAiABKAkSFAoMYW1vdW50X21pbm9yGAMgASgDEhcKD2lkZW1wb3RlbmN5X2tleRgEIAEoCSJiChFTZW5kU2hhcmVSZXNwb25zZRIhCgZidWRnZXQYASABKAsyES5jb2ZmZXIudjEuQnVkZ2V0EhAKCHJlcGxheWVkGAIgASgIEhgKEGluX3RyYW5zaXRfbWlub3IYAyABKAMijgEKE1JlY2VpdmVTaGFyZVJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhMKC2Zyb21fcmVnaW9uGAIgASgJEhEKCXRvX3JlZ2lvbhgDIAEoCRIUCgxhbW91bnRfbWlub3IYBCABKAMSEAoIY3VycmVuY3kYBSABKAkSFwoPaWRlbXBvdGVuY3lfa2V5GAYgASgJIigKFFJlY2VpdmVTaGFyZVJlc3BvbnNlEhAKCHJlcGxheWVkGAEgASgIIjoKE1JlY292ZXJTaGFyZVJlcXVlc3QSDgoGYnVkZ2V0GAEgASgJEhMKC2Zyb21fcmVnaW9uGAIgASgJIk8KFFJlY292ZXJTaGFyZVJlc3BvbnNlEiEKBmJ1ZGdldBgBIAEoCzIRLmNvZmZlci52MS5CdWRnZXQSFAoMYW1vdW50X21pbm9yGAIgASgDKnQKC0J1ZGdldFN0YXRlEhwKGEJVREdFVF9TVEFURV9VTlNQRUNJRklFRBAAEhUKEUJVREdFVF9TVEFURV9PUEVOEAESFwoTQlVER0VUX1NUQVRFX0ZST1pFThACEhcKE0JVREdFVF9TVEFURV9DTE9TRUQQAypwCgpMYXRlQ29tbWl0EhsKF0xBVEVfQ09NTUlUX1VOU1BFQ0lGSUVEEAASFgoSTEFURV9DT01NSVRfUkVKRUNUEAESFwoTTEFURV9DT01NSVRfUkVDTEFJTRACEhQKEExBVEVfQ09NTUlUX0NBU0UQAypVCgpFeGhhdXN0aW9uEhoKFkVYSEFVU1RJT05fVU5TUEVDSUZJRUQQABIUChBFWEhBVVNUSU9OX0VYQUNUEAESFQoRRVhIQVVTVElPTl9TVFJJQ1QQAipwCg1PblVuYXZhaWxhYmxlEh4KGk9OX1VOQVZBSUxBQkxFX1VOU1BFQ0lGSUVEEAASHgoaT05fVU5BVkFJTEFCTEVfRkFJTF9DTE9TRUQQARIfChtPTl9VTkFWQUlMQUJMRV9TS0lQX0JFTkVGSVQQAipWCglSaXNrQ2xhc3MSGgoWUklTS19DTEFTU19VTlNQRUNJRklFRBAAEhYKElJJU0tfQ0xBU1NfREVGQVVMVBABEhUKEVJJU0tfQ0xBU1NfU1RSSUNUEAIqXAoKQnVkZ2V0S2luZBIbChdCVURHRVRfS0lORF9VTlNQRUNJRklFRBAAEhkKFUJVREdFVF9LSU5EX1BST01PVElPThABEhYKEkJVREdFVF9LSU5EX1dBTExFVBACMvYKCg1CdWRnZXRTZXJ2aWNlEk8KDENyZWF0ZUJ1ZGdldBIeLmNvZmZlci52MS5DcmVhdGVCdWRnZXRSZXF1ZXN0Gh8uY29mZmVyLnYxLkNyZWF0ZUJ1ZGdldFJlc3BvbnNlEksKCUdldEJ1ZGdldBIbLmNvZmZlci52MS5HZXRCdWRnZXRSZXF1ZXN0GhwuY29mZmVyLnYxLkdldEJ1ZGdldFJlc3BvbnNlIgOQAgESUQoLTGlzdEJ1ZGdldHMSHS5jb2ZmZXIudjEuTGlzdEJ1ZGdldHNSZXF1ZXN0Gh4uY29mZmVyLnYxLkxpc3RCdWRnZXRzUmVzcG9uc2UiA5ACARJJCgpGdW5kQnVkZ2V0EhwuY29mZmVyLnYxLkZ1bmRCdWRnZXRSZXF1ZXN0Gh0uY29mZmVyLnYxLkZ1bmRCdWRnZXRSZXNwb25zZRJPCgxEZWZ1bmRCdWRnZXQSHi5jb2ZmZXIudjEuRGVmdW5kQnVkZ2V0UmVxdWVzdBofLmNvZmZlci52MS5EZWZ1bmRCdWRnZXRSZXNwb25zZRJPCgxGcmVlemVCdWRnZXQSHi5jb2ZmZXIudjEuRnJlZXplQnVkZ2V0UmVxdWVzdBofLmNvZmZlci52MS5GcmVlemVCdWRnZXRSZXNwb25zZRJVCg5VbmZyZWV6ZUJ1ZGdldBIgLmNvZmZlci52MS5VbmZyZWV6ZUJ1ZGdldFJlcXVlc3QaIS5jb2ZmZXIudjEuVW5mcmVlemVCdWRnZXRSZXNwb25zZRJMCgtDbG9zZUJ1ZGdldBIdLmNvZmZlci52MS5DbG9zZUJ1ZGdldFJlcXVlc3QaHi5jb2ZmZXIudjEuQ2xvc2VCdWRnZXRSZXNwb25zZRJPCgxVcGRhdGVCdWRnZXQSHi5jb2ZmZXIudjEuVXBkYXRlQnVkZ2V0UmVxdWVzdBofLmNvZmZlci52MS5VcGRhdGVCdWRnZXRSZXNwb25zZRJjChFMaXN0QnVkZ2V0Q2hhbmdlcxIjLmNvZmZlci52MS5MaXN0QnVkZ2V0Q2hhbmdlc1JlcXVlc3QaJC5jb2ZmZXIudjEuTGlzdEJ1ZGdldENoYW5nZXNSZXNwb25zZSIDkAIBElIKDVJlc2hhcmRCdWRnZXQSHy5jb2ZmZXIudjEuUmVzaGFyZEJ1ZGdldFJlcXVlc3QaIC5jb2ZmZXIudjEuUmVzaGFyZEJ1ZGdldFJlc3BvbnNlEk4KCkdldEJ1Y2tldHMSHC5jb2ZmZXIudjEuR2V0QnVja2V0c1JlcXVlc3QaHS5jb2ZmZXIudjEuR2V0QnVja2V0c1Jlc3BvbnNlIgOQAgESUQoLR2V0U3BlbmRpbmcSHS5jb2ZmZXIudjEuR2V0U3BlbmRpbmdSZXF1ZXN0Gh4uY29mZmVyLnYxLkdldFNwZW5kaW5nUmVzcG9uc2UiA5ACARJLCglHZXRTaGFyZXMSGy5jb2ZmZXIudjEuR2V0U2hhcmVzUmVxdWVzdBocLmNvZmZlci52MS5HZXRTaGFyZXNSZXNwb25zZSIDkAIBEkYKCVNlbmRTaGFyZRIbLmNvZmZlci52MS5TZW5kU2hhcmVSZXF1ZXN0GhwuY29mZmVyLnYxLlNlbmRTaGFyZVJlc3BvbnNlEk8KDFJlY2VpdmVTaGFyZRIeLmNvZmZlci52MS5SZWNlaXZlU2hhcmVSZXF1ZXN0Gh8uY29mZmVyLnYxLlJlY2VpdmVTaGFyZVJlc3BvbnNlEk8KDFJlY292ZXJTaGFyZRIeLmNvZmZlci52MS5SZWNvdmVyU2hhcmVSZXF1ZXN0Gh8uY29mZmVyLnYxLlJlY292ZXJTaGFyZVJlc3BvbnNlQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * OverCommit bounds a Commit above the reserved amount, by the larger of the
- * two. Both zero refuses it.
+ * OverCommit limits how far a commit may exceed the reserved amount. The larger of the two allowances applies. If both
+ * are zero, any excess is rejected.
  *
  * @generated from message coffer.v1.OverCommit
  */
@@ -66,15 +66,15 @@ export type BudgetPolicy = Message<"coffer.v1.BudgetPolicy"> & {
   overCommit?: OverCommit | undefined;
 
   /**
-   * The budget that takes reversals after this one was closed; empty: this
-   * budget's own unallocated bucket.
+   * The budget that receives refunds after this budget is closed. If empty, they go to this budget's unallocated
+   * bucket.
    *
    * @generated from field: string reversal_sink = 5;
    */
   reversalSink: string;
 
   /**
-   * The longest life of a reservation, extensions included. Default 7 days.
+   * The maximum lifetime of a hold, including extensions. Defaults to 7 days.
    *
    * @generated from field: google.protobuf.Duration max_lifetime = 6;
    */
@@ -86,16 +86,16 @@ export type BudgetPolicy = Message<"coffer.v1.BudgetPolicy"> & {
   risk: RiskClass;
 
   /**
-   * How long entries, and orders that are settled, stay before they leave for the
-   * archive. 0s: as long as the server's archive.retention says.
+   * How long entries and settled orders stay in the store before they are archived. If 0s, the server's
+   * archive.retention setting applies.
    *
    * @generated from field: google.protobuf.Duration retention = 8;
    */
   retention?: Duration | undefined;
 
   /**
-   * The region whose share of the budget this is, where several regions share it:
-   * each has a budget of this name, with money of its own. It is given once.
+   * For a budget shared by several regions, the region that owns this share. Each region has a budget with the same
+   * name and its own funds. The field can be set only once.
    *
    * @generated from field: string region = 9;
    */
@@ -149,7 +149,7 @@ export type Budget = Message<"coffer.v1.Budget"> & {
   createTime?: Timestamp | undefined;
 
   /**
-   * The sum over all buckets.
+   * The totals over all buckets.
    *
    * @generated from field: coffer.v1.Balances balances = 8;
    */
@@ -161,22 +161,22 @@ export type Budget = Message<"coffer.v1.Budget"> & {
   kind: BudgetKind;
 
   /**
-   * The limits that count what it pays.
+   * The names of the limits that apply to spending from this budget.
    *
    * @generated from field: repeated string limits = 10;
    */
   limits: string[];
 
   /**
-   * What people call it.
+   * A human-readable name.
    *
    * @generated from field: string display_name = 11;
    */
   displayName: string;
 
   /**
-   * New reservations are taken from start_time on and before end_time; what was
-   * reserved goes on at any time. Unset: no bound.
+   * New reservations are accepted from start_time (inclusive) until end_time (exclusive). An unset time means no bound.
+   * Existing reservations are not affected.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 12;
    */
@@ -193,7 +193,7 @@ export type Budget = Message<"coffer.v1.Budget"> & {
   alerts?: BudgetAlerts | undefined;
 
   /**
-   * Counts the changes of all but the balances.
+   * Increases with every change to the budget other than its balances.
    *
    * @generated from field: uint64 version = 15;
    */
@@ -208,21 +208,21 @@ export const BudgetSchema: GenMessage<Budget> = /*@__PURE__*/
   messageDesc(file_coffer_v1_budget, 2);
 
 /**
- * BudgetAlerts say when an event tells that a budget goes to its end: once for
- * each alert and sum that the budget is funded with.
+ * BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded
+ * total.
  *
  * @generated from message coffer.v1.BudgetAlerts
  */
 export type BudgetAlerts = Message<"coffer.v1.BudgetAlerts"> & {
   /**
-   * When so much of its funds is spent or held, in percent; 0: never.
+   * Alert when this percentage of the funds is spent or held. 0 disables the alert.
    *
    * @generated from field: uint32 spent_percent = 1;
    */
   spentPercent: number;
 
   /**
-   * When it runs dry within this time, as fast as it is spent now; 0s: never.
+   * Alert when the budget would be exhausted within this time at the current spending rate. 0s disables the alert.
    *
    * @generated from field: google.protobuf.Duration dry_within = 2;
    */
@@ -246,7 +246,7 @@ export type BucketBalances = Message<"coffer.v1.BucketBalances"> & {
   bucket: number;
 
   /**
-   * The bucket that takes reversals of a closed budget.
+   * True for the bucket that receives refunds after the budget is closed.
    *
    * @generated from field: bool unallocated = 2;
    */
@@ -263,8 +263,7 @@ export type BucketBalances = Message<"coffer.v1.BucketBalances"> & {
   lastSeq: bigint;
 
   /**
-   * No new reservation goes here since the budget was resharded; the
-   * reservations it has are settled here.
+   * True if resharding took the bucket out of use. It accepts no new reservations but still settles its existing ones.
    *
    * @generated from field: bool retired = 5;
    */
@@ -293,7 +292,7 @@ export type CreateBudgetRequest = Message<"coffer.v1.CreateBudgetRequest"> & {
   currency: string;
 
   /**
-   * 1 to 256; 0 means 1, the default.
+   * The number of buckets, up to 256. Defaults to 1.
    *
    * @generated from field: uint32 buckets = 3;
    */
@@ -305,7 +304,7 @@ export type CreateBudgetRequest = Message<"coffer.v1.CreateBudgetRequest"> & {
   policy?: BudgetPolicy | undefined;
 
   /**
-   * The limits that count what it pays.
+   * The names of the limits that apply to spending from this budget.
    *
    * @generated from field: repeated string limits = 5;
    */
@@ -405,7 +404,7 @@ export const GetBudgetResponseSchema: GenMessage<GetBudgetResponse> = /*@__PURE_
  */
 export type ListBudgetsRequest = Message<"coffer.v1.ListBudgetsRequest"> & {
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 1;
    */
@@ -466,7 +465,7 @@ export type FundBudgetRequest = Message<"coffer.v1.FundBudgetRequest"> & {
   currency: string;
 
   /**
-   * Makes the call safe to repeat: the same key moves money once.
+   * Makes retries safe: requests with the same key move money only once.
    *
    * @generated from field: string idempotency_key = 4;
    */
@@ -724,15 +723,15 @@ export type UpdateBudgetRequest = Message<"coffer.v1.UpdateBudgetRequest"> & {
   idempotencyKey: string;
 
   /**
-   * The version that the change is based on; 0: any.
+   * If nonzero, the update is rejected unless this is the current version.
    *
    * @generated from field: uint64 version = 3;
    */
   version: bigint;
 
   /**
-   * Each of its fields that is unset stays as it is. over_commit changes as a
-   * whole; the budget itself as reversal_sink stands for its unallocated bucket.
+   * Unset policy fields are left unchanged. over_commit is replaced as a whole. To send refunds to the budget's
+   * unallocated bucket, set reversal_sink to the budget's own name.
    *
    * @generated from field: coffer.v1.BudgetPolicy policy = 4;
    */
@@ -744,7 +743,7 @@ export type UpdateBudgetRequest = Message<"coffer.v1.UpdateBudgetRequest"> & {
   displayName?: string | undefined;
 
   /**
-   * 1970-01-01T00:00:00Z removes the bound.
+   * Set start_time or end_time to 1970-01-01T00:00:00Z to remove that bound.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 6;
    */
@@ -756,14 +755,14 @@ export type UpdateBudgetRequest = Message<"coffer.v1.UpdateBudgetRequest"> & {
   endTime?: Timestamp | undefined;
 
   /**
-   * Both change.
+   * If set, replaces both alerts.
    *
    * @generated from field: coffer.v1.BudgetAlerts alerts = 8;
    */
   alerts?: BudgetAlerts | undefined;
 
   /**
-   * The limits that count what it pays from now on: all of them.
+   * If set, replaces the whole list of limits that apply to the budget.
    *
    * @generated from field: coffer.v1.BudgetLimits limits = 9;
    */
@@ -826,7 +825,7 @@ export type ListBudgetChangesRequest = Message<"coffer.v1.ListBudgetChangesReque
   budget: string;
 
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 2;
    */
@@ -855,7 +854,7 @@ export type ListBudgetChangesResponse = Message<"coffer.v1.ListBudgetChangesResp
   changes: BudgetChange[];
 
   /**
-   * Empty after the last page.
+   * Empty on the last page.
    *
    * @generated from field: string next_page_token = 2;
    */
@@ -870,13 +869,13 @@ export const ListBudgetChangesResponseSchema: GenMessage<ListBudgetChangesRespon
   messageDesc(file_coffer_v1_budget, 25);
 
 /**
- * BudgetChange is a command that changed a budget, and what it changed.
+ * BudgetChange describes one change to a budget's settings or state.
  *
  * @generated from message coffer.v1.BudgetChange
  */
 export type BudgetChange = Message<"coffer.v1.BudgetChange"> & {
   /**
-   * The budget's version from then on.
+   * The budget's version after the change.
    *
    * @generated from field: uint64 version = 1;
    */
@@ -895,7 +894,7 @@ export type BudgetChange = Message<"coffer.v1.BudgetChange"> & {
   time?: Timestamp | undefined;
 
   /**
-   * Keys that begin with "integrity:" or "adapt:" are those of the nodes.
+   * Keys that start with "integrity:" or "adapt:" mark changes made automatically by the server.
    *
    * @generated from field: string idempotency_key = 4;
    */
@@ -951,7 +950,7 @@ export type ReshardBudgetRequest = Message<"coffer.v1.ReshardBudgetRequest"> & {
   budget: string;
 
   /**
-   * 1 to 256, and not what the budget has.
+   * The new number of buckets, 1 to 256. Must differ from the current number.
    *
    * @generated from field: uint32 buckets = 2;
    */
@@ -1024,8 +1023,8 @@ export type GetBucketsResponse = Message<"coffer.v1.GetBucketsResponse"> & {
   buckets: BucketStatus[];
 
   /**
-   * How far the fullest and the emptiest bucket in use are apart in what is
-   * available, in equal shares: 0 is level.
+   * The difference between the highest and lowest available balance of the active buckets, divided by their mean. 0
+   * means perfectly balanced.
    *
    * @generated from field: double skew = 3;
    */
@@ -1040,8 +1039,7 @@ export const GetBucketsResponseSchema: GenMessage<GetBucketsResponse> = /*@__PUR
   messageDesc(file_coffer_v1_budget, 31);
 
 /**
- * BucketStatus is a bucket and what the node that answers did to it since it
- * started counting.
+ * BucketStatus contains a bucket's balances and the load statistics of the node that serves the request.
  *
  * @generated from message coffer.v1.BucketStatus
  */
@@ -1052,21 +1050,21 @@ export type BucketStatus = Message<"coffer.v1.BucketStatus"> & {
   balances?: BucketBalances | undefined;
 
   /**
-   * The part of what the budget has available, 0 to 1.
+   * The bucket's fraction of the budget's available funds, from 0 to 1.
    *
    * @generated from field: double share = 2;
    */
   share: number;
 
   /**
-   * Commands of a second, over the last ten seconds or so.
+   * Commands per second, averaged over about ten seconds.
    *
    * @generated from field: double rate_per_second = 3;
    */
   ratePerSecond: number;
 
   /**
-   * Commands that wait now.
+   * The number of commands currently queued.
    *
    * @generated from field: uint32 queued = 4;
    */
@@ -1083,8 +1081,7 @@ export type BucketStatus = Message<"coffer.v1.BucketStatus"> & {
   batches: bigint;
 
   /**
-   * Batches that another writer got in the way of, and how often they were
-   * tried again.
+   * The number of batches that conflicted with another writer. The retries field counts the resulting retries.
    *
    * @generated from field: uint64 conflicts = 7;
    */
@@ -1113,14 +1110,14 @@ export type GetSpendingRequest = Message<"coffer.v1.GetSpendingRequest"> & {
   budget: string;
 
   /**
-   * How far back the first moment lies.
+   * The time between the first point and now.
    *
    * @generated from field: google.protobuf.Duration period = 2;
    */
   period?: Duration | undefined;
 
   /**
-   * How many moments, 2 to 100; 0 means 25.
+   * The number of points, 2 to 100. Defaults to 25.
    *
    * @generated from field: uint32 points = 3;
    */
@@ -1144,7 +1141,7 @@ export type GetSpendingResponse = Message<"coffer.v1.GetSpendingResponse"> & {
   currency: string;
 
   /**
-   * The oldest first.
+   * The points, oldest first.
    *
    * @generated from field: repeated coffer.v1.SpendingPoint points = 2;
    */
@@ -1159,7 +1156,7 @@ export const GetSpendingResponseSchema: GenMessage<GetSpendingResponse> = /*@__P
   messageDesc(file_coffer_v1_budget, 34);
 
 /**
- * SpendingPoint is what a budget had at a moment.
+ * SpendingPoint contains a budget's balances at one point in time.
  *
  * @generated from message coffer.v1.SpendingPoint
  */
@@ -1192,8 +1189,8 @@ export type GetSharesRequest = Message<"coffer.v1.GetSharesRequest"> & {
   budget: string;
 
   /**
-   * Names a region whose changes the server fetches before it answers, instead of
-   * waiting for its next poll. Requires the role region or operator.
+   * If set, the server fetches this region's changes before it responds, instead of waiting for its next poll. Requires
+   * the region or operator role.
    *
    * @generated from field: string sync_region = 2;
    */
@@ -1212,7 +1209,7 @@ export const GetSharesRequestSchema: GenMessage<GetSharesRequest> = /*@__PURE__*
  */
 export type GetSharesResponse = Message<"coffer.v1.GetSharesResponse"> & {
   /**
-   * The region that answers.
+   * The region that served the request.
    *
    * @generated from field: string region = 1;
    */
@@ -1224,8 +1221,7 @@ export type GetSharesResponse = Message<"coffer.v1.GetSharesResponse"> & {
   currency: string;
 
   /**
-   * What the budget was funded with, in whichever region: the funds of all shares and
-   * what is on its way.
+   * The total funding across regions: the funds of all shares plus the amounts in transit.
    *
    * @generated from field: int64 funded_minor = 3;
    */
@@ -1250,7 +1246,7 @@ export const GetSharesResponseSchema: GenMessage<GetSharesResponse> = /*@__PURE_
   messageDesc(file_coffer_v1_budget, 37);
 
 /**
- * Share is what a region has of a budget.
+ * Share is one region's part of a shared budget.
  *
  * @generated from message coffer.v1.Share
  */
@@ -1266,21 +1262,21 @@ export type Share = Message<"coffer.v1.Share"> & {
   state: BudgetState;
 
   /**
-   * What the region has, without what it is known to have sent since.
+   * The region's balances, less any amounts it is known to have sent since.
    *
    * @generated from field: coffer.v1.Balances balances = 3;
    */
   balances?: Balances | undefined;
 
   /**
-   * Now for the region that answers, else when it heard of this one last.
+   * When the share was last reported. For the serving region, the current time.
    *
    * @generated from field: google.protobuf.Timestamp time = 4;
    */
   time?: Timestamp | undefined;
 
   /**
-   * What it has sent to each other region since the beginning, and received from it.
+   * The cumulative amounts sent to and received from other regions, by region.
    *
    * @generated from field: map<string, int64> sent_minor = 5;
    */
@@ -1292,29 +1288,28 @@ export type Share = Message<"coffer.v1.Share"> & {
   receivedMinor: { [key: string]: bigint };
 
   /**
-   * The regions that it sends nothing to.
+   * The regions to which this region sends no funds.
    *
    * @generated from field: repeated string drained = 7;
    */
   drained: string[];
 
   /**
-   * What it spends in an hour, over the last minutes.
+   * The region's hourly spending rate, measured over the last few minutes.
    *
    * @generated from field: int64 spent_per_hour_minor = 8;
    */
   spentPerHourMinor: bigint;
 
   /**
-   * What it has of everybody's limits that count what the budget pays.
+   * The region's shares of the budget's global limits (limits without attributes).
    *
    * @generated from field: repeated coffer.v1.LimitShare limits = 9;
    */
   limits: LimitShare[];
 
   /**
-   * The changes to the budget and its limits that apply to all regions. Set only
-   * for the region that answers.
+   * The changes to the budget and its limits that apply to all regions. Set only for the serving region.
    *
    * @generated from field: repeated coffer.v1.SharedSetting settings = 10;
    */
@@ -1329,13 +1324,13 @@ export const ShareSchema: GenMessage<Share> = /*@__PURE__*/
   messageDesc(file_coffer_v1_budget, 38);
 
 /**
- * SharedSetting is the latest value that any region gave to one setting.
+ * SharedSetting is the most recent value of a setting across all regions.
  *
  * @generated from message coffer.v1.SharedSetting
  */
 export type SharedSetting = Message<"coffer.v1.SharedSetting"> & {
   /**
-   * The limit that it belongs to; empty for the budget.
+   * The limit that the setting belongs to. Empty for a budget setting.
    *
    * @generated from field: string limit = 1;
    */
@@ -1350,21 +1345,22 @@ export type SharedSetting = Message<"coffer.v1.SharedSetting"> & {
   name: string;
 
   /**
-   * The subject of an exception.
+   * For an exception, the attributes that identify its subject.
    *
    * @generated from field: map<string, string> attributes = 3;
    */
   attributes: { [key: string]: string };
 
   /**
-   * A BudgetState, a maximum (-1 removes an exception), 0 or 1, or Unix milliseconds.
+   * Depending on name: a BudgetState, a maximum (-1 removes an exception), a boolean as 0 or 1, or a time in Unix
+   * milliseconds.
    *
    * @generated from field: int64 value = 4;
    */
   value: bigint;
 
   /**
-   * When and where it was set.
+   * When and in which region the value was set.
    *
    * @generated from field: google.protobuf.Timestamp time = 5;
    */
@@ -1384,7 +1380,8 @@ export const SharedSettingSchema: GenMessage<SharedSetting> = /*@__PURE__*/
   messageDesc(file_coffer_v1_budget, 39);
 
 /**
- * LimitShare is a region's part of everybody's limit, which is divided like money.
+ * LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way as
+ * funds.
  *
  * @generated from message coffer.v1.LimitShare
  */
@@ -1395,7 +1392,7 @@ export type LimitShare = Message<"coffer.v1.LimitShare"> & {
   limit: string;
 
   /**
-   * The maximum here, and what is left of it now: uses, or minor units.
+   * The region's maximum and its remaining allowance, in uses or minor units.
    *
    * @generated from field: int64 max = 2;
    */
@@ -1407,7 +1404,7 @@ export type LimitShare = Message<"coffer.v1.LimitShare"> & {
   left: bigint;
 
   /**
-   * What it has given to each other region since the beginning, and got from it.
+   * The cumulative allowance given to and received from other regions, by region.
    *
    * @generated from field: map<string, int64> given = 4;
    */
@@ -1473,7 +1470,7 @@ export type SendShareRequest = Message<"coffer.v1.SendShareRequest"> & {
   amountMinor: bigint;
 
   /**
-   * Makes the call safe to repeat: the same key moves money once.
+   * Makes retries safe: requests with the same key move money only once.
    *
    * @generated from field: string idempotency_key = 4;
    */
@@ -1502,8 +1499,8 @@ export type SendShareResponse = Message<"coffer.v1.SendShareResponse"> & {
   replayed: boolean;
 
   /**
-   * Money of the budget, from this and earlier transfers, that has left for that
-   * region and is not known to have arrived.
+   * The amount sent to the destination region whose arrival is not yet confirmed, including earlier transfers of this
+   * budget.
    *
    * @generated from field: int64 in_transit_minor = 3;
    */
@@ -1586,7 +1583,7 @@ export type RecoverShareRequest = Message<"coffer.v1.RecoverShareRequest"> & {
   budget: string;
 
   /**
-   * The region that is lost.
+   * The lost region.
    *
    * @generated from field: string from_region = 2;
    */
@@ -1623,7 +1620,7 @@ export const RecoverShareResponseSchema: GenMessage<RecoverShareResponse> = /*@_
   messageDesc(file_coffer_v1_budget, 47);
 
 /**
- * BudgetState is the life of a budget.
+ * BudgetState is the lifecycle state of a budget.
  *
  * @generated from enum coffer.v1.BudgetState
  */
@@ -1656,13 +1653,13 @@ export const BudgetStateSchema: GenEnum<BudgetState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_budget, 0);
 
 /**
- * LateCommit decides what a Commit does that comes after the expiry.
+ * LateCommit determines how a commit is handled after the hold has expired.
  *
  * @generated from enum coffer.v1.LateCommit
  */
 export enum LateCommit {
   /**
-   * REJECT.
+   * Defaults to REJECT.
    *
    * @generated from enum value: LATE_COMMIT_UNSPECIFIED = 0;
    */
@@ -1674,14 +1671,14 @@ export enum LateCommit {
   REJECT = 1,
 
   /**
-   * Take the money from available again; refuse if it does not fit.
+   * Spend the amount from the available funds, or reject the commit if they are insufficient.
    *
    * @generated from enum value: LATE_COMMIT_RECLAIM = 2;
    */
   RECLAIM = 2,
 
   /**
-   * Refuse, and open a case for a person.
+   * Reject the commit and open a case for manual review.
    *
    * @generated from enum value: LATE_COMMIT_CASE = 3;
    */
@@ -1695,27 +1692,27 @@ export const LateCommitSchema: GenEnum<LateCommit> = /*@__PURE__*/
   enumDesc(file_coffer_v1_budget, 1);
 
 /**
- * Exhaustion decides when a Reserve finds too little money.
+ * Exhaustion determines when Reserve is rejected for insufficient funds.
  *
  * @generated from enum coffer.v1.Exhaustion
  */
 export enum Exhaustion {
   /**
-   * EXACT.
+   * Defaults to EXACT.
    *
    * @generated from enum value: EXHAUSTION_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
 
   /**
-   * Only when the whole budget is short.
+   * Reject only if the budget as a whole has insufficient funds.
    *
    * @generated from enum value: EXHAUSTION_EXACT = 1;
    */
   EXACT = 1,
 
   /**
-   * As soon as the order's bucket is short.
+   * Reject as soon as the order's bucket has insufficient funds.
    *
    * @generated from enum value: EXHAUSTION_STRICT = 2;
    */
@@ -1729,14 +1726,14 @@ export const ExhaustionSchema: GenEnum<Exhaustion> = /*@__PURE__*/
   enumDesc(file_coffer_v1_budget, 2);
 
 /**
- * OnUnavailable decides what Reserve answers when the store certainly did not
- * take it.
+ * OnUnavailable determines the response to Reserve when the store is unavailable and the reservation is known not to
+ * have been written.
  *
  * @generated from enum coffer.v1.OnUnavailable
  */
 export enum OnUnavailable {
   /**
-   * FAIL_CLOSED.
+   * Defaults to FAIL_CLOSED.
    *
    * @generated from enum value: ON_UNAVAILABLE_UNSPECIFIED = 0;
    */
@@ -1760,28 +1757,28 @@ export const OnUnavailableSchema: GenEnum<OnUnavailable> = /*@__PURE__*/
   enumDesc(file_coffer_v1_budget, 3);
 
 /**
- * RiskClass decides which cases freeze a budget at once: it takes no new reservations then, while commits, releases
- * and refunds go on.
+ * RiskClass determines which kinds of cases freeze a budget automatically. A frozen budget rejects new reservations but
+ * still accepts commits, releases and refunds.
  *
  * @generated from enum coffer.v1.RiskClass
  */
 export enum RiskClass {
   /**
-   * DEFAULT.
+   * Same as DEFAULT.
    *
    * @generated from enum value: RISK_CLASS_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
 
   /**
-   * BALANCE_DRIFT and CHAIN_BREAK: the ledger does not agree with itself.
+   * Freeze on ledger inconsistencies: BALANCE_DRIFT and CHAIN_BREAK.
    *
    * @generated from enum value: RISK_CLASS_DEFAULT = 1;
    */
   DEFAULT = 1,
 
   /**
-   * Also HELD_TWICE and PAID_NOT_COMMITTED.
+   * Also freeze on HELD_TWICE and PAID_NOT_COMMITTED.
    *
    * @generated from enum value: RISK_CLASS_STRICT = 2;
    */
@@ -1795,7 +1792,7 @@ export const RiskClassSchema: GenEnum<RiskClass> = /*@__PURE__*/
   enumDesc(file_coffer_v1_budget, 4);
 
 /**
- * BudgetKind says what a budget's money is for.
+ * BudgetKind distinguishes promotion budgets from wallets.
  *
  * @generated from enum coffer.v1.BudgetKind
  */
@@ -1806,14 +1803,14 @@ export enum BudgetKind {
   UNSPECIFIED = 0,
 
   /**
-   * Benefits of orders.
+   * A budget that pays for benefits on orders.
    *
    * @generated from enum value: BUDGET_KIND_PROMOTION = 1;
    */
   PROMOTION = 1,
 
   /**
-   * A customer's credits; CreditService has the rest.
+   * A customer's credits, managed through CreditService.
    *
    * @generated from enum value: BUDGET_KIND_WALLET = 2;
    */
@@ -1827,14 +1824,14 @@ export const BudgetKindSchema: GenEnum<BudgetKind> = /*@__PURE__*/
   enumDesc(file_coffer_v1_budget, 5);
 
 /**
- * BudgetService defines budgets and moves money in and out of them.
+ * BudgetService creates, funds and manages budgets.
  *
  * @generated from service coffer.v1.BudgetService
  */
 export const BudgetService: GenService<{
   /**
-   * CreateBudget makes a budget with no money in it. Creating it again with
-   * the same definition is a replay; with another one a conflict.
+   * CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a different
+   * definition is a conflict.
    *
    * @generated from rpc coffer.v1.BudgetService.CreateBudget
    */
@@ -1852,7 +1849,7 @@ export const BudgetService: GenService<{
     output: typeof GetBudgetResponseSchema;
   },
   /**
-   * ListBudgets lists promotion budgets; CreditService lists wallets.
+   * ListBudgets lists promotion budgets. Use CreditService to list wallets.
    *
    * @generated from rpc coffer.v1.BudgetService.ListBudgets
    */
@@ -1862,7 +1859,7 @@ export const BudgetService: GenService<{
     output: typeof ListBudgetsResponseSchema;
   },
   /**
-   * FundBudget adds money, spread evenly over the buckets.
+   * FundBudget adds funds to a budget and spreads them evenly over its buckets.
    *
    * @generated from rpc coffer.v1.BudgetService.FundBudget
    */
@@ -1872,7 +1869,7 @@ export const BudgetService: GenService<{
     output: typeof FundBudgetResponseSchema;
   },
   /**
-   * DefundBudget takes unreserved money out again.
+   * DefundBudget withdraws available funds from a budget.
    *
    * @generated from rpc coffer.v1.BudgetService.DefundBudget
    */
@@ -1882,8 +1879,8 @@ export const BudgetService: GenService<{
     output: typeof DefundBudgetResponseSchema;
   },
   /**
-   * FreezeBudget refuses new reservations until UnfreezeBudget. Freezing,
-   * unfreezing and closing a shared budget apply to all of its regions.
+   * FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing or closing
+   * a shared budget applies to all of its regions.
    *
    * @generated from rpc coffer.v1.BudgetService.FreezeBudget
    */
@@ -1901,8 +1898,8 @@ export const BudgetService: GenService<{
     output: typeof UnfreezeBudgetResponseSchema;
   },
   /**
-   * CloseBudget refuses new reservations for ever. What is reserved can still
-   * be committed, released and refunded.
+   * CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be committed,
+   * released and refunded.
    *
    * @generated from rpc coffer.v1.BudgetService.CloseBudget
    */
@@ -1912,9 +1909,8 @@ export const BudgetService: GenService<{
     output: typeof CloseBudgetResponseSchema;
   },
   /**
-   * UpdateBudget changes what is given of a budget's policy, name, time and
-   * alerts, while it is in use; the rest stays as it is. What is reserved stays
-   * reserved, and goes on by the new policy.
+   * UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset fields are
+   * left unchanged. Existing reservations are kept and follow the new policy.
    *
    * @generated from rpc coffer.v1.BudgetService.UpdateBudget
    */
@@ -1924,8 +1920,7 @@ export const BudgetService: GenService<{
     output: typeof UpdateBudgetResponseSchema;
   },
   /**
-   * ListBudgetChanges tells what was changed of a budget and its state, when, and
-   * from what to what, the newest change first.
+   * ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
    *
    * @generated from rpc coffer.v1.BudgetService.ListBudgetChanges
    */
@@ -1935,9 +1930,8 @@ export const BudgetService: GenService<{
     output: typeof ListBudgetChangesResponseSchema;
   },
   /**
-   * ReshardBudget divides a budget over another number of buckets while it is
-   * in use. Reservations stay in the bucket they were made in; what is
-   * available is spread evenly over the new buckets in the same transaction.
+   * ReshardBudget changes the number of buckets of a live budget. Existing reservations stay in their buckets. The
+   * available funds are spread evenly over the new buckets in the same transaction.
    *
    * @generated from rpc coffer.v1.BudgetService.ReshardBudget
    */
@@ -1947,8 +1941,8 @@ export const BudgetService: GenService<{
     output: typeof ReshardBudgetResponseSchema;
   },
   /**
-   * GetBuckets tells how a budget's money and load are divided. Rates and
-   * counts are those of the node that answers.
+   * GetBuckets returns the funds and load of each bucket of a budget. Rates and counters cover only the node that
+   * serves the request.
    *
    * @generated from rpc coffer.v1.BudgetService.GetBuckets
    */
@@ -1958,8 +1952,8 @@ export const BudgetService: GenService<{
     output: typeof GetBucketsResponseSchema;
   },
   /**
-   * GetSpending tells what a budget or wallet had at moments of the past that are
-   * evenly apart, the last of them now: how fast it is spent, and when it will be dry.
+   * GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to estimate the
+   * spending rate and when the funds will be exhausted.
    *
    * @generated from rpc coffer.v1.BudgetService.GetSpending
    */
@@ -1969,8 +1963,7 @@ export const BudgetService: GenService<{
     output: typeof GetSpendingResponseSchema;
   },
   /**
-   * GetShares tells what each region has of a budget that several regions share,
-   * and what is on its way between them.
+   * GetShares returns each region's share of a shared budget and the amounts in transit between regions.
    *
    * @generated from rpc coffer.v1.BudgetService.GetShares
    */
@@ -1980,8 +1973,8 @@ export const BudgetService: GenService<{
     output: typeof GetSharesResponseSchema;
   },
   /**
-   * SendShare moves money of a shared budget to another region. It leaves this
-   * region at once, and arrives there once, as soon as that region answers.
+   * SendShare transfers funds of a shared budget to another region. The funds leave this region immediately and are
+   * credited to the other region exactly once, as soon as it is reachable.
    *
    * @generated from rpc coffer.v1.BudgetService.SendShare
    */
@@ -1991,8 +1984,7 @@ export const BudgetService: GenService<{
     output: typeof SendShareResponseSchema;
   },
   /**
-   * ReceiveShare takes money that another region has sent. The nodes of that
-   * region call it.
+   * ReceiveShare credits funds sent by another region. It is called by the nodes of the sending region.
    *
    * @generated from rpc coffer.v1.BudgetService.ReceiveShare
    */
@@ -2002,9 +1994,8 @@ export const BudgetService: GenService<{
     output: typeof ReceiveShareResponseSchema;
   },
   /**
-   * RecoverShare takes over all that a region has left that is lost for good, as far
-   * as it is known. The region must be drained before, and other people may have to
-   * approve. It takes effect once.
+   * RecoverShare takes over the last known remaining funds of a permanently lost region. The region must be drained
+   * first, and the call may require approval. It takes effect only once.
    *
    * @generated from rpc coffer.v1.BudgetService.RecoverShare
    */

@@ -21,20 +21,20 @@ export const file_coffer_v1_case: GenFile = /*@__PURE__*/
   fileDesc("ChRjb2ZmZXIvdjEvY2FzZS5wcm90bxIJY29mZmVyLnYxIskDCgRDYXNlEg8KB2Nhc2VfaWQYDiABKAkSDAoEa2luZBgIIAEoCRIpCghzZXZlcml0eRgPIAEoDjIXLmNvZmZlci52MS5DYXNlU2V2ZXJpdHkSDwoHc3ViamVjdBgJIAEoCRIQCghvcmRlcl9pZBgBIAEoCRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEhAKCGN1cnJlbmN5GAogASgJEhAKCGV2aWRlbmNlGAsgASgJEi0KCW9wZW5fdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLgoKY2xvc2VfdGltZRgMIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEgoKcmVzb2x1dGlvbhgNIAEoCRIRCglkaXNtaXNzZWQYECABKAgSFgoOc2V0dGxlX2NvbW1hbmQYESABKAkSDgoGZGlnZXN0GBIgASgJEhcKC2JlbmVmaXRfa2V5GAIgASgJQgIYARITCgdhdHRlbXB0GAMgASgNQgIYARIuCgVzdGF0ZRgHIAEoDjIbLmNvZmZlci52MS5SZXNlcnZhdGlvblN0YXRlQgIYASLqAQoQTGlzdENhc2VzUmVxdWVzdBIRCglwYWdlX3NpemUYASABKA0SEgoKcGFnZV90b2tlbhgCIAEoCRIjCgVzdGF0ZRgDIAEoDjIULmNvZmZlci52MS5DYXNlU3RhdGUSDAoEa2luZBgEIAEoCRIpCghzZXZlcml0eRgFIAEoDjIXLmNvZmZlci52MS5DYXNlU2V2ZXJpdHkSEAoIb3JkZXJfaWQYBiABKAkSDgoGYnVkZ2V0GAcgASgJEi8KC29wZW5fYmVmb3JlGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJMChFMaXN0Q2FzZXNSZXNwb25zZRIeCgVjYXNlcxgBIAMoCzIPLmNvZmZlci52MS5DYXNlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSIhCg5HZXRDYXNlUmVxdWVzdBIPCgdjYXNlX2lkGAEgASgJIi8KCkNhc2VFbmRpbmcSEgoKcmVzb2x1dGlvbhgBIAEoCRINCgVjb3VudBgCIAEoDSKRAgoPR2V0Q2FzZVJlc3BvbnNlEh0KBGNhc2UYASABKAsyDy5jb2ZmZXIudjEuQ2FzZRImCgdzaW1pbGFyGAIgAygLMhUuY29mZmVyLnYxLkNhc2VFbmRpbmcSIgoGcmVwYWlyGAMgASgLMhIuY29mZmVyLnYxLkNvbW1hbmQSEwoLcmVwYWlyX3RleHQYBCABKAkSLAoMcmVzZXJ2YXRpb25zGAUgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAYgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQSJAoIcGF5bWVudHMYByADKAsyEi5jb2ZmZXIudjEuUGF5bWVudCIkChFFeHBvcnRDYXNlUmVxdWVzdBIPCgdjYXNlX2lkGAEgASgJImIKEkV4cG9ydENhc2VSZXNwb25zZRIoCgRjYXNlGAEgASgLMhouY29mZmVyLnYxLkdldENhc2VSZXNwb25zZRIiCgRyb3dzGAIgAygLMhQuY29mZmVyLnYxLlN0b3JlZFJvdyInCglTdG9yZWRSb3cSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMIkMKEENsb3NlQ2FzZVJlcXVlc3QSDwoHY2FzZV9pZBgBIAEoCRIOCgZyZWFzb24YAiABKAkSDgoGZGlnZXN0GAMgASgJIkQKEUNsb3NlQ2FzZVJlc3BvbnNlEh0KBGNhc2UYASABKAsyDy5jb2ZmZXIudjEuQ2FzZRIQCghyZXBsYXllZBgCIAEoCCInChRSZXN0b3JlRXZlbnRzUmVxdWVzdBIPCgdjYXNlX2lkGAEgASgJIkYKFVJlc3RvcmVFdmVudHNSZXNwb25zZRIdCgRjYXNlGAEgASgLMg8uY29mZmVyLnYxLkNhc2USDgoGZXZlbnRzGAIgASgNKlMKCUNhc2VTdGF0ZRIaChZDQVNFX1NUQVRFX1VOU1BFQ0lGSUVEEAASEwoPQ0FTRV9TVEFURV9PUEVOEAESFQoRQ0FTRV9TVEFURV9DTE9TRUQQAip+CgxDYXNlU2V2ZXJpdHkSHQoZQ0FTRV9TRVZFUklUWV9VTlNQRUNJRklFRBAAEhgKFENBU0VfU0VWRVJJVFlfTk9USUNFEAESGQoVQ0FTRV9TRVZFUklUWV9XQVJOSU5HEAISGgoWQ0FTRV9TRVZFUklUWV9DUklUSUNBTBADMo8DCgtDYXNlU2VydmljZRJLCglMaXN0Q2FzZXMSGy5jb2ZmZXIudjEuTGlzdENhc2VzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0Q2FzZXNSZXNwb25zZSIDkAIBEkUKB0dldENhc2USGS5jb2ZmZXIudjEuR2V0Q2FzZVJlcXVlc3QaGi5jb2ZmZXIudjEuR2V0Q2FzZVJlc3BvbnNlIgOQAgESUAoKRXhwb3J0Q2FzZRIcLmNvZmZlci52MS5FeHBvcnRDYXNlUmVxdWVzdBodLmNvZmZlci52MS5FeHBvcnRDYXNlUmVzcG9uc2UiA5ACATABEkYKCUNsb3NlQ2FzZRIbLmNvZmZlci52MS5DbG9zZUNhc2VSZXF1ZXN0GhwuY29mZmVyLnYxLkNsb3NlQ2FzZVJlc3BvbnNlElIKDVJlc3RvcmVFdmVudHMSHy5jb2ZmZXIudjEuUmVzdG9yZUV2ZW50c1JlcXVlc3QaIC5jb2ZmZXIudjEuUmVzdG9yZUV2ZW50c1Jlc3BvbnNlQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_payment, file_coffer_v1_reservation, file_coffer_v1_types, file_google_protobuf_timestamp]);
 
 /**
- * Case is something that does not agree, or waits, and that a person has to look at.
+ * Case is a discrepancy or stalled operation that needs manual review.
  *
  * @generated from message coffer.v1.Case
  */
 export type Case = Message<"coffer.v1.Case"> & {
   /**
-   * KIND/SUBJECT. The same difference has the same one, however often it is found.
+   * The id, in the form KIND/SUBJECT. A discrepancy has the same id each time it is detected.
    *
    * @generated from field: string case_id = 14;
    */
   caseId: string;
 
   /**
-   * What does not agree, such as HELD_TWICE.
+   * The kind of problem, such as HELD_TWICE.
    *
    * @generated from field: string kind = 8;
    */
@@ -46,14 +46,14 @@ export type Case = Message<"coffer.v1.Case"> & {
   severity: CaseSeverity;
 
   /**
-   * What it is about: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue, a sink.
+   * The affected object: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue or a sink.
    *
    * @generated from field: string subject = 9;
    */
   subject: string;
 
   /**
-   * The order and the budget that it concerns, empty for none.
+   * The affected order and budget. Either may be empty.
    *
    * @generated from field: string order_id = 1;
    */
@@ -65,7 +65,7 @@ export type Case = Message<"coffer.v1.Case"> & {
   budget: string;
 
   /**
-   * The money at stake.
+   * The amount in question.
    *
    * @generated from field: int64 amount_minor = 5;
    */
@@ -77,7 +77,7 @@ export type Case = Message<"coffer.v1.Case"> & {
   currency: string;
 
   /**
-   * What does not agree, in words.
+   * A human-readable description of the problem.
    *
    * @generated from field: string evidence = 11;
    */
@@ -89,7 +89,7 @@ export type Case = Message<"coffer.v1.Case"> & {
   openTime?: Timestamp | undefined;
 
   /**
-   * Set once it is closed, with what closed it.
+   * Set together with resolution when the case is closed.
    *
    * @generated from field: google.protobuf.Timestamp close_time = 12;
    */
@@ -101,29 +101,29 @@ export type Case = Message<"coffer.v1.Case"> & {
   resolution: string;
 
   /**
-   * A person closed it, and the same difference does not open it again.
+   * True if an operator closed the case. The same discrepancy does not reopen it.
    *
    * @generated from field: bool dismissed = 16;
    */
   dismissed: boolean;
 
   /**
-   * The command that ends what the case is about, and so closes it; empty where CloseCase does.
+   * The command that resolves the cause and thereby closes the case. Empty if the case can be closed with CloseCase.
    *
    * @generated from field: string settle_command = 17;
    */
   settleCommand: string;
 
   /**
-   * Tells what the case says now from what it said before.
+   * A fingerprint of the case's current content. Pass it to CloseCase to detect changes made since you read the case.
    *
    * @generated from field: string digest = 18;
    */
   digest: string;
 
   /**
-   * The benefit, the attempt and the attempt's current state. Lists set them for LATE_COMMIT and UNPAID_WORK; use
-   * subject, and the reservations of GetCase.
+   * benefit_key, attempt and state (the attempt's current state) are set only in lists, for LATE_COMMIT and UNPAID_WORK
+   * cases. Use subject and GetCaseResponse.reservations instead.
    *
    * @generated from field: string benefit_key = 2 [deprecated = true];
    * @deprecated
@@ -155,7 +155,7 @@ export const CaseSchema: GenMessage<Case> = /*@__PURE__*/
  */
 export type ListCasesRequest = Message<"coffer.v1.ListCasesRequest"> & {
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 1;
    */
@@ -167,14 +167,14 @@ export type ListCasesRequest = Message<"coffer.v1.ListCasesRequest"> & {
   pageToken: string;
 
   /**
-   * Unset: those in any state.
+   * Returns only cases in this state. If unset, all cases are returned.
    *
    * @generated from field: coffer.v1.CaseState state = 3;
    */
   state: CaseState;
 
   /**
-   * Only this kind, such as HELD_TWICE.
+   * Returns only cases of this kind, such as HELD_TWICE.
    *
    * @generated from field: string kind = 4;
    */
@@ -186,7 +186,7 @@ export type ListCasesRequest = Message<"coffer.v1.ListCasesRequest"> & {
   severity: CaseSeverity;
 
   /**
-   * Those of an order are in the order of time.
+   * Returns only this order's cases, in chronological order.
    *
    * @generated from field: string order_id = 6;
    */
@@ -198,7 +198,7 @@ export type ListCasesRequest = Message<"coffer.v1.ListCasesRequest"> & {
   budget: string;
 
   /**
-   * Only those that were opened before this time.
+   * Returns only cases opened before this time.
    *
    * @generated from field: google.protobuf.Timestamp open_before = 8;
    */
@@ -252,7 +252,7 @@ export const GetCaseRequestSchema: GenMessage<GetCaseRequest> = /*@__PURE__*/
   messageDesc(file_coffer_v1_case, 3);
 
 /**
- * CaseEnding is a way in which cases of a kind ended.
+ * CaseEnding counts the recent cases of one kind that had the same resolution.
  *
  * @generated from message coffer.v1.CaseEnding
  */
@@ -263,7 +263,7 @@ export type CaseEnding = Message<"coffer.v1.CaseEnding"> & {
   resolution: string;
 
   /**
-   * How many of the latest hundred.
+   * The number of cases with this resolution among the last 100.
    *
    * @generated from field: uint32 count = 2;
    */
@@ -287,16 +287,16 @@ export type GetCaseResponse = Message<"coffer.v1.GetCaseResponse"> & {
   case?: Case | undefined;
 
   /**
-   * How the latest cases of its kind ended, the most frequent way first.
+   * The resolutions of recent cases of the same kind, most frequent first.
    *
    * @generated from field: repeated coffer.v1.CaseEnding similar = 2;
    */
   similar: CaseEnding[];
 
   /**
-   * The command that mends the case, and what it does in words; unset where none does. It is one like any other: Preview
-   * says what it would change, Execute sends it, and other people may have to approve it. The case closes once what it
-   * is about has gone.
+   * A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command: pass
+   * it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once its cause
+   * is gone.
    *
    * @generated from field: coffer.v1.Command repair = 3;
    */
@@ -308,7 +308,7 @@ export type GetCaseResponse = Message<"coffer.v1.GetCaseResponse"> & {
   repairText: string;
 
   /**
-   * The order that the case concerns, as ExplainOrder has it, and its payments.
+   * The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
    *
    * @generated from field: repeated coffer.v1.Reservation reservations = 5;
    */
@@ -354,15 +354,15 @@ export const ExportCaseRequestSchema: GenMessage<ExportCaseRequest> = /*@__PURE_
  */
 export type ExportCaseResponse = Message<"coffer.v1.ExportCaseResponse"> & {
   /**
-   * In the first message alone.
+   * Set only in the first message of the stream.
    *
    * @generated from field: coffer.v1.GetCaseResponse case = 1;
    */
   case?: GetCaseResponse | undefined;
 
   /**
-   * For each bucket of a budget that the case rests on: its row, and then its blocks in order, from the earliest that the
-   * case is about up to the last.
+   * For each bucket involved in the case, the bucket's row followed by its blocks in order, from the earliest relevant
+   * block to the latest block.
    *
    * @generated from field: repeated coffer.v1.StoredRow rows = 2;
    */
@@ -377,7 +377,7 @@ export const ExportCaseResponseSchema: GenMessage<ExportCaseResponse> = /*@__PUR
   messageDesc(file_coffer_v1_case, 7);
 
 /**
- * StoredRow is a row as it is stored. Hashes are of its key and value.
+ * StoredRow is a raw row of the store. Hashes cover its key and value.
  *
  * @generated from message coffer.v1.StoredRow
  */
@@ -410,15 +410,15 @@ export type CloseCaseRequest = Message<"coffer.v1.CloseCaseRequest"> & {
   caseId: string;
 
   /**
-   * Why nothing is to be done about it.
+   * Why the case requires no action.
    *
    * @generated from field: string reason = 2;
    */
   reason: string;
 
   /**
-   * The digest of the case as you have seen it: where it says something else since, it stays open. It may be empty, but not
-   * where a ledger does not agree with itself.
+   * The digest of the case as you reviewed it. If the case has changed since, it stays open. Required for ledger
+   * inconsistencies and optional otherwise.
    *
    * @generated from field: string digest = 3;
    */
@@ -481,7 +481,7 @@ export type RestoreEventsResponse = Message<"coffer.v1.RestoreEventsResponse"> &
   case?: Case | undefined;
 
   /**
-   * How many events were made again; 0 where all are there.
+   * The number of events recreated, or 0 if none were missing.
    *
    * @generated from field: uint32 events = 2;
    */
@@ -531,21 +531,21 @@ export enum CaseSeverity {
   UNSPECIFIED = 0,
 
   /**
-   * Worth knowing.
+   * The case is informational.
    *
    * @generated from enum value: CASE_SEVERITY_NOTICE = 1;
    */
   NOTICE = 1,
 
   /**
-   * Money may be wrong, and nothing gets worse by waiting a day.
+   * An amount may be wrong, but review can safely wait a day.
    *
    * @generated from enum value: CASE_SEVERITY_WARNING = 2;
    */
   WARNING = 2,
 
   /**
-   * Money is wrong, or the ledger is.
+   * An amount is wrong, or the ledger is inconsistent.
    *
    * @generated from enum value: CASE_SEVERITY_CRITICAL = 3;
    */
@@ -559,15 +559,15 @@ export const CaseSeveritySchema: GenEnum<CaseSeverity> = /*@__PURE__*/
   enumDesc(file_coffer_v1_case, 1);
 
 /**
- * CaseService lists all that waits for a person: what does not agree between the ledger, orders, payments and
- * refunds, and what other parts of the ledger could not do by themselves. A case closes itself once what it is about
- * has gone.
+ * CaseService manages cases, which are problems that need manual review: discrepancies between the ledger, orders,
+ * payments and refunds, and work that could not be completed automatically. A case closes automatically once its cause
+ * is gone.
  *
  * @generated from service coffer.v1.CaseService
  */
 export const CaseService: GenService<{
   /**
-   * ListCases gives the open cases first, the most severe kinds first, and the oldest of a kind first.
+   * ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first within a kind.
    *
    * @generated from rpc coffer.v1.CaseService.ListCases
    */
@@ -577,8 +577,8 @@ export const CaseService: GenService<{
     output: typeof ListCasesResponseSchema;
   },
   /**
-   * GetCase gives a case with all that belongs to it: what happened to its order, how the latest cases of its kind
-   * ended, and the command that mends it.
+   * GetCase returns a case with its order's history, the resolutions of recent cases of the same kind, and a suggested
+   * repair command.
    *
    * @generated from rpc coffer.v1.CaseService.GetCase
    */
@@ -588,8 +588,8 @@ export const CaseService: GenService<{
     output: typeof GetCaseResponseSchema;
   },
   /**
-   * ExportCase gives a case with what proves it: the ledgers that it rests on, as they are stored. coffer case verify
-   * proves them without a server.
+   * ExportCase streams a case with its evidence: the stored rows of the ledgers involved. "coffer case verify" verifies
+   * the export offline.
    *
    * @generated from rpc coffer.v1.CaseService.ExportCase
    */
@@ -599,8 +599,8 @@ export const CaseService: GenService<{
     output: typeof ExportCaseResponseSchema;
   },
   /**
-   * CloseCase closes a case about which nothing is to be done. The same difference does not open it again. Cases with a
-   * settle_command are refused: that command ends what they are about.
+   * CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with a
+   * settle_command cannot be dismissed; run that command instead.
    *
    * @generated from rpc coffer.v1.CaseService.CloseCase
    */
@@ -610,8 +610,9 @@ export const CaseService: GenService<{
     output: typeof CloseCaseResponseSchema;
   },
   /**
-   * RestoreEvents makes the events again that a case of kind EVENT_GAP misses, in their place in the order of events, and
-   * has the sinks get them that are past it. The case closes with it. It needs approval where calling a broken ledger known does.
+   * RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers them to sinks
+   * that have already passed the gap, and closes the case. It is subject to the approval rule for
+   * APPROVAL_OPERATION_ACKNOWLEDGE.
    *
    * @generated from rpc coffer.v1.CaseService.RestoreEvents
    */

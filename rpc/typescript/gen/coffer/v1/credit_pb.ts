@@ -30,38 +30,36 @@ export type WalletPolicy = Message<"coffer.v1.WalletPolicy"> & {
   overdraftMinor: bigint;
 
   /**
-   * How far below zero the cost of delivered work may take it; at least the
-   * overdraft.
+   * How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
    *
    * @generated from field: int64 debt_cap_minor = 2;
    */
   debtCapMinor: bigint;
 
   /**
-   * What a settlement may take above its hold.
+   * How far a settlement may exceed its hold.
    *
    * @generated from field: coffer.v1.OverCommit over_commit = 3;
    */
   overCommit?: OverCommit | undefined;
 
   /**
-   * What a settlement does that comes after the hold expired. Default here:
-   * RECLAIM, since the work was done.
+   * How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already been
+   * done.
    *
    * @generated from field: coffer.v1.LateCommit late_settle = 4;
    */
   lateSettle: LateCommit;
 
   /**
-   * The longest life of a hold, extensions included. Default 7 days.
+   * The maximum lifetime of a hold, including extensions. Defaults to 7 days.
    *
    * @generated from field: google.protobuf.Duration max_lifetime = 5;
    */
   maxLifetime?: Duration | undefined;
 
   /**
-   * How long credits can be spent that are refunded to a grant after its expiry.
-   * Unset or 0: they expire at once.
+   * How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
    *
    * @generated from field: google.protobuf.Duration refund_grace = 6;
    */
@@ -105,22 +103,22 @@ export type Wallet = Message<"coffer.v1.Wallet"> & {
   createTime?: Timestamp | undefined;
 
   /**
-   * What is available: the sum of the wallet's entries. Below zero it is owed.
+   * The available balance, which is the sum of the wallet's entries. A negative balance is owed.
    *
    * @generated from field: int64 balance_minor = 6;
    */
   balanceMinor: bigint;
 
   /**
-   * What is owed. Grants for some kinds of jobs do not repay it, so the balance
-   * can be positive meanwhile.
+   * The amount owed. Grants restricted to certain kinds of jobs do not repay debt, so a wallet can have debt and a
+   * positive balance at the same time.
    *
    * @generated from field: int64 debt_minor = 7;
    */
   debtMinor: bigint;
 
   /**
-   * What a charge of no kind may take now, the overdraft included.
+   * The most that a charge without a kind can spend now, including the overdraft.
    *
    * @generated from field: int64 spendable_minor = 8;
    */
@@ -132,29 +130,28 @@ export type Wallet = Message<"coffer.v1.Wallet"> & {
   heldMinor: bigint;
 
   /**
-   * What was charged and not refunded.
+   * The total charged, less refunds.
    *
    * @generated from field: int64 spent_minor = 10;
    */
   spentMinor: bigint;
 
   /**
-   * What was granted, less what was taken out again or has expired.
+   * The total granted, less withdrawn and expired credits.
    *
    * @generated from field: int64 granted_minor = 11;
    */
   grantedMinor: bigint;
 
   /**
-   * The limits that count what it pays.
+   * The names of the limits that apply to spending from this wallet.
    *
    * @generated from field: repeated string limits = 12;
    */
   limits: string[];
 
   /**
-   * Its grants, in the order in which they are spent. What of the balance is in
-   * none of them is spent last.
+   * The wallet's grants in spending order. Credits that belong to no grant are spent last.
    *
    * @generated from field: repeated coffer.v1.WalletGrant grants = 13;
    */
@@ -173,7 +170,7 @@ export const WalletSchema: GenMessage<Wallet> = /*@__PURE__*/
  */
 export type WalletGrant = Message<"coffer.v1.WalletGrant"> & {
   /**
-   * The idempotency key that it came with.
+   * The idempotency key of the request that created the grant.
    *
    * @generated from field: string grant = 1;
    */
@@ -190,21 +187,21 @@ export type WalletGrant = Message<"coffer.v1.WalletGrant"> & {
   priority: number;
 
   /**
-   * Unset: never.
+   * Unset if the grant never expires.
    *
    * @generated from field: google.protobuf.Timestamp expire_time = 4;
    */
   expireTime?: Timestamp | undefined;
 
   /**
-   * It pays for jobs whose attribute "kind" is one of these; none: for all.
+   * The grant pays only for jobs whose "kind" attribute is in this list. If empty, it pays for any job.
    *
    * @generated from field: repeated string kinds = 5;
    */
   kinds: string[];
 
   /**
-   * The entry that gave it. Its other entries refer to this one.
+   * The sequence number of the entry that created the grant. The grant's other entries refer to it.
    *
    * @generated from field: uint64 entry_seq = 6;
    */
@@ -238,7 +235,7 @@ export type CreateWalletRequest = Message<"coffer.v1.CreateWalletRequest"> & {
   policy?: WalletPolicy | undefined;
 
   /**
-   * The limits that count what it pays.
+   * The names of the limits that apply to spending from this wallet.
    *
    * @generated from field: repeated string limits = 4;
    */
@@ -294,29 +291,29 @@ export type GrantRequest = Message<"coffer.v1.GrantRequest"> & {
   currency: string;
 
   /**
-   * Makes the call safe to repeat: the same key grants once.
+   * Makes retries safe: requests with the same key grant credits only once.
    *
    * @generated from field: string idempotency_key = 4;
    */
   idempotencyKey: string;
 
   /**
-   * How long it can be spent, up to ten years. Unset or 0: for ever.
+   * How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
    *
    * @generated from field: google.protobuf.Duration expires_in = 5;
    */
   expiresIn?: Duration | undefined;
 
   /**
-   * The grant with the lowest is spent first.
+   * Grants with lower values are spent first.
    *
    * @generated from field: uint32 priority = 6;
    */
   priority: number;
 
   /**
-   * Up to 4 kinds of jobs that it may pay for: those whose attribute "kind" is one
-   * of them. None: it pays for all.
+   * Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the grant pays for
+   * any job.
    *
    * @generated from field: repeated string kinds = 7;
    */
@@ -391,7 +388,7 @@ export const GetWalletResponseSchema: GenMessage<GetWalletResponse> = /*@__PURE_
  */
 export type ListWalletsRequest = Message<"coffer.v1.ListWalletsRequest"> & {
   /**
-   * 1 to 1000; 0 means 100. A page may have fewer, and a token.
+   * Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more pages follow.
    *
    * @generated from field: uint32 page_size = 1;
    */
@@ -442,23 +439,23 @@ export type StatementRequest = Message<"coffer.v1.StatementRequest"> & {
   wallet: string;
 
   /**
-   * The first moment; unset: the beginning.
+   * The start of the period, inclusive. Defaults to the wallet's creation.
    *
    * @generated from field: google.protobuf.Timestamp from_time = 2;
    */
   fromTime?: Timestamp | undefined;
 
   /**
-   * The last moment. The answer is final: asked again, it is the same. For a time
-   * whose second is not over, the call waits up to two seconds. Unset: a snapshot
-   * of now, which the first page fixes for those after it.
+   * The end of the period, inclusive. A statement with a cutoff is final: repeating the request returns the same
+   * result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the first page
+   * takes a snapshot, and later pages use the same snapshot.
    *
    * @generated from field: google.protobuf.Timestamp cutoff_time = 3;
    */
   cutoffTime?: Timestamp | undefined;
 
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 4;
    */
@@ -502,7 +499,7 @@ export type StatementResponse = Message<"coffer.v1.StatementResponse"> & {
   cutoffTime?: Timestamp | undefined;
 
   /**
-   * The balances before and after the whole statement, on each page.
+   * The opening and closing balances cover the whole statement and are repeated on every page.
    *
    * @generated from field: int64 opening_balance_minor = 5;
    */
@@ -524,8 +521,8 @@ export type StatementResponse = Message<"coffer.v1.StatementResponse"> & {
   nextPageToken: string;
 
   /**
-   * No cutoff was sent: this is what the ledger held when it was read, and more
-   * may follow with the same time.
+   * True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with the
+   * same timestamp may follow.
    *
    * @generated from field: bool snapshot = 9;
    */
@@ -566,14 +563,14 @@ export type StatementRow = Message<"coffer.v1.StatementRow"> & {
   attempt: number;
 
   /**
-   * What it added to the balance, or took from it.
+   * The change to the balance, negative for a debit.
    *
    * @generated from field: int64 amount_minor = 5;
    */
   amountMinor: bigint;
 
   /**
-   * The balance after it.
+   * The balance after this row.
    *
    * @generated from field: int64 balance_minor = 6;
    */
@@ -585,22 +582,21 @@ export type StatementRow = Message<"coffer.v1.StatementRow"> & {
   entrySeq: bigint;
 
   /**
-   * The entry it undoes; 0 if none.
+   * The sequence number of the entry that this entry undoes, or 0.
    *
    * @generated from field: uint64 refers_to = 8;
    */
   refersTo: bigint;
 
   /**
-   * The idempotency key of a grant, also where it expired; why, for an internal
-   * command.
+   * For a grant or its expiry, the grant's idempotency key. For an internal command, its reason.
    *
    * @generated from field: string cause = 9;
    */
   cause: string;
 
   /**
-   * What grants of the wallet paid for a job, or got back.
+   * The amounts that individual grants paid for the job or were refunded.
    *
    * @generated from field: repeated coffer.v1.GrantShare grants = 10;
    */
@@ -624,8 +620,8 @@ export type ChargeRequest = Message<"coffer.v1.ChargeRequest"> & {
   jobId: string;
 
   /**
-   * 0 means 1. A job is charged once: a further attempt is for one that was
-   * refused, voided or given up.
+   * The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one was
+   * rejected, voided or abandoned.
    *
    * @generated from field: uint32 attempt = 2;
    */
@@ -642,23 +638,22 @@ export type ChargeRequest = Message<"coffer.v1.ChargeRequest"> & {
   amountMinor: bigint;
 
   /**
-   * Must be the wallet's.
+   * Must match the wallet's currency.
    *
    * @generated from field: string currency = 5;
    */
   currency: string;
 
   /**
-   * What limits count by, such as customer: c-17; and the kind of the work, such as
-   * kind: gpu, by which grants of the wallet may pay. They are part of what a repeated
-   * request must say again.
+   * The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu,
+   * determines which grants may pay. A retry must send the same attributes.
    *
    * @generated from field: map<string, string> attributes = 6;
    */
   attributes: { [key: string]: string };
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -704,14 +699,14 @@ export type RefundRequest = Message<"coffer.v1.RefundRequest"> & {
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the job's wallet.
+   * Optional. Saves the server a lookup. Must match the job's wallet.
    *
    * @generated from field: string wallet = 3;
    */
   wallet: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -757,14 +752,14 @@ export type CreditServiceReclaimRequest = Message<"coffer.v1.CreditServiceReclai
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the job's wallet.
+   * Optional. Saves the server a lookup. Must match the job's wallet.
    *
    * @generated from field: string wallet = 3;
    */
   wallet: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -783,7 +778,7 @@ export const CreditServiceReclaimRequestSchema: GenMessage<CreditServiceReclaimR
  */
 export type CreditServiceReclaimResponse = Message<"coffer.v1.CreditServiceReclaimResponse"> & {
   /**
-   * Its entry_seq is 0 where nothing had been refunded.
+   * Its entry_seq is 0 if the job had not been refunded.
    *
    * @generated from field: coffer.v1.Outcome outcome = 1;
    */
@@ -817,7 +812,7 @@ export type HoldRequest = Message<"coffer.v1.HoldRequest"> & {
   wallet: string;
 
   /**
-   * The estimate.
+   * The estimated cost.
    *
    * @generated from field: int64 amount_minor = 4;
    */
@@ -829,21 +824,21 @@ export type HoldRequest = Message<"coffer.v1.HoldRequest"> & {
   currency: string;
 
   /**
-   * How long the hold lasts, up to the wallet's maximum lifetime.
+   * How long the hold lasts, up to the wallet's max_lifetime.
    *
    * @generated from field: google.protobuf.Duration ttl = 6;
    */
   ttl?: Duration | undefined;
 
   /**
-   * As in Charge.
+   * See ChargeRequest.attributes.
    *
    * @generated from field: map<string, string> attributes = 7;
    */
   attributes: { [key: string]: string };
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -889,36 +884,36 @@ export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the job's wallet.
+   * Optional. Saves the server a lookup. Must match the job's wallet.
    *
    * @generated from field: string wallet = 3;
    */
   wallet: string;
 
   /**
-   * The actual cost. For nothing at all, release the hold.
+   * The actual cost. If the job cost nothing, call ReleaseHold instead.
    *
    * @generated from field: int64 amount_minor = 4;
    */
   amountMinor: bigint;
 
   /**
-   * Keep the rest held for further settlements.
+   * If true, the remainder stays held for further settlements.
    *
    * @generated from field: bool partial = 5;
    */
   partial: boolean;
 
   /**
-   * Tells several settlements of one job apart. Without one they all have the
-   * same key: the same values again are a replay, other values a conflict.
+   * Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values
+   * are a replay, and different values are a conflict.
    *
    * @generated from field: string operation_id = 6;
    */
   operationId: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -964,7 +959,7 @@ export type ReleaseHoldRequest = Message<"coffer.v1.ReleaseHoldRequest"> & {
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the job's wallet.
+   * Optional. Saves the server a lookup. Must match the job's wallet.
    *
    * @generated from field: string wallet = 3;
    */
@@ -976,7 +971,7 @@ export type ReleaseHoldRequest = Message<"coffer.v1.ReleaseHoldRequest"> & {
   operationId: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -1008,7 +1003,7 @@ export const ReleaseHoldResponseSchema: GenMessage<ReleaseHoldResponse> = /*@__P
   messageDesc(file_coffer_v1_credit, 25);
 
 /**
- * Job is one attempt at a job.
+ * Job is the billing state of one attempt of a job.
  *
  * @generated from message coffer.v1.Job
  */
@@ -1039,7 +1034,7 @@ export type Job = Message<"coffer.v1.Job"> & {
   state: JobState;
 
   /**
-   * What Charge or Hold asked for.
+   * The amount requested by Charge or Hold.
    *
    * @generated from field: int64 amount_minor = 6;
    */
@@ -1051,7 +1046,7 @@ export type Job = Message<"coffer.v1.Job"> & {
   heldMinor: bigint;
 
   /**
-   * What was charged or settled, and what of it was refunded.
+   * The total charged or settled, including the part that was later refunded.
    *
    * @generated from field: int64 charged_minor = 8;
    */
@@ -1078,8 +1073,8 @@ export type Job = Message<"coffer.v1.Job"> & {
   receipts: Receipt[];
 
   /**
-   * A hold that is past its expire_time: its credits return within moments. A
-   * settlement that comes before that still counts.
+   * True if the hold is past its expire_time and is about to be expired. A settlement that arrives before then is still
+   * accepted.
    *
    * @generated from field: bool overdue = 13;
    */
@@ -1115,14 +1110,14 @@ export const GetJobRequestSchema: GenMessage<GetJobRequest> = /*@__PURE__*/
  */
 export type GetJobResponse = Message<"coffer.v1.GetJobResponse"> & {
   /**
-   * All attempts, the first one first.
+   * All attempts, in ascending order.
    *
    * @generated from field: repeated coffer.v1.Job attempts = 1;
    */
   attempts: Job[];
 
   /**
-   * What happened to the job, the oldest first.
+   * The job's history, oldest first.
    *
    * @generated from field: repeated coffer.v1.TimelineEvent timeline = 2;
    */
@@ -1137,7 +1132,7 @@ export const GetJobResponseSchema: GenMessage<GetJobResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_credit, 28);
 
 /**
- * JobState is where a job's charge stands.
+ * JobState is the state of a job's charge.
  *
  * @generated from enum coffer.v1.JobState
  */
@@ -1148,7 +1143,7 @@ export enum JobState {
   UNSPECIFIED = 0,
 
   /**
-   * Nothing was charged or held yet; a Resolve has settled other commands.
+   * Nothing has been charged or held. The attempt exists only because Resolve was called for another command.
    *
    * @generated from enum value: JOB_STATE_NONE = 1;
    */
@@ -1160,7 +1155,7 @@ export enum JobState {
   HELD = 2,
 
   /**
-   * The cost is charged; a failure refunds it.
+   * The job is charged. A failure refunds the charge.
    *
    * @generated from enum value: JOB_STATE_CHARGED = 3;
    */
@@ -1172,42 +1167,42 @@ export enum JobState {
   REFUNDED = 4,
 
   /**
-   * The work was done and is charged, for good.
+   * The work was delivered and the charge is final.
    *
    * @generated from enum value: JOB_STATE_DELIVERED = 5;
    */
   DELIVERED = 5,
 
   /**
-   * The hold was given up.
+   * The hold was released.
    *
    * @generated from enum value: JOB_STATE_RELEASED = 6;
    */
   RELEASED = 6,
 
   /**
-   * The hold lapsed.
+   * The hold expired.
    *
    * @generated from enum value: JOB_STATE_EXPIRED = 7;
    */
   EXPIRED = 7,
 
   /**
-   * The charge or hold was refused and stays refused.
+   * The charge or hold was rejected. The rejection is final for this attempt.
    *
    * @generated from enum value: JOB_STATE_REJECTED = 8;
    */
   REJECTED = 8,
 
   /**
-   * ReleaseHold came first.
+   * ReleaseHold arrived before the Charge or Hold.
    *
    * @generated from enum value: JOB_STATE_CANCELLED = 9;
    */
   CANCELLED = 9,
 
   /**
-   * Resolve settled that the charge or hold never happens.
+   * Resolve voided the charge or hold, so it can never take effect.
    *
    * @generated from enum value: JOB_STATE_VOID = 10;
    */
@@ -1221,21 +1216,22 @@ export const JobStateSchema: GenEnum<JobState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_credit, 0);
 
 /**
- * CreditService bills usage: a job is charged before the work, refunded when
- * the work fails, and charged again when the "failed" work turns out to have
- * succeeded. A wallet is a budget of kind WALLET; BudgetService freezes, closes
- * and defunds it. A job has one charge, whatever is signalled and how often:
- * send Refund on every failure and Reclaim on every success, without looking.
- * Every command may be sent again, as those of ReservationService; Execute takes
- * them, too. A job is an order with the benefit key "$job": that is its name in
- * ReservationService.Resolve and Extend, in events and in ListEntries.
+ * CreditService bills usage against wallets. A job is a unit of billable work. It is charged before the work starts,
+ * refunded if the work fails, and charged again if the work later turns out to have succeeded.
+ *
+ * A job is billed at most once, however many signals arrive: call Refund on every failure and Reclaim on every success,
+ * without checking its state first. As in ReservationService, every command is safe to retry and can be batched with
+ * Execute.
+ *
+ * A wallet is a budget of kind WALLET; use BudgetService to freeze, close or defund it. In ReservationService.Resolve
+ * and Extend, in events and in ListEntries, a job appears as an order with the benefit key "$job".
  *
  * @generated from service coffer.v1.CreditService
  */
 export const CreditService: GenService<{
   /**
-   * CreateWallet makes an empty wallet. Creating it again with the same
-   * definition is a replay; with another one a conflict.
+   * CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a different
+   * definition is a conflict.
    *
    * @generated from rpc coffer.v1.CreditService.CreateWallet
    */
@@ -1245,10 +1241,9 @@ export const CreditService: GenService<{
     output: typeof CreateWalletResponseSchema;
   },
   /**
-   * Grant adds credits to a wallet. With an expiry, a priority or kinds they
-   * are a grant, which is spent before the wallet's own money: the lowest
-   * priority first, then what expires first. A refund returns to the grant that
-   * paid. What is left of one at its expiry is taken by a BREAKAGE entry.
+   * Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate grant. Grants
+   * are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return
+   * to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
    *
    * @generated from rpc coffer.v1.CreditService.Grant
    */
@@ -1274,7 +1269,7 @@ export const CreditService: GenService<{
     output: typeof ListWalletsResponseSchema;
   },
   /**
-   * Statement is a wallet's account up to a cutoff, page by page.
+   * Statement returns a page of a wallet's account statement up to a cutoff.
    *
    * @generated from rpc coffer.v1.CreditService.Statement
    */
@@ -1284,8 +1279,8 @@ export const CreditService: GenService<{
     output: typeof StatementResponseSchema;
   },
   /**
-   * Charge takes a job's cost. Refused for lack of credit, it stays refused: go
-   * on with the next attempt.
+   * Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the next
+   * attempt number to try again.
    *
    * @generated from rpc coffer.v1.CreditService.Charge
    */
@@ -1295,8 +1290,8 @@ export const CreditService: GenService<{
     output: typeof ChargeResponseSchema;
   },
   /**
-   * Refund is for every failure: it gives back what was charged, once. Refused
-   * with JOB_DELIVERED when the job's success came first.
+   * Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
+   * JOB_DELIVERED if the job's success was reported first.
    *
    * @generated from rpc coffer.v1.CreditService.Refund
    */
@@ -1306,9 +1301,8 @@ export const CreditService: GenService<{
     output: typeof RefundResponseSchema;
   },
   /**
-   * Reclaim is for every success: it takes a refund back, into debt if need be.
-   * Where nothing was refunded it moves nothing, and keeps later failures from
-   * being refunded.
+   * Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged again, even
+   * if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are not refunded.
    *
    * @generated from rpc coffer.v1.CreditService.Reclaim
    */
@@ -1318,7 +1312,7 @@ export const CreditService: GenService<{
     output: typeof CreditServiceReclaimResponseSchema;
   },
   /**
-   * Hold keeps an estimate for work whose price is known only afterwards.
+   * Hold reserves an estimated amount for work whose cost is known only afterwards.
    *
    * @generated from rpc coffer.v1.CreditService.Hold
    */
@@ -1328,7 +1322,7 @@ export const CreditService: GenService<{
     output: typeof HoldResponseSchema;
   },
   /**
-   * Settle charges the actual cost of what is held.
+   * Settle charges the actual cost of a job against its hold.
    *
    * @generated from rpc coffer.v1.CreditService.Settle
    */
@@ -1338,8 +1332,7 @@ export const CreditService: GenService<{
     output: typeof SettleResponseSchema;
   },
   /**
-   * ReleaseHold gives a hold back. Before the job was charged or held, it
-   * keeps that from happening.
+   * ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is rejected.
    *
    * @generated from rpc coffer.v1.CreditService.ReleaseHold
    */

@@ -17,41 +17,41 @@ export const file_coffer_v1_event: GenFile = /*@__PURE__*/
   fileDesc("ChVjb2ZmZXIvdjEvZXZlbnQucHJvdG8SCWNvZmZlci52MSKKAQoFRXZlbnQSCgoCaWQYASABKAkSDAoEdHlwZRgCIAEoCRILCgNrZXkYAyABKAkSEAoIc2VxdWVuY2UYBCABKAQSFQoNbmV4dF9zZXF1ZW5jZRgFIAEoBBIQCghjdXJyZW5jeRgGIAEoCRIfCgVlbnRyeRgHIAEoCzIQLmNvZmZlci52MS5FbnRyeSI/CgtFdmVudEZpbHRlchIPCgdidWRnZXRzGAEgAygJEg0KBXR5cGVzGAIgAygJEhAKCGludGVybmFsGAMgASgIImQKCkV2ZW50U3RhcnQSEwoJYmVnaW5uaW5nGAEgASgISAASKgoEdGltZRgCIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXBIABIPCgdjdXJzb3JzGAMgAygJQgQKAmF0ImAKEFN1YnNjcmliZVJlcXVlc3QSJgoGZmlsdGVyGAEgASgLMhYuY29mZmVyLnYxLkV2ZW50RmlsdGVyEiQKBXN0YXJ0GAIgASgLMhUuY29mZmVyLnYxLkV2ZW50U3RhcnQibAoRU3Vic2NyaWJlUmVzcG9uc2USIQoFZXZlbnQYASABKAsyEC5jb2ZmZXIudjEuRXZlbnRIABIpCgloZWFydGJlYXQYAiABKAsyFC5jb2ZmZXIudjEuSGVhcnRiZWF0SABCCQoHbWVzc2FnZSIcCglIZWFydGJlYXQSDwoHY3Vyc29ycxgBIAMoCSKhAQoKU2lua0NvbmZpZxIpCgd3ZWJob29rGAEgASgLMhYuY29mZmVyLnYxLldlYmhvb2tTaW5rSAASIwoEbmF0cxgCIAEoCzITLmNvZmZlci52MS5OYXRzU2lua0gAEiUKBWthZmthGAMgASgLMhQuY29mZmVyLnYxLkthZmthU2lua0gAEhAKBGtpbmQYBCABKAlCAhgBQgoKCHJlY2VpdmVyIt8BCgtXZWJob29rU2luaxILCgN1cmwYASABKAkSEAoIaW5zZWN1cmUYAiABKAgSIwoEa2V5cxgDIAMoCzIVLmNvZmZlci52MS5XZWJob29rS2V5EioKB3RpbWVvdXQYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEwoLY29uY3VycmVuY3kYBSABKA0SKgoHY2lyY3VpdBgGIAEoCzIZLmNvZmZlci52MS5XZWJob29rQ2lyY3VpdBIfCgN0bHMYByABKAsyEi5jb2ZmZXIudjEuU2lua1RscyIoCgpXZWJob29rS2V5EgoKAmlkGAEgASgJEg4KBnNlY3JldBgCIAEoCSJLCg5XZWJob29rQ2lyY3VpdBIQCghmYWlsdXJlcxgBIAEoDRInCgRvcGVuGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIrsBCghOYXRzU2luaxIPCgdzZXJ2ZXJzGAEgAygJEg8KB3N1YmplY3QYAiABKAkSDAoEdXNlchgDIAEoCRIQCghwYXNzd29yZBgEIAEoCRINCgV0b2tlbhgFIAEoCRIRCglua2V5X3NlZWQYBiABKAkSKgoHdGltZW91dBgHIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIfCgN0bHMYCCABKAsyEi5jb2ZmZXIudjEuU2lua1RscyK+AQoJS2Fma2FTaW5rEg8KB2Jyb2tlcnMYASADKAkSDQoFdG9waWMYAiABKAkSEQoJbWVjaGFuaXNtGAMgASgJEgwKBHVzZXIYBCABKAkSEAoIcGFzc3dvcmQYBSABKAkSEQoJcGxhaW50ZXh0GAYgASgIEioKB3RpbWVvdXQYByABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SHwoDdGxzGAggASgLMhIuY29mZmVyLnYxLlNpbmtUbHMiRQoHU2lua1RscxIKCgJjYRgBIAEoCRIMCgRjZXJ0GAIgASgJEgsKA2tleRgDIAEoCRITCgtzZXJ2ZXJfbmFtZRgEIAEoCSKLAgoEU2luaxIMCgRuYW1lGAEgASgJEiUKBmNvbmZpZxgCIAEoCzIVLmNvZmZlci52MS5TaW5rQ29uZmlnEiYKBmZpbHRlchgDIAEoCzIWLmNvZmZlci52MS5FdmVudEZpbHRlchIjCgVzdGF0ZRgEIAEoDjIULmNvZmZlci52MS5TaW5rU3RhdGUSDgoGcmVhc29uGAUgASgJEg8KB3ZlcnNpb24YBiABKAQSLwoLY3JlYXRlX3RpbWUYByABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi8KC2NoYW5nZV90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCLdAQoKU2lua0N1cnNvchIRCglwYXJ0aXRpb24YASABKA0SDgoGY3Vyc29yGAIgASgJEhEKCWRlbGl2ZXJlZBgDIAEoBBIOCgZwYXJrZWQYBCABKAQSDwoHdHJvdWJsZRgFIAEoCRIwCgx0cm91YmxlX3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEhUKDWJlaGluZF9ibG9ja3MYByABKA0SLwoLb2xkZXN0X3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wIpYBChFDcmVhdGVTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJEiUKBmNvbmZpZxgCIAEoCzIVLmNvZmZlci52MS5TaW5rQ29uZmlnEiYKBmZpbHRlchgDIAEoCzIWLmNvZmZlci52MS5FdmVudEZpbHRlchIkCgVzdGFydBgEIAEoCzIVLmNvZmZlci52MS5FdmVudFN0YXJ0IkUKEkNyZWF0ZVNpbmtSZXNwb25zZRIdCgRzaW5rGAEgASgLMg8uY29mZmVyLnYxLlNpbmsSEAoIcmVwbGF5ZWQYAiABKAgigQEKEVVwZGF0ZVNpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkSJQoGY29uZmlnGAIgASgLMhUuY29mZmVyLnYxLlNpbmtDb25maWcSJgoGZmlsdGVyGAMgASgLMhYuY29mZmVyLnYxLkV2ZW50RmlsdGVyEg8KB3ZlcnNpb24YBCABKAQiMwoSVXBkYXRlU2lua1Jlc3BvbnNlEh0KBHNpbmsYASABKAsyDy5jb2ZmZXIudjEuU2luayIeCg5HZXRTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJIlgKD0dldFNpbmtSZXNwb25zZRIdCgRzaW5rGAEgASgLMg8uY29mZmVyLnYxLlNpbmsSJgoHY3Vyc29ycxgCIAMoCzIVLmNvZmZlci52MS5TaW5rQ3Vyc29yIhIKEExpc3RTaW5rc1JlcXVlc3QiMwoRTGlzdFNpbmtzUmVzcG9uc2USHgoFc2lua3MYASADKAsyDy5jb2ZmZXIudjEuU2luayIwChBQYXVzZVNpbmtSZXF1ZXN0EgwKBG5hbWUYASABKAkSDgoGcmVhc29uGAIgASgJIjIKEVBhdXNlU2lua1Jlc3BvbnNlEh0KBHNpbmsYASABKAsyDy5jb2ZmZXIudjEuU2luayIhChFSZXN1bWVTaW5rUmVxdWVzdBIMCgRuYW1lGAEgASgJIjMKElJlc3VtZVNpbmtSZXNwb25zZRIdCgRzaW5rGAEgASgLMg8uY29mZmVyLnYxLlNpbmsiRwoRUmV3aW5kU2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCRIkCgVzdGFydBgCIAEoCzIVLmNvZmZlci52MS5FdmVudFN0YXJ0IhQKElJld2luZFNpbmtSZXNwb25zZSIfCg9QaW5nU2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCSIvChBQaW5nU2lua1Jlc3BvbnNlEgoKAm9rGAEgASgIEg8KB3Byb2JsZW0YAiABKAkiIQoRRGVsZXRlU2lua1JlcXVlc3QSDAoEbmFtZRgBIAEoCSIUChJEZWxldGVTaW5rUmVzcG9uc2UinAEKCVBhcmtlZEtleRILCgNrZXkYASABKAkSEQoJcGFydGl0aW9uGAIgASgNEi4KCnNpbmNlX3RpbWUYAyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBnJlYXNvbhgEIAEoCRINCgV0cmllcxgFIAEoDRIOCgZldmVudHMYBiABKAQSEAoIcmV0cnlpbmcYByABKAgiSAoRTGlzdFBhcmtlZFJlcXVlc3QSDAoEc2luaxgBIAEoCRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCSJRChJMaXN0UGFya2VkUmVzcG9uc2USIgoEa2V5cxgBIAMoCzIULmNvZmZlci52MS5QYXJrZWRLZXkSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIi0KEEdldFBhcmtlZFJlcXVlc3QSDAoEc2luaxgBIAEoCRILCgNrZXkYAiABKAkiWQoRR2V0UGFya2VkUmVzcG9uc2USIgoEa2V5cxgBIAMoCzIULmNvZmZlci52MS5QYXJrZWRLZXkSIAoGZXZlbnRzGAIgAygLMhAuY29mZmVyLnYxLkV2ZW50Ii8KElJldHJ5UGFya2VkUmVxdWVzdBIMCgRzaW5rGAEgASgJEgsKA2tleRgCIAEoCSIVChNSZXRyeVBhcmtlZFJlc3BvbnNlIl0KEVNraXBQYXJrZWRSZXF1ZXN0EgwKBHNpbmsYASABKAkSCwoDa2V5GAIgASgJEg4KBnJlYXNvbhgDIAEoCRILCgNhbGwYBCABKAgSEAoIZXZlbnRfaWQYBSABKAkiJwoSU2tpcFBhcmtlZFJlc3BvbnNlEhEKCWV2ZW50X2lkcxgBIAMoCSJnCgxTa2lwcGVkRXZlbnQSEAoIZXZlbnRfaWQYASABKAkSCwoDa2V5GAIgASgJEg4KBnJlYXNvbhgDIAEoCRIoCgR0aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJJChJMaXN0U2tpcHBlZFJlcXVlc3QSDAoEc2luaxgBIAEoCRIRCglwYWdlX3NpemUYAiABKAUSEgoKcGFnZV90b2tlbhgDIAEoCSJXChNMaXN0U2tpcHBlZFJlc3BvbnNlEicKBmV2ZW50cxgBIAMoCzIXLmNvZmZlci52MS5Ta2lwcGVkRXZlbnQSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJKlYKCVNpbmtTdGF0ZRIaChZTSU5LX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSU0lOS19TVEFURV9SVU5OSU5HEAESFQoRU0lOS19TVEFURV9QQVVTRUQQAjJYCgxFdmVudFNlcnZpY2USSAoJU3Vic2NyaWJlEhsuY29mZmVyLnYxLlN1YnNjcmliZVJlcXVlc3QaHC5jb2ZmZXIudjEuU3Vic2NyaWJlUmVzcG9uc2UwATKuCAoLU2lua1NlcnZpY2USSQoKQ3JlYXRlU2luaxIcLmNvZmZlci52MS5DcmVhdGVTaW5rUmVxdWVzdBodLmNvZmZlci52MS5DcmVhdGVTaW5rUmVzcG9uc2USSQoKVXBkYXRlU2luaxIcLmNvZmZlci52MS5VcGRhdGVTaW5rUmVxdWVzdBodLmNvZmZlci52MS5VcGRhdGVTaW5rUmVzcG9uc2USRQoHR2V0U2luaxIZLmNvZmZlci52MS5HZXRTaW5rUmVxdWVzdBoaLmNvZmZlci52MS5HZXRTaW5rUmVzcG9uc2UiA5ACARJLCglMaXN0U2lua3MSGy5jb2ZmZXIudjEuTGlzdFNpbmtzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0U2lua3NSZXNwb25zZSIDkAIBEkYKCVBhdXNlU2luaxIbLmNvZmZlci52MS5QYXVzZVNpbmtSZXF1ZXN0GhwuY29mZmVyLnYxLlBhdXNlU2lua1Jlc3BvbnNlEkkKClJlc3VtZVNpbmsSHC5jb2ZmZXIudjEuUmVzdW1lU2lua1JlcXVlc3QaHS5jb2ZmZXIudjEuUmVzdW1lU2lua1Jlc3BvbnNlEkkKClJld2luZFNpbmsSHC5jb2ZmZXIudjEuUmV3aW5kU2lua1JlcXVlc3QaHS5jb2ZmZXIudjEuUmV3aW5kU2lua1Jlc3BvbnNlEkMKCFBpbmdTaW5rEhouY29mZmVyLnYxLlBpbmdTaW5rUmVxdWVzdBobLmNvZmZlci52MS5QaW5nU2lua1Jlc3BvbnNlEkkKCkRlbGV0ZVNpbmsSHC5jb2ZmZXIudjEuRGVsZXRlU2lua1JlcXVlc3QaHS5jb2ZmZXIudjEuRGVsZXRlU2lua1Jlc3BvbnNlEk4KCkxpc3RQYXJrZWQSHC5jb2ZmZXIudjEuTGlzdFBhcmtlZFJlcXVlc3QaHS5jb2ZmZXIudjEuTGlzdFBhcmtlZFJlc3BvbnNlIgOQAgESSwoJR2V0UGFya2VkEhsuY29mZmVyLnYxLkdldFBhcmtlZFJlcXVlc3QaHC5jb2ZmZXIudjEuR2V0UGFya2VkUmVzcG9uc2UiA5ACARJMCgtSZXRyeVBhcmtlZBIdLmNvZmZlci52MS5SZXRyeVBhcmtlZFJlcXVlc3QaHi5jb2ZmZXIudjEuUmV0cnlQYXJrZWRSZXNwb25zZRJJCgpTa2lwUGFya2VkEhwuY29mZmVyLnYxLlNraXBQYXJrZWRSZXF1ZXN0Gh0uY29mZmVyLnYxLlNraXBQYXJrZWRSZXNwb25zZRJRCgtMaXN0U2tpcHBlZBIdLmNvZmZlci52MS5MaXN0U2tpcHBlZFJlcXVlc3QaHi5jb2ZmZXIudjEuTGlzdFNraXBwZWRSZXNwb25zZSIDkAIBQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * Event is a ledger entry as other systems see it.
+ * Event is a ledger entry as published to other systems.
  *
  * @generated from message coffer.v1.Event
  */
 export type Event = Message<"coffer.v1.Event"> & {
   /**
-   * The same on every delivery, and a cursor to go on after.
+   * The event's id, which is the same on every delivery. It also works as a cursor to resume after this event.
    *
    * @generated from field: string id = 1;
    */
   id: string;
 
   /**
-   * Such as coffer.reservation.committed.v1.
+   * The event type, such as coffer.reservation.committed.v1.
    *
    * @generated from field: string type = 2;
    */
   type: string;
 
   /**
-   * What the order of events goes by.
+   * The ordering key. Events with the same key are delivered in order.
    *
    * @generated from field: string key = 3;
    */
   key: string;
 
   /**
-   * Rises with the events of a key.
+   * Increases with each event of the key.
    *
    * @generated from field: uint64 sequence = 4;
    */
   sequence: bigint;
 
   /**
-   * What the key's next event will have; 0 where that cannot be said.
+   * The sequence number of the key's next event, or 0 if unknown.
    *
    * @generated from field: uint64 next_sequence = 5;
    */
@@ -76,9 +76,8 @@ export const EventSchema: GenMessage<Event> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 0);
 
 /**
- * EventFilter says which events are wanted: those that every list which is not
- * empty has. Names are checked one by one: budgets as everywhere, types against
- * the schema of events.
+ * EventFilter selects the events that match every non-empty list. Each name is validated: budgets by the usual naming
+ * rules, and types against the event schema.
  *
  * @generated from message coffer.v1.EventFilter
  */
@@ -89,14 +88,14 @@ export type EventFilter = Message<"coffer.v1.EventFilter"> & {
   budgets: string[];
 
   /**
-   * Types, or beginnings of types with .* at the end.
+   * Event types, or type prefixes that end in ".*".
    *
    * @generated from field: repeated string types = 2;
    */
   types: string[];
 
   /**
-   * Events of the control plane, too.
+   * If true, control plane events are included.
    *
    * @generated from field: bool internal = 3;
    */
@@ -111,7 +110,7 @@ export const EventFilterSchema: GenMessage<EventFilter> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 1);
 
 /**
- * EventStart says where reading begins; unset: with what comes from now on.
+ * EventStart specifies where reading starts. If unset, only new events are read.
  *
  * @generated from message coffer.v1.EventStart
  */
@@ -121,7 +120,7 @@ export type EventStart = Message<"coffer.v1.EventStart"> & {
    */
   at: {
     /**
-     * The oldest event that is kept.
+     * Start at the oldest retained event.
      *
      * @generated from field: bool beginning = 1;
      */
@@ -129,7 +128,7 @@ export type EventStart = Message<"coffer.v1.EventStart"> & {
     case: "beginning";
   } | {
     /**
-     * What was written then or later, as far as the nodes' clocks agree.
+     * Start with the events written at or after this time, subject to clock skew between nodes.
      *
      * @generated from field: google.protobuf.Timestamp time = 2;
      */
@@ -138,8 +137,8 @@ export type EventStart = Message<"coffer.v1.EventStart"> & {
   } | { case: undefined; value?: undefined };
 
   /**
-   * After these positions: ids of events, or cursors. One a partition at most;
-   * partitions without one begin where the rest says.
+   * Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the other
+   * fields specify.
    *
    * @generated from field: repeated string cursors = 3;
    */
@@ -205,14 +204,14 @@ export const SubscribeResponseSchema: GenMessage<SubscribeResponse> = /*@__PURE_
   messageDesc(file_coffer_v1_event, 4);
 
 /**
- * Heartbeat comes at once, and then every ten seconds. Its cursors are past
- * everything that was sent, and past what the filter held back.
+ * Heartbeat is sent when the stream opens and then every ten seconds. Its cursors point past all events that were sent
+ * or filtered out.
  *
  * @generated from message coffer.v1.Heartbeat
  */
 export type Heartbeat = Message<"coffer.v1.Heartbeat"> & {
   /**
-   * One for each partition.
+   * One cursor per partition.
    *
    * @generated from field: repeated string cursors = 1;
    */
@@ -227,8 +226,7 @@ export const HeartbeatSchema: GenMessage<Heartbeat> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 5);
 
 /**
- * SinkConfig says where events go, and how to speak to who takes them there. A secret
- * is shown as "***".
+ * SinkConfig specifies the receiver of a sink and how to connect to it. Responses show secrets as "***".
  *
  * @generated from message coffer.v1.SinkConfig
  */
@@ -257,7 +255,7 @@ export type SinkConfig = Message<"coffer.v1.SinkConfig"> & {
   } | { case: undefined; value?: undefined };
 
   /**
-   * The name of the receiver that is set: webhook, nats or kafka. Requests may omit it.
+   * The type of the configured receiver: webhook, nats or kafka. Optional in requests.
    *
    * @generated from field: string kind = 4 [deprecated = true];
    * @deprecated
@@ -279,7 +277,7 @@ export const SinkConfigSchema: GenMessage<SinkConfig> = /*@__PURE__*/
  */
 export type WebhookSink = Message<"coffer.v1.WebhookSink"> & {
   /**
-   * https, or with insecure also http.
+   * An https URL. An http URL is allowed only if insecure is set.
    *
    * @generated from field: string url = 1;
    */
@@ -291,22 +289,22 @@ export type WebhookSink = Message<"coffer.v1.WebhookSink"> & {
   insecure: boolean;
 
   /**
-   * Every key signs each request. To rotate, add the new key after the old one, give it
-   * to the receiver, and then remove the old one.
+   * The signing keys. Each request is signed with every key. To rotate, add the new key after the old one, give it to
+   * the receiver, then remove the old key.
    *
    * @generated from field: repeated coffer.v1.WebhookKey keys = 3;
    */
   keys: WebhookKey[];
 
   /**
-   * Of one request; unset: 10s.
+   * The timeout per request. Defaults to 10s.
    *
    * @generated from field: google.protobuf.Duration timeout = 4;
    */
   timeout?: Duration | undefined;
 
   /**
-   * How many requests a node has in flight, each for another key; 0: 64.
+   * The maximum number of requests in flight per node, each for a different event key. Defaults to 64.
    *
    * @generated from field: uint32 concurrency = 5;
    */
@@ -331,7 +329,7 @@ export const WebhookSinkSchema: GenMessage<WebhookSink> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 7);
 
 /**
- * WebhookKey is a key of signatures in the form of Standard Webhooks.
+ * WebhookKey is a signing key in the Standard Webhooks format.
  *
  * @generated from message coffer.v1.WebhookKey
  */
@@ -342,7 +340,7 @@ export type WebhookKey = Message<"coffer.v1.WebhookKey"> & {
   id: string;
 
   /**
-   * "whsec_" and base64.
+   * "whsec_" followed by the base64-encoded key.
    *
    * @generated from field: string secret = 2;
    */
@@ -357,20 +355,20 @@ export const WebhookKeySchema: GenMessage<WebhookKey> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 8);
 
 /**
- * WebhookCircuit says when a receiver that takes nothing is left alone for a while.
+ * WebhookCircuit configures the circuit breaker, which suspends delivery to a failing receiver.
  *
  * @generated from message coffer.v1.WebhookCircuit
  */
 export type WebhookCircuit = Message<"coffer.v1.WebhookCircuit"> & {
   /**
-   * After so many keys in a row that failed; 0: 5.
+   * The circuit opens after this many consecutive keys fail. Defaults to 5.
    *
    * @generated from field: uint32 failures = 1;
    */
   failures: number;
 
   /**
-   * The longest while; unset: the server's.
+   * The maximum time the circuit stays open. Defaults to the server's setting.
    *
    * @generated from field: google.protobuf.Duration open = 2;
    */
@@ -385,27 +383,27 @@ export const WebhookCircuitSchema: GenMessage<WebhookCircuit> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 9);
 
 /**
- * NatsSink publishes to JetStream; a stream must cover the subjects.
+ * NatsSink publishes events to NATS JetStream. The subjects must belong to a stream.
  *
  * @generated from message coffer.v1.NatsSink
  */
 export type NatsSink = Message<"coffer.v1.NatsSink"> & {
   /**
-   * nats://host:port or tls://host:port.
+   * Server URLs, as nats://host:port or tls://host:port.
    *
    * @generated from field: repeated string servers = 1;
    */
   servers: string[];
 
   /**
-   * {tenant} and {type} are replaced; empty: "coffer.{tenant}.{type}".
+   * The subject template, in which {tenant} and {type} are substituted. Defaults to "coffer.{tenant}.{type}".
    *
    * @generated from field: string subject = 2;
    */
   subject: string;
 
   /**
-   * User and password, or a token, or a user's NKey seed; or none.
+   * Optional credentials: user and password, token, or a user's nkey_seed.
    *
    * @generated from field: string user = 3;
    */
@@ -445,13 +443,13 @@ export const NatsSinkSchema: GenMessage<NatsSink> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 10);
 
 /**
- * KafkaSink produces records with the event's key as theirs.
+ * KafkaSink produces one record per event, keyed by the event's key.
  *
  * @generated from message coffer.v1.KafkaSink
  */
 export type KafkaSink = Message<"coffer.v1.KafkaSink"> & {
   /**
-   * host:port, some of the cluster's.
+   * Bootstrap brokers, as host:port.
    *
    * @generated from field: repeated string brokers = 1;
    */
@@ -463,7 +461,7 @@ export type KafkaSink = Message<"coffer.v1.KafkaSink"> & {
   topic: string;
 
   /**
-   * PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; empty: none.
+   * The SASL mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Empty disables SASL.
    *
    * @generated from field: string mechanism = 3;
    */
@@ -480,7 +478,7 @@ export type KafkaSink = Message<"coffer.v1.KafkaSink"> & {
   password: string;
 
   /**
-   * Without TLS.
+   * If true, the sink connects without TLS.
    *
    * @generated from field: bool plaintext = 6;
    */
@@ -505,21 +503,21 @@ export const KafkaSinkSchema: GenMessage<KafkaSink> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 11);
 
 /**
- * SinkTls is how the receiver is known, and this side to it. Unset: the machine's
- * roots, and no certificate.
+ * SinkTls configures TLS for connections to the receiver. By default, a sink uses the system's root certificates and no
+ * client certificate.
  *
  * @generated from message coffer.v1.SinkTls
  */
 export type SinkTls = Message<"coffer.v1.SinkTls"> & {
   /**
-   * PEM certificates in place of the machine's roots.
+   * PEM certificates to trust instead of the system's root certificates.
    *
    * @generated from field: string ca = 1;
    */
   ca: string;
 
   /**
-   * The client's own, in PEM.
+   * The client certificate and its private key, in PEM format.
    *
    * @generated from field: string cert = 2;
    */
@@ -531,7 +529,7 @@ export type SinkTls = Message<"coffer.v1.SinkTls"> & {
   key: string;
 
   /**
-   * Expected in place of the host that is called.
+   * The name to verify in the receiver's certificate instead of the host name.
    *
    * @generated from field: string server_name = 4;
    */
@@ -570,14 +568,14 @@ export type Sink = Message<"coffer.v1.Sink"> & {
   state: SinkState;
 
   /**
-   * Why it was paused.
+   * Why the sink was paused.
    *
    * @generated from field: string reason = 5;
    */
   reason: string;
 
   /**
-   * Counts changes.
+   * Increases with every change.
    *
    * @generated from field: uint64 version = 6;
    */
@@ -602,7 +600,7 @@ export const SinkSchema: GenMessage<Sink> = /*@__PURE__*/
   messageDesc(file_coffer_v1_event, 13);
 
 /**
- * SinkCursor is how far a sink is in one partition.
+ * SinkCursor is a sink's progress in one partition.
  *
  * @generated from message coffer.v1.SinkCursor
  */
@@ -618,21 +616,21 @@ export type SinkCursor = Message<"coffer.v1.SinkCursor"> & {
   cursor: string;
 
   /**
-   * Events delivered, counted with repetitions.
+   * The number of events delivered, including redeliveries.
    *
    * @generated from field: uint64 delivered = 3;
    */
   delivered: bigint;
 
   /**
-   * Events that are parked.
+   * The number of parked events.
    *
    * @generated from field: uint64 parked = 4;
    */
   parked: bigint;
 
   /**
-   * What keeps the sink from going on, and since when.
+   * The error that blocks delivery, if any. It began at trouble_time.
    *
    * @generated from field: string trouble = 5;
    */
@@ -644,8 +642,8 @@ export type SinkCursor = Message<"coffer.v1.SinkCursor"> & {
   troubleTime?: Timestamp | undefined;
 
   /**
-   * Blocks of entries before the sink, up to 1000, and when the oldest was
-   * written. They may be of other tenants.
+   * The number of ledger blocks that the sink has yet to process, capped at 1000. The count may include other tenants'
+   * blocks. The oldest block was written at oldest_time.
    *
    * @generated from field: uint32 behind_blocks = 7;
    */
@@ -706,7 +704,7 @@ export type CreateSinkResponse = Message<"coffer.v1.CreateSinkResponse"> & {
   sink?: Sink | undefined;
 
   /**
-   * It was created before; this is the sink now.
+   * True if the sink already existed. The response shows its current state.
    *
    * @generated from field: bool replayed = 2;
    */
@@ -730,22 +728,22 @@ export type UpdateSinkRequest = Message<"coffer.v1.UpdateSinkRequest"> & {
   name: string;
 
   /**
-   * A secret given as "***" stays what it is, but for a password or token whose
-   * servers change. Unset: the configuration stays.
+   * The new configuration. If unset, it is left unchanged. A secret given as "***" keeps its value, except that a
+   * password or token must be sent again when the servers change.
    *
    * @generated from field: coffer.v1.SinkConfig config = 2;
    */
   config?: SinkConfig | undefined;
 
   /**
-   * Unset: the filter stays.
+   * The new filter. If unset, it is left unchanged.
    *
    * @generated from field: coffer.v1.EventFilter filter = 3;
    */
   filter?: EventFilter | undefined;
 
   /**
-   * The version that the change is based on; 0: any.
+   * If nonzero, the update is rejected unless this is the current version.
    *
    * @generated from field: uint64 version = 4;
    */
@@ -833,7 +831,7 @@ export const ListSinksRequestSchema: GenMessage<ListSinksRequest> = /*@__PURE__*
  */
 export type ListSinksResponse = Message<"coffer.v1.ListSinksResponse"> & {
   /**
-   * At most 16.
+   * All sinks of the tenant, at most 16.
    *
    * @generated from field: repeated coffer.v1.Sink sinks = 1;
    */
@@ -930,7 +928,7 @@ export type RewindSinkRequest = Message<"coffer.v1.RewindSinkRequest"> & {
   name: string;
 
   /**
-   * With cursors alone, other partitions stay where they are.
+   * The new position. If only cursors are set, other partitions do not move.
    *
    * @generated from field: coffer.v1.EventStart start = 2;
    */
@@ -984,7 +982,7 @@ export type PingSinkResponse = Message<"coffer.v1.PingSinkResponse"> & {
   ok: boolean;
 
   /**
-   * What went wrong.
+   * The error, if ok is false.
    *
    * @generated from field: string problem = 2;
    */
@@ -1029,7 +1027,7 @@ export const DeleteSinkResponseSchema: GenMessage<DeleteSinkResponse> = /*@__PUR
   messageDesc(file_coffer_v1_event, 32);
 
 /**
- * ParkedKey is a key whose events are put aside, while others are delivered.
+ * ParkedKey is a key whose events are set aside after a delivery failure, so that other keys are not blocked.
  *
  * @generated from message coffer.v1.ParkedKey
  */
@@ -1050,7 +1048,7 @@ export type ParkedKey = Message<"coffer.v1.ParkedKey"> & {
   sinceTime?: Timestamp | undefined;
 
   /**
-   * Why the first event was not taken, and after how many tries.
+   * Why delivery of the first event failed. The tries field counts the attempts.
    *
    * @generated from field: string reason = 4;
    */
@@ -1067,7 +1065,7 @@ export type ParkedKey = Message<"coffer.v1.ParkedKey"> & {
   events: bigint;
 
   /**
-   * It is tried again by itself; if not, it waits for a person.
+   * True if delivery is retried automatically. Otherwise an operator must retry or skip the event.
    *
    * @generated from field: bool retrying = 7;
    */
@@ -1157,14 +1155,14 @@ export const GetParkedRequestSchema: GenMessage<GetParkedRequest> = /*@__PURE__*
  */
 export type GetParkedResponse = Message<"coffer.v1.GetParkedResponse"> & {
   /**
-   * More than one where an order's attempts were made on different budgets.
+   * Has several elements if an order's attempts used different budgets.
    *
    * @generated from field: repeated coffer.v1.ParkedKey keys = 1;
    */
   keys: ParkedKey[];
 
   /**
-   * The first 100 of each.
+   * The first 100 events of each element of keys.
    *
    * @generated from field: repeated coffer.v1.Event events = 2;
    */
@@ -1233,15 +1231,14 @@ export type SkipParkedRequest = Message<"coffer.v1.SkipParkedRequest"> & {
   reason: string;
 
   /**
-   * Up to 256 events, not the first alone.
+   * If true, skips up to 256 events instead of only the first.
    *
    * @generated from field: bool all = 4;
    */
   all: boolean;
 
   /**
-   * The event that is meant, by its id: another one is not skipped. Naming the
-   * event makes the call safe to repeat. Not with all.
+   * If set, only the event with this id is skipped, which makes the call safe to retry. Cannot be combined with all.
    *
    * @generated from field: string event_id = 5;
    */
@@ -1380,18 +1377,16 @@ export const SinkStateSchema: GenEnum<SinkState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_event, 0);
 
 /**
- * EventService streams the ledger's events: every entry of the tenant, once it
- * is committed. A subscriber keeps its own cursor; for delivery that is kept
- * here see SinkService.
+ * EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own cursors. For
+ * delivery that the server tracks, see SinkService.
  *
  * @generated from service coffer.v1.EventService
  */
 export const EventService: GenService<{
   /**
-   * Subscribe streams events as they are committed. Order holds per key, and the
-   * events of one partition come in the order of their commits. Where the
-   * subscriber does not read, the stream waits. It ends when the subscriber
-   * leaves or the node drains; then subscribe again with the cursors.
+   * Subscribe streams events as they are committed. Events are ordered per key, and the events of a partition arrive in
+   * commit order. The stream pauses while the subscriber is not reading. It ends when the subscriber disconnects or the
+   * node drains; to resume, subscribe again with the last cursors.
    *
    * @generated from rpc coffer.v1.EventService.Subscribe
    */
@@ -1404,15 +1399,14 @@ export const EventService: GenService<{
   serviceDesc(file_coffer_v1_event, 0);
 
 /**
- * SinkService keeps the places to which a tenant's events are delivered:
- * webhooks, NATS JetStream, Kafka. Delivery is at least once and in order per
- * key; an event's id is the same each time.
+ * SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is at least
+ * once and ordered per key. A redelivered event keeps its id.
  *
  * @generated from service coffer.v1.SinkService
  */
 export const SinkService: GenService<{
   /**
-   * CreateSink adds a running sink. The same call again does nothing.
+   * CreateSink creates and starts a sink. Repeating the call has no effect.
    *
    * @generated from rpc coffer.v1.SinkService.CreateSink
    */
@@ -1432,7 +1426,7 @@ export const SinkService: GenService<{
     output: typeof UpdateSinkResponseSchema;
   },
   /**
-   * GetSink tells how far the sink is in each partition.
+   * GetSink returns a sink and its progress in each partition.
    *
    * @generated from rpc coffer.v1.SinkService.GetSink
    */
@@ -1450,8 +1444,7 @@ export const SinkService: GenService<{
     output: typeof ListSinksResponseSchema;
   },
   /**
-   * PauseSink stops deliveries. What the sink has not got is kept, without a
-   * limit.
+   * PauseSink stops deliveries. Undelivered events are retained indefinitely.
    *
    * @generated from rpc coffer.v1.SinkService.PauseSink
    */
@@ -1469,8 +1462,7 @@ export const SinkService: GenService<{
     output: typeof ResumeSinkResponseSchema;
   },
   /**
-   * RewindSink moves the sink's cursors, back or forth. Events that come again
-   * have the ids they had.
+   * RewindSink moves a sink's cursors backward or forward. Redelivered events keep their ids.
    *
    * @generated from rpc coffer.v1.SinkService.RewindSink
    */
@@ -1480,7 +1472,7 @@ export const SinkService: GenService<{
     output: typeof RewindSinkResponseSchema;
   },
   /**
-   * PingSink checks that the receiver can be reached, from this node.
+   * PingSink checks that the receiver is reachable from the serving node.
    *
    * @generated from rpc coffer.v1.SinkService.PingSink
    */
@@ -1490,7 +1482,7 @@ export const SinkService: GenService<{
     output: typeof PingSinkResponseSchema;
   },
   /**
-   * DeleteSink removes a sink with its cursors and what it has parked.
+   * DeleteSink deletes a sink, its cursors and its parked events.
    *
    * @generated from rpc coffer.v1.SinkService.DeleteSink
    */
@@ -1500,8 +1492,7 @@ export const SinkService: GenService<{
     output: typeof DeleteSinkResponseSchema;
   },
   /**
-   * ListParked lists the keys that are put aside, because the receiver did not
-   * take one of their events.
+   * ListParked lists the keys that are parked because the receiver did not accept one of their events.
    *
    * @generated from rpc coffer.v1.SinkService.ListParked
    */
@@ -1511,7 +1502,7 @@ export const SinkService: GenService<{
     output: typeof ListParkedResponseSchema;
   },
   /**
-   * GetParked shows a parked key with the first of its events.
+   * GetParked returns a parked key and its oldest events.
    *
    * @generated from rpc coffer.v1.SinkService.GetParked
    */
@@ -1521,7 +1512,7 @@ export const SinkService: GenService<{
     output: typeof GetParkedResponseSchema;
   },
   /**
-   * RetryParked has a key's events delivered again, in order.
+   * RetryParked retries delivery of a parked key's events, in order.
    *
    * @generated from rpc coffer.v1.SinkService.RetryParked
    */
@@ -1531,8 +1522,8 @@ export const SinkService: GenService<{
     output: typeof RetryParkedResponseSchema;
   },
   /**
-   * SkipParked gives up the first event of a parked key, or up to 256 of them,
-   * and keeps a record. What waits behind is tried again.
+   * SkipParked skips the first event of a parked key, or up to 256 events, and records them as skipped. Delivery of the
+   * remaining events is retried.
    *
    * @generated from rpc coffer.v1.SinkService.SkipParked
    */
@@ -1542,7 +1533,7 @@ export const SinkService: GenService<{
     output: typeof SkipParkedResponseSchema;
   },
   /**
-   * ListSkipped lists the events that were skipped.
+   * ListSkipped lists the skipped events.
    *
    * @generated from rpc coffer.v1.SinkService.ListSkipped
    */

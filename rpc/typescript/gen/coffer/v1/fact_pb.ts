@@ -26,15 +26,15 @@ export type FactLine = Message<"coffer.v1.FactLine"> & {
   benefitKey: string;
 
   /**
-   * 0 means the fact's.
+   * The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once applies to
+   * the attempt that was paid, unless it names a committed attempt above 1.
    *
    * @generated from field: uint32 attempt = 2;
    */
   attempt: number;
 
   /**
-   * Required for a refund. For a payment it is what of the benefit was paid, and 0
-   * is all that is held.
+   * Required for a refund. For a payment, the part of the benefit that was paid; 0 means the entire hold.
    *
    * @generated from field: int64 amount_minor = 3;
    */
@@ -53,7 +53,7 @@ export const FactLineSchema: GenMessage<FactLine> = /*@__PURE__*/
  */
 export type NewFact = Message<"coffer.v1.NewFact"> & {
   /**
-   * Who says it, and its id there: together the fact's key.
+   * The reporting system. Together, source and event_id identify the fact.
    *
    * @generated from field: string source = 1;
    */
@@ -70,43 +70,55 @@ export type NewFact = Message<"coffer.v1.NewFact"> & {
   kind: FactKind;
 
   /**
-   * The order, or the job.
+   * The order id or job id.
    *
    * @generated from field: string order_id = 4;
    */
   orderId: string;
 
   /**
-   * The payment's or the refund's id.
+   * The payment id or refund id.
    *
    * @generated from field: string reference_id = 5;
    */
   referenceId: string;
 
   /**
-   * The attempt of the benefits, or of the job; 0 means 1.
+   * For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
+   *
+   * Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher value
+   * selects that attempt of each benefit that has it. For all other benefits, the server selects the attempt as
+   * follows.
+   *
+   * The success of a payment registered with StartPayment applies to the holds recorded when the payment started, and
+   * to later holds.
+   *
+   * Any other success applies to the attempt that holds money. A benefit that the caller released follows late_commit
+   * only if the order holds nothing else and nothing was reserved for it afterwards.
+   *
+   * A refund applies to the attempt that was paid.
    *
    * @generated from field: uint32 attempt = 6;
    */
   attempt: number;
 
   /**
-   * The benefits it is about, up to 128. None: all that the order has reserved,
-   * up to as many. A job has none.
+   * The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to
+   * 128. Must be empty for a job.
    *
    * @generated from field: repeated coffer.v1.FactLine lines = 7;
    */
   lines: FactLine[];
 
   /**
-   * If set, checked against the reservations'.
+   * If set, must match the currency of the reservations.
    *
    * @generated from field: string currency = 8;
    */
   currency: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -130,8 +142,7 @@ export type FactEffect = Message<"coffer.v1.FactEffect"> & {
   operation: Operation;
 
   /**
-   * Replayed: it had been done before the fact came, at its time, and the fact
-   * moved nothing.
+   * If replayed is set, the command had already taken effect at the outcome's time, and the fact moved no money.
    *
    * @generated from field: coffer.v1.Outcome outcome = 2;
    */
@@ -160,15 +171,14 @@ export type Fact = Message<"coffer.v1.Fact"> & {
   state: FactState;
 
   /**
-   * Why it waits, why it cannot be applied, or what applied it without a
-   * command.
+   * Why the fact is pending, why it cannot be applied, or why it was applied without a command.
    *
    * @generated from field: string reason = 3;
    */
   reason: string;
 
   /**
-   * The reason of the ledger's refusal, where there was one.
+   * The reason code of the ledger's rejection, if any.
    *
    * @generated from field: string code = 4;
    */
@@ -180,42 +190,42 @@ export type Fact = Message<"coffer.v1.Fact"> & {
   receiveTime?: Timestamp | undefined;
 
   /**
-   * When it was applied, became an exception, or was resolved.
+   * When the fact was applied, became an exception, or was resolved.
    *
    * @generated from field: google.protobuf.Timestamp settle_time = 6;
    */
   settleTime?: Timestamp | undefined;
 
   /**
-   * When it becomes an exception if it still waits.
+   * When the fact becomes an exception if it is still pending.
    *
    * @generated from field: google.protobuf.Timestamp deadline_time = 7;
    */
   deadlineTime?: Timestamp | undefined;
 
   /**
-   * When it is looked at next.
+   * When the fact is next retried.
    *
    * @generated from field: google.protobuf.Timestamp due_time = 8;
    */
   dueTime?: Timestamp | undefined;
 
   /**
-   * How often it was looked at in vain.
+   * The number of unsuccessful tries to apply the fact.
    *
    * @generated from field: uint32 tries = 9;
    */
   tries: number;
 
   /**
-   * What it did.
+   * The commands that the fact resulted in.
    *
    * @generated from field: repeated coffer.v1.FactEffect effects = 10;
    */
   effects: FactEffect[];
 
   /**
-   * The reason a person gave.
+   * The reason passed to ResolveFact.
    *
    * @generated from field: string resolution = 11;
    */
@@ -234,7 +244,7 @@ export const FactSchema: GenMessage<Fact> = /*@__PURE__*/
  */
 export type SubmitFactsRequest = Message<"coffer.v1.SubmitFactsRequest"> & {
   /**
-   * Each is checked by itself.
+   * The facts to submit. Each is validated independently.
    *
    * @generated from field: repeated coffer.v1.NewFact facts = 1;
    */
@@ -287,7 +297,7 @@ export type SubmitFactsResult = Message<"coffer.v1.SubmitFactsResult"> & {
   } | { case: undefined; value?: undefined };
 
   /**
-   * It had come before; this is its state now.
+   * True if the fact is a duplicate. The result shows its current state.
    *
    * @generated from field: bool replayed = 3;
    */
@@ -345,14 +355,14 @@ export const GetFactResponseSchema: GenMessage<GetFactResponse> = /*@__PURE__*/
  */
 export type ListFactsRequest = Message<"coffer.v1.ListFactsRequest"> & {
   /**
-   * Only facts in this state; unset: all.
+   * Returns only facts in this state. If unset, all facts are returned.
    *
    * @generated from field: coffer.v1.FactState state = 1;
    */
   state: FactState;
 
   /**
-   * 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: int32 page_size = 2;
    */
@@ -449,7 +459,7 @@ export type ResolveFactRequest = Message<"coffer.v1.ResolveFactRequest"> & {
   eventId: string;
 
   /**
-   * How it was settled.
+   * How the exception was handled.
    *
    * @generated from field: string reason = 3;
    */
@@ -495,63 +505,63 @@ export enum FactKind {
   UNSPECIFIED = 0,
 
   /**
-   * Commits what is held, or what its lines say, and then the rest stays held for
-   * other payments. What was released or has expired goes by the budget's
-   * late_commit policy.
+   * Commits the held benefits. If the fact has lines, it commits their amounts and leaves the remainder held for other
+   * payments. Released and expired holds follow the budget's late_commit policy. See NewFact.attempt for which holds
+   * are selected.
    *
    * @generated from enum value: FACT_KIND_PAYMENT_SUCCEEDED = 1;
    */
   PAYMENT_SUCCEEDED = 1,
 
   /**
-   * Releases what is held, unless another payment has paid a part of it; before
-   * the reserve it leaves a tombstone.
+   * Releases the holds, unless another payment covers them or has paid part of them. Without lines, it affects only
+   * holds that existed when the fact was received. A line that arrives before its Reserve leaves a tombstone, which
+   * rejects that Reserve.
    *
    * @generated from enum value: FACT_KIND_PAYMENT_FAILED = 2;
    */
   PAYMENT_FAILED = 2,
 
   /**
-   * Releases what is held, and then waits until what was paid is refunded; before
-   * the reserve it leaves a tombstone.
+   * Releases the holds, then stays pending until any paid amount is refunded. A line that arrives before its Reserve
+   * leaves a tombstone, which rejects that Reserve.
    *
    * @generated from enum value: FACT_KIND_ORDER_CANCELLED = 3;
    */
   ORDER_CANCELLED = 3,
 
   /**
-   * Reverses what its lines say.
+   * Refunds the amounts in the fact's lines.
    *
    * @generated from enum value: FACT_KIND_REFUND_SUCCEEDED = 4;
    */
   REFUND_SUCCEEDED = 4,
 
   /**
-   * Reinstates what its refund reversed.
+   * Undoes the refund identified by reference_id.
    *
    * @generated from enum value: FACT_KIND_REFUND_CANCELLED = 5;
    */
   REFUND_CANCELLED = 5,
 
   /**
-   * Notes that the work of a job was delivered, and takes back its refund or a
-   * hold that was given up. While money is held it waits for the settlement.
+   * Marks a job as delivered, and reclaims its refunded charge or released hold. While credits are held, the fact waits
+   * for the settlement.
    *
    * @generated from enum value: FACT_KIND_JOB_SUCCEEDED = 6;
    */
   JOB_SUCCEEDED = 6,
 
   /**
-   * Refunds the charge of a job, or releases its hold; never after the job was
-   * delivered.
+   * Refunds a job's charge or releases its hold. It has no effect once the job is delivered.
    *
    * @generated from enum value: FACT_KIND_JOB_FAILED = 7;
    */
   JOB_FAILED = 7,
 
   /**
-   * No payment will follow: releases the rest of what was paid in part. While
-   * nothing of a benefit is paid it waits for a payment, or the end of the hold.
+   * Declares that no further payment will follow, and releases the remainder of partly paid benefits. For a benefit
+   * that is entirely unpaid, the fact waits for a payment or for the hold to end.
    *
    * @generated from enum value: FACT_KIND_ORDER_COMPLETED = 8;
    */
@@ -574,7 +584,7 @@ export enum FactState {
   UNSPECIFIED = 0,
 
   /**
-   * Stored, and not in the ledger yet.
+   * The fact is stored but not yet applied to the ledger.
    *
    * @generated from enum value: FACT_STATE_PENDING = 1;
    */
@@ -586,15 +596,15 @@ export enum FactState {
   APPLIED = 2,
 
   /**
-   * It cannot be applied: a person has to look. It is applied all the same when
-   * what it needs comes later.
+   * The fact cannot be applied and needs manual review. It is still applied automatically if its precondition is met
+   * later.
    *
    * @generated from enum value: FACT_STATE_EXCEPTION = 3;
    */
   EXCEPTION = 3,
 
   /**
-   * A person settled it.
+   * An operator resolved the exception.
    *
    * @generated from enum value: FACT_STATE_RESOLVED = 4;
    */
@@ -608,17 +618,16 @@ export const FactStateSchema: GenEnum<FactState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_fact, 1);
 
 /**
- * FactService takes what other systems say happened: payments, refunds,
- * cancellations, results of jobs. A fact may come twice, late and in any order.
- * It is stored first, then turned into commands; one that fits no legal
- * transition yet waits, and becomes an exception when it has waited too long.
+ * FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and job
+ * results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into commands.
+ * A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at its deadline.
  *
  * @generated from service coffer.v1.FactService
  */
 export const FactService: GenService<{
   /**
-   * SubmitFacts takes up to 100 facts. Each is accepted or refused by itself;
-   * the same fact again is answered with its state now.
+   * SubmitFacts submits up to 100 facts. Each is accepted or rejected independently. Submitting a duplicate returns the
+   * fact's current state.
    *
    * @generated from rpc coffer.v1.FactService.SubmitFacts
    */
@@ -636,7 +645,7 @@ export const FactService: GenService<{
     output: typeof GetFactResponseSchema;
   },
   /**
-   * ListFacts lists facts of one state, the oldest first, or all by order.
+   * ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
    *
    * @generated from rpc coffer.v1.FactService.ListFacts
    */
@@ -646,7 +655,7 @@ export const FactService: GenService<{
     output: typeof ListFactsResponseSchema;
   },
   /**
-   * RetryFact looks at a fact now, also at an exception.
+   * RetryFact tries to apply a pending fact or an exception immediately.
    *
    * @generated from rpc coffer.v1.FactService.RetryFact
    */
@@ -656,7 +665,7 @@ export const FactService: GenService<{
     output: typeof RetryFactResponseSchema;
   },
   /**
-   * ResolveFact closes an exception that a person has settled.
+   * ResolveFact closes an exception that an operator has handled manually.
    *
    * @generated from rpc coffer.v1.FactService.ResolveFact
    */

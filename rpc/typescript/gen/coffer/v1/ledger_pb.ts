@@ -28,14 +28,14 @@ export type ListEntriesRequest = Message<"coffer.v1.ListEntriesRequest"> & {
   budget: string;
 
   /**
-   * Only this bucket, if set. One that the budget never had is refused.
+   * If set, returns only this bucket's entries. The request is rejected if the budget never had this bucket.
    *
    * @generated from field: optional uint32 bucket = 2;
    */
   bucket?: number | undefined;
 
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 3;
    */
@@ -86,9 +86,9 @@ export type ReplayRequest = Message<"coffer.v1.ReplayRequest"> & {
   budget: string;
 
   /**
-   * Entries up to and including this time. The answer is final: asked again, it is
-   * the same. For a time whose second is not over, the call waits up to two seconds.
-   * Unset: a snapshot of now.
+   * Includes entries up to and including this time. A result with a cutoff is final: repeating the request returns the
+   * same result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the call uses
+   * a snapshot of the current state.
    *
    * @generated from field: google.protobuf.Timestamp cutoff_time = 2;
    */
@@ -117,7 +117,7 @@ export type BucketReplay = Message<"coffer.v1.BucketReplay"> & {
   unallocated: boolean;
 
   /**
-   * The last entry that counted.
+   * The sequence number of the last entry included.
    *
    * @generated from field: uint64 seq = 3;
    */
@@ -134,21 +134,21 @@ export type BucketReplay = Message<"coffer.v1.BucketReplay"> & {
   replayed?: Balances | undefined;
 
   /**
-   * The balances that were stored at the cutoff.
+   * The stored balances at the cutoff.
    *
    * @generated from field: coffer.v1.Balances stored = 6;
    */
   stored?: Balances | undefined;
 
   /**
-   * What is wrong; empty when nothing is.
+   * A description of the inconsistency, or empty if there is none.
    *
    * @generated from field: string problem = 7;
    */
   problem: string;
 
   /**
-   * The blocks that were replayed, and the hash of the last one: it stands for all entries up to the cutoff.
+   * The number of blocks replayed. head_hash is the hash of the last one, and covers all entries up to the cutoff.
    *
    * @generated from field: uint64 blocks = 8;
    */
@@ -160,7 +160,7 @@ export type BucketReplay = Message<"coffer.v1.BucketReplay"> & {
   headHash: Uint8Array;
 
   /**
-   * With a problem: CHAIN_BREAK or BALANCE_DRIFT, and by how much the balances are wrong.
+   * CHAIN_BREAK or BALANCE_DRIFT, if problem is set. off_minor is the amount by which the balances are wrong.
    *
    * @generated from field: string kind = 10;
    */
@@ -214,8 +214,8 @@ export type ReplayResponse = Message<"coffer.v1.ReplayResponse"> & {
   ok: boolean;
 
   /**
-   * No cutoff was sent: this is what the ledger held when it was read, and more
-   * may follow with the same time.
+   * True if the request had no cutoff. The result shows the ledger as it was when read, and more entries with the same
+   * timestamp may follow.
    *
    * @generated from field: bool snapshot = 7;
    */
@@ -239,7 +239,7 @@ export type ExplainOrderRequest = Message<"coffer.v1.ExplainOrderRequest"> & {
   orderId: string;
 
   /**
-   * Only this benefit, if set.
+   * If set, returns only this benefit.
    *
    * @generated from field: string benefit_key = 2;
    */
@@ -327,15 +327,14 @@ export type BucketChain = Message<"coffer.v1.BucketChain"> & {
   headHash: Uint8Array;
 
   /**
-   * What is wrong; empty when nothing is.
+   * A description of the inconsistency, or empty if there is none.
    *
    * @generated from field: string problem = 6;
    */
   problem: string;
 
   /**
-   * The file of the archive that could not be read; empty for none. What had left
-   * for the archive was not verified then.
+   * The archive file that could not be read, if any. If set, the archived entries were not verified.
    *
    * @generated from field: string missing = 7;
    */
@@ -364,7 +363,7 @@ export type VerifyChainResponse = Message<"coffer.v1.VerifyChainResponse"> & {
   buckets: BucketChain[];
 
   /**
-   * Every entry was read and verified. False also if an archive file is missing.
+   * True if every entry was read and verified. False if verification failed or an archive file is missing.
    *
    * @generated from field: bool ok = 3;
    */
@@ -383,22 +382,23 @@ export const VerifyChainResponseSchema: GenMessage<VerifyChainResponse> = /*@__P
  */
 export type ReconcileRequest = Message<"coffer.v1.ReconcileRequest"> & {
   /**
-   * The moment at which both sides are compared, such as when the order file was written. Unset: now. The answer names
-   * it; further calls repeat it.
+   * The time at which both sides are compared, such as when the order file was exported. Defaults to now. Pass the
+   * cutoff_time of the first response in the requests for later pages.
    *
    * @generated from field: google.protobuf.Timestamp cutoff_time = 1;
    */
   cutoffTime?: Timestamp | undefined;
 
   /**
-   * How long nothing of an order may have changed before the cutoff for a difference to count. Unset: 15 minutes.
+   * How long an order must have been unchanged before the cutoff for a discrepancy to count. Defaults to 15 minutes.
    *
    * @generated from field: google.protobuf.Duration grace = 2;
    */
   grace?: Duration | undefined;
 
   /**
-   * What an order file says: only these orders are compared then. None: all orders of the tenant, page by page.
+   * Orders from an order file. If set, only these orders are compared. If empty, all orders of the tenant are compared,
+   * page by page.
    *
    * @generated from field: repeated coffer.v1.OrderLine orders = 3;
    */
@@ -418,7 +418,7 @@ export const ReconcileRequestSchema: GenMessage<ReconcileRequest> = /*@__PURE__*
   messageDesc(file_coffer_v1_ledger, 10);
 
 /**
- * OrderLine is what an order file says of an order.
+ * OrderLine is an order as recorded in an order file.
  *
  * @generated from message coffer.v1.OrderLine
  */
@@ -439,7 +439,7 @@ export type OrderLine = Message<"coffer.v1.OrderLine"> & {
   currency: string;
 
   /**
-   * What the customer paid, and what of it went back. Unset: the file does not say.
+   * The amounts that the customer paid and was refunded. Unset if the file does not include them.
    *
    * @generated from field: optional int64 paid_minor = 4;
    */
@@ -451,7 +451,7 @@ export type OrderLine = Message<"coffer.v1.OrderLine"> & {
   refundedMinor?: bigint | undefined;
 
   /**
-   * The benefits that the order has. One without a key is the sum of all.
+   * The order's benefits. An element without a benefit_key is the total of all benefits.
    *
    * @generated from field: repeated coffer.v1.OrderBenefit benefits = 6;
    */
@@ -488,20 +488,20 @@ export const OrderBenefitSchema: GenMessage<OrderBenefit> = /*@__PURE__*/
   messageDesc(file_coffer_v1_ledger, 12);
 
 /**
- * Difference is where the ledger and what is said of an order do not agree.
+ * Difference is a discrepancy between the ledger and other records of an order.
  *
  * @generated from message coffer.v1.Difference
  */
 export type Difference = Message<"coffer.v1.Difference"> & {
   /**
-   * The name of its case.
+   * The id of the case for this discrepancy.
    *
    * @generated from field: string case_id = 1;
    */
   caseId: string;
 
   /**
-   * What does not agree, such as PAID_NOT_COMMITTED.
+   * The kind of discrepancy, such as PAID_NOT_COMMITTED.
    *
    * @generated from field: string kind = 2;
    */
@@ -518,7 +518,7 @@ export type Difference = Message<"coffer.v1.Difference"> & {
   budget: string;
 
   /**
-   * The money at stake.
+   * The amount in question.
    *
    * @generated from field: int64 amount_minor = 5;
    */
@@ -530,7 +530,7 @@ export type Difference = Message<"coffer.v1.Difference"> & {
   currency: string;
 
   /**
-   * In words.
+   * A human-readable description of the discrepancy.
    *
    * @generated from field: string evidence = 7;
    */
@@ -554,8 +554,8 @@ export type ReconcileResponse = Message<"coffer.v1.ReconcileResponse"> & {
   cutoffTime?: Timestamp | undefined;
 
   /**
-   * Orders that were compared, and those among them of which something had changed within the grace time: they are
-   * judged once they rest.
+   * The number of orders compared. The moving field counts those that changed within the grace period; reconcile them
+   * again later.
    *
    * @generated from field: uint32 orders = 2;
    */
@@ -577,7 +577,7 @@ export type ReconcileResponse = Message<"coffer.v1.ReconcileResponse"> & {
   nextPageToken: string;
 
   /**
-   * Orders with rows that cannot be read.
+   * The orders that have unreadable rows.
    *
    * @generated from field: repeated string unreadable = 6;
    */
@@ -592,13 +592,13 @@ export const ReconcileResponseSchema: GenMessage<ReconcileResponse> = /*@__PURE_
   messageDesc(file_coffer_v1_ledger, 14);
 
 /**
- * OrderState is how an order ended, as an order file says.
+ * OrderState is the final state of an order according to an order file.
  *
  * @generated from enum coffer.v1.OrderState
  */
 export enum OrderState {
   /**
-   * The file does not say, or the order goes on: then its benefits are not compared.
+   * The state is unknown or the order is still open. Its benefits are not compared.
    *
    * @generated from enum value: ORDER_STATE_UNSPECIFIED = 0;
    */
@@ -622,13 +622,13 @@ export const OrderStateSchema: GenEnum<OrderState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_ledger, 0);
 
 /**
- * LedgerService reads the ledger and proves it.
+ * LedgerService reads and verifies the ledger.
  *
  * @generated from service coffer.v1.LedgerService
  */
 export const LedgerService: GenService<{
   /**
-   * ListEntries gives the entries of a budget, bucket by bucket.
+   * ListEntries lists the entries of a budget, bucket by bucket.
    *
    * @generated from rpc coffer.v1.LedgerService.ListEntries
    */
@@ -638,8 +638,8 @@ export const LedgerService: GenService<{
     output: typeof ListEntriesResponseSchema;
   },
   /**
-   * Replay adds up the entries to a cutoff. Without one it compares the sums
-   * with the balances stored at that moment.
+   * Replay recomputes a budget's balances from its entries up to a cutoff. Without a cutoff, it compares the result
+   * with the current stored balances.
    *
    * @generated from rpc coffer.v1.LedgerService.Replay
    */
@@ -649,8 +649,8 @@ export const LedgerService: GenService<{
     output: typeof ReplayResponseSchema;
   },
   /**
-   * ExplainOrder gives every transition of an order as a timeline, with the commands
-   * that were sent again or refused. Those of the last second may be missing.
+   * ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected commands.
+   * Duplicates and rejections from the last second may be missing.
    *
    * @generated from rpc coffer.v1.LedgerService.ExplainOrder
    */
@@ -670,9 +670,8 @@ export const LedgerService: GenService<{
     output: typeof VerifyChainResponseSchema;
   },
   /**
-   * Reconcile compares orders with their payments and with what other systems say of them, some at a time: call it
-   * again with the token while it gives one. Each difference has a case, which closes itself once the difference has
-   * gone.
+   * Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call until
+   * next_page_token is empty. Each discrepancy opens a case, which closes automatically once the discrepancy is gone.
    *
    * @generated from rpc coffer.v1.LedgerService.Reconcile
    */
@@ -682,7 +681,7 @@ export const LedgerService: GenService<{
     output: typeof ReconcileResponseSchema;
   },
   /**
-   * ListCases lists the cases of late commits and unpaid work. Use CaseService.ListCases, which has every kind.
+   * ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
    *
    * @generated from rpc coffer.v1.LedgerService.ListCases
    * @deprecated

@@ -26,21 +26,22 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   limit: string;
 
   /**
-   * The currency of the money that it counts; empty: it counts uses.
+   * The currency of a limit on amounts. If empty, the limit counts uses.
    *
    * @generated from field: string currency = 2;
    */
   currency: string;
 
   /**
-   * The attributes whose values make a subject; none: it is everybody's together.
+   * The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty, the
+   * limit is global.
    *
    * @generated from field: repeated string by = 3;
    */
   by: string[];
 
   /**
-   * What each subject may take in a period: uses, or minor units.
+   * The maximum per subject and period, in uses or minor units.
    *
    * @generated from field: int64 max = 4;
    */
@@ -57,14 +58,14 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   per: LimitPeriod;
 
   /**
-   * The time zone in which periods begin, such as America/Sao_Paulo; empty: UTC.
+   * The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
    *
    * @generated from field: string time_zone = 7;
    */
   timeZone: string;
 
   /**
-   * It counts from then on, and until then; unset: always.
+   * The limit applies from start_time until end_time. An unset time means no bound.
    *
    * @generated from field: google.protobuf.Timestamp start_time = 8;
    */
@@ -76,7 +77,7 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   endTime?: Timestamp | undefined;
 
   /**
-   * It counts nothing now.
+   * If true, the limit does not count usage.
    *
    * @generated from field: bool paused = 10;
    */
@@ -88,7 +89,7 @@ export type Limit = Message<"coffer.v1.Limit"> & {
   createTime?: Timestamp | undefined;
 
   /**
-   * Counts its changes.
+   * Increases with every change.
    *
    * @generated from field: uint64 version = 12;
    */
@@ -103,13 +104,13 @@ export const LimitSchema: GenMessage<Limit> = /*@__PURE__*/
   messageDesc(file_coffer_v1_limit, 0);
 
 /**
- * LimitException is a subject with a maximum of its own.
+ * LimitException overrides the maximum for one subject.
  *
  * @generated from message coffer.v1.LimitException
  */
 export type LimitException = Message<"coffer.v1.LimitException"> & {
   /**
-   * The subject's value of each attribute that the limit counts by.
+   * The subject: a value for each attribute in the limit's "by" list.
    *
    * @generated from field: map<string, string> attributes = 1;
    */
@@ -133,7 +134,7 @@ export const LimitExceptionSchema: GenMessage<LimitException> = /*@__PURE__*/
  */
 export type CreateLimitRequest = Message<"coffer.v1.CreateLimitRequest"> & {
   /**
-   * create_time and version are not looked at.
+   * The limit to create. Its create_time and version are ignored.
    *
    * @generated from field: coffer.v1.Limit limit = 1;
    */
@@ -179,7 +180,7 @@ export type UpdateLimitRequest = Message<"coffer.v1.UpdateLimitRequest"> & {
   limit: string;
 
   /**
-   * What is not set stays as it is.
+   * The new maximum. Like all fields of this request, it is left unchanged if unset.
    *
    * @generated from field: optional int64 max = 2;
    */
@@ -201,7 +202,7 @@ export type UpdateLimitRequest = Message<"coffer.v1.UpdateLimitRequest"> & {
   endTime?: Timestamp | undefined;
 
   /**
-   * They replace those of the same subjects. One with a maximum of -1 is removed.
+   * Exceptions to add. Each replaces any existing exception for the same subject. A max of -1 removes the exception.
    *
    * @generated from field: repeated coffer.v1.LimitException exceptions = 6;
    */
@@ -225,7 +226,7 @@ export type UpdateLimitResponse = Message<"coffer.v1.UpdateLimitResponse"> & {
   limit?: Limit | undefined;
 
   /**
-   * Set if a budget that is shared with other regions lists the limit.
+   * Set if the limit applies to a budget that is shared with other regions.
    *
    * @generated from field: coffer.v1.RegionConfirmations regions = 2;
    */
@@ -308,7 +309,7 @@ export const GetLimitResponseSchema: GenMessage<GetLimitResponse> = /*@__PURE__*
  */
 export type ListLimitsRequest = Message<"coffer.v1.ListLimitsRequest"> & {
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 1;
    */
@@ -337,7 +338,7 @@ export type ListLimitsResponse = Message<"coffer.v1.ListLimitsResponse"> & {
   limits: Limit[];
 
   /**
-   * Empty after the last page.
+   * Empty on the last page.
    *
    * @generated from field: string next_page_token = 2;
    */
@@ -361,14 +362,14 @@ export type GetLimitUsageRequest = Message<"coffer.v1.GetLimitUsageRequest"> & {
   limit: string;
 
   /**
-   * The subject: a value for each attribute that the limit counts by.
+   * The subject: a value for each attribute in the limit's "by" list.
    *
    * @generated from field: map<string, string> attributes = 2;
    */
   attributes: { [key: string]: string };
 
   /**
-   * Any time in the period; unset: now.
+   * Any time in the requested period. Defaults to now.
    *
    * @generated from field: google.protobuf.Timestamp time = 3;
    */
@@ -400,13 +401,13 @@ export const GetLimitUsageResponseSchema: GenMessage<GetLimitUsageResponse> = /*
   messageDesc(file_coffer_v1_limit, 13);
 
 /**
- * LimitPeriod is how often a limit starts anew.
+ * LimitPeriod is how often a limit resets.
  *
  * @generated from enum coffer.v1.LimitPeriod
  */
 export enum LimitPeriod {
   /**
-   * It never does.
+   * The limit never resets.
    *
    * @generated from enum value: LIMIT_PERIOD_UNSPECIFIED = 0;
    */
@@ -423,7 +424,7 @@ export enum LimitPeriod {
   DAY = 2,
 
   /**
-   * From Monday on.
+   * Weeks start on Monday.
    *
    * @generated from enum value: LIMIT_PERIOD_WEEK = 3;
    */
@@ -447,16 +448,16 @@ export const LimitPeriodSchema: GenEnum<LimitPeriod> = /*@__PURE__*/
   enumDesc(file_coffer_v1_limit, 0);
 
 /**
- * LimitService keeps limits: how often, or how much, a customer, a code or everybody together may
- * take within a period. Budgets and wallets list the limits that count what they pay, and several
- * may list the same one. A reserve, charge or hold counts at once; what is released, expires or is
- * refunded goes back to the period that it was taken from.
+ * LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per code, or
+ * globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A reservation,
+ * charge or hold counts immediately. Released, expired and refunded usage is credited back to the period in which it
+ * was counted.
  *
  * @generated from service coffer.v1.LimitService
  */
 export const LimitService: GenService<{
   /**
-   * CreateLimit makes a limit. Sent again with the same values, it gives the first answer.
+   * CreateLimit creates a limit. Repeating the call with the same values returns the original response.
    *
    * @generated from rpc coffer.v1.LimitService.CreateLimit
    */
@@ -466,9 +467,9 @@ export const LimitService: GenService<{
     output: typeof CreateLimitResponseSchema;
   },
   /**
-   * UpdateLimit changes a limit, for all orders from then on. What is held stays held, also above
-   * a lower maximum. If a shared budget lists the limit, the change applies to all of its regions,
-   * and the maximum of a limit without attributes is their total.
+   * UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a lowered
+   * maximum. If a shared budget lists the limit, the change applies to all of its regions, and the maximum of a limit
+   * without attributes is the total across regions.
    *
    * @generated from rpc coffer.v1.LimitService.UpdateLimit
    */
@@ -478,7 +479,7 @@ export const LimitService: GenService<{
     output: typeof UpdateLimitResponseSchema;
   },
   /**
-   * DeleteLimit removes a limit that no budget and no wallet lists.
+   * DeleteLimit deletes a limit. No budget or wallet may still list it.
    *
    * @generated from rpc coffer.v1.LimitService.DeleteLimit
    */
@@ -504,7 +505,7 @@ export const LimitService: GenService<{
     output: typeof ListLimitsResponseSchema;
   },
   /**
-   * GetLimitUsage tells what a subject has taken in a period, and what is left.
+   * GetLimitUsage returns a subject's usage and remaining allowance in a period.
    *
    * @generated from rpc coffer.v1.LimitService.GetLimitUsage
    */

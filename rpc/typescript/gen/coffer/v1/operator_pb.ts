@@ -81,20 +81,20 @@ export const AuditProgressSchema: GenMessage<AuditProgress> = /*@__PURE__*/
   messageDesc(file_coffer_v1_operator, 2);
 
 /**
- * AuditCheck is one invariant and what checking it found.
+ * AuditCheck is the result of checking one invariant.
  *
  * @generated from message coffer.v1.AuditCheck
  */
 export type AuditCheck = Message<"coffer.v1.AuditCheck"> & {
   /**
-   * Short and stable, such as "balances_match_replay".
+   * A short, stable name, such as "balances_match_replay".
    *
    * @generated from field: string name = 1;
    */
   name: string;
 
   /**
-   * The invariant, in words.
+   * A human-readable statement of the invariant.
    *
    * @generated from field: string statement = 2;
    */
@@ -111,7 +111,7 @@ export type AuditCheck = Message<"coffer.v1.AuditCheck"> & {
   problems: bigint;
 
   /**
-   * Up to ten problems, each naming the row.
+   * Up to ten problems, each identifying the affected row.
    *
    * @generated from field: repeated string examples = 5;
    */
@@ -180,15 +180,14 @@ export type AuditReport = Message<"coffer.v1.AuditReport"> & {
   totals: CurrencyTotal[];
 
   /**
-   * What does not agree in ledgers and people have acknowledged, by closing its case.
+   * Ledger inconsistencies that an operator acknowledged by closing their cases.
    *
    * @generated from field: repeated string known = 11;
    */
   known: string[];
 
   /**
-   * Files of the archive that are not where they should be. What the store has
-   * was checked all the same.
+   * Archive files that were not found. The data in the store was still checked.
    *
    * @generated from field: repeated string missing = 12;
    */
@@ -309,7 +308,7 @@ export type GetStatusResponse = Message<"coffer.v1.GetStatusResponse"> & {
   queuedCommands: bigint;
 
   /**
-   * Seconds the oldest overdue reservation has waited for its expiry.
+   * The time in seconds for which the oldest overdue hold has been waiting to be expired.
    *
    * @generated from field: double oldest_overdue_seconds = 6;
    */
@@ -348,7 +347,7 @@ export const GoLiveRequestSchema: GenMessage<GoLiveRequest> = /*@__PURE__*/
  */
 export type GoLiveResponse = Message<"coffer.v1.GoLiveResponse"> & {
   /**
-   * False: it was live before.
+   * True if the store was in standby, false if it was already live.
    *
    * @generated from field: bool was_quiet = 1;
    */
@@ -380,7 +379,7 @@ export const TakeSnapshotRequestSchema: GenMessage<TakeSnapshotRequest> = /*@__P
  */
 export type TakeSnapshotResponse = Message<"coffer.v1.TakeSnapshotResponse"> & {
   /**
-   * How many bytes of the copy were read for their checksums, and of how many.
+   * The number of bytes of the copy that have been checksummed, out of total_bytes.
    *
    * @generated from field: uint64 done_bytes = 1;
    */
@@ -392,7 +391,7 @@ export type TakeSnapshotResponse = Message<"coffer.v1.TakeSnapshotResponse"> & {
   totalBytes: bigint;
 
   /**
-   * The last message alone has it.
+   * Set only in the last message of the stream.
    *
    * @generated from field: coffer.v1.Snapshot snapshot = 3;
    */
@@ -407,13 +406,13 @@ export const TakeSnapshotResponseSchema: GenMessage<TakeSnapshotResponse> = /*@_
   messageDesc(file_coffer_v1_operator, 13);
 
 /**
- * Snapshot is a copy of a store that is complete.
+ * Snapshot is a complete copy of a store.
  *
  * @generated from message coffer.v1.Snapshot
  */
 export type Snapshot = Message<"coffer.v1.Snapshot"> & {
   /**
-   * Where it is, on the node's machine.
+   * The snapshot's path on the node's file system.
    *
    * @generated from field: string path = 1;
    */
@@ -450,14 +449,14 @@ export const GetClusterRequestSchema: GenMessage<GetClusterRequest> = /*@__PURE_
  */
 export type GetClusterResponse = Message<"coffer.v1.GetClusterResponse"> & {
   /**
-   * The node that answers.
+   * The node that served the request.
    *
    * @generated from field: string node_id = 1;
    */
   nodeId: string;
 
   /**
-   * The term of the leader that the store knows, 0 for none, and its node.
+   * The leader's term as recorded in the store, or 0 if there is no leader. The leader field is its node id.
    *
    * @generated from field: uint64 term = 2;
    */
@@ -469,36 +468,36 @@ export type GetClusterResponse = Message<"coffer.v1.GetClusterResponse"> & {
   leader: string;
 
   /**
-   * Empty on a node without cluster.advertise.
+   * Empty if the serving node has no cluster.advertise setting.
    *
    * @generated from field: repeated coffer.v1.ClusterNode nodes = 4;
    */
   nodes: ClusterNode[];
 
   /**
-   * Seconds the oldest overdue reservation has waited for its expiry.
+   * The time in seconds for which the oldest overdue hold has been waiting to be expired.
    *
    * @generated from field: double oldest_overdue_seconds = 5;
    */
   oldestOverdueSeconds: number;
 
   /**
-   * The store is a copy, and reaches out to nobody until GoLive.
+   * True if the store is a copy in standby. It contacts no external system until GoLive is called.
    *
    * @generated from field: bool quiet = 6;
    */
   quiet: boolean;
 
   /**
-   * The store's format.
+   * The format version of the store.
    *
    * @generated from field: uint32 format = 7;
    */
   format: number;
 
   /**
-   * What an operator must do before the format is raised, such as the nodes to
-   * upgrade. Empty if the format is the newest, or about to be raised.
+   * The steps an operator must take before the format can be upgraded, such as the nodes to upgrade. Empty if the
+   * format is current or about to be upgraded.
    *
    * @generated from field: string format_steps = 8;
    */
@@ -513,7 +512,7 @@ export const GetClusterResponseSchema: GenMessage<GetClusterResponse> = /*@__PUR
   messageDesc(file_coffer_v1_operator, 16);
 
 /**
- * ClusterNode is one node as the node that answers sees it.
+ * ClusterNode is the status of a node, as seen by the serving node.
  *
  * @generated from message coffer.v1.ClusterNode
  */
@@ -529,7 +528,7 @@ export type ClusterNode = Message<"coffer.v1.ClusterNode"> & {
   address: string;
 
   /**
-   * It sent a heartbeat lately.
+   * True if the node sent a heartbeat recently.
    *
    * @generated from field: bool live = 3;
    */
@@ -541,28 +540,28 @@ export type ClusterNode = Message<"coffer.v1.ClusterNode"> & {
   draining: boolean;
 
   /**
-   * It says that it leads, in this term; 0 where it does not.
+   * The term in which the node claims to be the leader, or 0 if it does not.
    *
    * @generated from field: uint64 leads_term = 5;
    */
   leadsTerm: bigint;
 
   /**
-   * Buckets it worked on in the last minute or so.
+   * The number of buckets that the node worked on in about the last minute.
    *
    * @generated from field: uint64 buckets = 6;
    */
   buckets: bigint;
 
   /**
-   * Seconds since its heartbeat changed.
+   * Seconds since the node's heartbeat last changed.
    *
    * @generated from field: double last_seen_seconds = 7;
    */
   lastSeenSeconds: number;
 
   /**
-   * The highest store format that the node reads.
+   * The highest store format version that the node can read.
    *
    * @generated from field: uint32 format = 8;
    */
@@ -586,7 +585,7 @@ export type DrainNodeRequest = Message<"coffer.v1.DrainNodeRequest"> & {
   nodeId: string;
 
   /**
-   * Take an earlier request back.
+   * If true, cancels an earlier drain request.
    *
    * @generated from field: bool undo = 2;
    */
@@ -605,7 +604,7 @@ export const DrainNodeRequestSchema: GenMessage<DrainNodeRequest> = /*@__PURE__*
  */
 export type DrainNodeResponse = Message<"coffer.v1.DrainNodeResponse"> & {
   /**
-   * The node as it was when it was asked.
+   * The node's status at the time of the request.
    *
    * @generated from field: coffer.v1.ClusterNode node = 1;
    */
@@ -637,22 +636,22 @@ export const PlanArchiveRequestSchema: GenMessage<PlanArchiveRequest> = /*@__PUR
  */
 export type PlanArchiveResponse = Message<"coffer.v1.PlanArchiveResponse"> & {
   /**
-   * False: archive.files is not set, so nothing leaves.
+   * False if archive.files is not set, in which case nothing is archived.
    *
    * @generated from field: bool enabled = 1;
    */
   enabled: boolean;
 
   /**
-   * The next file of each budget that has something to leave.
+   * The next archive file of each budget that has entries to archive.
    *
    * @generated from field: repeated coffer.v1.ArchivePlan plans = 2;
    */
   plans: ArchivePlan[];
 
   /**
-   * The age of the oldest command that was sent again since this node started. A
-   * command that is repeated after its order has left is refused.
+   * The age of the oldest command that was retried since this node started. A retry is rejected once its order has been
+   * archived.
    *
    * @generated from field: google.protobuf.Duration oldest_repeat = 3;
    */
@@ -667,7 +666,7 @@ export const PlanArchiveResponseSchema: GenMessage<PlanArchiveResponse> = /*@__P
   messageDesc(file_coffer_v1_operator, 21);
 
 /**
- * ArchivePlan is the next file of a budget.
+ * ArchivePlan describes the next archive file of a budget.
  *
  * @generated from message coffer.v1.ArchivePlan
  */
@@ -693,14 +692,14 @@ export type ArchivePlan = Message<"coffer.v1.ArchivePlan"> & {
   entries: bigint;
 
   /**
-   * Entries made before this time leave.
+   * Entries written before this time will be archived.
    *
    * @generated from field: google.protobuf.Timestamp until_time = 5;
    */
   untilTime?: Timestamp | undefined;
 
   /**
-   * What keeps younger entries that are past the retention; empty: nothing.
+   * Why newer entries that are past the retention period cannot be archived yet. Empty if nothing blocks them.
    *
    * @generated from field: string waits_for = 6;
    */
@@ -715,7 +714,7 @@ export const ArchivePlanSchema: GenMessage<ArchivePlan> = /*@__PURE__*/
   messageDesc(file_coffer_v1_operator, 22);
 
 /**
- * Region is another region, which has a cluster of its own.
+ * Region is a remote region, which runs its own cluster.
  *
  * @generated from message coffer.v1.Region
  */
@@ -726,28 +725,29 @@ export type Region = Message<"coffer.v1.Region"> & {
   region: string;
 
   /**
-   * The base URL of its nodes, for this region and for orders that belong there.
+   * The base URL of the region's nodes. It is used for calls between regions and returned to clients whose orders
+   * belong to that region.
    *
    * @generated from field: string address = 2;
    */
   address: string;
 
   /**
-   * It gets no more money.
+   * True if no more funds are sent to the region.
    *
    * @generated from field: bool drained = 3;
    */
   drained: boolean;
 
   /**
-   * When one of its nodes answered last; unset: none ever did.
+   * When one of the region's nodes last responded. Unset if none ever has.
    *
    * @generated from field: google.protobuf.Timestamp seen_time = 4;
    */
   seenTime?: Timestamp | undefined;
 
   /**
-   * Why none answers now; empty where one does.
+   * Why the region is currently unreachable. Empty if it is reachable.
    *
    * @generated from field: string error = 5;
    */
@@ -840,7 +840,7 @@ export type DrainRegionRequest = Message<"coffer.v1.DrainRegionRequest"> & {
   region: string;
 
   /**
-   * Take an earlier request back.
+   * If true, cancels an earlier drain request.
    *
    * @generated from field: bool undo = 2;
    */
@@ -872,15 +872,14 @@ export const DrainRegionResponseSchema: GenMessage<DrainRegionResponse> = /*@__P
   messageDesc(file_coffer_v1_operator, 29);
 
 /**
- * OperatorService is for those who run the cluster; it spans tenants, and where
- * a server asks for tokens it takes one for all of them.
+ * OperatorService administers the cluster. It spans all tenants, so a server with authentication requires a token that
+ * is valid for all tenants.
  *
  * @generated from service coffer.v1.OperatorService
  */
 export const OperatorService: GenService<{
   /**
-   * Audit checks every invariant on the live store. It reports progress and
-   * ends with the report.
+   * Audit checks every invariant on the live store. It streams progress messages followed by the report.
    *
    * @generated from rpc coffer.v1.OperatorService.Audit
    */
@@ -890,8 +889,7 @@ export const OperatorService: GenService<{
     output: typeof AuditResponseSchema;
   },
   /**
-   * RebuildExpiry drops the expiry index and makes it again from the
-   * reservations.
+   * RebuildExpiry drops the expiry index and rebuilds it from the reservations.
    *
    * @generated from rpc coffer.v1.OperatorService.RebuildExpiry
    */
@@ -901,7 +899,7 @@ export const OperatorService: GenService<{
     output: typeof RebuildExpiryResponseSchema;
   },
   /**
-   * GetStatus tells what this node is and how it does.
+   * GetStatus returns the identity and health of the serving node.
    *
    * @generated from rpc coffer.v1.OperatorService.GetStatus
    */
@@ -911,8 +909,7 @@ export const OperatorService: GenService<{
     output: typeof GetStatusResponseSchema;
   },
   /**
-   * GetCluster tells of the nodes over the store, as this node sees them, and
-   * who leads.
+   * GetCluster returns the cluster's nodes and leader, as seen by the serving node.
    *
    * @generated from rpc coffer.v1.OperatorService.GetCluster
    */
@@ -922,8 +919,8 @@ export const OperatorService: GenService<{
     output: typeof GetClusterResponseSchema;
   },
   /**
-   * DrainNode makes a node give its buckets to the others, or takes that back.
-   * The node serves on, by way of the others, until it is stopped.
+   * DrainNode makes a node hand its buckets over to the other nodes, or cancels that. A draining node keeps serving
+   * requests by forwarding them until it is stopped.
    *
    * @generated from rpc coffer.v1.OperatorService.DrainNode
    */
@@ -933,8 +930,8 @@ export const OperatorService: GenService<{
     output: typeof DrainNodeResponseSchema;
   },
   /**
-   * GoLive says that this store is the live one. A store that was restored or copied is quiet until
-   * then: it sends no events to sinks, asks no payment channel and sends no steps of sagas.
+   * GoLive marks this store as the live one. A restored or copied store is in standby until then: it does not deliver
+   * events to sinks, query payment channels or run saga steps.
    *
    * @generated from rpc coffer.v1.OperatorService.GoLive
    */
@@ -944,8 +941,8 @@ export const OperatorService: GenService<{
     output: typeof GoLiveResponseSchema;
   },
   /**
-   * TakeSnapshot copies an embedded store while it serves, into the folder that the node's
-   * configuration names. It reports progress and ends with the snapshot. A cluster has backups of its own.
+   * TakeSnapshot copies a running embedded store into the directory set in the node's configuration. It streams
+   * progress messages followed by the snapshot. For a FoundationDB cluster, use its own backup tools.
    *
    * @generated from rpc coffer.v1.OperatorService.TakeSnapshot
    */
@@ -955,8 +952,7 @@ export const OperatorService: GenService<{
     output: typeof TakeSnapshotResponseSchema;
   },
   /**
-   * PlanArchive tells which entries would leave for the archive now, and changes
-   * nothing.
+   * PlanArchive reports which entries would be archived now. It changes nothing.
    *
    * @generated from rpc coffer.v1.OperatorService.PlanArchive
    */
@@ -966,8 +962,7 @@ export const OperatorService: GenService<{
     output: typeof PlanArchiveResponseSchema;
   },
   /**
-   * SetRegion makes another region known, with which budgets are shared, or changes
-   * its address.
+   * SetRegion registers another region with which budgets are shared, or changes its address.
    *
    * @generated from rpc coffer.v1.OperatorService.SetRegion
    */
@@ -987,8 +982,7 @@ export const OperatorService: GenService<{
     output: typeof ListRegionsResponseSchema;
   },
   /**
-   * DrainRegion keeps money of shared budgets from going to another region, or takes
-   * that back.
+   * DrainRegion stops transfers of shared budget funds to another region, or resumes them.
    *
    * @generated from rpc coffer.v1.OperatorService.DrainRegion
    */

@@ -23,7 +23,8 @@ export const file_coffer_v1_payment: GenFile = /*@__PURE__*/
  */
 export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
   /**
-   * The merchant's own reference. It goes to the channel with every try, and is what the channel is asked by.
+   * The merchant's reference. Send it to the channel with every try, because status queries identify the payment by
+   * this id.
    *
    * @generated from field: string payment_id = 1;
    */
@@ -45,22 +46,27 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
   currency: string;
 
   /**
-   * The way that the money takes. One that nobody has configured has the defaults, and cannot be asked.
+   * The payment channel. A channel that is not configured uses the default settings and cannot be queried.
    *
    * @generated from field: string channel = 5;
    */
   channel: string;
 
   /**
-   * The attempt of the order's benefits that it pays for; 0 means 1.
+   * Usually omitted. The payment covers the order's cart as it was when the payment started, with the current attempt
+   * of each benefit, and any holds that arrive later. Benefits that the caller had already released or replaced are not
+   * covered.
+   *
+   * Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt of each
+   * benefit that has it; the other benefits are selected as usual.
    *
    * @generated from field: uint32 attempt = 6;
    */
   attempt: number;
 
   /**
-   * An order may be paid in parts, such as card and balance: the part's name, and how many there are. 0 means 1. The
-   * benefits are committed once all have succeeded.
+   * For an order that is paid in parts, such as card and store balance, the name of this part. The parts field is the
+   * number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
    *
    * @generated from field: string part = 7;
    */
@@ -72,21 +78,21 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
   parts: number;
 
   /**
-   * An earlier payment of the same part whose outcome is not known, and which this one is made in place of.
+   * The id of an earlier payment that this payment replaces. It must be for the same part and have an unknown outcome.
    *
    * @generated from field: string supersedes = 9;
    */
   supersedes: string;
 
   /**
-   * It is not sent yet: the customer has to act first.
+   * True if the payment is not being sent yet because the customer must act first.
    *
    * @generated from field: bool not_sent = 10;
    */
   notSent: boolean;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -147,7 +153,7 @@ export type Payment = Message<"coffer.v1.Payment"> & {
   amountMinor: bigint;
 
   /**
-   * What of it is neither refunded nor on its way back.
+   * The amount that is neither refunded nor being refunded.
    *
    * @generated from field: int64 rest_minor = 5;
    */
@@ -184,7 +190,7 @@ export type Payment = Message<"coffer.v1.Payment"> & {
   supersedes: string;
 
   /**
-   * The channel's own reference.
+   * The channel's reference for the payment.
    *
    * @generated from field: string channel_reference = 12;
    */
@@ -201,7 +207,7 @@ export type Payment = Message<"coffer.v1.Payment"> & {
   settleTime?: Timestamp | undefined;
 
   /**
-   * When it is looked at next, while it or a refund is open: its channel is asked then.
+   * When the channel is next queried, while the payment or a refund is pending.
    *
    * @generated from field: google.protobuf.Timestamp due_time = 15;
    */
@@ -213,7 +219,7 @@ export type Payment = Message<"coffer.v1.Payment"> & {
   refunds: PaymentRefund[];
 
   /**
-   * What was said of it, the oldest first.
+   * The reports received, oldest first.
    *
    * @generated from field: repeated coffer.v1.PaymentReport reports = 17;
    */
@@ -252,7 +258,7 @@ export type PaymentRefund = Message<"coffer.v1.PaymentRefund"> & {
   amountMinor: bigint;
 
   /**
-   * The channel took it back by itself.
+   * True if the channel initiated the refund as a chargeback.
    *
    * @generated from field: bool chargeback = 4;
    */
@@ -291,7 +297,7 @@ export const PaymentRefundSchema: GenMessage<PaymentRefund> = /*@__PURE__*/
  */
 export type PaymentReport = Message<"coffer.v1.PaymentReport"> & {
   /**
-   * Empty: it is about the payment.
+   * The refund that the report is about. Empty for the payment itself.
    *
    * @generated from field: string refund_id = 1;
    */
@@ -333,7 +339,7 @@ export type PaymentReport = Message<"coffer.v1.PaymentReport"> & {
   amountMinor: bigint;
 
   /**
-   * When it came first and last, and how often.
+   * When the report was first received. It was received count times, most recently at last_time.
    *
    * @generated from field: google.protobuf.Timestamp time = 9;
    */
@@ -367,7 +373,7 @@ export type ReportPaymentRequest = Message<"coffer.v1.ReportPaymentRequest"> & {
   paymentId: string;
 
   /**
-   * Set: it is about this refund.
+   * If set, the report is about this refund instead of the payment.
    *
    * @generated from field: string refund_id = 2;
    */
@@ -384,21 +390,21 @@ export type ReportPaymentRequest = Message<"coffer.v1.ReportPaymentRequest"> & {
   channelReference: string;
 
   /**
-   * The channel's reason, such as TIMEOUT. Advice on unknown payments rests on it.
+   * The channel's reason code, such as TIMEOUT. It is an input to PaymentAdvice.
    *
    * @generated from field: string code = 5;
    */
   code: string;
 
   /**
-   * What it said in words; up to 256 bytes are kept.
+   * The channel's message. Only the first 256 bytes are stored.
    *
    * @generated from field: string message = 6;
    */
   message: string;
 
   /**
-   * What was paid, where it is said. Another amount than the payment's is a case, and is not booked.
+   * The amount paid, if reported. An amount that differs from the payment's is not applied and opens a case.
    *
    * @generated from field: int64 amount_minor = 7;
    */
@@ -417,7 +423,7 @@ export const ReportPaymentRequestSchema: GenMessage<ReportPaymentRequest> = /*@_
  */
 export type ReportPaymentResponse = Message<"coffer.v1.ReportPaymentResponse"> & {
   /**
-   * Only its id is set while the payment is not registered.
+   * If the payment is not registered yet, only payment_id is set.
    *
    * @generated from field: coffer.v1.Payment payment = 1;
    */
@@ -451,21 +457,21 @@ export type RefundPaymentRequest = Message<"coffer.v1.RefundPaymentRequest"> & {
   refundId: string;
 
   /**
-   * 0 is all that is paid and not yet refunded.
+   * The amount to refund. 0 refunds the entire remaining amount.
    *
    * @generated from field: int64 amount_minor = 3;
    */
   amountMinor: bigint;
 
   /**
-   * The benefits that go back with it, each with its amount. None: it moves none.
+   * The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
    *
    * @generated from field: repeated coffer.v1.FactLine lines = 4;
    */
   lines: FactLine[];
 
   /**
-   * The channel has taken it back already.
+   * True for a chargeback, where the channel has already taken the money back.
    *
    * @generated from field: bool chargeback = 5;
    */
@@ -484,7 +490,7 @@ export const RefundPaymentRequestSchema: GenMessage<RefundPaymentRequest> = /*@_
  */
 export type RefundPaymentResponse = Message<"coffer.v1.RefundPaymentResponse"> & {
   /**
-   * Only its id is set while the payment is not registered.
+   * If the payment is not registered yet, only payment_id is set.
    *
    * @generated from field: coffer.v1.Payment payment = 1;
    */
@@ -496,7 +502,8 @@ export type RefundPaymentResponse = Message<"coffer.v1.RefundPaymentResponse"> &
   replayed: boolean;
 
   /**
-   * The payment has not succeeded yet. The refund is stored and applied then; until then there is a case.
+   * True if the payment has not succeeded yet. The refund is stored and applied when it does. A case stays open until
+   * then.
    *
    * @generated from field: bool deferred = 3;
    */
@@ -520,21 +527,21 @@ export type SettlePaymentRequest = Message<"coffer.v1.SettlePaymentRequest"> & {
   paymentId: string;
 
   /**
-   * Set: it is about this refund.
+   * If set, this refund is settled instead of the payment.
    *
    * @generated from field: string refund_id = 2;
    */
   refundId: string;
 
   /**
-   * Succeeded, failed or closed. What is settled already is confirmed by its own state.
+   * SUCCEEDED, FAILED or CLOSED. To confirm an outcome that is already recorded, pass that outcome.
    *
    * @generated from field: coffer.v1.PaymentResult result = 3;
    */
   result: PaymentResult;
 
   /**
-   * How it was found out; it is kept with the payment.
+   * How the outcome was determined. The reason is stored with the payment.
    *
    * @generated from field: string reason = 4;
    */
@@ -592,21 +599,22 @@ export type GetPaymentResponse = Message<"coffer.v1.GetPaymentResponse"> & {
   payment?: Payment | undefined;
 
   /**
-   * What the customer is told now.
+   * The status to show to the customer now.
    *
    * @generated from field: coffer.v1.ShownState shown = 2;
    */
   shown: ShownState;
 
   /**
-   * The channel charges once however often the payment is sent under its id, and it is open.
+   * True if it is safe to resend the payment with the same id, because it is still pending and the channel is
+   * idempotent.
    *
    * @generated from field: bool may_be_repeated = 3;
    */
   mayBeRepeated: boolean;
 
   /**
-   * What became of payments like it; set while its outcome is unknown.
+   * The success rate of similar payments. Set while the outcome is unknown.
    *
    * @generated from field: coffer.v1.PaymentAdvice advice = 4;
    */
@@ -621,7 +629,8 @@ export const GetPaymentResponseSchema: GenMessage<GetPaymentResponse> = /*@__PUR
   messageDesc(file_coffer_v1_payment, 12);
 
 /**
- * PaymentAdvice is how often payments like an unknown one succeeded in the end. It decides nothing.
+ * PaymentAdvice estimates how likely an unknown payment is to have succeeded, based on similar payments. It is
+ * informational and affects no decisions.
  *
  * @generated from message coffer.v1.PaymentAdvice
  */
@@ -632,7 +641,7 @@ export type PaymentAdvice = Message<"coffer.v1.PaymentAdvice"> & {
   rate: number;
 
   /**
-   * The rate is between them with 95 % confidence.
+   * low and high bound the 95% confidence interval of the rate.
    *
    * @generated from field: double low = 2;
    */
@@ -644,14 +653,14 @@ export type PaymentAdvice = Message<"coffer.v1.PaymentAdvice"> & {
   high: number;
 
   /**
-   * How many payments it rests on. With fewer than 20 it says little.
+   * The sample size. Estimates from fewer than 20 payments are unreliable.
    *
    * @generated from field: uint32 count = 4;
    */
   count: number;
 
   /**
-   * What they have in common with this one.
+   * The properties that the sampled payments share with this payment.
    *
    * @generated from field: string like = 5;
    */
@@ -670,21 +679,21 @@ export const PaymentAdviceSchema: GenMessage<PaymentAdvice> = /*@__PURE__*/
  */
 export type ListPaymentsRequest = Message<"coffer.v1.ListPaymentsRequest"> & {
   /**
-   * Only this order's.
+   * Returns only this order's payments.
    *
    * @generated from field: string order_id = 1;
    */
   orderId: string;
 
   /**
-   * Only those in this state.
+   * Returns only payments in this state.
    *
    * @generated from field: coffer.v1.PaymentState state = 2;
    */
   state: PaymentState;
 
   /**
-   * 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: int32 page_size = 3;
    */
@@ -728,7 +737,7 @@ export const ListPaymentsResponseSchema: GenMessage<ListPaymentsResponse> = /*@_
   messageDesc(file_coffer_v1_payment, 15);
 
 /**
- * Channel is a way that money takes, what it can, and how it is asked.
+ * Channel is the configuration of a payment channel, such as a payment provider or a bank.
  *
  * @generated from message coffer.v1.Channel
  */
@@ -739,58 +748,60 @@ export type Channel = Message<"coffer.v1.Channel"> & {
   channel: string;
 
   /**
-   * A payment that is sent again under the same id is charged once.
+   * True if the channel charges only once when a payment is resent with the same id.
    *
    * @generated from field: bool idempotent = 2;
    */
   idempotent: boolean;
 
   /**
-   * It sends statements: an unknown payment that is in none of those which cover its time has failed.
+   * True if the channel provides statements. An unknown payment that is missing from the statements covering its
+   * booking window is treated as failed.
    *
    * @generated from field: bool statements = 3;
    */
   statements: boolean;
 
   /**
-   * When it is asked about a payment of which nobody has said anything, counted from its start or from the loss of
-   * its answer; then every day. Default: 30 s, 1 min, 5 min, 30 min, 4 h.
+   * The schedule of status queries for an unresolved payment, measured from its start or from the loss of its response.
+   * After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
    *
    * @generated from field: repeated google.protobuf.Duration ladder = 4;
    */
   ladder: Duration[];
 
   /**
-   * How long after a payment began "not found" says nothing yet; unset: it never is final.
+   * The time after a payment's start from which a NOT_FOUND result is final. If unset, NOT_FOUND is never final.
    *
    * @generated from field: google.protobuf.Duration not_found_window = 5;
    */
   notFoundWindow?: Duration | undefined;
 
   /**
-   * When customers are told that an unknown payment is not paid; unset: never.
+   * The time after its start at which an unresolved payment is shown to the customer as NOT_PAID. If unset, it stays
+   * PENDING.
    *
    * @generated from field: google.protobuf.Duration not_paid_after = 6;
    */
   notPaidAfter?: Duration | undefined;
 
   /**
-   * A payment that had failed and succeeds after all counts. Otherwise it is a case.
+   * If true, a success reported for a failed payment is applied. Otherwise it opens a case.
    *
    * @generated from field: bool take_late_success = 7;
    */
   takeLateSuccess: boolean;
 
   /**
-   * It is in maintenance: it is asked nothing, and no payment changes.
+   * If true, the channel is under maintenance: it is not queried, and its payments do not change.
    *
    * @generated from field: bool paused = 8;
    */
   paused: boolean;
 
   /**
-   * The endpoint that answers questions, and the key that signs them as webhooks are signed. The secret is never shown;
-   * left out, that of the same url and key stays.
+   * The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is never
+   * returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
    *
    * @generated from field: string url = 9;
    */
@@ -812,21 +823,22 @@ export type Channel = Message<"coffer.v1.Channel"> & {
   secret: string;
 
   /**
-   * The queue that gets the questions as jobs, in place of a url.
+   * A queue that receives status queries as tasks, as an alternative to url.
    *
    * @generated from field: string queue = 13;
    */
   queue: string;
 
   /**
-   * 0 means 10.
+   * The rate limit for status queries. Defaults to 10.
    *
    * @generated from field: uint32 questions_per_second = 14;
    */
   questionsPerSecond: number;
 
   /**
-   * How long after a payment began it is in the channel's statements at the latest. Default: 7 days.
+   * The booking window: the maximum time from a payment's start until it appears in the channel's statements. Defaults
+   * to 7 days.
    *
    * @generated from field: google.protobuf.Duration in_statements_within = 15;
    */
@@ -841,27 +853,27 @@ export const ChannelSchema: GenMessage<Channel> = /*@__PURE__*/
   messageDesc(file_coffer_v1_payment, 16);
 
 /**
- * StatementBooking is what a statement says of one payment.
+ * StatementBooking is one transaction in a channel's statement.
  *
  * @generated from message coffer.v1.StatementBooking
  */
 export type StatementBooking = Message<"coffer.v1.StatementBooking"> & {
   /**
-   * The merchant's own reference.
+   * The merchant's reference for the payment.
    *
    * @generated from field: string payment_id = 1;
    */
   paymentId: string;
 
   /**
-   * That of a refund, where the statement has it.
+   * The merchant's reference for a refund, if the statement includes it.
    *
    * @generated from field: string refund_id = 2;
    */
   refundId: string;
 
   /**
-   * The money went back to the customer.
+   * True if the money was returned to the customer.
    *
    * @generated from field: bool returned = 3;
    */
@@ -883,14 +895,15 @@ export type StatementBooking = Message<"coffer.v1.StatementBooking"> & {
   channelReference: string;
 
   /**
-   * Such as 2026-03-01.
+   * The booking date, such as 2026-03-01.
    *
    * @generated from field: string date = 7;
    */
   date: string;
 
   /**
-   * Counts, from 1, the bookings of the statement that are the same in all of this: identical ones can be genuine.
+   * Numbers otherwise identical bookings within a statement, starting at 1, so that they are not mistaken for
+   * duplicates.
    *
    * @generated from field: uint32 occurrence = 8;
    */
@@ -914,14 +927,14 @@ export type BookStatementRequest = Message<"coffer.v1.BookStatementRequest"> & {
   channel: string;
 
   /**
-   * Each is checked by itself.
+   * The bookings to import. Each is validated independently.
    *
    * @generated from field: repeated coffer.v1.StatementBooking bookings = 2;
    */
   bookings: StatementBooking[];
 
   /**
-   * Nothing is written: the answer is what would be.
+   * If true, the results are computed but nothing is written.
    *
    * @generated from field: bool dry_run = 3;
    */
@@ -957,28 +970,28 @@ export const BookStatementResponseSchema: GenMessage<BookStatementResponse> = /*
  */
 export type BookingResult = Message<"coffer.v1.BookingResult"> & {
   /**
-   * How the booking stands to what was known of the payment.
+   * How the booking relates to the known state of the payment.
    *
    * @generated from field: coffer.v1.PaymentStanding standing = 1;
    */
   standing: PaymentStanding;
 
   /**
-   * The payment's state then.
+   * The payment's state after the booking.
    *
    * @generated from field: coffer.v1.PaymentState state = 2;
    */
   state: PaymentState;
 
   /**
-   * It had been taken before.
+   * True if the booking had already been imported.
    *
    * @generated from field: bool replayed = 3;
    */
   replayed: boolean;
 
   /**
-   * Set: it was not taken.
+   * Set if the booking was rejected.
    *
    * @generated from field: coffer.v1.ErrorDetail error = 4;
    */
@@ -1002,7 +1015,7 @@ export type Statement = Message<"coffer.v1.Statement"> & {
   channel: string;
 
   /**
-   * The fingerprint of its file.
+   * The fingerprint of the statement file.
    *
    * @generated from field: string statement_id = 2;
    */
@@ -1014,7 +1027,7 @@ export type Statement = Message<"coffer.v1.Statement"> & {
   name: string;
 
   /**
-   * The first and the last day that it covers.
+   * The statement covers from_date through to_date, inclusive.
    *
    * @generated from field: string from_date = 4;
    */
@@ -1031,7 +1044,8 @@ export type Statement = Message<"coffer.v1.Statement"> & {
   bookings: number;
 
   /**
-   * Those that name no payment which is known here, and what they add up to, where they have one currency.
+   * The number of bookings that match no registered payment. unknown_minor is their total, if they are all in one
+   * currency.
    *
    * @generated from field: uint32 unknown = 7;
    */
@@ -1053,7 +1067,7 @@ export type Statement = Message<"coffer.v1.Statement"> & {
   takeTime?: Timestamp | undefined;
 
   /**
-   * What became of the unknown ones.
+   * How the unmatched bookings were handled.
    *
    * @generated from field: string resolution = 11;
    */
@@ -1094,7 +1108,7 @@ export const CloseStatementRequestSchema: GenMessage<CloseStatementRequest> = /*
  */
 export type CloseStatementResponse = Message<"coffer.v1.CloseStatementResponse"> & {
   /**
-   * Payments of this page that are in none of the statements which cover their time.
+   * The number of payments in this page that are missing from the statements covering their booking window.
    *
    * @generated from field: uint32 missing = 1;
    */
@@ -1123,7 +1137,7 @@ export type ListStatementsRequest = Message<"coffer.v1.ListStatementsRequest"> &
   channel: string;
 
   /**
-   * 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: int32 page_size = 2;
    */
@@ -1271,8 +1285,9 @@ export type GetChannelResponse = Message<"coffer.v1.GetChannelResponse"> & {
   config?: Channel | undefined;
 
   /**
-   * How well advice would have foretold the channel's past, each payment from those before it: how many, and the mean
-   * squared error (Brier score) of the advice and of the plain rate. Less is better.
+   * The number of past payments used to backtest PaymentAdvice, each predicted from the payments before it. brier is
+   * the mean squared error (Brier score) of the advice, and plain_brier is that of the overall success rate. Lower is
+   * better.
    *
    * @generated from field: uint32 foretold = 2;
    */
@@ -1301,7 +1316,7 @@ export const GetChannelResponseSchema: GenMessage<GetChannelResponse> = /*@__PUR
  */
 export type ListChannelsRequest = Message<"coffer.v1.ListChannelsRequest"> & {
   /**
-   * 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: int32 page_size = 1;
    */
@@ -1384,7 +1399,7 @@ export enum PaymentState {
   UNSPECIFIED = 0,
 
   /**
-   * Known, and not sent to the channel yet.
+   * The payment is registered but has not been sent to the channel.
    *
    * @generated from enum value: PAYMENT_STATE_CREATED = 1;
    */
@@ -1396,7 +1411,7 @@ export enum PaymentState {
   PROCESSING = 2,
 
   /**
-   * It may have been paid: only the channel, its statement or a person can tell.
+   * The payment may have succeeded. Only the channel, its statement or an operator can determine the outcome.
    *
    * @generated from enum value: PAYMENT_STATE_UNKNOWN = 3;
    */
@@ -1413,21 +1428,21 @@ export enum PaymentState {
   FAILED = 5,
 
   /**
-   * Given up while nobody knew.
+   * The payment was abandoned while its outcome was unknown.
    *
    * @generated from enum value: PAYMENT_STATE_CLOSED = 6;
    */
   CLOSED = 6,
 
   /**
-   * It succeeded, and a refund is on its way.
+   * The payment succeeded, and a refund is in progress.
    *
    * @generated from enum value: PAYMENT_STATE_REFUNDING = 7;
    */
   REFUNDING = 7,
 
   /**
-   * It succeeded, and nobody knows what became of a refund.
+   * The payment succeeded, and the outcome of a refund is unknown.
    *
    * @generated from enum value: PAYMENT_STATE_REFUND_UNKNOWN = 8;
    */
@@ -1439,7 +1454,7 @@ export enum PaymentState {
   REFUNDED = 9,
 
   /**
-   * The channel took all of it back, or the rest of it.
+   * The channel charged back the whole payment or its unrefunded remainder.
    *
    * @generated from enum value: PAYMENT_STATE_REVOKED = 10;
    */
@@ -1453,7 +1468,7 @@ export const PaymentStateSchema: GenEnum<PaymentState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_payment, 0);
 
 /**
- * PaymentResult is what somebody says became of a payment or a refund.
+ * PaymentResult is the reported outcome of a payment or refund.
  *
  * @generated from enum coffer.v1.PaymentResult
  */
@@ -1464,7 +1479,7 @@ export enum PaymentResult {
   UNSPECIFIED = 0,
 
   /**
-   * The channel has it and works on it.
+   * The channel received the request and is processing it.
    *
    * @generated from enum value: PAYMENT_RESULT_ACCEPTED = 1;
    */
@@ -1481,28 +1496,28 @@ export enum PaymentResult {
   FAILED = 3,
 
   /**
-   * The answer was lost.
+   * The channel's response was lost.
    *
    * @generated from enum value: PAYMENT_RESULT_UNKNOWN = 4;
    */
   UNKNOWN = 4,
 
   /**
-   * The channel does not know it. That is final once the channel's window has passed.
+   * The channel has no record of the request. This result is final once the channel's not_found_window has passed.
    *
    * @generated from enum value: PAYMENT_RESULT_NOT_FOUND = 5;
    */
   NOT_FOUND = 5,
 
   /**
-   * The channel has a fault, or is in maintenance: it says nothing about the money.
+   * The channel returned an error or is under maintenance, which implies nothing about the outcome.
    *
    * @generated from enum value: PAYMENT_RESULT_NOTHING = 6;
    */
   NOTHING = 6,
 
   /**
-   * The shop gives it up.
+   * The merchant abandoned the request.
    *
    * @generated from enum value: PAYMENT_RESULT_CLOSED = 7;
    */
@@ -1516,7 +1531,7 @@ export const PaymentResultSchema: GenEnum<PaymentResult> = /*@__PURE__*/
   enumDesc(file_coffer_v1_payment, 1);
 
 /**
- * PaymentStanding is how a report stands to what is known.
+ * PaymentStanding describes how a report relates to the known state.
  *
  * @generated from enum coffer.v1.PaymentStanding
  */
@@ -1527,42 +1542,43 @@ export enum PaymentStanding {
   UNSPECIFIED = 0,
 
   /**
-   * It changed the state.
+   * The report changed the state.
    *
    * @generated from enum value: PAYMENT_STANDING_APPLIED = 1;
    */
   APPLIED = 1,
 
   /**
-   * It says what is known.
+   * The report confirms the known state.
    *
    * @generated from enum value: PAYMENT_STANDING_AGREES = 2;
    */
   AGREES = 2,
 
   /**
-   * It says nothing about the money.
+   * The report has no information about the outcome.
    *
    * @generated from enum value: PAYMENT_STANDING_IDLE = 3;
    */
   IDLE = 3,
 
   /**
-   * It does not fit any more: it is kept and not applied.
+   * The report is outdated. It is stored but not applied.
    *
    * @generated from enum value: PAYMENT_STANDING_LATE = 4;
    */
   LATE = 4,
 
   /**
-   * It contradicts what is known: it is kept and not applied, and there is a case for a person.
+   * The report contradicts the known state. It is stored but not applied, and a case is opened.
    *
    * @generated from enum value: PAYMENT_STANDING_CONTRARY = 5;
    */
   CONTRARY = 5,
 
   /**
-   * Its payment or refund is not registered yet. It is stored and applied then; until then there is a case.
+   * The payment or refund is not registered yet. The report is stored and applied on registration. A case stays open
+   * until then.
    *
    * @generated from enum value: PAYMENT_STANDING_DEFERRED = 6;
    */
@@ -1576,7 +1592,7 @@ export const PaymentStandingSchema: GenEnum<PaymentStanding> = /*@__PURE__*/
   enumDesc(file_coffer_v1_payment, 2);
 
 /**
- * PaymentSource is who said something.
+ * PaymentSource is the origin of a report.
  *
  * @generated from enum coffer.v1.PaymentSource
  */
@@ -1587,14 +1603,14 @@ export enum PaymentSource {
   UNSPECIFIED = 0,
 
   /**
-   * The shop, or a callback that it passed on.
+   * The caller, including callbacks that it forwarded.
    *
    * @generated from enum value: PAYMENT_SOURCE_CALLER = 1;
    */
   CALLER = 1,
 
   /**
-   * The channel, which was asked.
+   * The channel's response to a status query.
    *
    * @generated from enum value: PAYMENT_SOURCE_QUERY = 2;
    */
@@ -1606,7 +1622,7 @@ export enum PaymentSource {
   STATEMENT = 3,
 
   /**
-   * Nobody said anything in time.
+   * No report arrived in time.
    *
    * @generated from enum value: PAYMENT_SOURCE_SILENCE = 4;
    */
@@ -1625,7 +1641,7 @@ export const PaymentSourceSchema: GenEnum<PaymentSource> = /*@__PURE__*/
   enumDesc(file_coffer_v1_payment, 3);
 
 /**
- * ShownState is what the customer is told.
+ * ShownState is the payment status to show to the customer.
  *
  * @generated from enum coffer.v1.ShownState
  */
@@ -1658,14 +1674,16 @@ export const ShownStateSchema: GenEnum<ShownState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_payment, 4);
 
 /**
- * PaymentService keeps the truth about payments whose outcome may be unknown. It charges nobody: the shop tells
- * which payment it sends to which channel, and what it heard. What is settled moves the benefits of the order.
+ * PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the caller
+ * registers each payment that it sends to a payment channel and reports the channel's responses. Once an outcome is
+ * known, the server commits, releases or refunds the order's benefits.
  *
  * @generated from service coffer.v1.PaymentService
  */
 export const PaymentService: GenService<{
   /**
-   * StartPayment takes a payment before it is sent to its channel. The same one again gives it as it is now.
+   * StartPayment registers a payment and records the holds that it covers. Call it before sending the payment to its
+   * channel. Repeating the call returns the payment's current state.
    *
    * @generated from rpc coffer.v1.PaymentService.StartPayment
    */
@@ -1675,8 +1693,9 @@ export const PaymentService: GenService<{
     output: typeof StartPaymentResponseSchema;
   },
   /**
-   * ReportPayment takes what somebody said about a payment, or about one of its refunds: an answer, a callback,
-   * or that the answer was lost. It may come twice, late and in any order; the answer says how it was taken.
+   * ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost response.
+   * Reports may be duplicated, late or out of order. The standing field of the response shows how the report was
+   * handled.
    *
    * @generated from rpc coffer.v1.PaymentService.ReportPayment
    */
@@ -1686,7 +1705,7 @@ export const PaymentService: GenService<{
     output: typeof ReportPaymentResponseSchema;
   },
   /**
-   * RefundPayment takes a refund before it is sent to the channel, or a chargeback.
+   * RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
    *
    * @generated from rpc coffer.v1.PaymentService.RefundPayment
    */
@@ -1696,7 +1715,7 @@ export const PaymentService: GenService<{
     output: typeof RefundPaymentResponseSchema;
   },
   /**
-   * SettlePayment is the word of a person who has looked into it. It closes the cases that it settles.
+   * SettlePayment records an outcome that an operator determined manually, and closes the cases that this resolves.
    *
    * @generated from rpc coffer.v1.PaymentService.SettlePayment
    */
@@ -1714,7 +1733,8 @@ export const PaymentService: GenService<{
     output: typeof GetPaymentResponseSchema;
   },
   /**
-   * ListPayments lists the payments of an order, those with one status, the oldest first, or all by order.
+   * ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments sorted by
+   * order id.
    *
    * @generated from rpc coffer.v1.PaymentService.ListPayments
    */
@@ -1724,7 +1744,7 @@ export const PaymentService: GenService<{
     output: typeof ListPaymentsResponseSchema;
   },
   /**
-   * SetChannel says what a channel can, and how it is asked. It replaces all that was said before.
+   * SetChannel configures a channel's capabilities and how to query it. It replaces the entire previous configuration.
    *
    * @generated from rpc coffer.v1.PaymentService.SetChannel
    */
@@ -1750,7 +1770,7 @@ export const PaymentService: GenService<{
     output: typeof ListChannelsResponseSchema;
   },
   /**
-   * DeleteChannel forgets what was said of a channel. Its payments go on with the defaults.
+   * DeleteChannel deletes a channel's configuration. Its payments continue with the default settings.
    *
    * @generated from rpc coffer.v1.PaymentService.DeleteChannel
    */
@@ -1760,8 +1780,8 @@ export const PaymentService: GenService<{
     output: typeof DeleteChannelResponseSchema;
   },
   /**
-   * BookStatement takes up to 200 bookings of a channel's statement, each by itself. One that was taken before, also
-   * from a statement that overlaps, changes nothing.
+   * BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that was already
+   * imported, even from an overlapping statement, has no effect.
    *
    * @generated from rpc coffer.v1.PaymentService.BookStatement
    */
@@ -1771,9 +1791,12 @@ export const PaymentService: GenService<{
     output: typeof BookStatementResponseSchema;
   },
   /**
-   * CloseStatement says that all of a statement was taken, and which days it covers. Do not call it where a booking was
-   * refused: that may be the payment which seems to be missing. It looks for payments that are in none of the statements
-   * that cover their time; call it again with the token while it gives one.
+   * CloseStatement marks a statement as fully imported and records the days that it covers. It then searches for
+   * payments that are missing from the statements covering their booking window. Repeat the call until next_page_token
+   * is empty.
+   *
+   * Do not close a statement if any of its bookings was rejected, because that booking's payment could be reported as
+   * missing.
    *
    * @generated from rpc coffer.v1.PaymentService.CloseStatement
    */
@@ -1783,7 +1806,7 @@ export const PaymentService: GenService<{
     output: typeof CloseStatementResponseSchema;
   },
   /**
-   * ListStatements lists a channel's statements, the latest first.
+   * ListStatements lists a channel's statements, newest first.
    *
    * @generated from rpc coffer.v1.PaymentService.ListStatements
    */
@@ -1793,8 +1816,9 @@ export const PaymentService: GenService<{
     output: typeof ListStatementsResponseSchema;
   },
   /**
-   * ResolveStatement says what became of the bookings in a statement that name no payment, and closes their case. Until
-   * then the statement does not prove that a payment is missing. Close it once more to look for those.
+   * ResolveStatement records how a statement's unmatched bookings were handled, and closes their case. Until then, the
+   * statement is not used as evidence that a payment is missing. Call CloseStatement again afterwards to search for
+   * missing payments.
    *
    * @generated from rpc coffer.v1.PaymentService.ResolveStatement
    */

@@ -17,23 +17,21 @@ export const file_coffer_v1_queue: GenFile = /*@__PURE__*/
   fileDesc("ChVjb2ZmZXIvdjEvcXVldWUucHJvdG8SCWNvZmZlci52MSKrAQoJSm9iUG9saWN5EhQKDG1heF9hdHRlbXB0cxgBIAEoDRIvCgxiYWNrb2ZmX2Jhc2UYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLgoLYmFja29mZl9tYXgYAyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SJwoEa2VlcBgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbiLAAQoGTmV3Sm9iEg4KBmpvYl9pZBgBIAEoCRIPCgdwYXlsb2FkGAIgASgMEiQKBnBvbGljeRgDIAEoCzIULmNvZmZlci52MS5Kb2JQb2xpY3kSKAoFZGVsYXkYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFQoNY2hhcmdlX2pvYl9pZBgFIAEoCRIWCg5jaGFyZ2VfYXR0ZW1wdBgGIAEoDRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCSKaBAoIUXVldWVKb2ISDQoFcXVldWUYASABKAkSDgoGam9iX2lkGAIgASgJEicKBXN0YXRlGAMgASgOMhguY29mZmVyLnYxLlF1ZXVlSm9iU3RhdGUSDwoHcGF5bG9hZBgEIAEoDBIkCgZwb2xpY3kYBSABKAsyFC5jb2ZmZXIudjEuSm9iUG9saWN5EigKBWRlbGF5GAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2F0dGVtcHQYByABKA0SLAoIZHVlX3RpbWUYCCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi8KC2NyZWF0ZV90aW1lGAkgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIsCghlbmRfdGltZRgKIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEwoLbGVhc2VfdG9rZW4YCyABKAkSDgoGd29ya2VyGAwgASgJEhIKCmxhc3RfZXJyb3IYDSABKAkSFgoOZGlzY2FyZF9yZWFzb24YDiABKAkSFgoOY29ycmVsYXRpb25faWQYDyABKAkSDgoGbGVhc2VzGBAgASgNEg4KBmRlYXRocxgRIAEoDRIPCgdyZXBsYXlzGBIgASgNEhUKDWNoYXJnZV9qb2JfaWQYEyABKAkSFgoOY2hhcmdlX2F0dGVtcHQYFCABKA0iQAoORW5xdWV1ZVJlcXVlc3QSDQoFcXVldWUYASABKAkSHwoEam9icxgCIAMoCzIRLmNvZmZlci52MS5OZXdKb2IiPAoPRW5xdWV1ZVJlc3BvbnNlEikKB3Jlc3VsdHMYASADKAsyGC5jb2ZmZXIudjEuRW5xdWV1ZVJlc3VsdCJ4Cg1FbnF1ZXVlUmVzdWx0EiIKA2pvYhgBIAEoCzITLmNvZmZlci52MS5RdWV1ZUpvYkgAEicKBWVycm9yGAIgASgLMhYuY29mZmVyLnYxLkVycm9yRGV0YWlsSAASEAoIcmVwbGF5ZWQYAyABKAhCCAoGcmVzdWx0ImkKDExlYXNlUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIQCghtYXhfam9icxgCIAEoDRIoCgVsZWFzZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZ3b3JrZXIYBCABKAkiMgoNTGVhc2VSZXNwb25zZRIhCgRqb2JzGAEgAygLMhMuY29mZmVyLnYxLlF1ZXVlSm9iIowBCgtXb3JrUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIQCghtYXhfam9icxgCIAEoDRIoCgVsZWFzZRgDIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIOCgZ3b3JrZXIYBCABKAkSIgoEaGVsZBgFIAMoCzIULmNvZmZlci52MS5IZWxkTGVhc2UiMAoJSGVsZExlYXNlEg4KBmpvYl9pZBgBIAEoCRITCgtsZWFzZV90b2tlbhgCIAEoCSIwCgxXb3JrUmVzcG9uc2USIAoDam9iGAEgASgLMhMuY29mZmVyLnYxLlF1ZXVlSm9iInIKEkV4dGVuZExlYXNlUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIOCgZqb2JfaWQYAiABKAkSEwoLbGVhc2VfdG9rZW4YAyABKAkSKAoFbGVhc2UYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24iNwoTRXh0ZW5kTGVhc2VSZXNwb25zZRIgCgNqb2IYASABKAsyEy5jb2ZmZXIudjEuUXVldWVKb2IiRQoPQ29tcGxldGVSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEg4KBmpvYl9pZBgCIAEoCRITCgtsZWFzZV90b2tlbhgDIAEoCSJGChBDb21wbGV0ZVJlc3BvbnNlEiAKA2pvYhgBIAEoCzITLmNvZmZlci52MS5RdWV1ZUpvYhIQCghyZXBsYXllZBgCIAEoCCJjCgtGYWlsUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIOCgZqb2JfaWQYAiABKAkSEwoLbGVhc2VfdG9rZW4YAyABKAkSDQoFZXJyb3IYBCABKAkSEQoJcGVybWFuZW50GAUgASgIIkIKDEZhaWxSZXNwb25zZRIgCgNqb2IYASABKAsyEy5jb2ZmZXIudjEuUXVldWVKb2ISEAoIcmVwbGF5ZWQYAiABKAgiSAoSUmV0dXJuTGVhc2VSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEg4KBmpvYl9pZBgCIAEoCRITCgtsZWFzZV90b2tlbhgDIAEoCSJJChNSZXR1cm5MZWFzZVJlc3BvbnNlEiAKA2pvYhgBIAEoCzITLmNvZmZlci52MS5RdWV1ZUpvYhIQCghyZXBsYXllZBgCIAEoCCIzChJHZXRRdWV1ZUpvYlJlcXVlc3QSDQoFcXVldWUYASABKAkSDgoGam9iX2lkGAIgASgJIjcKE0dldFF1ZXVlSm9iUmVzcG9uc2USIAoDam9iGAEgASgLMhMuY29mZmVyLnYxLlF1ZXVlSm9iInAKD0xpc3RKb2JzUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRInCgVzdGF0ZRgCIAEoDjIYLmNvZmZlci52MS5RdWV1ZUpvYlN0YXRlEhEKCXBhZ2Vfc2l6ZRgDIAEoBRISCgpwYWdlX3Rva2VuGAQgASgJIk4KEExpc3RKb2JzUmVzcG9uc2USIQoEam9icxgBIAMoCzITLmNvZmZlci52MS5RdWV1ZUpvYhIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkingEKClF1ZXVlU3RhdHMSDQoFcXVldWUYASABKAkSDQoFcmVhZHkYAiABKAMSDgoGbGVhc2VkGAMgASgDEgwKBGRlYWQYBCABKAMSDAoEZG9uZRgFIAEoAxIRCglkaXNjYXJkZWQYBiABKAMSMwoPb2xkZXN0X2R1ZV90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCI6ChFMaXN0UXVldWVzUmVxdWVzdBIRCglwYWdlX3NpemUYASABKAUSEgoKcGFnZV90b2tlbhgCIAEoCSJUChJMaXN0UXVldWVzUmVzcG9uc2USJQoGcXVldWVzGAEgAygLMhUuY29mZmVyLnYxLlF1ZXVlU3RhdHMSFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIk4KFkxpc3REZWFkTGV0dGVyc1JlcXVlc3QSDQoFcXVldWUYASABKAkSEQoJcGFnZV9zaXplGAIgASgFEhIKCnBhZ2VfdG9rZW4YAyABKAkiVQoXTGlzdERlYWRMZXR0ZXJzUmVzcG9uc2USIQoEam9icxgBIAMoCzITLmNvZmZlci52MS5RdWV1ZUpvYhIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiOAoXUmVwbGF5RGVhZExldHRlclJlcXVlc3QSDQoFcXVldWUYASABKAkSDgoGam9iX2lkGAIgASgJIk4KGFJlcGxheURlYWRMZXR0ZXJSZXNwb25zZRIgCgNqb2IYASABKAsyEy5jb2ZmZXIudjEuUXVldWVKb2ISEAoIcmVwbGF5ZWQYAiABKAgiSQoYRGlzY2FyZERlYWRMZXR0ZXJSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEg4KBmpvYl9pZBgCIAEoCRIOCgZyZWFzb24YAyABKAkiTwoZRGlzY2FyZERlYWRMZXR0ZXJSZXNwb25zZRIgCgNqb2IYASABKAsyEy5jb2ZmZXIudjEuUXVldWVKb2ISEAoIcmVwbGF5ZWQYAiABKAgqugEKDVF1ZXVlSm9iU3RhdGUSHwobUVVFVUVfSk9CX1NUQVRFX1VOU1BFQ0lGSUVEEAASGQoVUVVFVUVfSk9CX1NUQVRFX1JFQURZEAESGgoWUVVFVUVfSk9CX1NUQVRFX0xFQVNFRBACEhgKFFFVRVVFX0pPQl9TVEFURV9ET05FEAMSGAoUUVVFVUVfSk9CX1NUQVRFX0RFQUQQBBIdChlRVUVVRV9KT0JfU1RBVEVfRElTQ0FSREVEEAUy6gcKDFF1ZXVlU2VydmljZRJACgdFbnF1ZXVlEhkuY29mZmVyLnYxLkVucXVldWVSZXF1ZXN0GhouY29mZmVyLnYxLkVucXVldWVSZXNwb25zZRI6CgVMZWFzZRIXLmNvZmZlci52MS5MZWFzZVJlcXVlc3QaGC5jb2ZmZXIudjEuTGVhc2VSZXNwb25zZRI5CgRXb3JrEhYuY29mZmVyLnYxLldvcmtSZXF1ZXN0GhcuY29mZmVyLnYxLldvcmtSZXNwb25zZTABEkwKC0V4dGVuZExlYXNlEh0uY29mZmVyLnYxLkV4dGVuZExlYXNlUmVxdWVzdBoeLmNvZmZlci52MS5FeHRlbmRMZWFzZVJlc3BvbnNlEkMKCENvbXBsZXRlEhouY29mZmVyLnYxLkNvbXBsZXRlUmVxdWVzdBobLmNvZmZlci52MS5Db21wbGV0ZVJlc3BvbnNlEjcKBEZhaWwSFi5jb2ZmZXIudjEuRmFpbFJlcXVlc3QaFy5jb2ZmZXIudjEuRmFpbFJlc3BvbnNlEkwKC1JldHVybkxlYXNlEh0uY29mZmVyLnYxLlJldHVybkxlYXNlUmVxdWVzdBoeLmNvZmZlci52MS5SZXR1cm5MZWFzZVJlc3BvbnNlElEKC0dldFF1ZXVlSm9iEh0uY29mZmVyLnYxLkdldFF1ZXVlSm9iUmVxdWVzdBoeLmNvZmZlci52MS5HZXRRdWV1ZUpvYlJlc3BvbnNlIgOQAgESSAoITGlzdEpvYnMSGi5jb2ZmZXIudjEuTGlzdEpvYnNSZXF1ZXN0GhsuY29mZmVyLnYxLkxpc3RKb2JzUmVzcG9uc2UiA5ACARJOCgpMaXN0UXVldWVzEhwuY29mZmVyLnYxLkxpc3RRdWV1ZXNSZXF1ZXN0Gh0uY29mZmVyLnYxLkxpc3RRdWV1ZXNSZXNwb25zZSIDkAIBEl0KD0xpc3REZWFkTGV0dGVycxIhLmNvZmZlci52MS5MaXN0RGVhZExldHRlcnNSZXF1ZXN0GiIuY29mZmVyLnYxLkxpc3REZWFkTGV0dGVyc1Jlc3BvbnNlIgOQAgESWwoQUmVwbGF5RGVhZExldHRlchIiLmNvZmZlci52MS5SZXBsYXlEZWFkTGV0dGVyUmVxdWVzdBojLmNvZmZlci52MS5SZXBsYXlEZWFkTGV0dGVyUmVzcG9uc2USXgoRRGlzY2FyZERlYWRMZXR0ZXISIy5jb2ZmZXIudjEuRGlzY2FyZERlYWRMZXR0ZXJSZXF1ZXN0GiQuY29mZmVyLnYxLkRpc2NhcmREZWFkTGV0dGVyUmVzcG9uc2VCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_types, file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * JobPolicy says how often and how fast a job is tried again. A policy out of
- * its bounds refuses its job alone.
+ * JobPolicy is the retry policy of a task. An invalid policy causes only that task to be rejected.
  *
  * @generated from message coffer.v1.JobPolicy
  */
 export type JobPolicy = Message<"coffer.v1.JobPolicy"> & {
   /**
-   * Attempts that may end without success, up to 1000; 0 means 10.
+   * The maximum number of failed attempts, up to 1000. Defaults to 10.
    *
    * @generated from field: uint32 max_attempts = 1;
    */
   maxAttempts: number;
 
   /**
-   * The wait after attempt n, counted from 0, is between half of
-   * min(base·2^n, max) and all of it. Both from 1ms to 24h; unset or 0: 1s and
-   * 5m.
+   * The delay after attempt n, counted from 0, is between 50% and 100% of min(backoff_base * 2^n, backoff_max). Both
+   * values range from 1ms to 24h. If unset or 0, they default to 1s and 5m.
    *
    * @generated from field: google.protobuf.Duration backoff_base = 2;
    */
@@ -45,8 +43,8 @@ export type JobPolicy = Message<"coffer.v1.JobPolicy"> & {
   backoffMax?: Duration | undefined;
 
   /**
-   * How long a finished job is remembered, and with it the answer to the same
-   * job again: 1m to 90 days. Unset or 0: 7 days.
+   * How long a finished task is retained and duplicates of it are detected, from 1 minute to 90 days. If unset or 0,
+   * defaults to 7 days.
    *
    * @generated from field: google.protobuf.Duration keep = 4;
    */
@@ -70,7 +68,7 @@ export type NewJob = Message<"coffer.v1.NewJob"> & {
   jobId: string;
 
   /**
-   * Up to 64 KiB.
+   * The task's data, up to 64 KiB.
    *
    * @generated from field: bytes payload = 2;
    */
@@ -82,30 +80,29 @@ export type NewJob = Message<"coffer.v1.NewJob"> & {
   policy?: JobPolicy | undefined;
 
   /**
-   * Not due before this has passed.
+   * How long after being enqueued the task becomes due.
    *
    * @generated from field: google.protobuf.Duration delay = 4;
    */
   delay?: Duration | undefined;
 
   /**
-   * The job of a wallet that paid for this work, by Charge or Hold. Once this one
-   * is completed, that one is reclaimed: its cost stays. Once this one is a dead
-   * letter, that one is refunded, and its hold released.
+   * The job_id of the CreditService Charge or Hold that pays for this task. When the task completes, the charge is
+   * reclaimed and becomes final. When the task becomes a dead letter, the charge is refunded or the hold is released.
    *
    * @generated from field: string charge_job_id = 5;
    */
   chargeJobId: string;
 
   /**
-   * Its attempt; 0 means 1.
+   * The attempt number of that charge. Defaults to 1.
    *
    * @generated from field: uint32 charge_attempt = 6;
    */
   chargeAttempt: number;
 
   /**
-   * A tracing id; it has no meaning for the queue.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -154,15 +151,14 @@ export type QueueJob = Message<"coffer.v1.QueueJob"> & {
   delay?: Duration | undefined;
 
   /**
-   * Attempts that ended without success since it was enqueued or replayed.
+   * The number of failed attempts since the task was enqueued or replayed.
    *
    * @generated from field: uint32 attempt = 7;
    */
   attempt: number;
 
   /**
-   * When it is due (READY), when the lease runs out (LEASED), when it is
-   * forgotten (DONE, DISCARDED).
+   * When the task is due (READY), when its lease expires (LEASED), or when it is deleted (DONE, DISCARDED).
    *
    * @generated from field: google.protobuf.Timestamp due_time = 8;
    */
@@ -174,14 +170,14 @@ export type QueueJob = Message<"coffer.v1.QueueJob"> & {
   createTime?: Timestamp | undefined;
 
   /**
-   * When it became DONE, DEAD or DISCARDED.
+   * When the task became DONE, DEAD or DISCARDED.
    *
    * @generated from field: google.protobuf.Timestamp end_time = 10;
    */
   endTime?: Timestamp | undefined;
 
   /**
-   * Proves that the holder has the job; only in the answers of Lease and Work.
+   * The token that proves ownership of the lease. Returned only by Lease and Work.
    *
    * @generated from field: string lease_token = 11;
    */
@@ -198,7 +194,7 @@ export type QueueJob = Message<"coffer.v1.QueueJob"> & {
   lastError: string;
 
   /**
-   * Why it was discarded.
+   * Why the task was discarded.
    *
    * @generated from field: string discard_reason = 14;
    */
@@ -210,7 +206,7 @@ export type QueueJob = Message<"coffer.v1.QueueJob"> & {
   correlationId: string;
 
   /**
-   * Counts over the job's life.
+   * leases, deaths and replays count how often the task has been leased, dead-lettered and replayed over its lifetime.
    *
    * @generated from field: uint32 leases = 16;
    */
@@ -227,7 +223,7 @@ export type QueueJob = Message<"coffer.v1.QueueJob"> & {
   replays: number;
 
   /**
-   * The job of a wallet that paid for this work.
+   * The job_id of the CreditService Charge or Hold that pays for this task.
    *
    * @generated from field: string charge_job_id = 19;
    */
@@ -256,7 +252,7 @@ export type EnqueueRequest = Message<"coffer.v1.EnqueueRequest"> & {
   queue: string;
 
   /**
-   * Together up to 512 KiB of payload. Each is checked by itself.
+   * The tasks, with up to 512 KiB of payload in total. Each is validated independently.
    *
    * @generated from field: repeated coffer.v1.NewJob jobs = 2;
    */
@@ -309,7 +305,7 @@ export type EnqueueResult = Message<"coffer.v1.EnqueueResult"> & {
   } | { case: undefined; value?: undefined };
 
   /**
-   * It was enqueued before; this is its state now.
+   * True if the task is a duplicate. The result shows its current state.
    *
    * @generated from field: bool replayed = 3;
    */
@@ -333,21 +329,21 @@ export type LeaseRequest = Message<"coffer.v1.LeaseRequest"> & {
   queue: string;
 
   /**
-   * 0 means 1.
+   * The maximum number of tasks to lease. Defaults to 1.
    *
    * @generated from field: uint32 max_jobs = 2;
    */
   maxJobs: number;
 
   /**
-   * How long the leases hold. Unset: 30s.
+   * The lease duration. Defaults to 30s.
    *
    * @generated from field: google.protobuf.Duration lease = 3;
    */
   lease?: Duration | undefined;
 
   /**
-   * Who works, for people.
+   * A name that identifies the worker to operators.
    *
    * @generated from field: string worker = 4;
    */
@@ -388,7 +384,7 @@ export type WorkRequest = Message<"coffer.v1.WorkRequest"> & {
   queue: string;
 
   /**
-   * The most jobs the worker holds at once; 0 means 1.
+   * The maximum number of tasks that the worker holds at once. Defaults to 1.
    *
    * @generated from field: uint32 max_jobs = 2;
    */
@@ -405,8 +401,7 @@ export type WorkRequest = Message<"coffer.v1.WorkRequest"> & {
   worker: string;
 
   /**
-   * Leases that the worker holds already, from a stream that broke. They count
-   * against max_jobs.
+   * Leases that the worker still holds from an interrupted stream. They count toward max_jobs.
    *
    * @generated from field: repeated coffer.v1.HeldLease held = 5;
    */
@@ -443,7 +438,7 @@ export const HeldLeaseSchema: GenMessage<HeldLease> = /*@__PURE__*/
   messageDesc(file_coffer_v1_queue, 9);
 
 /**
- * WorkResponse without a job says that the stream lives.
+ * WorkResponse carries a leased task. A message without one is a keepalive.
  *
  * @generated from message coffer.v1.WorkResponse
  */
@@ -481,7 +476,7 @@ export type ExtendLeaseRequest = Message<"coffer.v1.ExtendLeaseRequest"> & {
   leaseToken: string;
 
   /**
-   * Counted from now; never shortens a lease.
+   * The new lease duration, measured from now. A lease is never shortened.
    *
    * @generated from field: google.protobuf.Duration lease = 4;
    */
@@ -581,14 +576,14 @@ export type FailRequest = Message<"coffer.v1.FailRequest"> & {
   leaseToken: string;
 
   /**
-   * What went wrong, for people; cut at 1 KiB.
+   * A human-readable error message. It is truncated to 1 KiB.
    *
    * @generated from field: string error = 4;
    */
   error: string;
 
   /**
-   * Trying again is pointless: a dead letter at once.
+   * If true, the task becomes a dead letter immediately, without retries.
    *
    * @generated from field: bool permanent = 5;
    */
@@ -722,14 +717,14 @@ export type ListJobsRequest = Message<"coffer.v1.ListJobsRequest"> & {
   queue: string;
 
   /**
-   * Only jobs in this state; unset: all.
+   * Returns only tasks in this state. If unset, all tasks are returned.
    *
    * @generated from field: coffer.v1.QueueJobState state = 2;
    */
   state: QueueJobState;
 
   /**
-   * 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: int32 page_size = 3;
    */
@@ -753,7 +748,7 @@ export const ListJobsRequestSchema: GenMessage<ListJobsRequest> = /*@__PURE__*/
  */
 export type ListJobsResponse = Message<"coffer.v1.ListJobsResponse"> & {
   /**
-   * May be fewer than asked for while there are more.
+   * A page may be shorter than page_size even if more pages follow.
    *
    * @generated from field: repeated coffer.v1.QueueJob jobs = 1;
    */
@@ -775,7 +770,7 @@ export const ListJobsResponseSchema: GenMessage<ListJobsResponse> = /*@__PURE__*
   messageDesc(file_coffer_v1_queue, 22);
 
 /**
- * QueueStats are the figures of one queue.
+ * QueueStats contains the number of tasks in a queue, by state.
  *
  * @generated from message coffer.v1.QueueStats
  */
@@ -801,7 +796,7 @@ export type QueueStats = Message<"coffer.v1.QueueStats"> & {
   dead: bigint;
 
   /**
-   * Finished and not yet forgotten.
+   * The number of completed tasks that are still retained.
    *
    * @generated from field: int64 done = 5;
    */
@@ -813,7 +808,7 @@ export type QueueStats = Message<"coffer.v1.QueueStats"> & {
   discarded: bigint;
 
   /**
-   * The earliest time a ready job is due.
+   * The earliest due time of any ready task.
    *
    * @generated from field: google.protobuf.Timestamp oldest_due_time = 7;
    */
@@ -1023,14 +1018,14 @@ export enum QueueJobState {
   UNSPECIFIED = 0,
 
   /**
-   * May be leased once it is due.
+   * The task can be leased once it is due.
    *
    * @generated from enum value: QUEUE_JOB_STATE_READY = 1;
    */
   READY = 1,
 
   /**
-   * A worker has it.
+   * A worker holds a lease on the task.
    *
    * @generated from enum value: QUEUE_JOB_STATE_LEASED = 2;
    */
@@ -1042,14 +1037,14 @@ export enum QueueJobState {
   DONE = 3,
 
   /**
-   * It failed too often and waits for a person.
+   * The task is a dead letter and needs manual review.
    *
    * @generated from enum value: QUEUE_JOB_STATE_DEAD = 4;
    */
   DEAD = 4,
 
   /**
-   * A person gave it up.
+   * An operator discarded the task.
    *
    * @generated from enum value: QUEUE_JOB_STATE_DISCARDED = 5;
    */
@@ -1063,17 +1058,16 @@ export const QueueJobStateSchema: GenEnum<QueueJobState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_queue, 0);
 
 /**
- * QueueService keeps work that has to be done later, or again: jobs that are
- * delivered at least once, retried with a capped backoff, and kept for a person
- * when they fail too often. A queue belongs to a tenant and is there once a job
- * is enqueued.
+ * QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at least once
+ * and retried with capped backoff. A task that fails too often becomes a dead letter for manual review. A queue belongs
+ * to a tenant and is created when its first task is enqueued.
  *
  * @generated from service coffer.v1.QueueService
  */
 export const QueueService: GenService<{
   /**
-   * Enqueue takes up to 100 jobs. Each is accepted or refused by itself; the
-   * same job again is answered with its state now.
+   * Enqueue adds up to 100 tasks. Each is accepted or rejected independently. Enqueuing a duplicate returns the task's
+   * current state.
    *
    * @generated from rpc coffer.v1.QueueService.Enqueue
    */
@@ -1083,7 +1077,7 @@ export const QueueService: GenService<{
     output: typeof EnqueueResponseSchema;
   },
   /**
-   * Lease gives up to 100 jobs that are due to a worker, for a time.
+   * Lease leases up to 100 due tasks to a worker for a limited time.
    *
    * @generated from rpc coffer.v1.QueueService.Lease
    */
@@ -1093,9 +1087,9 @@ export const QueueService: GenService<{
     output: typeof LeaseResponseSchema;
   },
   /**
-   * Work streams jobs to a worker as they come due, never more than the worker
-   * can hold: what it has neither completed, failed nor returned counts. The
-   * stream ends when the worker leaves or the node drains.
+   * Work streams leased tasks to a worker as they become due. At most max_jobs tasks are outstanding at a time; a task
+   * is outstanding until it is completed, failed or returned. The stream ends when the worker disconnects or the node
+   * drains.
    *
    * @generated from rpc coffer.v1.QueueService.Work
    */
@@ -1105,7 +1099,7 @@ export const QueueService: GenService<{
     output: typeof WorkResponseSchema;
   },
   /**
-   * ExtendLease gives the holder of a job more time.
+   * ExtendLease extends the lease on a task.
    *
    * @generated from rpc coffer.v1.QueueService.ExtendLease
    */
@@ -1115,7 +1109,7 @@ export const QueueService: GenService<{
     output: typeof ExtendLeaseResponseSchema;
   },
   /**
-   * Complete ends a job for good.
+   * Complete marks a task as done.
    *
    * @generated from rpc coffer.v1.QueueService.Complete
    */
@@ -1125,8 +1119,7 @@ export const QueueService: GenService<{
     output: typeof CompleteResponseSchema;
   },
   /**
-   * Fail counts an attempt. The job is due again after its backoff, or becomes
-   * a dead letter.
+   * Fail records a failed attempt. The task is retried after its backoff or becomes a dead letter.
    *
    * @generated from rpc coffer.v1.QueueService.Fail
    */
@@ -1136,7 +1129,7 @@ export const QueueService: GenService<{
     output: typeof FailResponseSchema;
   },
   /**
-   * ReturnLease gives a job back untried: no attempt is counted.
+   * ReturnLease returns a task to the queue without counting an attempt.
    *
    * @generated from rpc coffer.v1.QueueService.ReturnLease
    */
@@ -1154,7 +1147,7 @@ export const QueueService: GenService<{
     output: typeof GetQueueJobResponseSchema;
   },
   /**
-   * ListJobs lists a queue's jobs by id.
+   * ListJobs lists a queue's tasks, ordered by id.
    *
    * @generated from rpc coffer.v1.QueueService.ListJobs
    */
@@ -1164,7 +1157,7 @@ export const QueueService: GenService<{
     output: typeof ListJobsResponseSchema;
   },
   /**
-   * ListQueues lists the tenant's queues with their figures.
+   * ListQueues lists the tenant's queues with their statistics.
    *
    * @generated from rpc coffer.v1.QueueService.ListQueues
    */
@@ -1174,7 +1167,7 @@ export const QueueService: GenService<{
     output: typeof ListQueuesResponseSchema;
   },
   /**
-   * ListDeadLetters lists a queue's dead letters, the oldest first.
+   * ListDeadLetters lists a queue's dead letters, oldest first.
    *
    * @generated from rpc coffer.v1.QueueService.ListDeadLetters
    */
@@ -1184,8 +1177,7 @@ export const QueueService: GenService<{
     output: typeof ListDeadLettersResponseSchema;
   },
   /**
-   * ReplayDeadLetter makes a dead letter a job again, under the same id and with
-   * all its attempts.
+   * ReplayDeadLetter requeues a dead letter under the same id and resets its attempt count.
    *
    * @generated from rpc coffer.v1.QueueService.ReplayDeadLetter
    */
@@ -1195,7 +1187,7 @@ export const QueueService: GenService<{
     output: typeof ReplayDeadLetterResponseSchema;
   },
   /**
-   * DiscardDeadLetter gives a dead letter up, and keeps the reason.
+   * DiscardDeadLetter discards a dead letter and records the reason.
    *
    * @generated from rpc coffer.v1.QueueService.DiscardDeadLetter
    */

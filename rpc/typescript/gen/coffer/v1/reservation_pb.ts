@@ -37,7 +37,7 @@ export type ReserveRequest = Message<"coffer.v1.ReserveRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
@@ -54,37 +54,35 @@ export type ReserveRequest = Message<"coffer.v1.ReserveRequest"> & {
   amountMinor: bigint;
 
   /**
-   * Must be the budget's.
+   * Must match the budget's currency.
    *
    * @generated from field: string currency = 6;
    */
   currency: string;
 
   /**
-   * How long the hold lasts, up to the budget's maximum lifetime.
+   * How long the hold lasts, up to the budget's max_lifetime.
    *
    * @generated from field: google.protobuf.Duration ttl = 7;
    */
   ttl?: Duration | undefined;
 
   /**
-   * What the benefit was priced with. It is kept, so that refunds can be made
-   * by order line, and is part of what a repeated Reserve must say again.
+   * The pricing of the benefit by order line. It is stored to allow refunds by line. A retry must send the same quote.
    *
    * @generated from field: coffer.v1.Quote quote = 8;
    */
   quote?: Quote | undefined;
 
   /**
-   * What limits count by, such as customer: c-17. They are part of what a repeated
-   * request must say again.
+   * The attributes by which limits are counted, such as customer: c-17. A retry must send the same attributes.
    *
    * @generated from field: map<string, string> attributes = 9;
    */
   attributes: { [key: string]: string };
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -99,13 +97,13 @@ export const ReserveRequestSchema: GenMessage<ReserveRequest> = /*@__PURE__*/
   messageDesc(file_coffer_v1_reservation, 0);
 
 /**
- * Quote divides a benefit over the lines of its order and over who funds it.
+ * Quote allocates a benefit to the lines of an order and to its funders.
  *
  * @generated from message coffer.v1.Quote
  */
 export type Quote = Message<"coffer.v1.Quote"> & {
   /**
-   * The quote's name at the pricing engine.
+   * The quote's id in the pricing engine.
    *
    * @generated from field: string quote_id = 1;
    */
@@ -117,14 +115,15 @@ export type Quote = Message<"coffer.v1.Quote"> & {
   rounding: Rounding;
 
   /**
-   * Their amounts add up to what is reserved, or in a Commit to what is committed.
+   * The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
    *
    * @generated from field: repeated coffer.v1.QuoteLine lines = 3;
    */
   lines: QuoteLine[];
 
   /**
-   * They share each line by their weights; none: the budget alone pays.
+   * The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the only
+   * funder.
    *
    * @generated from field: repeated coffer.v1.QuoteFunder funders = 4;
    */
@@ -148,14 +147,14 @@ export type QuoteLine = Message<"coffer.v1.QuoteLine"> & {
   lineId: string;
 
   /**
-   * Units, 1 to 1000000000.
+   * The number of units, 1 to 1000000000.
    *
    * @generated from field: int64 quantity = 2;
    */
   quantity: bigint;
 
   /**
-   * The benefit on all units of the line.
+   * The total benefit for all units of the line.
    *
    * @generated from field: int64 amount_minor = 3;
    */
@@ -179,7 +178,7 @@ export type QuoteFunder = Message<"coffer.v1.QuoteFunder"> & {
   funderId: string;
 
   /**
-   * 1 to 1000000000.
+   * The funder's relative share, 1 to 1000000000.
    *
    * @generated from field: int64 weight = 2;
    */
@@ -225,56 +224,53 @@ export type CommitRequest = Message<"coffer.v1.CommitRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the
-   * reservation's budget.
+   * Optional. Saves the server a lookup. Must match the reservation's budget.
    *
    * @generated from field: string budget = 4;
    */
   budget: string;
 
   /**
-   * 0 means all that is held.
+   * The amount to commit. 0 commits the entire hold.
    *
    * @generated from field: int64 amount_minor = 5;
    */
   amountMinor: bigint;
 
   /**
-   * Keep the rest reserved for further commits; needs an amount. Otherwise
-   * the rest returns to the budget.
+   * If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the remainder
+   * returns to the budget.
    *
    * @generated from field: bool partial = 6;
    */
   partial: boolean;
 
   /**
-   * Tells several commits of one reservation apart. Without one they all have
-   * the same key: the same values again are a replay and commit nothing more,
-   * other values are a conflict.
+   * Distinguishes multiple commits of one reservation. Commits without an id share one idempotency key: the same values
+   * are a replay and commit nothing more, and different values are a conflict.
    *
    * @generated from field: string payment_id = 7;
    */
   paymentId: string;
 
   /**
-   * The quote of what was really bought. It replaces the reserve's quote, so
-   * refunds by line follow it. Its lines add up to everything committed, this
-   * commit included. Refused after the first refund. A repeated Commit must
-   * send the same quote.
+   * The quote for the items actually bought. It replaces the reservation's quote for refunds by line. Its lines must
+   * add up to the total committed, including this commit. A quote is rejected after the first refund. A retry must send
+   * the same quote.
    *
    * @generated from field: coffer.v1.Quote quote = 8;
    */
   quote?: Quote | undefined;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -320,37 +316,36 @@ export type ExtendRequest = Message<"coffer.v1.ExtendRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the
-   * reservation's budget.
+   * Optional. Saves the server a lookup. Must match the reservation's budget.
    *
    * @generated from field: string budget = 4;
    */
   budget: string;
 
   /**
-   * The new time to live, counted from now. Never shortens a hold.
+   * The new time to live, measured from now. A hold is never shortened.
    *
    * @generated from field: google.protobuf.Duration ttl = 5;
    */
   ttl?: Duration | undefined;
 
   /**
-   * Tells several extensions apart. Without one they all have the same key: the
-   * same ttl again is a replay and extends nothing, another is a conflict.
+   * Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a replay and
+   * extends nothing, and a different ttl is a conflict.
    *
    * @generated from field: string operation_id = 6;
    */
   operationId: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -396,15 +391,14 @@ export type ReleaseRequest = Message<"coffer.v1.ReleaseRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the
-   * reservation's budget.
+   * Optional. Saves the server a lookup. Must match the reservation's budget.
    *
    * @generated from field: string budget = 4;
    */
@@ -416,7 +410,7 @@ export type ReleaseRequest = Message<"coffer.v1.ReleaseRequest"> & {
   operationId: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -462,38 +456,36 @@ export type ReclaimRequest = Message<"coffer.v1.ReclaimRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the
-   * reservation's budget.
+   * Optional. Saves the server a lookup. Must match the reservation's budget.
    *
    * @generated from field: string budget = 4;
    */
   budget: string;
 
   /**
-   * Tells several reclaims apart, such as those of an order that is paid in
-   * parts: the payment's id. Without one they all have the same key.
+   * Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id. Reclaims without an id
+   * share one idempotency key.
    *
    * @generated from field: string operation_id = 5;
    */
   operationId: string;
 
   /**
-   * What was paid, at most what was released or has expired and was not
-   * reclaimed yet; 0 means all of that.
+   * The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0 reclaims all of it.
    *
    * @generated from field: int64 amount_minor = 6;
    */
   amountMinor: bigint;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -539,15 +531,14 @@ export type ReverseRequest = Message<"coffer.v1.ReverseRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the
-   * reservation's budget.
+   * Optional. Saves the server a lookup. Must match the reservation's budget.
    *
    * @generated from field: string budget = 4;
    */
@@ -559,23 +550,23 @@ export type ReverseRequest = Message<"coffer.v1.ReverseRequest"> & {
   refundId: string;
 
   /**
-   * What to refund; 0 with lines. Of a quoted benefit it is divided over what
-   * the lines have left.
+   * The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is divided over the
+   * unrefunded amounts of its lines.
    *
    * @generated from field: int64 amount_minor = 6;
    */
   amountMinor: bigint;
 
   /**
-   * Refund units of the quote's lines instead: each gives back what was paid on
-   * it, as far as refunds by amount have left that on its line.
+   * The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the amount paid for
+   * it, up to the amount that earlier refunds by amount have left on its line.
    *
    * @generated from field: repeated coffer.v1.RefundLine lines = 7;
    */
   lines: RefundLine[];
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -643,29 +634,28 @@ export type ReinstateRequest = Message<"coffer.v1.ReinstateRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the
-   * reservation's budget.
+   * Optional. Saves the server a lookup. Must match the reservation's budget.
    *
    * @generated from field: string budget = 4;
    */
   budget: string;
 
   /**
-   * The refund that was cancelled.
+   * The id of the refund to undo.
    *
    * @generated from field: string refund_id = 5;
    */
   refundId: string;
 
   /**
-   * A tracing id; it has no meaning for the ledger.
+   * An id for tracing. It does not affect the result.
    *
    * @generated from field: string correlation_id = 15;
    */
@@ -711,23 +701,22 @@ export type ResolveRequest = Message<"coffer.v1.ResolveRequest"> & {
   benefitKey: string;
 
   /**
-   * The number of the try for this benefit; 0 means 1.
+   * The attempt number for this benefit. Defaults to 1.
    *
    * @generated from field: uint32 attempt = 3;
    */
   attempt: number;
 
   /**
-   * Optional: saves the server a read. Refused if it is not the
-   * reservation's budget.
+   * Optional. Saves the server a lookup. Must match the reservation's budget.
    *
    * @generated from field: string budget = 4;
    */
   budget: string;
 
   /**
-   * The kind of command whose answer was lost, and its id if it had one. A refund of
-   * an order may be called REFUND or REVERSE.
+   * The operation of the command whose response was lost. Set id to the command's payment, refund or operation id, if
+   * it had one. For a refund of an order, REFUND and REVERSE are equivalent.
    *
    * @generated from field: coffer.v1.Operation operation = 5;
    */
@@ -800,7 +789,7 @@ export const GetReservationRequestSchema: GenMessage<GetReservationRequest> = /*
  */
 export type GetReservationResponse = Message<"coffer.v1.GetReservationResponse"> & {
   /**
-   * All attempts, the first one first.
+   * All attempts, in ascending order.
    *
    * @generated from field: repeated coffer.v1.Reservation attempts = 1;
    */
@@ -819,43 +808,43 @@ export const GetReservationResponseSchema: GenMessage<GetReservationResponse> = 
  */
 export type ListReservationsRequest = Message<"coffer.v1.ListReservationsRequest"> & {
   /**
-   * A budget or a wallet. It may be left out where there are attributes.
+   * The budget or wallet. Optional if attributes is set.
    *
    * @generated from field: string budget = 1;
    */
   budget: string;
 
   /**
-   * Only those in this state, in which money is or was held: RESERVED, COMMITTED,
-   * PARTLY_REVERSED, REVERSED, RELEASED or EXPIRED. Unspecified: all of these.
+   * Returns only reservations in this state, which must be RESERVED, COMMITTED, PARTLY_REVERSED, REVERSED, RELEASED or
+   * EXPIRED. Defaults to all of these.
    *
    * @generated from field: coffer.v1.ReservationState state = 2;
    */
   state: ReservationState;
 
   /**
-   * Only those that were reserved longer ago than this.
+   * Returns only reservations older than this.
    *
    * @generated from field: google.protobuf.Duration older_than = 3;
    */
   olderThan?: Duration | undefined;
 
   /**
-   * Only those that were reserved no longer ago than this.
+   * Returns only reservations no older than this.
    *
    * @generated from field: google.protobuf.Duration newer_than = 4;
    */
   newerThan?: Duration | undefined;
 
   /**
-   * The newest first, in place of the oldest.
+   * If true, results are sorted newest first instead of oldest first.
    *
    * @generated from field: bool newest_first = 5;
    */
   newestFirst: boolean;
 
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 6;
    */
@@ -867,7 +856,7 @@ export type ListReservationsRequest = Message<"coffer.v1.ListReservationsRequest
   pageToken: string;
 
   /**
-   * Only those that were reserved with these, such as customer: c-17.
+   * Returns only reservations with these attributes, such as customer: c-17.
    *
    * @generated from field: map<string, string> attributes = 8;
    */
@@ -886,36 +875,36 @@ export const ListReservationsRequestSchema: GenMessage<ListReservationsRequest> 
  */
 export type ListReservationsResponse = Message<"coffer.v1.ListReservationsResponse"> & {
   /**
-   * Those of a budget, as they are now, without their receipts. There may be fewer
-   * than were asked for although a page follows.
+   * The results for a budget, in their current state and without receipts. A page may be shorter than page_size even if
+   * more pages follow.
    *
    * @generated from field: repeated coffer.v1.Reservation reservations = 1;
    */
   reservations: Reservation[];
 
   /**
-   * Those of a wallet.
+   * The results for a wallet.
    *
    * @generated from field: repeated coffer.v1.Job jobs = 2;
    */
   jobs: Job[];
 
   /**
-   * Empty after the last page.
+   * Empty on the last page.
    *
    * @generated from field: string next_page_token = 3;
    */
   nextPageToken: string;
 
   /**
-   * The lists are being made, after an upgrade, and lack older orders.
+   * True while the index is being built after an upgrade. Older orders are missing until it is complete.
    *
    * @generated from field: bool incomplete = 4;
    */
   incomplete: boolean;
 
   /**
-   * Older orders are in the archive, and are not listed.
+   * True if older orders have been archived and are not listed.
    *
    * @generated from field: bool archive_omitted = 5;
    */
@@ -939,7 +928,7 @@ export type FindReservationsRequest = Message<"coffer.v1.FindReservationsRequest
   id: string;
 
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 2;
    */
@@ -963,7 +952,7 @@ export const FindReservationsRequestSchema: GenMessage<FindReservationsRequest> 
  */
 export type FindReservationsResponse = Message<"coffer.v1.FindReservationsResponse"> & {
   /**
-   * All attempts of what was found, without their receipts.
+   * All attempts of the matching reservations, without receipts.
    *
    * @generated from field: repeated coffer.v1.Reservation reservations = 1;
    */
@@ -975,22 +964,22 @@ export type FindReservationsResponse = Message<"coffer.v1.FindReservationsRespon
   jobs: Job[];
 
   /**
-   * Empty after the last page.
+   * Empty on the last page.
    *
    * @generated from field: string next_page_token = 3;
    */
   nextPageToken: string;
 
   /**
-   * Orders and jobs of commands that were refused, where nothing was ever
-   * reserved of what the command named: ExplainOrder tells why.
+   * The orders and jobs that match only through rejected commands and never reserved the benefit in question. Use
+   * ExplainOrder to see the reasons.
    *
    * @generated from field: repeated string refused_order_ids = 4;
    */
   refusedOrderIds: string[];
 
   /**
-   * The tenant has archived orders. Those are found only by their own id or that of a registered payment.
+   * True if the tenant has archived orders. They can be found only by order id or by the id of a registered payment.
    *
    * @generated from field: bool archive_omitted = 5;
    */
@@ -1061,7 +1050,7 @@ export type Command = Message<"coffer.v1.Command"> & {
     case: "resolve";
   } | {
     /**
-     * On jobs.
+     * This command and the following ones belong to CreditService.
      *
      * @generated from field: coffer.v1.ChargeRequest charge = 32;
      */
@@ -1112,8 +1101,8 @@ export const CommandSchema: GenMessage<Command> = /*@__PURE__*/
  */
 export type ExecuteRequest = Message<"coffer.v1.ExecuteRequest"> & {
   /**
-   * Each command is checked by itself, so that a bad one harms no other. A key
-   * may occur once: its second use is refused with DUPLICATE_IN_BATCH.
+   * The commands to run. Each is validated independently, so an invalid command does not affect the others. A command
+   * with the same idempotency key as an earlier one in the batch is rejected with DUPLICATE_IN_BATCH.
    *
    * @generated from field: repeated coffer.v1.Command commands = 1;
    */
@@ -1167,8 +1156,7 @@ export const CommandResultSchema: GenMessage<CommandResult> = /*@__PURE__*/
  */
 export type CommandError = Message<"coffer.v1.CommandError"> & {
   /**
-   * The Connect code the command alone would have failed with, such as
-   * "failed_precondition".
+   * The Connect code that the command would have failed with as a single call, such as "failed_precondition".
    *
    * @generated from field: string code = 1;
    */
@@ -1213,7 +1201,7 @@ export type PreviewRequest = Message<"coffer.v1.PreviewRequest"> & {
    */
   of: {
     /**
-     * On an order or a job.
+     * A command on an order or job.
      *
      * @generated from field: coffer.v1.Command command = 1;
      */
@@ -1221,7 +1209,7 @@ export type PreviewRequest = Message<"coffer.v1.PreviewRequest"> & {
     case: "command";
   } | {
     /**
-     * On a budget.
+     * The fields from fund to update are commands on a budget.
      *
      * @generated from field: coffer.v1.FundBudgetRequest fund = 2;
      */
@@ -1265,7 +1253,7 @@ export type PreviewRequest = Message<"coffer.v1.PreviewRequest"> & {
     case: "update";
   } | {
     /**
-     * What a request for approval asks for.
+     * Previews the command of this approval request.
      *
      * @generated from field: string approval_id = 9;
      */
@@ -1286,16 +1274,14 @@ export const PreviewRequestSchema: GenMessage<PreviewRequest> = /*@__PURE__*/
  */
 export type PreviewResponse = Message<"coffer.v1.PreviewResponse"> & {
   /**
-   * The answer that the command would get; unset for a command on a budget that
-   * would be accepted.
+   * The result that the command would have. Unset for a budget command that would succeed.
    *
    * @generated from field: coffer.v1.CommandResult result = 1;
    */
   result?: CommandResult | undefined;
 
   /**
-   * The budget or wallet that the command works on, as it is and as the command
-   * would leave it; unset where there is none.
+   * The affected budget or wallet before and after the command. Unset if there is none.
    *
    * @generated from field: coffer.v1.Budget before = 2;
    */
@@ -1307,15 +1293,14 @@ export type PreviewResponse = Message<"coffer.v1.PreviewResponse"> & {
   after?: Budget | undefined;
 
   /**
-   * The limits that the command would take from or give back to.
+   * The limits whose usage the command would change.
    *
    * @generated from field: repeated coffer.v1.LimitChange limits = 4;
    */
   limits: LimitChange[];
 
   /**
-   * The events of the entries that the command would write, without internal ones.
-   * They have no ids yet.
+   * The events that the command would produce, excluding internal events. They have no ids.
    *
    * @generated from field: repeated coffer.v1.Event events = 5;
    */
@@ -1330,8 +1315,8 @@ export const PreviewResponseSchema: GenMessage<PreviewResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_reservation, 32);
 
 /**
- * LimitChange is what is left of a limit before and after a command, in the period
- * that the order or job belongs to.
+ * LimitChange is a limit's remaining allowance before and after a command, in the period to which the order or job
+ * belongs.
  *
  * @generated from message coffer.v1.LimitChange
  */
@@ -1355,7 +1340,7 @@ export const LimitChangeSchema: GenMessage<LimitChange> = /*@__PURE__*/
   messageDesc(file_coffer_v1_reservation, 33);
 
 /**
- * Resolution is what became of a command.
+ * Resolution is the final result of a command.
  *
  * @generated from enum coffer.v1.Resolution
  */
@@ -1366,21 +1351,21 @@ export enum Resolution {
   UNSPECIFIED = 0,
 
   /**
-   * It took effect; the outcome is its answer.
+   * The command took effect. The outcome field contains its result.
    *
    * @generated from enum value: RESOLUTION_APPLIED = 1;
    */
   APPLIED = 1,
 
   /**
-   * It was refused; the rejection is its answer.
+   * The command was rejected. The rejection field contains the error.
    *
    * @generated from enum value: RESOLUTION_REJECTED = 2;
    */
   REJECTED = 2,
 
   /**
-   * It did not happen and never will.
+   * The command did not take effect and never will.
    *
    * @generated from enum value: RESOLUTION_VOID = 3;
    */
@@ -1394,16 +1379,18 @@ export const ResolutionSchema: GenEnum<Resolution> = /*@__PURE__*/
   enumDesc(file_coffer_v1_reservation, 0);
 
 /**
- * ReservationService spends benefits: Reserve → Commit → Release / Expire →
- * Reverse. Every command may be sent again with the same key and values: it
- * takes effect once and gives its first answer. The key of a command is tenant,
- * order, benefit, attempt, operation and, where there is one, its id.
+ * ReservationService spends budgets on the benefits of orders, such as coupons. Reserve creates a hold, which is then
+ * committed, released or left to expire. Reverse refunds a committed amount.
+ *
+ * Every command is idempotent: a retry with the same key and values takes effect once and returns the original
+ * response. A command's key consists of the tenant, order, benefit, attempt, operation and, if present, the payment,
+ * refund or operation id.
  *
  * @generated from service coffer.v1.ReservationService
  */
 export const ReservationService: GenService<{
   /**
-   * Reserve holds money of a budget for one benefit of one order.
+   * Reserve holds an amount of a budget for one benefit of one order.
    *
    * @generated from rpc coffer.v1.ReservationService.Reserve
    */
@@ -1413,7 +1400,7 @@ export const ReservationService: GenService<{
     output: typeof ReserveResponseSchema;
   },
   /**
-   * Commit spends what is held, whole or in parts.
+   * Commit spends all or part of a hold.
    *
    * @generated from rpc coffer.v1.ReservationService.Commit
    */
@@ -1423,7 +1410,7 @@ export const ReservationService: GenService<{
     output: typeof CommitResponseSchema;
   },
   /**
-   * Extend gives a hold more time.
+   * Extend postpones the expiry of a hold.
    *
    * @generated from rpc coffer.v1.ReservationService.Extend
    */
@@ -1433,8 +1420,7 @@ export const ReservationService: GenService<{
     output: typeof ExtendResponseSchema;
   },
   /**
-   * Release gives a hold back. Released before it was reserved, a later
-   * Reserve is refused.
+   * Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
    *
    * @generated from rpc coffer.v1.ReservationService.Release
    */
@@ -1444,8 +1430,8 @@ export const ReservationService: GenService<{
     output: typeof ReleaseResponseSchema;
   },
   /**
-   * Reclaim spends what was released or has expired, whole or in parts, also
-   * the rest of a hold that was committed in part: the order was paid after all.
+   * Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
+   * when an order is paid after its hold has ended.
    *
    * @generated from rpc coffer.v1.ReservationService.Reclaim
    */
@@ -1455,7 +1441,7 @@ export const ReservationService: GenService<{
     output: typeof ReclaimResponseSchema;
   },
   /**
-   * Reverse refunds part or all of what was committed.
+   * Reverse refunds all or part of the committed amount.
    *
    * @generated from rpc coffer.v1.ReservationService.Reverse
    */
@@ -1465,7 +1451,7 @@ export const ReservationService: GenService<{
     output: typeof ReverseResponseSchema;
   },
   /**
-   * Refund is Reverse under the name that most people look for.
+   * Refund is an alias for Reverse.
    *
    * @generated from rpc coffer.v1.ReservationService.Refund
    */
@@ -1475,7 +1461,7 @@ export const ReservationService: GenService<{
     output: typeof ReverseResponseSchema;
   },
   /**
-   * Reinstate undoes a refund that was itself cancelled.
+   * Reinstate undoes a refund that was cancelled.
    *
    * @generated from rpc coffer.v1.ReservationService.Reinstate
    */
@@ -1485,8 +1471,8 @@ export const ReservationService: GenService<{
     output: typeof ReinstateResponseSchema;
   },
   /**
-   * Resolve settles a command whose answer was lost: it gives the outcome, or
-   * makes sure that the command never happens.
+   * Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the
+   * command so that it can never take effect.
    *
    * @generated from rpc coffer.v1.ReservationService.Resolve
    */
@@ -1504,8 +1490,8 @@ export const ReservationService: GenService<{
     output: typeof GetReservationResponseSchema;
   },
   /**
-   * ListReservations lists what a budget or wallet holds, has spent and has got
-   * back, by age. What changed in the last two seconds may be missing.
+   * ListReservations lists the reservations of a budget or the jobs of a wallet, ordered by age. Changes from the last
+   * two seconds may be missing.
    *
    * @generated from rpc coffer.v1.ReservationService.ListReservations
    */
@@ -1515,9 +1501,8 @@ export const ReservationService: GenService<{
     output: typeof ListReservationsResponseSchema;
   },
   /**
-   * FindReservations finds orders and jobs by an id that belongs to them: their
-   * own, or a payment's, refund's, operation's or correlation id of a command,
-   * also of one that was repeated or refused.
+   * FindReservations finds orders and jobs by their own id, or by the payment, refund, operation or correlation id of
+   * any of their commands, including duplicate and rejected commands.
    *
    * @generated from rpc coffer.v1.ReservationService.FindReservations
    */
@@ -1527,8 +1512,8 @@ export const ReservationService: GenService<{
     output: typeof FindReservationsResponseSchema;
   },
   /**
-   * Preview says what a command would do now, and writes nothing: for carts, price
-   * quotes and dry runs.
+   * Preview returns the result that a command would have now, without writing anything. Use it for carts, price quotes
+   * and dry runs.
    *
    * @generated from rpc coffer.v1.ReservationService.Preview
    */
@@ -1538,10 +1523,9 @@ export const ReservationService: GenService<{
     output: typeof PreviewResponseSchema;
   },
   /**
-   * Execute runs up to 1000 commands and gives one result each, in order. A
-   * refused command does not touch the others. Commands on one benefit of one
-   * order take effect in the order given; what follows one that is to be sent
-   * again did not run, and is to be sent again with it.
+   * Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect
+   * the others. Commands on the same benefit of an order run in the order given. If one of them fails with a retryable
+   * error, the later ones do not run and must be retried with it.
    *
    * @generated from rpc coffer.v1.ReservationService.Execute
    */

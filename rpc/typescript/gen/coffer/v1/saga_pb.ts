@@ -26,7 +26,7 @@ export type Saga = Message<"coffer.v1.Saga"> & {
   sagaId: string;
 
   /**
-   * The definition's name.
+   * The name of the saga's definition.
    *
    * @generated from field: string name = 2;
    */
@@ -58,28 +58,28 @@ export type Saga = Message<"coffer.v1.Saga"> & {
   endTime?: Timestamp | undefined;
 
   /**
-   * When something is tried next, or an answer is given up.
+   * The time of the next retry or response timeout.
    *
    * @generated from field: google.protobuf.Timestamp due_time = 8;
    */
   dueTime?: Timestamp | undefined;
 
   /**
-   * Why it is undone.
+   * Why the saga is being, or was, compensated.
    *
    * @generated from field: string reason = 9;
    */
   reason: string;
 
   /**
-   * What happened, in words. Lists leave it out, and the definition.
+   * The saga's human-readable history. ListSagas omits it.
    *
    * @generated from field: repeated coffer.v1.SagaEvent story = 10;
    */
   story: SagaEvent[];
 
   /**
-   * The definition that it runs by, as JSON, with its defaults.
+   * The saga's definition as JSON, with defaults filled in. ListSagas omits it.
    *
    * @generated from field: string definition = 11;
    */
@@ -108,7 +108,7 @@ export type SagaStep = Message<"coffer.v1.SagaStep"> & {
   state: SagaStepState;
 
   /**
-   * How often the message of this state was sent.
+   * The number of times the message for the current state was sent.
    *
    * @generated from field: uint32 tries = 3;
    */
@@ -120,7 +120,7 @@ export type SagaStep = Message<"coffer.v1.SagaStep"> & {
   error: string;
 
   /**
-   * What the participant answered to the try, as JSON.
+   * The participant's response to the try message, as JSON.
    *
    * @generated from field: string result = 5;
    */
@@ -144,7 +144,7 @@ export type SagaEvent = Message<"coffer.v1.SagaEvent"> & {
   time?: Timestamp | undefined;
 
   /**
-   * Empty: it is about the saga as a whole.
+   * The step that the event belongs to. Empty for the saga as a whole.
    *
    * @generated from field: string step = 2;
    */
@@ -168,14 +168,14 @@ export const SagaEventSchema: GenMessage<SagaEvent> = /*@__PURE__*/
  */
 export type StartSagaRequest = Message<"coffer.v1.StartSagaRequest"> & {
   /**
-   * Names the saga, and is its idempotency key. The order's id is a good one.
+   * The saga's id, which is also its idempotency key. The order id is a good choice.
    *
    * @generated from field: string saga_id = 1;
    */
   sagaId: string;
 
   /**
-   * What to do, as JSON. "coffer saga schema" prints its JSON schema.
+   * The saga's definition as JSON. "coffer saga schema" prints its JSON schema.
    *
    * @generated from field: string definition = 2;
    */
@@ -189,7 +189,8 @@ export type StartSagaRequest = Message<"coffer.v1.StartSagaRequest"> & {
   input: { [key: string]: string };
 
   /**
-   * Signs what is sent to services, which must know the key. It is never shown, and forgotten when the saga is over.
+   * The key that signs requests to HTTP participants, which need it to verify them. It is never returned, and is
+   * deleted when the saga ends.
    *
    * @generated from field: coffer.v1.WebhookKey signing_key = 4;
    */
@@ -264,14 +265,14 @@ export const GetSagaResponseSchema: GenMessage<GetSagaResponse> = /*@__PURE__*/
  */
 export type ListSagasRequest = Message<"coffer.v1.ListSagasRequest"> & {
   /**
-   * Only sagas in this state, the oldest first; unset: all, by id.
+   * Returns only sagas in this state, oldest first. If unset, all sagas are returned, ordered by id.
    *
    * @generated from field: coffer.v1.SagaState state = 1;
    */
   state: SagaState;
 
   /**
-   * 1 to 1000; 0 means 100.
+   * Maximum number of results, up to 1000. Defaults to 100.
    *
    * @generated from field: uint32 page_size = 2;
    */
@@ -300,7 +301,7 @@ export type ListSagasResponse = Message<"coffer.v1.ListSagasResponse"> & {
   sagas: Saga[];
 
   /**
-   * Empty after the last page.
+   * Empty on the last page.
    *
    * @generated from field: string next_page_token = 2;
    */
@@ -324,7 +325,7 @@ export type CompensateSagaRequest = Message<"coffer.v1.CompensateSagaRequest"> &
   sagaId: string;
 
   /**
-   * Why; it is kept in the story.
+   * The reason, which is recorded in the saga's history.
    *
    * @generated from field: string reason = 2;
    */
@@ -399,7 +400,7 @@ export type StopSagaRequest = Message<"coffer.v1.StopSagaRequest"> & {
   sagaId: string;
 
   /**
-   * Why; it is kept in the story.
+   * The reason, which is recorded in the saga's history.
    *
    * @generated from field: string reason = 2;
    */
@@ -479,7 +480,7 @@ export type SettleSagaStepRequest = Message<"coffer.v1.SettleSagaStepRequest"> &
   step: string;
 
   /**
-   * What was done; it is kept in the story.
+   * A description of the manual action, which is recorded in the saga's history.
    *
    * @generated from field: string reason = 3;
    */
@@ -525,14 +526,14 @@ export enum SagaState {
   RUNNING = 1,
 
   /**
-   * What was done is being undone.
+   * The saga's steps are being undone.
    *
    * @generated from enum value: SAGA_STATE_COMPENSATING = 2;
    */
   COMPENSATING = 2,
 
   /**
-   * A confirmation or a cancellation was given up: a person has to see to it.
+   * A confirm or cancel message failed permanently. The saga needs manual review.
    *
    * @generated from enum value: SAGA_STATE_STUCK = 3;
    */
@@ -585,14 +586,14 @@ export enum SagaStepState {
   DONE = 3,
 
   /**
-   * It has no effect.
+   * The participant rejected the step, so it had no effect.
    *
    * @generated from enum value: SAGA_STEP_STATE_REFUSED = 4;
    */
   REFUSED = 4,
 
   /**
-   * It gave no answer, and may have taken effect.
+   * The participant did not respond. The step may have taken effect.
    *
    * @generated from enum value: SAGA_STEP_STATE_UNCERTAIN = 5;
    */
@@ -619,14 +620,14 @@ export enum SagaStepState {
   CANCELLED = 9,
 
   /**
-   * It was never sent.
+   * The step was never sent.
    *
    * @generated from enum value: SAGA_STEP_STATE_SKIPPED = 10;
    */
   SKIPPED = 10,
 
   /**
-   * Its confirmation or its cancellation was given up.
+   * The step's confirm or cancel message failed permanently.
    *
    * @generated from enum value: SAGA_STEP_STATE_STUCK = 11;
    */
@@ -640,16 +641,16 @@ export const SagaStepStateSchema: GenEnum<SagaStepState> = /*@__PURE__*/
   enumDesc(file_coffer_v1_saga, 1);
 
 /**
- * SagaService takes an order through several systems: the ledger, services behind a URL, workers of
- * queues. When a step fails, what was done before is undone, also after a crash. Each participant
- * gets the same messages (try, confirm, cancel) under one key for each step, however often they are sent.
+ * SagaService coordinates an order across several participants: the ledger, HTTP services and queue workers. If a step
+ * fails, the earlier steps are compensated, even after a crash. All participants receive the same message types (try,
+ * confirm, cancel). Each step has one idempotency key, which stays the same across retries.
  *
  * @generated from service coffer.v1.SagaService
  */
 export const SagaService: GenService<{
   /**
-   * StartSaga begins a saga and answers at once; its steps go on by themselves. Sent again with the
-   * same values, it gives the saga as it is by then.
+   * StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with the same
+   * values returns the saga's current state.
    *
    * @generated from rpc coffer.v1.SagaService.StartSaga
    */
@@ -675,7 +676,7 @@ export const SagaService: GenService<{
     output: typeof ListSagasResponseSchema;
   },
   /**
-   * CompensateSaga has a saga undone that is not done yet.
+   * CompensateSaga rolls back a saga that has not completed.
    *
    * @generated from rpc coffer.v1.SagaService.CompensateSaga
    */
@@ -685,7 +686,7 @@ export const SagaService: GenService<{
     output: typeof CompensateSagaResponseSchema;
   },
   /**
-   * RetrySaga has tried now what gave up, or waits for its next try.
+   * RetrySaga immediately retries the steps that are stuck or waiting for a retry.
    *
    * @generated from rpc coffer.v1.SagaService.RetrySaga
    */
@@ -695,7 +696,7 @@ export const SagaService: GenService<{
     output: typeof RetrySagaResponseSchema;
   },
   /**
-   * StopSaga has nothing sent any more. Answers that are under way are taken.
+   * StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
    *
    * @generated from rpc coffer.v1.SagaService.StopSaga
    */
@@ -705,7 +706,7 @@ export const SagaService: GenService<{
     output: typeof StopSagaResponseSchema;
   },
   /**
-   * ResumeSaga goes on with a saga that was stopped.
+   * ResumeSaga resumes a stopped saga.
    *
    * @generated from rpc coffer.v1.SagaService.ResumeSaga
    */
@@ -715,7 +716,7 @@ export const SagaService: GenService<{
     output: typeof ResumeSagaResponseSchema;
   },
   /**
-   * SettleSagaStep ends a stuck step: a person has done by hand what its participant would not.
+   * SettleSagaStep marks a stuck step as finished after an operator has completed it manually.
    *
    * @generated from rpc coffer.v1.SagaService.SettleSagaStep
    */

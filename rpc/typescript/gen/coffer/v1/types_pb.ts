@@ -15,8 +15,8 @@ export const file_coffer_v1_types: GenFile = /*@__PURE__*/
   fileDesc("ChVjb2ZmZXIvdjEvdHlwZXMucHJvdG8SCWNvZmZlci52MSKCAQoIQmFsYW5jZXMSFAoMZnVuZGVkX21pbm9yGAEgASgDEhcKD2F2YWlsYWJsZV9taW5vchgCIAEoAxIWCg5yZXNlcnZlZF9taW5vchgDIAEoAxIXCg9jb21taXR0ZWRfbWlub3IYBCABKAMSFgoOcmV2ZXJzZWRfbWlub3IYBSABKAMihwMKB091dGNvbWUSEAoIb3JkZXJfaWQYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSDwoHYXR0ZW1wdBgDIAEoDRIOCgZidWRnZXQYBCABKAkSKgoFc3RhdGUYBSABKA4yGy5jb2ZmZXIudjEuUmVzZXJ2YXRpb25TdGF0ZRIUCgxhbW91bnRfbWlub3IYBiABKAMSEgoKaGVsZF9taW5vchgHIAEoAxIXCg9jb21taXR0ZWRfbWlub3IYCCABKAMSFgoOcmV2ZXJzZWRfbWlub3IYCSABKAMSLwoLZXhwaXJlX3RpbWUYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEigKBHRpbWUYCyABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEg4KBmJ1Y2tldBgMIAEoDRIRCgllbnRyeV9zZXEYDSABKAQSDAoEbGF0ZRgOIAEoCBIQCghyZXBsYXllZBgPIAEoCBIPCgdza2lwcGVkGBAgASgIIskECgtSZXNlcnZhdGlvbhIQCghvcmRlcl9pZBgBIAEoCRITCgtiZW5lZml0X2tleRgCIAEoCRIPCgdhdHRlbXB0GAMgASgNEg4KBmJ1ZGdldBgEIAEoCRIOCgZidWNrZXQYBSABKA0SEAoIY3VycmVuY3kYBiABKAkSKgoFc3RhdGUYByABKA4yGy5jb2ZmZXIudjEuUmVzZXJ2YXRpb25TdGF0ZRIUCgxhbW91bnRfbWlub3IYCCABKAMSEgoKaGVsZF9taW5vchgJIAEoAxIXCg9jb21taXR0ZWRfbWlub3IYCiABKAMSFgoOcmV2ZXJzZWRfbWlub3IYCyABKAMSLwoLY3JlYXRlX3RpbWUYDCABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEi8KC2V4cGlyZV90aW1lGA0gASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIWCg5jb3JyZWxhdGlvbl9pZBgOIAEoCRIkCghyZWNlaXB0cxgPIAMoCzISLmNvZmZlci52MS5SZWNlaXB0EikKCmFsbG9jYXRpb24YECABKAsyFS5jb2ZmZXIudjEuQWxsb2NhdGlvbhIPCgdvdmVyZHVlGBEgASgIEjoKCmF0dHJpYnV0ZXMYEiADKAsyJi5jb2ZmZXIudjEuUmVzZXJ2YXRpb24uQXR0cmlidXRlc0VudHJ5GjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIrIBCgpBbGxvY2F0aW9uEhAKCHF1b3RlX2lkGAEgASgJEiUKCHJvdW5kaW5nGAIgASgOMhMuY29mZmVyLnYxLlJvdW5kaW5nEhMKC3RvdGFsX21pbm9yGAMgASgDEigKBWxpbmVzGAQgAygLMhkuY29mZmVyLnYxLkFsbG9jYXRpb25MaW5lEiwKB3JlZnVuZHMYBSADKAsyGy5jb2ZmZXIudjEuQWxsb2NhdGlvblJlZnVuZCKjAQoOQWxsb2NhdGlvbkxpbmUSDwoHbGluZV9pZBgBIAEoCRIQCghxdWFudGl0eRgCIAEoAxIZChFyZWZ1bmRlZF9xdWFudGl0eRgDIAEoAxISCgpwYWlkX21pbm9yGAQgASgDEhYKDnJlZnVuZGVkX21pbm9yGAUgASgDEicKB2Z1bmRlcnMYBiADKAsyFi5jb2ZmZXIudjEuRnVuZGVyU2hhcmUiXAoLRnVuZGVyU2hhcmUSEQoJZnVuZGVyX2lkGAEgASgJEg4KBndlaWdodBgCIAEoAxISCgpwYWlkX21pbm9yGAMgASgDEhYKDnJlZnVuZGVkX21pbm9yGAQgASgDInsKEEFsbG9jYXRpb25SZWZ1bmQSEQoJcmVmdW5kX2lkGAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAxIOCgZ1bmRvbmUYAyABKAgSLgoFbGluZXMYBCADKAsyHy5jb2ZmZXIudjEuQWxsb2NhdGlvblJlZnVuZExpbmUibQoUQWxsb2NhdGlvblJlZnVuZExpbmUSDwoHbGluZV9pZBgBIAEoCRIQCghxdWFudGl0eRgCIAEoAxIUCgxhbW91bnRfbWlub3IYAyABKAMSHAoUZnVuZGVyX2Ftb3VudHNfbWlub3IYBCADKAMiwQEKB1JlY2VpcHQSJwoJb3BlcmF0aW9uGAEgASgOMhQuY29mZmVyLnYxLk9wZXJhdGlvbhIKCgJpZBgCIAEoCRIUCgxyZXF1ZXN0X2hhc2gYAyABKAwSDAoEdm9pZBgEIAEoCBIRCglyZWplY3Rpb24YBSABKAkSIwoHb3V0Y29tZRgGIAEoCzISLmNvZmZlci52MS5PdXRjb21lEiUKBmdyYW50cxgHIAMoCzIVLmNvZmZlci52MS5HcmFudFNoYXJlIjEKCkdyYW50U2hhcmUSDQoFZ3JhbnQYASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDIu0CCgVFbnRyeRIOCgZidWRnZXQYASABKAkSDgoGYnVja2V0GAIgASgNEgsKA3NlcRgDIAEoBBIiCgR0eXBlGAQgASgOMhQuY29mZmVyLnYxLkVudHJ5VHlwZRIoCgR0aW1lGAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIQCghvcmRlcl9pZBgGIAEoCRITCgtiZW5lZml0X2tleRgHIAEoCRIPCgdhdHRlbXB0GAggASgNEhEKCWV2ZW50X3NlcRgJIAEoDRIiCgVkZWx0YRgKIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIiCgVhZnRlchgLIAEoCzITLmNvZmZlci52MS5CYWxhbmNlcxIRCglyZWZlcnNfdG8YDCABKAQSDQoFY2F1c2UYDSABKAkSFgoOY29ycmVsYXRpb25faWQYDiABKAkSDAoEcGVlchgPIAEoCRIOCgZkaWdlc3QYECABKAkivwIKDVRpbWVsaW5lRXZlbnQSKAoEdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEdGV4dBgCIAEoCRITCgtiZW5lZml0X2tleRgDIAEoCRIPCgdhdHRlbXB0GAQgASgNEicKCW9wZXJhdGlvbhgFIAEoDjIULmNvZmZlci52MS5PcGVyYXRpb24SHwoFZW50cnkYBiABKAsyEC5jb2ZmZXIudjEuRW50cnkSDQoFY291bnQYByABKAQSLQoJbGFzdF90aW1lGAggASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIOCgZyZWFzb24YCSABKAkSFwoPY29ycmVsYXRpb25faWRzGAogAygJEg0KBWFib3V0GAsgASgJEhAKCGFib3V0X2lkGAwgASgJIrUDCgtFcnJvckRldGFpbBIOCgZyZWFzb24YASABKAkSDwoHbWVzc2FnZRgCIAEoCRIMCgRuZXh0GAMgASgJEg0KBWZpZWxkGAQgASgJEg0KBXZhbHVlGAUgASgJEg0KBWxpbWl0GAYgASgJEhgKEGRpZmZlcmluZ19maWVsZHMYByADKAkSDQoFc3RhdGUYCCABKAkSDwoHYXR0ZW1wdBgJIAEoDRIXCg9yZXF1ZXN0ZWRfbWlub3IYCiABKAMSFwoPYXZhaWxhYmxlX21pbm9yGAsgASgDEhYKDnJldHJ5X2FmdGVyX21zGA8gASgNEhAKCHJlcGxheWVkGA0gASgIEiEKBXNwZW50GA4gASgLMhIuY29mZmVyLnYxLk91dGNvbWUSJQoGbGltaXRzGBAgAygLMhUuY29mZmVyLnYxLkxpbWl0VXNhZ2USEwoLYXBwcm92YWxfaWQYESABKAkSDwoHYWRkcmVzcxgSIAEoCRIQCghjdXJyZW5jeRgTIAEoCRIyCgtyZXRyeV9kZWxheRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbkICGAEi5gEKCkxpbWl0VXNhZ2USDQoFbGltaXQYASABKAkSOQoKYXR0cmlidXRlcxgCIAMoCzIlLmNvZmZlci52MS5MaW1pdFVzYWdlLkF0dHJpYnV0ZXNFbnRyeRIMCgRsZWZ0GAMgASgDEgsKA21heBgEIAEoAxIQCghjdXJyZW5jeRgFIAEoCRIuCgpyZW5ld190aW1lGAYgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASI9ChNSZWdpb25Db25maXJtYXRpb25zEhEKCWNvbmZpcm1lZBgBIAMoCRITCgt1bmNvbmZpcm1lZBgCIAMoCSr1AgoQUmVzZXJ2YXRpb25TdGF0ZRIhCh1SRVNFUlZBVElPTl9TVEFURV9VTlNQRUNJRklFRBAAEhoKFlJFU0VSVkFUSU9OX1NUQVRFX05PTkUQARIeChpSRVNFUlZBVElPTl9TVEFURV9SRVNFUlZFRBACEh8KG1JFU0VSVkFUSU9OX1NUQVRFX0NPTU1JVFRFRBADEiUKIVJFU0VSVkFUSU9OX1NUQVRFX1BBUlRMWV9SRVZFUlNFRBAEEh4KGlJFU0VSVkFUSU9OX1NUQVRFX1JFVkVSU0VEEAUSHgoaUkVTRVJWQVRJT05fU1RBVEVfUkVMRUFTRUQQBhIdChlSRVNFUlZBVElPTl9TVEFURV9FWFBJUkVEEAcSHgoaUkVTRVJWQVRJT05fU1RBVEVfUkVKRUNURUQQCBIfChtSRVNFUlZBVElPTl9TVEFURV9DQU5DRUxMRUQQCRIaChZSRVNFUlZBVElPTl9TVEFURV9WT0lEEAoq6AIKCU9wZXJhdGlvbhIZChVPUEVSQVRJT05fVU5TUEVDSUZJRUQQABIVChFPUEVSQVRJT05fUkVTRVJWRRABEhQKEE9QRVJBVElPTl9DT01NSVQQAhIUChBPUEVSQVRJT05fRVhURU5EEAMSFQoRT1BFUkFUSU9OX1JFTEVBU0UQBBIVChFPUEVSQVRJT05fUkVDTEFJTRAFEhUKEU9QRVJBVElPTl9SRVZFUlNFEAYSFwoTT1BFUkFUSU9OX1JFSU5TVEFURRAHEhQKEE9QRVJBVElPTl9FWFBJUkUQCBIVChFPUEVSQVRJT05fUkVTT0xWRRAJEhQKEE9QRVJBVElPTl9DSEFSR0UQIBIUChBPUEVSQVRJT05fUkVGVU5EECESHAoYT1BFUkFUSU9OX1JFQ0xBSU1fQ0hBUkdFECISEgoOT1BFUkFUSU9OX0hPTEQQIxIUChBPUEVSQVRJT05fU0VUVExFECQqjAUKCUVudHJ5VHlwZRIaChZFTlRSWV9UWVBFX1VOU1BFQ0lGSUVEEAASFgoSRU5UUllfVFlQRV9SRVNFUlZFEAESFQoRRU5UUllfVFlQRV9DT01NSVQQAhIVChFFTlRSWV9UWVBFX0VYVEVORBADEhYKEkVOVFJZX1RZUEVfUkVMRUFTRRAEEhUKEUVOVFJZX1RZUEVfRVhQSVJFEAUSFgoSRU5UUllfVFlQRV9SRUNMQUlNEAYSFgoSRU5UUllfVFlQRV9SRVZFUlNFEAcSGAoURU5UUllfVFlQRV9SRUlOU1RBVEUQCBIVChFFTlRSWV9UWVBFX0NSRUFURRAJEhMKD0VOVFJZX1RZUEVfRlVORBAKEhUKEUVOVFJZX1RZUEVfREVGVU5EEAsSFQoRRU5UUllfVFlQRV9GUkVFWkUQDBIXChNFTlRSWV9UWVBFX1VORlJFRVpFEA0SFAoQRU5UUllfVFlQRV9DTE9TRRAOEhcKE0VOVFJZX1RZUEVfTU9WRV9PVVQQDxIWChJFTlRSWV9UWVBFX01PVkVfSU4QEBIWChJFTlRSWV9UWVBFX1JFU0hBUkQQERIVChFFTlRSWV9UWVBFX1VQREFURRASEhgKFEVOVFJZX1RZUEVfVEhSRVNIT0xEEBMSEwoPRU5UUllfVFlQRV9OT1RFEBQSGQoVRU5UUllfVFlQRV9DSEVDS1BPSU5UEBUSFQoRRU5UUllfVFlQRV9DSEFSR0UQIBIVChFFTlRSWV9UWVBFX1JFRlVORBAhEhMKD0VOVFJZX1RZUEVfSE9MRBAiEhUKEUVOVFJZX1RZUEVfU0VUVExFECMSFwoTRU5UUllfVFlQRV9CUkVBS0FHRRAkKnYKCFJvdW5kaW5nEhgKFFJPVU5ESU5HX1VOU1BFQ0lGSUVEEAASFAoQUk9VTkRJTkdfSEFMRl9VUBABEhYKElJPVU5ESU5HX0hBTEZfRVZFThACEhEKDVJPVU5ESU5HX0RPV04QAxIPCgtST1VORElOR19VUBAEQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp]);
 
 /**
- * Balances are the five sums of a bucket or budget:
- * available + reserved + committed - reversed = funded.
+ * Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed =
+ * funded.
  *
  * @generated from message coffer.v1.Balances
  */
@@ -55,8 +55,8 @@ export const BalancesSchema: GenMessage<Balances> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 0);
 
 /**
- * Outcome is the answer to an accepted command on an order's benefit: the
- * reservation as that command left it.
+ * Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately after that
+ * command.
  *
  * @generated from message coffer.v1.Outcome
  */
@@ -87,7 +87,7 @@ export type Outcome = Message<"coffer.v1.Outcome"> & {
   state: ReservationState;
 
   /**
-   * What this command moved.
+   * The amount that this command moved.
    *
    * @generated from field: int64 amount_minor = 6;
    */
@@ -121,7 +121,7 @@ export type Outcome = Message<"coffer.v1.Outcome"> & {
   time?: Timestamp | undefined;
 
   /**
-   * The ledger entry it wrote: bucket and sequence number; 0 when none.
+   * bucket and entry_seq identify the ledger entry that the command wrote. entry_seq is 0 if it wrote none.
    *
    * @generated from field: uint32 bucket = 12;
    */
@@ -133,23 +133,22 @@ export type Outcome = Message<"coffer.v1.Outcome"> & {
   entrySeq: bigint;
 
   /**
-   * A Commit that came after the expiry and was taken all the same.
+   * True if a commit was accepted after the hold had expired.
    *
    * @generated from field: bool late = 14;
    */
   late: boolean;
 
   /**
-   * The command had taken effect before; this is its first answer and
-   * nothing was written.
+   * True if the command had already taken effect. This is its original result, and nothing was written.
    *
    * @generated from field: bool replayed = 15;
    */
   replayed: boolean;
 
   /**
-   * Reserve under the SKIP_BENEFIT policy while the store is unavailable:
-   * nothing was reserved, go on without the benefit.
+   * True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was reserved;
+   * continue without the benefit.
    *
    * @generated from field: bool skipped = 16;
    */
@@ -164,7 +163,7 @@ export const OutcomeSchema: GenMessage<Outcome> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 1);
 
 /**
- * Reservation is the current state of one attempt.
+ * Reservation is the current state of one attempt to reserve a benefit.
  *
  * @generated from message coffer.v1.Reservation
  */
@@ -205,7 +204,7 @@ export type Reservation = Message<"coffer.v1.Reservation"> & {
   state: ReservationState;
 
   /**
-   * What Reserve asked for.
+   * The amount requested by Reserve.
    *
    * @generated from field: int64 amount_minor = 8;
    */
@@ -247,15 +246,15 @@ export type Reservation = Message<"coffer.v1.Reservation"> & {
   receipts: Receipt[];
 
   /**
-   * Who paid what, and what was refunded, of a benefit reserved with a quote.
+   * The paid and refunded amounts by line and funder. Set if the benefit has a quote.
    *
    * @generated from field: coffer.v1.Allocation allocation = 16;
    */
   allocation?: Allocation | undefined;
 
   /**
-   * A hold that is past its expire_time: its money returns within moments. A
-   * commit that comes before that still counts.
+   * True if the hold is past its expire_time and is about to be expired. A commit that arrives before then is still
+   * accepted.
    *
    * @generated from field: bool overdue = 17;
    */
@@ -275,7 +274,7 @@ export const ReservationSchema: GenMessage<Reservation> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 2);
 
 /**
- * Allocation is who paid what of a quoted benefit and what of it was refunded.
+ * Allocation breaks down the paid and refunded amounts of a quoted benefit by order line and funder.
  *
  * @generated from message coffer.v1.Allocation
  */
@@ -291,8 +290,7 @@ export type Allocation = Message<"coffer.v1.Allocation"> & {
   rounding: Rounding;
 
   /**
-   * What the lines divide: what was reserved, and from the first refund on
-   * what was committed.
+   * The amount allocated to the lines: the reserved amount until the first refund, and the committed amount afterwards.
    *
    * @generated from field: int64 total_minor = 3;
    */
@@ -304,7 +302,7 @@ export type Allocation = Message<"coffer.v1.Allocation"> & {
   lines: AllocationLine[];
 
   /**
-   * All refunds by their ids, those that were undone included.
+   * All refunds, including undone ones, ordered by id.
    *
    * @generated from field: repeated coffer.v1.AllocationRefund refunds = 5;
    */
@@ -333,7 +331,7 @@ export type AllocationLine = Message<"coffer.v1.AllocationLine"> & {
   quantity: bigint;
 
   /**
-   * Units that were refunded by line.
+   * The number of units refunded through refunds by line.
    *
    * @generated from field: int64 refunded_quantity = 3;
    */
@@ -350,7 +348,7 @@ export type AllocationLine = Message<"coffer.v1.AllocationLine"> & {
   refundedMinor: bigint;
 
   /**
-   * One where the quote names no funders.
+   * The funders' shares. Has a single element if the quote names no funders.
    *
    * @generated from field: repeated coffer.v1.FunderShare funders = 6;
    */
@@ -448,7 +446,7 @@ export type AllocationRefundLine = Message<"coffer.v1.AllocationRefundLine"> & {
   amountMinor: bigint;
 
   /**
-   * In the order of the line's funders.
+   * The amount per funder, in the same order as the line's funders.
    *
    * @generated from field: repeated int64 funder_amounts_minor = 4;
    */
@@ -474,28 +472,28 @@ export type Receipt = Message<"coffer.v1.Receipt"> & {
   operation: Operation;
 
   /**
-   * Payment, refund or operation id.
+   * The command's payment, refund or operation id.
    *
    * @generated from field: string id = 2;
    */
   id: string;
 
   /**
-   * SHA-256 over the canonical request.
+   * The SHA-256 hash of the canonical request.
    *
    * @generated from field: bytes request_hash = 3;
    */
   requestHash: Uint8Array;
 
   /**
-   * The command was settled by Resolve as never happening.
+   * True if Resolve voided the command.
    *
    * @generated from field: bool void = 4;
    */
   void: boolean;
 
   /**
-   * The reason of a recorded refusal; empty when accepted.
+   * The reason code if the command was rejected. Empty if it was accepted.
    *
    * @generated from field: string rejection = 5;
    */
@@ -507,8 +505,8 @@ export type Receipt = Message<"coffer.v1.Receipt"> & {
   outcome?: Outcome | undefined;
 
   /**
-   * What the grants of the job's wallet paid, or got back. The rest is the
-   * wallet's own money.
+   * For a job, the amounts that individual grants paid or were refunded. Any remainder applies to the wallet's general
+   * balance.
    *
    * @generated from field: repeated coffer.v1.GrantShare grants = 7;
    */
@@ -523,20 +521,20 @@ export const ReceiptSchema: GenMessage<Receipt> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 8);
 
 /**
- * GrantShare is what an entry did to one grant of a wallet.
+ * GrantShare is the effect of an entry on one grant of a wallet.
  *
  * @generated from message coffer.v1.GrantShare
  */
 export type GrantShare = Message<"coffer.v1.GrantShare"> & {
   /**
-   * The idempotency key that the grant came with.
+   * The idempotency key of the request that created the grant.
    *
    * @generated from field: string grant = 1;
    */
   grant: string;
 
   /**
-   * Below zero: the grant paid it. Above: it came back.
+   * Negative if the grant paid the amount, positive if it was refunded.
    *
    * @generated from field: int64 amount_minor = 2;
    */
@@ -567,7 +565,7 @@ export type Entry = Message<"coffer.v1.Entry"> & {
   bucket: number;
 
   /**
-   * Counts the bucket's entries from 1 without gaps.
+   * The entry's sequence number within its bucket, starting at 1, without gaps.
    *
    * @generated from field: uint64 seq = 3;
    */
@@ -599,7 +597,7 @@ export type Entry = Message<"coffer.v1.Entry"> & {
   attempt: number;
 
   /**
-   * Counts the reservation's entries from 1.
+   * The entry's sequence number within its reservation, starting at 1.
    *
    * @generated from field: uint32 event_seq = 9;
    */
@@ -616,8 +614,8 @@ export type Entry = Message<"coffer.v1.Entry"> & {
   after?: Balances | undefined;
 
   /**
-   * The entry this one undoes; 0 if none. Where a wallet got or lost a grant's money,
-   * it is the entry that gave the grant.
+   * The sequence number of the entry that this entry undoes, or 0. For an entry that adds or removes a grant's credits,
+   * the entry that created the grant.
    *
    * @generated from field: uint64 refers_to = 12;
    */
@@ -634,14 +632,14 @@ export type Entry = Message<"coffer.v1.Entry"> & {
   correlationId: string;
 
   /**
-   * The other bucket of a move: "budget#index".
+   * For a move, the other bucket, as "budget#index".
    *
    * @generated from field: string peer = 15;
    */
   peer: string;
 
   /**
-   * The entry's fingerprint, which its event carries, too.
+   * The entry's fingerprint, which is also included in its event.
    *
    * @generated from field: string digest = 16;
    */
@@ -656,22 +654,21 @@ export const EntrySchema: GenMessage<Entry> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 10);
 
 /**
- * TimelineEvent is a command that took effect, or commands that changed nothing
- * and are told together: they were sent again, or refused for one reason. Or it is something
- * else that happened to the order, such as an answer about its payment.
+ * TimelineEvent is one item in an order's history: a command that took effect, a group of duplicate commands, a group
+ * of commands rejected for the same reason, or another event such as a payment report.
  *
  * @generated from message coffer.v1.TimelineEvent
  */
 export type TimelineEvent = Message<"coffer.v1.TimelineEvent"> & {
   /**
-   * Of commands that changed nothing, the time of the first.
+   * When the event happened. For a group, the time of its first command.
    *
    * @generated from field: google.protobuf.Timestamp time = 1;
    */
   time?: Timestamp | undefined;
 
   /**
-   * What happened and why, in words.
+   * A human-readable description of the event and its cause.
    *
    * @generated from field: string text = 2;
    */
@@ -693,43 +690,44 @@ export type TimelineEvent = Message<"coffer.v1.TimelineEvent"> & {
   operation: Operation;
 
   /**
-   * The ledger entry; unset for refusals and voids, which move nothing.
+   * The ledger entry. Unset for rejected and voided commands, which move no money.
    *
    * @generated from field: coffer.v1.Entry entry = 6;
    */
   entry?: Entry | undefined;
 
   /**
-   * How many commands changed nothing; 0 for what took effect.
+   * The number of commands in a group, or 0 for a command that took effect.
    *
    * @generated from field: uint64 count = 7;
    */
   count: bigint;
 
   /**
-   * When the last of them came.
+   * For a group, the time of its last command.
    *
    * @generated from field: google.protobuf.Timestamp last_time = 8;
    */
   lastTime?: Timestamp | undefined;
 
   /**
-   * Why they were refused, such as REFUND_EXCEEDS_COMMITTED; empty where they had
-   * taken effect before and got the first answer again.
+   * For a group of rejected commands, the reason code, such as REFUND_EXCEEDS_COMMITTED. Empty for a group of
+   * duplicates.
    *
    * @generated from field: string reason = 9;
    */
   reason: string;
 
   /**
-   * The newest few correlation ids that came with them, the newest first.
+   * The most recent correlation ids of the group's commands, newest first.
    *
    * @generated from field: repeated string correlation_ids = 10;
    */
   correlationIds: string[];
 
   /**
-   * What it is about where it is no command on a benefit, such as "payment", and its id.
+   * For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
+   * subject's id.
    *
    * @generated from field: string about = 11;
    */
@@ -749,37 +747,37 @@ export const TimelineEventSchema: GenMessage<TimelineEvent> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 11);
 
 /**
- * ErrorDetail comes with every refused call or command: as a detail of the
- * Connect error, and inside each result of a batch.
+ * ErrorDetail describes why a call or command was rejected. It is attached to every Connect error as a detail, and
+ * included in each failed result of a batch.
  *
  * @generated from message coffer.v1.ErrorDetail
  */
 export type ErrorDetail = Message<"coffer.v1.ErrorDetail"> & {
   /**
-   * Machine-readable, such as INSUFFICIENT_BUDGET. Act on it and not on the
-   * wire code or HTTP status, which several reasons share.
+   * A machine-readable reason code, such as INSUFFICIENT_BUDGET. Branch on this field, because several reasons share
+   * the same Connect code and HTTP status.
    *
    * @generated from field: string reason = 1;
    */
   reason: string;
 
   /**
-   * What is wrong, in words, without field, value and limit.
+   * A human-readable description. It does not repeat field, value or limit.
    *
    * @generated from field: string message = 2;
    */
   message: string;
 
   /**
-   * What to do next.
+   * The suggested next step.
    *
    * @generated from field: string next = 3;
    */
   next: string;
 
   /**
-   * What was wrong with the request: the field, the value it had and what is
-   * allowed. Long values are shortened.
+   * For an invalid request, field, value and limit contain the offending field, its value and the allowed values. Long
+   * values are truncated.
    *
    * @generated from field: string field = 4;
    */
@@ -796,14 +794,14 @@ export type ErrorDetail = Message<"coffer.v1.ErrorDetail"> & {
   limit: string;
 
   /**
-   * The fields that differ from the first request of the same key.
+   * The fields that differ from the original request with the same idempotency key.
    *
    * @generated from field: repeated string differing_fields = 7;
    */
   differingFields: string[];
 
   /**
-   * The current state of the reservation or budget, where it was the reason.
+   * The current state of the reservation or budget, if it caused the rejection.
    *
    * @generated from field: string state = 8;
    */
@@ -825,58 +823,57 @@ export type ErrorDetail = Message<"coffer.v1.ErrorDetail"> & {
   availableMinor: bigint;
 
   /**
-   * In how many milliseconds to send the same request again; 0: no advice.
+   * The suggested delay before a retry, in milliseconds, or 0 if there is none.
    *
    * @generated from field: uint32 retry_after_ms = 15;
    */
   retryAfterMs: number;
 
   /**
-   * The refusal was recorded before and is given again.
+   * True if this is a replay of a recorded rejection.
    *
    * @generated from field: bool replayed = 13;
    */
   replayed: boolean;
 
   /**
-   * What spent the money of a reservation whose state forbids the command, such as
-   * the commit that a release came after.
+   * The outcome that already spent the hold, if that is why the command was rejected: for example, the commit that
+   * preceded a release.
    *
    * @generated from field: coffer.v1.Outcome spent = 14;
    */
   spent?: Outcome | undefined;
 
   /**
-   * The limits that have no room for the command (LIMIT_REACHED).
+   * For LIMIT_REACHED, the limits that the command would exceed.
    *
    * @generated from field: repeated coffer.v1.LimitUsage limits = 16;
    */
   limits: LimitUsage[];
 
   /**
-   * The request that waits for other people (APPROVAL_REQUIRED), or that they rejected.
+   * The id of the pending (APPROVAL_REQUIRED) or rejected approval request.
    *
    * @generated from field: string approval_id = 17;
    */
   approvalId: string;
 
   /**
-   * The base URL of the region where the order belongs, which the value names
-   * (WRONG_REGION).
+   * For WRONG_REGION, the base URL of the region that owns the order. The value field contains the region's name.
    *
    * @generated from field: string address = 18;
    */
   address: string;
 
   /**
-   * The currency of the amounts in this refusal, if it has any and the currency is known.
+   * The currency of the amounts in this error, if there are any and it is known.
    *
    * @generated from field: string currency = 19;
    */
   currency: string;
 
   /**
-   * The same delay as retry_after_ms; use that field.
+   * The same delay as retry_after_ms. Use that field instead.
    *
    * @generated from field: google.protobuf.Duration retry_delay = 12 [deprecated = true];
    * @deprecated
@@ -892,7 +889,7 @@ export const ErrorDetailSchema: GenMessage<ErrorDetail> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 12);
 
 /**
- * LimitUsage is what a subject has left of a limit.
+ * LimitUsage is a subject's remaining allowance under a limit.
  *
  * @generated from message coffer.v1.LimitUsage
  */
@@ -903,15 +900,14 @@ export type LimitUsage = Message<"coffer.v1.LimitUsage"> & {
   limit: string;
 
   /**
-   * Whose it is; none: everybody's.
+   * The attributes that identify the subject. Empty for a global limit.
    *
    * @generated from field: map<string, string> attributes = 2;
    */
   attributes: { [key: string]: string };
 
   /**
-   * What is left of the maximum: uses, or minor units of the currency. Below zero where the
-   * maximum was lowered since.
+   * The remaining allowance, in uses or minor units. It is negative if the maximum was lowered below the usage.
    *
    * @generated from field: int64 left = 3;
    */
@@ -928,7 +924,7 @@ export type LimitUsage = Message<"coffer.v1.LimitUsage"> & {
   currency: string;
 
   /**
-   * When it starts anew; unset: never.
+   * When the limit resets. Unset if it never does.
    *
    * @generated from field: google.protobuf.Timestamp renew_time = 6;
    */
@@ -943,8 +939,7 @@ export const LimitUsageSchema: GenMessage<LimitUsage> = /*@__PURE__*/
   messageDesc(file_coffer_v1_types, 13);
 
 /**
- * RegionConfirmations tells which other regions have applied a change to a shared
- * budget or to one of its limits.
+ * RegionConfirmations lists which other regions have applied a change to a shared budget or to one of its limits.
  *
  * @generated from message coffer.v1.RegionConfirmations
  */
@@ -971,7 +966,7 @@ export const RegionConfirmationsSchema: GenMessage<RegionConfirmations> = /*@__P
   messageDesc(file_coffer_v1_types, 14);
 
 /**
- * ReservationState is the state of one attempt.
+ * ReservationState is the state of one attempt of a reservation.
  *
  * @generated from enum coffer.v1.ReservationState
  */
@@ -982,70 +977,70 @@ export enum ReservationState {
   UNSPECIFIED = 0,
 
   /**
-   * No Reserve has come; a Resolve has settled other commands.
+   * No Reserve has arrived. The attempt exists only because Resolve was called for another command.
    *
    * @generated from enum value: RESERVATION_STATE_NONE = 1;
    */
   NONE = 1,
 
   /**
-   * Money is held.
+   * The amount is held.
    *
    * @generated from enum value: RESERVATION_STATE_RESERVED = 2;
    */
   RESERVED = 2,
 
   /**
-   * Money is spent.
+   * The amount is spent.
    *
    * @generated from enum value: RESERVATION_STATE_COMMITTED = 3;
    */
   COMMITTED = 3,
 
   /**
-   * Part of what was spent was refunded.
+   * Part of the committed amount was refunded.
    *
    * @generated from enum value: RESERVATION_STATE_PARTLY_REVERSED = 4;
    */
   PARTLY_REVERSED = 4,
 
   /**
-   * All of it was refunded.
+   * The entire committed amount was refunded.
    *
    * @generated from enum value: RESERVATION_STATE_REVERSED = 5;
    */
   REVERSED = 5,
 
   /**
-   * The hold was given up.
+   * The hold was released.
    *
    * @generated from enum value: RESERVATION_STATE_RELEASED = 6;
    */
   RELEASED = 6,
 
   /**
-   * The hold lapsed.
+   * The hold expired.
    *
    * @generated from enum value: RESERVATION_STATE_EXPIRED = 7;
    */
   EXPIRED = 7,
 
   /**
-   * Reserve was refused and stays refused.
+   * Reserve was rejected. The rejection is final for this attempt.
    *
    * @generated from enum value: RESERVATION_STATE_REJECTED = 8;
    */
   REJECTED = 8,
 
   /**
-   * Release came before Reserve; a Reserve of this attempt is refused.
+   * Release arrived before Reserve, so a Reserve for this attempt is rejected.
    *
    * @generated from enum value: RESERVATION_STATE_CANCELLED = 9;
    */
   CANCELLED = 9,
 
   /**
-   * Resolve settled that Reserve never happens.
+   * Resolve voided the Reserve, so it can never take effect.
    *
    * @generated from enum value: RESERVATION_STATE_VOID = 10;
    */
@@ -1105,21 +1100,21 @@ export enum Operation {
   REINSTATE = 7,
 
   /**
-   * The hold lapsed; only the server's expiry scanner sends it.
+   * Expires an overdue hold. Only the server's expiry scanner sends it.
    *
    * @generated from enum value: OPERATION_EXPIRE = 8;
    */
   EXPIRE = 8,
 
   /**
-   * Appears in timelines only.
+   * Appears only in timelines.
    *
    * @generated from enum value: OPERATION_RESOLVE = 9;
    */
   RESOLVE = 9,
 
   /**
-   * On jobs, whose benefit key is "$job".
+   * This operation and the following ones apply to CreditService jobs, whose benefit key is "$job".
    *
    * @generated from enum value: OPERATION_CHARGE = 32;
    */
@@ -1153,7 +1148,7 @@ export const OperationSchema: GenEnum<Operation> = /*@__PURE__*/
   enumDesc(file_coffer_v1_types, 1);
 
 /**
- * EntryType says which transition a ledger entry records.
+ * EntryType is the kind of transition that a ledger entry records.
  *
  * @generated from enum coffer.v1.EntryType
  */
@@ -1244,7 +1239,7 @@ export enum EntryType {
   MOVE_IN = 16,
 
   /**
-   * Its peer is the last bucket that orders go to from then on.
+   * The number of buckets changed. The entry's peer is the last bucket that receives new orders.
    *
    * @generated from enum value: ENTRY_TYPE_RESHARD = 17;
    */
@@ -1256,30 +1251,30 @@ export enum EntryType {
   UPDATE = 18,
 
   /**
-   * The budget reached one of its alerts; the cause says which.
+   * The budget reached an alert threshold. The entry's cause identifies the alert.
    *
    * @generated from enum value: ENTRY_TYPE_THRESHOLD = 19;
    */
   THRESHOLD = 19,
 
   /**
-   * Something happened that concerns the budget and moves no money: the cause
-   * says what, the correlation id to what.
+   * An event that concerns the budget but moves no money. The entry's cause describes the event, and its correlation_id
+   * identifies the subject.
    *
    * @generated from enum value: ENTRY_TYPE_NOTE = 20;
    */
   NOTE = 20,
 
   /**
-   * Older entries are in a file of the archive; the cause has its number and
-   * digest, the correlation id its name.
+   * Older entries were moved to an archive file. The entry's cause contains the file's number and digest, and its
+   * correlation_id is the file's name.
    *
    * @generated from enum value: ENTRY_TYPE_CHECKPOINT = 21;
    */
   CHECKPOINT = 21,
 
   /**
-   * Of jobs; their reclaims are RECLAIM.
+   * CHARGE, REFUND, HOLD and SETTLE apply to CreditService jobs. A reclaimed charge is recorded as RECLAIM.
    *
    * @generated from enum value: ENTRY_TYPE_CHARGE = 32;
    */
@@ -1301,9 +1296,8 @@ export enum EntryType {
   SETTLE = 35,
 
   /**
-   * Of a wallet: what a grant had left when it expired, also where that was
-   * nothing. A positive amount restores expired credits that pay for a job's
-   * late success.
+   * A wallet's grant expired. The entry removes the grant's remaining credits and is written even if none remained. A
+   * positive amount restores expired credits to pay for a job's late success.
    *
    * @generated from enum value: ENTRY_TYPE_BREAKAGE = 36;
    */
@@ -1317,13 +1311,13 @@ export const EntryTypeSchema: GenEnum<EntryType> = /*@__PURE__*/
   enumDesc(file_coffer_v1_types, 2);
 
 /**
- * Rounding says how a line's share of a refund becomes whole minor units.
+ * Rounding determines how a line's share of a refund is rounded to minor units.
  *
  * @generated from enum coffer.v1.Rounding
  */
 export enum Rounding {
   /**
-   * HALF_UP.
+   * Defaults to HALF_UP.
    *
    * @generated from enum value: ROUNDING_UNSPECIFIED = 0;
    */
