@@ -26,7 +26,7 @@ type exhaust struct {
 }
 
 func newExhaust(cfg Config, round int) (workload, error) {
-	e := &exhaust{plain: newBaseWorkload(cfg, round, 16, ledger.Policy{})}
+	e := &exhaust{baseWorkload: newBaseWorkload(cfg, round, 16, ledger.Policy{})}
 	kinds := []ledger.Exhaustion{ledger.Exact, ledger.Strict}
 	if cfg.Target == "postgres" {
 		kinds = kinds[1:]
@@ -118,7 +118,7 @@ type storm struct {
 }
 
 func newStorm(cfg Config, round int) (workload, error) {
-	s := &storm{plain: newBaseWorkload(cfg, round, 16, ledger.Policy{}), now: time.Now}
+	s := &storm{baseWorkload: newBaseWorkload(cfg, round, 16, ledger.Policy{}), now: time.Now}
 	expiring := s.specs[0]
 	expiring.id = s.names.budget("lapse")
 	s.specs = append(s.specs, expiring)

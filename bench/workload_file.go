@@ -31,7 +31,7 @@ func newFile(cfg Config, round int) (workload, error) {
 		return nil, fmt.Errorf("open orders: %w", err)
 	}
 	defer f.Close() //nolint:errcheck // read only
-	w := &file{plain: newBaseWorkload(cfg, round, 16, ledger.Policy{})}
+	w := &file{baseWorkload: newBaseWorkload(cfg, round, 16, ledger.Policy{})}
 	in := &io.LimitedReader{R: f, N: maxFileBytes + 1}
 	if err = w.read(in); in.N == 0 {
 		err = fmt.Errorf("it is larger than %d MiB", maxFileBytes>>20)

@@ -61,5 +61,5 @@ func (p *planner) doneInArchive(f *Row) bool {
 	}
 	v := newPlanner(old).plan(f)
 	// The failure of a delivered charge has no effect, so a fact about a charge needs none.
-	return v.State == Applied && len(v.Send) == 0 && (len(v.Effects) > 0 || f.Kind.job())
+	return v.State == Applied && len(v.Send) == 0 && (len(v.Effects) > 0 || f.Kind.isJob())
 }
