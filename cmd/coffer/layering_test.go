@@ -39,11 +39,12 @@ ledger/event: ledger
 ledger/fact: ledger ledger/casefile ledger/money ledger/work
 ledger/invariant:
 ledger/kv:
+ledger/kv/distant: ledger/kv
 ledger/kv/embedded: ledger/kv ledger/kv/embedded/folder
 ledger/kv/embedded/folder: ledger/kv
 ledger/kv/fdbkv: ledger/kv
 ledger/kv/kvtest: ledger/kv
-ledger/kv/testengine: ledger/kv ledger/kv/embedded ledger/kv/fdbkv
+ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv
 ledger/money: ledger
 ledger/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/money
@@ -64,7 +65,7 @@ ledger/store/outbox: ledger ledger/casefile ledger/event ledger/kv ledger/store/
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/regions: ledger ledger/casefile ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
 ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/work
-ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
+ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/kv ledger/money ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/schema
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/intake shard/payments shard/record

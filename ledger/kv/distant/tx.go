@@ -1,0 +1,163 @@
+package distant
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/pause"
+)
+
+// tx passes every call to the engine's transaction at once, and delays the results.
+type tx struct {
+	kv.Tx
+	store    *Store
+	ctx      context.Context
+	trip     time.Duration
+	deadline time.Time
+
+	versionAt time.Time // when the read version arrives; zero until it is requested
+	rounds    int       // rounds of reads waited for
+	reads     []pending
+	// known holds the keys that the client library would serve from memory, and when their values arrive.
+	known map[string]arrival
+	// overwritten holds the ranges whose contents do not depend on the store.
+	overwritten  []kv.Range
+	wrote, ended bool
+}
+
+// sleepUntil waits until the given time. It fails if ctx ends or the transaction times out first.
+func (t *tx) sleepUntil(ctx context.Context, op string, at time.Time) error {
+	if d := min(time.Until(at), time.Until(t.deadline)); d > 0 && !pause.For(ctx, d) {
+		return kv.ContextError(ctx, op)
+	}
+	if !time.Now().Before(t.deadline) {
+		return &kv.Error{Code: kv.CodeTimedOut, Op: op}
+	}
+	return nil
+}
+
+// requestVersion requests the read version if necessary and returns the earliest time at which it is available.
+func (t *tx) requestVersion() time.Time {
+	now := time.Now()
+	if t.versionAt.IsZero() {
+		t.versionAt = now.Add(t.trip)
+		t.store.versions.Add(1)
+	}
+	if now.After(t.versionAt) {
+		return now
+	}
+	return t.versionAt
+}
+
+func (t *tx) ReadVersion() (kv.Version, error) {
+	v, err := t.Tx.ReadVersion()
+	if err != nil {
+		return 0, err
+	}
+	return v, t.sleepUntil(t.ctx, "read version", t.requestVersion())
+}
+
+func (t *tx) remember(key []byte, a arrival) {
+	if t.known == nil {
+		t.known = map[string]arrival{}
+	}
+	t.known[string(key)] = a
+}
+
+// overwrite records a write that determines the value of key.
+func (t *tx) overwrite(key []byte) {
+	t.wrote = true
+	end := kv.After(key)
+	t.overwritten = append(t.overwritten, kv.Range{Begin: end[:len(key)], End: end})
+	t.remember(key, arrival{})
+}
+
+func (t *tx) Set(key, value []byte) { t.overwrite(key); t.Tx.Set(key, value) }
+
+func (t *tx) Clear(key []byte) { t.overwrite(key); t.Tx.Clear(key) }
+
+func (t *tx) SetStampedValue(key, value []byte, offset int) {
+	t.overwrite(key)
+	t.Tx.SetStampedValue(key, value, offset)
+}
+
+func (t *tx) ClearRange(r kv.Range) {
+	t.wrote = true
+	t.overwritten = append(t.overwritten, kv.Range{Begin: bytes.Clone(r.Begin), End: bytes.Clone(r.End)})
+	t.Tx.ClearRange(r)
+}
+
+func (t *tx) Add(key, operand []byte) { t.wrote = true; t.Tx.Add(key, operand) }
+
+func (t *tx) SetStampedKey(key []byte, offset int, value []byte) {
+	t.wrote = true
+	t.Tx.SetStampedKey(key, offset, value)
+}
+
+func (t *tx) AddWriteConflict(r kv.Range) { t.wrote = true; t.Tx.AddWriteConflict(r) }
+
+// AddReadConflict adds the parts of r that the transaction has not overwritten.
+func (t *tx) AddReadConflict(r kv.Range) {
+	var holes []kv.Range
+	for _, w := range t.overwritten {
+		if bytes.Compare(w.Begin, r.End) < 0 && bytes.Compare(r.Begin, w.End) < 0 {
+			holes = append(holes, w)
+		}
+	}
+	slices.SortFunc(holes, func(a, b kv.Range) int { return bytes.Compare(a.Begin, b.Begin) })
+	for _, h := range holes {
+		if bytes.Compare(r.Begin, h.Begin) < 0 {
+			t.Tx.AddReadConflict(kv.Range{Begin: r.Begin, End: h.Begin})
+		}
+		if bytes.Compare(h.End, r.End) >= 0 {
+			return
+		}
+		if bytes.Compare(r.Begin, h.End) < 0 {
+			r.Begin = h.End
+		}
+	}
+	t.Tx.AddReadConflict(r)
+}
+
+func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
+	if t.ended {
+		return t.Tx.Commit(ctx)
+	}
+	defer t.Cancel()
+	for _, r := range t.reads {
+		if err := r.settle(); err != nil && !isArgumentError(err) {
+			return kv.Stamp{}, err
+		}
+	}
+	if !t.wrote {
+		return t.Tx.Commit(ctx)
+	}
+	if err := t.sleepUntil(ctx, "commit", t.requestVersion()); err != nil {
+		return kv.Stamp{}, err
+	}
+	t.store.commits.Add(1)
+	if t.trip == 0 {
+		return t.Tx.Commit(ctx)
+	}
+	// A commit that was sent takes effect even if its caller stops waiting.
+	if err := t.sleepUntil(ctx, "commit", time.Now().Add(t.trip/2)); err != nil {
+		_, _ = t.Tx.Commit(context.WithoutCancel(ctx))
+		return kv.Stamp{}, err
+	}
+	stamp, err := t.Tx.Commit(ctx)
+	if err := t.sleepUntil(ctx, "commit", time.Now().Add(t.trip-t.trip/2)); err != nil {
+		return kv.Stamp{}, err
+	}
+	return stamp, err
+}
+
+func (t *tx) Cancel() {
+	t.Tx.Cancel()
+	if !t.ended {
+		t.ended = true
+		<-t.store.slots
+	}
+}
