@@ -160,7 +160,8 @@ type Watch interface {
 // Store is a storage engine. It is safe for concurrent use.
 type Store interface {
 	// Begin starts a transaction. The read version is acquired no later than the first read and includes every commit
-	// acknowledged before Begin was called. ctx applies to the transaction's reads.
+	// acknowledged before Begin was called, unless ctx offers an older one (see [AcceptReadVersion]). ctx applies to
+	// the transaction's reads.
 	Begin(ctx context.Context) (Tx, error)
 	// Watch watches key for changes, starting from a state at least as recent as the caller's earlier reads. To avoid
 	// missing a change, read the key again after Watch returns, then wait. Watch returns ErrTooManyWatches if the

@@ -17,6 +17,10 @@ type Options struct {
 	Retries int
 	// MaxBackoff caps the exponential backoff, which starts at 1 ms and uses full jitter. The default is 100 ms.
 	MaxBackoff time.Duration
+	// Recent, if not 0, is the version of a recent commit. The first attempt may use it as its read version, which
+	// saves a round trip on a remote engine. The transaction remains strictly serializable: that attempt counts only
+	// if its commit proves that nothing it read, even through Snapshot, has changed since. Retries use a new version.
+	Recent Version
 }
 
 // DefaultOptions returns the values used for zero Options fields.
@@ -45,13 +49,16 @@ type Attempt struct {
 	// MayHaveCommitted reports whether an earlier attempt had an unknown outcome, in which case its writes may be
 	// visible.
 	MayHaveCommitted bool
+	// Stale reports whether the attempt reads at Options.Recent. Its reads may be out of date unless it commits.
+	Stale bool
 }
 
 // Transact runs fn in a transaction and commits it, retrying on retryable errors. Because fn may run several times,
 // it must have no side effects and must not reuse values read by an earlier attempt.
 //
 // If fn returns an error of its own, Transact stops and discards that attempt. It returns the error unchanged, or
-// wrapped in a *TxError with outcome Unknown if an earlier attempt may have committed.
+// wrapped in a *TxError with outcome Unknown if an earlier attempt may have committed. A stale attempt is retried
+// instead, because outdated reads may have caused the error.
 //
 // All other errors are a *TxError. With outcome Unknown, an attempt may have committed or may still commit after
 // Transact returns.
@@ -61,10 +68,11 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 	defer cancel()
 	outcome := NotCommitted
 	for n := 1; ; n++ {
-		stamp, inCommit, err := attempt(ctx, s, Attempt{Number: n, MayHaveCommitted: outcome == Unknown}, fn)
+		stamp, inCommit, err := attempt(ctx, s, opt.Recent, Attempt{Number: n, MayHaveCommitted: outcome == Unknown}, fn)
 		if err == nil {
 			return stamp, nil
 		}
+		opt.Recent = 0
 		var ke *Error
 		if !errors.As(err, &ke) {
 			if inCommit || outcome == Unknown { // the outcome cannot be determined from a foreign error
@@ -89,16 +97,22 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 }
 
 // attempt runs fn once. inCommit reports whether the error came from the commit.
-func attempt(ctx context.Context, s Store, a Attempt, fn func(Tx, Attempt) error) (stamp Stamp, inCommit bool, err error) {
+func attempt(ctx context.Context, s Store, recent Version, a Attempt, fn func(Tx, Attempt) error) (stamp Stamp, inCommit bool, err error) {
 	if ctx.Err() != nil {
 		return Stamp{}, false, ContextError(ctx, "begin")
 	}
-	tx, err := s.Begin(ctx)
+	tx, stale, err := begin(ctx, s, recent)
 	if err != nil {
 		return Stamp{}, false, err
 	}
 	defer tx.Cancel()
+	if stale {
+		tx, a.Stale = validatedTx{tx}, true
+	}
 	if err := fn(tx, a); err != nil {
+		if ke := (*Error)(nil); stale && !errors.As(err, &ke) { // the cause is not wrapped, because it may be untrue
+			err = &Error{Code: CodeTooOld, Op: "transact", Detail: "failed at a stale read version: " + err.Error()}
+		}
 		return Stamp{}, false, err
 	}
 	if ctx.Err() != nil { // nothing was sent, so the outcome is not in doubt

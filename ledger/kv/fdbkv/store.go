@@ -310,6 +310,11 @@ func (s *Store) newTx(ctx context.Context) (*tx, error) {
 		return nil, fmt.Errorf("set transaction options: %w", err)
 	}
 	t := &tx{s: s, tr: tr, ctx: ctx}
+	if v, ok := kv.AcceptReadVersion(ctx); ok {
+		if err := t.readAt(v, timeout); err != nil {
+			return nil, err
+		}
+	}
 	// The binding does not support contexts. Canceling the transaction unblocks its reads.
 	t.stop = context.AfterFunc(ctx, tr.Cancel)
 	return t, nil

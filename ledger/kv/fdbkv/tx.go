@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	"github.com/apple/foundationdb/bindings/go/src/fdb"
@@ -25,6 +26,8 @@ type tx struct {
 	ended bool
 	// held counts the client library objects of this transaction that only the garbage collector frees.
 	held int64
+	// ticket is nil unless the transaction was given its read version.
+	ticket *ticket
 }
 
 // snapshot reads without read conflicts.
@@ -300,12 +303,16 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	stop := context.AfterFunc(ctx, t.tr.Cancel)
 	err := t.tr.Commit().Get()
 	stop()
+	var ten fdb.Key
+	switch {
+	case err != nil && ctx.Err() != nil:
+		err = kv.ContextError(ctx, "commit")
+	case err != nil:
+		err = wrap("commit", err)
+	case stamp != nil:
+		ten, err = stampOf(stamp)
+	}
 	if err != nil {
-		if ctx.Err() != nil {
-			err = kv.ContextError(ctx, "commit")
-		} else {
-			err = wrap("commit", err)
-		}
 		t.s.count(err, true)
 		return kv.Stamp{}, err
 	}
@@ -313,14 +320,24 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 		return kv.Stamp{}, nil
 	}
 	t.s.commits.Add(1)
-	ten, err := stamp.Get()
-	if err != nil {
-		// The commit succeeded, but its stamp is unavailable.
-		return kv.Stamp{}, nil
-	}
 	var out kv.Stamp
 	copy(out[:10], ten)
+	t.ticket.wait(ctx)
 	return out, nil
+}
+
+// noCommitVersion is FoundationDB's error for the stamp of a transaction that turned out to write nothing, for example
+// because it only cleared an empty range.
+const noCommitVersion = 2021
+
+// stampOf returns the stamp of a successful commit. A cancellation or timeout can make it unavailable. That is
+// reported as an unknown outcome, because a zero stamp would mean that nothing was written.
+func stampOf(f fdb.FutureKey) (fdb.Key, error) {
+	ten, err := f.Get()
+	if err == nil || errors.Is(err, fdb.Error{Code: noCommitVersion}) {
+		return ten, nil
+	}
+	return nil, &kv.Error{Code: kv.CodeCommitUnknown, Op: "commit", Detail: "the stamp is unavailable", Cause: err}
 }
 
 func (t *tx) Cancel() {
@@ -330,6 +347,7 @@ func (t *tx) Cancel() {
 	t.ended = true
 	t.stop()
 	t.tr.Cancel()
+	t.ticket.cancel()
 	// The library's object lives until it is garbage collected, so free its contents now.
 	t.tr.Reset()
 	t.s.collect(t.held + 4) // the transaction and its read version, commit and stamp futures

@@ -1,0 +1,50 @@
+//go:build fdb
+
+package fdbkv
+
+import (
+	"context"
+	"time"
+
+	"github.com/apple/foundationdb/bindings/go/src/fdb"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
+
+// ticket is a request for a read version whose result is not used. FoundationDB throttles clients by delaying read
+// versions, so a transaction that brings its own would escape throttling. It therefore sends the request alongside
+// its reads and waits for the response after its commit. This adds no latency unless the cluster is overloaded.
+type ticket struct {
+	tr      fdb.Transaction
+	granted fdb.FutureInt64
+}
+
+// readAt sets the transaction's read version and requests its ticket.
+func (t *tx) readAt(v kv.Version, timeout time.Duration) error {
+	tr, err := t.s.db.CreateTransaction()
+	if err == nil {
+		err = tr.Options().SetTimeout(timeout.Milliseconds())
+	}
+	if err != nil {
+		return wrap("begin", err)
+	}
+	t.tr.SetReadVersion(int64(v)) //nolint:gosec // FoundationDB issued it as an int64
+	t.ticket = &ticket{tr: tr, granted: tr.GetReadVersion()}
+	t.held += 2
+	return nil
+}
+
+// wait returns when the request has ended, with any result, or ctx is done. k may be nil.
+func (k *ticket) wait(ctx context.Context) {
+	if k != nil && !k.granted.IsReady() {
+		defer context.AfterFunc(ctx, k.tr.Cancel)()
+		k.granted.BlockUntilReady()
+	}
+}
+
+// cancel ends the request. k may be nil.
+func (k *ticket) cancel() {
+	if k != nil {
+		k.tr.Cancel()
+	}
+}

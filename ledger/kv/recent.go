@@ -1,0 +1,54 @@
+package kv
+
+import "context"
+
+// offer is a read version that [Transact] passes to Store.Begin in the context. Unlike an optional interface, a
+// context passes through wrappers of a Store.
+type offer struct {
+	version  Version
+	accepted bool
+}
+
+type offerKey struct{}
+
+// AcceptReadVersion is for engines that need a round trip to obtain a read version. Such an engine calls it in
+// Store.Begin. If ok is true, the transaction must read at v and its commit must check for conflicts from v on. If
+// the engine cannot serve v, reads and the commit fail with CodeTooOld or CodeFutureVersion.
+//
+// Other engines never call it, and their transactions are never stale. See Options.Recent.
+func AcceptReadVersion(ctx context.Context) (v Version, ok bool) {
+	o, ok := ctx.Value(offerKey{}).(*offer)
+	if !ok || o.accepted {
+		return 0, false
+	}
+	o.accepted = true
+	return o.version, true
+}
+
+// begin starts a transaction and offers the engine recent as its read version, unless recent is 0. stale reports
+// whether the engine accepted it.
+func begin(ctx context.Context, s Store, recent Version) (tx Tx, stale bool, err error) {
+	if recent == 0 {
+		tx, err = s.Begin(ctx)
+		return tx, false, err
+	}
+	o := &offer{version: recent}
+	tx, err = s.Begin(context.WithValue(ctx, offerKey{}, o))
+	return tx, o.accepted, err
+}
+
+// validationKey is never read or stored. A write conflict on it makes an engine check the reads of a transaction that
+// writes nothing.
+var validationKey = []byte("\xfe\xffvalidation")
+
+// validatedTx is a transaction with a stale read version. All its reads add read conflicts, and its commit always
+// checks them. If the commit succeeds, the transaction has therefore read what it would have read at its commit
+// version.
+type validatedTx struct{ Tx }
+
+func (t validatedTx) Snapshot() Reader { return t.Tx }
+
+func (t validatedTx) Commit(ctx context.Context) (Stamp, error) {
+	t.AddWriteConflict(KeyRange(validationKey))
+	return t.Tx.Commit(ctx)
+}
