@@ -1,61 +1,69 @@
 package bench
 
 import (
-	"bytes"
 	"fmt"
 	"html/template"
-	"image/color"
 	"math"
 	"strconv"
-
-	"gonum.org/v1/plot"
-	"gonum.org/v1/plot/plotter"
-	"gonum.org/v1/plot/vg"
-	"gonum.org/v1/plot/vg/draw"
-	"gonum.org/v1/plot/vg/vgsvg"
+	"strings"
 )
 
-// Plots are inline SVG, so that a report works offline. They are sized to stay legible on a phone.
+// Plots are inline SVG, so that a report works offline. Sizes are in SVG units and keep the text legible on a phone.
 const (
-	plotWidth  = 14 * vg.Centimeter
-	plotHeight = 7 * vg.Centimeter
-	plotText   = 10 // points
-	// plotMargin leaves room for a viewer's font that is wider than the layout font.
-	plotMargin = 6 // points
+	plotWidth, plotHeight = 400, 200
+	plotText              = 10
+	// The edges of the area for data. Labels lie outside it.
+	plotLeft, plotRight, plotTop, plotBottom = 72, 380, 8, 164
+
+	plotBlue, plotRed, plotInk, plotGrey = "#1f5fa8", "#b03030", "#444444", "#d8d8d8"
 )
 
-var (
-	plotBlue = color.RGBA{R: 0x1f, G: 0x5f, B: 0xa8, A: 0xff}
-	plotRed  = color.RGBA{R: 0xb0, G: 0x30, B: 0x30, A: 0xff}
-	plotInk  = color.RGBA{R: 0x44, G: 0x44, B: 0x44, A: 0xff}
-	plotGrey = color.RGBA{R: 0xd8, G: 0xd8, B: 0xd8, A: 0xff}
+type (
+	xy       struct{ x, y float64 }
+	axisTick struct {
+		at    float64
+		label string
+	}
+	curveKey struct{ Name, Color string }
 )
 
-// figure is a plot and its legend. The legend goes above the plot, where no curve can cross it.
-type figure struct {
-	Keys []curveKey
-	SVG  template.HTML
-	plot *plot.Plot
+// axis maps the values from low to high onto an edge of a plot.
+type axis struct {
+	title     string
+	low, high float64
+	log       bool
+	ticks     []axisTick
 }
 
-type curveKey struct{ Name, Color string }
-
-// newFigure returns a figure with axis labels. It has no title because the page has a heading.
-func newFigure(x, y string) *figure {
-	p := plot.New()
-	p.X.Label.Text, p.Y.Label.Text = x, y
-	for _, a := range []*plot.Axis{&p.X, &p.Y} {
-		a.Label.TextStyle.Font.Variant, a.Tick.Label.Font.Variant = "Sans", "Sans"
-		a.Label.TextStyle.Font.Size, a.Tick.Label.Font.Size = plotText, plotText
-		a.Label.TextStyle.Color, a.Tick.Label.Color = plotInk, plotInk
-		a.Label.Padding = plotText / 2
-		a.LineStyle.Color, a.Tick.LineStyle.Color = plotInk, plotInk
+// position returns the coordinate of v on an edge that runs between from and to.
+func (a *axis) position(v, from, to float64) float64 {
+	share := (v - a.low) / (a.high - a.low)
+	if a.log {
+		share = math.Log(v/a.low) / math.Log(a.high/a.low)
 	}
-	p.Y.LineStyle.Width, p.Y.Tick.Length = 0, 0 // the grid replaces the axis line
-	grid := plotter.NewGrid()
-	grid.Horizontal.Color, grid.Vertical.Color = plotGrey, plotGrey
-	p.Add(grid)
-	return &figure{plot: p}
+	return from + share*(to-from)
+}
+
+// linearAxis returns an axis from 0 to the first tick that is not below high.
+func linearAxis(title string, high float64) axis {
+	if high <= 0 {
+		high = 1
+	}
+	a, step := axis{title: title}, roundUp(high/6)
+	for i := range int(math.Ceil(high/step)) + 1 {
+		a.high = float64(i) * step
+		a.ticks = append(a.ticks, numberTick(a.high))
+	}
+	return a
+}
+
+// logAxis returns a logarithmic axis that covers low to high. low must be positive.
+func logAxis(title string, low, high float64) axis {
+	a := axis{title: title, low: roundUp(low / 2.5), log: true}
+	for v := a.low; v <= 2.5*high; v = roundUp(1.5 * v) {
+		a.high, a.ticks = v, append(a.ticks, numberTick(v))
+	}
+	return a
 }
 
 // roundUp rounds v > 0 up to 1, 2 or 5 times a power of ten.
@@ -69,144 +77,130 @@ func roundUp(v float64) float64 {
 	return 10 * power
 }
 
-// fromZero sets an axis from 0 to the first tick that is not below high.
-func fromZero(a *plot.Axis, high float64) {
-	step := 1.0
-	if high > 0 {
-		step = roundUp(high / 6)
-	}
-	ticks := plot.ConstantTicks{{Label: "0"}}
-	for v := step; v < high+step; v += step {
-		ticks = append(ticks, plot.Tick{Value: v, Label: axisNumber(v)})
-	}
-	a.Tick.Marker, a.Min, a.Max = ticks, 0, ticks[len(ticks)-1].Value
-}
-
-// logarithmic sets a logarithmic axis that covers low to high. low must be positive.
-func logarithmic(a *plot.Axis, low, high float64) {
-	var ticks plot.ConstantTicks
-	for v := roundUp(low / 2.5); v <= 2.5*high; v = roundUp(1.5 * v) {
-		ticks = append(ticks, plot.Tick{Value: v, Label: axisNumber(v)})
-	}
-	a.Scale, a.Tick.Marker, a.Min, a.Max = plot.LogScale{}, ticks, ticks[0].Value, ticks[len(ticks)-1].Value
-}
-
-// axisNumber formats an axis label.
-func axisNumber(v float64) string {
+func numberTick(v float64) axisTick {
 	if v < 1000 {
-		return strconv.FormatFloat(v, 'g', 3, 64)
+		return axisTick{v, strconv.FormatFloat(v, 'g', 3, 64)}
 	}
-	return formatThousands(v)
+	return axisTick{v, formatThousands(v)}
 }
 
-// draw renders the plot as inline SVG, without the XML prolog.
-func (f *figure) draw() (*figure, error) {
-	c := vgsvg.New(plotWidth, plotHeight)
-	f.plot.Draw(draw.Crop(draw.New(c), plotMargin, -plotMargin, plotMargin, -plotMargin))
-	var b bytes.Buffer
-	if _, err := c.WriteTo(&b); err != nil {
-		return nil, fmt.Errorf("draw plot: %w", err)
-	}
-	at := bytes.Index(b.Bytes(), []byte("<svg"))
-	if at < 0 {
-		return nil, fmt.Errorf("draw plot: the output is not SVG")
-	}
-	f.SVG = template.HTML(b.Bytes()[at:]) //nolint:gosec // our own drawing
-	return f, nil
+// figure is a plot and its legend. The legend goes above the plot, where no curve can cross it.
+type figure struct {
+	Keys []curveKey
+	x, y axis
+	body strings.Builder
 }
 
-// line adds a curve, unless it has no points.
-func (f *figure) line(pts plotter.XYs, c color.RGBA, name string) error {
-	if len(pts) == 0 {
-		return nil
+// newFigure returns a figure with a grid and labeled axes. It has no title because the page has a heading.
+func newFigure(x, y axis) *figure {
+	f := &figure{x: x, y: y}
+	for _, t := range x.ticks {
+		if t.at <= x.high {
+			at := f.place(xy{t.at, y.low}).x
+			f.path(plotGrey, 0.5, xy{at, plotTop}, xy{at, plotBottom})
+			f.text(xy{at, plotBottom + 1.4*plotText}, "middle", "", t.label)
+		}
 	}
-	l, err := plotter.NewLine(pts)
-	if err != nil {
-		return fmt.Errorf("draw %s: %w", name, err)
+	for _, t := range y.ticks {
+		at := f.place(xy{x.low, t.at}).y
+		f.path(plotGrey, 0.5, xy{plotLeft, at}, xy{plotRight, at})
+		f.text(xy{plotLeft - 0.5*plotText, at + 0.35*plotText}, "end", "", t.label)
 	}
-	l.Color, l.Width = c, vg.Points(1.5)
-	f.plot.Add(l)
-	f.Keys = append(f.Keys, curveKey{name, fmt.Sprintf("#%02x%02x%02x", c.R, c.G, c.B)})
-	return nil
+	f.path(plotInk, 0.5, xy{plotLeft, plotBottom}, xy{plotRight, plotBottom})
+	f.text(xy{(plotLeft + plotRight) / 2, plotBottom + 3*plotText}, "middle", "", x.title)
+	f.text(xy{-(plotTop + plotBottom) / 2, plotText}, "middle", ` transform="rotate(-90)"`, y.title)
+	return f
+}
+
+// place converts a data point to SVG coordinates.
+func (f *figure) place(p xy) xy {
+	return xy{f.x.position(p.x, plotLeft, plotRight), f.y.position(p.y, plotBottom, plotTop)}
+}
+
+func (f *figure) text(at xy, anchor, attributes, s string) {
+	fmt.Fprintf(&f.body, "<text x=\"%.1f\" y=\"%.1f\" text-anchor=%q%s>%s</text>\n", at.x, at.y, anchor, attributes, template.HTMLEscapeString(s))
+}
+
+func (f *figure) path(color string, width float64, points ...xy) {
+	steps := make([]string, len(points))
+	for i, p := range points {
+		steps[i] = fmt.Sprintf("%.1f,%.1f", p.x, p.y)
+	}
+	fmt.Fprintf(&f.body, "<path d=\"M%s\" fill=\"none\" stroke=%q stroke-width=\"%g\"/>\n", strings.Join(steps, "L"), color, width)
+}
+
+// curve adds a line through the data points, unless there are none.
+func (f *figure) curve(name, color string, points ...xy) {
+	if len(points) == 0 {
+		return
+	}
+	placed := make([]xy, len(points))
+	for i, p := range points {
+		placed[i] = f.place(p)
+	}
+	f.path(color, 1.5, placed...)
+	f.Keys = append(f.Keys, curveKey{name, color})
+}
+
+// SVG returns the plot as an SVG element.
+func (f *figure) SVG() template.HTML {
+	const element = `<svg role="img" aria-label="%s by %s" viewBox="0 0 %d %d" font-size="%d" fill="%s">` + "\n%s</svg>"
+	return template.HTML(fmt.Sprintf(element, f.y.title, f.x.title, plotWidth, plotHeight, plotText, plotInk, &f.body))
 }
 
 // throughputPlot plots commands per second over time and marks the end of the warm-up.
-func throughputPlot(r *Result) (*figure, error) {
-	f := newFigure("seconds", "commands/s")
-	var ok, bad plotter.XYs
-	anyBad, peak, end := false, 0.0, 0.0
-	for _, pt := range r.Timeline {
-		ok = append(ok, plotter.XY{X: pt.At, Y: float64(pt.Commands) / r.IntervalSeconds})
-		bad = append(bad, plotter.XY{X: pt.At, Y: float64(pt.Refused+pt.Failed) / r.IntervalSeconds})
-		anyBad = anyBad || pt.Refused+pt.Failed > 0
-		peak, end = max(peak, ok[len(ok)-1].Y, bad[len(bad)-1].Y), pt.At
+func throughputPlot(r *Result) *figure {
+	var ok, bad []xy
+	peak, worst, end := 0.0, 0.0, r.Config.Warmup.Seconds()
+	for i, pt := range r.Timeline {
+		ok = append(ok, xy{pt.At, float64(pt.Commands) / r.IntervalSeconds})
+		bad = append(bad, xy{pt.At, float64(pt.Refused+pt.Failed) / r.IntervalSeconds})
+		peak, worst, end = max(peak, ok[i].y), max(worst, bad[i].y), max(end, pt.At)
 	}
-	fromZero(&f.plot.Y, peak)
-	if err := f.line(ok, plotBlue, "accepted"); err != nil {
-		return nil, err
+	seconds := linearAxis("seconds", end)
+	if end > 0 {
+		seconds.high = end
 	}
-	if anyBad {
-		if err := f.line(bad, plotRed, "refused or failed"); err != nil {
-			return nil, err
-		}
+	f := newFigure(seconds, linearAxis("commands/s", max(peak, worst)))
+	f.curve("accepted", plotBlue, ok...)
+	if worst > 0 {
+		f.curve("refused or failed", plotRed, bad...)
 	}
 	if w := r.Config.Warmup.Seconds(); w > 0 {
-		if err := f.line(plotter.XYs{{X: w}, {X: w, Y: f.plot.Y.Max}}, plotInk, "counted from here"); err != nil {
-			return nil, err
-		}
+		f.curve("counted from here", plotInk, xy{w, 0}, xy{w, f.y.high})
 	}
-	fromZero(&f.plot.X, end)
-	f.plot.X.Max = end
-	return f.draw()
+	return f
 }
 
 // latencyPlot plots latency by percentile from the median up, with one more nine per unit.
-func latencyPlot(r *Result) (*figure, error) {
-	f := newFigure("percentile", "milliseconds")
-	var ticks plot.ConstantTicks
-	for _, name := range []string{"50", "90", "99", "99.9", "99.99"} {
-		q, err := strconv.ParseFloat(name, 64)
-		if err != nil {
-			return nil, fmt.Errorf("draw latency: %w", err)
-		}
-		ticks = append(ticks, plot.Tick{Value: -math.Log10(1 - q/100), Label: name})
-	}
-	first, last := ticks[0].Value, ticks[len(ticks)-1].Value
-	var pts plotter.XYs
-	for i := range 101 {
-		nines := first + (last-first)*float64(i)/100
+func latencyPlot(r *Result) *figure {
+	x := axis{title: "percentile", low: math.Log10(2), high: 4}
+	x.ticks = []axisTick{{x.low, "50"}, {1, "90"}, {2, "99"}, {3, "99.9"}, {4, "99.99"}}
+	points := make([]xy, 101)
+	for i := range points {
+		nines := x.low + (x.high-x.low)*float64(i)/100
 		us := r.hist.ValueAtQuantile(100 * (1 - math.Pow(10, -nines)))
-		pts = append(pts, plotter.XY{X: nines, Y: float64(max(us, 1)) / 1000})
+		points[i] = xy{nines, float64(max(us, 1)) / 1000}
 	}
-	if err := f.line(pts, plotBlue, "whole tasks"); err != nil {
-		return nil, err
-	}
-	logarithmic(&f.plot.Y, pts[0].Y, pts[len(pts)-1].Y)
-	f.plot.X.Tick.Marker = ticks
-	return f.draw()
+	f := newFigure(x, logAxis("milliseconds", points[0].y, points[100].y))
+	f.curve("whole tasks", plotBlue, points...)
+	return f
 }
 
 // batchPlot plots the distribution of batch sizes. It returns nil if the target reports none.
-func batchPlot(r *Result) (*figure, error) {
+func batchPlot(r *Result) *figure {
 	if r.Batches == nil {
-		return nil, nil //nolint:nilnil // there is no such plot
+		return nil
 	}
-	f := newFigure("commands in a batch, up to", "batches")
-	var values plotter.Values
-	var names []string
-	maxCount := 0.0
-	for _, s := range r.Batches.Sizes {
-		values = append(values, float64(s.Count))
-		names = append(names, strconv.Itoa(s.UpTo))
-		maxCount = max(maxCount, float64(s.Count))
+	x := axis{title: "commands in a batch, up to", low: -0.5, high: float64(len(r.Batches.Sizes)) - 0.5}
+	most := 0.0
+	for i, s := range r.Batches.Sizes {
+		x.ticks = append(x.ticks, axisTick{float64(i), strconv.Itoa(s.UpTo)})
+		most = max(most, float64(s.Count))
 	}
-	bars, err := plotter.NewBarChart(values, vg.Points(20))
-	if err != nil {
-		return nil, fmt.Errorf("draw batches: %w", err)
+	f := newFigure(x, linearAxis("batches", most))
+	for i, s := range r.Batches.Sizes { // a bar is a wide line
+		f.path(plotBlue, 20, f.place(xy{float64(i), 0}), f.place(xy{float64(i), float64(s.Count)}))
 	}
-	bars.Color, bars.LineStyle.Width = plotBlue, 0
-	f.plot.Add(bars)
-	f.plot.NominalX(names...)
-	fromZero(&f.plot.Y, maxCount)
-	return f.draw()
+	return f
 }

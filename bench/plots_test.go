@@ -10,21 +10,19 @@ import (
 	"time"
 
 	hdr "github.com/HdrHistogram/hdrhistogram-go"
-	"gonum.org/v1/plot/font"
-	"gonum.org/v1/plot/vg"
 )
 
-// box is a rectangle in a plot, in points from the lower left corner.
-type box struct{ left, bottom, right, top float64 }
+// box is a rectangle in a plot, in SVG units.
+type box struct{ left, top, right, bottom float64 }
 
 func (b box) holds(x, y float64) bool {
-	return x >= b.left && x <= b.right && y >= b.bottom && y <= b.top
+	return x >= b.left && x <= b.right && y >= b.top && y <= b.bottom
 }
 
 var (
 	canvas = regexp.MustCompile(`(?s)<svg [^>]*viewBox="0 0 (\S+) ([^"]+)".*?</svg>`)
-	texts  = regexp.MustCompile(`(<g transform="rotate\(90\)">\s*)?<text x="([^"]+)" y="([^"]+)"[^>]*font-size:(\w+)px[^>]*>([^<]+)</text>`)
-	curves = regexp.MustCompile(`<path d="M([^"]+)" style="[^"]*stroke-width:1.5"`)
+	texts  = regexp.MustCompile(`<text x="([^"]+)" y="([^"]+)" text-anchor="(\w+)"( transform="rotate\(-90\)")?>([^<]+)</text>`)
+	curves = regexp.MustCompile(`<path d="M([^"]+)"[^>]* stroke-width="(?:1.5|20)"`)
 )
 
 func numeric(t *testing.T, s string) float64 {
@@ -36,17 +34,17 @@ func numeric(t *testing.T, s string) float64 {
 	return v
 }
 
-// textBoxes returns the bounds of a plot's labels, assuming a font 10% wider than the layout font.
+// textBoxes returns the bounds of a plot's labels, assuming that every character is 10% wider than a digit of Arial.
 func textBoxes(t *testing.T, svg string) map[string]box {
 	t.Helper()
 	out := map[string]box{}
 	for _, m := range texts.FindAllStringSubmatch(svg, -1) {
-		x, y, size := numeric(t, m[2]), -numeric(t, m[3]), numeric(t, m[4])
 		text := html.UnescapeString(m[5])
-		face := font.DefaultCache.Lookup(font.Font{Typeface: "Liberation", Variant: "Sans"}, vg.Length(size))
-		b := box{x, y, x + 1.1*face.Width(text).Points(), y + 0.7*size}
-		if m[1] != "" { // rotated text
-			b = box{-b.top, b.left, -b.bottom, b.right}
+		width := 1.1 * 0.556 * plotText * float64(len(text))
+		x, y := numeric(t, m[1])-width*map[string]float64{"middle": 0.5, "end": 1}[m[3]], numeric(t, m[2])
+		b := box{x, y - 0.7*plotText, x + width, y}
+		if m[4] != "" { // rotated text
+			b = box{b.top, -b.right, b.bottom, -b.left}
 		}
 		out[text] = b
 	}
@@ -81,6 +79,7 @@ func TestReportIsReadable(t *testing.T) {
 	if len(plots) != 3 {
 		t.Fatalf("%d plots, want 3", len(plots))
 	}
+	drawn := 0
 	for _, p := range plots {
 		inside := box{1, 1, numeric(t, p[1]) - 1, numeric(t, p[2]) - 1}
 		boxes := textBoxes(t, p[0])
@@ -94,7 +93,11 @@ func TestReportIsReadable(t *testing.T) {
 		}
 		for _, c := range curves.FindAllStringSubmatch(p[0], -1) {
 			checkCurve(t, c[1], inside, boxes)
+			drawn++
 		}
+	}
+	if want := 3 + 1 + len(r.Batches.Sizes); drawn != want {
+		t.Errorf("%d curves and bars, want %d", drawn, want)
 	}
 }
 

@@ -55,23 +55,14 @@ func WriteReport(w io.Writer, r *Result) error {
 	p := page{
 		R: r, Workload: r.Config.Workload, Target: r.Config.Target, Help: WorkloadHelp(r.Config.Workload) + "; " + TargetHelp(r.Config.Target),
 		Rate: r.Config.rateName(), Conditions: r.conditionRows(), Contention: r.contentionRows(),
-		Latencies: []latencyRow{{"whole tasks", r.Latency}},
+		Latencies:  []latencyRow{{"whole tasks", r.Latency}},
+		Throughput: throughputPlot(r), Latency: latencyPlot(r), Batches: batchPlot(r),
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Operations)) {
 		p.Latencies = append(p.Latencies, latencyRow{name, r.Operations[name]})
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Phases)) {
 		p.Latencies = append(p.Latencies, latencyRow{"phase " + name, r.Phases[name]})
-	}
-	var err error
-	if p.Throughput, err = throughputPlot(r); err != nil {
-		return err
-	}
-	if p.Latency, err = latencyPlot(r); err != nil {
-		return err
-	}
-	if p.Batches, err = batchPlot(r); err != nil {
-		return err
 	}
 	if err := reportTemplate.Execute(w, p); err != nil {
 		return fmt.Errorf("write report: %w", err)
