@@ -1,0 +1,132 @@
+package db
+
+import (
+	"errors"
+	"iter"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
+
+// Interleave calls read for each i below n and overlaps the reads of all calls, so that together they take as many
+// round trips as the longest call alone. Use it where each item needs a chain of dependent reads.
+//
+// The calls run as coroutines, never concurrently, so they need no locks. Each runs until it waits for a read that it
+// issued through its own r, and resumes when all others have done the same. They therefore finish in no particular
+// order, and must not read keys that another call writes. The first error ends all calls. Interleave may be nested.
+func Interleave(r kv.Reader, n int, read func(r kv.Reader, i int) error) error {
+	if n == 1 {
+		return read(r, 0)
+	}
+	in, nested := r.(*interleaver)
+	if !nested {
+		in = &interleaver{reader: r}
+	}
+	type call struct {
+		resume func() (struct{}, bool)
+		yield  func(struct{}) bool
+	}
+	var failure error
+	calls, parent := make([]*call, n), in.yield
+	defer func() { in.yield = parent }()
+	for i := range calls {
+		c := &call{}
+		var stop func()
+		c.resume, stop = iter.Pull(func(yield func(struct{}) bool) {
+			c.yield, in.yield = yield, yield
+			if err := read(in, i); failure == nil {
+				failure = err
+			}
+		})
+		defer func() { in.yield = c.yield; stop() }()
+		calls[i] = c
+	}
+	for {
+		waiting := calls[:0]
+		for _, c := range calls {
+			in.yield = c.yield
+			if _, waits := c.resume(); waits {
+				waiting = append(waiting, c)
+			}
+			if failure != nil {
+				return failure
+			}
+		}
+		if calls = waiting; len(calls) == 0 {
+			return nil
+		}
+		if parent == nil {
+			in.round++
+		} else if !parent(struct{}{}) {
+			return errAbandoned
+		}
+	}
+}
+
+// Gather returns the result of read for each item, in the order of items. It overlaps the reads as [Interleave] does.
+func Gather[T, R any](r kv.Reader, items []T, read func(r kv.Reader, item T) (R, error)) ([]R, error) {
+	if len(items) == 0 {
+		return nil, nil
+	}
+	results := make([]R, len(items))
+	err := Interleave(r, len(items), func(r kv.Reader, i int) (err error) {
+		results[i], err = read(r, items[i])
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return results, nil
+}
+
+// errAbandoned ends the remaining calls of Interleave after one has failed.
+var errAbandoned = errors.New("read abandoned after another read failed")
+
+// interleaver is the reader of all calls of an Interleave, including nested ones.
+type interleaver struct {
+	reader kv.Reader
+	round  int
+	// yield suspends the running call. It returns false if the call must end.
+	yield func(struct{}) bool
+}
+
+// await suspends the running call if the read that it waits for was issued in the current round.
+func (in *interleaver) await(issued int) error {
+	if issued == in.round && in.yield != nil && !in.yield(struct{}{}) {
+		return errAbandoned
+	}
+	return nil
+}
+
+func (in *interleaver) Get(key []byte) kv.Value {
+	return &interleavedValue{in, in.round, in.reader.Get(key)}
+}
+
+func (in *interleaver) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
+	return &interleavedRows{in, in.round, in.reader.Range(r, opt)}
+}
+
+type interleavedValue struct {
+	in     *interleaver
+	issued int
+	value  kv.Value
+}
+
+func (v *interleavedValue) Wait() ([]byte, bool, error) {
+	if err := v.in.await(v.issued); err != nil {
+		return nil, false, err
+	}
+	return v.value.Wait()
+}
+
+type interleavedRows struct {
+	in     *interleaver
+	issued int
+	rows   kv.Rows
+}
+
+func (r *interleavedRows) Wait() ([]kv.KeyValue, bool, error) {
+	if err := r.in.await(r.issued); err != nil {
+		return nil, false, err
+	}
+	return r.rows.Wait()
+}
