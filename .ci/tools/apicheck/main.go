@@ -89,7 +89,7 @@ func check(file string) error {
 			breaks = append(breaks, path+": removed")
 			continue
 		}
-		for _, c := range apidiff.Changes(before, old.current[path]).Changes {
+		for _, c := range append(apidiff.Changes(before, old.current[path]).Changes, movedChanges(before)...) {
 			if line := path + ": " + c.Message; !c.Compatible && !newCall.MatchString(line) {
 				breaks = append(breaks, line)
 			}
@@ -150,7 +150,9 @@ func (r *release) Import(path string) (p *types.Package, err error) {
 	}
 	if r.checked[path] == nil {
 		config := types.Config{Importer: r, IgnoreFuncBodies: true}
-		r.checked[path], err = config.Check(path, r.fset, []*ast.File{r.files[path]}, nil)
+		r.checked[path] = types.NewPackage(path, r.files[path].Name.Name)
+		followAliases(r.checked[path], r.files[path], r.current[path])
+		err = types.NewChecker(&config, r.fset, r.checked[path], nil).Files([]*ast.File{r.files[path]})
 	}
 	return r.checked[path], err
 }

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"strings"
+
+	"golang.org/x/exp/apidiff"
+)
+
+// A type may move to another package if it leaves an alias behind. apidiff compares one package at a time and would
+// report every use of such a type. So the snapshot gets the same alias, and the type's released declaration, renamed
+// with this prefix, is compared separately.
+const movedPrefix = "moved_"
+
+// followAliases declares each moved type of file as an alias in pkg, and renames its declaration in file.
+func followAliases(pkg *types.Package, file *ast.File, current *types.Package) {
+	if current == nil {
+		return
+	}
+	rename := func(id *ast.Ident) {
+		o, ok := current.Scope().Lookup(id.Name).(*types.TypeName)
+		if !ok {
+			return
+		}
+		if target, ok := types.Unalias(o.Type()).(*types.Named); ok && target.Obj().Pkg() != current {
+			pkg.Scope().Insert(types.NewTypeName(token.NoPos, pkg, id.Name, target))
+			id.Name = movedPrefix + id.Name
+		}
+	}
+	ast.Inspect(file, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.TypeSpec:
+			if !n.Assign.IsValid() {
+				rename(n.Name)
+			}
+		case *ast.FuncDecl:
+			if n.Recv != nil {
+				receiver := n.Recv.List[0].Type
+				if pointer, ok := receiver.(*ast.StarExpr); ok {
+					receiver = pointer.X
+				}
+				if id, ok := receiver.(*ast.Ident); ok {
+					rename(id)
+				}
+			}
+		}
+		return true
+	})
+}
+
+// movedChanges compares the released declarations of a snapshot's moved types with their current ones.
+func movedChanges(snapshot *types.Package) []apidiff.Change {
+	before, after := types.NewPackage("moved", "moved"), types.NewPackage("moved", "moved")
+	declare := func(pkg *types.Package, name, source string) {
+		t, _ := snapshot.Scope().Lookup(source).Type().(*types.Named)
+		named := types.NewNamed(types.NewTypeName(token.NoPos, pkg, name, nil), t.Underlying(), nil)
+		for m := range t.Methods() {
+			named.AddMethod(types.NewFunc(token.NoPos, pkg, m.Name(), m.Signature()))
+		}
+		pkg.Scope().Insert(named.Obj())
+	}
+	for _, renamed := range snapshot.Scope().Names() {
+		if name, ok := strings.CutPrefix(renamed, movedPrefix); ok {
+			declare(before, name, renamed)
+			declare(after, name, name)
+		}
+	}
+	return apidiff.Changes(before, after).Changes
+}
