@@ -58,12 +58,16 @@ ledger/store/calls: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/db: ledger ledger/kv ledger/store/schema
-ledger/store/jobs: ledger ledger/approval ledger/casefile ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/schema ledger/work
+ledger/store/facts: ledger ledger/casefile ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/schema ledger/work
+ledger/store/jobs: ledger ledger/kv ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
 ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema
 ledger/store/lists: ledger ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/outbox: ledger ledger/casefile ledger/event ledger/kv ledger/store/cases ledger/store/db ledger/store/schema
+ledger/store/payments: ledger ledger/approval ledger/casefile ledger/fact ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/queues ledger/store/schema ledger/work
+ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
 ledger/store/reconciler: ledger ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/regions: ledger ledger/casefile ledger/kv ledger/region ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work
+ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
 ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/work
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/...
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/kv ledger/money ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/schema

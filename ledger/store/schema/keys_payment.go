@@ -190,3 +190,16 @@ func (s *Keys) ReadPaymentDue(k []byte) (tenant, order, id string, due time.Time
 	order, id = r.Str(), r.Str()
 	return p.Tenant, order, id, due, r.End()
 }
+
+// ReadPayments starts reading the payments of an order and returns a function that waits for the result.
+func (s *Keys) ReadPayments(r kv.Reader, tenant, order string) func() ([]payment.Payment, error) {
+	pending := r.Range(s.PaymentsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
+	return func() ([]payment.Payment, error) {
+		rows, _, err := pending.Wait()
+		all := make([]payment.Payment, len(rows))
+		for i := 0; i < len(rows) && err == nil; i++ {
+			all[i], err = s.DecodePaymentRow(rows[i])
+		}
+		return all, err
+	}
+}

@@ -1,4 +1,4 @@
-package jobs
+package payments
 
 import (
 	"context"
@@ -20,25 +20,25 @@ const (
 )
 
 // BookPayment applies one booking from a channel's statement.
-func (s *Jobs) BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error) {
-	return s.changePayment(ctx, PaymentKey{tenant, k.Payment}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
+func (s *Store) BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error) {
+	return s.changePayment(ctx, Key{tenant, k.Payment}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Booking(p, channel, k)
 	})
 }
 
 // BookPayments applies bookings of one payment in one transaction; see [payment.Book.Bookings]. Each is accepted or
 // rejected individually.
-func (s *Jobs) BookPayments(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
+func (s *Store) BookPayments(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	return s.book(ctx, tenant, channel, all, false)
 }
 
 // TryBookings is a dry run of BookPayments.
-func (s *Jobs) TryBookings(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
+func (s *Store) TryBookings(ctx context.Context, tenant, channel string, all []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
 	return s.book(ctx, tenant, channel, all, true)
 }
 
-func (s *Jobs) book(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
-	_, err = s.changePayment(ctx, PaymentKey{tenant, all[0].Payment}, func(b *payment.Book, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
+func (s *Store) book(ctx context.Context, tenant, channel string, all []payment.Booking, dryRun bool) (changes []payment.Change, rejections []*ledger.Rejection, err error) {
+	_, err = s.changePayment(ctx, Key{tenant, all[0].Payment}, func(b *payment.Book, p *payment.Payment) (total payment.Change, _ *ledger.Rejection) {
 		changes, rejections, total = b.Bookings(p, channel, all)
 		total.Replayed = total.Replayed || dryRun
 		return total, nil
@@ -47,7 +47,7 @@ func (s *Jobs) book(ctx context.Context, tenant, channel string, all []payment.B
 }
 
 // MissPayment records that a payment is missing from the statements that cover its booking window.
-func (s *Jobs) MissPayment(ctx context.Context, k PaymentKey) (payment.Change, error) {
+func (s *Store) MissPayment(ctx context.Context, k Key) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Missing(p), nil
 	})
@@ -55,7 +55,7 @@ func (s *Jobs) MissPayment(ctx context.Context, k PaymentKey) (payment.Change, e
 
 // PutStatement records an imported statement and opens a case if it has unknown bookings. It replaces any statement
 // with the same ID, even one with a different date range.
-func (s *Jobs) PutStatement(ctx context.Context, st payment.Statement) error {
+func (s *Store) PutStatement(ctx context.Context, st payment.Statement) error {
 	st.Taken = s.db.Now()
 	const why = "the statement was taken again, and all of its bookings are known"
 	_, err := s.changeStatement(ctx, st.Tenant, st.Channel, st.ID, why, func(old *payment.Statement) (payment.Statement, *ledger.Rejection) {
@@ -68,7 +68,7 @@ func (s *Jobs) PutStatement(ctx context.Context, st payment.Statement) error {
 }
 
 // ResolveStatement records an operator's resolution of a statement's unknown bookings.
-func (s *Jobs) ResolveStatement(ctx context.Context, tenant, channel, id, reason string) (payment.Statement, error) {
+func (s *Store) ResolveStatement(ctx context.Context, tenant, channel, id, reason string) (payment.Statement, error) {
 	return s.changeStatement(ctx, tenant, channel, id, reason, func(old *payment.Statement) (payment.Statement, *ledger.Rejection) {
 		if old == nil {
 			return payment.Statement{}, &ledger.Rejection{Code: ledger.StatementNotFound, Field: "statement_id", Value: id, Message: "is not a statement of channel " + channel}
@@ -80,7 +80,7 @@ func (s *Jobs) ResolveStatement(ctx context.Context, tenant, channel, id, reason
 }
 
 // changeStatement writes a statement and updates its case. If the case closes, reason is its resolution.
-func (s *Jobs) changeStatement(
+func (s *Store) changeStatement(
 	ctx context.Context, tenant, channel, id, reason string, change func(old *payment.Statement) (payment.Statement, *ledger.Rejection),
 ) (st payment.Statement, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -104,7 +104,7 @@ func (s *Jobs) changeStatement(
 }
 
 // StatementNamed returns the statement with the given ID, or nil if it is not among the channel's recent statements.
-func (s *Jobs) StatementNamed(r kv.Reader, tenant, channel, id string) (*payment.Statement, error) {
+func (s *Store) StatementNamed(r kv.Reader, tenant, channel, id string) (*payment.Statement, error) {
 	rows, _, err := r.Range(s.keys.StatementsOf(tenant, channel).All(), kv.RangeOptions{Limit: maxStatements, Reverse: true}).Wait()
 	if err != nil {
 		return nil, err
@@ -119,13 +119,13 @@ func (s *Jobs) StatementNamed(r kv.Reader, tenant, channel, id string) (*payment
 	return nil, nil
 }
 
-func (s *Jobs) channelStatements(ctx context.Context, tenant, channel string) (all []payment.Statement, err error) {
+func (s *Store) channelStatements(ctx context.Context, tenant, channel string) (all []payment.Statement, err error) {
 	all, _, err = s.Statements(ctx, tenant, channel, db.Page{Size: maxStatements})
 	return all, err
 }
 
 // Statements lists a channel's statements, newest first.
-func (s *Jobs) Statements(ctx context.Context, tenant, channel string, page db.Page) (all []payment.Statement, next string, err error) {
+func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.Page) (all []payment.Statement, next string, err error) {
 	list, rng := "statements/"+tenant+"\x00"+channel, s.keys.StatementsOf(tenant, channel).All()
 	last, size, err := s.db.PageBefore(page, list, rng)
 	if err != nil {
@@ -157,7 +157,7 @@ func (s *Jobs) Statements(ctx context.Context, tenant, channel string, page db.P
 
 // MissingPayments returns the payments near st's date range that no statement has booked although statements cover
 // their whole booking window. next is the token of the next page, or empty after the last page.
-func (s *Jobs) MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []PaymentKey, next string, err error) {
+func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []Key, next string, err error) {
 	all, err := s.channelStatements(ctx, st.Tenant, st.Channel)
 	if err != nil {
 		return nil, "", err
@@ -183,12 +183,12 @@ func (s *Jobs) MissingPayments(ctx context.Context, st *payment.Statement, token
 			if err != nil {
 				return schema.Corrupt("payment channel index key", err)
 			}
-			p, err := s.readPayment(r, PaymentKey{tenant, id}, order)
+			p, err := s.readPayment(r, Key{tenant, id}, order)
 			if err != nil {
 				return err
 			}
 			if len(p.Booked) == 0 && !p.Absent && payment.Covered(all, p.Started, ch.Within) {
-				missing = append(missing, PaymentKey{tenant, id})
+				missing = append(missing, Key{tenant, id})
 			}
 		}
 		if more {

@@ -1,4 +1,4 @@
-package jobs
+package payments
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 // maxHistory limits advice to a channel's most recent outcomes.
 const maxHistory = 1000
 
-// PaymentView is a payment with its channel and advice.
-type PaymentView struct {
+// View is a payment with its channel and advice.
+type View struct {
 	payment.Payment
 	Now     time.Time
 	Channel payment.Channel
@@ -26,8 +26,8 @@ type PaymentView struct {
 }
 
 // Payment returns a payment with its channel and advice.
-func (s *Jobs) Payment(ctx context.Context, k PaymentKey) (*PaymentView, error) {
-	var v *PaymentView
+func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
+	var v *View
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		order, known, err := s.orderOf(r, k)
 		if err != nil {
@@ -36,7 +36,7 @@ func (s *Jobs) Payment(ctx context.Context, k PaymentKey) (*PaymentView, error) 
 		if !known {
 			return payment.NotFound(k.ID)
 		}
-		v = &PaymentView{Now: s.db.Now()}
+		v = &View{Now: s.db.Now()}
 		if v.Payment, err = s.readPayment(r, k, order); err != nil {
 			return err
 		}
@@ -58,7 +58,7 @@ func (s *Jobs) Payment(ctx context.Context, k PaymentKey) (*PaymentView, error) 
 }
 
 // readPayment reads a payment that must exist.
-func (s *Jobs) readPayment(r kv.Reader, k PaymentKey, order string) (payment.Payment, error) {
+func (s *Store) readPayment(r kv.Reader, k Key, order string) (payment.Payment, error) {
 	raw, err := db.Wanted(r.Get(s.keys.Payment(k.Tenant, order, k.ID)), "payment "+k.ID)
 	if err != nil {
 		return payment.Payment{}, err
@@ -71,7 +71,7 @@ func (s *Jobs) readPayment(r kv.Reader, k PaymentKey, order string) (payment.Pay
 }
 
 // readHistory returns the final outcomes of a channel's payments that were once unknown, oldest first.
-func (s *Jobs) readHistory(r kv.Reader, tenant, channel string) ([]payment.Past, error) {
+func (s *Store) readHistory(r kv.Reader, tenant, channel string) ([]payment.Past, error) {
 	rows, _, err := r.Range(s.keys.PaymentPastsOf(tenant, channel).All(), kv.RangeOptions{Limit: maxHistory, Reverse: true}).Wait()
 	if err != nil {
 		return nil, err
@@ -88,15 +88,15 @@ func (s *Jobs) readHistory(r kv.Reader, tenant, channel string) ([]payment.Past,
 	return past, nil
 }
 
-// PaymentQuery filters payments by order, status or both. Results are sorted by start time if only Status is set, and
+// Query filters payments by order, status or both. Results are sorted by start time if only Status is set, and
 // by order ID if neither is.
-type PaymentQuery struct {
+type Query struct {
 	Order  string
 	Status payment.State
 }
 
 // Payments lists a tenant's payments.
-func (s *Jobs) Payments(ctx context.Context, tenant string, q PaymentQuery, page db.Page) (all []payment.Payment, next string, err error) {
+func (s *Store) Payments(ctx context.Context, tenant string, q Query, page db.Page) (all []payment.Payment, next string, err error) {
 	list, rng := "payments/"+q.Status.String()+"/"+q.Order+"/"+tenant, s.keys.AllPayments(tenant)
 	switch {
 	case q.Order != "":
@@ -133,7 +133,7 @@ func (s *Jobs) Payments(ctx context.Context, tenant string, q PaymentQuery, page
 			if q.Order == "" || q.Status == 0 || p.Status() == q.Status {
 				all = append(all, p)
 			}
-			if pageBytes += len(row.Value); pageBytes >= maxPageBytes && i < len(rows)-1 || more && i == len(rows)-1 {
+			if pageBytes += len(row.Value); pageBytes >= db.MaxPageBytes && i < len(rows)-1 || more && i == len(rows)-1 {
 				next = s.db.PageToken(list, rows[i].Key)
 				return nil
 			}
@@ -144,7 +144,7 @@ func (s *Jobs) Payments(ctx context.Context, tenant string, q PaymentQuery, page
 }
 
 // DuePayments returns up to n of a tenant's payments that are due for a check, most overdue first.
-func (s *Jobs) DuePayments(ctx context.Context, tenant string, n int) (due []PaymentView, err error) {
+func (s *Store) DuePayments(ctx context.Context, tenant string, n int) (due []View, err error) {
 	now := s.db.Now()
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		due = nil
@@ -157,8 +157,8 @@ func (s *Jobs) DuePayments(ctx context.Context, tenant string, n int) (due []Pay
 			if err != nil {
 				return schema.Corrupt("due-index key", err)
 			}
-			v := PaymentView{Now: now}
-			if v.Payment, err = s.readPayment(r, PaymentKey{tenant, id}, order); err != nil {
+			v := View{Now: now}
+			if v.Payment, err = s.readPayment(r, Key{tenant, id}, order); err != nil {
 				return err
 			}
 			if v.Channel, err = s.readChannel(r, tenant, v.Payment.Channel); err != nil {
@@ -172,7 +172,7 @@ func (s *Jobs) DuePayments(ctx context.Context, tenant string, n int) (due []Pay
 }
 
 // readChannel reads a channel. It returns the defaults if the channel is not configured.
-func (s *Jobs) readChannel(r kv.Reader, tenant, name string) (payment.Channel, error) {
+func (s *Store) readChannel(r kv.Reader, tenant, name string) (payment.Channel, error) {
 	raw, ok, err := r.Get(s.keys.Channel(tenant, name)).Wait()
 	if err != nil || !ok {
 		return payment.Channel{Tenant: tenant, Name: name}.Normalize(), err
@@ -191,7 +191,7 @@ type ChannelView struct {
 }
 
 // Channel returns a configured channel.
-func (s *Jobs) Channel(ctx context.Context, tenant, name string) (*ChannelView, error) {
+func (s *Store) Channel(ctx context.Context, tenant, name string) (*ChannelView, error) {
 	var v *ChannelView
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		c, err := s.readChannel(r, tenant, name)
@@ -213,7 +213,7 @@ func channelNotFound(name string) *ledger.Rejection {
 }
 
 // Channels lists a tenant's channels by name.
-func (s *Jobs) Channels(ctx context.Context, tenant string, page db.Page) (all []payment.Channel, next string, err error) {
+func (s *Store) Channels(ctx context.Context, tenant string, page db.Page) (all []payment.Channel, next string, err error) {
 	list := "channels/" + tenant
 	from, size, err := s.db.OpenPage(page, list, s.keys.Channels(tenant).All())
 	if err != nil {

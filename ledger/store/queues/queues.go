@@ -1,4 +1,4 @@
-package jobs
+package queues
 
 import (
 	"context"
@@ -8,43 +8,39 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// WorkLimits limits a tenant's queues. The limits are soft: each concurrent caller may exceed them, because exact
+// Limits limits a tenant's queues. The limits are soft: each concurrent caller may exceed them, because exact
 // limits would serialize all of a tenant's enqueues.
-type WorkLimits struct {
+type Limits struct {
 	// OpenJobs is the maximum number of ready, leased and dead tasks across a tenant's queues.
 	OpenJobs int64
 	// Leases is the maximum number of concurrently leased tasks per queue.
 	Leases int64
 }
 
-// DefaultWorkLimits returns the limits used when none are configured.
-func DefaultWorkLimits() WorkLimits { return WorkLimits{OpenJobs: 1_000_000, Leases: 10_000} }
+// DefaultLimits returns the limits used when none are configured.
+func DefaultLimits() Limits { return Limits{OpenJobs: 1_000_000, Leases: 10_000} }
 
-// Jobs stores queue tasks, facts, payments and sagas.
-type Jobs struct {
-	db        *db.DB
-	keys      *schema.Keys
-	cases     *cases.Cases
-	approvals *approvals.Approvals
-	Limits    WorkLimits
-	gates     *leaseGates
-	archive   Archive
+// Store stores tasks. It is safe for concurrent use.
+type Store struct {
+	db     *db.DB
+	keys   *schema.Keys
+	cases  *cases.Cases
+	facts  *facts.Store
+	limits *Limits
+	gates  *leaseGates
 }
 
-// New returns a Jobs backed by d.
-func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits WorkLimits) *Jobs {
-	return &Jobs{db: d, keys: &d.Keys, cases: c, approvals: a, Limits: limits, gates: newLeaseGates()}
+// New returns a Store backed by d. It reads limits on every call.
+func New(d *db.DB, c *cases.Cases, f *facts.Store, limits *Limits) *Store {
+	return &Store{db: d, keys: &d.Keys, cases: c, facts: f, limits: limits, gates: newLeaseGates()}
 }
-
-// Now returns the ledger's current time, against which due times are compared.
-func (s *Jobs) Now() time.Time { return s.db.Now() }
 
 // Enqueued is the result of Enqueue for one task.
 type Enqueued struct {
@@ -55,7 +51,7 @@ type Enqueued struct {
 // Enqueue creates tasks in one transaction. Each is accepted or rejected individually, and a duplicate returns the
 // current state of the existing task. The requests must be normalized and valid, target one queue, and stay within
 // work.MaxBatch and work.MaxBatchBytes.
-func (s *Jobs) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, error) {
+func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, error) {
 	now := s.db.Now()
 	var out []Enqueued
 	written := map[work.Key]bool{} // by an attempt that may have committed
@@ -78,7 +74,7 @@ func (s *Jobs) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, er
 			if earlier := seen[reqs[i].Key]; earlier != nil {
 				cur = earlier
 			}
-			if out[i], err = s.enqueue(tx, now, cur, reqs[i], open); err != nil {
+			if out[i], err = s.EnqueueIn(tx, now, cur, reqs[i], open); err != nil {
 				return err
 			}
 			d := &out[i]
@@ -96,8 +92,10 @@ func (s *Jobs) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, er
 	return out, err
 }
 
-func (s *Jobs) enqueue(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, open int64) (Enqueued, error) {
-	if limit := s.Limits.OpenJobs; cur == nil && open >= limit {
+// EnqueueIn enqueues one task within a transaction. cur is the task with the same key, or nil, and open is the number
+// of the tenant's open tasks.
+func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, open int64) (Enqueued, error) {
+	if limit := s.limits.OpenJobs; cur == nil && open >= limit {
 		return Enqueued{Err: &ledger.Rejection{
 			Code: ledger.QueueFull, Field: "queue", Value: fmt.Sprintf("%.40q", r.Key.Queue), Limit: fmt.Sprintf("%d open jobs per tenant", limit),
 			Message: fmt.Sprintf("cannot accept a job while the tenant has %d open jobs", open), RetryAfter: time.Second,
@@ -108,7 +106,7 @@ func (s *Jobs) enqueue(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, o
 		return Enqueued{Err: rej}, nil //nolint:nilerr // the rejection is returned per task
 	}
 	if d.Changed() {
-		return Enqueued{Decision: d}, s.putJob(tx, nil, &d.Job)
+		return Enqueued{Decision: d}, s.PutJob(tx, nil, &d.Job)
 	}
 	return Enqueued{Decision: d}, nil
 }
@@ -117,45 +115,45 @@ func (s *Jobs) enqueue(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, o
 // handling dead letters. All are idempotent.
 
 // CompleteJob marks a leased task as done.
-func (s *Jobs) CompleteJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
+func (s *Store) CompleteJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Complete(now, j, token)
 	})
 }
 
 // FailJob records a failed attempt and either schedules a retry or dead-letters the task.
-func (s *Jobs) FailJob(ctx context.Context, k work.Key, token, reason string, permanent bool) (work.Decision, error) {
+func (s *Store) FailJob(ctx context.Context, k work.Key, token, reason string, permanent bool) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Fail(now, j, token, reason, permanent)
 	})
 }
 
 // ReturnJob releases a lease without counting an attempt.
-func (s *Jobs) ReturnJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
+func (s *Store) ReturnJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) { return work.Return(now, j, token) })
 }
 
 // ExtendJob extends a lease.
-func (s *Jobs) ExtendJob(ctx context.Context, k work.Key, token string, d time.Duration) (work.Decision, error) {
+func (s *Store) ExtendJob(ctx context.Context, k work.Key, token string, d time.Duration) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Extend(now, j, token, d)
 	})
 }
 
 // ReplayJob requeues a dead letter.
-func (s *Jobs) ReplayJob(ctx context.Context, k work.Key) (work.Decision, error) {
+func (s *Store) ReplayJob(ctx context.Context, k work.Key) (work.Decision, error) {
 	return s.changeJob(ctx, k, work.Replay)
 }
 
 // DiscardJob discards a dead letter.
-func (s *Jobs) DiscardJob(ctx context.Context, k work.Key, reason string) (work.Decision, error) {
+func (s *Store) DiscardJob(ctx context.Context, k work.Key, reason string) (work.Decision, error) {
 	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
 		return work.Discard(now, j, reason)
 	})
 }
 
 // changeJob applies decide to an existing task in a transaction.
-func (s *Jobs) changeJob(ctx context.Context, k work.Key, decide func(time.Time, work.Job) (work.Decision, *ledger.Rejection)) (work.Decision, error) {
+func (s *Store) changeJob(ctx context.Context, k work.Key, decide func(time.Time, work.Job) (work.Decision, *ledger.Rejection)) (work.Decision, error) {
 	now := s.db.Now()
 	var d work.Decision
 	wrote := false
@@ -173,7 +171,7 @@ func (s *Jobs) changeJob(ctx context.Context, k work.Key, decide func(time.Time,
 		}
 		if d.Changed() {
 			wrote = true
-			return s.putJob(tx, j, &d.Job)
+			return s.PutJob(tx, j, &d.Job)
 		}
 		if a.MayHaveCommitted && wrote {
 			d.Replayed = false // written by an earlier attempt of this call
@@ -184,7 +182,7 @@ func (s *Jobs) changeJob(ctx context.Context, k work.Key, decide func(time.Time,
 }
 
 // JobIn waits for v and decodes it as a task. It returns nil if the row is absent.
-func (s *Jobs) JobIn(k work.Key, v kv.Value) (*work.Job, error) {
+func (s *Store) JobIn(k work.Key, v kv.Value) (*work.Job, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -211,10 +209,10 @@ func LaneFor(st work.State) (uint64, bool) {
 	return 0, false
 }
 
-// putJob writes a task, updates the due index, dead-letter index, counters and wake-up signal, and notifies the
+// PutJob writes a task, updates the due index, dead-letter index, counters and wake-up signal, and notifies the
 // wallet or saga that waits for the task to end. old is the row as read in this transaction, or nil for a new task. A
 // nil next deletes the task.
-func (s *Jobs) putJob(tx kv.Tx, old, next *work.Job) error {
+func (s *Store) PutJob(tx kv.Tx, old, next *work.Job) error {
 	if err := s.submitChargeFact(tx, old, next); err != nil {
 		return err
 	}
@@ -269,7 +267,7 @@ func (s *Jobs) putJob(tx kv.Tx, old, next *work.Job) error {
 
 // SeeDead opens a queue's case if the queue has dead letters and closes the case otherwise. Call it after changing
 // the dead-letter index.
-func (s *Jobs) SeeDead(tx kv.Tx, p work.Place) error {
+func (s *Store) SeeDead(tx kv.Tx, p work.Place) error {
 	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed for good"}}
 	rows, _, err := tx.Range(s.keys.DeadOf(p).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {

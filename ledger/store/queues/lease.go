@@ -1,4 +1,4 @@
-package jobs
+package queues
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 //
 // All tasks of one call share a random token, chosen before the transaction, so a retry after an unknown commit
 // result recognizes its own leases.
-func (s *Jobs) Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error) {
+func (s *Store) Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error) {
 	gate := s.gates.forQueue(p)
 	select {
 	case gate <- struct{}{}:
@@ -60,7 +60,7 @@ func (g *leaseGates) forQueue(p work.Place) chan struct{} {
 
 // lease holds the state of one Lease call.
 type lease struct {
-	s      *Jobs
+	s      *Store
 	place  work.Place
 	n      int
 	d      time.Duration
@@ -115,7 +115,7 @@ func (l *lease) run(tx kv.Tx) error {
 	if err != nil {
 		return err
 	}
-	if limit := l.s.Limits.Leases; len(ready) > 0 && leased+int64(len(l.jobs)+len(ready)) > limit {
+	if limit := l.s.limits.Leases; len(ready) > 0 && leased+int64(len(l.jobs)+len(ready)) > limit {
 		ready = ready[:max(0, min(int64(len(ready)), limit-leased-int64(len(l.jobs))))]
 		if len(ready) == 0 && len(l.jobs) == 0 {
 			return &ledger.Rejection{
@@ -141,12 +141,12 @@ func (l *lease) grant(tx kv.Tx, old *work.Job, j work.Job) error {
 			l.tried = append(l.tried, next.Key)
 		}
 	}
-	return l.s.putJob(tx, old, &next)
+	return l.s.PutJob(tx, old, &next)
 }
 
 // dueJobs reads up to n due tasks of a lane. Only the task rows are in the conflict range, not the index, so the
 // transaction conflicts with a competing lease but not with an enqueue.
-func (s *Jobs) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n int) ([]work.Job, error) {
+func (s *Store) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n int) ([]work.Job, error) {
 	rows, _, err := tx.Snapshot().Range(s.keys.DueBy(lane, p, now), kv.RangeOptions{Limit: n}).Wait()
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (s *Jobs) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n int
 }
 
 // HeldJobs returns the tasks that are still leased with the given tokens.
-func (s *Jobs) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error) {
+func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error) {
 	leased := map[work.Key]bool{}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		clear(leased)
@@ -200,7 +200,7 @@ func (s *Jobs) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[wo
 
 // WaitDue blocks until a task of the queue may be due or limit has elapsed. It may return spuriously. If the queue
 // cannot be watched, limit acts as the polling interval.
-func (s *Jobs) WaitDue(ctx context.Context, p work.Place, limit time.Duration) error {
+func (s *Store) WaitDue(ctx context.Context, p work.Place, limit time.Duration) error {
 	wctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var changed <-chan struct{}
@@ -229,7 +229,7 @@ func (s *Jobs) WaitDue(ctx context.Context, p work.Place, limit time.Duration) e
 }
 
 // nextDue returns the earliest time at which a ready task becomes due or a lease expires.
-func (s *Jobs) nextDue(ctx context.Context, p work.Place) (next time.Time, ok bool, err error) {
+func (s *Store) nextDue(ctx context.Context, p work.Place) (next time.Time, ok bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		ok = false
 		for _, lane := range []uint64{schema.LaneReady, schema.LaneLeased} {

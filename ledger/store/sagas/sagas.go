@@ -1,24 +1,41 @@
-package jobs
+package sagas
 
 import (
 	"bytes"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/saga"
+	"github.com/coffer-ledger/coffer/ledger/store/cases"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// SagaChange computes the next state of a saga. cur is nil if the saga does not exist. The function may be called
-// more than once.
-type SagaChange func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection)
+// Store stores sagas. It is safe for concurrent use.
+type Store struct {
+	db     *db.DB
+	keys   *schema.Keys
+	cases  *cases.Cases
+	queues *queues.Store
+}
 
-// Drive returns a SagaChange that applies change to an existing saga. With a nil change, the saga is only advanced.
-func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) SagaChange {
+// New returns a Store backed by d.
+func New(d *db.DB, c *cases.Cases, q *queues.Store) *Store {
+	return &Store{db: d, keys: &d.Keys, cases: c, queues: q}
+}
+
+// Change computes the next state of a saga. cur is nil if the saga does not exist. The function may be called
+// more than once.
+type Change func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection)
+
+// Drive returns a Change that applies change to an existing saga. With a nil change, the saga is only advanced.
+func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) Change {
 	return func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 		if cur == nil {
 			return nil, saga.Missing(k)
@@ -33,18 +50,18 @@ func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejectio
 // ChangeSaga applies change and advances the saga in one transaction. The caller must make the returned calls: they
 // are recorded as sent and are not retried before their timeout. Calls to queues are not returned; they are enqueued
 // in the same transaction.
-func (s *Jobs) ChangeSaga(ctx context.Context, k saga.Key, change SagaChange) (*saga.Saga, []saga.Call, error) {
+func (s *Store) ChangeSaga(ctx context.Context, k saga.Key, change Change) (*saga.Saga, []saga.Call, error) {
 	return s.changeSaga(ctx, DueSaga{Key: k}, change)
 }
 
 // WakeSaga advances a saga returned by DueSagas, or deletes it if its retention period has ended.
-func (s *Jobs) WakeSaga(ctx context.Context, d DueSaga) ([]saga.Call, error) {
+func (s *Store) WakeSaga(ctx context.Context, d DueSaga) ([]saga.Call, error) {
 	_, calls, err := s.changeSaga(ctx, d, Drive(d.Key, nil))
 	return calls, err
 }
 
 // changeSaga implements ChangeSaga and WakeSaga. If d.Due is set, it also clears that due index row.
-func (s *Jobs) changeSaga(ctx context.Context, d DueSaga, change SagaChange) (next *saga.Saga, calls []saga.Call, err error) {
+func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next *saga.Saga, calls []saga.Call, err error) {
 	now, k, found := s.db.Now(), d.Key, !d.Due.IsZero()
 	var wrote []byte
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
@@ -98,7 +115,7 @@ type sagaIndexes struct {
 }
 
 // sagaIndexes returns the derived state of g, which is empty if g is nil.
-func (s *Jobs) sagaIndexes(g *saga.Saga) (t sagaIndexes) {
+func (s *Store) sagaIndexes(g *saga.Saga) (t sagaIndexes) {
 	if g == nil {
 		return t
 	}
@@ -110,7 +127,7 @@ func (s *Jobs) sagaIndexes(g *saga.Saga) (t sagaIndexes) {
 }
 
 // updateIndexes replaces a saga's index rows and updates its gauges and cases.
-func (s *Jobs) updateIndexes(tx kv.Tx, now time.Time, before, after sagaIndexes) error {
+func (s *Store) updateIndexes(tx kv.Tx, now time.Time, before, after sagaIndexes) error {
 	for _, key := range before.indexKeys {
 		tx.Clear(key)
 	}
@@ -130,7 +147,7 @@ func (s *Jobs) updateIndexes(tx kv.Tx, now time.Time, before, after sagaIndexes)
 
 // advance runs a saga as far as its pending tasks allow. In a standby store it only marks the saga as due, so the
 // saga resumes when standby ends.
-func (s *Jobs) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Call, err error) {
+func (s *Store) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Call, err error) {
 	if standby, err := s.db.Quiet(tx.Snapshot()); err != nil || standby && !g.Over() {
 		g.Due = now
 		return nil, err
@@ -152,20 +169,20 @@ func (s *Jobs) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Call
 
 // observeJobs passes the state of each awaited task to the saga and deletes the tasks that the saga has finished
 // with.
-func (s *Jobs) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
+func (s *Store) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 	for i := range g.Steps {
 		k, awaited := g.AwaitedJob(i)
 		if !awaited {
 			continue
 		}
-		j, err := s.JobIn(k, tx.Get(s.keys.Job(k)))
+		j, err := s.queues.JobIn(k, tx.Get(s.keys.Job(k)))
 		if err != nil {
 			return err
 		}
 		if !g.SeeJob(now, i, j) {
 			continue
 		}
-		if err := s.putJob(tx, j, nil); err != nil {
+		if err := s.queues.PutJob(tx, j, nil); err != nil {
 			return err
 		}
 	}
@@ -174,14 +191,14 @@ func (s *Jobs) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 
 // enqueueCalls enqueues the calls that target queues and returns the rest. A dead letter is replayed with its
 // attempts reset. done reports whether any of the tasks had already completed.
-func (s *Jobs) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others []saga.Call, done bool, err error) {
+func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others []saga.Call, done bool, err error) {
 	for i := range calls {
 		if calls[i].Step.Queue == "" {
 			others = append(others, calls[i])
 			continue
 		}
 		r := calls[i].Job()
-		cur, err := s.JobIn(r.Key, tx.Get(s.keys.Job(r.Key)))
+		cur, err := s.queues.JobIn(r.Key, tx.Get(s.keys.Job(r.Key)))
 		if err != nil {
 			return nil, false, err
 		}
@@ -199,19 +216,29 @@ func (s *Jobs) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others 
 		if rej != nil {
 			return nil, false, rej
 		}
-		if err := s.putJob(tx, cur, &d.Job); err != nil {
+		if err := s.queues.PutJob(tx, cur, &d.Job); err != nil {
 			return nil, false, err
 		}
 	}
 	return others, done, nil
 }
 
-// scheduleSaga makes a saga due when one of its tasks ends.
-func (s *Jobs) scheduleSaga(tx kv.Tx, old, next *work.Job) {
-	if old == nil || next == nil || old.State == next.State || next.Ended.IsZero() {
-		return
-	}
-	if k, ok := saga.OfJob(next.Key); ok {
-		tx.Set(s.keys.SagaDue(k, next.Ended), nil)
-	}
+// RecallSagas reschedules sagas that are due after until.
+func (s *Store) RecallSagas(ctx context.Context, until time.Time) error {
+	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneSaga).All(), func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			k, due, err := s.keys.ReadSagaDue(row.Key)
+			if err != nil || !due.After(until) {
+				continue
+			}
+			_, _, err = s.ChangeSaga(ctx, k, Drive(k, func(now time.Time, g *saga.Saga) *ledger.Rejection {
+				g.Recall(now)
+				return nil
+			}))
+			if err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.SagaNotFound}) {
+				return err
+			}
+		}
+		return nil
+	})
 }

@@ -1,4 +1,4 @@
-package jobs
+package payments
 
 import (
 	"context"
@@ -22,7 +22,7 @@ type Asked struct {
 
 // HoldsAsked returns the holds whose order has a payment that may still succeed. A successful payment commits every
 // hold of its order, regardless of attempt.
-func (s *Jobs) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []Asked, err error) {
+func (s *Store) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []Asked, err error) {
 	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsJob() })
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		held = nil
@@ -56,7 +56,7 @@ func (s *Jobs) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []As
 				held = append(held, Asked{Key: res.Key, Attempt: *a, Payment: *p})
 			}
 		}
-		if err := s.loadBudgets(r, &v); err != nil {
+		if err := s.facts.LoadBudgets(r, &v); err != nil {
 			return err
 		}
 		for i := range held {
@@ -68,7 +68,7 @@ func (s *Jobs) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []As
 }
 
 // firstOpen returns a payment that may still succeed, or nil.
-func (s *Jobs) firstOpen(payments kv.Rows) (*payment.Payment, error) {
+func (s *Store) firstOpen(payments kv.Rows) (*payment.Payment, error) {
 	rows, _, err := payments.Wait()
 	if err != nil {
 		return nil, err

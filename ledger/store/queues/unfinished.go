@@ -1,4 +1,4 @@
-package jobs
+package queues
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 
 // UnfinishedWork calls visit for each of a tenant's open or dead tasks. If there are any, it scans all of the
 // tenant's tasks rather than the indexes, so it cannot miss a task that changes state.
-func (s *Jobs) UnfinishedWork(ctx context.Context, tenant string, visit func(*work.Job)) error {
+func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*work.Job)) error {
 	var hasUnfinished bool
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		dead := r.Range(s.keys.Table(schema.TableDead).Str(tenant).All(), kv.RangeOptions{Limit: 1})

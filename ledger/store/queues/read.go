@@ -1,4 +1,4 @@
-package jobs
+package queues
 
 import (
 	"context"
@@ -14,11 +14,8 @@ import (
 // token.
 const maxJobScan = 2000
 
-// maxPageBytes limits the payload size of one page.
-const maxPageBytes = 1 << 20
-
-// QueueStats holds the statistics of one queue.
-type QueueStats struct {
+// Stats holds the statistics of one queue.
+type Stats struct {
 	work.Place
 	// Task counts by state. Ready includes tasks that are not due yet.
 	Ready, Leased, Dead, Done, Discarded int64
@@ -27,7 +24,7 @@ type QueueStats struct {
 }
 
 // QueueJob returns the task with the given key.
-func (s *Jobs) QueueJob(ctx context.Context, k work.Key) (*work.Job, error) {
+func (s *Store) QueueJob(ctx context.Context, k work.Key) (*work.Job, error) {
 	var j *work.Job
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		if j, err = s.JobIn(k, r.Get(s.keys.Job(k))); err == nil && j == nil {
@@ -39,7 +36,7 @@ func (s *Jobs) QueueJob(ctx context.Context, k work.Key) (*work.Job, error) {
 }
 
 // QueueJobs lists a queue's tasks by ID, filtered by state unless state is zero.
-func (s *Jobs) QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error) {
+func (s *Store) QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error) {
 	list := "jobs/" + p.Tenant + "\x00" + p.Queue
 	from, size, err := s.db.OpenPage(page, list, s.keys.JobsOf(p).All())
 	if err != nil {
@@ -67,7 +64,7 @@ func (s *Jobs) QueueJobs(ctx context.Context, p work.Place, state work.State, pa
 					jobs = append(jobs, j)
 					pageBytes += len(j.Payload)
 				}
-				if len(jobs) == size || scanned >= maxJobScan || pageBytes >= maxPageBytes {
+				if len(jobs) == size || scanned >= maxJobScan || pageBytes >= db.MaxPageBytes {
 					next = s.db.PageToken(list, row.Key)
 					return nil
 				}
@@ -82,7 +79,7 @@ func (s *Jobs) QueueJobs(ctx context.Context, p work.Place, state work.State, pa
 }
 
 // DeadJobs lists a queue's dead letters, oldest first.
-func (s *Jobs) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error) {
+func (s *Store) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error) {
 	list := "dead/" + p.Tenant + "\x00" + p.Queue
 	from, size, err := s.db.OpenPage(page, list, s.keys.DeadOf(p).All())
 	if err != nil {
@@ -108,7 +105,7 @@ func (s *Jobs) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs [
 				continue
 			}
 			jobs = append(jobs, *j)
-			if pageBytes += len(j.Payload); pageBytes >= maxPageBytes && i < len(rows)-1 {
+			if pageBytes += len(j.Payload); pageBytes >= db.MaxPageBytes && i < len(rows)-1 {
 				next = s.db.PageToken(list, row.Key)
 				return nil
 			}
@@ -122,7 +119,7 @@ func (s *Jobs) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs [
 }
 
 // Queues lists a tenant's queues by name, with their statistics. A queue exists once it has had a task.
-func (s *Jobs) Queues(ctx context.Context, tenant string, page db.Page) (stats []QueueStats, next string, err error) {
+func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats []Stats, next string, err error) {
 	list := "queues/" + tenant
 	from, size, err := s.db.OpenPage(page, list, s.keys.JobCountsOf(tenant).All())
 	if err != nil {
@@ -161,8 +158,8 @@ func (s *Jobs) Queues(ctx context.Context, tenant string, page db.Page) (stats [
 }
 
 // QueueStats returns a queue's statistics and the key of its last counter.
-func (s *Jobs) QueueStats(r kv.Reader, p work.Place) (QueueStats, []byte, error) {
-	st := QueueStats{Place: p}
+func (s *Store) QueueStats(r kv.Reader, p work.Place) (Stats, []byte, error) {
+	st := Stats{Place: p}
 	rows, _, err := r.Range(s.keys.JobCountsOf(p.Tenant).Str(p.Queue).All(), kv.RangeOptions{Limit: 16}).Wait()
 	if err != nil {
 		return st, nil, err
@@ -199,8 +196,8 @@ func (s *Jobs) QueueStats(r kv.Reader, p work.Place) (QueueStats, []byte, error)
 }
 
 // Queue returns a queue's statistics, which are zero if the queue has never had a task.
-func (s *Jobs) Queue(ctx context.Context, p work.Place) (QueueStats, error) {
-	var st QueueStats
+func (s *Store) Queue(ctx context.Context, p work.Place) (Stats, error) {
+	var st Stats
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		st, _, err = s.QueueStats(r, p)
 		return err

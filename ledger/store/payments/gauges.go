@@ -1,4 +1,4 @@
-package jobs
+package payments
 
 import (
 	"context"
@@ -12,31 +12,31 @@ import (
 // maxGauges limits the number of counters that PaymentGauges reads.
 const maxGauges = 1000
 
-// PaymentCount is the number of a channel's payments with one status.
-type PaymentCount struct {
+// Count is the number of a channel's payments with one status.
+type Count struct {
 	Tenant, Channel string
 	Status          payment.State
 	Count           int64
 }
 
-// PaymentGauges holds store-wide payment statistics.
-type PaymentGauges struct {
-	Counts []PaymentCount
+// Gauges holds store-wide payment statistics.
+type Gauges struct {
+	Counts []Count
 	// OldestUnknown is the start time of the oldest payment with an unknown outcome, or zero if there is none.
 	OldestUnknown time.Time
 }
 
 // PaymentGauges returns store-wide payment statistics.
-func (s *Jobs) PaymentGauges(ctx context.Context) (g PaymentGauges, err error) {
+func (s *Store) PaymentGauges(ctx context.Context) (g Gauges, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		g = PaymentGauges{}
+		g = Gauges{}
 		rows, _, err := r.Range(s.keys.PaymentGauges().All(), kv.RangeOptions{Limit: maxGauges}).Wait()
 		if err != nil {
 			return err
 		}
 		last := "" // last tenant passed to oldestUnknown
 		for _, row := range rows {
-			c := PaymentCount{Count: schema.DecodeCount(row.Value)}
+			c := Count{Count: schema.DecodeCount(row.Value)}
 			if c.Tenant, c.Channel, c.Status, err = s.keys.ReadPaymentGauge(row.Key); err != nil {
 				return schema.Corrupt("payment counter", err)
 			}
@@ -53,7 +53,7 @@ func (s *Jobs) PaymentGauges(ctx context.Context) (g PaymentGauges, err error) {
 }
 
 // oldestUnknown updates *oldest from the tenant's oldest payment with an unknown outcome.
-func (s *Jobs) oldestUnknown(r kv.Reader, tenant string, oldest *time.Time) error {
+func (s *Store) oldestUnknown(r kv.Reader, tenant string, oldest *time.Time) error {
 	rows, _, err := r.Range(s.keys.PaymentsIn(tenant, payment.Unknown).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil || len(rows) == 0 {
 		return err
@@ -62,7 +62,7 @@ func (s *Jobs) oldestUnknown(r kv.Reader, tenant string, oldest *time.Time) erro
 	if err != nil {
 		return schema.Corrupt("payment list key", err)
 	}
-	p, err := s.readPayment(r, PaymentKey{tenant, id}, order)
+	p, err := s.readPayment(r, Key{tenant, id}, order)
 	if err == nil && (oldest.IsZero() || p.Started.Before(*oldest)) {
 		*oldest = p.Started
 	}

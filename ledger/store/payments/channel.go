@@ -1,4 +1,4 @@
-package jobs
+package payments
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 // SetChannel creates or updates a payment channel. Passing the redacted form of the stored URL keeps that URL, and an
 // unchanged endpoint keeps its signing secret if none is given. The change may require approval, depending on the
 // caller.
-func (s *Jobs) SetChannel(ctx context.Context, c payment.Channel, by ledger.Caller) (payment.Channel, error) {
+func (s *Store) SetChannel(ctx context.Context, c payment.Channel, by ledger.Caller) (payment.Channel, error) {
 	c = c.Normalize()
 	var updated payment.Channel
 	err := s.approvals.Change(ctx, func(tx kv.Tx, _ kv.Attempt) (*approval.Request, func() error, error) {
@@ -48,7 +48,7 @@ func (s *Jobs) SetChannel(ctx context.Context, c payment.Channel, by ledger.Call
 }
 
 // DeleteChannel deletes a channel, which may require approval. Its payments continue with the default settings.
-func (s *Jobs) DeleteChannel(ctx context.Context, tenant, name string, by ledger.Caller) error {
+func (s *Store) DeleteChannel(ctx context.Context, tenant, name string, by ledger.Caller) error {
 	return s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		old, err := s.readChannel(tx, tenant, name)
 		switch {
@@ -68,7 +68,7 @@ func channelChangeRequest(old *payment.Channel, change []byte, by ledger.Caller)
 }
 
 // RedoChannel applies the channel change in an approved request.
-func (s *Jobs) RedoChannel(ctx context.Context, r *approval.Request) error {
+func (s *Store) RedoChannel(ctx context.Context, r *approval.Request) error {
 	if r.Change == nil {
 		return s.DeleteChannel(ctx, r.Tenant, r.Command.ID, r.Command.By)
 	}

@@ -1,4 +1,4 @@
-package jobs
+package payments
 
 import (
 	"context"
@@ -10,13 +10,13 @@ import (
 )
 
 // notifyPayment applies a notice, or stores it in the payment's backlog if it arrived too early.
-func (s *Jobs) notifyPayment(ctx context.Context, k PaymentKey, n payment.Notice, decide paymentDecision) (payment.Change, error) {
-	d := paymentTxn{jobs: s, key: k, now: s.db.Now(), notice: n, decide: decide}
+func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, decide paymentDecision) (payment.Change, error) {
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), notice: n, decide: decide}
 	return d.run(ctx)
 }
 
 // readBacklog starts reading a payment's deferred notices and returns a function that waits for the result.
-func (s *Jobs) readBacklog(r kv.Reader, k PaymentKey) func() (payment.Backlog, error) {
+func (s *Store) readBacklog(r kv.Reader, k Key) func() (payment.Backlog, error) {
 	key := s.keys.PaymentBacklog(k.Tenant, k.ID)
 	row := r.Get(key)
 	return func() (payment.Backlog, error) {
@@ -34,7 +34,7 @@ func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger
 	if !d.notice.Early(p, rejection) {
 		return nil, nil, rejection
 	}
-	if hasFormat3, err := d.jobs.db.Format3(tx).Wait(); err != nil {
+	if hasFormat3, err := d.store.db.Format3(tx).Wait(); err != nil {
 		return nil, nil, err
 	} else if !hasFormat3 {
 		return nil, nil, rejection
@@ -70,10 +70,10 @@ func (d *paymentTxn) drain(tx kv.Tx, b *payment.Book) error {
 }
 
 func (d *paymentTxn) putBacklog(tx kv.Tx, old, next *payment.Backlog) error {
-	if key := d.jobs.keys.PaymentBacklog(d.key.Tenant, d.key.ID); next.Empty() {
+	if key := d.store.keys.PaymentBacklog(d.key.Tenant, d.key.ID); next.Empty() {
 		tx.Clear(key)
 	} else {
 		tx.Set(key, schema.EncodeBacklog(next))
 	}
-	return d.jobs.cases.Change(tx, d.now, old.Cases(), next.Cases(), "everything that waited was applied")
+	return d.store.cases.Change(tx, d.now, old.Cases(), next.Cases(), "everything that waited was applied")
 }

@@ -1,4 +1,4 @@
-package jobs
+package facts
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // Fact returns the fact with the given ID.
-func (s *Jobs) Fact(ctx context.Context, id fact.ID) (*fact.Row, error) {
+func (s *Store) Fact(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	var row *fact.Row
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		if row, err = s.factFromInbox(r, id, r.Get(s.keys.Inbox(id))); err == nil && row == nil {
@@ -25,7 +25,7 @@ func (s *Jobs) Fact(ctx context.Context, id fact.ID) (*fact.Row, error) {
 
 // Facts lists a tenant's facts in the given state, by time received. If state is zero, it lists all facts, sorted by
 // order ID.
-func (s *Jobs) Facts(ctx context.Context, tenant string, state fact.State, page db.Page) (facts []fact.Row, next string, err error) {
+func (s *Store) Facts(ctx context.Context, tenant string, state fact.State, page db.Page) (facts []fact.Row, next string, err error) {
 	list := "facts/" + state.String() + "/" + tenant
 	rng := s.keys.AllFacts(tenant)
 	if state != 0 {
@@ -50,7 +50,7 @@ func (s *Jobs) Facts(ctx context.Context, tenant string, state fact.State, page 
 			if ok {
 				facts = append(facts, f)
 			}
-			if pageBytes += 256 + 64*len(f.Lines) + 128*len(f.Effects); (pageBytes >= maxPageBytes && i < len(rows)-1) || (more && i == len(rows)-1) {
+			if pageBytes += 256 + 64*len(f.Lines) + 128*len(f.Effects); (pageBytes >= db.MaxPageBytes && i < len(rows)-1) || (more && i == len(rows)-1) {
 				next = s.db.PageToken(list, row.Key)
 				return nil
 			}
@@ -61,7 +61,7 @@ func (s *Jobs) Facts(ctx context.Context, tenant string, state fact.State, page 
 }
 
 // factFromListRow decodes a fact row or, if state is set, reads the fact that a state index row points to.
-func (s *Jobs) factFromListRow(r kv.Reader, state fact.State, row kv.KeyValue) (f fact.Row, ok bool, err error) {
+func (s *Store) factFromListRow(r kv.Reader, state fact.State, row kv.KeyValue) (f fact.Row, ok bool, err error) {
 	if state == 0 {
 		f, err = s.keys.DecodeFactRow(row)
 		return f, err == nil, err
@@ -81,7 +81,7 @@ func (s *Jobs) factFromListRow(r kv.Reader, state fact.State, row kv.KeyValue) (
 }
 
 // DueFacts returns up to n distinct orders of a tenant that have a fact due for processing, most overdue first.
-func (s *Jobs) DueFacts(ctx context.Context, tenant string, n int) (orders []string, err error) {
+func (s *Store) DueFacts(ctx context.Context, tenant string, n int) (orders []string, err error) {
 	now := s.db.Now()
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		orders = nil
@@ -105,22 +105,19 @@ func (s *Jobs) DueFacts(ctx context.Context, tenant string, n int) (orders []str
 	return orders, err
 }
 
-// FactGauges holds store-wide fact statistics.
-type FactGauges struct {
+// Gauges holds store-wide fact statistics.
+type Gauges struct {
 	Pending, Applied, Exceptions, Resolved int64
 	// OldestPending is when the oldest pending fact was received, or zero if there is none. Only the first
-	// maxGaugeTenants tenants with pending facts are checked.
+	// db.MaxGaugeTenants tenants with pending facts are checked.
 	OldestPending time.Time
 }
 
-// maxGaugeTenants limits the number of tenants that a gauge query checks.
-const maxGaugeTenants = 256
-
 // FactGauges returns store-wide fact statistics.
-func (s *Jobs) FactGauges(ctx context.Context) (FactGauges, error) {
-	var g FactGauges
+func (s *Store) FactGauges(ctx context.Context) (Gauges, error) {
+	var g Gauges
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		g = FactGauges{}
+		g = Gauges{}
 		var counts [fact.Resolved + 1]kv.Value
 		for st := fact.Pending; st <= fact.Resolved; st++ {
 			counts[st] = r.Get(s.keys.FactGauge(st))
@@ -148,9 +145,9 @@ func (s *Jobs) FactGauges(ctx context.Context) (FactGauges, error) {
 }
 
 // oldestPending sets g.OldestPending from the first pending fact of each tenant.
-func (s *Jobs) oldestPending(r kv.Reader, g *FactGauges) error {
+func (s *Store) oldestPending(r kv.Reader, g *Gauges) error {
 	rng := s.keys.LaneOf(schema.LaneFact).All()
-	for range maxGaugeTenants {
+	for range db.MaxGaugeTenants {
 		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(rows) == 0 {
 			return err

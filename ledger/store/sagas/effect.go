@@ -1,4 +1,4 @@
-package jobs
+package sagas
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // StepEffect reads an existing attempt and the saga that opened it. The attempt's correlation ID is the saga's ID.
-func (s *Jobs) StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (e saga.Effect, err error) {
+func (s *Store) StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (e saga.Effect, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		raw, err := db.Wanted(r.Get(s.keys.Reservation(k)), "reservation "+k.String())
 		if err != nil {

@@ -1,4 +1,4 @@
-package jobs
+package facts
 
 import (
 	"context"
@@ -13,11 +13,11 @@ import (
 
 // OrderFacts reads the input of an order's plan in one transaction: its facts, reservations and
 // payments, and the budgets of the reservations.
-func (s *Jobs) OrderFacts(ctx context.Context, tenant, order string) (v *fact.View, err error) {
+func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.View, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		view := s.readOrder(r, tenant, order)
+		view := s.ReadOrder(r, tenant, order)
 		cartRows := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
-		payments, err := s.OrderPayments(r, tenant, order)
+		payments, err := s.keys.ReadPayments(r, tenant, order)()
 		if err != nil {
 			return err
 		}
@@ -29,7 +29,7 @@ func (s *Jobs) OrderFacts(ctx context.Context, tenant, order string) (v *fact.Vi
 			return err
 		}
 		v.Payments = payment.Summaries(payments, carts)
-		return s.loadBudgets(r, v)
+		return s.LoadBudgets(r, v)
 	})
 	if err == nil {
 		s.readArchived(ctx, v)
@@ -43,11 +43,11 @@ type Archive interface {
 }
 
 // UseArchive makes archived orders visible to plans. Call it before any other method.
-func (s *Jobs) UseArchive(a Archive) { s.archive = a }
+func (s *Store) UseArchive(a Archive) { s.archive = a }
 
 // readArchived adds the archived reservations of an order that has an open fact. It skips unreadable rows: the fact
 // becomes an exception either way and only lacks the amount.
-func (s *Jobs) readArchived(ctx context.Context, v *fact.View) {
+func (s *Store) readArchived(ctx context.Context, v *fact.View) {
 	if s.archive == nil || !s.db.KnownFormat3() || !slices.ContainsFunc(v.Facts, func(f fact.Row) bool { return f.State.Open() }) {
 		return
 	}
@@ -60,8 +60,8 @@ func (s *Jobs) readArchived(ctx context.Context, v *fact.View) {
 	}
 }
 
-// readOrder starts reading an order's facts and reservations and returns a function that waits for the result.
-func (s *Jobs) readOrder(r kv.Reader, tenant, order string) func() (*fact.View, error) {
+// ReadOrder starts reading an order's facts and reservations and returns a function that waits for the result.
+func (s *Store) ReadOrder(r kv.Reader, tenant, order string) func() (*fact.View, error) {
 	now := s.db.Now()
 	facts := r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder * 2})
 	reservations := r.Range(s.keys.OrderPrefix(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxLines + 1})
@@ -95,25 +95,8 @@ func (s *Jobs) readOrder(r kv.Reader, tenant, order string) func() (*fact.View, 
 	}
 }
 
-// recordCart starts reading the cart of a new payment and returns a function that waits for the result and writes the
-// cart. No cart is written below store format 3, or if the order has more than fact.MaxLines benefits.
-func (s *Jobs) recordCart(tx kv.Tx, r *payment.Request) func() error {
-	format3, view := s.db.Format3(tx), s.readOrder(tx, r.Tenant, r.Order)
-	return func() error {
-		hasFormat3, err := format3.Wait()
-		if err != nil {
-			return err
-		}
-		v, err := view()
-		if err == nil && hasFormat3 && !v.More {
-			tx.Set(s.keys.Cart(r.Tenant, r.Order, r.ID), schema.EncodeCart(v.Cart()))
-		}
-		return err
-	}
-}
-
-// loadBudgets fills v.Budgets with the budgets of v's reservations.
-func (s *Jobs) loadBudgets(r kv.Reader, v *fact.View) error {
+// LoadBudgets fills v.Budgets with the budgets of v's reservations.
+func (s *Store) LoadBudgets(r kv.Reader, v *fact.View) error {
 	v.Budgets = map[ledger.BudgetID]*ledger.Budget{}
 	values := map[ledger.BudgetID]kv.Value{}
 	for i := range v.Reservations {

@@ -1,4 +1,4 @@
-package jobs
+package payments
 
 import (
 	"bytes"
@@ -15,36 +15,56 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/approvals"
+	"github.com/coffer-ledger/coffer/ledger/store/cases"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// PaymentKey identifies a payment.
-type PaymentKey struct{ Tenant, ID string }
+// Store stores payments, channels and statements. It is safe for concurrent use.
+type Store struct {
+	db        *db.DB
+	keys      *schema.Keys
+	cases     *cases.Cases
+	approvals *approvals.Approvals
+	facts     *facts.Store
+	queues    *queues.Store
+}
+
+// New returns a Store backed by d.
+func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, f *facts.Store, q *queues.Store) *Store {
+	return &Store{db: d, keys: &d.Keys, cases: c, approvals: a, facts: f, queues: q}
+}
+
+// Key identifies a payment.
+type Key struct{ Tenant, ID string }
 
 // StartPayment registers a payment before it is sent to the channel. The request must be normalized and valid.
-func (s *Jobs) StartPayment(ctx context.Context, r payment.Request) (payment.Change, error) {
-	return s.decidePayment(ctx, PaymentKey{r.Tenant, r.ID}, &r, func(b *payment.Book, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Start(r) })
+func (s *Store) StartPayment(ctx context.Context, r payment.Request) (payment.Change, error) {
+	return s.decidePayment(ctx, Key{r.Tenant, r.ID}, &r, func(b *payment.Book, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Start(r) })
 }
 
 // ReportPayment applies a status report for a payment or one of its refunds.
-func (s *Jobs) ReportPayment(ctx context.Context, k PaymentKey, r payment.Report) (payment.Change, error) {
+func (s *Store) ReportPayment(ctx context.Context, k Key, r payment.Report) (payment.Change, error) {
 	return s.notifyPayment(ctx, k, payment.Notice{Report: &r}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) })
 }
 
 // RefundPayment starts a refund or records a chargeback.
-func (s *Jobs) RefundPayment(ctx context.Context, k PaymentKey, r payment.Return) (payment.Change, error) {
+func (s *Store) RefundPayment(ctx context.Context, k Key, r payment.Return) (payment.Change, error) {
 	return s.notifyPayment(ctx, k, payment.Notice{Return: &r}, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Refund(p, r) })
 }
 
 // LookAtPayment runs a payment's scheduled check. If the channel has a queue, status queries are enqueued in the same
 // transaction.
-func (s *Jobs) LookAtPayment(ctx context.Context, k PaymentKey) (payment.Change, error) {
+func (s *Store) LookAtPayment(ctx context.Context, k Key) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Look(p), nil })
 }
 
 // PostponePayment delays a payment's scheduled check by d, for use when its channel cannot be queried.
-func (s *Jobs) PostponePayment(ctx context.Context, k PaymentKey, d time.Duration) (payment.Change, error) {
+func (s *Store) PostponePayment(ctx context.Context, k Key, d time.Duration) (payment.Change, error) {
 	return s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) {
 		return b.Postpone(p, d), nil
 	})
@@ -54,19 +74,19 @@ func (s *Jobs) PostponePayment(ctx context.Context, k PaymentKey, d time.Duratio
 type paymentDecision func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection)
 
 // changePayment applies a decision to an existing payment.
-func (s *Jobs) changePayment(ctx context.Context, k PaymentKey, decide paymentDecision) (payment.Change, error) {
+func (s *Store) changePayment(ctx context.Context, k Key, decide paymentDecision) (payment.Change, error) {
 	return s.decidePayment(ctx, k, nil, decide)
 }
 
 // decidePayment applies a decision. If start is nil the payment must exist; otherwise start is the request that may
 // create it.
-func (s *Jobs) decidePayment(ctx context.Context, k PaymentKey, start *payment.Request, decide paymentDecision) (payment.Change, error) {
-	d := paymentTxn{jobs: s, key: k, now: s.db.Now(), start: start, decide: decide}
+func (s *Store) decidePayment(ctx context.Context, k Key, start *payment.Request, decide paymentDecision) (payment.Change, error) {
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), start: start, decide: decide}
 	return d.run(ctx)
 }
 
 func (d *paymentTxn) run(ctx context.Context) (payment.Change, error) {
-	err := d.jobs.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
+	err := d.store.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		_, write, err := d.try(tx, a)
 		if err != nil || write == nil {
 			return err
@@ -77,8 +97,8 @@ func (d *paymentTxn) run(ctx context.Context) (payment.Change, error) {
 }
 
 // SettlePayment applies an operator's verdict on a payment or one of its refunds. It may require approval.
-func (s *Jobs) SettlePayment(ctx context.Context, k PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error) {
-	d := paymentTxn{jobs: s, key: k, now: s.db.Now(), decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
+func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
+	d := paymentTxn{store: s, key: k, now: s.db.Now(), decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		p, write, err := d.try(tx, a)
 		if err != nil || write == nil {
@@ -99,7 +119,7 @@ func (s *Jobs) SettlePayment(ctx context.Context, k PaymentKey, r payment.Report
 }
 
 // RedoSettlement applies the operator's verdict in an approved request.
-func (s *Jobs) RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error) {
+func (s *Store) RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error) {
 	verdict, err := schema.DecodeVerdict(r.Change)
 	if err != nil {
 		return payment.Change{}, schema.Corrupt("approval request "+r.ID, err)
@@ -108,13 +128,13 @@ func (s *Jobs) RedoSettlement(ctx context.Context, r *approval.Request) (payment
 	if verdict.Refund != "" { // SettlePayment appended exactly this suffix
 		id = strings.TrimSuffix(id, "/"+verdict.Refund)
 	}
-	return s.SettlePayment(ctx, PaymentKey{r.Tenant, id}, verdict, r.Command.By)
+	return s.SettlePayment(ctx, Key{r.Tenant, id}, verdict, r.Command.By)
 }
 
 // paymentTxn holds the state of a payment decision across transaction attempts.
 type paymentTxn struct {
-	jobs   *Jobs
-	key    PaymentKey
+	store  *Store
+	key    Key
 	now    time.Time
 	start  *payment.Request
 	decide paymentDecision
@@ -129,7 +149,7 @@ type paymentTxn struct {
 // try runs the decision in one transaction attempt. It returns the previous payment (nil if new) and a function that
 // writes the change (nil if nothing changed).
 func (d *paymentTxn) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func() error, err error) {
-	s, k := d.jobs, d.key
+	s, k := d.store, d.key
 	d.backlog = s.readBacklog(tx, k)
 	recordCart := func() error { return nil }
 	order, known, err := s.orderOf(tx, k)
@@ -181,7 +201,7 @@ func (d *paymentTxn) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func
 }
 
 // orderOf returns the order that a payment belongs to.
-func (s *Jobs) orderOf(r kv.Reader, k PaymentKey) (order string, known bool, err error) {
+func (s *Store) orderOf(r kv.Reader, k Key) (order string, known bool, err error) {
 	raw, ok, err := r.Get(s.keys.PaymentName(k.Tenant, k.ID)).Wait()
 	if err != nil || !ok {
 		return "", false, err
@@ -193,23 +213,13 @@ func (s *Jobs) orderOf(r kv.Reader, k PaymentKey) (order string, known bool, err
 }
 
 // OrderPayments reads the payments of an order.
-func (s *Jobs) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Payment, error) {
-	rows, _, err := r.Range(s.keys.PaymentsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder}).Wait()
-	if err != nil {
-		return nil, err
-	}
-	all := make([]payment.Payment, len(rows))
-	for i, row := range rows {
-		if all[i], err = s.keys.DecodePaymentRow(row); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
+func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Payment, error) {
+	return s.keys.ReadPayments(r, tenant, order)()
 }
 
 // writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
 // its order's cases.
-func (s *Jobs) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value []byte) error {
+func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value []byte) error {
 	next, old := &c.Payment, b.Find(c.Payment.ID)
 	var oldFacts []fact.Fact
 	if old == nil || old.Status() != next.Status() {
@@ -243,7 +253,7 @@ func (s *Jobs) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value 
 	}
 	for _, f := range next.Facts() {
 		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
-			if err := s.submitInternalFact(tx, b.Now, f); err != nil {
+			if err := s.facts.SubmitInternal(tx, b.Now, f); err != nil {
 				return err
 			}
 		}
@@ -256,7 +266,7 @@ func (s *Jobs) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value 
 
 // enqueueQueries enqueues a task for each status query if the channel has a queue. If the tenant's queues are full,
 // the query is dropped and the next scheduled check repeats it.
-func (s *Jobs) enqueueQueries(tx kv.Tx, b *payment.Book, c *payment.Change) error {
+func (s *Store) enqueueQueries(tx kv.Tx, b *payment.Book, c *payment.Change) error {
 	if b.Channel.Queue == "" || len(c.Questions) == 0 {
 		return nil
 	}
@@ -274,9 +284,47 @@ func (s *Jobs) enqueueQueries(tx kv.Tx, b *payment.Book, c *payment.Change) erro
 			Key:     work.Key{Tenant: c.Payment.Tenant, Queue: b.Channel.Queue, ID: fmt.Sprintf("%016x-%d-%d", ledger.Hash64(0, q.Payment, q.Refund), c.Payment.Version, i)},
 			Payload: payload, Correlation: c.Payment.Correlation, Policy: work.Policy{Keep: 24 * time.Hour},
 		}.Normalize()
-		if _, err := s.enqueue(tx, b.Now, nil, r, open+int64(i)); err != nil {
+		if _, err := s.queues.EnqueueIn(tx, b.Now, nil, r, open+int64(i)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// recordCart starts reading the cart of a new payment and returns a function that waits for the result and writes the
+// cart. No cart is written below store format 3, or if the order has more than fact.MaxLines benefits.
+func (s *Store) recordCart(tx kv.Tx, r *payment.Request) func() error {
+	format3, view := s.db.Format3(tx), s.facts.ReadOrder(tx, r.Tenant, r.Order)
+	return func() error {
+		hasFormat3, err := format3.Wait()
+		if err != nil {
+			return err
+		}
+		v, err := view()
+		if err == nil && hasFormat3 && !v.More {
+			tx.Set(s.keys.Cart(r.Tenant, r.Order, r.ID), schema.EncodeCart(v.Cart()))
+		}
+		return err
+	}
+}
+
+// RecallPayments reschedules payments that are due after until.
+func (s *Store) RecallPayments(ctx context.Context, until time.Time) error {
+	return s.db.Scan(ctx, s.keys.LaneOf(schema.LanePayment).All(), func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			tenant, _, id, due, err := s.keys.ReadPaymentDue(row.Key)
+			if err != nil || !due.After(until) {
+				continue
+			}
+			if err := s.recallPayment(ctx, Key{tenant, id}); err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.PaymentNotFound}) {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (s *Store) recallPayment(ctx context.Context, k Key) error {
+	_, err := s.changePayment(ctx, k, func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Recall(p), nil })
+	return err
 }

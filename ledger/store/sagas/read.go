@@ -1,4 +1,4 @@
-package jobs
+package sagas
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // Saga returns the saga with the given key.
-func (s *Jobs) Saga(ctx context.Context, k saga.Key) (*saga.Saga, error) {
+func (s *Store) Saga(ctx context.Context, k saga.Key) (*saga.Saga, error) {
 	var g *saga.Saga
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		g, err = s.SagaIn(r, k)
@@ -25,7 +25,7 @@ func (s *Jobs) Saga(ctx context.Context, k saga.Key) (*saga.Saga, error) {
 }
 
 // SagaIn reads a saga within a transaction. It returns nil if the saga does not exist.
-func (s *Jobs) SagaIn(r kv.Reader, k saga.Key) (*saga.Saga, error) {
+func (s *Store) SagaIn(r kv.Reader, k saga.Key) (*saga.Saga, error) {
 	raw, ok, err := r.Get(s.keys.Saga(k)).Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -42,7 +42,7 @@ func decodeSaga(k saga.Key, raw []byte) (*saga.Saga, error) {
 }
 
 // Sagas lists a tenant's sagas with the given status, oldest first. If st is zero, it lists all sagas by ID.
-func (s *Jobs) Sagas(ctx context.Context, tenant string, st saga.Status, page db.Page) (sagas []*saga.Saga, next string, err error) {
+func (s *Store) Sagas(ctx context.Context, tenant string, st saga.Status, page db.Page) (sagas []*saga.Saga, next string, err error) {
 	list, rng := "sagas/"+st.String()+"/"+tenant, s.keys.SagasOf(tenant).All()
 	if st != 0 {
 		rng = s.keys.SagasIn(tenant, st).All()
@@ -76,7 +76,7 @@ func (s *Jobs) Sagas(ctx context.Context, tenant string, st saga.Status, page db
 				sagas = append(sagas, g)
 				pageBytes += sagaWeight
 			}
-			if last := i == len(rows)-1; pageBytes >= maxPageBytes && !last || more && last {
+			if last := i == len(rows)-1; pageBytes >= db.MaxPageBytes && !last || more && last {
 				next = s.db.PageToken(list, row.Key)
 				return nil
 			}
@@ -96,7 +96,7 @@ type DueSaga struct {
 }
 
 // DueSagas returns up to n of a tenant's due sagas, most overdue first.
-func (s *Jobs) DueSagas(ctx context.Context, tenant string, n int) (due []DueSaga, err error) {
+func (s *Store) DueSagas(ctx context.Context, tenant string, n int) (due []DueSaga, err error) {
 	now := s.db.Now()
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		due = nil
@@ -116,19 +116,19 @@ func (s *Jobs) DueSagas(ctx context.Context, tenant string, n int) (due []DueSag
 	return due, err
 }
 
-// SagaGauges holds store-wide saga statistics.
-type SagaGauges struct {
+// Gauges holds store-wide saga statistics.
+type Gauges struct {
 	// Count is the number of sagas per status.
 	Count map[saga.Status]int64
 	// OldestStuck is the creation time of the oldest saga with a step that exhausted its retries, or zero if there is
-	// none. Only the first maxGaugeTenants tenants are checked.
+	// none. Only the first db.MaxGaugeTenants tenants are checked.
 	OldestStuck time.Time
 }
 
 // SagaGauges returns store-wide saga statistics.
-func (s *Jobs) SagaGauges(ctx context.Context) (g SagaGauges, err error) {
+func (s *Store) SagaGauges(ctx context.Context) (g Gauges, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		g = SagaGauges{Count: map[saga.Status]int64{}}
+		g = Gauges{Count: map[saga.Status]int64{}}
 		for st := saga.Running; st.Valid(); st++ {
 			v, _, err := r.Get(s.keys.SagaGauge(st)).Wait()
 			if err != nil {
@@ -145,11 +145,11 @@ func (s *Jobs) SagaGauges(ctx context.Context) (g SagaGauges, err error) {
 	return g, err
 }
 
-// oldestStuck computes SagaGauges.OldestStuck from the first stuck saga of each tenant.
-func (s *Jobs) oldestStuck(r kv.Reader) (oldest time.Time, err error) {
+// oldestStuck computes Gauges.OldestStuck from the first stuck saga of each tenant.
+func (s *Store) oldestStuck(r kv.Reader) (oldest time.Time, err error) {
 	rng := s.keys.Table(schema.TableSaga).All()
 	rng.Begin = s.keys.Table(schema.TableSaga).Str("").All().End
-	for range maxGaugeTenants {
+	for range db.MaxGaugeTenants {
 		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(rows) == 0 {
 			return oldest, err

@@ -1,4 +1,4 @@
-package jobs
+package facts
 
 import (
 	"cmp"
@@ -11,8 +11,23 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/cases"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
+
+// Store stores facts. It is safe for concurrent use.
+type Store struct {
+	db      *db.DB
+	keys    *schema.Keys
+	cases   *cases.Cases
+	archive Archive
+}
+
+// New returns a Store backed by d.
+func New(d *db.DB, c *cases.Cases) *Store {
+	return &Store{db: d, keys: &d.Keys, cases: c}
+}
 
 // Submitted is the result of SubmitFacts for one fact.
 type Submitted struct {
@@ -24,7 +39,7 @@ type Submitted struct {
 
 // SubmitFacts stores facts in one transaction without applying them. Each is accepted or rejected individually. The
 // facts must be normalized and valid, belong to one tenant, and number at most fact.MaxBatch.
-func (s *Jobs) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]Submitted, error) {
+func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]Submitted, error) {
 	now := s.db.Now()
 	var out []Submitted
 	written := map[fact.ID]bool{}
@@ -62,7 +77,7 @@ func (s *Jobs) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Sche
 }
 
 // submit stores one fact. counts caches the number of facts per order.
-func (s *Jobs) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch fact.Schedule, counts map[string]int, out *Submitted) error {
+func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch fact.Schedule, counts map[string]int, out *Submitted) error {
 	row, replayed, rej := fact.Submit(now, cur, f, sch)
 	if rej != nil {
 		out.Err = rej
@@ -93,7 +108,7 @@ func (s *Jobs) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch f
 }
 
 // factFromInbox reads the fact that an inbox row points to, or nil if the inbox row is absent.
-func (s *Jobs) factFromInbox(r kv.Reader, id fact.ID, inboxRow kv.Value) (*fact.Row, error) {
+func (s *Store) factFromInbox(r kv.Reader, id fact.ID, inboxRow kv.Value) (*fact.Row, error) {
 	raw, ok, err := inboxRow.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -117,7 +132,7 @@ func (s *Jobs) factFromInbox(r kv.Reader, id fact.ID, inboxRow kv.Value) (*fact.
 }
 
 // putFact writes a fact and updates the state index, the due index, the gauges and its exception case.
-func (s *Jobs) putFact(tx kv.Tx, old, next *fact.Row) error {
+func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	if old != nil {
 		tx.Clear(s.keys.FactState(old))
 		if !old.Due.IsZero() {
@@ -144,7 +159,7 @@ func (s *Jobs) putFact(tx kv.Tx, old, next *fact.Row) error {
 
 // ForgetFact deletes a settled fact of an archived order. If the fact is submitted again, it is treated as new and
 // rejected.
-func (s *Jobs) ForgetFact(tx kv.Tx, row *fact.Row) {
+func (s *Store) ForgetFact(tx kv.Tx, row *fact.Row) {
 	tx.Clear(s.keys.Fact(row.Order, row.ID))
 	tx.Clear(s.keys.FactState(row))
 	tx.Clear(s.keys.Inbox(row.ID))
@@ -158,7 +173,7 @@ const markBatchSize = 32
 // MarkFacts applies a plan's verdicts to the facts of one order. It skips facts that changed after the plan was made,
 // because their writer plans again. It returns the number of rows that changed or may have changed; zero means that
 // the plan was up to date.
-func (s *Jobs) MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (changed int, err error) {
+func (s *Store) MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (changed int, err error) {
 	for batch := range slices.Chunk(verdicts, markBatchSize) {
 		n, err := s.markFacts(ctx, order, batch, sch)
 		if changed += n; err != nil {
@@ -169,7 +184,7 @@ func (s *Jobs) MarkFacts(ctx context.Context, order string, verdicts []fact.Verd
 }
 
 // markFacts marks facts in one transaction.
-func (s *Jobs) markFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (changed int, err error) {
+func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (changed int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		changed = 0
@@ -205,7 +220,7 @@ func (s *Jobs) markFacts(ctx context.Context, order string, verdicts []fact.Verd
 }
 
 // ResolveFact resolves a fact that is in the exception state. It is idempotent.
-func (s *Jobs) ResolveFact(ctx context.Context, id fact.ID, reason string) (row fact.Row, replayed bool, err error) {
+func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row fact.Row, replayed bool, err error) {
 	now := s.db.Now()
 	wrote := false
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
@@ -229,4 +244,50 @@ func (s *Jobs) ResolveFact(ctx context.Context, id fact.ID, reason string) (row 
 		return s.putFact(tx, cur, &next)
 	})
 	return row, replayed, err
+}
+
+// SubmitInternal writes a fact generated by the ledger itself, due immediately. The caller must ensure that the
+// fact's ID is new.
+func (s *Store) SubmitInternal(tx kv.Tx, now time.Time, f fact.Fact) error {
+	row, _, _ := fact.Submit(now, nil, f, fact.DefaultSchedule())
+	row.Due = now
+	tx.Set(s.keys.Inbox(f.ID), schema.EncodeInbox(f.Order))
+	return s.putFact(tx, nil, &row)
+}
+
+// RecallFacts makes the facts that are due after until due immediately.
+func (s *Store) RecallFacts(ctx context.Context, until time.Time) error {
+	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneFact).All(), func(rows []kv.KeyValue) error {
+		for _, row := range rows {
+			order, id, due, err := s.keys.ReadFactDue(row.Key)
+			if err != nil || !due.After(until) {
+				continue
+			}
+			if err := s.recallFact(ctx, order, id); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (s *Store) recallFact(ctx context.Context, order string, id fact.ID) error {
+	now := s.db.Now()
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		raw, ok, err := tx.Get(s.keys.Fact(order, id)).Wait()
+		if err != nil || !ok {
+			return err
+		}
+		old, err := schema.DecodeFact(order, id, raw)
+		if err != nil {
+			return schema.Corrupt("fact "+id.String(), err)
+		}
+		if old.Due.After(now) {
+			next := old
+			next.Due = now
+			next.Version++
+			return s.putFact(tx, &old, &next)
+		}
+		return nil
+	})
 }

@@ -1,0 +1,92 @@
+package jobs
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+	"github.com/coffer-ledger/coffer/ledger/store/approvals"
+	"github.com/coffer-ledger/coffer/ledger/store/cases"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
+	"github.com/coffer-ledger/coffer/ledger/store/sagas"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/work"
+)
+
+// Jobs has the methods of [queues.Store], [facts.Store], [payments.Store] and [sagas.Store].
+type Jobs struct {
+	*queueStore
+	*factStore
+	*paymentStore
+	*sagaStore
+	Limits WorkLimits
+
+	db   *db.DB
+	keys *schema.Keys
+}
+
+// These aliases give the embedded stores distinct field names.
+type (
+	queueStore   = queues.Store
+	factStore    = facts.Store
+	paymentStore = payments.Store
+	sagaStore    = sagas.Store
+)
+
+// Types that the methods of Jobs take and return.
+type (
+	WorkLimits    = queues.Limits
+	Enqueued      = queues.Enqueued
+	QueueStats    = queues.Stats
+	Submitted     = facts.Submitted
+	FactGauges    = facts.Gauges
+	Asked         = payments.Asked
+	ChannelView   = payments.ChannelView
+	PaymentCount  = payments.Count
+	PaymentGauges = payments.Gauges
+	PaymentKey    = payments.Key
+	PaymentQuery  = payments.Query
+	PaymentView   = payments.View
+	DueSaga       = sagas.DueSaga
+	SagaChange    = sagas.Change
+	SagaGauges    = sagas.Gauges
+)
+
+// New returns a Jobs backed by d.
+func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits WorkLimits) *Jobs {
+	s := &Jobs{db: d, keys: &d.Keys, Limits: limits, factStore: facts.New(d, c)}
+	s.queueStore = queues.New(d, c, s.factStore, &s.Limits)
+	s.paymentStore = payments.New(d, c, a, s.factStore, s.queueStore)
+	s.sagaStore = sagas.New(d, c, s.queueStore)
+	return s
+}
+
+// Now returns the ledger's current time, against which due times are compared.
+func (s *Jobs) Now() time.Time { return s.db.Now() }
+
+// Recall repairs due times that were written while the clock was far ahead. Tasks are rescheduled according to their
+// policy. Facts and payments become due immediately, which is harmless.
+func (s *Jobs) Recall(ctx context.Context) error {
+	until := s.db.Now().Add(db.MaxClockLead)
+	for _, recall := range []func(context.Context, time.Time) error{s.RecallJobs, s.RecallPayments, s.RecallSagas, s.RecallFacts} {
+		if err := recall(ctx, until); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// DefaultWorkLimits calls [queues.DefaultLimits].
+func DefaultWorkLimits() WorkLimits { return queues.DefaultLimits() }
+
+// LaneFor calls [queues.LaneFor].
+func LaneFor(st work.State) (uint64, bool) { return queues.LaneFor(st) }
+
+// Drive calls [sagas.Drive].
+func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) SagaChange {
+	return sagas.Drive(k, change)
+}
