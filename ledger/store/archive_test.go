@@ -175,12 +175,12 @@ func TestArchive(t *testing.T) {
 	if rep := s.Audit(); len(rep.Missing) != 1 || !strings.Contains(rep.Missing[0], "file 1 of the archive (t1/spring/00000001-1) is missing") {
 		t.Errorf("missing are %q", rep.Missing)
 	}
-	if n, missing := whole(); n >= made || !strings.Contains(missing, "is missing where the others are") {
+	if n, missing := whole(); n >= made || !strings.Contains(missing, "is missing from the archive location") {
 		t.Errorf("without a file %d entries were verified, missing %q", n, missing)
 	}
 	_, err = s.Auditor().Replay(context.Background(), budgetID("spring"), middle)
 	wantCode(t, ledger.Gone, err)
-	if got := s.explain("refunded"); !strings.Contains(got, "is missing where the others are") {
+	if got := s.explain("refunded"); !strings.Contains(got, "is missing from the archive location") {
 		t.Errorf("the story of an order whose file is missing is\n%s", got)
 	}
 	found()
@@ -296,7 +296,7 @@ func TestArchiveNeedsItsFile(t *testing.T) {
 		t.Fatal(storetest.Causes(err))
 	}
 	found := s.files.Lose(s.files.Names()[0])
-	if _, err := s.step(t.Context()); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "nothing was taken away") {
+	if _, err := s.step(t.Context()); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "nothing was deleted") {
 		t.Errorf("without its file: %v", err)
 	}
 	if n := len(s.AllEntries(budgetID("spring"))); n != 3 {

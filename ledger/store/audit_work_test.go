@@ -116,14 +116,14 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		check, name, words string
 		plant              func(b *bench)
 	}{
-		{"queue_jobs", "a ready job without a place", `job mail/ready of tenant t1 is READY and has no place`, func(b *bench) { b.Drop(due(b, schema.LaneReady)) }},
-		{"queue_jobs", "a lease without a place", `job mail/held of tenant t1 is LEASED and has no place`, func(b *bench) { b.Drop(due(b, schema.LaneLeased)) }},
-		{"queue_jobs", "a dead letter in no list", `job mail/dead of tenant t1 is DEAD and has no place`, func(b *bench) { b.Drop(b.Rows(b.Keys.DeadOf(mail).All())[0].Key) }},
+		{"queue_jobs", "a ready job without a place", `job mail/ready of tenant t1 is READY and missing from the index`, func(b *bench) { b.Drop(due(b, schema.LaneReady)) }},
+		{"queue_jobs", "a lease without a place", `job mail/held of tenant t1 is LEASED and missing from the index`, func(b *bench) { b.Drop(due(b, schema.LaneLeased)) }},
+		{"queue_jobs", "a dead letter in no list", `job mail/dead of tenant t1 is DEAD and missing from the index`, func(b *bench) { b.Drop(b.Rows(b.Keys.DeadOf(mail).All())[0].Key) }},
 		{"queue_jobs", "a job that is gone", `names job mail/ready of tenant t1, which does not exist`, func(b *bench) { b.Drop(b.Keys.Job(jobKey("ready"))) }},
-		{"queue_jobs", "a second place", `job mail/held of tenant t1 is LEASED and has another place`, func(b *bench) {
+		{"queue_jobs", "a second place", `job mail/held of tenant t1 is LEASED and has a stale index row`, func(b *bench) {
 			b.Set(b.Keys.Due(schema.LaneReady, storetest.Start, jobKey("held")), nil)
 		}},
-		{"queue_jobs", "a dead letter twice", `job mail/dead of tenant t1 is DEAD and has another place`, func(b *bench) {
+		{"queue_jobs", "a dead letter twice", `job mail/dead of tenant t1 is DEAD and has a stale index row`, func(b *bench) {
 			b.Set(b.Keys.Dead(storetest.Start.Add(time.Hour), jobKey("dead")), nil)
 		}},
 		{"queue_jobs", "a lease that somebody holds of a ready job", `it is READY, with a lease "x"`, func(b *bench) {
@@ -160,15 +160,15 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"facts_kept", "an exception that no list shows", `fact shop/wrong of tenant t1 is EXCEPTION and not in that list`, func(b *bench) {
 			b.Drop(b.Keys.FactState(row(b, "wrong")))
 		}},
-		{"facts_kept", "a fact in two lists", `fact shop/paid of tenant t1 is APPLIED and has another place in the list`, func(b *bench) {
+		{"facts_kept", "a fact in two lists", `fact shop/paid of tenant t1 is APPLIED and has a stale row in the list`, func(b *bench) {
 			r := row(b, "paid")
 			r.State = fact.Pending
 			b.Set(b.Keys.FactState(r), nil)
 		}},
-		{"facts_kept", "a fact that nobody looks at again", `fact shop/waits of tenant t1 waits and has no place in the due-index`, func(b *bench) {
+		{"facts_kept", "a fact that nobody looks at again", `fact shop/waits of tenant t1 is pending and missing from the due-index`, func(b *bench) {
 			b.Drop(b.Keys.FactDue(row(b, "waits")))
 		}},
-		{"facts_kept", "a settled fact that is due", `fact shop/paid of tenant t1 is APPLIED and has another place in the due-index`, func(b *bench) {
+		{"facts_kept", "a settled fact that is due", `fact shop/paid of tenant t1 is APPLIED and has a stale row in the due-index`, func(b *bench) {
 			r := row(b, "paid")
 			r.Due = storetest.Start
 			b.Set(b.Keys.FactDue(r), nil)

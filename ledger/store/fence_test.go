@@ -58,7 +58,7 @@ func TestFenceSaysWhoLeads(t *testing.T) {
 	ctx := context.Background()
 	says := func(err error, want string) {
 		t.Helper()
-		if want += "; stop scanning: another node leads by now"; err == nil || err.Error() != want {
+		if want += "; stop scanning: another node is now the leader"; err == nil || err.Error() != want {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}

@@ -166,7 +166,7 @@ func TestEntriesOfNoBucket(t *testing.T) {
 	}
 	_, err := list("b0", 2)
 	r := wantCode(t, ledger.InvalidArgument, err)
-	if want := "bucket 2 is no bucket of b0, which has 2 (allowed: 0 to 1)"; !strings.Contains(r.Error(), want) || r.Field != "bucket" {
+	if want := "bucket 2 is not a bucket of b0, which has 2 (allowed: 0 to 1)"; !strings.Contains(r.Error(), want) || r.Field != "bucket" {
 		t.Errorf("the refusal is %v, want %s", r, want)
 	}
 	b.Must(create("one", 1, ledger.Policy{}))

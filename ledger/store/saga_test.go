@@ -76,7 +76,7 @@ func TestAuditOfSagas(t *testing.T) {
 		words string
 	}{
 		"":                          {nil, ""},
-		"no place in the due-index": {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaDue(s.Key, s.Due) }, "nobody goes on with it"},
+		"no place in the due-index": {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaDue(s.Key, s.Due) }, "missing from the due-index: it will not advance"},
 		"not in its list":           {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaStatus(s.Key, s.Status(), s.Created) }, "not in that list"},
 		"counted wrong":             {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaGauge(s.Status()) }, "0 sagas are counted as RUNNING, there are 1"},
 		"gone":                      {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.Saga(s.Key) }, "is not there"},

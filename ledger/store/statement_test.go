@@ -82,7 +82,7 @@ func TestStatement(t *testing.T) {
 	wantCode(t, ledger.CutoffInFuture, err)
 	for _, cutoff := range []time.Time{hour(1), {}} { // a zero cutoff means now
 		_, _, err = b.Statement(ctx, id, hour(98), cutoff, db.Page{})
-		if r := wantCode(t, ledger.InvalidArgument, err); r.Field != "from_time" || r.Message != "lies after the cutoff" {
+		if r := wantCode(t, ledger.InvalidArgument, err); r.Field != "from_time" || r.Message != "is after the cutoff" {
 			t.Errorf("%+v", r)
 		}
 	}

@@ -140,7 +140,7 @@ func TestEntriesAfterAWrongClockHaveTheRightTime(t *testing.T) {
 	}
 	b.Audit()
 	b.Drop(b.Rows(b.Keys.Table(schema.TableRewind).All())[0].Key)
-	if rep, err := b.Auditor().Audit(context.Background(), nil); err != nil || !strings.Contains(storetest.Failures(rep), "no mark says so") {
+	if rep, err := b.Auditor().Audit(context.Background(), nil); err != nil || !strings.Contains(storetest.Failures(rep), "has no rewind marker") {
 		t.Errorf("an audit without the mark: %s, %v", storetest.Failures(rep), err)
 	}
 }

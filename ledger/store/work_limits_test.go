@@ -78,7 +78,7 @@ func TestWorkLimits(t *testing.T) {
 			t.Fatal(got[i].Err)
 		}
 	}
-	if r := wantCode(t, ledger.QueueFull, got[4].Err); r.Limit != "3 open jobs of a tenant" || r.RetryAfter == 0 {
+	if r := wantCode(t, ledger.QueueFull, got[4].Err); r.Limit != "3 open jobs per tenant" || r.RetryAfter == 0 {
 		t.Errorf("%+v", r)
 	}
 	if got := b.enqueue(queued("a"))[0]; got.Err != nil || !got.Replayed {
