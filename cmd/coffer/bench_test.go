@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/benchcmd"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
@@ -98,9 +100,9 @@ func TestBenchFaults(t *testing.T) {
 // An invalid run prints the reason and no results.
 func TestBenchVoid(t *testing.T) {
 	var out strings.Builder
-	c := &cli{Screen: terminal.Screen{Out: &out, Err: &out}, globals: &globals{}}
+	c := &cli.Context{Screen: terminal.Screen{Out: &out, Err: &out}}
 	void := &bench.VoidError{Workload: "hot", Target: "node", Faults: []string{"chain_intact: 1 problems"}, Audit: &bench.Audit{}}
-	if err := c.benchFailed(void); !errors.Is(err, errFailed) {
+	if err := benchcmd.BenchFailed(c, void); !errors.Is(err, cli.ErrFailed) {
 		t.Errorf("ends with %v", err)
 	}
 	contains(t, out.String(), "VOID", "chain_intact", "audit: FAILED")
@@ -109,7 +111,7 @@ func TestBenchVoid(t *testing.T) {
 	}
 	out.Reset()
 	c.JSON = true
-	if err := c.benchFailed(void); !errors.Is(err, errFailed) {
+	if err := benchcmd.BenchFailed(c, void); !errors.Is(err, cli.ErrFailed) {
 		t.Errorf("ends with %v", err)
 	}
 	if v := decode[map[string]bench.VoidError](t, out.String()); len(v) != 1 || v["void"].Workload != "hot" {

@@ -3,13 +3,16 @@ package main
 import (
 	"bytes"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 )
 
 func TestProgramName(t *testing.T) {
 	for called, want := range map[string]string{
 		"coffer": "coffer", "./coffer": "./coffer", "../bin/coffer": "../bin/coffer", "/tmp/go-build17/b001/exe/coffer": "coffer",
 	} {
-		if got := programName(called); got != want {
+		if got := app.ProgramName(called); got != want {
 			t.Errorf("%s is %s, want %s", called, got, want)
 		}
 	}
@@ -17,7 +20,7 @@ func TestProgramName(t *testing.T) {
 
 func TestPlain(t *testing.T) {
 	for env, want := range map[string]bool{"NO_COLOR=1": true, "NO_COLOR=": false, "TERM=dumb": true, "TERM=xterm": false} {
-		if got := (&cli{env: []string{env}}).noColor(); got != want {
+		if got := (&cli.Context{Env: []string{env}}).NoColor(); got != want {
 			t.Errorf("%s: plain is %t, want %t", env, got, want)
 		}
 	}
@@ -29,7 +32,7 @@ func TestProposalsNameTheProgram(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, tc := range []struct{ args, want []string }{
 		{[]string{"budget", "list", "--server", s.url}, []string{"make one with: ./coffer budget create NAME"}},
-		{[]string{"order", "cancel", "o", "b"}, []string{"coffer: cancel is no command of ./coffer order; did you mean ./coffer order release?\ntry: ./coffer order release o b\n"}},
+		{[]string{"order", "cancel", "o", "b"}, []string{"coffer: cancel is not a command of ./coffer order; did you mean ./coffer order release?\ntry: ./coffer order release o b\n"}},
 		{[]string{"fact", "list", "--server", s.url}, []string{"pending facts: ./coffer fact list --state pending"}},
 		{[]string{"events", "sinks", "rewind", "--help"}, []string{"Usage: ./coffer events sinks rewind <sink>", "\n    ./coffer events sinks rewind shop --since 2h\n"}},
 		{[]string{"--help"}, []string{`Start with "./coffer demo"`, "cancel  ", "order release"}},

@@ -11,9 +11,9 @@ import (
 
 func TestUsage(t *testing.T) {
 	for _, tc := range []struct{ args, words string }{
-		{"nonsense", `nonsense is no command of coffer`},
+		{"nonsense", `nonsense is not a command of coffer`},
 		{"budget", "coffer budget needs a command (allowed: create, fund, "},
-		{"--server http://x budget list", "unknown flag --server; a command's flags stand after it"},
+		{"--server http://x budget list", "unknown flag --server; put flags after the command"},
 		{"order reserve o b --budget X --amount 1 --ttl 10x", `--ttl is "10x" (allowed: 1ms to 9600h, in numbers with units, such as 500ms, 15m, 24h or 7d)`},
 		{"budget get", "missing arguments: <budget>"},
 		{"budget create X", "missing flags: --currency"},
@@ -43,7 +43,7 @@ func TestUsage(t *testing.T) {
 		{"store check --timeout 0s", "--timeout is 0s (allowed: more than 0s)"},
 		{"store incarnation --set 9999999999", "--set is 9999999999 (allowed: 1 to 4294967296)"},
 		{"dev --temp --store x", "can't be used together"},
-		{"audit --store embedded:", `store "embedded:" names no place`},
+		{"audit --store embedded:", `store "embedded:" has no path`},
 		{"audit --server localhost:7420", `--server is "localhost:7420" (allowed: a URL such as http://127.0.0.1:7420)`},
 		{"budget list --timeout 0s", "--timeout is 0s (allowed: more than 0s)"},
 		{"dev --listen 0.0.0.0:7420 --temp", `--listen is "0.0.0.0:7420" (allowed: a loopback address, because dev is local only; use coffer serve for other addresses`},
@@ -54,7 +54,7 @@ func TestUsage(t *testing.T) {
 		{"budget fund X --minor -5", "--minor is -5 (allowed: 1 to 9223372036854775807)"},
 		{"order reserve o b --budget X --amount 1 --ttl -5m", "--ttl is -5m0s (allowed: 1ms to 9600h)"},
 		{"order reserve o b --budget X --amount --json", "--amount has no value (allowed: more than 0)"},
-		{"help nonsense", "nonsense is no command of coffer"},
+		{"help nonsense", "nonsense is not a command of coffer"},
 	} {
 		fails(t, exitUsage, tc.words, strings.Fields(tc.args)...)
 	}

@@ -36,7 +36,7 @@ func TestClusterCommands(t *testing.T) {
 	until(t, "the drain to end", func() bool {
 		return !decode[status](t, s.cli(t, "cluster", "status", "--json")).Nodes[0].Draining
 	})
-	fails(t, exitFailed, "NODE_NOT_FOUND: node_id \"n9\" is no node of this cluster; coffer cluster status lists the nodes", "cluster", "drain", "n9", "--server", s.url)
+	fails(t, exitFailed, "NODE_NOT_FOUND: node_id \"n9\" is not a node of this cluster; coffer cluster status lists the nodes", "cluster", "drain", "n9", "--server", s.url)
 
 	file := filepath.Join(t.TempDir(), "coffer.yaml")
 	if err := os.WriteFile(file, []byte("cluster:\n  peers: n1=127.0.0.1:1\n"), 0o600); err != nil {

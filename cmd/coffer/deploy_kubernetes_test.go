@@ -15,6 +15,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -156,7 +157,7 @@ func checkMounts(t *testing.T, set *nodeSet, cfg *node.Config, config string) {
 	for _, m := range c.Mounts {
 		mounted[m.Path] = volumes[m.Name]
 	}
-	store, err := parseStore(cfg.Store)
+	store, err := cli.ParseStore(cfg.Store)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"encoding/json"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,8 +12,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -30,13 +29,7 @@ func readDeploy(t *testing.T, name string) string {
 }
 
 // commandLine is shared by the tests that only parse, because building a parser takes 100 ms under the race detector.
-var commandLine = sync.OnceValue(func() *commandline.Reader {
-	var a app
-	c := &cli{globals: &a.globals, Screen: terminal.Screen{Out: io.Discard, Err: io.Discard}}
-	reader := c.newReader(&a, "coffer")
-	reader.Parser.Exit = func(int) {}
-	return reader
-})
+var commandLine = sync.OnceValue(app.Reader)
 
 // parses returns the parse error of a command line, if any, without running it.
 func parses(line string) error {
@@ -75,7 +68,7 @@ func TestDeployConfigs(t *testing.T) {
 		if err := cfg.Validate(); err != nil {
 			t.Errorf("%s: %v", file, err)
 		}
-		if loc, err := parseStore(cfg.Store); err != nil || loc.String() != store {
+		if loc, err := cli.ParseStore(cfg.Store); err != nil || loc.String() != store {
 			t.Errorf("%s: store %q, %v; want %q", file, cfg.Store, err, store)
 		}
 	}

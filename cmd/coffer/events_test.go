@@ -18,6 +18,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/eventcmd"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -44,7 +45,7 @@ func TestEventCommands(t *testing.T) {
 	contains(t, s.cli(t, "events", "sinks", "list"), "no sinks")
 	fails(t, exitUsage, "no configuration; give --webhook URL or --config FILE", "events", "sinks", "create", "shop", "--server", s.url)
 	contains(t, s.cli(t, "events", "sinks", "create", "shop", "--webhook", hook.URL, "--beginning", "--type", "coffer.reservation.*"), "shop", "webhook", "RUNNING", "coffer.reservation.*")
-	contains(t, s.cli(t, "events", "sinks", "ping", "shop"), "the receiver of sink shop answers")
+	contains(t, s.cli(t, "events", "sinks", "ping", "shop"), "the receiver of sink shop is reachable")
 	s.cli(t, "budget", "create", "A", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "A", "--amount", "10", "--key", "f")
 	s.cli(t, "order", "reserve", "o-1", "coupon", "--budget", "A", "--amount", "1.50")
@@ -143,7 +144,7 @@ func TestWebhookSecret(t *testing.T) {
 	for url, want := range map[string]bool{
 		"http://localhost:80/": true, "http://10.1.2.3/": true, "http://[::1]:7/": true, "http://169.254.1.1/": true, "https://192.0.2.1/": false, "https://example.com": false,
 	} {
-		if notPublic(url) != want {
+		if eventcmd.NotPublic(url) != want {
 			t.Errorf("%s is not public: %v, want %v", url, !want, want)
 		}
 	}
@@ -243,7 +244,7 @@ func waitFor(t *testing.T, ok func() bool) {
 func TestSinkTroubles(t *testing.T) {
 	at := func(s int64) *timestamppb.Timestamp { return timestamppb.New(time.Unix(s, 0)) }
 	down := "webhook: " + strings.Repeat("long ", 20) + "connection refused"
-	got := deliveryErrors([]*cofferv1.SinkCursor{
+	got := eventcmd.DeliveryErrors([]*cofferv1.SinkCursor{
 		{Partition: 0, Trouble: down, TroubleTime: at(20)},
 		{Partition: 1},
 		{Partition: 2, Trouble: "status 500", TroubleTime: at(30)},
@@ -270,11 +271,11 @@ func TestTailOfACutStream(t *testing.T) {
 	c := client.New(cut.URL)
 	defer c.Close()
 	err := c.Subscribe(t.Context(), &cofferv1.SubscribeRequest{}, nil, nil)
-	seen := &tail{cursors: map[uint64]string{1: "x"}}
-	if !seen.shouldReconnect(err) {
+	seen := &eventcmd.Tail{Cursors: map[uint64]string{1: "x"}}
+	if !seen.ShouldReconnect(err) {
 		t.Errorf("the tail ends with %v", err)
 	}
-	if new(tail).shouldReconnect(err) {
+	if new(eventcmd.Tail).ShouldReconnect(err) {
 		t.Error("a tail that saw nothing goes on")
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/nodecmd"
 	"github.com/coffer-ledger/coffer/node"
 )
 
@@ -53,17 +55,17 @@ func TestEmptyFlags(t *testing.T) {
 // consistently.
 func TestUnknownCommands(t *testing.T) {
 	for args, words := range map[string]string{
-		"queue inspect mail j":         "inspect is no command of coffer queue (allowed: enqueue, stats, list, get, lease, complete, fail, return, dead)",
-		"queue dead inspect mail j":    "inspect is no command of coffer queue dead (allowed: list, get, replay, discard)",
-		"events parked show shop k":    "show is no command of coffer events parked (allowed: list, get, retry, skip, skipped)",
+		"queue inspect mail j":         "inspect is not a command of coffer queue (allowed: enqueue, stats, list, get, lease, complete, fail, return, dead)",
+		"queue dead inspect mail j":    "inspect is not a command of coffer queue dead (allowed: list, get, replay, discard)",
+		"events parked show shop k":    "show is not a command of coffer events parked (allowed: list, get, retry, skip, skipped)",
 		"queue dead":                   "coffer queue dead needs a command (allowed: list, get, replay, discard)",
-		"queue gett mail j":            "gett is no command of coffer queue; did you mean coffer queue get?\ntry: coffer queue get mail j\n",
-		"token get x":                  "get is no command of coffer token (allowed: ",
-		"order status o":               "status is no command of coffer order; did you mean coffer order explain?\ntry: coffer order explain o\n",
+		"queue gett mail j":            "gett is not a command of coffer queue; did you mean coffer queue get?\ntry: coffer queue get mail j\n",
+		"token get x":                  "get is not a command of coffer token (allowed: ",
+		"order status o":               "status is not a command of coffer order; did you mean coffer order explain?\ntry: coffer order explain o\n",
 		"budget delete B":              "did you mean coffer budget freeze or coffer budget close?",
-		"queue status":                 "status is no command of coffer queue; did you mean coffer queue stats?\ntry: coffer queue stats\n",
+		"queue status":                 "status is not a command of coffer queue; did you mean coffer queue stats?\ntry: coffer queue stats\n",
 		"budget --colour":              "unknown flag --colour",
-		"foo":                          "foo is no command of coffer",
+		"foo":                          "foo is not a command of coffer",
 		"nothing list":                 "(allowed: serve, dev, demo, health, budget, limit, order, wallet, job, queue, saga, fact, payment, statement, approval, events, import, case, ledger, reconcile, audit, token, cluster, archive, region, expiry, store, bench, version, completion)",
 		"budget get":                   "coffer: missing arguments: <budget>\ntry: coffer budget get --help",
 		"order list":                   "name a budget or wallet, or give --attribute",
@@ -231,7 +233,7 @@ func TestPrintConfig(t *testing.T) {
 	if err := os.WriteFile(file, []byte(must(t, "serve", "--print-config")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cfg, _, err := (&serveCmd{Config: file}).config(&cli{})
+	cfg, _, err := (&nodecmd.Serve{Config: file}).LoadConfig(&cli.Context{})
 	if err != nil || cfg != node.DefaultConfig() {
 		t.Errorf("printed configuration: %v\n%+v\nwant\n%+v", err, cfg, node.DefaultConfig())
 	}

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -138,7 +139,7 @@ func (j *journal) settleOne(t *testing.T, c *client.Client, id string, p promise
 	state := "nowhere"
 	switch {
 	case err == nil:
-		state = stateName(got[0].GetState())
+		state = display.StateName(got[0].GetState())
 	case client.ReasonOf(err) != ledger.ReservationNotFound:
 		t.Errorf("order %s: %v", id, err)
 		return
@@ -175,7 +176,7 @@ func (j *journal) settleOne(t *testing.T, c *client.Client, id string, p promise
 func (j *journal) checkAll(t *testing.T, c *client.Client) {
 	t.Helper()
 	for _, id := range j.orders {
-		if got, err := c.GetReservation(t.Context(), id, "b"); err != nil || got[0].GetCommittedMinor() != killAmount || stateName(got[0].GetState()) != "COMMITTED" {
+		if got, err := c.GetReservation(t.Context(), id, "b"); err != nil || got[0].GetCommittedMinor() != killAmount || display.StateName(got[0].GetState()) != "COMMITTED" {
 			t.Errorf("order %s is %v (%v), want it committed with %d", id, got, err, killAmount)
 		}
 	}

@@ -18,11 +18,16 @@ const layering = `
 bench: bench/pgserver ledger ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard
 bench/pgserver:
 bench/tigerbeetle: bench ledger
-cmd: bench cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/convert rpc/participant rpc/receiver shard
+cmd: cmd/coffer/internal/app cmd/coffer/internal/heap
 cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
 cmd/coffer/ingest: cmd/coffer/internal/table cmd/coffer/terminal ledger proto/gen
+cmd/coffer/internal: bench cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/convert rpc/participant rpc/receiver shard
+cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
+cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
+cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
+cmd/coffer/internal/heap:
 cmd/coffer/internal/table: ledger ledger/money
 cmd/coffer/storage: ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/store ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client

@@ -1,11 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"io"
 	"os"
 	"os/signal"
 	"runtime"
 	"syscall"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
 )
 
 // spareProcs is added to the default GOMAXPROCS. A goroutine blocked on disk I/O keeps its P until the runtime
@@ -15,8 +20,8 @@ const spareProcs = 3
 
 func main() {
 	if os.Getenv("GOGC") == "" {
-		tuneGC()
-		ownsGC = true
+		heap.TuneGC()
+		heap.OwnsGC = true
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + spareProcs)
@@ -28,4 +33,9 @@ func main() {
 	code := run(ctx, os.Args, os.Stdout, os.Stderr, os.Environ())
 	stop()
 	os.Exit(code)
+}
+
+// run executes a command line and returns the exit code. args[0] is the program name as invoked.
+func run(ctx context.Context, args []string, stdout, stderr io.Writer, env []string) int {
+	return app.Run(ctx, app.Process{Args: args, Env: env, Stdout: stdout, Stderr: stderr, Version: cmp.Or(version, release), Commit: buildCommit()})
 }

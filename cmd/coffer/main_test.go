@@ -19,6 +19,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
+// Exit codes, spelled out because scripts depend on the numbers.
+const (
+	exitOK     = 0
+	exitFailed = 1
+	exitUsage  = 2
+)
+
 // childEnv makes this test binary run as coffer itself, so that a test can
 // kill a real process.
 const childEnv = "COFFER_TEST_CHILD"

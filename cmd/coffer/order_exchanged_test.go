@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/ordercmd"
+)
 
 func TestExchangedCommandLine(t *testing.T) {
 	for _, c := range []struct {
@@ -13,7 +17,7 @@ func TestExchangedCommandLine(t *testing.T) {
 		},
 		{[]string{"order", "reserve", "coupon:SPRING", "--budget", "X", "o 9"}, "coffer order reserve 'o 9' coupon:SPRING, with the same flags"},
 	} {
-		if got := swapArgs(c.args, "coupon:SPRING", "o 9"); got != c.want {
+		if got := ordercmd.SwapArgs(c.args, "coupon:SPRING", "o 9"); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}

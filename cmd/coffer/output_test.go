@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -134,7 +136,7 @@ func TestAuditTable(t *testing.T) {
 	}}
 	for _, verbose := range []bool{false, true} {
 		var out bytes.Buffer
-		(&cli{Screen: terminal.Screen{Out: &out}}).auditTable(r, verbose)
+		display.AuditTable((&cli.Context{Screen: terminal.Screen{Out: &out}}), r, verbose)
 		contains(t, out.String(), "nothing is lost", "bad: row 7", "audit: FAILED")
 		if strings.Contains(out.String(), "all is well") != verbose {
 			t.Errorf("verbose %t:\n%s", verbose, out.String())

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/queuecmd"
 )
 
 type cliJob struct {
@@ -153,7 +155,7 @@ func TestShownText(t *testing.T) {
 	for in, want := range map[string]string{
 		`{"to":"ü"}`: `{"to":"ü"}`, "a\n\tb": "a\n\tb", "": "", "\x1b[2J": `"\x1b[2J"`, "a\rb": `"a\rb"`, "\xff": `"\xff"`, "\u202e": `"\u202e"`,
 	} {
-		if got := printable([]byte(in)); got != want {
+		if got := queuecmd.Printable([]byte(in)); got != want {
 			t.Errorf("%q is shown as %s, not %s", in, got, want)
 		}
 	}

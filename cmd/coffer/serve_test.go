@@ -11,6 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/nodecmd"
 )
 
 func TestServeConfig(t *testing.T) {
@@ -56,8 +59,8 @@ func TestServeSources(t *testing.T) {
 	if err := os.WriteFile(file, []byte("node_id: from-file\nlisten: 127.0.0.1:1\nstore: from-file\nexpiry: {interval: 7s}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := &cli{env: []string{"COFFER_STORE=from-env", "COFFER_LISTEN=127.0.0.1:2", "COFFER_SERVICE_HOST=10.0.0.1", "COFFER_SERVER=http://x"}}
-	cfg, unknown, err := (&serveCmd{Config: file, Listen: "127.0.0.1:3"}).config(c)
+	c := &cli.Context{Env: []string{"COFFER_STORE=from-env", "COFFER_LISTEN=127.0.0.1:2", "COFFER_SERVICE_HOST=10.0.0.1", "COFFER_SERVER=http://x"}}
+	cfg, unknown, err := (&nodecmd.Serve{Config: file, Listen: "127.0.0.1:3"}).LoadConfig(c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/auditcmd"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
@@ -247,9 +249,9 @@ func TestStoreCheckMakesNothing(t *testing.T) {
 func TestStoreCheckNeverHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stuck, left := make(chan struct{}), make(chan struct{})
-		s := storeFlags{Store: "embedded:x", Timeout: time.Second}
+		s := auditcmd.StoreFlags{Store: "embedded:x", Timeout: time.Second}
 		start := time.Now()
-		err := s.withTimeout(&cli{ctx: t.Context()}, func(_ *cli, step func(string)) error {
+		err := s.WithTimeout(&cli.Context{Ctx: t.Context()}, func(_ *cli.Context, step func(string)) error {
 			defer close(left)
 			step("wait for a disk")
 			<-stuck
@@ -258,8 +260,8 @@ func TestStoreCheckNeverHangs(t *testing.T) {
 		if err == nil || storage.Problem(err) != "TIMEOUT" || !strings.Contains(err.Error(), "stuck at step: wait for a disk") {
 			t.Errorf("got %v", err)
 		}
-		if took := time.Since(start); took != s.Timeout+hangGrace {
-			t.Errorf("it took %s, want %s", took, s.Timeout+hangGrace)
+		if took := time.Since(start); took != s.Timeout+auditcmd.HangGrace {
+			t.Errorf("it took %s, want %s", took, s.Timeout+auditcmd.HangGrace)
 		}
 		close(stuck)
 		<-left

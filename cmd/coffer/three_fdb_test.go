@@ -18,6 +18,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -299,7 +300,7 @@ func (w *threeNodes) end() {
 		if err != nil {
 			return err.Error()
 		}
-		return stateName(got[0].GetState())
+		return display.StateName(got[0].GetState())
 	}
 	for _, id := range w.paid {
 		if s := state(id); s != "COMMITTED" {

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -115,7 +116,7 @@ func (d *drill) settle(auditors ...string) {
 	for id, want := range d.outcomes {
 		until(d.T, "order "+id+" to be "+want, func() bool {
 			got, err := c.GetReservation(d.Context(), id, "b")
-			return err == nil && stateName(got[0].GetState()) == want
+			return err == nil && display.StateName(got[0].GetState()) == want
 		})
 		if want == "COMMITTED" {
 			spent += 100

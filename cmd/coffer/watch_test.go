@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
 
@@ -33,9 +34,9 @@ func TestWatch(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var out bytes.Buffer
-			c := &cli{Screen: terminal.Screen{Out: &out, Err: io.Discard}, ctx: ctx, globals: &globals{JSON: tc.json}, watchInterval: 2 * time.Second}
+			c := &cli.Context{Screen: terminal.Screen{Out: &out, Err: io.Discard}, Ctx: ctx, Globals: cli.Globals{JSON: tc.json}, WatchInterval: 2 * time.Second}
 			round := 0
-			err := c.watch(func() error {
+			err := c.Repeat(func() error {
 				round++
 				c.Printf("round %d\n", round)
 				if round == len(tc.errs) {

@@ -15,6 +15,8 @@ type Reader struct {
 	Synonyms []Synonym
 	// Flags maps flag names from other tools, written with underscores, to the flags to suggest instead.
 	Flags map[string][]string
+	// Grammar returns all commands, for suggestions. Set it if Parser has only some of them.
+	Grammar func() *kong.Application
 }
 
 // Synonym maps alternative words to full command paths, such as "cancel" to "order release".

@@ -73,7 +73,11 @@ func (l *line) suggestCommands(word string) []string {
 			}
 		}
 	}
-	for _, leaf := range l.Parser.Model.Leaves(true) {
+	grammar := l.Parser.Model
+	if l.Grammar != nil {
+		grammar = l.Grammar()
+	}
+	for _, leaf := range grammar.Leaves(true) {
 		if leaf.Name == word || slices.Contains(leaf.Aliases, word) {
 			add(path(leaf))
 		}

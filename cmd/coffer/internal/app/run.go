@@ -1,0 +1,139 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+)
+
+const description = `A ledger for promotion budgets, credits and other money-like benefits: each is
+paid exactly once. Start with "coffer demo", or run "coffer dev" in one terminal
+and "coffer budget create SPRING --currency BRL" in another.
+
+Exit codes: 0 success, 1 rejected or failed, 2 usage error. With --json, errors
+are also written to stdout as "error". "coffer --version" prints the version.`
+
+// exitPanic is the panic value that carries an exit code out of kong, which would otherwise call os.Exit.
+type exitPanic int
+
+// Process is what a command line runs with.
+type Process struct {
+	// Args starts with the program name as invoked.
+	Args, Env       []string
+	Stdout, Stderr  io.Writer
+	Version, Commit string
+}
+
+// Run executes a command line and returns the exit code.
+func Run(ctx context.Context, p Process) (code int) {
+	defer func() {
+		if r := recover(); r != nil {
+			e, ok := r.(exitPanic)
+			if !ok {
+				panic(r)
+			}
+			code = int(e)
+		}
+	}()
+	c := &cli.Context{Ctx: ctx, Args: p.Args[1:], Env: p.Env, Version: p.Version, Commit: p.Commit}
+	c.Screen = terminal.NewScreen(p.Stdout, p.Stderr, c.NoColor())
+	args := normalizeArgs(c.Args)
+	k, err := newReader(c, ProgramName(p.Args[0]), args[0]).Read(args)
+	c.JSON = c.JSON || err != nil && slices.Contains(args, "--json") // parsing may have stopped before --json
+	c.Quiet = c.JSON
+	if err != nil {
+		return c.Finish(err)
+	}
+	c.Flags = cli.FlagsOf(k)
+	return c.Finish(c.Repeat(func() error { return k.Run(c) }))
+}
+
+// ProgramName returns the program name as the user typed it: coffer, ./coffer or bin/coffer. An absolute path, as
+// with go run, is reduced to its base name.
+func ProgramName(called string) string {
+	if filepath.IsAbs(called) {
+		return filepath.Base(called)
+	}
+	return called
+}
+
+// normalizeArgs rewrites an empty command line, "--version" and "help" to forms that the parser accepts.
+func normalizeArgs(args []string) []string {
+	switch {
+	case len(args) == 0:
+		return []string{"--help"}
+	case args[0] == "--version":
+		return append([]string{"version"}, args[1:]...)
+	case args[0] == "help":
+		return append(slices.Clone(args[1:]), "--help")
+	}
+	return args
+}
+
+// Model returns the grammar of all commands, for tools that document or check them.
+func Model() *kong.Application { return Reader().Parser.Model }
+
+// Reader returns a reader of all commands that discards help and never exits. It validates command lines without
+// running them, and is not safe for concurrent use.
+func Reader() *commandline.Reader {
+	r := newReader(&cli.Context{Screen: terminal.Screen{Out: io.Discard, Err: io.Discard}}, "coffer", "")
+	r.Parser.Exit = func(int) {}
+	return r
+}
+
+// grammar returns the options that add the commands to a parser. Building all of them takes most of the time of a short
+// command, so if first names a command, the others are added by name only. Completion needs them all.
+func grammar(first string) (options []kong.Option) {
+	all := commands()
+	named := first != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == first })
+	for _, c := range all {
+		if named && c.name != first {
+			c.grammar = new(struct{})
+		}
+		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar))
+	}
+	return options
+}
+
+// newReader returns a reader for command lines whose first word is first.
+func newReader(c *cli.Context, program, first string) *commandline.Reader {
+	parser, err := kong.New(&c.Globals, append(grammar(first),
+		kong.Name(program),
+		kong.Description(description),
+		kong.Bind(c),
+		kong.Writers(c.Out, c.Err),
+		commandline.Values(),
+		kong.Exit(func(code int) { panic(exitPanic(code)) }),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
+		kong.Help(printHelp),
+		kong.Resolvers(kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, f *kong.Flag) (any, error) {
+			if v, ok := c.LookupEnv(cli.FlagEnv[f.Name]); ok && v != "" && strings.Contains(f.Help, cli.FlagEnv[f.Name]) {
+				return v, nil
+			}
+			return nil, nil
+		})),
+	)...)
+	if err != nil {
+		panic(err) // programming error in the command definitions
+	}
+	c.Called = commandline.Rename(parser.Model, "coffer", program)
+	return &commandline.Reader{Parser: parser, Synonyms: synonyms, Flags: cli.FieldFlags, Grammar: Model}
+}
+
+// printHelp prints help. Top-level help also lists the synonyms.
+func printHelp(options kong.HelpOptions, k *kong.Context) error {
+	if err := kong.DefaultHelpPrinter(options, k); err != nil || k.Selected() != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(k.Stdout, "\nIf you are looking for\n%s", commandline.Glossary(synonyms))
+	return err
+}

@@ -1,0 +1,65 @@
+package auditcmd
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Archive is the command "coffer archive".
+type Archive struct {
+	Plan   archivePlan   `cmd:"" help:"Show what would be archived now, and what is holding back the rest."`
+	List   archiveList   `cmd:"" help:"List the files of an archive."`
+	Verify archiveVerify `cmd:"" help:"Verify archive files without a server."`
+	Read   archiveRead   `cmd:"" help:"Show an archived order."`
+}
+
+type archivePlan struct {
+	cli.ServerFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (archivePlan) Help() string {
+	return `Shows, per budget, how many entries are past their retention and would go into the next
+archive file. Entries are kept for at least relay.retention so that events can be reread.
+The command changes nothing, and also works when archive.files is not set.
+
+Example:
+  coffer archive plan`
+}
+
+// Run executes "coffer archive plan".
+func (archivePlan) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.PlanArchiveResponse, error) {
+		return s.PlanArchive(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if len(res.GetPlans()) > 0 {
+		t := c.Table([]string{"tenant", "budget", "entries", "created before", "retention", "newer entries wait for"}, "entries")
+		for _, p := range res.GetPlans() {
+			t.Row(p.GetTenant(), p.GetBudget(), p.GetEntries(), terminal.Clock(p.GetUntilTime()), terminal.Span(p.GetRetention().AsDuration()), p.GetWaitsFor())
+		}
+		t.Print()
+	}
+	c.Printf("%s\n", archiveSummary(res))
+	return nil
+}
+
+func archiveSummary(res *cofferv1.PlanArchiveResponse) string {
+	text := fmt.Sprintf("%s with enough old entries for a file (archive.min_entries)", terminal.Count(int64(len(res.GetPlans())), "budget"))
+	if !res.GetEnabled() {
+		text += "; archiving is off because archive.files is not set"
+	}
+	if d := res.GetOldestRepeat().AsDuration(); d > 0 {
+		text += fmt.Sprintf("\nthe latest observed retry arrived %s after the original command; choose a longer retention", terminal.Span(d))
+	}
+	return text
+}

@@ -1,0 +1,205 @@
+package auditcmd
+
+import (
+	"encoding/hex"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/rpc/convert"
+)
+
+// archiveFlag holds the location of an archive.
+type archiveFlag struct {
+	Files string `help:"Archive location: a directory or s3://BUCKET/PREFIX (env COFFER_ARCHIVE_FILES)." required:"" placeholder:"PLACE" empty:"name the location that archive.files is set to"`
+}
+
+func (f *archiveFlag) open(c *cli.Context) (*files.Files, error) {
+	all, err := c.ArchiveFiles(f.Files)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	return all, nil
+}
+
+// archiveFileJSON is the JSON output for one archive file.
+type archiveFileJSON struct {
+	Name    string    `json:"name"`
+	Tenant  string    `json:"tenant"`
+	Budget  string    `json:"budget"`
+	Entries int64     `json:"entries"`
+	Until   time.Time `json:"until"`
+	Bytes   int64     `json:"bytes"`
+	Digest  string    `json:"digest,omitempty"`
+	Orders  int64     `json:"orders,omitempty"`
+	Fault   string    `json:"fault,omitempty"`
+}
+
+type archiveList struct {
+	archiveFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (archiveList) Help() string {
+	return `Reads the metadata of each file, without a server. All entries in a file were created before
+the time shown.
+
+Examples:
+  coffer archive list --files /var/lib/coffer/archive
+  coffer archive list --files s3://ledger/archive --json`
+}
+
+// Run executes "coffer archive list".
+func (a *archiveList) Run(c *cli.Context) error {
+	arch, err := a.open(c)
+	if err != nil {
+		return err
+	}
+	out := []archiveFileJSON{}
+	for f, err := range arch.List(c.Ctx) {
+		if err != nil {
+			return err
+		}
+		out = append(out, archiveFileJSON{Name: f.Name, Tenant: f.Budget.Tenant, Budget: f.Budget.String(), Entries: f.Entries, Until: f.Until, Bytes: f.Size})
+	}
+	if c.JSON {
+		return c.PrintJSON(map[string]any{"files": out})
+	}
+	t := c.Table([]string{"file", "tenant", "budget", "entries", "created before", "size"}, "entries", "size")
+	for _, f := range out {
+		t.Row(f.Name, f.Tenant, f.Budget, f.Entries, terminal.Clock(timestamppb.New(f.Until)), terminal.Bytes(f.Bytes))
+	}
+	t.Print()
+	return nil
+}
+
+type archiveVerify struct {
+	File        string `arg:"" optional:"" help:"Verify only this file, named as in coffer archive list."`
+	Digest      string `help:"Expected SHA-256 of the file, from the budget's CHECKPOINT entry." placeholder:"HEX"`
+	archiveFlag `embed:""`
+}
+
+// Check rejects --digest without a file name.
+func (a *archiveVerify) Check(map[string]bool) error {
+	if a.Digest != "" && a.File == "" {
+		return cli.UnusedFlagError("digest", "with a file name")
+	}
+	return nil
+}
+
+// Help returns the extended help text.
+func (archiveVerify) Help() string {
+	return `Verifies, without a server, that the blocks form a hash chain, that their entries add up,
+and that the columns match the blocks. Without a file name it also verifies that each file
+starts where the previous one ends and matches the digest recorded in a later file.
+
+Only the ledger records the digest of a budget's last file: in "coffer ledger entries
+BUDGET" it follows the last colon in the cause of the last CHECKPOINT. Pass it as --digest
+to detect any changed byte.
+
+Examples:
+  coffer archive verify --files /var/lib/coffer/archive
+  coffer archive verify acme/SPRING/00000012-1 --files s3://ledger/archive \
+    --digest 2c26b46b68ffc68ff99b453c1d30413413422d706483bfa0f98a5e886266e7ae`
+}
+
+// Run executes "coffer archive verify".
+func (a *archiveVerify) Run(c *cli.Context) error {
+	arch, err := a.open(c)
+	if err != nil {
+		return err
+	}
+	a.File = strings.TrimSuffix(a.File, ".parquet") // shell completion adds the suffix
+	var all []files.Seen
+	progress := c.Progress()
+	if a.File != "" {
+		var digest [32]byte
+		if a.Digest != "" {
+			raw, err := hex.DecodeString(a.Digest)
+			if err != nil || len(raw) != len(digest) {
+				return cli.Usagef("--digest is %.80q (allowed: 64 hexadecimal digits)", a.Digest)
+			}
+			digest = [32]byte(raw)
+		}
+		one := files.Seen{Name: a.File}
+		one.Checked, one.Fault = arch.Check(c.Ctx, a.File, digest)
+		all = append(all, one)
+	} else if all, err = arch.CheckAll(c.Ctx, func(name string) { progress(name, 0) }); err != nil {
+		return err
+	}
+	progress("", 0)
+	return printVerified(c, all)
+}
+
+// printVerified prints the result for each file and returns ErrFailed if any file is invalid.
+func printVerified(c *cli.Context, all []files.Seen) error {
+	out, ok := make([]archiveFileJSON, len(all)), true
+	t := c.Table([]string{"file", "entries", "orders", "size", "SHA-256", "verdict"}, "entries", "orders", "size")
+	for i := range all {
+		f := &all[i]
+		out[i] = archiveFileJSON{Name: f.Name, Entries: f.Entries, Orders: f.Orders, Bytes: f.Size, Digest: hex.EncodeToString(f.Digest[:])}
+		if f.Header != nil {
+			out[i].Tenant, out[i].Budget, out[i].Until = f.Budget.Tenant, f.Budget.String(), f.Until
+		}
+		if f.Fault != nil {
+			ok, out[i].Fault = false, f.Fault.Error()
+		}
+		t.Row(f.Name, f.Entries, f.Orders, terminal.Bytes(f.Size), out[i].Digest, c.Toned(terminal.Verdict(f.Fault == nil)))
+	}
+	if c.JSON {
+		if err := c.PrintJSON(map[string]any{"archive": terminal.Verdict(ok), "files": out}); err != nil {
+			return err
+		}
+	} else {
+		t.Print()
+		for _, f := range out {
+			if f.Fault != "" {
+				c.Printf("%s\n", f.Fault)
+			}
+		}
+		c.Verdict("archive", ok)
+	}
+	if !ok {
+		return cli.ErrFailed
+	}
+	return nil
+}
+
+type archiveRead struct {
+	Order       string `arg:"" help:"Order ID."`
+	Tenant      string `help:"Tenant (default: ${default}, env COFFER_TENANT)." default:"default" placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
+	archiveFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (archiveRead) Help() string {
+	return `Shows an archived order in the format of "coffer order explain", without a server. A server
+with archive.files set also finds archived orders.
+
+Examples:
+  coffer archive read o-1001 --files /var/lib/coffer/archive
+  coffer archive read o-1001 --files s3://ledger/archive --tenant acme`
+}
+
+// Run executes "coffer archive read".
+func (a *archiveRead) Run(c *cli.Context) error {
+	arch, err := a.open(c)
+	if err != nil {
+		return err
+	}
+	ex, err := arch.Explain(c.Ctx, a.Tenant, a.Order)
+	if err != nil {
+		return err
+	}
+	res := convert.ExplanationOf(time.Now(), ex)
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	display.PrintExplanation(c, res)
+	return nil
+}

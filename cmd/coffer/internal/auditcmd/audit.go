@@ -1,0 +1,114 @@
+package auditcmd
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sort"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// Audit is the command "coffer audit".
+type Audit struct {
+	cli.ServerFlags `embed:""`
+
+	Store   string `help:"Audit this store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
+	Verbose bool   `help:"Print the invariant of every check, not only of failed ones."`
+}
+
+// Help returns the extended help text.
+func (Audit) Help() string {
+	return `Checks every invariant across all tenants and prints how many items each check examined. The
+last line is "audit: ok", or "audit: FAILED" with exit code 1. --store opens the store
+read-only. --verbose prints the invariant of each check. The run time grows with the ledger,
+so --timeout does not apply.
+
+Examples:
+  coffer audit
+  coffer audit --store embedded:/var/lib/coffer/store`
+}
+
+// Run audits the ledger. The run time grows with the ledger, so --timeout does not apply.
+func (a *Audit) Run(c *cli.Context) error {
+	report, err := a.audit(c)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		err = c.PrintJSON(auditJSON(report))
+	} else {
+		display.AuditTable(c, report, a.Verbose)
+	}
+	if err == nil && !report.Ok {
+		return cli.ErrFailed
+	}
+	return err
+}
+
+func (a *Audit) audit(c *cli.Context) (*cofferv1.AuditReport, error) {
+	if a.Store != "" {
+		return auditStore(c, a.Store)
+	}
+	s, err := c.Dial()
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	progress := c.Progress()
+	report, err := s.Audit(c.Ctx, func(p *cofferv1.AuditProgress) { progress(p.GetPhase(), p.GetDone()) })
+	progress("", 0)
+	return report, s.ExplainError(err)
+}
+
+func auditStore(c *cli.Context, where string) (report *cofferv1.AuditReport, err error) {
+	loc, err := cli.ParseStore(where)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = loc.Explain(err) }()
+	st, engine, err := loc.OpenLedger(c.Ctx, true)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, engine.Close()) }()
+	progress := c.Progress()
+	r, err := st.Auditor().Audit(c.Ctx, progress)
+	progress("", 0)
+	if err != nil {
+		return nil, fmt.Errorf("audit %s: %w", where, err)
+	}
+	return offlineReport(r), nil
+}
+
+// offlineReport converts a local report to its API form, so that one function prints both.
+func offlineReport(r *audit.Report) *cofferv1.AuditReport {
+	out := &cofferv1.AuditReport{
+		Ok: r.OK(), Budgets: r.Budgets, Buckets: r.Buckets, Blocks: r.Blocks, Entries: r.Entries,
+		Reservations: r.Reservations, Events: r.Events, Cases: r.Cases, Known: r.Known, Missing: r.Missing,
+	}
+	for _, k := range r.Checks {
+		out.Checks = append(out.Checks, &cofferv1.AuditCheck{Name: k.Name, Statement: k.Statement, Checked: k.Checked, Problems: k.Problems, Examples: k.Examples})
+	}
+	for cur, b := range r.Totals {
+		out.Totals = append(out.Totals, &cofferv1.CurrencyTotal{Currency: cur, Balances: &cofferv1.Balances{
+			FundedMinor: b.Funded, AvailableMinor: b.Available, ReservedMinor: b.Reserved, CommittedMinor: b.Committed, ReversedMinor: b.Reversed,
+		}})
+	}
+	sort.Slice(out.Totals, func(i, j int) bool { return out.Totals[i].Currency < out.Totals[j].Currency })
+	return out
+}
+
+// auditJSON returns the JSON output: a one-word verdict and the full report.
+func auditJSON(r *cofferv1.AuditReport) map[string]any {
+	raw, err := client.JSON().Marshal(r)
+	if err != nil {
+		return map[string]any{"audit": terminal.Verdict(r.Ok), "error": err.Error()}
+	}
+	return map[string]any{"audit": terminal.Verdict(r.Ok), "report": json.RawMessage(raw)}
+}

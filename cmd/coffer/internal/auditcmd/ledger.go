@@ -1,0 +1,197 @@
+package auditcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// Ledger is the command "coffer ledger".
+type Ledger struct {
+	cli.ServerFlags `embed:""`
+
+	Entries ledgerEntries `cmd:"" help:"List the entries of a budget."`
+	Replay  ledgerReplay  `cmd:"" help:"Recompute balances from the entries and compare them with the stored balances."`
+	Verify  ledgerVerify  `cmd:"" help:"Recompute the hash chain of a budget."`
+	Cases   ledgerCases   `cmd:"" help:"Deprecated: use coffer case list." hidden:""`
+}
+
+type ledgerEntries struct {
+	Budget        string  `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Bucket        *uint32 `help:"Only this bucket, from 0 (see: coffer budget buckets)." placeholder:"N" range:"0 to 256"`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (ledgerEntries) Help() string {
+	return `Each entry is named BUCKET/NUMBER and shows how it changed its bucket's balances. Entries
+are immutable.
+
+Examples:
+  coffer ledger entries SPRING --rows 20
+  coffer ledger entries SPRING --bucket 8`
+}
+
+// Run executes "coffer ledger entries".
+func (l *ledgerEntries) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.ListEntries(ctx, &cofferv1.ListEntriesRequest{Budget: l.Budget, Bucket: l.Bucket, PageSize: l.Rows, PageToken: l.Page})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		cur := s.CurrencyOf(ctx, l.Budget)
+		t := c.Table([]string{"entry", "time", "type", "order", "benefit", "available", "reserved", "committed", "reversed", "refers to", "cause"},
+			"entry", "available", "reserved", "committed", "reversed", "refers to")
+		for _, e := range res.Entries {
+			refers := ""
+			if e.RefersTo > 0 {
+				refers = display.EntryName(e.Bucket, e.RefersTo)
+			}
+			d := e.GetDelta()
+			t.Row(display.EntryName(e.Bucket, e.Seq), terminal.Clock(e.Time), terminal.Enum(e.Type, "ENTRY_TYPE_"), e.OrderId, e.BenefitKey,
+				delta(d.GetAvailableMinor(), cur), delta(d.GetReservedMinor(), cur), delta(d.GetCommittedMinor(), cur), delta(d.GetReversedMinor(), cur),
+				refers, e.Cause)
+		}
+		t.Print()
+		c.PrintNextPage(res.NextPageToken)
+		return nil
+	})
+}
+
+// delta formats a signed amount, or returns "" for zero.
+func delta(v int64, currency string) string {
+	switch {
+	case v == 0:
+		return ""
+	case v > 0:
+		return "+" + terminal.Major(v, currency)
+	}
+	return terminal.Major(v, currency)
+}
+
+type ledgerReplay struct {
+	Budget string    `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Cutoff time.Time `help:"Only entries up to this time (RFC 3339)." placeholder:"2026-05-01T00:00:00Z"`
+}
+
+// Help returns the extended help text.
+func (ledgerReplay) Help() string {
+	return `The exit code is 1 if the sums differ from the balances stored at that time, or if the hash
+chain or the sequence is broken. The hash covers all entries up to the last one; record it
+to verify them later. The result for a cutoff is final and never changes. Without --cutoff,
+the result is a current snapshot.
+
+Examples:
+  coffer ledger replay SPRING
+  coffer ledger replay SPRING --cutoff 2026-05-01T00:00:00Z`
+}
+
+// Run executes "coffer ledger replay".
+func (l *ledgerReplay) Run(c *cli.Context) error {
+	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	ctx, cancel := c.CallContext()
+	defer cancel()
+	res, err := s.Replay(ctx, &cofferv1.ReplayRequest{Budget: l.Budget, CutoffTime: cli.OptionalTime(l.Cutoff)})
+	if err != nil {
+		return s.ExplainError(err)
+	}
+	if c.JSON {
+		err = c.PrintMessage(res)
+	} else {
+		replayTable(c, res)
+	}
+	if err == nil && !res.Ok {
+		return cli.ErrFailed
+	}
+	return err
+}
+
+// replayTable prints the replayed balances per bucket and the verdict.
+func replayTable(c *cli.Context, res *cofferv1.ReplayResponse) {
+	cur := res.Currency
+	t := c.Table([]string{"bucket", "entries", "last", "funded", "available", "reserved", "committed", "reversed", "hash", "problem"},
+		"bucket", "entries", "last", "funded", "available", "reserved", "committed", "reversed")
+	cells := func(name string, entries, last any, m *cofferv1.Balances, hash, problem string) {
+		t.Row(name, entries, last, terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
+			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor(), cur), terminal.Major(m.GetReversedMinor(), cur), hash, problem)
+	}
+	var entries uint64
+	for _, b := range res.Buckets {
+		entries += b.Entries
+		cells(display.BucketName(b.Bucket, b.Unallocated), b.Entries, b.Seq, b.Replayed, fmt.Sprintf("%.16x", b.HeadHash), b.Problem)
+	}
+	cells("total", entries, "", res.Total, "", "")
+	t.Print()
+	at := "up to " + terminal.Clock(res.CutoffTime) + ", final"
+	if res.Snapshot {
+		at = "at " + terminal.Clock(res.CutoffTime) + ", a snapshot"
+	}
+	c.Printf("\nbudget %s in %s %s\n", res.Budget, cur, at)
+	c.Verdict("replay", res.Ok)
+}
+
+type ledgerVerify struct {
+	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+}
+
+// Help returns the extended help text.
+func (ledgerVerify) Help() string {
+	return `Verifies the budget's ledger from the first entry to the last, including archived entries.
+The exit code is 1 if a chain is broken or an archive file is missing.
+
+Example:
+  coffer ledger verify SPRING`
+}
+
+// Run executes "coffer ledger verify".
+func (l *ledgerVerify) Run(c *cli.Context) error {
+	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	ctx, cancel := c.CallContext()
+	defer cancel()
+	res, err := s.VerifyChain(ctx, l.Budget)
+	if err != nil {
+		return s.ExplainError(err)
+	}
+	missing := ""
+	for _, b := range res.Buckets {
+		missing = cmp.Or(missing, b.Missing)
+	}
+	ok := res.Ok && missing == "" // servers of release 0.2.0 report ok even if a file is missing
+	switch {
+	case c.JSON:
+		err = c.PrintMessage(res)
+	default:
+		t := c.Table([]string{"bucket", "blocks", "entries", "head", "problem"}, "bucket", "blocks", "entries")
+		for _, b := range res.Buckets {
+			t.Row(display.BucketName(b.Bucket, b.Unallocated), b.Blocks, b.Entries, fmt.Sprintf("%.16x", b.HeadHash), b.Problem)
+		}
+		t.Print()
+		c.Printf("\n")
+		if missing != "" {
+			c.Printf("missing: %s; older entries were not verified\n", missing)
+		}
+		c.Verdict("chain", ok)
+	}
+	if err == nil && !ok {
+		return cli.ErrFailed
+	}
+	return err
+}

@@ -1,0 +1,65 @@
+package auditcmd
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/ledger/store/audit"
+)
+
+type storeRecount struct {
+	Store string `help:"The store: embedded:DIR or DIR (default: ${default}, as for serve). No server may have it open." default:"embedded:coffer-data" placeholder:"STORE" empty:"name a store, or leave the flag out to use the default"`
+}
+
+// Help returns the extended help text.
+func (storeRecount) Help() string {
+	return `The store keeps counters of ready, leased and dead tasks per queue, open tasks per tenant,
+and pending facts. They control queue admission and leasing, and never affect money. Older
+versions of coffer could lose counter updates on an embedded store under load. "coffer
+audit" detects this, and this command recounts the rows and repairs the counters. It is safe
+to repeat.
+
+Stop the server first, because rows must not change during the count. FoundationDB clusters
+are not affected, and the command rejects them.
+
+Examples:
+  coffer store recount
+  coffer store recount --store /var/lib/coffer/store`
+}
+
+// Run executes "coffer store recount".
+func (s *storeRecount) Run(c *cli.Context) error {
+	loc, err := cli.ParseStore(s.Store)
+	if err != nil {
+		return err
+	}
+	if loc.Kind != "embedded" {
+		return cli.Usagef("--store is %s (allowed: an embedded store; a cluster's counters need no repair)", loc)
+	}
+	out, err := recount(c, loc)
+	if err != nil {
+		return loc.Explain(err)
+	}
+	if c.JSON {
+		return c.PrintJSON(out)
+	}
+	c.Printf("%d rows counted: %d of %d counters were wrong and have been repaired\n", out.Rows, out.Wrong, out.Counters)
+	return nil
+}
+
+func recount(c *cli.Context, loc storage.Location) (out audit.Recounted, err error) {
+	st, engine, err := loc.OpenLedger(c.Ctx, false)
+	if err != nil {
+		return out, err
+	}
+	defer func() { err = errors.Join(err, engine.Close()) }()
+	progress := c.Progress()
+	out, err = st.Auditor().Recount(c.Ctx, func(rows uint64) { progress("rows", rows) })
+	progress("", 0)
+	if err != nil {
+		return out, fmt.Errorf("recount %s: %w", loc, err)
+	}
+	return out, nil
+}

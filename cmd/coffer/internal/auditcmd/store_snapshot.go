@@ -1,0 +1,222 @@
+package auditcmd
+
+import (
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+)
+
+// clusterBackup is the advice shown when a snapshot command is given a FoundationDB store.
+const clusterBackup = "an embedded store; a cluster has backups of its own: fdbbackup and fdbrestore"
+
+// embeddedStore parses a store location and requires it to be embedded.
+func embeddedStore(flag, name string) (storage.Location, error) {
+	loc, err := cli.ParseStore(name)
+	if err == nil && loc.Kind != "embedded" {
+		err = cli.Usagef("%s is %s (allowed: %s)", flag, loc, clusterBackup)
+	}
+	return loc, err
+}
+
+// checksumProgress returns a callback that shows checksum progress, and a function that clears the display.
+func checksumProgress(c *cli.Context) (progress func(done, total int64), end func()) {
+	show := c.Progress()
+	return func(done, total int64) { show(fmt.Sprintf("checksums, KiB of %d:", total>>10), uint64(done>>10)) }, func() { show("", 0) }
+}
+
+type storeSnapshot struct {
+	cli.ServerFlags `embed:""`
+
+	Store string `help:"Snapshot this embedded store directly instead of through a server. No server may have it open." placeholder:"STORE" empty:"name a directory, or leave the flag out to use the server"`
+	To    string `help:"Destination directory with --store (default: the store's path plus -snapshots)." placeholder:"DIR" empty:"name a directory, or leave the flag out to use the default"`
+}
+
+// Check rejects --to without --store, because a server uses its configured directory.
+func (s *storeSnapshot) Check(map[string]bool) error {
+	if s.To != "" && s.Store == "" {
+		return cli.UnusedFlagError("to", "with --store; a server writes to the directory in its snapshots setting")
+	}
+	return nil
+}
+
+// Help returns the extended help text.
+func (storeSnapshot) Help() string {
+	return `Takes a snapshot of a running server's embedded store. The snapshot contains every command
+that was acknowledged before it. The server writes only to the directory in its "snapshots"
+setting, by default the store's path plus -snapshots. The operator role is required.
+
+Requests are not blocked. The snapshot shares its large files with the store and uses extra
+space only as the store changes. Copy it to another machine, because a disk failure would
+destroy both. Delete snapshots that you no longer need.
+
+To back up a FoundationDB store, use fdbbackup.
+
+Examples:
+  coffer store snapshot
+  coffer store snapshot --store /var/lib/coffer/store --to /mnt/backup`
+}
+
+// Run takes a snapshot. The run time grows with the store, so --timeout does not apply.
+func (s *storeSnapshot) Run(c *cli.Context) error {
+	path, n, err := s.take(c)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintJSON(map[string]any{"path": path, "bytes": n})
+	}
+	c.Printf("%s\n", path)
+	c.Sayf("it has %s and is complete; copy it to another machine, and restore it with \"coffer store restore\"\n", terminal.Bytes(n))
+	return nil
+}
+
+func (s *storeSnapshot) take(c *cli.Context) (path string, n int64, err error) {
+	progress, end := checksumProgress(c)
+	defer end()
+	if s.Store != "" {
+		loc, err := embeddedStore("--store", s.Store)
+		if err != nil {
+			return "", 0, err
+		}
+		path, n, err = loc.TakeSnapshot(c.Ctx, s.To, progress)
+		return path, n, loc.Explain(err)
+	}
+	srv, err := c.Dial()
+	if err != nil {
+		return "", 0, err
+	}
+	defer srv.Close()
+	snap, err := srv.TakeSnapshot(c.Ctx, func(done, total uint64) { progress(int64(done), int64(total)) })
+	return snap.GetPath(), int64(snap.GetBytes()), srv.ExplainError(err)
+}
+
+type storeSnapshots struct {
+	Dir    string `arg:"" help:"Directory with snapshots."`
+	Verify bool   `help:"Also verify the checksums of all files."`
+}
+
+// Help returns the extended help text.
+func (storeSnapshots) Help() string {
+	return `Lists the snapshots in a directory, newest first. A snapshot with a missing file cannot be
+restored; the command names the file and exits with code 1. --verify also detects modified
+files, as does "sha256sum -c SHA256SUMS" inside a snapshot.
+
+Examples:
+  coffer store snapshots /var/lib/coffer/store-snapshots
+  coffer store snapshots /mnt/backup --verify`
+}
+
+// snapshotJSON is the JSON output for one snapshot.
+type snapshotJSON struct {
+	Path     string    `json:"path"`
+	Taken    time.Time `json:"taken"`
+	Bytes    int64     `json:"bytes"`
+	Complete bool      `json:"complete"`
+	Fault    string    `json:"fault,omitempty"`
+}
+
+// Run executes "coffer store snapshots".
+func (s *storeSnapshots) Run(c *cli.Context) error {
+	progress, end := checksumProgress(c)
+	all, err := storage.Snapshots(c.Ctx, s.Dir, s.Verify, progress)
+	end()
+	if err != nil {
+		return err
+	}
+	lines, unusable := make([]snapshotJSON, len(all)), 0
+	t := c.Table([]string{"taken", "size", "state", "snapshot"}, "size")
+	for i, n := range all {
+		lines[i] = snapshotJSON{Path: n.Path, Taken: n.Taken, Bytes: n.Bytes, Complete: n.Fault == nil}
+		state := "complete"
+		if n.Fault != nil {
+			state, lines[i].Fault = "unusable", n.Fault.Error()
+			unusable++
+		}
+		t.Row(terminal.Clock(timestamppb.New(n.Taken)), terminal.Bytes(n.Bytes), c.Toned(state), n.Path)
+	}
+	if c.JSON {
+		err = c.PrintJSON(map[string]any{"snapshots": lines})
+	} else {
+		t.Print()
+		for _, l := range lines {
+			if l.Fault != "" {
+				c.Printf("%s\n", l.Fault)
+			}
+		}
+	}
+	if err == nil && unusable > 0 {
+		return cli.ErrFailed
+	}
+	return err
+}
+
+type storeRestore struct {
+	Snapshot string `arg:"" help:"The snapshot."`
+	Dir      string `arg:"" help:"Directory for the new store; must be empty or not exist."`
+	Audit    bool   `help:"First check every invariant of the ledger in the snapshot."`
+}
+
+// Help returns the extended help text.
+func (storeRestore) Help() string {
+	return `Creates a store from a snapshot. The command first verifies all of the snapshot's files and
+writes nothing if one is missing or modified. The snapshot is left unchanged. Run the
+command as the server's user.
+
+Commands acknowledged after the snapshot are not in the restored store; have callers resend
+them with the same keys. Subscribers keep their cursors. New events have a new incarnation,
+so no ID is reused and no event is missed.
+
+Because the original store may still be running, the restored one stays in standby until
+"coffer cluster live": it sends no events, payment queries or saga steps.
+
+Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
+
+Examples:
+  coffer store restore /var/lib/coffer/store-snapshots/2026-11-29T16-33-41.120Z /var/lib/coffer/restored
+  coffer store restore /mnt/backup/2026-11-29T16-33-41.120Z /var/lib/coffer/store --audit`
+}
+
+// Run executes "coffer store restore".
+func (s *storeRestore) Run(c *cli.Context) error {
+	loc, err := embeddedStore("the directory", s.Dir)
+	if err != nil {
+		return err
+	}
+	if s.Audit {
+		report, err := auditStore(c, s.Snapshot)
+		if err != nil {
+			return err
+		}
+		if !report.Ok {
+			display.AuditTable(c, report, false)
+			return fmt.Errorf("%s was not restored: its ledger does not add up; restore an older snapshot", s.Snapshot)
+		}
+	}
+	progress, end := checksumProgress(c)
+	r, err := loc.Restore(c.Ctx, s.Snapshot, progress)
+	end()
+	if err != nil {
+		return loc.Explain(err)
+	}
+	if c.JSON {
+		return c.PrintJSON(map[string]any{"store": loc.String(), "taken": r.Taken, "bytes": r.Bytes, "incarnation": r.Now, "was": r.Was})
+	}
+	taken := terminal.Clock(timestamppb.New(r.Taken))
+	c.Printf("restored %s to %s, as it was at %s\n", terminal.Bytes(r.Bytes), loc.Path, taken)
+	c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
+	c.Sayf(`
+Subscribers keep their cursors. They will miss no new events, and no event ID is reused.
+Events that they received after %s are not in this ledger: have
+callers resend the commands from that period with the same keys.
+
+The store is in standby and sends nothing. Once it has replaced the original, run
+"coffer cluster live".
+`, taken)
+	return nil
+}

@@ -1,0 +1,288 @@
+package benchcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"runtime/pprof"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/bench"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+)
+
+// Bench is the command "coffer bench".
+type Bench struct {
+	Run     benchRun     `cmd:"" default:"withargs" help:"Run one workload against one target."`
+	Compare benchCompare `cmd:"" help:"Run several targets in turn and print ratios."`
+	Model   benchModel   `cmd:"" help:"Estimate the performance of a multi-region budget."`
+	List    benchList    `cmd:"" help:"List workloads and targets."`
+}
+
+// benchLoad holds the flags that describe the load.
+type benchLoad struct {
+	Workload   string        `help:"Workload (see: coffer bench list)." default:"hot" placeholder:"NAME"`
+	Rate       string        `help:"Tasks per second; max for a closed loop in which each caller waits for its response; or a percentage of the max rate, such as 50%." default:"max"`
+	Arrivals   string        `help:"Arrival process for a fixed rate: poisson or constant." default:"poisson"`
+	Callers    int           `help:"Number of callers with --rate max; otherwise the limit on tasks in flight (default 64, or 4096 with a rate)." placeholder:"N"`
+	Warmup     time.Duration `help:"Warm-up time before measuring starts." default:"2s"`
+	Duration   time.Duration `help:"Measurement time." default:"10s"`
+	Tasks      int           `help:"Stop after this many tasks and measure all of them; --duration still applies." placeholder:"N"`
+	Seed       uint64        `help:"Random seed. The same seed generates the same orders." default:"1"`
+	Batch      int           `help:"Commands per call in the batch workload." default:"100"`
+	Buckets    int           `help:"Buckets per budget (default: set by the workload)." placeholder:"N"`
+	Budgets    int           `help:"Number of budgets in the zipf workload." default:"1000"`
+	Exponent   float64       `help:"Exponent of the zipf workload; must be above 1." default:"1.1"`
+	Preload    int           `help:"Reservations to preload (grown), or holds to expire (expiry-storm)." default:"100000"`
+	Orders     int           `help:"Number of orders in the exhaust workload." default:"5000"`
+	Duplicates float64       `help:"Fraction of calls sent twice concurrently in the lifecycle workload." default:"0.05"`
+	Lost       float64       `help:"Fraction of responses dropped in the lifecycle workload." default:"0.02"`
+	Apart      bool          `help:"Send each reserve and its commit as separate calls."`
+	File       string        `help:"CSV input of the file workload, with columns order_id, benefit_key, amount_minor and optionally budget." placeholder:"FILE"`
+	Protocol   string        `help:"Protocol of the client: connect, grpc or grpcweb." default:"connect"`
+	Unary      bool          `help:"Send each command in its own call instead of batching concurrent commands."`
+	Store      string        `help:"Storage engine of in-process targets: embedded or fdb:FILE. On FoundationDB, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
+	Dir        string        `help:"Put temporary stores here (default: the system's temporary directory)." placeholder:"DIR"`
+	PgDsn      string        `help:"Use this PostgreSQL server instead of starting one. The benchmark drops and recreates its own schema." placeholder:"DSN"`
+	Pipeline   bool          `help:"Run the commands of one call in a single PostgreSQL transaction."`
+	Server     string        `help:"Base URL of the target server (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"name a URL, or leave the flag out to use COFFER_SERVER or the default"`
+	cli.CAFlag `embed:""`
+}
+
+func (l *benchLoad) config(target string) (bench.Config, error) {
+	cfg := bench.Config{
+		Workload: l.Workload, Target: target, Arrivals: bench.Arrivals(l.Arrivals), Callers: l.Callers, Warmup: l.Warmup,
+		Duration: l.Duration, Seed: l.Seed, Tasks: l.Tasks, Batch: l.Batch, Buckets: l.Buckets, Budgets: l.Budgets, Exponent: l.Exponent,
+		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, File: l.File,
+		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server,
+	}
+	if err := cfg.ParseRate(l.Rate); err != nil {
+		return cfg, cli.Usage(err)
+	}
+	if cfg.Callers == 0 {
+		cfg.Callers = 64
+		if cfg.Rate > 0 {
+			cfg.Callers = bench.PeakCallers
+		}
+	}
+	return cfg, nil
+}
+
+type benchRun struct {
+	Target    string `help:"Target (see: coffer bench list)." default:"node" placeholder:"NAME"`
+	Report    string `help:"Write a self-contained HTML report with charts to this file." placeholder:"FILE.html"`
+	Profile   string `name:"cpu-profile" help:"Write a CPU profile of the run here, for go tool pprof." placeholder:"FILE"`
+	benchLoad `embed:""`
+}
+
+// Help returns the extended help text.
+func (benchRun) Help() string {
+	return `Generates load, then audits the stored data. Latency is measured from when a task was
+scheduled, not from when it was sent. If the audit or a check fails, the command prints no
+results and exits with code 1.
+
+Examples:
+  coffer bench --workload hot
+  coffer bench --workload spread --rate 2000 --duration 30s --report spread.html
+  coffer bench --workload spread --rate 50%
+  coffer bench --workload exhaust
+  coffer bench --target server --workload lifecycle --json`
+}
+
+// Run executes "coffer bench run".
+func (b *benchRun) Run(c *cli.Context) error {
+	cfg, err := b.config(b.Target)
+	if err != nil {
+		return err
+	}
+	if err := cfg.Validate(); err != nil {
+		return cli.Usagef("bench: %w", err)
+	}
+	deps, err := benchDeps(c, &b.benchLoad)
+	if err != nil {
+		return err
+	}
+	stop, err := profile(b.Profile)
+	if err != nil {
+		return err
+	}
+	res, err := bench.Run(c.Ctx, cfg, deps)
+	benchDone(c)
+	if err := errors.Join(err, stop()); err != nil {
+		return BenchFailed(c, err)
+	}
+	if b.Report != "" {
+		if err := writeBenchReport(b.Report, res); err != nil {
+			return err
+		}
+	}
+	if c.JSON {
+		return c.PrintJSON(res)
+	}
+	benchTables(c, res)
+	if b.Report != "" {
+		c.Printf("report: %s\n", b.Report)
+	}
+	return nil
+}
+
+// profile starts a CPU profile if path is not empty, and returns a function that stops it.
+func profile(path string) (stop func() error, err error) {
+	if path == "" {
+		return func() error { return nil }, nil
+	}
+	f, err := os.Create(path)
+	if err != nil {
+		return nil, fmt.Errorf("write profile: %w", err)
+	}
+	if err := pprof.StartCPUProfile(f); err != nil {
+		return nil, errors.Join(fmt.Errorf("start profile: %w", err), f.Close())
+	}
+	return func() error {
+		pprof.StopCPUProfile()
+		return f.Close()
+	}, nil
+}
+
+func writeBenchReport(path string, res *bench.Result) (err error) {
+	f, err := os.Create(path)
+	if err != nil {
+		return fmt.Errorf("write report: %w", err)
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	return bench.WriteReport(f, res)
+}
+
+// BenchFailed reports why a run produced no results.
+func BenchFailed(c *cli.Context, err error) error {
+	var void *bench.VoidError
+	if errors.Is(err, context.Canceled) && c.Ctx.Err() != nil {
+		return fmt.Errorf("bench: %w; an interrupted run has no results", context.Cause(c.Ctx))
+	}
+	if !errors.As(err, &void) {
+		return fmt.Errorf("bench: %w", err)
+	}
+	if c.JSON {
+		if err := c.PrintJSON(map[string]any{"void": void}); err != nil {
+			return err
+		}
+		return cli.ErrFailed
+	}
+	c.Printf("%s on %s: VOID, no results\n", void.Workload, void.Target)
+	for _, f := range void.Faults {
+		c.Printf("  %s\n", f)
+	}
+	if void.Audit != nil {
+		c.Verdict("audit", void.Audit.OK)
+	}
+	return cli.ErrFailed
+}
+
+func benchTables(c *cli.Context, r *bench.Result) {
+	t := c.Table([]string{r.Config.Workload + " on " + r.Config.Target, ""})
+	for _, row := range r.Summary() {
+		t.Row(row[0], row[1])
+	}
+	t.Print()
+	c.Printf("\n")
+	l := c.Table([]string{"latency, ms", "count", "mean", "p50", "p90", "p99", "p99.9", "max"}, "count", "mean", "p50", "p90", "p99", "p99.9", "max")
+	add := func(name string, p bench.Percentiles) {
+		ms := func(s float64) string { return strconv.FormatFloat(s*1000, 'f', 2, 64) }
+		l.Row(name, p.Count, ms(p.Mean), ms(p.P50), ms(p.P90), ms(p.P99), ms(p.P999), ms(p.Max))
+	}
+	add("whole tasks", r.Latency)
+	for _, name := range slices.Sorted(maps.Keys(r.Operations)) {
+		add(name, r.Operations[name])
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Phases)) {
+		add("phase "+name, r.Phases[name])
+	}
+	l.Print()
+	c.Printf("\n")
+	for _, k := range r.Checks {
+		c.Printf("%s: %s: %s\n", c.Toned(terminal.Verdict(k.OK)), k.Name, k.Says)
+	}
+	auditLine(c, r.Audit)
+}
+
+func auditLine(c *cli.Context, a *bench.Audit) {
+	if a.None {
+		c.Printf("audit: ok (this target has no ledger)\n")
+		return
+	}
+	c.Printf("audit: %s (%d entries, %d reservations, %.1f s, %.0f entries/s)\n", c.Toned(terminal.Verdict(a.OK)), a.Entries, a.Reservations, a.Seconds, float64(a.Entries)/max(a.Seconds, 1e-9))
+}
+
+type benchList struct{}
+
+// Help returns the extended help text.
+func (benchList) Help() string {
+	return `Example:
+  coffer bench list`
+}
+
+// Run executes "coffer bench list".
+func (benchList) Run(c *cli.Context) error {
+	type item struct {
+		Name string `json:"name"`
+		Help string `json:"help"`
+	}
+	var workloads, targets []item
+	for _, n := range bench.Workloads() {
+		workloads = append(workloads, item{n, bench.WorkloadHelp(n)})
+	}
+	for _, n := range bench.Targets() {
+		targets = append(targets, item{n, bench.TargetHelp(n)})
+	}
+	if c.JSON {
+		return c.PrintJSON(map[string]any{"workloads": workloads, "targets": targets})
+	}
+	for _, list := range []struct {
+		title string
+		items []item
+	}{{"workload", workloads}, {"target", targets}} {
+		if list.title == "target" {
+			c.Printf("\n")
+		}
+		t := c.Table([]string{list.title, "what"})
+		for _, i := range list.items {
+			t.Row(i.Name, i.Help)
+		}
+		t.Print()
+	}
+	return nil
+}
+
+// benchDone clears the progress line.
+func benchDone(c *cli.Context) {
+	if !c.JSON && terminal.Is(c.Err) {
+		c.Notef("\r\x1b[K")
+	}
+}
+
+// benchProgress returns a callback that prints progress, or nil if stderr is not a terminal or --json is set.
+func benchProgress(c *cli.Context) func(bench.Progress) {
+	if c.JSON || !terminal.Is(c.Err) {
+		return nil
+	}
+	return func(p bench.Progress) {
+		var b strings.Builder
+		b.WriteString(p.What)
+		switch {
+		case p.Of > 0:
+			fmt.Fprintf(&b, " %d %%", min(100, p.Done*100/p.Of))
+		case p.Done > 0:
+			fmt.Fprintf(&b, " %d", p.Done)
+		}
+		if p.Commands > 0 {
+			fmt.Fprintf(&b, ", %d commands", p.Commands)
+		}
+		c.Notef("\r\x1b[K%s", b.String())
+	}
+}

@@ -1,0 +1,107 @@
+package benchcmd
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/coffer-ledger/coffer/bench"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+)
+
+type benchCompare struct {
+	Sides     []string `arg:"" optional:"" help:"Targets to compare, each with optional settings, such as executor or node,callers=128." placeholder:"SIDE"`
+	Vs        []string `help:"Additional baseline target." placeholder:"NAME"`
+	Rounds    int      `help:"Number of runs per side." default:"5"`
+	benchLoad `embed:""`
+}
+
+// Help returns the extended help text.
+func (benchCompare) Help() string {
+	return `Runs the sides alternately (A B A B …), audits each, and prints the throughput of the first
+side (default: node) divided by that of each other side, with the lowest and highest round.
+PostgreSQL runs with the same number of callers, and also with 4, 8, 16, 32 and 64 to find
+its best result. The raw engine uses the batch sizes of the first side.
+
+Settings of a side: apart, batch, buckets, budgets, callers, exponent, file, orders,
+pipeline, preload, protocol, rate, target, unary, url, workload.
+
+Examples:
+  coffer bench compare --workload hot --vs postgres
+  coffer bench compare node noop --workload hot --unary
+  coffer bench compare executor raw --workload batch --callers 64
+  coffer bench compare executor,workload=grown,preload=1000000 executor,workload=spread`
+}
+
+// all returns the sides to run, including the --vs baselines.
+func (b *benchCompare) all() []string {
+	sides := b.Sides
+	if len(sides) == 0 {
+		sides = []string{"node"}
+	}
+	return slices.Concat(sides, b.Vs)
+}
+
+// Run executes "coffer bench compare".
+func (b *benchCompare) Run(c *cli.Context) error {
+	cfg, err := b.config("node")
+	if err != nil {
+		return err
+	}
+	cmp := bench.CompareConfig{Base: cfg, Sides: b.all(), Rounds: b.Rounds}
+	if err := cmp.Validate(); err != nil {
+		return cli.Usagef("bench compare: %w", err)
+	}
+	deps, err := benchDeps(c, &b.benchLoad)
+	if err != nil {
+		return err
+	}
+	res, err := bench.Compare(c.Ctx, cmp, deps)
+	benchDone(c)
+	if err != nil {
+		return BenchFailed(c, err)
+	}
+	if c.JSON {
+		return c.PrintJSON(res)
+	}
+	compareTables(c, res)
+	return nil
+}
+
+func compareTables(c *cli.Context, res *bench.Comparison) {
+	t := c.Table([]string{"side", "commands/s", "lowest", "highest", "p50 ms", "p99 ms", "batch", "audit"}, "commands/s", "lowest", "highest", "p50 ms", "p99 ms", "batch")
+	whole := func(v float64) string { return strconv.FormatFloat(v, 'f', 0, 64) }
+	for i := range res.Sides {
+		s := &res.Sides[i]
+		low, high := s.Spread()
+		last := s.Results[len(s.Results)-1]
+		batch := ""
+		if last.Batches != nil {
+			batch = strconv.FormatFloat(last.Batches.Mean, 'f', 1, 64)
+		}
+		audit := terminal.Verdict(s.Audit.OK)
+		if s.Audit.None {
+			audit = "-"
+		}
+		t.Row(s.Name, whole(s.Median), whole(low), whole(high), strconv.FormatFloat(last.Latency.P50*1000, 'f', 2, 64),
+			strconv.FormatFloat(last.Latency.P99*1000, 'f', 2, 64), batch, audit)
+	}
+	t.Print()
+	c.Printf("\n")
+	r := c.Table([]string{"commands/s of", "divided by", "ratio", "lowest", "highest", "p99 ratio"}, "ratio", "lowest", "highest", "p99 ratio")
+	two := func(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
+	for _, q := range res.Ratios {
+		r.Row(q.Of, q.To, two(q.Median), two(q.Low), two(q.High), two(q.P99))
+	}
+	r.Print()
+	c.Printf("\nA higher ratio and a lower p99 ratio favor the first side.\n")
+	var engines []string
+	for i := range res.Sides {
+		if engine := res.Sides[i].Results[0].Conditions.Engine; !slices.Contains(engines, engine) {
+			engines = append(engines, engine)
+			c.Printf("%s: %s\n", res.Sides[i].Name, engine)
+		}
+	}
+	k := res.Sides[0].Results[0].Conditions
+	c.Printf("medians of %s; %s, %d cores, %s, %s\naudit: ok\n", terminal.Count(int64(res.Rounds), "round"), k.CPU, k.Cores, k.OS, k.Go)
+}

@@ -1,0 +1,126 @@
+package budgetcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+type budgetReshard struct {
+	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Buckets        uint32 `arg:"" help:"New number of buckets, 1 to 256." range:"1 to 256"`
+	cli.KeyFlag    `embed:""`
+	cli.DryRunFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetReshard) Help() string {
+	return `The budget stays available. Existing reservations keep their bucket, and the available
+balance is atomically spread evenly across the new buckets. More buckets handle more
+concurrent load; with fewer, each can spend more before it has to borrow from the others. If
+the budget already has that many buckets, nothing changes.
+
+Example:
+  coffer budget reshard SPRING 16 --key sale-2026-05`
+}
+
+// Run executes "coffer budget reshard".
+func (b *budgetReshard) Run(c *cli.Context) error {
+	req := &cofferv1.ReshardBudgetRequest{Budget: b.Budget, Buckets: b.Buckets, IdempotencyKey: b.Value()}
+	if b.DryRun {
+		return c.WithServer(func(ctx context.Context, s *cli.Server) error { return display.Preview(ctx, c, s, req) })
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ReshardBudgetResponse, error) {
+		return s.ReshardBudget(ctx, req)
+	})
+	if b.isNoOp(err) {
+		return b.printUnchanged(c)
+	}
+	if err != nil {
+		return b.Hint(err)
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	printBudgetResult(c, "resharded into "+terminal.Count(int64(res.Budget.GetBuckets()), "bucket"), res.Budget, res.Replayed)
+	return nil
+}
+
+// isNoOp reports whether err means that the budget already has the requested number of buckets.
+func (b *budgetReshard) isNoOp(err error) bool {
+	var e *client.Error
+	return errors.As(err, &e) && e.Reason() == ledger.BudgetIllegalState && e.Detail.GetField() == "buckets"
+}
+
+// printUnchanged prints the current budget. The idempotency key was not consumed.
+func (b *budgetReshard) printUnchanged(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetBudgetResponse, error) {
+		return s.GetBudget(ctx, b.Budget)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(&cofferv1.ReshardBudgetResponse{Budget: res.GetBudget()})
+	}
+	printBudgetResult(c, "has "+terminal.Count(int64(b.Buckets), "bucket")+" already; nothing changed", res.GetBudget(), false)
+	return nil
+}
+
+type budgetBuckets struct {
+	Budget        string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetBuckets) Help() string {
+	return `The rate, waiting, batches and conflicts columns cover only the node that responds.
+
+Example:
+  coffer budget buckets SPRING`
+}
+
+// Run executes "coffer budget buckets".
+func (b *budgetBuckets) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetBucketsResponse, error) {
+		return s.GetBuckets(ctx, b.Budget)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	cur := res.Budget.GetCurrency()
+	c.Printf("routing epoch %d, %s in use, skew %.2f of an equal share\n\n",
+		res.Budget.GetRoutingEpoch(), terminal.Count(int64(res.Budget.GetBuckets()), "bucket"), res.Skew)
+	t := c.Table([]string{"bucket", "state", "available", "share", "reserved", "committed", "reversed", "rate/s", "waiting", "batches", "conflicts"},
+		"bucket", "available", "share", "reserved", "committed", "reversed", "rate/s", "waiting", "batches", "conflicts")
+	for _, k := range res.Buckets {
+		m := k.GetBalances().GetBalances()
+		t.Row(display.BucketName(k.GetBalances().GetBucket(), k.GetBalances().GetUnallocated()), bucketState(k.GetBalances()),
+			terminal.Major(m.GetAvailableMinor(), cur), fmt.Sprintf("%.1f %%", 100*k.GetShare()), terminal.Major(m.GetReservedMinor(), cur),
+			terminal.Major(m.GetCommittedMinor(), cur), terminal.Major(m.GetReversedMinor(), cur),
+			fmt.Sprintf("%.1f", k.GetRatePerSecond()), k.GetQueued(), k.GetBatches(), k.GetConflicts())
+	}
+	t.Print()
+	return nil
+}
+
+// bucketState returns the label for the STATE column.
+func bucketState(b *cofferv1.BucketBalances) string {
+	switch {
+	case b.GetUnallocated():
+		return "refunds"
+	case b.GetRetired():
+		return "retired"
+	}
+	return "living"
+}

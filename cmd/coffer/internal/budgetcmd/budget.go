@@ -1,0 +1,302 @@
+package budgetcmd
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Budget is the command "coffer budget".
+type Budget struct {
+	cli.ServerFlags `embed:""`
+
+	Create   budgetCreate   `cmd:"" help:"Create an empty budget."`
+	Fund     budgetFund     `cmd:"" help:"Add funds to a budget."`
+	Defund   budgetDefund   `cmd:"" help:"Withdraw unreserved funds from a budget."`
+	Freeze   budgetFreeze   `cmd:"" help:"Reject new reservations until the budget is unfrozen."`
+	Unfreeze budgetUnfreeze `cmd:"" help:"Allow new reservations again."`
+	Close    budgetClose    `cmd:"" help:"Reject new reservations permanently."`
+	Update   budgetUpdate   `cmd:"" help:"Change a budget's policy, name, schedule or alerts."`
+	History  budgetHistory  `cmd:"" help:"Show a budget's configuration changes."`
+	Reshard  budgetReshard  `cmd:"" help:"Change a budget's number of buckets while it is in use."`
+	Buckets  budgetBuckets  `cmd:"" help:"Show the balance and load of each bucket."`
+	Spending budgetSpending `cmd:"" help:"Show a budget's balances over time."`
+	List     budgetList     `cmd:"" help:"List the tenant's budgets."`
+	Get      budgetGet      `cmd:"" help:"Show one budget and its buckets."`
+}
+
+type budgetCreate struct {
+	Budget         string        `arg:"" help:"Name: KEY or FUNDER/KEY."`
+	Currency       string        `help:"ISO 4217 code, or a custom unit such as CREDIT." required:"" placeholder:"BRL"`
+	Buckets        uint32        `help:"Number of buckets, 1 to 256. Buckets spread the load across nodes; a single node needs only one." default:"1" range:"1 to 256"`
+	LateCommit     string        `help:"How to handle a commit after expiry: reject, reclaim (take the funds again if available) or case (open a case for manual review)." enum:"reject,reclaim,case" default:"reject"`
+	Exhaustion     string        `help:"When to reject a reserve for insufficient funds: exact (the whole budget is short) or strict (its bucket is short)." enum:"exact,strict" default:"exact"`
+	OnUnavailable  string        `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:"fail-closed,skip-benefit" default:"fail-closed"`
+	Risk           string        `help:"Which findings freeze the budget immediately: default (an inconsistent ledger) or strict (also an order that is held twice, or paid but not committed)." enum:"default,strict" default:"default" placeholder:"CLASS"`
+	OverPercent    int32         `help:"Percent by which a commit may exceed what was reserved (default: 0)." placeholder:"10" range:"0 to 1000"`
+	OverAmount     string        `help:"Amount by which a commit may exceed what was reserved, in major units (default: 0)." type:"decimal" placeholder:"5.00" range:"0 or more"`
+	Limit          []string      `help:"Limit that applies to the budget's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
+	ReversalSink   string        `help:"Budget that receives refunds after this one is closed." placeholder:"BUDGET"`
+	MaxLifetime    time.Duration `help:"Maximum lifetime of a reservation, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
+	Retention      time.Duration `help:"How long to keep entries and settled orders before archiving them (default: the server's archive.retention)." placeholder:"9600h" range:"1m to 876000h"`
+	Region         string        `help:"Name of this region, if the budget is shared with budgets of the same name in other regions (see: coffer region)." placeholder:"REGION"`
+	budgetSettings `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetCreate) Help() string {
+	return `Creating a budget again with the same definition does nothing.
+
+Example:
+  coffer budget create AUTUMN --currency BRL --late-commit reclaim`
+}
+
+// Run executes "coffer budget create".
+func (b *budgetCreate) Run(c *cli.Context) error {
+	p := &cofferv1.BudgetPolicy{
+		LateCommit:    cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(b.LateCommit)]),
+		Exhaustion:    cofferv1.Exhaustion(cofferv1.Exhaustion_value["EXHAUSTION_"+cli.EnumName(b.Exhaustion)]),
+		OnUnavailable: cofferv1.OnUnavailable(cofferv1.OnUnavailable_value["ON_UNAVAILABLE_"+cli.EnumName(b.OnUnavailable)]),
+		Risk:          cofferv1.RiskClass(cofferv1.RiskClass_value["RISK_CLASS_"+cli.EnumName(b.Risk)]),
+		ReversalSink:  b.ReversalSink,
+		Region:        b.Region,
+	}
+	over := &cofferv1.OverCommit{Percent: b.OverPercent}
+	if b.OverAmount != "" {
+		v, err := terminal.ParseMajor("--over-amount", b.OverAmount, b.Currency)
+		if err != nil {
+			return cli.Usage(err)
+		}
+		over.AmountMinor = v
+	}
+	if over.Percent != 0 || over.AmountMinor != 0 {
+		p.OverCommit = over
+	}
+	if b.MaxLifetime != 0 {
+		p.MaxLifetime = durationpb.New(b.MaxLifetime)
+	}
+	if b.Retention != 0 {
+		p.Retention = durationpb.New(b.Retention)
+	}
+	req := &cofferv1.CreateBudgetRequest{Budget: b.Budget, Currency: b.Currency, Buckets: b.Buckets, Policy: p, Limits: b.Limit, DisplayName: b.Name, StartTime: cli.OptionalTime(b.Starts), EndTime: cli.OptionalTime(b.Ends), Alerts: b.alerts(nil)}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.CreateBudget(ctx, req)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		if res.Replayed { // the replayed response shows an empty budget
+			c.Sayf("budget %s created\n%s\n", b.Budget, replayedBudget(b.Budget))
+			return nil
+		}
+		printBudgetResult(c, "created", res.Budget, false)
+		return nil
+	})
+}
+
+type budgetFund struct {
+	Budget             string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.RequiredAmount `embed:""`
+	Currency           string `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
+	cli.KeyFlag        `embed:""`
+	cli.DryRunFlag     `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetFund) Help() string {
+	return `Repeating the command with the same --key moves the money only once.
+
+Example:
+  coffer budget fund SPRING --amount 50000.00 --key topup-2026-05`
+}
+
+// Run executes "coffer budget fund".
+func (b *budgetFund) Run(c *cli.Context) error {
+	return moveMoney(c, b.Budget, b.Currency, b.AmountFlags, b.KeyFlag, b.DryRun, true)
+}
+
+type budgetDefund struct {
+	Budget             string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.RequiredAmount `embed:""`
+	Currency           string `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
+	cli.KeyFlag        `embed:""`
+	cli.DryRunFlag     `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetDefund) Help() string {
+	return `Only available funds can be withdrawn, not reserved or spent ones. Repeating the command
+with the same --key moves the money only once.
+
+Example:
+  coffer budget defund SPRING --amount 1200.50 --key correction-17`
+}
+
+// Run executes "coffer budget defund".
+func (b *budgetDefund) Run(c *cli.Context) error {
+	return moveMoney(c, b.Budget, b.Currency, b.AmountFlags, b.KeyFlag, b.DryRun, false)
+}
+
+// moveMoney funds or defunds a budget.
+func moveMoney(c *cli.Context, budget, currency string, in cli.AmountFlags, k cli.KeyFlag, dryRun, fund bool) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		if currency == "" {
+			got, err := s.GetBudget(ctx, budget)
+			if err != nil {
+				return s.ExplainUnsent("the currency of budget "+budget, err)
+			}
+			currency = got.Budget.Currency
+		}
+		s.KnownCurrency = currency
+		amount, err := in.MinorUnits(currency)
+		if err != nil {
+			return err
+		}
+		if fund {
+			req := &cofferv1.FundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.Value()}
+			if dryRun {
+				return display.Preview(ctx, c, s, req)
+			}
+			res, err := s.FundBudget(ctx, req)
+			k.Warn(c, err)
+			return printBudgetChange(c, s, k, "funded with "+terminal.Money(amount, currency), res, err)
+		}
+		req := &cofferv1.DefundBudgetRequest{Budget: budget, AmountMinor: amount, Currency: currency, IdempotencyKey: k.Value()}
+		if dryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.DefundBudget(ctx, req)
+		k.Warn(c, err)
+		return printBudgetChange(c, s, k, "defunded by "+terminal.Money(amount, currency), res, err)
+	})
+}
+
+type budgetFreeze struct {
+	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.KeyFlag    `embed:""`
+	cli.DryRunFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetFreeze) Help() string {
+	return `Existing reservations can still be committed, released and refunded. A reserve that is
+rejected during the freeze stays rejected; retry the order with the next --attempt. A shared
+budget is frozen in all regions.
+
+Example:
+  coffer budget freeze SPRING`
+}
+
+// Run executes "coffer budget freeze".
+func (b *budgetFreeze) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.FreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.Value()}
+		if b.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.FreezeBudget(ctx, req)
+		return printBudgetChange(c, s, b.KeyFlag, "frozen", res, err)
+	})
+}
+
+type budgetUnfreeze struct {
+	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.KeyFlag    `embed:""`
+	cli.DryRunFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetUnfreeze) Help() string { return "Example:\n  coffer budget unfreeze SPRING" }
+
+// Run executes "coffer budget unfreeze".
+func (b *budgetUnfreeze) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.UnfreezeBudgetRequest{Budget: b.Budget, IdempotencyKey: b.Value()}
+		if b.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.UnfreezeBudget(ctx, req)
+		return printBudgetChange(c, s, b.KeyFlag, "open again", res, err)
+	})
+}
+
+type budgetClose struct {
+	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.KeyFlag    `embed:""`
+	cli.DryRunFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetClose) Help() string {
+	return `Existing reservations can still be committed, released and refunded. A closed budget cannot
+be reopened. A shared budget is closed in all regions.
+
+Example:
+  coffer budget close SPRING`
+}
+
+// Run executes "coffer budget close".
+func (b *budgetClose) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.CloseBudgetRequest{Budget: b.Budget, IdempotencyKey: b.Value()}
+		if b.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.CloseBudget(ctx, req)
+		err = printBudgetChange(c, s, b.KeyFlag, "closed", res, err)
+		cur := res.GetBudget().GetCurrency()
+		if left := res.GetBudget().GetBalances().GetAvailableMinor(); err == nil && left > 0 && !c.JSON {
+			c.Sayf("\n%s was available and stays in the budget; take it out with: coffer budget defund %s --minor %d\n",
+				terminal.Money(left, cur), b.Budget, left)
+		}
+		return err
+	})
+}
+
+// budgetChange is the response to a command that modifies a budget.
+type budgetChange interface {
+	proto.Message
+	GetBudget() *cofferv1.Budget
+	GetReplayed() bool
+}
+
+// printBudgetChange prints the result of a command that modifies a budget, or returns its error with a retry hint.
+func printBudgetChange(c *cli.Context, s *cli.Server, k cli.KeyFlag, what string, res budgetChange, err error) error {
+	switch {
+	case err != nil:
+		return k.Hint(s.ExplainError(err))
+	case c.JSON:
+		return c.PrintMessage(res)
+	}
+	printBudgetResult(c, what, res.GetBudget(), res.GetReplayed())
+	if shared, ok := res.(interface {
+		GetRegions() *cofferv1.RegionConfirmations
+	}); ok {
+		display.PrintConfirmations(c, shared.GetRegions())
+	}
+	return nil
+}
+
+// printBudgetResult prints a one-line summary followed by the budget.
+func printBudgetResult(c *cli.Context, what string, b *cofferv1.Budget, replayed bool) {
+	c.Printf("budget %s %s\n", b.GetBudget(), what)
+	if replayed {
+		c.Sayf("%s\n", replayedBudget(b.GetBudget()))
+	}
+	c.Printf("\n")
+	display.BudgetTable(c, []*cofferv1.Budget{b})
+}
+
+// replayedBudget returns the notice for a replayed response.
+func replayedBudget(name string) string {
+	return "already done; this is the original response, the budget may have changed since (coffer budget get " + name + ")"
+}

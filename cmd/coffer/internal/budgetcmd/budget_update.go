@@ -1,0 +1,193 @@
+package budgetcmd
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// budgetSettings holds the flags for a budget's display name, schedule and alerts.
+type budgetSettings struct {
+	Name       string         `help:"Display name of the budget." placeholder:"NAME"`
+	Starts     time.Time      `help:"When the budget starts accepting reservations; 1970-01-01T00:00:00Z means immediately." placeholder:"TIME"`
+	Ends       time.Time      `help:"When the budget stops accepting reservations; existing ones can still be committed. 1970-01-01T00:00:00Z means never." placeholder:"TIME"`
+	AlertSpent *uint32        `help:"Emit an alert event when this percentage of the funds is spent or held; 0 disables the alert." placeholder:"80" range:"0 to 100"`
+	AlertDry   *time.Duration `help:"Emit an alert event when the budget will be exhausted within this time at the current rate; 0s disables the alert." placeholder:"2h" range:"0s to 9600h"`
+}
+
+// alerts returns current with the alert flags applied, or nil if neither flag is set.
+func (t *budgetSettings) alerts(current *cofferv1.BudgetAlerts) *cofferv1.BudgetAlerts {
+	if t.AlertSpent == nil && t.AlertDry == nil {
+		return nil
+	}
+	a := &cofferv1.BudgetAlerts{SpentPercent: current.GetSpentPercent(), DryWithin: current.GetDryWithin()}
+	if t.AlertSpent != nil {
+		a.SpentPercent = *t.AlertSpent
+	}
+	if t.AlertDry != nil {
+		a.DryWithin = durationpb.New(*t.AlertDry)
+	}
+	return a
+}
+
+type budgetUpdate struct {
+	Budget         string         `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	LateCommit     string         `help:"How to handle a commit after expiry: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
+	Exhaustion     string         `help:"When to reject a reserve for insufficient funds: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
+	OnUnavailable  string         `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
+	Risk           string         `help:"Which findings freeze the budget immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
+	OverPercent    *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
+	OverAmount     string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
+	ReversalSink   string         `help:"Budget that receives refunds after this one is closed; name this budget to clear the setting." placeholder:"BUDGET"`
+	MaxLifetime    time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`
+	Retention      *time.Duration `help:"How long to keep entries and settled orders before archiving them; 0s uses the server's archive.retention." placeholder:"9600h" range:"0s to 876000h"`
+	Region         string         `help:"Name of this region, to share the budget with other regions. Cannot be changed later." placeholder:"REGION"`
+	Limit          []string       `help:"Limit that applies to the budget's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
+	NoLimits       bool           `help:"Remove all limits from the budget." xor:"limits"`
+	budgetSettings `embed:""`
+	Version        uint64 `help:"Update only if the budget is still at this version (see: coffer budget get)." placeholder:"N" range:"1 or more"`
+	cli.KeyFlag    `embed:""`
+	cli.DryRunFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetUpdate) Help() string {
+	return `Only the specified settings change. They take effect immediately on every node and also
+apply to existing reservations, which stay reserved. The history keeps the previous values.
+
+Examples:
+  coffer budget update SPRING --late-commit reclaim --ends 2026-12-31T23:59:59Z
+  coffer budget update SPRING --alert-spent 80 --alert-dry 2h`
+}
+
+// Run executes "coffer budget update".
+func (b *budgetUpdate) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.UpdateBudgetRequest{
+			Budget: b.Budget, IdempotencyKey: b.Value(), Version: b.Version, StartTime: cli.OptionalTime(b.Starts), EndTime: cli.OptionalTime(b.Ends),
+			Policy: &cofferv1.BudgetPolicy{
+				LateCommit:    cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(b.LateCommit)]),
+				Exhaustion:    cofferv1.Exhaustion(cofferv1.Exhaustion_value["EXHAUSTION_"+cli.EnumName(b.Exhaustion)]),
+				OnUnavailable: cofferv1.OnUnavailable(cofferv1.OnUnavailable_value["ON_UNAVAILABLE_"+cli.EnumName(b.OnUnavailable)]),
+				Risk:          cofferv1.RiskClass(cofferv1.RiskClass_value["RISK_CLASS_"+cli.EnumName(b.Risk)]),
+				ReversalSink:  b.ReversalSink,
+				Region:        b.Region,
+			},
+		}
+		if b.Name != "" {
+			req.DisplayName = &b.Name
+		}
+		if b.NoLimits || len(b.Limit) > 0 {
+			req.Limits = &cofferv1.BudgetLimits{Names: b.Limit}
+		}
+		if b.MaxLifetime != 0 {
+			req.Policy.MaxLifetime = durationpb.New(b.MaxLifetime)
+		}
+		if b.Retention != nil {
+			req.Policy.Retention = durationpb.New(*b.Retention)
+		}
+		if err := b.mergeCurrent(ctx, s, req); err != nil {
+			return err
+		}
+		if b.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.UpdateBudget(ctx, req)
+		err = printBudgetChange(c, s, b.KeyFlag, "updated", res, err)
+		if region := res.GetBudget().GetPolicy().GetRegion(); err == nil && region != "" && b.Region == "" && !c.JSON {
+			c.Sayf("\nThis changed region %s only; repeat it in the budget's other regions.\n", region)
+		}
+		return err
+	})
+}
+
+// mergeCurrent fills in the alerts and the over-commit policy. The API replaces each as a whole, so fields without a
+// flag are copied from the current budget.
+func (b *budgetUpdate) mergeCurrent(ctx context.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) error {
+	if b.OverPercent == nil && b.OverAmount == "" && b.AlertSpent == nil && b.AlertDry == nil {
+		return nil
+	}
+	got, err := s.GetBudget(ctx, b.Budget)
+	if err != nil {
+		return s.ExplainUnsent("budget "+b.Budget, err)
+	}
+	req.Alerts = b.alerts(got.GetBudget().GetAlerts())
+	over := got.GetBudget().GetPolicy().GetOverCommit()
+	if b.OverPercent != nil {
+		over.Percent, req.Policy.OverCommit = *b.OverPercent, over
+	}
+	if b.OverAmount != "" {
+		if over.AmountMinor, err = terminal.ParseMajor("--over-amount", b.OverAmount, got.GetBudget().GetCurrency()); err != nil {
+			return cli.Usage(err)
+		}
+		req.Policy.OverCommit = over
+	}
+	return nil
+}
+
+type budgetHistory struct {
+	Budget        string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (budgetHistory) Help() string {
+	return `Lists the newest change first. For money movements, see "coffer ledger entries".
+
+Example:
+  coffer budget history SPRING`
+}
+
+// Run executes "coffer budget history".
+func (b *budgetHistory) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.ListBudgetChanges(ctx, &cofferv1.ListBudgetChangesRequest{Budget: b.Budget, PageSize: b.Rows, PageToken: b.Page})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		if len(res.GetChanges()) == 0 {
+			c.Printf("budget %s was not changed since it was created\n", b.Budget)
+			return nil
+		}
+		cur := s.CurrencyOf(ctx, b.Budget)
+		t := c.Table([]string{"time", "version", "what", "field", "from", "to", "key"}, "version")
+		for _, ch := range res.GetChanges() {
+			fields := ch.GetFields()
+			if len(fields) == 0 {
+				fields = []*cofferv1.FieldChange{{}}
+			}
+			for _, f := range fields {
+				name, from := formatField(f.GetField(), f.GetFrom(), cur)
+				_, to := formatField(f.GetField(), f.GetTo(), cur)
+				t.Row(terminal.Clock(ch.GetTime()), ch.GetVersion(), terminal.Enum(ch.GetType(), "ENTRY_TYPE_"), name, from, to, ch.GetIdempotencyKey())
+			}
+		}
+		t.Print()
+		c.PrintNextPage(res.GetNextPageToken())
+		return nil
+	})
+}
+
+// formatField returns the display name and value of a changed budget field.
+func formatField(field, value, currency string) (name, shown string) {
+	name = strings.TrimPrefix(field, "policy.")
+	n, err := strconv.ParseInt(value, 10, 64)
+	if short, ok := strings.CutSuffix(name, "_ms"); ok && err == nil {
+		return short, terminal.Span(time.Duration(n) * time.Millisecond)
+	}
+	if short, ok := strings.CutSuffix(name, "_minor"); ok && err == nil {
+		return short, terminal.Money(n, currency)
+	}
+	return name, value
+}

@@ -1,0 +1,2 @@
+// Package budgetcmd implements the commands that manage funds: budget, limit, wallet and region.
+package budgetcmd

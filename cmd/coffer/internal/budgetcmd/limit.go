@@ -1,0 +1,310 @@
+package budgetcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Limit is the command "coffer limit".
+type Limit struct {
+	cli.ServerFlags `embed:""`
+
+	Create limitCreate `cmd:"" help:"Create a limit that budgets and wallets can use."`
+	Update limitUpdate `cmd:"" help:"Change a limit's maximum, schedule or per-subject exceptions."`
+	Pause  limitPause  `cmd:"" help:"Suspend a limit until it is resumed."`
+	Resume limitResume `cmd:"" help:"Resume a paused limit."`
+	Delete limitDelete `cmd:"" help:"Delete a limit that no budget or wallet uses."`
+	List   limitList   `cmd:"" help:"List all limits."`
+	Get    limitGet    `cmd:"" help:"Show a limit or, with --attribute, a subject's remaining allowance."`
+}
+
+// limitMax holds a limit's maximum, as a number of uses or an amount.
+type limitMax struct {
+	Uses   *int64 `help:"Maximum uses per subject and period." placeholder:"N" range:"0 or more" xor:"max"`
+	Amount string `help:"Maximum amount per subject and period, in major units." type:"decimal" placeholder:"100.00" range:"0 or more" xor:"max"`
+}
+
+// value returns the maximum in uses or minor units, or nil if neither flag is set.
+func (m limitMax) value(currency string) (*int64, error) {
+	if m.Amount == "" {
+		return m.Uses, nil
+	}
+	if currency == "" {
+		return nil, cli.Usagef("--amount %s is money, and the limit counts uses (give --uses)", m.Amount)
+	}
+	v, err := terminal.ParseMajor("--amount", m.Amount, currency)
+	if err != nil {
+		return nil, cli.Usage(err)
+	}
+	return &v, nil
+}
+
+type limitCreate struct {
+	Limit    string `arg:"" help:"Name of the limit."`
+	limitMax `embed:""`
+	Currency string   `help:"Currency of --amount." placeholder:"BRL"`
+	By       []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
+	Per      string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
+	TimeZone string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
+}
+
+// Help returns the extended help text.
+func (limitCreate) Help() string {
+	return `A reserve, charge or hold counts immediately. Released, expired and refunded amounts are
+credited back to their original period. Creating a limit again with the same values has no
+effect.
+
+Examples:
+  coffer limit create once --by customer --uses 1
+  coffer limit create monthly --by customer --amount 100.00 --currency BRL --per month --time-zone America/Sao_Paulo
+  coffer limit create first-10000 --uses 10000`
+}
+
+// Check requires a maximum, and --currency with --amount.
+func (l *limitCreate) Check(given map[string]bool) error {
+	switch {
+	case !given["uses"] && !given["amount"]:
+		return errors.New("the limit has no maximum: give --uses or --amount")
+	case given["amount"] && !given["currency"]:
+		return errors.New("--amount is money, and the limit counts uses (give --uses, or --currency)")
+	}
+	return nil
+}
+
+// Run executes "coffer limit create".
+func (l *limitCreate) Run(c *cli.Context) error {
+	maxValue, err := l.value(l.Currency)
+	if err != nil {
+		return err
+	}
+	per := cofferv1.LimitPeriod(cofferv1.LimitPeriod_value["LIMIT_PERIOD_"+cli.EnumName(l.Per)])
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateLimitResponse, error) {
+		return s.CreateLimit(ctx, &cofferv1.Limit{Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone})
+	})
+	if err != nil {
+		return err
+	}
+	return showLimit(c, res, res.GetLimit())
+}
+
+type limitUpdate struct {
+	Limit    string `arg:"" help:"Name of the limit."`
+	limitMax `embed:""`
+	For      map[string]string `help:"Attributes of the subject that gets this maximum (default: all subjects)." placeholder:"NAME=VALUE" mapsep:"none"`
+	Starts   time.Time         `help:"When the limit starts to apply (RFC 3339)." placeholder:"TIME"`
+	Ends     time.Time         `help:"When the limit stops applying (RFC 3339)." placeholder:"TIME"`
+}
+
+// Help returns the extended help text.
+func (limitUpdate) Help() string {
+	return `The change applies to all subsequent orders on every node. Existing holds remain, even if
+they exceed a lowered maximum. If a shared budget uses the limit, the change applies in all
+of its regions, and a global maximum is their total.
+
+Examples:
+  coffer limit update once --uses 2
+  coffer limit update monthly --amount 500.00 --for customer=c-17`
+}
+
+// Run updates the limit. If the maximum was lowered, it explains the effect on existing usage.
+func (l *limitUpdate) Run(c *cli.Context) error {
+	lowered := false
+	err := changeLimit(c, l.Limit, func(current *cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
+		req := &cofferv1.UpdateLimitRequest{Limit: l.Limit, StartTime: cli.OptionalTime(l.Starts), EndTime: cli.OptionalTime(l.Ends)}
+		maxValue, err := l.value(current.GetCurrency())
+		if err != nil {
+			return nil, err
+		}
+		if l.For == nil {
+			req.Max = maxValue
+		} else if maxValue != nil {
+			req.Exceptions = []*cofferv1.LimitException{{Attributes: l.For, Max: *maxValue}}
+		}
+		lowered = maxValue != nil && *maxValue < maxOf(current, l.For)
+		return req, nil
+	})
+	if err == nil && lowered && !c.JSON {
+		c.Sayf("Existing usage is kept: subjects above the new maximum are rejected until enough is returned or the next period begins.\n")
+	}
+	return err
+}
+
+// maxOf returns the subject's exception if it has one, and otherwise the limit's maximum.
+func maxOf(l *cofferv1.Limit, subject map[string]string) int64 {
+	for _, e := range l.GetExceptions() {
+		if maps.Equal(e.GetAttributes(), subject) {
+			return e.GetMax()
+		}
+	}
+	return l.GetMax()
+}
+
+// changeLimit fetches a limit, sends the update that change builds and prints the result.
+func changeLimit(c *cli.Context, name string, change func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error)) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		current, err := s.GetLimit(ctx, name)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		req, err := change(current.GetLimit())
+		if err != nil {
+			return err
+		}
+		res, err := s.UpdateLimit(ctx, req)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		err = showLimit(c, res, res.GetLimit())
+		limitConfirmations(c, res)
+		return err
+	})
+}
+
+type limitPause struct {
+	Limit string `arg:"" help:"Name of the limit."`
+}
+
+// Help returns the extended help text.
+func (limitPause) Help() string { return "Example:\n  coffer limit pause once" }
+
+// Run executes "coffer limit pause".
+func (l *limitPause) Run(c *cli.Context) error { return pauseLimit(c, l.Limit, true) }
+
+type limitResume struct {
+	Limit string `arg:"" help:"Name of the limit."`
+}
+
+// Help returns the extended help text.
+func (limitResume) Help() string { return "Example:\n  coffer limit resume once" }
+
+// Run executes "coffer limit resume".
+func (l *limitResume) Run(c *cli.Context) error { return pauseLimit(c, l.Limit, false) }
+
+func pauseLimit(c *cli.Context, name string, paused bool) error {
+	return changeLimit(c, name, func(*cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
+		return &cofferv1.UpdateLimitRequest{Limit: name, Paused: &paused}, nil
+	})
+}
+
+type limitDelete struct {
+	Limit string `arg:"" help:"Name of the limit."`
+}
+
+// Help returns the extended help text.
+func (limitDelete) Help() string { return "Example:\n  coffer limit delete once" }
+
+// Run executes "coffer limit delete".
+func (l *limitDelete) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		if err := s.DeleteLimit(ctx, l.Limit); err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(&cofferv1.DeleteLimitResponse{})
+		}
+		c.Printf("limit %s is deleted\n", l.Limit)
+		return nil
+	})
+}
+
+type limitList struct {
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (limitList) Help() string { return "Example:\n  coffer limit list" }
+
+// Run executes "coffer limit list".
+func (l *limitList) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.ListLimits(ctx, &cofferv1.ListLimitsRequest{PageSize: l.Rows, PageToken: l.Page})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		if len(res.Limits) == 0 {
+			c.Sayf("%s has no limits; create one with: coffer limit create once --by customer --uses 1\n", c.TenantName())
+			return nil
+		}
+		limitTable(c, res.Limits)
+		c.PrintNextPage(res.NextPageToken)
+		return nil
+	})
+}
+
+type limitGet struct {
+	Limit         string            `arg:"" help:"Name of the limit."`
+	Attribute     map[string]string `help:"Show the remaining allowance of the subject with these attributes." placeholder:"NAME=VALUE" mapsep:"none"`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (limitGet) Help() string {
+	return "Examples:\n  coffer limit get once\n  coffer limit get once --attribute customer=c-17"
+}
+
+// Run shows a limit or its usage.
+func (l *limitGet) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		got, err := s.GetLimit(ctx, l.Limit)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if len(l.Attribute) == 0 && len(got.GetLimit().GetBy()) > 0 {
+			return showLimit(c, got, got.GetLimit())
+		}
+		res, err := s.GetLimitUsage(ctx, &cofferv1.GetLimitUsageRequest{Limit: l.Limit, Attributes: l.Attribute})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		u := res.GetUsage()
+		t := c.Table([]string{"limit", "of", "taken", "left", "maximum", "resets at"}, "taken", "left", "maximum")
+		t.Row(u.GetLimit(), cmp.Or(display.AttributesText(u.GetAttributes()), "everybody"), display.LimitAmount(u.GetMax()-u.GetLeft(), u.GetCurrency()),
+			display.LimitAmount(u.GetLeft(), u.GetCurrency()), display.LimitAmount(u.GetMax(), u.GetCurrency()), cmp.Or(terminal.Clock(u.GetRenewTime()), "never"))
+		t.Print()
+		return nil
+	})
+}
+
+func showLimit(c *cli.Context, resp proto.Message, l *cofferv1.Limit) error {
+	if c.JSON {
+		return c.PrintMessage(resp)
+	}
+	limitTable(c, []*cofferv1.Limit{l})
+	return nil
+}
+
+func limitTable(c *cli.Context, all []*cofferv1.Limit) {
+	t := c.Table([]string{"limit", "by", "maximum", "per", "time zone", "state"}, "maximum")
+	for _, l := range all {
+		state := "counts"
+		if l.GetPaused() {
+			state = "paused"
+		}
+		per := strings.ToLower(terminal.Enum(l.GetPer(), "LIMIT_PERIOD_"))
+		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
+			per = "ever"
+		}
+		t.Row(l.GetLimit(), cmp.Or(strings.Join(l.GetBy(), ", "), "everybody"), display.LimitAmount(l.GetMax(), l.GetCurrency()), per, cmp.Or(l.GetTimeZone(), "UTC"), state)
+		for _, e := range l.GetExceptions() {
+			t.Row("", display.AttributesText(e.GetAttributes()), display.LimitAmount(e.GetMax(), l.GetCurrency()), "", "", "")
+		}
+	}
+	t.Print()
+}

@@ -1,0 +1,291 @@
+package budgetcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Region is the command "coffer region".
+type Region struct {
+	cli.ServerFlags `embed:""`
+
+	Add     regionAdd     `cmd:"" help:"Register another region, or change its address."`
+	List    regionList    `cmd:"" help:"List the other regions and whether they are reachable."`
+	Status  regionStatus  `cmd:"" help:"Show each region's share of shared budgets, and funds in transit."`
+	Send    regionSend    `cmd:"" help:"Move money of a shared budget to another region."`
+	Drain   regionDrain   `cmd:"" help:"Stop funding a region and move its funds to the others."`
+	Recover regionRecover `cmd:"" help:"Take over the remaining funds of a permanently lost region."`
+}
+
+type regionAdd struct {
+	Region  string `arg:"" help:"Region name: lower-case letters, digits and hyphens."`
+	Address string `help:"Base URL of the region's nodes, used by this region and for redirecting orders." required:"" placeholder:"https://us.ledger.example:7420"`
+}
+
+// Help returns the extended help text.
+func (regionAdd) Help() string {
+	return `Each region runs its own cluster. Register every region in all the others. The other region
+must issue a token for this one (coffer token new --role region). Store that token on this
+region's nodes, in the regions.tokens directory, in a file named after the other region.
+
+Example:
+  coffer region add us --address https://us.ledger.example:7420`
+}
+
+// Run executes "coffer region add".
+func (r *regionAdd) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.SetRegionResponse, error) {
+		return s.SetRegion(ctx, r.Region, r.Address)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	c.Sayf("region %s is registered; check that it is reachable with \"coffer region list\"\n", r.Region)
+	return nil
+}
+
+type regionList struct {
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (regionList) Help() string { return "Example:\n  coffer region list --watch" }
+
+// Run executes "coffer region list".
+func (regionList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListRegionsResponse, error) {
+		return s.ListRegions(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if len(res.GetRegions()) == 0 {
+		c.Sayf("no other region is registered; add one with: coffer region add NAME --address URL\n")
+		return nil
+	}
+	t := c.Table([]string{"region", "state", "last seen", "address", "why"})
+	for _, r := range res.GetRegions() {
+		t.Row(r.GetRegion(), regionState(r), terminal.Clock(r.GetSeenTime()), r.GetAddress(), r.GetError())
+	}
+	t.Print()
+	return nil
+}
+
+// regionState returns the label for the STATE column. Regions are polled only while a budget is shared.
+func regionState(r *cofferv1.Region) string {
+	switch {
+	case r.GetError() != "" && r.GetDrained():
+		return "away, drained"
+	case r.GetError() != "":
+		return "away"
+	case r.GetDrained():
+		return "drained"
+	case r.GetSeenTime() == nil:
+		return "not polled yet"
+	}
+	return "answers"
+}
+
+type regionStatus struct {
+	Budget        string `arg:"" optional:"" help:"Name of one budget: KEY or FUNDER/KEY (default: all that are shared)."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (regionStatus) Help() string {
+	return `HEARD is the time of the last contact with a region. The region keeps the share it had then,
+even while it is unreachable. The shares of all regions plus the funds in transit equal the
+budget's total funding. PACE PER HOUR extrapolates a region's spending over the last few
+minutes.
+
+Examples:
+  coffer region status
+  coffer region status SPRING --watch`
+}
+
+// Run executes "coffer region status".
+func (r *regionStatus) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		names, err := sharedBudgets(ctx, s, r.Budget)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if len(names) == 0 {
+			c.Sayf("%s shares no budget with other regions; share one with: coffer budget update NAME --region REGION\n", c.TenantName())
+		}
+		for i, name := range names {
+			res, err := s.GetShares(ctx, name)
+			if err != nil {
+				return s.ExplainError(err)
+			}
+			if c.JSON {
+				if err := c.PrintMessage(res); err != nil {
+					return err
+				}
+				continue
+			}
+			if i > 0 {
+				c.Printf("\n")
+			}
+			printShares(c, name, res)
+		}
+		return nil
+	})
+}
+
+// sharedBudgets returns only if it is not empty, and otherwise the names of all shared budgets.
+func sharedBudgets(ctx context.Context, s *cli.Server, only string) (names []string, err error) {
+	if only != "" {
+		return []string{only}, nil
+	}
+	for req := (&cofferv1.ListBudgetsRequest{PageSize: 1000}); ; {
+		res, err := s.ListBudgets(ctx, req)
+		if err != nil {
+			return nil, err
+		}
+		for _, b := range res.GetBudgets() {
+			if b.GetPolicy().GetRegion() != "" {
+				names = append(names, b.GetBudget())
+			}
+		}
+		if req.PageToken = res.GetNextPageToken(); req.PageToken == "" {
+			return names, nil
+		}
+	}
+}
+
+func printShares(c *cli.Context, name string, res *cofferv1.GetSharesResponse) {
+	cur := res.GetCurrency()
+	c.Printf("budget %s, funded with %s in all regions\n\n", name, terminal.Money(res.GetFundedMinor(), cur))
+	columns := []string{"share", "available", "held", "spent", "pace per hour"}
+	t := c.Table(append(append([]string{"region", "state"}, columns...), "heard"), columns...)
+	for _, s := range res.GetShares() {
+		m, heard := s.GetBalances(), terminal.Clock(s.GetTime())
+		if s.GetRegion() == res.GetRegion() {
+			heard = "here"
+		}
+		t.Row(s.GetRegion(), terminal.Enum(s.GetState(), "BUDGET_STATE_"), terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
+			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor()-m.GetReversedMinor(), cur), terminal.Major(s.GetSpentPerHourMinor(), cur), heard)
+	}
+	t.Print()
+	for _, w := range res.GetInTransit() {
+		c.Printf("%s in transit from %s to %s\n", terminal.Money(w.GetAmountMinor(), cur), w.GetFromRegion(), w.GetToRegion())
+	}
+}
+
+type regionSend struct {
+	Budget             string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Region             string `arg:"" help:"Region that gets the money."`
+	cli.RequiredAmount `embed:""`
+	cli.KeyFlag        `embed:""`
+}
+
+// Help returns the extended help text.
+func (regionSend) Help() string {
+	return `The money leaves this region immediately and arrives exactly once, as soon as the other
+region is reachable. Regions also rebalance automatically toward where money is spent, so
+some is sent back if this region falls well below its target share (regions.slack).
+
+Example:
+  coffer region send SPRING us --amount 300.00 --key more-for-us`
+}
+
+// Run executes "coffer region send".
+func (r *regionSend) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		s.KnownCurrency = s.CurrencyOf(ctx, r.Budget)
+		amount, err := r.MinorUnits(s.KnownCurrency)
+		if err != nil {
+			return err
+		}
+		res, err := s.SendShare(ctx, &cofferv1.SendShareRequest{Budget: r.Budget, ToRegion: r.Region, AmountMinor: amount, IdempotencyKey: r.Value()})
+		if transit := res.GetInTransitMinor(); res.GetReplayed() && transit > 0 && !c.JSON {
+			c.Sayf("this transfer was sent before, and nothing was sent twice; %s is still in transit to region %s (coffer region status %s)\n",
+				terminal.Money(transit, s.KnownCurrency), r.Region, r.Budget)
+			return nil
+		}
+		return printBudgetChange(c, s, r.KeyFlag, fmt.Sprintf("sent %s to region %s", terminal.Money(amount, s.KnownCurrency), r.Region), res, err)
+	})
+}
+
+type regionDrain struct {
+	Region string `arg:"" help:"Region to drain."`
+	Undo   bool   `help:"Let the region hold shares of budgets again."`
+}
+
+// Help returns the extended help text.
+func (regionDrain) Help() string {
+	return `This region stops sending funds to the drained region. When the drained region learns of
+this, it sends its available funds to the others. Its holds remain and can be committed.
+Drain a region before shutting it down, or when it is permanently lost. Send the command to
+any other region.
+
+Examples:
+  coffer region drain us
+  coffer region drain us --undo`
+}
+
+// Run executes "coffer region drain".
+func (r *regionDrain) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.DrainRegionResponse, error) {
+		return s.DrainRegion(ctx, r.Region, r.Undo)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if r.Undo {
+		c.Printf("region %s may have a part of shared budgets again\n", r.Region)
+	} else {
+		c.Sayf("region %s gets no more money; see what it has left with \"coffer region status\", undo it with --undo\n", r.Region)
+	}
+	return nil
+}
+
+type regionRecover struct {
+	Budget string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Region string `arg:"" help:"The lost region."`
+	Yes    bool   `help:"Confirm that the region has permanently stopped accepting orders."`
+}
+
+// Help returns the extended help text.
+func (regionRecover) Help() string {
+	return `Adds the lost region's last known available funds, and any funds in transit to it, to this
+region's share. Use this only for a drained region that accepts no more orders: anything it
+spends afterwards is spent twice. If the region comes back, it gives up the funds
+automatically. To write the funds off, withdraw them afterwards (coffer budget defund).
+
+Example:
+  coffer region recover SPRING us --yes`
+}
+
+// Run executes "coffer region recover".
+func (r *regionRecover) Run(c *cli.Context) error {
+	if !r.Yes {
+		return cli.Usage(errors.New("a region that still takes orders would spend the money again; if it is permanently lost, confirm with --yes"))
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.RecoverShare(ctx, r.Budget, r.Region)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		printBudgetResult(c, fmt.Sprintf("took over %s of region %s", terminal.Money(res.GetAmountMinor(), res.GetBudget().GetCurrency()), r.Region), res.GetBudget(), false)
+		return nil
+	})
+}

@@ -1,0 +1,19 @@
+package budgetcmd
+
+import (
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// limitConfirmations prints the confirmations of a limit update, and explains how regions divide a global maximum.
+func limitConfirmations(c *cli.Context, res *cofferv1.UpdateLimitResponse) {
+	display.PrintConfirmations(c, res.GetRegions())
+	if res.GetRegions() == nil || c.JSON || len(res.GetLimit().GetBy()) > 0 {
+		return
+	}
+	c.Sayf("The maximum is the total of all regions; \"coffer limit get\" shows this region's part.\n")
+	if len(res.GetRegions().GetUnconfirmed()) > 0 {
+		c.Sayf("A higher maximum takes effect once every region that is not drained has confirmed it.\n")
+	}
+}

@@ -1,0 +1,270 @@
+package budgetcmd
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Wallet is the command "coffer wallet".
+type Wallet struct {
+	cli.ServerFlags `embed:""`
+
+	Create    walletCreate    `cmd:"" help:"Create an empty wallet."`
+	Grant     walletGrant     `cmd:"" help:"Add credits to a wallet."`
+	List      walletList      `cmd:"" help:"List the tenant's wallets."`
+	Get       walletGet       `cmd:"" help:"Show one wallet."`
+	Grants    walletGrants    `cmd:"" help:"List a wallet's grants and their expiry."`
+	Statement walletStatement `cmd:"" help:"Show a wallet's statement up to a cutoff."`
+}
+
+type walletCreate struct {
+	Wallet      string        `arg:"" help:"Name: KEY or FUNDER/KEY."`
+	Currency    string        `help:"ISO 4217 code, or a custom unit such as CREDIT." required:"" placeholder:"CREDIT"`
+	Overdraft   string        `help:"How far below zero charges, holds and settlements may go, in major units (default: 0)." type:"decimal" placeholder:"10" range:"0 or more"`
+	DebtCap     string        `help:"How far below zero the cost of delivered work may go, in major units (default: 0)." type:"decimal" placeholder:"100" range:"0 or more"`
+	OverPercent int32         `help:"Percent by which a settlement may exceed its hold (default: 0)." placeholder:"10" range:"0 to 1000"`
+	OverAmount  string        `help:"Amount by which a settlement may exceed its hold, in major units (default: 0)." type:"decimal" placeholder:"5" range:"0 or more"`
+	LateSettle  string        `help:"How to handle a settlement after the hold expires: reject, reclaim (take the credits again if available) or case (open a case for manual review)." enum:"reject,reclaim,case" default:"reclaim"`
+	Limit       []string      `help:"Limit that applies to the wallet's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
+	MaxLifetime time.Duration `help:"Maximum lifetime of a hold, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
+	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable (default: they expire immediately)." placeholder:"72h" range:"0s to 9600h"`
+}
+
+// Help returns the extended help text.
+func (walletCreate) Help() string {
+	return `Creating a wallet again with the same definition does nothing.
+
+Example:
+  coffer wallet create acme --currency CREDIT --debt-cap 100`
+}
+
+// Run executes "coffer wallet create".
+func (w *walletCreate) Run(c *cli.Context) error {
+	p := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)])}
+	over := &cofferv1.OverCommit{Percent: w.OverPercent}
+	for _, f := range []struct {
+		flag, text string
+		to         *int64
+	}{{"--overdraft", w.Overdraft, &p.OverdraftMinor}, {"--debt-cap", w.DebtCap, &p.DebtCapMinor}, {"--over-amount", w.OverAmount, &over.AmountMinor}} {
+		if f.text == "" {
+			continue
+		}
+		v, err := terminal.ParseMajor(f.flag, f.text, w.Currency)
+		if err != nil {
+			return cli.Usage(err)
+		}
+		*f.to = v
+	}
+	if over.Percent != 0 || over.AmountMinor != 0 {
+		p.OverCommit = over
+	}
+	if w.MaxLifetime != 0 {
+		p.MaxLifetime = durationpb.New(w.MaxLifetime)
+	}
+	if w.RefundGrace != 0 {
+		p.RefundGrace = durationpb.New(w.RefundGrace)
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateWalletResponse, error) {
+		return s.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: w.Wallet, Currency: w.Currency, Policy: p, Limits: w.Limit})
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if res.Replayed { // the replayed response shows an empty wallet
+		c.Sayf("wallet %s created\nalready done; \"coffer wallet get %s\" shows what it has now\n", w.Wallet, w.Wallet)
+		return nil
+	}
+	c.Printf("wallet %s created\n\n", w.Wallet)
+	walletTable(c, res.Wallet)
+	return nil
+}
+
+type walletGrant struct {
+	Wallet             string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	cli.RequiredAmount `embed:""`
+	Currency           string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
+	grantTerms         `embed:""`
+	cli.KeyFlag        `embed:""`
+}
+
+// Help returns the extended help text.
+func (walletGrant) Help() string {
+	return `Repeating the command with the same --key grants the credits only once.
+
+With an expiry, a priority or a job kind, the credits form a separate grant. It is spent
+before the wallet's other credits, refunds return to it, and any remainder at expiry is
+booked as BREAKAGE.
+
+Examples:
+  coffer wallet grant acme --amount 500 --key invoice-2026-05
+  coffer wallet grant acme --amount 100 --key welcome --expires-in 720h --priority 10 --for gpu`
+}
+
+// Run executes "coffer wallet grant".
+func (w *walletGrant) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		if w.Currency == "" {
+			got, err := s.GetWallet(ctx, w.Wallet)
+			if err != nil {
+				return s.ExplainUnsent("the currency of wallet "+w.Wallet, err)
+			}
+			w.Currency = got.GetCurrency()
+		}
+		s.KnownCurrency = w.Currency
+		amount, err := w.MinorUnits(w.Currency)
+		if err != nil {
+			return err
+		}
+		res, err := s.Grant(ctx, w.applyTo(&cofferv1.GrantRequest{Wallet: w.Wallet, AmountMinor: amount, Currency: w.Currency, IdempotencyKey: w.Value()}))
+		w.Warn(c, err)
+		if err != nil {
+			return w.Hint(s.ExplainError(err))
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		if res.Replayed {
+			c.Printf("already done; this is the original response\n")
+		}
+		c.Printf("wallet %s granted %s\n\n", w.Wallet, terminal.Money(amount, w.Currency))
+		walletTable(c, res.Wallet)
+		return nil
+	})
+}
+
+type walletList struct {
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (walletList) Help() string { return "Example:\n  coffer wallet list --json" }
+
+// Run executes "coffer wallet list".
+func (w *walletList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListWalletsResponse, error) {
+		return s.ListWallets(ctx, &cofferv1.ListWalletsRequest{PageSize: w.Rows, PageToken: w.Page})
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if len(res.Wallets) == 0 && res.NextPageToken == "" {
+		c.Sayf("%s has no wallets; make one with: coffer wallet create NAME --currency CREDIT\n", c.TenantName())
+		return nil
+	}
+	walletTable(c, res.Wallets...)
+	c.PrintNextPage(res.NextPageToken)
+	return nil
+}
+
+type walletGet struct {
+	Wallet        string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (walletGet) Help() string { return "Example:\n  coffer wallet get acme" }
+
+// Run executes "coffer wallet get".
+func (w *walletGet) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, error) {
+		return s.GetWallet(ctx, w.Wallet)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	walletTable(c, res)
+	if len(res.GetGrants()) > 0 {
+		c.Printf("\n")
+		grantTable(c, res)
+	}
+	p, cur := res.GetPolicy(), res.GetCurrency()
+	c.Printf("\noverdraft %s, debt cap %s, late settle %s, maximum hold lifetime %s\n", terminal.Money(p.GetOverdraftMinor(), cur), terminal.Money(p.GetDebtCapMinor(), cur),
+		terminal.Enum(p.GetLateSettle(), "LATE_COMMIT_"), terminal.Span(p.GetMaxLifetime().AsDuration()))
+	if grace := p.GetRefundGrace().AsDuration(); grace > 0 {
+		c.Printf("refunds to expired grants last %s\n", terminal.Span(grace))
+	}
+	return nil
+}
+
+func walletTable(c *cli.Context, wallets ...*cofferv1.Wallet) {
+	t := c.Table([]string{"wallet", "state", "balance", "debt", "spendable", "held", "spent", "granted", "currency"},
+		"balance", "debt", "spendable", "held", "spent", "granted")
+	for _, w := range wallets {
+		cur, debt := w.GetCurrency(), ""
+		if w.GetDebtMinor() > 0 {
+			debt = terminal.Major(w.GetDebtMinor(), cur)
+		}
+		t.Row(w.GetWallet(), terminal.Enum(w.GetState(), "BUDGET_STATE_"), terminal.Major(w.GetBalanceMinor(), cur), debt, terminal.Major(w.GetSpendableMinor(), cur),
+			terminal.Major(w.GetHeldMinor(), cur), terminal.Major(w.GetSpentMinor(), cur), terminal.Major(w.GetGrantedMinor(), cur), cur)
+	}
+	t.Print()
+}
+
+type walletStatement struct {
+	Wallet        string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	From          time.Time `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
+	Cutoff        time.Time `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (walletStatement) Help() string {
+	return `Shows the opening balance, each change with the running balance, and the closing balance at
+the cutoff. A statement with a cutoff is final and never changes. Without --cutoff, it is a
+current snapshot.
+
+Examples:
+  coffer wallet statement acme
+  coffer wallet statement acme --from 2026-05-01T00:00:00Z --cutoff 2026-05-31T23:59:59.999Z`
+}
+
+// Run executes "coffer wallet statement".
+func (w *walletStatement) Run(c *cli.Context) error {
+	req := &cofferv1.StatementRequest{Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.StatementResponse, error) {
+		return s.Statement(ctx, req)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	cur := res.GetCurrency()
+	t := c.Table([]string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants"}, "amount", "balance", "entry")
+	t.Row(terminal.Clock(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "")
+	for _, r := range res.GetRows() {
+		sign := ""
+		if r.GetAmountMinor() > 0 {
+			sign = "+"
+		}
+		t.Row(terminal.Clock(r.GetTime()), terminal.Enum(r.GetType(), "ENTRY_TYPE_"), r.GetJobId(), sign+terminal.Major(r.GetAmountMinor(), cur),
+			terminal.Major(r.GetBalanceMinor(), cur), r.GetEntrySeq(), r.GetCause(), sharesText(r.GetGrants(), cur))
+	}
+	if res.GetNextPageToken() == "" {
+		closing := "closing balance"
+		if res.GetSnapshot() {
+			closing += " (snapshot)"
+		}
+		t.Row(terminal.Clock(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "")
+	}
+	c.Printf("wallet %s, %s\n\n", res.GetWallet(), cur)
+	t.Print()
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}

@@ -1,0 +1,82 @@
+package budgetcmd
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// grantTerms holds the flags for a grant's expiry, priority and job kinds.
+type grantTerms struct {
+	ExpiresIn time.Duration `help:"How long the credits can be spent (default: no expiry)." placeholder:"720h" range:"1ms to 87840h"`
+	Priority  uint32        `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
+	For       []string      `help:"Only for jobs of this kind; repeatable." placeholder:"KIND"`
+}
+
+// applyTo copies the terms into m and returns m.
+func (t *grantTerms) applyTo(m *cofferv1.GrantRequest) *cofferv1.GrantRequest {
+	if t.ExpiresIn != 0 {
+		m.ExpiresIn = durationpb.New(t.ExpiresIn)
+	}
+	m.Priority, m.Kinds = t.Priority, t.For
+	return m
+}
+
+type walletGrants struct {
+	Wallet string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+}
+
+// Help returns the extended help text.
+func (walletGrants) Help() string {
+	return `Grants are listed in spending order. A charge specifies its job kind with --attribute
+kind=KIND.
+
+Example:
+  coffer wallet grants acme`
+}
+
+// Run executes "coffer wallet grants".
+func (w *walletGrants) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, error) {
+		return s.GetWallet(ctx, w.Wallet)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if len(res.GetGrants()) == 0 {
+		c.Printf("wallet %s has no grants; its %s are its own\n", w.Wallet, terminal.Money(res.GetBalanceMinor(), res.GetCurrency()))
+		return nil
+	}
+	grantTable(c, res)
+	return nil
+}
+
+// grantTable prints a wallet's grants and the balance outside them.
+func grantTable(c *cli.Context, w *cofferv1.Wallet) {
+	cur, own := w.GetCurrency(), w.GetBalanceMinor()
+	t := c.Table([]string{"grant", "left", "priority", "expires", "for jobs of kind", "entry"}, "left", "priority", "entry")
+	for _, g := range w.GetGrants() {
+		own -= g.GetLeftMinor()
+		t.Row(g.GetGrant(), terminal.Major(g.GetLeftMinor(), cur), g.GetPriority(), terminal.Clock(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "), g.GetEntrySeq())
+	}
+	t.Row("(its own)", terminal.Major(own, cur), "", "", "", "")
+	t.Print()
+}
+
+// sharesText formats the amount per grant, as in "gift -30, bought -40".
+func sharesText(shares []*cofferv1.GrantShare, currency string) string {
+	words := make([]string, len(shares))
+	for i, s := range shares {
+		words[i] = s.GetGrant() + " " + terminal.Major(s.GetAmountMinor(), currency)
+	}
+	return strings.Join(words, ", ")
+}

@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// AmountFlags holds an optional amount, in major or minor units.
+type AmountFlags struct {
+	Amount string `help:"Amount in major units, such as 12.34." type:"decimal" xor:"amount" placeholder:"12.34" range:"more than 0"`
+	Minor  *int64 `help:"Amount in minor units, such as 1234." xor:"amount" placeholder:"1234" range:"1 to 9223372036854775807"`
+}
+
+// RequiredAmount is AmountFlags for commands that require an amount.
+type RequiredAmount struct {
+	AmountFlags `embed:""`
+}
+
+// Check requires --amount or --minor.
+func (RequiredAmount) Check(given map[string]bool) error {
+	if !given["amount"] && !given["minor"] {
+		return errors.New("no amount; give --amount 12.34 or --minor 1234, more than zero")
+	}
+	return nil
+}
+
+// Given reports whether either flag is set.
+func (m AmountFlags) Given() bool { return m.Amount != "" || m.Minor != nil }
+
+// MinorUnits returns the amount in minor units of currency, or 0 if neither flag is set.
+func (m AmountFlags) MinorUnits(currency string) (int64, error) {
+	switch {
+	case m.Minor != nil:
+		return *m.Minor, nil
+	case m.Amount == "":
+		return 0, nil
+	}
+	v, err := terminal.ParseMajor("--amount", m.Amount, currency)
+	if err != nil {
+		return 0, Usage(err)
+	}
+	return v, nil
+}
+
+// KeyFlag holds the idempotency key of a command on a budget or wallet.
+type KeyFlag struct {
+	Key string `help:"Idempotency key. Each key takes effect once across all of the tenant's budgets (default: a random key)." placeholder:"KEY" empty:"name a key, or leave the flag out to make a new one"`
+
+	generated bool // true if Key was generated
+}
+
+// Value returns the key, generating one if --key was omitted.
+func (k *KeyFlag) Value() string {
+	if k.Key == "" {
+		k.Key, k.generated = "cli-"+rand.Text(), true
+	}
+	return k.Key
+}
+
+// Warn prints a warning if a command moved money without --key, because repeating it would move the money again.
+func (k *KeyFlag) Warn(c *Context, err error) {
+	if k.generated && err == nil {
+		c.Notef("warning: without --key, repeating this command moves the money again; use --key %s to retry it safely\n", k.Key)
+	}
+}
+
+// Hint adds the key to err if the caller will have to resend the command.
+func (k *KeyFlag) Hint(err error) error {
+	if !errors.Is(err, client.ErrOutcomeUnknown) && client.ReasonOf(err) != ledger.ApprovalRequired {
+		return err
+	}
+	return fmt.Errorf("%w (to retry safely: --key %s)", err, k.Key)
+}

@@ -1,0 +1,82 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
+	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/rpc/access"
+)
+
+// ArchiveFiles opens the archive at a directory or S3 URL.
+func (c *Context) ArchiveFiles(where string) (*files.Files, error) {
+	return files.New(where, func(name string) string {
+		v, _ := c.LookupEnv(name)
+		return v
+	})
+}
+
+// ErrTooLarge reports a file that exceeds its size limit.
+var ErrTooLarge = errors.New("is larger than")
+
+// ReadBounded reads a file, or standard input for "-". It returns ErrTooLarge if the input exceeds limit bytes.
+func ReadBounded(path string, limit int64) ([]byte, error) {
+	in := os.Stdin
+	if path != "-" {
+		var err error
+		if in, err = os.Open(path); err != nil {
+			return nil, err
+		}
+		defer in.Close() //nolint:errcheck // read only
+	}
+	raw, err := io.ReadAll(io.LimitReader(in, limit+1))
+	if err == nil && int64(len(raw)) > limit {
+		return nil, fmt.Errorf("%s %w %d bytes", path, ErrTooLarge, limit)
+	}
+	return raw, err
+}
+
+// ReadText is like ReadBounded but converts the input to UTF-8 without a byte order mark.
+func ReadText(path string, limit int64) ([]byte, error) {
+	raw, err := ReadBounded(path, limit)
+	if err != nil {
+		return nil, err
+	}
+	text, err := table.Format{}.Text(raw)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return []byte(text), nil
+}
+
+// MaxTokenFile is the maximum size in bytes of a file that holds one token or secret.
+const MaxTokenFile = 4 << 10
+
+// AccessToken returns the access token from the token file or the environment, or "" if there is none. No flag takes the
+// token itself, because command lines are visible to other users of the machine.
+func (c *Context) AccessToken() (string, error) {
+	from, file := "COFFER_TOKEN", c.TokenFile
+	if file == "" {
+		file, _ = c.LookupEnv("COFFER_TOKEN_FILE")
+	}
+	token, _ := c.LookupEnv(from)
+	if file != "" {
+		from = file
+		raw, err := ReadText(file, MaxTokenFile)
+		if err != nil {
+			return "", fmt.Errorf("read token: %w", err)
+		}
+		token = string(raw)
+	} else if token == "" {
+		return "", nil
+	}
+	token = strings.TrimSpace(token)
+	if access.IDOf(token) == "" {
+		return "", Usagef("%s holds no token (allowed: coffer_ID_SECRET, as coffer token new prints it)", from)
+	}
+	return token, nil
+}

@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+)
+
+// ServerFlags holds the flags of commands that call a server.
+type ServerFlags struct {
+	Server  string        `help:"Server's base URL (default: ${default}, env COFFER_SERVER)." default:"http://127.0.0.1:7420" placeholder:"URL" empty:"name a URL, or leave the flag out to use COFFER_SERVER or the default"`
+	Tenant  string        `help:"Tenant (default: the token's tenant, or default; env COFFER_TENANT)." placeholder:"NAME" empty:"name a tenant, or leave the flag out to use COFFER_TENANT or the default"`
+	Timeout time.Duration `help:"Timeout per call, including retries." default:"30s" placeholder:"30s" range:"more than 0s"`
+
+	TokenFile string `help:"File that contains the access token (env COFFER_TOKEN_FILE; or set COFFER_TOKEN to the token itself)." name:"token-file" placeholder:"FILE"`
+	Insecure  bool   `help:"Allow sending the token over http:// to another host. Use only if the connection is otherwise encrypted."`
+	CAFlag    `embed:""`
+}
+
+// AfterApply copies the flags into c.
+func (r *ServerFlags) AfterApply(c *Context) error {
+	c.ServerFlags = *r
+	return nil
+}
+
+// EnumName converts a flag value such as "fail-closed" to the enum spelling FAIL_CLOSED.
+func EnumName(s string) string { return strings.ToUpper(strings.ReplaceAll(s, "-", "_")) }
+
+// PageFlags holds the pagination flags of list commands.
+type PageFlags struct {
+	Rows uint32 `help:"Rows to show, at most 1000." default:"100" range:"1 to 1000" aliases:"limit"`
+	Page string `help:"Page token, printed at the end of the previous page." placeholder:"TOKEN" may-be-empty:""`
+
+	WatchFlag `embed:""`
+}
+
+// PrintNextPage prints the flag that fetches the next page, if there is one.
+func (c *Context) PrintNextPage(token string) {
+	if token != "" {
+		c.Printf("\nmore with --page %s\n", token)
+	}
+}
+
+// WebhookKey is the ID of the signing key that --webhook generates. The receiver must use the same ID.
+const WebhookKey = "1"
+
+// CorrelationFlag holds the correlation ID of a write command.
+type CorrelationFlag struct {
+	Correlation string `help:"Correlation ID for tracing; it does not affect the ledger." placeholder:"ID" may-be-empty:""`
+}
+
+// DryRunFlag holds the --dry-run flag of commands that can be previewed.
+type DryRunFlag struct {
+	DryRun bool `help:"Show what the command would do, without running it."`
+}
+
+// ParseStore parses a store location from the command line.
+func ParseStore(name string) (storage.Location, error) {
+	loc, err := storage.Parse(name)
+	if err != nil {
+		return loc, Usage(err)
+	}
+	return loc, nil
+}
+
+// OptionalTime converts a time flag to a timestamp, or returns nil if the flag was not set.
+func OptionalTime(t time.Time) *timestamppb.Timestamp {
+	if t.IsZero() {
+		return nil
+	}
+	return timestamppb.New(t)
+}

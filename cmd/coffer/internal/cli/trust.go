@@ -1,0 +1,98 @@
+package cli
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+)
+
+// maxAuthorityBytes is the maximum size of a --ca file.
+const maxAuthorityBytes = 1 << 20
+
+// CAFlag holds the certificate authority that the client trusts.
+type CAFlag struct {
+	CA string `help:"PEM file of the CA that signed the server's certificate; replaces the system roots (env COFFER_CA)." name:"ca" placeholder:"FILE" empty:"name a file, or leave the flag out to use COFFER_CA or the system's list"`
+}
+
+// TLSConfig returns the TLS configuration for the server at url, or nil for Go's defaults. For a non-TLS URL, COFFER_CA
+// is ignored but an explicit --ca is an error.
+func (t *CAFlag) TLSConfig(c *Context, url string) (*tls.Config, error) {
+	if t.CA == "" {
+		return nil, nil
+	}
+	if !strings.HasPrefix(strings.ToLower(url), "https://") {
+		if env, _ := c.LookupEnv(FlagEnv["ca"]); env != t.CA {
+			return nil, UnusedFlagError("ca", "with a --server of https://")
+		}
+		return nil, nil
+	}
+	pool, err := loadCertPool(t.CA)
+	if err != nil {
+		return nil, Usagef("--ca: %w; name the PEM file of the authority that signed the server's certificate", err)
+	}
+	return &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12}, nil
+}
+
+// loadCertPool reads a PEM file of certificates. It fails if the file is empty or contains a malformed certificate or
+// another kind of block.
+func loadCertPool(path string) (*x509.CertPool, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close() //nolint:errcheck // read only
+	rest, err := io.ReadAll(io.LimitReader(f, maxAuthorityBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(rest) > maxAuthorityBytes {
+		return nil, fmt.Errorf("%s is larger than %d bytes", path, maxAuthorityBytes)
+	}
+	pool, numBlocks := x509.NewCertPool(), bytes.Count(rest, []byte("-----BEGIN "))
+	for n := 0; ; n++ {
+		var block *pem.Block
+		if block, rest = pem.Decode(rest); block == nil {
+			switch {
+			case n == 0:
+				return nil, fmt.Errorf("%s holds no certificate (allowed: PEM, which begins with -----BEGIN CERTIFICATE-----)", path)
+			case n < numBlocks: // pem.Decode skips malformed blocks
+				return nil, fmt.Errorf("%s holds %d certificates, of which %d can be read", path, numBlocks, n)
+			}
+			return pool, nil
+		}
+		if block.Type != "CERTIFICATE" {
+			return nil, fmt.Errorf("%s holds a block %.40q (allowed: certificates)", path, block.Type)
+		}
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("certificate %d of %s cannot be read: %w", n+1, path, err)
+		}
+		pool.AddCert(cert)
+	}
+}
+
+// explainCertError adds advice to a certificate verification error. It returns nil for any other error.
+func (s *Server) explainCertError(err error) error {
+	var cert *tls.CertificateVerificationError
+	if !errors.As(err, &cert) {
+		return nil
+	}
+	var unknown x509.UnknownAuthorityError
+	var name x509.HostnameError
+	next := "see the server's certificate (tls.cert_file)"
+	switch {
+	case errors.As(err, &unknown) && s.ca == "":
+		next = "name the file with its authority's certificate with --ca, or COFFER_CA"
+	case errors.As(err, &unknown):
+		next = "no certificate of " + s.ca + " has signed it"
+	case errors.As(err, &name):
+		next = "name the server by a name its certificate has"
+	}
+	return fmt.Errorf("%s: nothing was sent: %w; %s", s.url, cert, next)
+}

@@ -1,0 +1,40 @@
+package display
+
+import (
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// AuditTable prints a report. It includes the invariant of each failed check, or of every check if verbose is set.
+func AuditTable(c *cli.Context, r *cofferv1.AuditReport, verbose bool) {
+	t := c.Table([]string{"check", "checked", "problems", "what must hold"}, "checked", "problems")
+	for _, k := range r.Checks {
+		statement := ""
+		if verbose || k.Problems > 0 {
+			statement = c.Named(k.Statement) // some statements suggest a command
+		}
+		t.Row(k.Name, k.Checked, k.Problems, statement)
+	}
+	t.Print()
+	for _, k := range r.Checks {
+		for _, e := range k.Examples {
+			c.Printf("  %s: %s\n", k.Name, e)
+		}
+	}
+	for _, k := range r.GetKnown() {
+		c.Printf("  known: %s\n", k)
+	}
+	for _, f := range r.GetMissing() {
+		c.Printf("  missing: %s\n", f)
+	}
+	n := func(v uint64, noun string) string { return terminal.Count(int64(v), noun) }
+	c.Printf("\n%s, %s, %s, %s, %s, %s, %s\n", n(r.Budgets, "budget"), n(r.Buckets, "bucket"), n(r.Blocks, "block"),
+		n(r.Entries, "entry"), n(r.Reservations, "reservation"), n(r.Events, "event"), n(r.Cases, "case"))
+	for _, m := range r.Totals {
+		b, cur := m.GetBalances(), m.GetCurrency()
+		c.Printf("%s: funded %s, available %s, reserved %s, committed %s, reversed %s\n", cur, terminal.Major(b.GetFundedMinor(), cur),
+			terminal.Major(b.GetAvailableMinor(), cur), terminal.Major(b.GetReservedMinor(), cur), terminal.Major(b.GetCommittedMinor(), cur), terminal.Major(b.GetReversedMinor(), cur))
+	}
+	c.Verdict("audit", r.Ok)
+}

@@ -1,0 +1,209 @@
+package display
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// JobOutcome prints the outcome of a job command, or explains its error.
+func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome, err error) error {
+	if err != nil {
+		var e *client.Error
+		if errors.As(err, &e) && e.Detail.GetSpent() != nil {
+			walletCurrency(ctx, s, e.Detail.GetSpent().GetBudget())
+		}
+		return s.ExplainError(err)
+	}
+	if c.JSON {
+		return c.PrintMessage(o)
+	}
+	switch {
+	case o.GetReplayed():
+		c.Sayf("already done at %s; this is the original response, the job may have changed since (coffer job get %s)\n\n", terminal.Clock(o.GetTime()), o.GetOrderId())
+	case o.GetLate():
+		c.Printf("late: the hold had expired but was still settled\n\n")
+	case o.GetEntrySeq() == 0 && o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_COMMITTED:
+		c.Printf("delivered: nothing had been refunded, so nothing moved\n\n")
+	case o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_CANCELLED:
+		c.Printf("cancelled before it was charged: a later charge or hold for this attempt will be rejected\n\n")
+	}
+	cur, entry := "", ""
+	if o.GetBudget() != "" {
+		cur = walletCurrency(ctx, s, o.GetBudget())
+	}
+	if o.GetEntrySeq() > 0 {
+		entry = EntryName(o.GetBucket(), o.GetEntrySeq())
+	}
+	t := c.Table([]string{"job", "attempt", "wallet", "moved", "held", "charged", "refunded", "currency", "entry"},
+		"attempt", "moved", "held", "charged", "refunded", "entry")
+	amount := AmountFormatter(o.GetState(), cur)
+	t.Row(o.GetOrderId(), o.GetAttempt(), o.GetBudget(), amount(o.GetAmountMinor()), amount(o.GetHeldMinor()),
+		amount(o.GetCommittedMinor()), amount(o.GetReversedMinor()), cur, entry)
+	t.Print()
+	return nil
+}
+
+// walletCurrency returns a wallet's currency, or "" if the lookup fails.
+func walletCurrency(ctx context.Context, s *cli.Server, wallet string) string {
+	if s.KnownCurrency == "" {
+		if w, err := s.GetWallet(ctx, wallet); err == nil {
+			s.KnownCurrency = w.GetCurrency()
+		}
+	}
+	return s.KnownCurrency
+}
+
+// ChargeTable prints the held, charged and refunded amounts of jobs.
+func ChargeTable(c *cli.Context, jobs []*cofferv1.Job) {
+	t := c.Table([]string{"job", "attempt", "wallet", "state", "amount", "held", "charged", "refunded", "currency", "created"},
+		"attempt", "amount", "held", "charged", "refunded")
+	for _, a := range jobs {
+		cur, state := a.GetCurrency(), terminal.Enum(a.GetState(), "JOB_STATE_")
+		if a.GetOverdue() {
+			state += " (overdue)"
+		}
+		t.Row(a.GetJobId(), a.GetAttempt(), a.GetWallet(), state, terminal.Major(a.GetAmountMinor(), cur), terminal.Major(a.GetHeldMinor(), cur),
+			terminal.Major(a.GetChargedMinor(), cur), terminal.Major(a.GetRefundedMinor(), cur), cur, terminal.Clock(a.GetCreateTime()))
+	}
+	t.Print()
+}
+
+// Outcome prints the outcome of an order command.
+func Outcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome) error {
+	if c.JSON {
+		return c.PrintMessage(o)
+	}
+	switch {
+	case o.GetSkipped():
+		c.Printf("skipped: nothing was reserved, the order continues without the benefit\n")
+		return nil
+	case o.GetReplayed():
+		c.Sayf("already done at %s; this is the original response, the benefit may have changed since (coffer order get %s %s)\n\n",
+			terminal.Clock(o.GetTime()), o.GetOrderId(), o.GetBenefitKey())
+	case o.GetLate():
+		c.Printf("late: the hold had expired but was still committed\n\n")
+	}
+	OutcomeTable(ctx, c, s, o)
+	return nil
+}
+
+// OutcomeTable prints the reservation that a command left behind.
+func OutcomeTable(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome) {
+	t := c.Table([]string{"order", "benefit", "attempt", "budget", "state", "moved", "held", "committed", "reversed", "currency", "expires", "entry"},
+		"attempt", "moved", "held", "committed", "reversed", "entry")
+	cur, entry, expires := "", "", ""
+	if o.GetBudget() != "" {
+		cur = s.CurrencyOf(ctx, o.GetBudget())
+	}
+	if o.GetEntrySeq() > 0 {
+		entry = EntryName(o.GetBucket(), o.GetEntrySeq())
+	}
+	if o.GetState() == cofferv1.ReservationState_RESERVATION_STATE_RESERVED {
+		expires = terminal.Clock(o.GetExpireTime())
+	}
+	amount := AmountFormatter(o.GetState(), cur)
+	t.Row(o.GetOrderId(), o.GetBenefitKey(), o.GetAttempt(), o.GetBudget(), StateName(o.GetState()),
+		amount(o.GetAmountMinor()), amount(o.GetHeldMinor()), amount(o.GetCommittedMinor()), amount(o.GetReversedMinor()), cur, expires, entry)
+	t.Print()
+}
+
+// neverHeld is the set of states in which an attempt has never held money.
+var neverHeld = map[cofferv1.ReservationState]bool{
+	cofferv1.ReservationState_RESERVATION_STATE_UNSPECIFIED: true, cofferv1.ReservationState_RESERVATION_STATE_NONE: true,
+	cofferv1.ReservationState_RESERVATION_STATE_REJECTED: true, cofferv1.ReservationState_RESERVATION_STATE_CANCELLED: true,
+	cofferv1.ReservationState_RESERVATION_STATE_VOID: true,
+}
+
+// AmountFormatter returns a function that formats an attempt's amounts, leaving zeros blank if it never held money.
+func AmountFormatter(state cofferv1.ReservationState, currency string) func(int64) string {
+	return func(v int64) string {
+		if v == 0 && neverHeld[state] {
+			return ""
+		}
+		return terminal.Major(v, currency)
+	}
+}
+
+// StateName returns the short name of a reservation state, such as COMMITTED.
+func StateName(s cofferv1.ReservationState) string { return terminal.Enum(s, "RESERVATION_STATE_") }
+
+// allocationTable prints the paid and refunded amounts of a quoted benefit, by line and funder.
+func allocationTable(c *cli.Context, r *cofferv1.Reservation) {
+	a, cur := r.GetAllocation(), r.GetCurrency()
+	name := "quote"
+	if a.GetQuoteId() != "" {
+		name += " " + a.GetQuoteId()
+	}
+	c.Printf("\n%s of %s, attempt %d\n\n", name, r.GetBenefitKey(), r.GetAttempt())
+	t := c.Table([]string{"line", "quantity", "refunded units", "funder", "weight", "paid", "refunded"}, "quantity", "refunded units", "weight", "paid", "refunded")
+	for _, l := range a.GetLines() {
+		for i, f := range l.GetFunders() {
+			line, quantity, refunded, weight := "", "", "", ""
+			if i == 0 {
+				line, quantity, refunded = l.GetLineId(), fmt.Sprint(l.GetQuantity()), fmt.Sprint(l.GetRefundedQuantity())
+			}
+			if f.GetFunderId() != "" {
+				weight = fmt.Sprint(f.GetWeight())
+			}
+			t.Row(line, quantity, refunded, f.GetFunderId(), weight, terminal.Major(f.GetPaidMinor(), cur), terminal.Major(f.GetRefundedMinor(), cur))
+		}
+	}
+	t.Print()
+}
+
+// ReservationTable prints reservations, followed by their allocations to order lines.
+func ReservationTable(c *cli.Context, list []*cofferv1.Reservation) {
+	t := c.Table([]string{"benefit", "attempt", "budget", "bucket", "state", "amount", "held", "committed", "reversed", "currency", "created", "expires", "operations"},
+		"attempt", "bucket", "amount", "held", "committed", "reversed", "operations")
+	for _, r := range list {
+		cur, bucket, expires := r.GetCurrency(), "", ""
+		if !neverHeld[r.GetState()] {
+			bucket, expires = fmt.Sprint(r.GetBucket()), terminal.Clock(r.GetExpireTime())
+			if r.GetOverdue() {
+				expires += " (overdue)"
+			}
+		}
+		amount := AmountFormatter(r.GetState(), cur)
+		t.Row(r.GetBenefitKey(), r.GetAttempt(), r.GetBudget(), bucket, StateName(r.GetState()),
+			amount(r.GetAmountMinor()), amount(r.GetHeldMinor()), amount(r.GetCommittedMinor()),
+			amount(r.GetReversedMinor()), cur, terminal.Clock(r.GetCreateTime()), expires, len(r.GetReceipts()))
+	}
+	t.Print()
+	for _, r := range list {
+		if r.GetAllocation() != nil {
+			allocationTable(c, r)
+		}
+	}
+}
+
+// PrintExplanation prints an order's reservations and timeline.
+func PrintExplanation(c *cli.Context, res *cofferv1.ExplainOrderResponse) {
+	c.Printf("order %s\n\n", res.OrderId)
+	if len(res.Reservations) > 0 {
+		ReservationTable(c, res.Reservations)
+		c.Printf("\n")
+	}
+	PrintTimeline(c, res.Timeline)
+}
+
+// PrintTimeline prints an order's timeline as a table.
+func PrintTimeline(c *cli.Context, events []*cofferv1.TimelineEvent) {
+	t := c.Table([]string{"time", "benefit", "attempt", "what happened", "entry"}, "attempt", "entry")
+	for _, e := range events {
+		entry := ""
+		if e.Entry != nil {
+			entry = e.Entry.GetBudget() + "#" + EntryName(e.Entry.GetBucket(), e.Entry.GetSeq())
+		}
+		t.Row(terminal.Clock(e.Time), e.BenefitKey, cli.OrEmpty(int(e.Attempt)), e.Text, entry)
+	}
+	t.Print()
+}
+
+// EntryName formats an entry's position in its budget as BUCKET/SEQ.
+func EntryName(bucket uint32, seq uint64) string { return fmt.Sprintf("%d/%d", bucket, seq) }

@@ -1,0 +1,24 @@
+package display
+
+import (
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// PaymentState returns the short name of a payment state.
+func PaymentState(s cofferv1.PaymentState) string { return terminal.Enum(s, "PAYMENT_STATE_") }
+
+// PaymentTable prints payments.
+func PaymentTable(c *cli.Context, all []*cofferv1.Payment) {
+	t := c.Table([]string{"payment", "order", "part", "state", "amount", "left", "currency", "channel", "reference", "started", "next query"}, "amount", "left")
+	for _, p := range all {
+		left := ""
+		if p.GetRestMinor() > 0 && p.GetRestMinor() < p.GetAmountMinor() {
+			left = terminal.Major(p.GetRestMinor(), p.GetCurrency())
+		}
+		t.Row(p.GetPaymentId(), p.GetOrderId(), p.GetPart(), PaymentState(p.GetState()), terminal.Major(p.GetAmountMinor(), p.GetCurrency()), left, p.GetCurrency(),
+			p.GetChannel(), p.GetChannelReference(), terminal.Clock(p.GetStartTime()), terminal.Clock(p.GetDueTime()))
+	}
+	t.Print()
+}

@@ -1,0 +1,241 @@
+package eventcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect/v2"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/pause"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// Events is the command "coffer events".
+type Events struct {
+	cli.ServerFlags `embed:""`
+
+	Tail   eventsTail   `cmd:"" help:"Print events as they are committed."`
+	Sinks  eventsSinks  `cmd:"" help:"Manage event destinations: webhooks, NATS JetStream, Kafka."`
+	Parked eventsParked `cmd:"" help:"Manage events that a receiver rejected, and the events queued behind them."`
+
+	Restore eventsRestore `cmd:"" help:"Regenerate the missing events of an EVENT_GAP case."`
+}
+
+type eventsRestore struct {
+	Case string `arg:"" help:"ID of a case of kind EVENT_GAP."`
+}
+
+// Help returns the extended help text.
+func (eventsRestore) Help() string {
+	return `The events are restored at their original position, and sinks that are already past it
+receive them now. Direct subscribers must reread from an earlier position.
+
+Example:
+  coffer events restore EVENT_GAP/SPRING#0/17`
+}
+
+// Run executes "coffer events restore".
+func (e *eventsRestore) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RestoreEventsResponse, error) {
+		return s.RestoreEvents(ctx, e.Case)
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	c.Printf("%s restored\n", terminal.Count(int64(res.GetEvents()), "event"))
+	display.ShowCase(c, res.GetCase())
+	return nil
+}
+
+// eventFilterFlags holds the flags that select events.
+type eventFilterFlags struct {
+	Budget   []string `help:"Only events of this budget; repeatable." placeholder:"BUDGET"`
+	Type     []string `help:"Only events of this type or type prefix, such as 'coffer.reservation.*'; repeatable." placeholder:"TYPE"`
+	Internal bool     `help:"Include control-plane events, such as moves between buckets."`
+}
+
+func (f *eventFilterFlags) filter() *cofferv1.EventFilter {
+	return &cofferv1.EventFilter{Budgets: f.Budget, Types: f.Type, Internal: f.Internal}
+}
+
+// eventStartFlags holds the flags that select the start position.
+type eventStartFlags struct {
+	Beginning bool          `help:"Start at the oldest retained event." xor:"start"`
+	Since     time.Duration `help:"Start at the events written this long ago." xor:"start" placeholder:"1h" range:"more than 0s"`
+	After     []string      `help:"Start after this event ID or cursor; one per partition." placeholder:"ID"`
+}
+
+func (s *eventStartFlags) start() (*cofferv1.EventStart, error) {
+	out := &cofferv1.EventStart{Cursors: s.After}
+	switch {
+	case s.Beginning:
+		out.At = &cofferv1.EventStart_Beginning{Beginning: true}
+	case s.Since > 0:
+		out.At = &cofferv1.EventStart_Time{Time: timestamppb.New(time.Now().Add(-s.Since))}
+	}
+	return out, nil
+}
+
+type eventsTail struct {
+	eventFilterFlags `embed:""`
+	eventStartFlags  `embed:""`
+	Rows             uint64 `help:"Stop after this many events; 0 means no limit." default:"0" range:"0 or more" aliases:"limit"`
+}
+
+// Help returns the extended help text.
+func (eventsTail) Help() string {
+	return `Starts with new events unless a flag selects another position. If a node restarts, the
+command resumes after the last printed event. With --json, each event is one line, and its
+id can be passed to --after. --timeout does not apply.
+
+Examples:
+  coffer events tail
+  coffer events tail --beginning --type 'coffer.reservation.*' --budget SPRING
+  coffer events tail --since 1h --json`
+}
+
+// errRowLimit stops the stream once --rows events have been printed.
+var errRowLimit = errors.New("enough")
+
+// Run prints events until it is interrupted. --timeout does not apply.
+func (e *eventsTail) Run(c *cli.Context) error {
+	start, err := e.start()
+	if err != nil {
+		return err
+	}
+	s, err := c.Dial()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	t := Tail{cmd: e, c: c, s: s, req: &cofferv1.SubscribeRequest{Filter: e.filter(), Start: start}, Cursors: map[uint64]string{}}
+	for {
+		err := t.stream()
+		switch {
+		case errors.Is(err, errRowLimit), c.Ctx.Err() != nil:
+			return nil
+		case !t.ShouldReconnect(err):
+			return s.ExplainError(err)
+		}
+		c.Notef("stream interrupted (%v); reconnecting\n", err)
+		if !pause.For(c.Ctx, time.Second) {
+			return nil
+		}
+	}
+}
+
+// Tail holds the state of "events tail" across reconnects.
+type Tail struct {
+	cmd        *eventsTail
+	c          *cli.Context
+	s          *cli.Server
+	req        *cofferv1.SubscribeRequest
+	Cursors    map[uint64]string // by partition
+	n          uint64
+	noProgress bool // the last stream delivered nothing
+}
+
+// stream subscribes once, prints the events and records their cursors.
+func (t *Tail) stream() error {
+	if len(t.Cursors) > 0 {
+		t.req.Start = &cofferv1.EventStart{}
+		for _, cursor := range t.Cursors {
+			t.req.Start.Cursors = append(t.req.Start.Cursors, cursor)
+		}
+		slices.Sort(t.req.Start.Cursors)
+	}
+	t.noProgress = true
+	return t.s.Subscribe(t.c.Ctx, t.req, func(e *cofferv1.Event) error {
+		if err := printEvent(t.c, e); err != nil {
+			return err
+		}
+		t.saveCursor(e.GetId())
+		if t.n++; t.n == t.cmd.Rows {
+			return errRowLimit
+		}
+		return nil
+	}, func(h *cofferv1.Heartbeat) {
+		for _, cursor := range h.GetCursors() {
+			t.saveCursor(cursor)
+		}
+	})
+}
+
+func (t *Tail) saveCursor(cursor string) {
+	t.noProgress = false
+	if p, err := event.ParsePosition(cursor); err == nil {
+		t.Cursors[p.Partition] = cursor
+	}
+}
+
+// ShouldReconnect reports whether err is a lost connection and there is a cursor to resume from.
+func (t *Tail) ShouldReconnect(err error) bool {
+	var e *client.Error
+	disconnected := errors.Is(err, io.ErrUnexpectedEOF) || // connection closed mid-message
+		errors.As(err, &e) && (e.Code == connect.CodeUnavailable || e.Code == connect.CodeUnknown || e.Code == connect.CodeCanceled)
+	return disconnected && len(t.Cursors) > 0
+}
+
+// printEvent prints e on one line.
+func printEvent(c *cli.Context, e *cofferv1.Event) error {
+	if c.JSON {
+		return c.PrintMessage(e)
+	}
+	en := e.GetEntry()
+	words := []string{terminal.Clock(en.GetTime()), strings.TrimSuffix(strings.TrimPrefix(e.GetType(), "coffer."), ".v1"), eventSubject(e)}
+	d := en.GetDelta()
+	for _, part := range []struct {
+		name string
+		v    int64
+	}{
+		{"funded", d.GetFundedMinor()},
+		{"available", d.GetAvailableMinor()},
+		{"reserved", d.GetReservedMinor()},
+		{"committed", d.GetCommittedMinor()},
+		{"reversed", d.GetReversedMinor()},
+	} {
+		if part.v != 0 {
+			sign := ""
+			if part.v > 0 {
+				sign = "+"
+			}
+			words = append(words, part.name+" "+sign+terminal.Major(part.v, e.GetCurrency()))
+		}
+	}
+	words = append(words, e.GetCurrency(), e.GetId())
+	c.Printf("%s\n", strings.Join(words, "  "))
+	return nil
+}
+
+// eventSubject returns the event's order, benefit and sequence number, or its bucket if it has no order.
+func eventSubject(e *cofferv1.Event) string {
+	en := e.GetEntry()
+	if en.GetOrderId() == "" {
+		return fmt.Sprintf("%s#%d", en.GetBudget(), en.GetBucket())
+	}
+	return fmt.Sprintf("%s %s (%d)", en.GetOrderId(), en.GetBenefitKey(), e.GetSequence())
+}
+
+// onSink makes a call that returns a sink and prints the sink.
+func onSink(c *cli.Context, call func(context.Context, *cli.Server) (*cofferv1.Sink, error)) error {
+	k, err := cli.OnServer(c, call)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(k)
+	}
+	sinkTable(c, []*cofferv1.Sink{k})
+	return nil
+}

@@ -1,0 +1,382 @@
+package eventcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/compat"
+	"github.com/coffer-ledger/coffer/internal/paste"
+	"github.com/coffer-ledger/coffer/ledger/store/outbox"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/receiver"
+)
+
+type eventsSinks struct {
+	Create sinkCreate `cmd:"" help:"Add a sink."`
+	Update sinkUpdate `cmd:"" help:"Replace a sink's configuration."`
+	List   sinkList   `cmd:"" help:"List the sinks."`
+	Get    sinkGet    `cmd:"" help:"Show a sink and its delivery progress."`
+	Pause  sinkPause  `cmd:"" help:"Pause delivery. Undelivered events are retained."`
+	Resume sinkResume `cmd:"" help:"Resume delivery."`
+	Rewind sinkRewind `cmd:"" help:"Redeliver from an earlier position, or skip ahead."`
+	Ping   sinkPing   `cmd:"" help:"Check that the receiver can be reached."`
+	Delete sinkDelete `cmd:"" help:"Delete a sink with its cursors and parked events."`
+}
+
+// sinkName is the argument that identifies a sink.
+type sinkName struct {
+	Sink string `arg:"" help:"Name of the sink."`
+}
+
+// sinkSettings holds the two alternative flags that configure a sink.
+type sinkSettings struct {
+	Webhook string `help:"Deliver to this URL by webhook, signed with a new secret that is printed once." xor:"settings" placeholder:"URL"`
+	Config  string `help:"JSON configuration file, or - for standard input." xor:"settings" placeholder:"FILE"`
+}
+
+// Check requires --webhook or --config.
+func (*sinkSettings) Check(given map[string]bool) error {
+	if !given["webhook"] && !given["config"] {
+		return errors.New("no configuration; give --webhook URL or --config FILE")
+	}
+	return nil
+}
+
+// config returns the sink's configuration. With --webhook it also returns the generated secret, for display.
+func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err error) {
+	switch {
+	case s.Webhook != "":
+		secret = receiver.NewSecret()
+		return &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: &cofferv1.WebhookSink{
+			Url: s.Webhook, Insecure: strings.HasPrefix(s.Webhook, "http:"), Keys: []*cofferv1.WebhookKey{{Id: cli.WebhookKey, Secret: secret}},
+		}}}, secret, nil
+	}
+	b, err := cli.ReadText(s.Config, outbox.MaxSinkConfig)
+	if err != nil {
+		return nil, "", fmt.Errorf("read configuration: %w", err)
+	}
+	config = new(cofferv1.SinkConfig)
+	if err := protojson.Unmarshal(compat.SinkDurations(b), config); err != nil {
+		return nil, "", fmt.Errorf("the configuration in %s cannot be read: %w", s.Config, paste.Explain(err, b))
+	}
+	return config, "", nil
+}
+
+type sinkCreate struct {
+	sinkName         `embed:""`
+	sinkSettings     `embed:""`
+	eventFilterFlags `embed:""`
+	eventStartFlags  `embed:""`
+}
+
+// Help returns the extended help text.
+func (sinkCreate) Help() string {
+	return `A configuration describes one kind of receiver, for example:
+
+  {"webhook":{"url":"https://example.com/hook","keys":[{"id":"2026-11","secret":"whsec_…"}]}}
+  {"nats":{"servers":["nats://127.0.0.1:4222"],"subject":"coffer.{tenant}.{type}"}}
+  {"kafka":{"brokers":["127.0.0.1:9092"],"topic":"coffer","plaintext":true}}
+
+Delivery starts with new events unless a flag selects another position.
+
+Examples:
+  coffer events sinks create shop --webhook https://example.com/hook
+  coffer events sinks create bus --config kafka.json --beginning --type 'coffer.reservation.*'`
+}
+
+// Run executes "coffer events sinks create".
+func (k *sinkCreate) Run(c *cli.Context) error {
+	config, secret, err := k.config()
+	if err != nil {
+		return err
+	}
+	start, err := k.start()
+	if err != nil {
+		return err
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateSinkResponse, error) {
+		return s.CreateSink(ctx, &cofferv1.CreateSinkRequest{Name: k.Sink, Config: config, Filter: k.filter(), Start: start})
+	})
+	if err != nil {
+		return k.explainConflict(k.Sink, err)
+	}
+	if res.GetReplayed() {
+		secret = "" // the sink keeps its original secret
+		if !c.JSON {
+			c.Printf("already created; showing the current sink\n\n")
+		}
+	}
+	return showSink(c, &k.sinkSettings, res, res.GetSink(), secret)
+}
+
+type sinkUpdate struct {
+	sinkName     `embed:""`
+	sinkSettings `embed:""`
+	Version      uint64 `help:"Update only if the sink is still at this version; 0 skips the check." default:"0" range:"0 or more"`
+}
+
+// Help returns the extended help text.
+func (sinkUpdate) Help() string {
+	return `A secret given as "***" is left unchanged, so you can edit and resubmit the output of "sinks
+get --json". Passwords and tokens must be given again when the servers or the URL change.
+--webhook generates a new secret, which replaces the old one.
+
+Examples:
+  coffer events sinks update shop --config shop.json
+  coffer events sinks update shop --webhook https://example.com/hook`
+}
+
+// Run executes "coffer events sinks update".
+func (k *sinkUpdate) Run(c *cli.Context) error {
+	config, secret, err := k.config()
+	if err != nil {
+		return err
+	}
+	sink, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) {
+		return s.UpdateSink(ctx, &cofferv1.UpdateSinkRequest{Name: k.Sink, Config: config, Version: k.Version})
+	})
+	if err != nil {
+		return err
+	}
+	return showSink(c, &k.sinkSettings, sink, sink, secret)
+}
+
+type sinkList struct {
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (sinkList) Help() string { return "Example:\n  coffer events sinks list" }
+
+// Run executes "coffer events sinks list".
+func (k *sinkList) Run(c *cli.Context) error {
+	all, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]*cofferv1.Sink, error) { return s.ListSinks(ctx) })
+	if err != nil {
+		return err
+	}
+	switch {
+	case c.JSON:
+		return c.PrintMessage(&cofferv1.ListSinksResponse{Sinks: all})
+	case len(all) == 0:
+		c.Printf("no sinks\n")
+	default:
+		sinkTable(c, all)
+	}
+	return nil
+}
+
+func sinkTable(c *cli.Context, sinks []*cofferv1.Sink) {
+	t := c.Table([]string{"sink", "kind", "state", "reason", "budgets", "types", "internal", "version", "created"}, "version")
+	for _, k := range sinks {
+		internal := ""
+		if k.GetFilter().GetInternal() {
+			internal = "yes"
+		}
+		t.Row(k.GetName(), receiverOf(k.GetConfig()), terminal.Enum(k.GetState(), "SINK_STATE_"), cli.TruncateLine(k.GetReason()),
+			strings.Join(k.GetFilter().GetBudgets(), " "), strings.Join(k.GetFilter().GetTypes(), " "), internal, k.GetVersion(), terminal.Clock(k.GetCreateTime()))
+	}
+	t.Print()
+}
+
+// receiverOf returns the kind of receiver that c configures, such as "webhook".
+func receiverOf(c *cofferv1.SinkConfig) string {
+	m := c.ProtoReflect()
+	if f := m.WhichOneof(m.Descriptor().Oneofs().ByName("receiver")); f != nil {
+		return string(f.Name())
+	}
+	return ""
+}
+
+type sinkGet struct {
+	cli.WatchFlag `embed:""`
+	sinkName      `embed:""`
+}
+
+// Help returns the extended help text.
+func (sinkGet) Help() string {
+	return `BEHIND counts undelivered ledger blocks, up to 1000 per partition, and may include blocks of
+other tenants. Errors that block delivery are listed below the table.
+
+Example:
+  coffer events sinks get shop`
+}
+
+// Run executes "coffer events sinks get".
+func (k *sinkGet) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetSinkResponse, error) {
+		return s.GetSink(ctx, k.Sink)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	sinkTable(c, []*cofferv1.Sink{res.GetSink()})
+	c.Printf("\n")
+	t := c.Table([]string{"partition", "delivered", "parked", "behind", "oldest", "cursor"}, "partition", "delivered", "parked", "behind")
+	for _, cur := range res.GetCursors() {
+		t.Row(cur.GetPartition(), cur.GetDelivered(), cur.GetParked(), cur.GetBehindBlocks(), terminal.Clock(cur.GetOldestTime()), cur.GetCursor())
+	}
+	t.Print()
+	for _, line := range DeliveryErrors(res.GetCursors()) {
+		c.Printf("%s\n", line)
+	}
+	return nil
+}
+
+// DeliveryErrors formats each distinct error that blocks a sink, with the affected partitions and the time it first
+// occurred.
+func DeliveryErrors(cursors []*cofferv1.SinkCursor) []string {
+	var order []string
+	partitions, since := map[string][]string{}, map[string]time.Time{}
+	for _, cur := range cursors {
+		msg := cur.GetTrouble()
+		if msg == "" {
+			continue
+		}
+		at := cur.GetTroubleTime().AsTime()
+		if partitions[msg] == nil {
+			order = append(order, msg)
+			since[msg] = at
+		}
+		partitions[msg] = append(partitions[msg], strconv.FormatUint(uint64(cur.GetPartition()), 10))
+		if at.Before(since[msg]) {
+			since[msg] = at
+		}
+	}
+	lines := make([]string, 0, len(order))
+	for _, msg := range order {
+		lines = append(lines, fmt.Sprintf("\nerror in partitions %s since %s:\n  %s", strings.Join(partitions[msg], ", "),
+			terminal.Clock(timestamppb.New(since[msg])), strings.ReplaceAll(msg, "\n", "\n  ")))
+	}
+	return lines
+}
+
+type sinkPause struct {
+	sinkName `embed:""`
+	Reason   string `help:"Reason, shown to other operators." required:"" placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (sinkPause) Help() string {
+	return "Undelivered events are retained until the sink is resumed or deleted.\n\nExample:\n  coffer events sinks pause shop --reason 'maintenance until 10:00'"
+}
+
+// Run executes "coffer events sinks pause".
+func (k *sinkPause) Run(c *cli.Context) error {
+	return onSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) {
+		return s.PauseSink(ctx, k.Sink, k.Reason)
+	})
+}
+
+type sinkResume struct {
+	sinkName `embed:""`
+}
+
+// Help returns the extended help text.
+func (sinkResume) Help() string { return "Example:\n  coffer events sinks resume shop" }
+
+// Run executes "coffer events sinks resume".
+func (k *sinkResume) Run(c *cli.Context) error {
+	return onSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) { return s.ResumeSink(ctx, k.Sink) })
+}
+
+type sinkRewind struct {
+	sinkName        `embed:""`
+	eventStartFlags `embed:""`
+	Now             bool `help:"Skip ahead to new events."`
+}
+
+// Help returns the extended help text.
+func (sinkRewind) Help() string {
+	return `Redelivered events keep their IDs. With only --after, other partitions keep their position.
+Parked events stay parked.
+
+Examples:
+  coffer events sinks rewind shop --since 2h
+  coffer events sinks rewind shop --after 1-03-000000000000000700000000-2`
+}
+
+// Check requires either a start position or --now.
+func (k *sinkRewind) Check(given map[string]bool) error {
+	if (given["beginning"] || given["since"] || given["after"]) == k.Now {
+		return errors.New("give one of --beginning, --since, --after and --now")
+	}
+	return nil
+}
+
+// Run executes "coffer events sinks rewind".
+func (k *sinkRewind) Run(c *cli.Context) error {
+	start, err := k.start()
+	if err != nil {
+		return err
+	}
+	return callAndConfirm(c, fmt.Sprintf("sink %s was moved", k.Sink), func(ctx context.Context, s *cli.Server) error { return s.RewindSink(ctx, k.Sink, start) })
+}
+
+// callAndConfirm makes a call that has no result and prints a confirmation.
+func callAndConfirm(c *cli.Context, msg string, call func(context.Context, *cli.Server) error) error {
+	_, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (struct{}, error) { return struct{}{}, call(ctx, s) })
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return c.PrintJSON(map[string]any{"ok": true})
+	}
+	c.Printf("%s\n", msg)
+	return nil
+}
+
+type sinkPing struct {
+	sinkName `embed:""`
+}
+
+// Help returns the extended help text.
+func (sinkPing) Help() string {
+	return "The connection is made from the server, not from this machine.\n\nExample:\n  coffer events sinks ping shop"
+}
+
+// Run executes "coffer events sinks ping".
+func (k *sinkPing) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.PingSinkResponse, error) {
+		return s.PingSink(ctx, k.Sink)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		if err := c.PrintMessage(res); err != nil {
+			return err
+		}
+	}
+	switch {
+	case !res.GetOk():
+		c.Fault(fmt.Errorf("the receiver of sink %s cannot be reached: %s; check that the receiver is running and reachable from the server, then ping again", k.Sink, res.GetProblem()))
+		return cli.ErrFailed
+	case !c.JSON:
+		c.Printf("the receiver of sink %s is reachable\n", k.Sink)
+	}
+	return nil
+}
+
+type sinkDelete struct {
+	sinkName `embed:""`
+}
+
+// Help returns the extended help text.
+func (sinkDelete) Help() string { return "Example:\n  coffer events sinks delete shop" }
+
+// Run executes "coffer events sinks delete".
+func (k *sinkDelete) Run(c *cli.Context) error {
+	return callAndConfirm(c, fmt.Sprintf("sink %s is deleted", k.Sink), func(ctx context.Context, s *cli.Server) error { return s.DeleteSink(ctx, k.Sink) })
+}

@@ -1,0 +1,68 @@
+package eventcmd
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// showSink prints a created or updated sink, and its webhook key if secret is set. resp is the response to print with
+// --json.
+func showSink(c *cli.Context, s *sinkSettings, resp proto.Message, sink *cofferv1.Sink, secret string) error {
+	switch {
+	case !c.JSON:
+		sinkTable(c, []*cofferv1.Sink{sink})
+	case secret == "":
+		return c.PrintMessage(resp)
+	default:
+		if err := c.PrintMessageWith(resp, "webhook_key", map[string]string{"id": cli.WebhookKey, "secret": secret}); err != nil {
+			return err
+		}
+	}
+	if secret == "" {
+		return nil
+	}
+	c.Notef("key id %s, secret %s: the receiver needs both; the secret is shown only once\n", cli.WebhookKey, secret)
+	if NotPublic(s.Webhook) {
+		c.Notef("the address is not public: the server delivers there only with relay.private_webhooks, as \"coffer dev\" does\n")
+	}
+	return nil
+}
+
+// NotPublic reports whether the URL's host is localhost or a private IP address. It does not resolve names; the
+// server checks those.
+func NotPublic(webhook string) bool {
+	u, err := url.Parse(webhook)
+	if err != nil {
+		return false
+	}
+	a, err := netip.ParseAddr(u.Hostname())
+	if err != nil {
+		return strings.EqualFold(u.Hostname(), "localhost")
+	}
+	return a.IsLoopback() || a.IsPrivate() || a.IsLinkLocalUnicast()
+}
+
+// explainConflict rewrites an idempotency conflict caused by --webhook. The flag generates a new secret each time, so
+// repeating the command always conflicts.
+func (s *sinkSettings) explainConflict(sink string, err error) error {
+	var e *client.Error
+	if s.Webhook == "" || !errors.As(err, &e) || e.Detail.GetReason() != string(ledger.IdempotencyConflict) {
+		return err
+	}
+	others := ""
+	if fields := slices.DeleteFunc(slices.Clone(e.Detail.GetDifferingFields()), func(f string) bool { return f == "config" }); len(fields) > 0 {
+		others = fmt.Sprintf(", with other values of %s, which an update does not change", strings.Join(fields, ", "))
+	}
+	return cli.Reworded(err, fmt.Sprintf("%s: sink %s exists%s; \"coffer events sinks update %s --webhook %s\" gives it this URL and a new secret", ledger.IdempotencyConflict, sink, others, sink, s.Webhook))
+}

@@ -1,0 +1,77 @@
+package heap
+
+import (
+	"math"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"sync/atomic"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+	"github.com/rs/zerolog"
+)
+
+// gcPercent is the default GOGC. A node's live heap is only a few megabytes, so Go's default of 100 collects many
+// times per second and costs a sixth more CPU in the "hot" benchmark. maxGarbage lowers the value when the live heap
+// is large, for example while an archive file is written.
+const gcPercent = 400
+
+// maxGarbage caps heap growth between collections, in bytes, unless the live heap is larger.
+const maxGarbage = 96 << 20
+
+// GCPercentFor returns GOGC for a live heap, in bytes.
+func GCPercentFor(live uint64) int {
+	return int(min(max(100*maxGarbage/max(live, 1), 100), gcPercent)) //nolint:gosec // up to gcPercent
+}
+
+// gcFixed stops TuneGC after a command has set its own GOGC.
+var gcFixed atomic.Bool
+
+// TuneGC sets GOGC for the live heap, now and after every collection.
+func TuneGC() {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	if gcFixed.Load() {
+		return
+	}
+	debug.SetGCPercent(GCPercentFor(live[0].Value.Uint64()))
+	runtime.AddCleanup(new(*byte), func(struct{}) { TuneGC() }, struct{}{})
+}
+
+// OwnsGC is true if GOGC is not set in the environment, so that commands may change it.
+var OwnsGC bool
+
+// SaveMemory lowers GOGC for commands whose memory use grows with the input file.
+func SaveMemory() {
+	if OwnsGC {
+		gcFixed.Store(true)
+		debug.SetGCPercent(50)
+	}
+}
+
+// nonGoMemory estimates the memory that the Go runtime does not track: the engine's cache and write buffers, and
+// socket buffers.
+const nonGoMemory = 512 << 20
+
+// LimitMemory sets Go's memory limit from the container's or machine's memory, unless GOMEMLIMIT is set. The memory
+// budgets for messages and events are derived from this limit.
+func LimitMemory(log zerolog.Logger) {
+	if os.Getenv("GOMEMLIMIT") != "" {
+		log.Info().Int64("go_limit_bytes", debug.SetMemoryLimit(-1)).Msg("memory is limited by GOMEMLIMIT")
+		return
+	}
+	total, err := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)()
+	if err != nil {
+		log.Warn().Err(err).Msg("cannot determine the available memory: set GOMEMLIMIT")
+		return
+	}
+	limit := GoMemory(total)
+	debug.SetMemoryLimit(limit)
+	log.Info().Uint64("memory_bytes", total).Int64("go_limit_bytes", limit).Msg("memory is limited")
+}
+
+// GoMemory returns Go's memory limit: total minus nonGoMemory, but at least half of total.
+func GoMemory(total uint64) int64 {
+	return int64(min(max(total/2, total-min(total, nonGoMemory)), math.MaxInt64)) //nolint:gosec // capped at MaxInt64
+}

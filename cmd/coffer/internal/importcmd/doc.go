@@ -1,0 +1,2 @@
+// Package importcmd implements the commands that read external files: import, statement and reconcile.
+package importcmd

@@ -1,0 +1,69 @@
+package importcmd
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
+)
+
+// formatFlags holds the flags that describe the format of a tabular input file.
+type formatFlags struct {
+	Currency     string `help:"Currency of all amounts, if the file has no currency column." placeholder:"BRL"`
+	Encoding     string `help:"Character set of a file that is neither UTF-8 nor UTF-16, such as windows-1252, gbk or shift_jis." placeholder:"NAME"`
+	DecimalComma bool   `help:"Amounts use a decimal comma: 1.355,90 (default: detected from the file)." xor:"decimal"`
+	DecimalPoint bool   `help:"Amounts have a decimal point: 1,355.90." xor:"decimal"`
+	KeepIDs      bool   `help:"Accept IDs that look damaged by a spreadsheet, such as 1.23457E+17." name:"keep-ids"`
+}
+
+// override applies the flags on top of a layout's settings.
+func (f *formatFlags) override(d *ingest.Dialect, currency *string, decimalComma *bool) {
+	d.Encoding, d.KeepIDs = f.Encoding, f.KeepIDs
+	if f.Currency != "" {
+		*currency = f.Currency
+	}
+	if f.DecimalComma || f.DecimalPoint {
+		*decimalComma, d.DecimalPoint = f.DecimalComma, f.DecimalPoint
+	}
+}
+
+// readingFlags returns the flags required to reimport a rejects file. It omits --encoding because that file is UTF-8.
+func (f *formatFlags) readingFlags() (flags []string) {
+	for flag, set := range map[string]bool{"--currency=" + f.Currency: f.Currency != "", "--decimal-comma": f.DecimalComma, "--decimal-point": f.DecimalPoint, "--keep-ids": f.KeepIDs} {
+		if set {
+			flags = append(flags, flag)
+		}
+	}
+	slices.Sort(flags)
+	return flags
+}
+
+// withColumns returns a layout's columns, overridden by those of --column.
+func withColumns(layout, flags map[string]string) map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, layout)
+	maps.Copy(all, flags)
+	return all
+}
+
+// without removes from values every element that is in named, comparing with table.Fold.
+func without(values, named []string) []string {
+	return slices.DeleteFunc(values, func(v string) bool {
+		return slices.ContainsFunc(named, func(n string) bool { return table.Fold(n) == table.Fold(v) })
+	})
+}
+
+// printCounts prints row counts by kind on one line. It prints nothing if rows is empty.
+func printCounts(c *cli.Context, what string, rows map[string]int) {
+	var kinds []string
+	for _, kind := range slices.Sorted(maps.Keys(rows)) {
+		kinds = append(kinds, fmt.Sprintf("%s %d", kind, rows[kind]))
+	}
+	if len(kinds) > 0 {
+		c.Printf("\n%s: %s\n", what, strings.Join(kinds, ", "))
+	}
+}

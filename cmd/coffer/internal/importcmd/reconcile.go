@@ -1,0 +1,348 @@
+package importcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// Reconcile is the command "coffer reconcile".
+type Reconcile struct {
+	cli.ServerFlags `embed:""`
+
+	Cutoff time.Time     `help:"Compare both sides as they were at this time (RFC 3339; default: now)." placeholder:"2026-05-01T00:00:00Z"`
+	Grace  time.Duration `help:"Ignore discrepancies in orders that changed within this period." default:"15m" placeholder:"15m" range:"0s or more"`
+
+	Orders      string            `help:"Compare only the orders in this CSV file; - is standard input." placeholder:"FILE"`
+	Layout      string            `help:"Columns and states of the file: shopify, or the path of a layout file." placeholder:"LAYOUT"`
+	Column      map[string]string `help:"Map a field to a column heading. Fields: order, state, paid, refunded, benefit, amount, currency." placeholder:"order=NAME" mapsep:"none"`
+	Paid        []string          `help:"State values of paid orders (paid,completed,shipped,delivered,partially_refunded)." default:"paid,completed,shipped,delivered,partially_refunded" placeholder:"VALUE"`
+	Refunded    []string          `help:"State values of fully refunded orders (refunded)." default:"refunded" placeholder:"VALUE"`
+	Cancelled   []string          `help:"State values of cancelled orders (cancelled,canceled,failed)." default:"cancelled,canceled,failed" placeholder:"VALUE"`
+	Open        []string          `help:"State values of orders to skip; unlisted values then become errors (default: skip all unlisted values)." placeholder:"VALUE"`
+	formatFlags `embed:""`
+
+	given map[string]bool // flags on the command line
+}
+
+// Help returns the extended help text.
+func (Reconcile) Help() string {
+	return `Replays every budget and wallet up to one cutoff, and compares every order as of that time
+with its payments and with the facts reported by other systems. Each discrepancy opens a
+case, which closes automatically when the discrepancy disappears. The leader does this
+continuously; run the command to get a report, use another cutoff or check an order file.
+
+An order file has one row per order or per benefit. Set --cutoff to the time at which the
+file was exported.
+
+The exit code is 1 if there are discrepancies.
+
+Examples:
+  coffer reconcile
+  coffer reconcile --cutoff 2026-05-01T00:00:00Z --json
+  coffer reconcile --orders orders.csv --column order=number --column amount=discount --currency BRL
+  coffer reconcile --orders orders_export.csv --layout shopify`
+}
+
+// reconcileSummary is the result of a reconciliation run.
+type reconcileSummary struct {
+	Cutoff  time.Time `json:"cutoff_time"`
+	Budgets int       `json:"budgets"`
+	Orders  int       `json:"orders"`
+	// Moving counts orders that changed within the grace period. Open counts orders that the file lists as in
+	// progress.
+	Moving int `json:"moving,omitempty"`
+	Open   int `json:"open,omitempty"`
+	// Skipped counts the open orders by state, and rows that are not data by kind.
+	Skipped map[string]int `json:"not_compared,omitempty"`
+	// Differences is keyed by kind.
+	Differences map[string]*differences `json:"differences"`
+	// First holds the first maxShownDifferences differences.
+	First      []*cofferv1.Difference `json:"-"`
+	Unreadable []string               `json:"unreadable,omitempty"`
+}
+
+// differences totals the discrepancies of one kind.
+type differences struct {
+	Count int              `json:"count"`
+	Money map[string]int64 `json:"minor"`
+}
+
+const (
+	compareBatchSize    = 64 // orders per call
+	maxShownDifferences = 20
+)
+
+// Check records which flags were set, because explicit flags override a layout's values and defaults do not.
+func (r *Reconcile) Check(given map[string]bool) error {
+	if r.given = given; given["layout"] && !given["orders"] {
+		return errors.New("--layout describes an order file; name it with --orders")
+	}
+	return nil
+}
+
+// orderFile returns the layout with the flags applied.
+func (r *Reconcile) orderFile() (f ingest.Orders, err error) {
+	if r.Layout != "" {
+		if f, err = ingest.LoadOrdersLayout(r.Layout); err != nil {
+			return f, cli.Usagef("--layout: %w", err)
+		}
+	}
+	var explicit []string
+	lists := []struct {
+		flag   string
+		values []string
+		into   *[]string
+	}{{"paid", r.Paid, &f.Paid}, {"refunded", r.Refunded, &f.Refunded}, {"cancelled", r.Cancelled, &f.Cancelled}, {"open", r.Open, &f.Open}}
+	for _, l := range lists {
+		if r.Layout == "" || r.given[l.flag] {
+			*l.into = l.values
+		}
+		if r.given[l.flag] {
+			explicit = append(explicit, l.values...)
+		}
+	}
+	for _, l := range lists {
+		if !r.given[l.flag] {
+			*l.into = without(*l.into, explicit)
+		}
+	}
+	if r.Layout == "" && !r.given["open"] {
+		f.Open = nil
+	}
+	f.Columns = withColumns(f.Columns, r.Column)
+	r.override(&f.Dialect, &f.Currency, &f.DecimalComma)
+	return f, nil
+}
+
+// Run executes "coffer reconcile".
+func (r *Reconcile) Run(c *cli.Context) error {
+	sum := &reconcileSummary{Cutoff: r.Cutoff, Differences: map[string]*differences{}}
+	file, err := r.orderFile()
+	if err != nil {
+		return err
+	}
+	var fileSum *ingest.OrdersSum
+	if r.Orders != "" {
+		heap.SaveMemory()
+		var remove func()
+		if file.Path, remove, err = table.Spool(r.Orders); err == nil {
+			defer remove()
+			fileSum, err = file.Read(io.Discard, nil)
+		}
+		if err != nil {
+			return fmt.Errorf("order file %s: %w; nothing was compared", r.Orders, err)
+		}
+	}
+	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if r.Orders != "" {
+		err = r.compareFile(c, s, sum, &file, fileSum)
+	} else if err = r.compareAll(c, s, sum); err == nil {
+		err = r.replayBudgets(c, s, sum)
+	}
+	if err != nil {
+		return fmt.Errorf("reconciliation stopped early: %w; run it again (discrepancies found so far have cases)", err)
+	}
+	if c.JSON {
+		err = c.PrintJSON(sum)
+	} else {
+		reconcileTable(c, sum)
+	}
+	if err == nil && len(sum.Differences)+len(sum.Unreadable) > 0 {
+		return cli.ErrFailed
+	}
+	return err
+}
+
+// compare sends one request, adds the response to sum and returns the next page token.
+func (r *Reconcile) compare(c *cli.Context, s *cli.Server, sum *reconcileSummary, req *cofferv1.ReconcileRequest) (next string, err error) {
+	ctx, cancel := c.CallContext()
+	defer cancel()
+	req.Grace = durationpb.New(r.Grace)
+	if !sum.Cutoff.IsZero() {
+		req.CutoffTime = timestamppb.New(sum.Cutoff)
+	}
+	res, err := s.Reconcile(ctx, req)
+	if err != nil {
+		return "", s.ExplainError(err)
+	}
+	sum.Cutoff = res.GetCutoffTime().AsTime()
+	sum.Orders += int(res.GetOrders())
+	sum.Moving += int(res.GetMoving())
+	sum.Unreadable = append(sum.Unreadable, res.GetUnreadable()...)
+	for _, d := range res.GetDifferences() {
+		sum.add(d)
+	}
+	return res.GetNextPageToken(), nil
+}
+
+func (s *reconcileSummary) add(d *cofferv1.Difference) {
+	total := s.Differences[d.GetKind()]
+	if total == nil {
+		total = &differences{Money: map[string]int64{}}
+		s.Differences[d.GetKind()] = total
+	}
+	total.Count++
+	total.Money[d.GetCurrency()] += d.GetAmountMinor()
+	if len(s.First) < maxShownDifferences {
+		s.First = append(s.First, d)
+	}
+}
+
+// compareAll compares all orders.
+func (r *Reconcile) compareAll(c *cli.Context, s *cli.Server, sum *reconcileSummary) error {
+	progress := c.Progress()
+	defer progress("", 0)
+	for token := ""; ; {
+		next, err := r.compare(c, s, sum, &cofferv1.ReconcileRequest{PageToken: token})
+		if token = next; err != nil || next == "" {
+			return err
+		}
+		progress("orders", uint64(sum.Orders))
+	}
+}
+
+// compareFile compares the orders in a file.
+func (r *Reconcile) compareFile(c *cli.Context, s *cli.Server, sum *reconcileSummary, file *ingest.Orders, fileSum *ingest.OrdersSum) error {
+	bar := c.CountBar(fileSum.Orders, "compare")
+	defer bar.Finish() //nolint:errcheck // only a progress bar
+	sum.Open, sum.Skipped = fileSum.Open, fileSum.Skipped()
+	var batch []*cofferv1.OrderLine
+	send := func() error {
+		if len(batch) == 0 {
+			return nil
+		}
+		_, err := r.compare(c, s, sum, &cofferv1.ReconcileRequest{Orders: batch})
+		_ = bar.Add(len(batch))
+		batch = nil
+		return err
+	}
+	_, err := file.Read(io.Discard, func(l *cofferv1.OrderLine) error {
+		if l.GetState() == 0 {
+			return nil
+		}
+		if batch = append(batch, l); len(batch) < compareBatchSize {
+			return nil
+		}
+		return send()
+	})
+	if err != nil {
+		return err
+	}
+	return send()
+}
+
+// replayBudgets replays all budgets and wallets up to the cutoff.
+func (r *Reconcile) replayBudgets(c *cli.Context, s *cli.Server, sum *reconcileSummary) error {
+	progress := c.Progress()
+	defer progress("", 0)
+	replay := func(budget string) error {
+		ctx, cancel := c.CallContext()
+		defer cancel()
+		res, err := s.Replay(ctx, &cofferv1.ReplayRequest{Budget: budget, CutoffTime: timestamppb.New(sum.Cutoff)})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		sum.Budgets++
+		progress("budgets", uint64(sum.Budgets))
+		for _, b := range res.GetBuckets() {
+			if b.GetProblem() != "" {
+				sum.add(&cofferv1.Difference{Kind: b.GetKind(), CaseId: b.GetKind() + "/" + budget, Budget: budget, AmountMinor: b.GetOffMinor(), Currency: res.GetCurrency(), Evidence: b.GetProblem()})
+			}
+		}
+		return nil
+	}
+	return forEachBudget(c, s, replay)
+}
+
+// forEachBudget calls visit for each of the tenant's budgets and wallets.
+func forEachBudget(c *cli.Context, s *cli.Server, visit func(budget string) error) error {
+	page := func(list func(ctx context.Context, token string) (names []string, next string, err error)) error {
+		for token := ""; ; {
+			ctx, cancel := c.CallContext()
+			names, next, err := list(ctx, token)
+			cancel()
+			if err != nil {
+				return s.ExplainError(err)
+			}
+			for _, name := range names {
+				if err := visit(name); err != nil {
+					return err
+				}
+			}
+			if token = next; next == "" {
+				return nil
+			}
+		}
+	}
+	err := page(func(ctx context.Context, token string) (names []string, next string, err error) {
+		res, err := s.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{PageToken: token})
+		for _, b := range res.GetBudgets() {
+			names = append(names, b.GetBudget())
+		}
+		return names, res.GetNextPageToken(), err
+	})
+	if err != nil {
+		return err
+	}
+	return page(func(ctx context.Context, token string) (names []string, next string, err error) {
+		res, err := s.ListWallets(ctx, &cofferv1.ListWalletsRequest{PageToken: token})
+		for _, w := range res.GetWallets() {
+			names = append(names, w.GetWallet())
+		}
+		return names, res.GetNextPageToken(), err
+	})
+}
+
+// reconcileTable prints the summary and the verdict.
+func reconcileTable(c *cli.Context, sum *reconcileSummary) {
+	if len(sum.First) > 0 {
+		t := c.Table([]string{"case", "amount", "currency", "what does not agree"}, "amount")
+		for _, d := range sum.First {
+			t.Row(d.GetCaseId(), terminal.Major(d.GetAmountMinor(), d.GetCurrency()), d.GetCurrency(), d.GetEvidence())
+		}
+		t.Print()
+		c.Printf("\n")
+		t = c.Table([]string{"kind", "differences", "money"}, "differences", "money")
+		for _, kind := range slices.Sorted(maps.Keys(sum.Differences)) {
+			t.Row(kind, sum.Differences[kind].Count, totals(sum.Differences[kind].Money))
+		}
+		t.Print()
+		c.Printf("\n")
+	}
+	for _, order := range sum.Unreadable {
+		c.Printf("order %s cannot be read: coffer audit shows why\n", order)
+	}
+	if sum.Budgets > 0 {
+		c.Printf("%s replayed, ", terminal.Count(int64(sum.Budgets), "budget"))
+	}
+	c.Printf("%s compared as of %s", terminal.Count(int64(sum.Orders), "order"), terminal.Clock(timestamppb.New(sum.Cutoff)))
+	if sum.Moving > 0 {
+		c.Printf("; %d recently changed", sum.Moving)
+	}
+	if sum.Open > 0 {
+		c.Printf("; %d not compared", sum.Open)
+	}
+	c.Printf("\n")
+	printCounts(c, "not compared", sum.Skipped)
+	c.Verdict("reconcile", len(sum.Differences)+len(sum.Unreadable) == 0)
+}

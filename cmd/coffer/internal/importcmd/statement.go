@@ -1,0 +1,115 @@
+package importcmd
+
+import (
+	"context"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Statement is the command "coffer statement".
+type Statement struct {
+	cli.ServerFlags `embed:""`
+
+	Import  statementImport  `cmd:"" help:"Reconcile a channel's statement with the recorded payments and settle unknown ones."`
+	List    statementList    `cmd:"" help:"List a channel's statements, and the days that they cover."`
+	Resolve statementResolve `cmd:"" help:"Resolve a statement's bookings that match no payment."`
+	Layout  statementLayout  `cmd:"" help:"List the built-in file layouts, or print one as a template."`
+}
+
+type statementList struct {
+	Channel       string `arg:"" help:"Name of the channel."`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (statementList) Help() string { return "Example:\n  coffer statement list acme" }
+
+// Run executes "coffer statement list".
+func (p *statementList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListStatementsResponse, error) {
+		return s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel, PageSize: int32(p.Rows), PageToken: p.Page})
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	if len(res.GetStatements()) == 0 {
+		c.Printf("no statements\n")
+		return nil
+	}
+	statementTable(c, res.GetStatements())
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}
+
+func statementTable(c *cli.Context, all []*cofferv1.Statement) {
+	t := c.Table([]string{"from", "to", "statement", "file", "bookings", "no payment", "of", "currency", "taken", "resolved"}, "bookings", "no payment", "of")
+	for _, s := range all {
+		unmatched := ""
+		if s.GetUnknown() > 0 {
+			unmatched = terminal.Major(s.GetUnknownMinor(), s.GetCurrency())
+		}
+		t.Row(s.GetFromDate(), s.GetToDate(), s.GetStatementId(), s.GetName(), s.GetBookings(), cli.OrEmpty(int(s.GetUnknown())), unmatched, s.GetCurrency(), terminal.Clock(s.GetTakeTime()),
+			cli.TruncateLine(strings.TrimSpace(s.GetResolution())))
+	}
+	t.Print()
+}
+
+type statementResolve struct {
+	Channel   string `arg:"" help:"Name of the channel."`
+	Statement string `arg:"" help:"Statement ID (see: coffer statement list)."`
+	Reason    string `help:"How the bookings were resolved; stored with the statement." required:"" placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (statementResolve) Help() string {
+	return "Closes the statement's case. The statement then counts as covering its days.\n\nExample:\n  coffer statement resolve acme 0f3a --reason 'they belong to another shop'"
+}
+
+// Run executes "coffer statement resolve".
+func (p *statementResolve) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ResolveStatementResponse, error) {
+		res, err := s.ResolveStatement(ctx, &cofferv1.ResolveStatementRequest{Channel: p.Channel, StatementId: p.Statement, Reason: p.Reason})
+		if err == nil {
+			_, err = s.CloseStatement(ctx, res.GetStatement())
+		}
+		return res, err
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	statementTable(c, []*cofferv1.Statement{res.GetStatement()})
+	return nil
+}
+
+type statementLayout struct {
+	Name string `arg:"" optional:"" help:"Name of a built-in layout."`
+}
+
+// Help returns the extended help text.
+func (statementLayout) Help() string {
+	return "A layout is a YAML file that names a report's columns and row types. --layout takes its path.\n\nExample:\n  coffer statement layout stripe >mine.yaml"
+}
+
+// Run executes "coffer statement layout".
+func (p *statementLayout) Run(c *cli.Context) error {
+	if p.Name == "" {
+		if c.JSON {
+			return c.PrintJSON(map[string]any{"layouts": ingest.LayoutNames()})
+		}
+		c.Printf("%s\n", strings.Join(ingest.LayoutNames(), "\n"))
+		return nil
+	}
+	text, err := ingest.LayoutText(p.Name)
+	switch {
+	case err != nil:
+		return cli.Usage(err)
+	case c.JSON:
+		return c.PrintJSON(map[string]string{"layout": p.Name, "yaml": string(text)})
+	}
+	c.Printf("%s", text)
+	return nil
+}

@@ -1,0 +1,275 @@
+package importcmd
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type statementImport struct {
+	File        string            `arg:"" help:"ISO 20022 camt.053 or CSV file, optionally gzip- or zip-compressed, or - for standard input."`
+	Channel     string            `help:"Channel that issued the statement." required:"" placeholder:"NAME"`
+	Layout      string            `help:"Columns and row types of a CSV file: adyen, alipay, paypal, stripe, wechat, or the path of a layout file (default: none, which recognizes these by their header)." default:"none" placeholder:"LAYOUT"`
+	Column      map[string]string `help:"Map a field to a column heading. Fields: payment, refund, reference, amount (or credit and debit), currency, date, type." placeholder:"payment=NAME" mapsep:"none"`
+	Paid        []string          `help:"Values of the type column for incoming payments." placeholder:"TYPE"`
+	Returned    []string          `help:"Values of the type column for refunds and other returns." placeholder:"TYPE"`
+	Ignore      []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`
+	DateOrder   string            `help:"Field order in dates such as 03/04/2026: dmy, mdy or ymd (default: detected from the file)." placeholder:"ORDER"`
+	formatFlags `embed:""`
+	From        time.Time `help:"First day that the statement covers (default: from its header or its first booking)." type:"day" placeholder:"2026-03-01"`
+	To          time.Time `help:"Last day that the statement covers." type:"day" placeholder:"2026-03-31"`
+	DryRun      bool      `help:"Show the result without writing anything."`
+}
+
+// Help returns the extended help text.
+func (statementImport) Help() string {
+	return `The whole file is validated first. Nothing is booked if it is truncated or contains an
+ambiguous amount. Each row is booked or counted according to its type, and an unknown type
+stops the import. Importing the same or an overlapping file again has no further effect.
+
+A booking settles a payment whose outcome was unknown. A booking that contradicts its
+payment opens a case (coffer case list). So does a succeeded payment that is missing after
+statements cover its whole booking window. Bookings that match no payment open one case for
+the statement; until it is resolved, the statement is not used to detect missing payments.
+
+If an import stops, run it again. The exit code is 1 if there are discrepancies.
+
+Examples:
+  coffer statement import march.xml --channel bank --dry-run
+  coffer statement import settled.csv --channel acme --layout adyen
+  coffer statement import umsatz.csv --channel bank --encoding windows-1252 --column payment=Zweck \
+    --column amount=Betrag --column currency=Waehrung --column date=Datum`
+}
+
+// statementSum is the result of a statement import.
+type statementSum struct {
+	Channel   string `json:"channel"`
+	Statement string `json:"statement_id"`
+	Bookings  int    `json:"bookings"`
+	// Each booking is counted in exactly one of Agree to Refused.
+	Agree   int `json:"agree"`
+	Settled int `json:"settled"`
+	Known   int `json:"taken_before"`
+	Differ  int `json:"differ"`
+	Unknown int `json:"unknown_payment"`
+	Refused int `json:"refused"`
+
+	Unclear int              `json:"unclear_entries"`
+	Missing int              `json:"missing_in_statements"`
+	Came    map[string]int64 `json:"came_minor"`
+	Back    map[string]int64 `json:"went_back_minor"`
+	// Since is the first day of the coverage gap before this statement, or empty if there is no gap.
+	Since string `json:"uncovered_since,omitempty"`
+
+	// Skipped counts the rows that are not bookings, by type.
+	Skipped map[string]int `json:"not_booked,omitempty"`
+	// Partial is set if pages of the statement are missing.
+	Partial bool `json:"partial,omitempty"`
+	// Layout is the name of the layout detected from the header.
+	Layout string `json:"recognized_layout,omitempty"`
+
+	Problems []ingest.Reject `json:"problems,omitempty"` // at most ingest.MaxShown
+	DryRun   bool            `json:"dry_run,omitempty"`
+
+	mu      sync.Mutex
+	unknown map[string]int64 // by currency
+}
+
+// layout returns the named layout with the flags applied.
+func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
+	if name != "none" {
+		if l, err = ingest.LoadLayout(name); err != nil {
+			return l, cli.Usagef("--layout: %w", err)
+		}
+	}
+	explicit := slices.Concat(p.Paid, p.Returned, p.Ignore)
+	// A row that is ignored for one import may still be a payment; only a layout file can rule that out.
+	l.Review, l.Reversed = append(without(l.Review, explicit), p.Ignore...), without(l.Reversed, explicit)
+	l.Paid, l.Returned = append(without(l.Paid, explicit), p.Paid...), append(without(l.Returned, explicit), p.Returned...)
+	l.Columns, l.DateOrder = withColumns(l.Columns, p.Column), cmp.Or(p.DateOrder, l.DateOrder)
+	p.override(&l.Dialect, &l.Currency, &l.DecimalComma)
+	if len(explicit) > 0 && len(l.Columns) > 0 && l.Columns["type"] == "" {
+		return l, cli.Usagef("--paid, --returned and --ignore name values of the type column; name it with --column type=NAME")
+	}
+	return l, nil
+}
+
+// Run executes "coffer statement import".
+func (p *statementImport) Run(c *cli.Context) error {
+	heap.SaveMemory()
+	file := &ingest.Statement{From: p.From, To: p.To}
+	var err error
+	if file.Layout, err = p.layout(p.Layout); err != nil {
+		return err
+	}
+	refused := func(err error) error { return fmt.Errorf("statement %s: %w; nothing was booked", p.File, err) }
+	var remove func()
+	if file.Path, remove, err = table.Spool(p.File); err != nil {
+		return refused(err)
+	}
+	defer remove()
+	recognized := ""
+	if p.Layout == "none" && !file.Layout.Complete() {
+		recognized = file.Recognize()
+		if file.Layout, err = p.layout(cmp.Or(recognized, p.Layout)); err != nil {
+			return err
+		}
+	}
+	bar, perPayment := c.ByteBar(-1, "check"), map[uint64]uint32{}
+	fileSum, err := file.Check(bar, perPayment)
+	if _ = bar.Finish(); err != nil {
+		return refused(err)
+	}
+	s, err := c.Dial()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	sum := &statementSum{
+		Channel: p.Channel, Statement: fileSum.ID, Bookings: fileSum.Bookings, Unclear: fileSum.Unclear, Came: fileSum.Came, Back: fileSum.WentBack, DryRun: p.DryRun,
+		Problems: fileSum.Problems, Skipped: fileSum.Skipped, Partial: fileSum.Partial, Layout: recognized, unknown: map[string]int64{},
+	}
+	if err := p.send(c, s, file, sum, perPayment); err != nil {
+		return fmt.Errorf("the import stopped early: %w; run it again to continue; imported bookings are not applied twice", err)
+	}
+	if !p.DryRun && sum.complete() && !sum.Partial {
+		if err := p.close(c, s, fileSum, sum); err != nil {
+			return err
+		}
+	}
+	return p.report(c, sum)
+}
+
+// complete reports whether every entry was booked. An unbooked entry could hide a payment, so an incomplete import
+// cannot prove that one is missing.
+func (s *statementSum) complete() bool { return s.Unclear+s.Refused == 0 }
+
+// count adds the results of a batch of bookings to s.
+func (s *statementSum) count(all []ingest.Booking, res []*cofferv1.BookingResult) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i, r := range res {
+		problem := ingest.Reject{Line: all[i].Line, Code: "DIFFERS", Order: all[i].GetPaymentId()}
+		switch d := r.GetError(); {
+		case d.GetReason() == string(ledger.PaymentNotFound), d != nil && all[i].GetPaymentId() == "":
+			s.Unknown++
+			s.unknown[all[i].GetCurrency()] += all[i].GetAmountMinor()
+			problem.Code, problem.Reason = string(ledger.PaymentNotFound), "it matches no known payment"
+		case d != nil:
+			s.Refused++
+			problem.Code, problem.Reason = d.GetReason(), terminal.Refusal(d, d.GetField())
+		case r.GetReplayed():
+			s.Known++
+			continue
+		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY:
+			s.Differ++
+			problem.Reason = "the payment is " + display.PaymentState(r.GetState()) + ", and this does not agree with it; the import opens a case"
+		case r.GetStanding() == cofferv1.PaymentStanding_PAYMENT_STANDING_APPLIED:
+			s.Settled++
+			continue
+		default:
+			s.Agree++
+			continue
+		}
+		s.Problems = append(s.Problems, problem)
+		if len(s.Problems) > 2*ingest.MaxShown {
+			s.trimProblems()
+		}
+	}
+}
+
+func (s *statementSum) trimProblems() {
+	slices.SortStableFunc(s.Problems, func(a, b ingest.Reject) int { return a.Line - b.Line })
+	s.Problems = s.Problems[:min(len(s.Problems), ingest.MaxShown)]
+}
+
+// close records the days that the statement covers, and adds the missing payments and any coverage gap to sum.
+func (p *statementImport) close(c *cli.Context, s *cli.Server, fileSum *ingest.StatementSum, sum *statementSum) error {
+	st := &cofferv1.Statement{
+		Channel: p.Channel, StatementId: fileSum.ID, Name: ledger.Cut(filepath.Base(p.File), ledger.MaxIDBytes), FromDate: fileSum.From.Format(time.DateOnly), ToDate: fileSum.To.Format(time.DateOnly),
+		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown), //nolint:gosec // bounded by the line count
+	}
+	for currency, minor := range sum.unknown {
+		if len(sum.unknown) == 1 { // amounts in different currencies cannot be summed
+			st.Currency, st.UnknownMinor = currency, minor
+		}
+	}
+	ctx, cancel := c.CallContext()
+	defer cancel()
+	var err error
+	if sum.Missing, err = s.CloseStatement(ctx, st); err != nil {
+		return s.ExplainError(err)
+	}
+	before, err := s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel})
+	sum.Since = uncovered(before.GetStatements(), st.GetFromDate())
+	return s.ExplainError(err)
+}
+
+// uncovered returns the first day of the gap between day and the statements before it, or "" if there is no gap.
+func uncovered(all []*cofferv1.Statement, day string) string {
+	last := ""
+	for _, st := range all {
+		if st.GetFromDate() < day {
+			last = max(last, st.GetToDate())
+		}
+	}
+	next, err := time.Parse(time.DateOnly, last)
+	if since := next.AddDate(0, 0, 1).Format(time.DateOnly); err == nil && since < day {
+		return since
+	}
+	return ""
+}
+
+// report prints the summary and returns ErrFailed if there are discrepancies.
+func (p *statementImport) report(c *cli.Context, sum *statementSum) error {
+	sum.trimProblems()
+	if c.JSON {
+		if err := c.PrintJSON(sum); err != nil {
+			return err
+		}
+	} else {
+		if len(sum.Problems) > 0 {
+			t := c.Table([]string{"line", "payment", "code", "reason"}, "line")
+			for _, r := range sum.Problems {
+				t.Row(r.Line, r.Order, r.Code, r.Reason)
+			}
+			t.Print()
+			c.Printf("\n")
+		}
+		names := []string{"bookings", "agree", "settled", "already booked", "differ", "no payment", "refused", "unclear entries", "missing payments", "paid in", "paid back"}
+		t := c.Table(names, names...)
+		t.Row(sum.Bookings, cli.OrEmpty(sum.Agree), cli.OrEmpty(sum.Settled), cli.OrEmpty(sum.Known), cli.OrEmpty(sum.Differ), cli.OrEmpty(sum.Unknown), cli.OrEmpty(sum.Refused), cli.OrEmpty(sum.Unclear), cli.OrEmpty(sum.Missing),
+			totals(sum.Came), totals(sum.Back))
+		t.Print()
+		printCounts(c, "not booked", sum.Skipped)
+		if sum.Layout != "" {
+			c.Printf("\nread with the layout %s\n", sum.Layout)
+		}
+		switch {
+		case p.DryRun:
+			c.Printf("\ndry run: nothing was done\n")
+		case sum.Partial:
+			c.Printf("\npages of the statement are missing, so it does not cover its days; join all pages in their order into one file, and import that\n")
+		case !sum.complete():
+			c.Printf("\nsome entries could not be booked, so the statement does not count as covering its days\n")
+		case sum.Since != "":
+			c.Printf("\nno statement covers the days from %s on up to this one; if nothing was booked on them, import it again with --from %s\n", sum.Since, sum.Since)
+		}
+	}
+	if sum.Differ+sum.Unknown+sum.Refused+sum.Unclear+sum.Missing > 0 {
+		return cli.ErrFailed
+	}
+	return nil
+}

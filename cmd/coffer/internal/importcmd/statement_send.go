@@ -1,0 +1,103 @@
+package importcmd
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const (
+	bookingBatchSize = 200     // bookings per call
+	bookingCalls     = 4       // concurrent calls
+	maxGrouped       = 100_000 // bookings buffered until their payment's group is complete
+)
+
+// send sends the bookings in concurrent calls. All bookings of a payment go in one call, which the server applies as
+// a unit, so a charge followed by its failure commits nothing. perPayment holds the number of bookings per payment
+// hash.
+func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.Statement, sum *statementSum, perPayment map[uint64]uint32) error {
+	bar := c.CountBar(sum.Bookings, "book")
+	defer bar.Finish() //nolint:errcheck // only a progress bar
+	g, ctx := errgroup.WithContext(c.Ctx)
+	g.SetLimit(bookingCalls)
+	var batch []ingest.Booking
+	flush := func() {
+		all := batch
+		batch = nil
+		g.Go(func() error {
+			ctx, cancel := context.WithTimeout(ctx, c.Timeout)
+			defer cancel()
+			res, err := p.book(ctx, s, all)
+			if err != nil {
+				return s.ExplainError(err)
+			}
+			sum.count(all, res)
+			_ = bar.Add(len(all))
+			return nil
+		})
+	}
+	add := func(group []ingest.Booking) {
+		for part := range slices.Chunk(group, bookingBatchSize) {
+			if len(batch)+len(part) > bookingBatchSize {
+				flush()
+			}
+			batch = append(batch, part...)
+		}
+	}
+	groups, waiting := map[uint64][]ingest.Booking{}, 0
+	err := file.Each(func(b ingest.Booking) error {
+		key := ingest.PaymentHash(b.GetPaymentId())
+		group := append(groups[key], b)
+		// When the buffer is full, bookings of new payments are sent individually. Groups in progress are completed.
+		if len(group) < int(perPayment[key]) && (waiting < maxGrouped || len(group) > 1 && len(group) < bookingBatchSize) {
+			groups[key], waiting = group, waiting+1
+			return ctx.Err()
+		}
+		if perPayment[key] > 0 {
+			perPayment[key] -= uint32(len(group)) //nolint:gosec // bounded by the count
+		}
+		waiting -= len(group) - 1
+		delete(groups, key)
+		add(group)
+		return ctx.Err()
+	})
+	if err == nil && len(groups) > 0 {
+		err = errors.New("the file changed while it was read")
+	}
+	if len(batch) > 0 && err == nil {
+		flush()
+	}
+	return errors.Join(g.Wait(), err)
+}
+
+// book sends a batch of bookings. It resends those that match no payment and have a fallback reference.
+func (p *statementImport) book(ctx context.Context, s *cli.Server, all []ingest.Booking) ([]*cofferv1.BookingResult, error) {
+	req := &cofferv1.BookStatementRequest{Channel: p.Channel, DryRun: p.DryRun}
+	for _, b := range all {
+		req.Bookings = append(req.Bookings, b.StatementBooking)
+	}
+	res, err := s.BookStatement(ctx, req)
+	var fallback []ingest.Booking
+	var indexes []int
+	for i, r := range res {
+		if all[i].Otherwise != nil && r.GetError().GetReason() == string(ledger.PaymentNotFound) {
+			all[i].StatementBooking, all[i].Otherwise = all[i].Otherwise, nil
+			fallback, indexes = append(fallback, all[i]), append(indexes, i)
+		}
+	}
+	if len(fallback) == 0 {
+		return res, err
+	}
+	second, err := p.book(ctx, s, fallback)
+	for i, r := range second {
+		res[indexes[i]] = r
+	}
+	return res, err
+}

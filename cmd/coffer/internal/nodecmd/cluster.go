@@ -1,0 +1,170 @@
+package nodecmd
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Cluster is the command "coffer cluster".
+type Cluster struct {
+	cli.ServerFlags `embed:""`
+
+	Status clusterStatus `cmd:"" help:"Show the leader, the nodes and their bucket counts."`
+	Drain  clusterDrain  `cmd:"" help:"Move a node's buckets to the other nodes."`
+	Live   clusterLive   `cmd:"" help:"Promote a restored store from standby, enabling events, payment queries and saga steps."`
+}
+
+type clusterStatus struct {
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (clusterStatus) Help() string {
+	return `Shows the cluster as seen by the node that responds. Only nodes with cluster.advertise set
+are listed. BUCKETS counts the buckets that a node processed in about the last minute, SEEN
+is the time since its last heartbeat, and FORMAT is the highest store format it can read.
+The "format" line shows the store's format and anything that blocks an upgrade.
+
+Examples:
+  coffer cluster status
+  coffer cluster status --server http://127.0.0.1:7422 --json`
+}
+
+// Run executes "coffer cluster status".
+func (clusterStatus) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetClusterResponse, error) {
+		return s.GetCluster(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	leader := "none so far"
+	if res.GetTerm() > 0 {
+		leader = fmt.Sprintf("%s, in term %d", res.GetLeader(), res.GetTerm())
+	}
+	if res.GetQuiet() {
+		c.Printf("quiet    the store is a copy in standby: it sends no events, payment queries or saga steps.\n" +
+			"         To promote it: coffer cluster live\n")
+	}
+	c.Printf("leader   %s\noverdue  %s\nformat   %s\nasked    %s\n\n", leader, seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
+	if len(res.GetNodes()) == 0 {
+		c.Printf("this node shares no buckets with others; set cluster.advertise\n")
+		return nil
+	}
+	t := c.Table([]string{"node", "state", "leads", "buckets", "seen", "address", "format"}, "buckets", "seen")
+	for _, n := range res.GetNodes() {
+		t.Row(n.GetNodeId(), nodeState(n), leads(n), n.GetBuckets(), seconds(n.GetLastSeenSeconds()), n.GetAddress(), formatNumber(n.GetFormat()))
+	}
+	t.Print()
+	return nil
+}
+
+func storeFormat(res *cofferv1.GetClusterResponse) string {
+	if steps := res.GetFormatSteps(); steps != "" {
+		return fmt.Sprintf("%d; to raise it, %s", res.GetFormat(), steps)
+	}
+	return formatNumber(res.GetFormat())
+}
+
+// formatNumber formats a store format number. Servers of release 0.2.0 report 0.
+func formatNumber(format uint32) string {
+	if format == 0 {
+		return "unknown"
+	}
+	return fmt.Sprint(format)
+}
+
+func nodeState(n *cofferv1.ClusterNode) string {
+	switch {
+	case !n.GetLive():
+		return "silent"
+	case n.GetDraining():
+		return "draining"
+	}
+	return "live"
+}
+
+func leads(n *cofferv1.ClusterNode) string {
+	if n.GetLeadsTerm() == 0 || !n.GetLive() {
+		return ""
+	}
+	return fmt.Sprintf("term %d", n.GetLeadsTerm())
+}
+
+// seconds formats s as a duration, rounded to 100 ms.
+func seconds(s float64) string {
+	return time.Duration(s * float64(time.Second)).Round(100 * time.Millisecond).String()
+}
+
+type clusterDrain struct {
+	Node string `arg:"" help:"Node ID, as shown by coffer cluster status."`
+	Undo bool   `help:"Let a drained node own buckets again."`
+}
+
+// Help returns the extended help text.
+func (clusterDrain) Help() string {
+	return `Within about a second, the other nodes stop routing commands to the node, and it forwards
+any commands it receives. It keeps serving until it is stopped, so a load balancer may still
+use it. A restart clears the drained state. SIGTERM drains automatically; use this command
+to check first that the other nodes can handle the load.
+
+Examples:
+  coffer cluster drain n2
+  coffer cluster drain n2 --undo`
+}
+
+// Run executes "coffer cluster drain".
+func (d *clusterDrain) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.DrainNodeResponse, error) {
+		return s.DrainNode(ctx, d.Node, d.Undo)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if d.Undo {
+		c.Printf("node %s gets its buckets back\n", d.Node)
+	} else {
+		c.Sayf("node %s gives its buckets to the others; see it with \"coffer cluster status\", undo it with --undo\n", d.Node)
+	}
+	return nil
+}
+
+type clusterLive struct{}
+
+// Help returns the extended help text.
+func (clusterLive) Help() string {
+	return `A store that was restored from a backup or copied for a test starts in standby ("quiet").
+The original may still be running, and every webhook, payment query and saga step would then
+be sent twice. Run this command once the copy has replaced the original. All pending
+messages are then sent.
+
+Example:
+  coffer cluster live`
+}
+
+// Run executes "coffer cluster live".
+func (clusterLive) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GoLiveResponse, error) { return s.GoLive(ctx) })
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if !res.GetWasQuiet() {
+		c.Printf("the store is already live\n")
+		return nil
+	}
+	c.Printf("the store is now live; pending messages are being sent\n")
+	return nil
+}

@@ -1,0 +1,123 @@
+package nodecmd
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+)
+
+// Demo is the command "coffer demo".
+type Demo struct {
+	Orders  int    `help:"Orders to send, 200 to 1000000." default:"6000" range:"200 to 1000000"`
+	Seed    uint64 `help:"Random seed. The same seed generates the same orders." default:"1"`
+	Callers int    `help:"Concurrent orders, 1 to 1024." default:"64" range:"1 to 1024"`
+	Store   string `help:"Use this store instead of a temporary one. The demo's orders remain in it." placeholder:"STORE" empty:"name a directory, or leave the flag out to use a temporary store"`
+	Console bool   `help:"Keep the nodes running until Ctrl-C, to explore the web console."`
+	Verbose bool   `help:"Print the invariant of each audit check."`
+}
+
+// Help returns the extended help text.
+func (Demo) Help() string {
+	return `Starts three nodes in this process, on one temporary on-disk store, and simulates a
+promotion: two hot budgets, one budget that is exhausted, duplicates, lost responses,
+cancellations, expiries, late commits and refunds. Midway, the leader is paused until
+another node takes over, and later a node is killed. The demo computes the expected totals
+independently, compares them, audits the store and prints "audit: ok". The exit code is 1 if
+anything differs.
+
+With --console the nodes keep running with more orders, a wallet, a queue, a sink, sagas and
+a payment channel that loses responses. The last line is the URL of the console.
+
+Examples:
+  coffer demo
+  coffer demo --console
+  coffer demo --orders 20000 --seed 7 --json`
+}
+
+// Run executes "coffer demo".
+func (d *Demo) Run(c *cli.Context) error {
+	loc, remove, err := d.location()
+	if err != nil {
+		return err
+	}
+	defer remove()
+	opt := demo.Options{
+		Orders: d.Orders, Seed: d.Seed, Callers: d.Callers, Store: loc, Kept: d.Store != "", Version: c.Version, Screen: &c.Screen,
+	}
+	if d.Console {
+		opt.Visit = func(r *demo.Report, url string) {
+			err = d.print(c, r)
+			c.Notef("\nconsole: %s (Ctrl-C ends it)\n", url)
+		}
+	}
+	r, runErr := demo.Run(c.Ctx, opt)
+	switch {
+	case runErr != nil:
+		return runErr
+	case !d.Console:
+		err = d.print(c, r)
+	}
+	if err == nil && !r.OK {
+		return cli.ErrFailed
+	}
+	return err
+}
+
+// print prints the report as tables or JSON.
+func (d *Demo) print(c *cli.Context, r *demo.Report) error {
+	if c.JSON {
+		return c.PrintJSON(r)
+	}
+	d.tables(c, r)
+	return nil
+}
+
+// location returns the store's location and a function that removes the store if it is temporary.
+func (d *Demo) location() (loc storage.Location, remove func(), err error) {
+	if d.Store != "" {
+		loc, err = cli.ParseStore(d.Store)
+		return loc, func() {}, err
+	}
+	dir, err := os.MkdirTemp("", "coffer-demo-")
+	if err != nil {
+		return storage.Location{}, nil, fmt.Errorf("make temporary store: %w", err)
+	}
+	return storage.Location{Kind: "embedded", Path: dir}, func() { _ = os.RemoveAll(dir) }, nil
+}
+
+func (d *Demo) tables(c *cli.Context, r *demo.Report) {
+	t := c.Table([]string{"what happened", "count"}, "count")
+	for _, l := range r.Lines() {
+		t.Row(l.Text, l.Count)
+	}
+	t.Print()
+	c.Printf("\n")
+	display.BudgetTable(c, r.Server)
+	c.Printf("\n%d orders, %d commands and %d ledger entries over %d HTTP calls in %s: %.0f orders/s, %.0f commands/s, every response after its fsync\n\n",
+		r.Orders, r.Commands, r.Entries, r.Calls, terminal.Rounded(time.Duration(r.Seconds*float64(time.Second))), r.PerSec, r.CmdsSec)
+	c.Printf("%d nodes: %s led and was paused; %s led %.1fs later, in term %d; %s was killed\n\n",
+		r.Cluster.Nodes, r.Cluster.Paused, r.Cluster.Next, r.Cluster.Without, r.Cluster.Term, r.Cluster.Killed)
+	k := c.Table([]string{"expected by the callers", "ok", "value"})
+	for _, ch := range r.Checks {
+		value, mark := ch.Got, "ok"
+		if !ch.OK {
+			value, mark = fmt.Sprintf("%s, must be %s", ch.Got, ch.Want), "WRONG"
+		}
+		k.Row(ch.What, mark, value)
+	}
+	k.Print()
+	for _, f := range r.Faults {
+		c.Printf("fault: %s\n", f)
+	}
+	c.Printf("\n")
+	display.AuditTable(c, r.Proof, d.Verbose)
+	if !r.OK && r.Proof.Ok {
+		c.Printf("demo: FAILED, the callers expected something else\n")
+	}
+}

@@ -1,0 +1,61 @@
+package nodecmd
+
+import (
+	"cmp"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+)
+
+// healthTimeout exceeds the time that a node takes to detect an unresponsive store.
+const healthTimeout = 5 * time.Second
+
+// Health is the command "coffer health".
+type Health struct {
+	Config string `help:"The node's configuration file (env COFFER_CONFIG)." placeholder:"FILE"`
+}
+
+// Help returns the extended help text.
+func (Health) Help() string {
+	return `Queries /readyz on the local node that uses this configuration. The exit code is 0 if the
+node accepts commands. Use it as a health check in containers that have no HTTP client.
+
+Examples:
+  coffer health
+  coffer health --config /etc/coffer/coffer.yaml`
+}
+
+// Run queries /readyz. It skips certificate verification because the request contains no secrets and the certificate
+// names the node's external address.
+func (h *Health) Run(c *cli.Context) error {
+	cfg, _, err := (&Serve{Config: h.Config}).LoadConfig(c)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} //nolint:gosec // see above
+	defer transport.CloseIdleConnections()
+	httpClient := http.Client{Transport: transport, Timeout: healthTimeout}
+	res, err := httpClient.Get(cfg.URL(cmp.Or(cfg.OperatorListen, cfg.Listen)) + "/readyz")
+	if err != nil {
+		return fmt.Errorf("cannot reach the node: %w", err)
+	}
+	defer res.Body.Close() //nolint:errcheck // read only
+	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<16))
+	if err != nil {
+		return fmt.Errorf("read the node's response: %w", err)
+	}
+	status := strings.TrimSpace(string(body))
+	if res.StatusCode != http.StatusOK {
+		return fmt.Errorf("the node is not ready: %s", status)
+	}
+	if c.JSON {
+		return c.PrintJSON(map[string]string{"ready": status})
+	}
+	c.Printf("%s\n", status)
+	return nil
+}

@@ -1,0 +1,39 @@
+//go:build darwin || dragonfly || freebsd || linux || netbsd || openbsd
+
+package nodecmd
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+)
+
+// lockFile blocks until it holds an exclusive lock on the named file. The lock is released by unlock or when the
+// process exits. Because unlock removes the file, a waiter checks after locking that its file is still the one at
+// that path.
+func lockFile(name string) (unlock func(), err error) {
+	for {
+		f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
+		if err != nil {
+			return nil, err
+		}
+		for err = syscall.EINTR; errors.Is(err, syscall.EINTR); {
+			err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX)
+		}
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("lock %s: %w", name, err), f.Close())
+		}
+		locked, err := f.Stat()
+		if err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+		if current, err := os.Stat(name); err == nil && os.SameFile(locked, current) {
+			return func() {
+				_ = os.Remove(name) // a leftover file is harmless
+				_ = f.Close()
+			}, nil
+		}
+		_ = f.Close() // the previous holder removed the file; retry
+	}
+}

@@ -1,0 +1,286 @@
+package nodecmd
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
+	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/node"
+	"github.com/coffer-ledger/coffer/node/faults"
+)
+
+// Serve is the command "coffer serve".
+type Serve struct {
+	Config      string `help:"YAML configuration file (env COFFER_CONFIG)." placeholder:"FILE"`
+	Store       string `help:"Store location: embedded:DIR, DIR, or fdb:FILE (default: embedded:coffer-data)." placeholder:"STORE"`
+	Listen      string `help:"Address to serve on (default: 127.0.0.1:7420)." placeholder:"HOST:PORT"`
+	NodeID      string `help:"Node ID, unique within the cluster and recorded in every block that the node writes (default: the host name)." name:"node-id" placeholder:"ID"`
+	TLSCert     string `help:"Certificate file." name:"tls-cert" placeholder:"FILE"`
+	TLSKey      string `help:"Key file of the certificate." name:"tls-key" placeholder:"FILE"`
+	Tokens      string `help:"Access token file. Without it, authentication is disabled." placeholder:"FILE"`
+	Insecure    bool   `help:"Allow a non-loopback address without TLS."`
+	LogLevel    string `help:"debug, info, warn or error (default: info)." placeholder:"LEVEL"`
+	LogFormat   string `help:"auto, json or console (default: auto)." placeholder:"FORMAT"`
+	PrintConfig bool   `help:"Print a configuration file that documents every setting, its default and its environment variable, then exit."`
+	Pprof       bool   `help:"Serve /debug/pprof/ (loopback only)."`
+}
+
+// Help returns the extended help text.
+func (Serve) Help() string {
+	return `Settings are read from the configuration file, then from COFFER_… variables (expiry.interval
+is COFFER_EXPIRY_INTERVAL), then from flags; later sources win. On SIGINT or SIGTERM the
+node finishes every accepted command and exits. A second signal stops it immediately.
+
+--print-config prints the effective settings as a complete, commented configuration file,
+without starting the node.
+
+Examples:
+  coffer serve --store embedded:/var/lib/coffer/store
+  coffer serve --print-config >coffer.yaml
+  coffer serve --config coffer.yaml --listen 0.0.0.0:7420 --tls-cert c.pem --tls-key k.pem --tokens tokens.yaml`
+}
+
+// Run executes "coffer serve".
+func (s *Serve) Run(c *cli.Context) error {
+	cfg, unknown, err := s.LoadConfig(c)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	log, err := newLogger(c.Err, cfg.Log)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	for _, name := range cfg.IgnoredSettings() {
+		log.Warn().Str("setting", name).Msg("setting is deprecated and has no effect; remove it")
+	}
+	if s.PrintConfig {
+		_, err := c.Out.Write(cfg.YAML())
+		return err
+	}
+	for _, name := range unknown {
+		log.Warn().Str("variable", name).Msg("environment variable matches no setting")
+	}
+	return serve(c, cfg, log, node.Deps{})
+}
+
+// LoadConfig applies the file, the environment and the flags to the defaults, in that order. unknown lists the COFFER_
+// variables that match no setting.
+func (s *Serve) LoadConfig(c *cli.Context) (cfg node.Config, unknown []string, err error) {
+	cfg = node.DefaultConfig()
+	if s.Config != "" {
+		if err := cfg.LoadFile(s.Config); err != nil {
+			return cfg, nil, err
+		}
+	}
+	if unknown, err = cfg.LoadEnv(c.Env); err != nil {
+		return cfg, unknown, err
+	}
+	for _, f := range []struct {
+		to   *string
+		flag string
+	}{
+		{&cfg.Store, s.Store},
+		{&cfg.Listen, s.Listen},
+		{&cfg.NodeID, s.NodeID},
+		{&cfg.TLS.CertFile, s.TLSCert},
+		{&cfg.TLS.KeyFile, s.TLSKey},
+		{&cfg.Tokens, s.Tokens},
+		{&cfg.Log.Level, s.LogLevel},
+		{&cfg.Log.Format, s.LogFormat},
+	} {
+		if f.flag != "" {
+			*f.to = f.flag
+		}
+	}
+	cfg.Insecure = cfg.Insecure || s.Insecure
+	cfg.Debug.Pprof = cfg.Debug.Pprof || s.Pprof
+	if err := cfg.Validate(); err != nil {
+		return cfg, unknown, fmt.Errorf("invalid configuration:\n%w", err)
+	}
+	return cfg, unknown, nil
+}
+
+// serve fills in the common dependencies and runs a node until c.ctx is done.
+func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) error {
+	loc, err := cli.ParseStore(cfg.Store)
+	if err != nil {
+		return err
+	}
+	if cfg.Cluster.On() && loc.Kind == "embedded" {
+		return cli.Usagef("cluster.peers is set and the store is %s (allowed: a store that all nodes share, fdb:FILE)", loc)
+	}
+	heap.LimitMemory(log)
+	deps.OpenStore = func(ctx context.Context) (kv.Store, error) { return loc.Open(ctx, false) }
+	deps.StoreKind, deps.Prefix, deps.Collector = loc.Kind, loc.KeyPrefix(), storage.Collector
+	deps.OpenArchive = func(_ context.Context, location string) (archive.Files, error) { return c.ArchiveFiles(location) }
+	deps.Version, deps.Log = c.Version, log
+	n, err := node.New(cfg, deps)
+	if err != nil {
+		return cli.Usage(err)
+	}
+	err = n.Run(c.Ctx)
+	if errors.Is(err, kv.ErrDamaged) {
+		return loc.Explain(err)
+	}
+	return err
+}
+
+// init enables sub-second log timestamps. The format is a process-wide setting in zerolog.
+func init() { zerolog.TimeFieldFormat = time.RFC3339Nano }
+
+// newLogger returns a logger that writes JSON or, by default on a terminal, human-readable lines.
+func newLogger(w io.Writer, cfg node.Log) (zerolog.Logger, error) {
+	level, err := zerolog.ParseLevel(cfg.Level)
+	if err != nil {
+		return zerolog.Nop(), fmt.Errorf("log.level: %w", err)
+	}
+	if cfg.Format == "console" || (cfg.Format == "auto" && terminal.Is(w)) {
+		w = zerolog.ConsoleWriter{Out: w, TimeFormat: "15:04:05.000", NoColor: !terminal.Is(w)}
+	} else {
+		w = zerolog.SyncWriter(w)
+	}
+	return zerolog.New(w).Level(level).With().Timestamp().Logger(), nil
+}
+
+// Dev is the command "coffer dev".
+type Dev struct {
+	Dir    string  `help:"Directory of the store (default: ${default})." default:"coffer-dev-data" placeholder:"DIR"`
+	Store  string  `help:"Store to use instead of --dir: embedded:DIR, DIR, or fdb:FILE." placeholder:"STORE" xor:"place" empty:"name a store, or leave the flag out to use --dir"`
+	Temp   bool    `xor:"place" help:"Use a temporary store that is removed on exit."`
+	Listen string  `help:"Loopback address to serve on (default: ${default})." default:"127.0.0.1:7420" placeholder:"HOST:PORT"`
+	Debug  bool    `help:"Log every call."`
+	Faults *uint64 `help:"Inject faults (lost, delayed and rejected calls) to test client retries. The seed determines the faults." placeholder:"SEED" range:"0 or more"`
+}
+
+// Help returns the extended help text.
+func (Dev) Help() string {
+	return `With --faults the server injects network and server failures, so that you can test your
+client's retries before going live. One call in four is lost before it takes effect, loses
+its response afterwards, is delayed by up to 3 seconds, or is rejected as OVERLOADED. Event
+streams break, and events are duplicated.
+
+A request gets at most 3 faults, so a client that retries the same request always gets
+through. Faults depend only on SEED and the requests: with a fresh server and store, the
+same client sees the same faults.
+
+Each fault is logged. GET /faults lists the last 1000 with their requests, and a summary is
+printed on exit. Inspection and administration are exempt: order explain, ledger, audit,
+cluster, sinks, /docs, /metrics and /healthz. The other coffer commands retry automatically.
+
+Examples:
+  coffer dev
+  coffer dev --temp --listen 127.0.0.1:7500
+  coffer dev --temp --faults 7
+  coffer dev --store fdb:/etc/foundationdb/fdb.cluster`
+}
+
+// Check rejects --dir together with --temp or --store.
+func (d *Dev) Check(given map[string]bool) error {
+	if given["dir"] && (d.Temp || d.Store != "") {
+		return cli.UnusedFlagError("dir", "without --temp and --store")
+	}
+	return nil
+}
+
+// Run starts a node with development settings. It is as durable as serve.
+func (d *Dev) Run(c *cli.Context) (err error) {
+	dir := d.Dir
+	if d.Temp {
+		if dir, err = os.MkdirTemp("", "coffer-dev-"); err != nil {
+			return fmt.Errorf("make temporary store: %w", err)
+		}
+		defer os.RemoveAll(dir) //nolint:errcheck // a temporary directory
+	}
+	cfg := node.DefaultConfig()
+	cfg.Listen, cfg.Store, cfg.NodeID = d.Listen, "embedded:"+dir, "dev"
+	if d.Store != "" { // other dev nodes may share this store
+		cfg.Store, cfg.NodeID = d.Store, "dev-"+rand.Text()
+	}
+	cfg.Log = node.Log{Level: "info", Format: "console"}
+	cfg.Expiry.Interval = 500 * time.Millisecond
+	cfg.Relay.PrivateWebhooks = true // allow local receivers
+	cfg.Shutdown.Timeout = 10 * time.Second
+	if d.Debug {
+		cfg.Log.Level = "debug"
+	}
+	if err := cfg.Validate(); err != nil {
+		open := cfg
+		if open.Insecure = true; open.Validate() == nil { // only the address is invalid
+			return cli.Usagef("--listen is %q (allowed: a loopback address, because dev is local only; use coffer serve for other addresses)", cfg.Listen)
+		}
+		return cli.Usage(err)
+	}
+	log, err := newLogger(c.Err, cfg.Log)
+	if err != nil {
+		return err
+	}
+	deps := node.Deps{OnReady: func(url string) { welcome(c, url, cfg.Store, d.Faults) }}
+	if d.Faults == nil {
+		return serve(c, cfg, log, deps)
+	}
+	deps.Faults = faults.New(*d.Faults, log)
+	if err := serve(c, cfg, log, deps); err != nil {
+		return err
+	}
+	return printFaults(c, *d.Faults, deps.Faults.Counts())
+}
+
+// printFaults prints the number of injected faults by call and kind.
+func printFaults(c *cli.Context, seed uint64, counts []faults.Count) error {
+	if c.JSON {
+		return c.PrintJSON(map[string]any{"seed": seed, "faults": counts})
+	}
+	if len(counts) == 0 {
+		c.Printf("no faults were injected\n")
+		return nil
+	}
+	t := c.Table([]string{"call", "fault", "times"}, "times")
+	for _, n := range counts {
+		t.Row(n.Call, n.Kind, n.Times)
+	}
+	t.Print()
+	return nil
+}
+
+// welcome prints the node's URL and some commands to try.
+func welcome(c *cli.Context, url, location string, seed *uint64) {
+	serverFlag := ""
+	if url != "http://"+node.DefaultListen {
+		serverFlag = " --server " + url
+	}
+	if dir, ok := strings.CutPrefix(location, "embedded:"); ok {
+		if abs, err := filepath.Abs(dir); err == nil {
+			location = abs
+		}
+	}
+	c.Notef("%s", strings.NewReplacer("$URL", url, "$AT", serverFlag, "$DIR", location).Replace(`
+coffer listens at $URL, its store is $DIR (Ctrl-C ends it)
+open $URL in a browser for the console, and $URL/docs for the API
+
+try, in another terminal:
+  coffer budget create SPRING --currency BRL$AT
+  coffer budget fund SPRING --amount 50000.00 --key first-payment$AT
+  curl -s -H 'Content-Type: application/json' $URL/coffer.v1.ReservationService/Reserve \
+    -d '{"order_id":"o-1","benefit_key":"coupon:SPRING","budget":"SPRING","amount_minor":"1250","currency":"BRL","ttl":"900s"}'
+  coffer order explain o-1$AT
+  coffer audit$AT
+
+`))
+	if seed != nil {
+		c.Notef("injecting a fault into one call in four, with seed %d; %s/faults lists them\n\n", *seed, url)
+	}
+}

@@ -1,0 +1,2 @@
+// Package ordercmd implements the commands that spend funds: order and job.
+package ordercmd

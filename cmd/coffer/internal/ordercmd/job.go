@@ -1,0 +1,308 @@
+package ordercmd
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Job is the command "coffer job".
+type Job struct {
+	cli.ServerFlags `embed:""`
+
+	Charge  jobCharge  `cmd:"" help:"Charge a job's cost to a wallet."`
+	Refund  jobRefund  `cmd:"" help:"Refund the charge of a failed job."`
+	Reclaim jobReclaim `cmd:"" help:"Report that a job succeeded, reversing any earlier refund."`
+	Hold    jobHold    `cmd:"" help:"Hold an estimate of a job's cost."`
+	Settle  jobSettle  `cmd:"" help:"Charge a job's actual cost."`
+	Release jobRelease `cmd:"" help:"Release a job's hold."`
+	Resolve jobResolve `cmd:"" help:"Determine the outcome of a command whose response was lost."`
+	Get     jobGet     `cmd:"" help:"Show a job's charge."`
+	Explain jobExplain `cmd:"" help:"Show a job's charge and everything that happened to it."`
+}
+
+// jobArgs identifies one attempt to charge a job.
+type jobArgs struct {
+	Job     string `arg:"" help:"Job ID."`
+	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires all earlier ones to be rejected, released or expired." default:"1" range:"1 to 16"`
+}
+
+// chargeFlags holds the amount to charge and the wallet that pays.
+type chargeFlags struct {
+	Wallet             string `help:"Wallet to charge." required:"" placeholder:"WALLET"`
+	cli.RequiredAmount `embed:""`
+	Currency           string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
+}
+
+// amountMinor returns the amount in minor units, fetching the wallet's currency if --currency is not set.
+func (p *chargeFlags) amountMinor(ctx context.Context, s *cli.Server) (int64, error) {
+	if p.Currency == "" {
+		w, err := s.GetWallet(ctx, p.Wallet)
+		if err != nil {
+			return 0, s.ExplainUnsent("the currency of wallet "+p.Wallet, err)
+		}
+		p.Currency = w.GetCurrency()
+	}
+	s.KnownCurrency = p.Currency
+	return p.MinorUnits(p.Currency)
+}
+
+type jobCharge struct {
+	jobArgs             `embed:""`
+	chargeFlags         `embed:""`
+	attributeFlag       `embed:""`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobCharge) Help() string {
+	return `Repeating a charge has no effect and returns the original response. A charge that was
+rejected for insufficient credits stays rejected; add credits, then charge the job with
+--attempt 2.
+
+Example:
+  coffer job charge j-1 --wallet acme --amount 30`
+}
+
+// Run executes "coffer job charge".
+func (j *jobCharge) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		amount, err := j.amountMinor(ctx, s)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.ChargeRequest{
+			JobId: j.Job, Attempt: j.Attempt, Wallet: j.Wallet, AmountMinor: amount, Currency: j.Currency, Attributes: j.Attribute, CorrelationId: j.Correlation,
+		}
+		if j.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		o, err := s.Charge(ctx, req)
+		return display.JobOutcome(ctx, c, s, o, err)
+	})
+}
+
+type jobRefund struct {
+	jobArgs             `embed:""`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobRefund) Help() string {
+	return `Send this on every failure. The charge is refunded only once. The refund is rejected if the
+job's success was reported first.
+
+Example:
+  coffer job refund j-1`
+}
+
+// Run executes "coffer job refund".
+func (j *jobRefund) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.RefundRequest{JobId: j.Job, Attempt: j.Attempt, CorrelationId: j.Correlation}
+		if j.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		o, err := s.Refund(ctx, req)
+		return display.JobOutcome(ctx, c, s, o, err)
+	})
+}
+
+type jobReclaim struct {
+	jobArgs             `embed:""`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobReclaim) Help() string {
+	return `Send this on every success. It reverses an earlier refund, putting the wallet into debt if
+necessary. If there was no refund, no money moves, and later failures are not refunded.
+
+Example:
+  coffer job reclaim j-1`
+}
+
+// Run executes "coffer job reclaim".
+func (j *jobReclaim) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.CreditServiceReclaimRequest{JobId: j.Job, Attempt: j.Attempt, CorrelationId: j.Correlation}
+		if j.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		o, err := s.ReclaimCharge(ctx, req)
+		return display.JobOutcome(ctx, c, s, o, err)
+	})
+}
+
+type jobHold struct {
+	jobArgs             `embed:""`
+	chargeFlags         `embed:""`
+	TTL                 time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
+	attributeFlag       `embed:""`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobHold) Help() string {
+	return `Use a hold when the cost is known only afterwards, then settle or release it. Otherwise the
+hold returns to the wallet automatically after --ttl.
+
+Example:
+  coffer job hold j-2 --wallet acme --amount 50 --ttl 1h`
+}
+
+// Run executes "coffer job hold".
+func (j *jobHold) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		amount, err := j.amountMinor(ctx, s)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.HoldRequest{
+			JobId: j.Job, Attempt: j.Attempt, Wallet: j.Wallet, AmountMinor: amount, Currency: j.Currency, Ttl: durationpb.New(j.TTL), Attributes: j.Attribute, CorrelationId: j.Correlation,
+		}
+		if j.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		o, err := s.Hold(ctx, req)
+		return display.JobOutcome(ctx, c, s, o, err)
+	})
+}
+
+type jobSettle struct {
+	jobArgs             `embed:""`
+	cli.RequiredAmount  `embed:""`
+	Partial             bool   `help:"Keep the rest held for further settlements."`
+	Operation           string `help:"Operation ID that distinguishes a job's settlements. Each ID settles once." placeholder:"ID"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobSettle) Help() string {
+	return `The unused part of the hold returns to the wallet. If the cost is zero, release the hold
+instead.
+
+Repeating the command has no effect and returns the original response, so give each
+settlement its own --operation.
+
+Examples:
+  coffer job settle j-2 --amount 42
+  coffer job settle j-3 --amount 10 --partial --operation part-1`
+}
+
+// Run executes "coffer job settle".
+func (j *jobSettle) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		if j.Amount != "" {
+			got, err := s.GetJob(ctx, j.Job)
+			if err != nil {
+				return s.ExplainUnsent("job "+j.Job, err)
+			}
+			for _, a := range got.GetAttempts() {
+				if a.GetAttempt() == j.Attempt {
+					s.KnownCurrency = a.GetCurrency()
+				}
+			}
+		}
+		amount, err := j.MinorUnits(s.KnownCurrency)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.SettleRequest{
+			JobId: j.Job, Attempt: j.Attempt, AmountMinor: amount, Partial: j.Partial, OperationId: j.Operation, CorrelationId: j.Correlation,
+		}
+		if j.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		o, err := s.Settle(ctx, req)
+		op := repeatableOp{"settlement", "operation", j.Operation}
+		if j.Partial {
+			op.warnIfReplayed(c, o)
+		}
+		return op.explainConflict(display.JobOutcome(ctx, c, s, o, err))
+	})
+}
+
+type jobRelease struct {
+	jobArgs             `embed:""`
+	Operation           string `help:"Optional operation ID, for use with resolve." placeholder:"ID"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobRelease) Help() string {
+	return `If the release arrives before the charge or hold, the later charge is rejected.
+
+Example:
+  coffer job release j-2`
+}
+
+// Run executes "coffer job release".
+func (j *jobRelease) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.ReleaseHoldRequest{JobId: j.Job, Attempt: j.Attempt, OperationId: j.Operation, CorrelationId: j.Correlation}
+		if j.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		o, err := s.ReleaseHold(ctx, req)
+		return display.JobOutcome(ctx, c, s, o, err)
+	})
+}
+
+type jobResolve struct {
+	jobArgs `embed:""`
+	Op      string `help:"Command whose response was lost: charge, refund, reclaim, hold, settle or release." required:"" enum:"charge,refund,reclaim,hold,settle,release" placeholder:"OP"`
+	ID      string `help:"Operation ID of the command, if it had one." name:"id" placeholder:"ID"`
+}
+
+// Help returns the extended help text.
+func (jobResolve) Help() string {
+	return `Returns the command's outcome. If the command has not taken effect, resolve guarantees that
+it never will.
+
+Example:
+  coffer job resolve j-1 --op charge`
+}
+
+// Run executes "coffer job resolve".
+func (j *jobResolve) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		op := cli.EnumName(j.Op)
+		if op == "RECLAIM" {
+			op = "RECLAIM_CHARGE"
+		}
+		res, err := s.Resolve(ctx, &cofferv1.ResolveRequest{
+			OrderId: j.Job, BenefitKey: ledger.JobBenefit, Attempt: j.Attempt, Id: j.ID, Operation: cofferv1.Operation(cofferv1.Operation_value["OPERATION_"+op]),
+		})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		switch {
+		case c.JSON:
+			return c.PrintMessage(res)
+		case res.Resolution == cofferv1.Resolution_RESOLUTION_VOID:
+			c.Printf("void: the %s did not happen and never will\n", j.Op)
+		case res.Resolution == cofferv1.Resolution_RESOLUTION_REJECTED:
+			d := res.GetRejection()
+			c.Printf("refused: the %s failed with %s: %s\n", j.Op, d.GetReason(), terminal.RefusalInMajor(d))
+		default:
+			c.Printf("applied: the %s took effect\n\n", j.Op)
+			res.Outcome.Replayed = false
+			return display.JobOutcome(ctx, c, s, res.Outcome, nil)
+		}
+		return nil
+	})
+}

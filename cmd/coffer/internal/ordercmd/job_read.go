@@ -1,0 +1,76 @@
+package ordercmd
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+type jobGet struct {
+	Job           string `arg:"" help:"Job ID."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobGet) Help() string { return "Example:\n  coffer job get j-1" }
+
+// Run executes "coffer job get".
+func (j *jobGet) Run(c *cli.Context) error { return showJob(c, j.Job, false) }
+
+type jobExplain struct {
+	Job           string `arg:"" help:"Job ID."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (jobExplain) Help() string {
+	return `Also shows duplicate and rejected commands, like "coffer order explain". Those from the last
+few seconds may be missing.
+
+Example:
+  coffer job explain j-1`
+}
+
+// Run shows a job and its timeline.
+func (j *jobExplain) Run(c *cli.Context) error { return showJob(c, j.Job, true) }
+
+func showJob(c *cli.Context, id string, timeline bool) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.GetJob(ctx, id)
+		if timeline && client.ReasonOf(err) == ledger.ReservationNotFound { // every command may have been rejected
+			if explained, explainErr := s.ExplainOrder(ctx, id, ledger.JobBenefit); explainErr == nil {
+				res, err = &cofferv1.GetJobResponse{Timeline: explained.GetTimeline()}, nil
+			}
+		}
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		if len(res.GetAttempts()) > 0 {
+			display.ChargeTable(c, res.GetAttempts())
+		} else {
+			c.Printf("job %s has no charge and no hold\n", id)
+		}
+		if !timeline {
+			return nil
+		}
+		c.Printf("\n")
+		t := c.Table([]string{"time", "attempt", "what happened", "entry"}, "attempt", "entry")
+		for _, ev := range res.GetTimeline() {
+			entry := ""
+			if ev.Entry != nil {
+				entry = ev.Entry.GetBudget() + "#" + display.EntryName(ev.Entry.GetBucket(), ev.Entry.GetSeq())
+			}
+			t.Row(terminal.Clock(ev.GetTime()), ev.GetAttempt(), ev.GetText(), entry)
+		}
+		t.Print()
+		return nil
+	})
+}

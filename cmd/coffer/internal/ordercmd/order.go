@@ -1,0 +1,311 @@
+package ordercmd
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Order is the command "coffer order".
+type Order struct {
+	cli.ServerFlags `embed:""`
+
+	Reserve   orderReserve   `cmd:"" help:"Hold money for one benefit of one order."`
+	Commit    orderCommit    `cmd:"" help:"Spend a hold, in full or in part."`
+	Extend    orderExtend    `cmd:"" help:"Extend a hold's expiry."`
+	Release   orderRelease   `cmd:"" help:"Release a hold."`
+	Reclaim   orderReclaim   `cmd:"" help:"Spend a hold that was released or expired."`
+	Refund    orderReverse   `cmd:"" aliases:"reverse" help:"Refund part or all of what was spent."`
+	Reinstate orderReinstate `cmd:"" help:"Undo a refund that was itself cancelled."`
+	Resolve   orderResolve   `cmd:"" help:"Determine the outcome of a command whose response was lost."`
+	Get       orderGet       `cmd:"" help:"Show the reservation of a benefit."`
+	List      orderList      `cmd:"" help:"List the orders of a budget by state and age."`
+	Find      orderFind      `cmd:"" help:"Find orders by payment, refund, operation or correlation ID."`
+	Explain   orderExplain   `cmd:"" help:"Show everything that happened to an order."`
+}
+
+// benefitArgs identifies one attempt of an order's benefit.
+type benefitArgs struct {
+	Order   string `arg:"" help:"Order ID."`
+	Benefit string `arg:"" help:"Benefit key, such as coupon:SPRING."`
+	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires that earlier ones hold no money." default:"1" range:"1 to 16"`
+}
+
+// reservation describes the benefit's reservation for error messages.
+func (b benefitArgs) reservation() string {
+	return "the reservation of benefit " + b.Benefit + " of order " + b.Order
+}
+
+// errNoAttempt returns the error for an attempt that does not exist.
+func (b benefitArgs) errNoAttempt() error {
+	return fmt.Errorf("order %s has no attempt %d of benefit %s; list its attempts with: coffer order get %s %s", b.Order, b.Attempt, b.Benefit, b.Order, b.Benefit)
+}
+
+// attributeFlag holds the attributes that limits count by.
+type attributeFlag struct {
+	Attribute map[string]string `help:"Attribute that limits count by, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+}
+
+// orderOutcome prints the outcome of a command on an existing reservation, or explains its error.
+func orderOutcome(ctx context.Context, c *cli.Context, s *cli.Server, b benefitArgs, o *cofferv1.Outcome, err error) error {
+	if err != nil {
+		return explainOrderError(ctx, s, b, err)
+	}
+	return display.Outcome(ctx, c, s, o)
+}
+
+type orderReserve struct {
+	benefitArgs         `embed:""`
+	Budget              string `help:"Budget to reserve from." required:"" placeholder:"BUDGET"`
+	cli.RequiredAmount  `embed:""`
+	Currency            string        `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
+	TTL                 time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
+	Quote               string        `help:"JSON quote file that allocates the benefit to order lines and funders." type:"existingfile" placeholder:"FILE"`
+	attributeFlag       `embed:""`
+	AsGiven             bool `help:"Reserve even if the order and benefit arguments look swapped (checked only on a terminal)."`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderReserve) Help() string {
+	return `Repeating the command has no effect and returns the original response. A reserve that was
+rejected for insufficient funds stays rejected; fund the budget, then retry with --attempt
+2.
+
+With --quote, the benefit can be refunded by order line. The line amounts, in minor units,
+must add up to the reserved amount:
+
+  {"quote_id": "q-7", "rounding": "ROUNDING_HALF_UP",
+   "lines": [{"line_id": "A", "quantity": 3, "amount_minor": 1000},
+             {"line_id": "B", "quantity": 1, "amount_minor": 250}],
+   "funders": [{"funder_id": "brand", "weight": 60}, {"funder_id": "shop", "weight": 40}]}
+
+Examples:
+  coffer order reserve o-1001 coupon:SPRING --budget SPRING --amount 12.50 --ttl 15m
+  coffer order reserve o-1002 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json`
+}
+
+// Run executes "coffer order reserve".
+func (o *orderReserve) Run(c *cli.Context) error {
+	if err := o.checkSwapped(c); err != nil {
+		return err
+	}
+	quote, err := readQuote(o.Quote)
+	if err != nil {
+		return err
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		if o.Currency == "" {
+			got, err := s.GetBudget(ctx, o.Budget)
+			if err != nil {
+				return s.ExplainUnsent("the currency of budget "+o.Budget, err)
+			}
+			o.Currency = got.Budget.Currency
+		}
+		s.KnownCurrency = o.Currency
+		amount, err := o.MinorUnits(o.Currency)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.ReserveRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget,
+			AmountMinor: amount, Currency: o.Currency, Ttl: durationpb.New(o.TTL), Quote: quote, Attributes: o.Attribute, CorrelationId: o.Correlation,
+		}
+		if o.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Reserve(ctx, req)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		return display.Outcome(ctx, c, s, res)
+	})
+}
+
+type orderCommit struct {
+	benefitArgs         `embed:""`
+	cli.AmountFlags     `embed:""`
+	Partial             bool   `help:"Keep the rest reserved for further commits."`
+	Payment             string `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
+	Quote               string `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderCommit) Help() string {
+	return `Without an amount, the whole hold is spent. With an amount and without --partial, the rest
+returns to the budget.
+
+Repeating the command has no effect and returns the original response, so give each commit
+its own --payment. Without it, a second commit is a duplicate if the amount is the same, and
+is rejected otherwise.
+
+If the cart changed, pass the new quote with --quote so that refunds by line use it. Its
+lines must add up to the total committed, including this commit. See "coffer order reserve
+--help" for the format.
+
+Examples:
+  coffer order commit o-1001 coupon:SPRING
+  coffer order commit o-1002 coupon:SPRING --amount 10.00 --quote quote.json
+  coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1`
+}
+
+// Check requires an amount with --partial.
+func (o *orderCommit) Check(given map[string]bool) error {
+	if o.Partial {
+		return cli.RequiredAmount{}.Check(given)
+	}
+	return nil
+}
+
+// Run executes "coffer order commit".
+func (o *orderCommit) Run(c *cli.Context) error {
+	quote, err := readQuote(o.Quote)
+	if err != nil {
+		return err
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		amount, err := minorOf(ctx, s, o.benefitArgs, o.AmountFlags)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.CommitRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, AmountMinor: amount,
+			Partial: o.Partial, PaymentId: o.Payment, Quote: quote, CorrelationId: o.Correlation,
+		}
+		if o.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Commit(ctx, req)
+		op := repeatableOp{"commit", "payment", o.Payment}
+		if o.Partial {
+			op.warnIfReplayed(c, res)
+		}
+		return op.explainConflict(orderOutcome(ctx, c, s, o.benefitArgs, res, err))
+	})
+}
+
+type orderExtend struct {
+	benefitArgs         `embed:""`
+	TTL                 time.Duration `help:"New time to live, counted from now." required:"" name:"ttl" placeholder:"30m" range:"1ms to 9600h"`
+	Operation           string        `help:"Operation ID that distinguishes a hold's extensions. Each ID extends once." placeholder:"ID"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderExtend) Help() string {
+	return `The time to live counts from now, not from the current expiry. A hold is never shortened: if
+it already expires later, it is unchanged.
+
+Repeating the command has no effect and returns the original response, so give each
+extension its own --operation.
+
+Example:
+  coffer order extend o-1001 coupon:SPRING --ttl 30m --operation e-1`
+}
+
+// Run executes "coffer order extend".
+func (o *orderExtend) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.ExtendRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Ttl: durationpb.New(o.TTL),
+			OperationId: o.Operation, CorrelationId: o.Correlation,
+		}
+		if o.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Extend(ctx, req)
+		op := repeatableOp{"extension", "operation", o.Operation}
+		if err != nil {
+			return op.explainConflict(explainOrderError(ctx, s, o.benefitArgs, err))
+		}
+		op.warnIfReplayed(c, res)
+		if until := res.GetTime().AsTime().Add(o.TTL); !c.JSON && res.GetExpireTime().AsTime().After(until) {
+			c.Printf("the hold lasts longer than %s already, and is never shortened\n", terminal.Span(o.TTL))
+		}
+		return display.Outcome(ctx, c, s, res)
+	})
+}
+
+type orderRelease struct {
+	benefitArgs         `embed:""`
+	Operation           string `help:"Optional operation ID, for use with resolve." placeholder:"ID"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderRelease) Help() string {
+	return `If the release arrives before the reserve, the later reserve is rejected.
+
+Example:
+  coffer order release o-1001 coupon:SPRING`
+}
+
+// Run executes "coffer order release".
+func (o *orderRelease) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.ReleaseRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, OperationId: o.Operation, CorrelationId: o.Correlation,
+		}
+		if o.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Release(ctx, req)
+		return orderOutcome(ctx, c, s, o.benefitArgs, res, err)
+	})
+}
+
+type orderReclaim struct {
+	benefitArgs         `embed:""`
+	cli.AmountFlags     `embed:""`
+	Operation           string `help:"Operation ID, such as the payment ID, that distinguishes a reservation's reclaims. Each ID reclaims once." placeholder:"ID"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderReclaim) Help() string {
+	return `Use this for an order that was paid after its hold was released or expired. It takes the
+money from the budget again, if enough is available. The default is the full amount. Earlier
+commits are unaffected.
+
+Repeating the command has no effect and returns the original response, so give each reclaim
+its own --operation.
+
+Examples:
+  coffer order reclaim o-1001 coupon:SPRING
+  coffer order reclaim o-1001 coupon:SPRING --amount 4.00 --operation p-2`
+}
+
+// Run executes "coffer order reclaim".
+func (o *orderReclaim) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		amount, err := minorOf(ctx, s, o.benefitArgs, o.AmountFlags)
+		if err != nil {
+			return err
+		}
+		req := &cofferv1.ReclaimRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, AmountMinor: amount, OperationId: o.Operation, CorrelationId: o.Correlation,
+		}
+		if o.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Reclaim(ctx, req)
+		op := repeatableOp{"reclaim", "operation", o.Operation}
+		if o.Given() {
+			op.warnIfReplayed(c, res)
+		}
+		return op.explainConflict(orderOutcome(ctx, c, s, o.benefitArgs, res, err))
+	})
+}

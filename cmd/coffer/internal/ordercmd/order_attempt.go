@@ -1,0 +1,56 @@
+package ordercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// minorOf converts an amount to minor units of the reservation's currency.
+func minorOf(ctx context.Context, s *cli.Server, b benefitArgs, in cli.AmountFlags) (int64, error) {
+	if in.Amount == "" {
+		return in.MinorUnits("")
+	}
+	a, err := attempt(ctx, s, b)
+	if err != nil {
+		return 0, s.ExplainUnsent(b.reservation(), err)
+	}
+	switch {
+	case a == nil:
+		return 0, b.errNoAttempt()
+	case a.GetCurrency() == "":
+		return 0, fmt.Errorf("attempt %d of benefit %s of order %s is %s and has no currency; give the amount with --minor, or check the attempt",
+			b.Attempt, b.Benefit, b.Order, display.StateName(a.GetState()))
+	}
+	return in.MinorUnits(a.GetCurrency())
+}
+
+// attempt returns the reservation for b's attempt, or nil if there is none.
+func attempt(ctx context.Context, s *cli.Server, b benefitArgs) (*cofferv1.Reservation, error) {
+	res, err := s.GetReservation(ctx, b.Order, b.Benefit)
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range res {
+		if a.Attempt == b.Attempt {
+			s.KnownCurrency = a.Currency
+			return a, nil
+		}
+	}
+	return nil, nil
+}
+
+// explainOrderError explains the error of an order command. It looks up the reservation's currency if the error
+// contains amounts.
+func explainOrderError(ctx context.Context, s *cli.Server, b benefitArgs, err error) error {
+	var e *client.Error
+	if errors.As(err, &e) && s.KnownCurrency == "" && !s.KeepMinor && e.Detail.GetCurrency() == "" && cli.HasAmounts(e.Detail) {
+		_, _ = attempt(ctx, s, b) // on failure, amounts stay in minor units
+	}
+	return s.ExplainError(err)
+}

@@ -1,0 +1,139 @@
+package ordercmd
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type orderList struct {
+	Budget        string            `arg:"" optional:"" help:"Name of the budget or wallet: KEY or FUNDER/KEY. Optional with --attribute."`
+	Attribute     map[string]string `help:"Only orders reserved with this attribute, such as customer=c-17; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+	State         string            `help:"Only orders in this state: ${enum}." enum:"any,reserved,committed,partly_reversed,reversed,released,expired" default:"any"`
+	OlderThan     time.Duration     `help:"Only orders reserved more than this long ago." placeholder:"10m" range:"more than 0s"`
+	NewerThan     time.Duration     `help:"Only orders reserved within this period." placeholder:"1h" range:"more than 0s"`
+	Newest        bool              `help:"List the newest orders first instead of the oldest."`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderList) Help() string {
+	return `Lists a budget's reservations in their current state. Changes from the last two seconds may
+be missing.
+
+Examples:
+  coffer order list SPRING --newest
+  coffer order list SPRING --state reserved --older-than 10m
+  coffer order list --attribute customer=c-17`
+}
+
+// Check requires a budget or --attribute.
+func (o *orderList) Check(map[string]bool) error {
+	if o.Budget == "" && len(o.Attribute) == 0 {
+		return errors.New("name a budget or wallet, or give --attribute, such as --attribute customer=c-17")
+	}
+	return nil
+}
+
+// Run executes "coffer order list".
+func (o *orderList) Run(c *cli.Context) error {
+	req := &cofferv1.ListReservationsRequest{
+		Budget: o.Budget, State: cofferv1.ReservationState(cofferv1.ReservationState_value["RESERVATION_STATE_"+strings.ToUpper(o.State)]),
+		Attributes: o.Attribute, NewestFirst: o.Newest, PageSize: o.Rows, PageToken: o.Page,
+	}
+	if o.OlderThan != 0 {
+		req.OlderThan = durationpb.New(o.OlderThan)
+	}
+	if o.NewerThan != 0 {
+		req.NewerThan = durationpb.New(o.NewerThan)
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.ListReservations(ctx, req)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		if res.Incomplete {
+			c.Printf("the index is still being built; older orders are missing\n\n")
+		}
+		printMatches(c, res.Reservations, res.Jobs)
+		if res.ArchiveOmitted {
+			c.Printf("archived orders are not listed\n")
+		}
+		c.PrintNextPage(res.NextPageToken)
+		return nil
+	})
+}
+
+// printMatches prints the reservations and charges that a search returned.
+func printMatches(c *cli.Context, orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
+	if len(orders)+len(jobs) == 0 {
+		c.Printf("nothing was found\n")
+	}
+	if len(orders) > 0 {
+		t := c.Table([]string{"order", "benefit", "attempt", "budget", "state", "amount", "held", "committed", "reversed", "currency", "created"},
+			"attempt", "amount", "held", "committed", "reversed")
+		for _, r := range orders {
+			amount := display.AmountFormatter(r.GetState(), r.GetCurrency())
+			t.Row(r.GetOrderId(), r.GetBenefitKey(), r.GetAttempt(), r.GetBudget(), display.StateName(r.GetState()), amount(r.GetAmountMinor()), amount(r.GetHeldMinor()),
+				amount(r.GetCommittedMinor()), amount(r.GetReversedMinor()), r.GetCurrency(), terminal.Clock(r.GetCreateTime()))
+		}
+		t.Print()
+	}
+	if len(jobs) > 0 {
+		display.ChargeTable(c, jobs)
+	}
+}
+
+type orderFind struct {
+	ID            string `arg:"" help:"Order, job, payment, refund, operation or correlation ID."`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderFind) Help() string {
+	return `Finds orders and jobs by any related ID, including the IDs of duplicate and rejected
+commands. Use "coffer order explain" for details.
+
+Examples:
+  coffer order find r-1
+  coffer order find 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01`
+}
+
+// Run executes "coffer order find".
+func (o *orderFind) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.FindReservations(ctx, &cofferv1.FindReservationsRequest{Id: o.ID, PageSize: o.Rows, PageToken: o.Page})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		nothing := len(res.Reservations)+len(res.Jobs) == 0
+		if !nothing || len(res.RefusedOrderIds) == 0 {
+			printMatches(c, res.Reservations, res.Jobs)
+		}
+		if nothing && strings.Contains(o.ID, "=") {
+			c.Printf("if %s is an attribute: coffer order list --attribute %s\n", o.ID, o.ID)
+		}
+		if res.ArchiveOmitted {
+			c.Printf("archived orders were searched only by order id and payment id\n")
+		}
+		for _, order := range res.RefusedOrderIds {
+			c.Printf("a command on %s was refused: coffer order explain %s shows why\n", order, order)
+		}
+		c.PrintNextPage(res.NextPageToken)
+		return nil
+	})
+}

@@ -1,0 +1,64 @@
+package ordercmd
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type orderGet struct {
+	Order         string `arg:"" help:"Order ID."`
+	Benefit       string `arg:"" help:"Benefit key."`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderGet) Help() string { return "Example:\n  coffer order get o-1001 coupon:SPRING" }
+
+// Run executes "coffer order get".
+func (o *orderGet) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.GetReservation(ctx, o.Order, o.Benefit)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(&cofferv1.GetReservationResponse{Attempts: res})
+		}
+		display.ReservationTable(c, res)
+		return nil
+	})
+}
+
+type orderExplain struct {
+	Order         string `arg:"" help:"Order ID."`
+	Benefit       string `help:"Only this benefit." placeholder:"KEY"`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderExplain) Help() string {
+	return `Shows the commands that took effect, and the duplicate and rejected ones with their reasons,
+counts and correlation IDs. Those from the last few seconds may be missing. Without
+--benefit, it also shows the order's payments.
+
+Example:
+  coffer order explain o-1001`
+}
+
+// Run shows the timeline of an order.
+func (o *orderExplain) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.ExplainOrder(ctx, o.Order, o.Benefit)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		display.PrintExplanation(c, res)
+		return nil
+	})
+}

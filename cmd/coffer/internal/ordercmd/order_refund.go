@@ -1,0 +1,196 @@
+package ordercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type orderReverse struct {
+	benefitArgs         `embed:""`
+	Refund              string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
+	cli.AmountFlags     `embed:""`
+	All                 bool     `help:"Refund all that is committed and not yet refunded." xor:"amount"`
+	Line                []string `help:"Order line of the quote to refund; repeatable." placeholder:"LINE" sep:"none"`
+	Quantity            []int64  `help:"Units of the line (default: 1), one for each --line." placeholder:"N" range:"1 to 1000000000"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderReverse) Help() string {
+	return `A refund requires an amount or --all. With --all, the command reads the reservation and
+refunds the committed amount that is not yet refunded; a refund ID that was already used
+keeps its original amount. A concurrent refund may cause --all to be rejected or to leave a
+remainder, but never to refund too much.
+
+A benefit that was reserved with a quote can be refunded by order line, for the amount paid
+on the returned units.
+
+Examples:
+  coffer order refund o-1001 coupon:SPRING --refund r-1 --amount 3.00
+  coffer order refund o-1001 coupon:SPRING --refund r-2 --all
+  coffer order refund o-1002 coupon:SPRING --refund r-3 --line A --quantity 2`
+}
+
+// Check requires either an amount or order lines, but not both.
+func (o *orderReverse) Check(given map[string]bool) error {
+	lines, amount := given["line"] || given["quantity"], given["amount"] || given["minor"] || given["all"]
+	switch {
+	case !lines && !amount:
+		return errors.New("a refund needs an amount; give --amount 12.34 or --minor 1234, or --all to refund what is committed and not yet refunded")
+	case lines && amount:
+		return errors.New("--line and an amount can't be used together; the lines have their amounts from the quote")
+	case len(o.Quantity) > 0 && len(o.Quantity) != len(o.Line):
+		return fmt.Errorf("--quantity is given %d times for %d lines; give one for each --line, or none for one unit each", len(o.Quantity), len(o.Line))
+	}
+	return nil
+}
+
+// Run executes "coffer order refund".
+func (o *orderReverse) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) (err error) {
+		lines, amount := o.lines(), int64(0)
+		if len(lines) == 0 {
+			if amount, err = o.amount(ctx, s); err != nil {
+				return err
+			}
+		}
+		req := &cofferv1.ReverseRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, RefundId: o.Refund, AmountMinor: amount, Lines: lines, CorrelationId: o.Correlation,
+		}
+		if o.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Reverse(ctx, req)
+		return orderOutcome(ctx, c, s, o.benefitArgs, res, err)
+	})
+}
+
+// lines returns the order lines to refund.
+func (o *orderReverse) lines() (out []*cofferv1.RefundLine) {
+	for i, l := range o.Line {
+		n := int64(1)
+		if len(o.Quantity) > 0 {
+			n = o.Quantity[i]
+		}
+		out = append(out, &cofferv1.RefundLine{LineId: l, Quantity: n})
+	}
+	return out
+}
+
+// amount returns the amount to refund, in minor units.
+func (o *orderReverse) amount(ctx context.Context, s *cli.Server) (int64, error) {
+	if !o.All {
+		return minorOf(ctx, s, o.benefitArgs, o.AmountFlags)
+	}
+	a, err := attempt(ctx, s, o.benefitArgs)
+	if err != nil {
+		return 0, s.ExplainUnsent(o.reservation(), err)
+	}
+	if a == nil {
+		return 0, o.errNoAttempt()
+	}
+	for _, r := range a.GetReceipts() {
+		if r.GetOperation() == cofferv1.Operation_OPERATION_REVERSE && r.GetId() == o.Refund && r.GetOutcome().GetAmountMinor() > 0 {
+			return r.GetOutcome().GetAmountMinor(), nil // a retry must send the original amount
+		}
+	}
+	left := a.GetCommittedMinor() - a.GetReversedMinor()
+	if left <= 0 {
+		return 0, fmt.Errorf("order %s has nothing to refund for benefit %s in attempt %d: committed %s, refunded %s", o.Order, o.Benefit, o.Attempt,
+			terminal.Money(a.GetCommittedMinor(), a.GetCurrency()), terminal.Money(a.GetReversedMinor(), a.GetCurrency()))
+	}
+	return left, nil
+}
+
+type orderReinstate struct {
+	benefitArgs         `embed:""`
+	Refund              string `help:"ID of the refund that was cancelled." required:"" placeholder:"ID"`
+	cli.CorrelationFlag `embed:""`
+	cli.DryRunFlag      `embed:""`
+}
+
+// Help returns the extended help text.
+func (orderReinstate) Help() string {
+	return `Use this when a refund did not go through. The refunded amount is spent again, if the budget
+has enough available. A refund can be undone only once.
+
+Example:
+  coffer order reinstate o-1001 coupon:SPRING --refund r-1`
+}
+
+// Run executes "coffer order reinstate".
+func (o *orderReinstate) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.ReinstateRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, RefundId: o.Refund, CorrelationId: o.Correlation,
+		}
+		if o.DryRun {
+			return display.Preview(ctx, c, s, req)
+		}
+		res, err := s.Reinstate(ctx, req)
+		return orderOutcome(ctx, c, s, o.benefitArgs, res, err)
+	})
+}
+
+type orderResolve struct {
+	benefitArgs `embed:""`
+	Op          string `help:"Command whose response was lost: reserve, commit, extend, release, reclaim, refund (or reverse) or reinstate." required:"" enum:"reserve,commit,extend,release,reclaim,refund,reverse,reinstate" placeholder:"OP"`
+	ID          string `help:"Payment, refund or operation ID of the command, if it had one; required for refund and reinstate." name:"id" placeholder:"ID"`
+	Budget      string `help:"Budget of the command; saves the server a lookup." placeholder:"BUDGET"`
+}
+
+// Help returns the extended help text.
+func (orderResolve) Help() string {
+	return `Returns the command's outcome. If the command has not taken effect, resolve guarantees that
+it never will. Only then is it safe to treat the command as failed.
+
+Example:
+  coffer order resolve o-1001 coupon:SPRING --op reserve`
+}
+
+// Check requires --id for operations that always have one.
+func (o *orderResolve) Check(given map[string]bool) error {
+	if slices.Contains([]string{"refund", "reverse", "reinstate"}, o.Op) && !given["id"] {
+		return fmt.Errorf("--op %s needs --id, the id of the refund", o.Op)
+	}
+	return nil
+}
+
+// Run executes "coffer order resolve".
+func (o *orderResolve) Run(c *cli.Context) error {
+	op := cli.EnumName(o.Op)
+	if op == "REFUND" { // in the API, REFUND applies only to jobs
+		op = "REVERSE"
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.Resolve(ctx, &cofferv1.ResolveRequest{
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget, Id: o.ID,
+			Operation: cofferv1.Operation(cofferv1.Operation_value["OPERATION_"+op]),
+		})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if c.JSON {
+			return c.PrintMessage(res)
+		}
+		switch res.Resolution {
+		case cofferv1.Resolution_RESOLUTION_VOID:
+			c.Printf("void: the %s did not happen and never will\n", o.Op)
+		case cofferv1.Resolution_RESOLUTION_REJECTED:
+			d := res.GetRejection()
+			c.Printf("refused: the %s failed with %s: %s\n", o.Op, d.GetReason(), terminal.RefusalInMajor(d))
+		default:
+			c.Printf("applied: the %s took effect\n\n", o.Op)
+			display.OutcomeTable(ctx, c, s, res.Outcome)
+		}
+		return nil
+	})
+}

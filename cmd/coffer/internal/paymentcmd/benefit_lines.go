@@ -1,0 +1,53 @@
+package paymentcmd
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// parseLines parses BENEFIT or BENEFIT=AMOUNT values, splitting at the last equals sign. An amount with a decimal
+// point is in major units. Unlike --amount, an integer is in minor units, so parseLines prints a note. currency may
+// be empty.
+func parseLines(c *cli.Context, in []string, currency string) ([]*cofferv1.FactLine, error) {
+	var lines []*cofferv1.FactLine
+	for _, s := range in {
+		l := &cofferv1.FactLine{BenefitKey: s}
+		if i := strings.LastIndexByte(s, '='); i >= 0 {
+			minor, err := lineAmount(c, s, s[i+1:], currency)
+			if err != nil {
+				return nil, err
+			}
+			l.BenefitKey, l.AmountMinor = s[:i], minor
+		}
+		lines = append(lines, l)
+	}
+	return lines, nil
+}
+
+func lineAmount(c *cli.Context, line, amount, currency string) (int64, error) {
+	if strings.Contains(amount, ".") {
+		if currency == "" {
+			return 0, cli.Usagef("--line %.80q is in major units, which needs --currency", line)
+		}
+		minor, err := terminal.ParseMajor("--line", amount, currency)
+		if err != nil {
+			return 0, cli.Usage(err)
+		}
+		return minor, nil
+	}
+	minor, err := strconv.ParseInt(amount, 10, 64)
+	switch {
+	case err != nil:
+		return 0, cli.Usagef("--line is %.80q (allowed: BENEFIT, or BENEFIT=AMOUNT with a whole number of minor units, or with major units such as 3.00)", line)
+	case currency == "":
+		c.Notef("note: --line %s means %s; for major units, write a decimal point and give --currency\n", line, terminal.Count(minor, "minor unit"))
+	case ledger.Digits(currency) > 0:
+		c.Notef("note: --line %s means %s, in minor units; for %s %s, write %s.%s\n", line, terminal.Money(minor, currency), amount, currency, line, strings.Repeat("0", ledger.Digits(currency)))
+	}
+	return minor, nil
+}

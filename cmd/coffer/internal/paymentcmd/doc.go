@@ -1,0 +1,2 @@
+// Package paymentcmd implements the commands that report external outcomes: payment and fact.
+package paymentcmd

@@ -1,0 +1,239 @@
+package paymentcmd
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Fact is the command "coffer fact".
+type Fact struct {
+	cli.ServerFlags `embed:""`
+
+	Submit  factSubmit  `cmd:"" help:"Report an external event about an order or a job."`
+	Get     factGet     `cmd:"" help:"Show a fact and its effects."`
+	List    factList    `cmd:"" help:"List facts by state, such as pending or exception."`
+	Retry   factRetry   `cmd:"" help:"Process a pending or failed fact now."`
+	Resolve factResolve `cmd:"" help:"Close an exception that was resolved manually."`
+}
+
+// factName holds the arguments that identify a fact.
+type factName struct {
+	Source string `arg:"" help:"Name of the source system, such as shop."`
+	Event  string `arg:"" help:"Event ID in the source system."`
+}
+
+type factSubmit struct {
+	factName            `embed:""`
+	Kind                string   `arg:"" help:"payment-succeeded, payment-failed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-failed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
+	Order               string   `arg:"" help:"Order or job ID."`
+	Reference           string   `help:"Payment or refund ID; required for refunds." placeholder:"ID"`
+	Attempt             uint32   `help:"Attempt number of the benefits or the job." default:"1" range:"1 to 16"`
+	Line                []string `help:"Affected benefit, as BENEFIT or BENEFIT=AMOUNT (3.00 with --currency, or 300 in minor units); repeatable. Defaults to all of the order's benefits." sep:"none" placeholder:"BENEFIT=AMOUNT"`
+	Currency            string   `help:"Currency; must match the reservations'." placeholder:"BRL"`
+	cli.CorrelationFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (factSubmit) Help() string {
+	return `The source and event ID form the idempotency key: a duplicate returns the fact's current
+state, and different content under the same key is rejected. A fact that cannot be applied
+yet stays pending.
+
+A payment commits everything that the order holds. If a line specifies an amount, only that
+amount is committed. The rest stays held for further payments until order-completed,
+order-cancelled or the hold's expiry.
+
+Examples:
+  coffer fact submit shop evt-1 payment-succeeded o-1001 --reference p-1
+  coffer fact submit shop evt-5 payment-succeeded o-1003 --reference p-2 --line coupon:SPRING=1.50 --currency BRL
+  coffer fact submit shop evt-2 refund-succeeded o-1001 --reference r-1 --line coupon:SPRING=3.00 --currency BRL
+  coffer fact submit shop evt-3 order-cancelled o-1002 --line coupon:SPRING
+  coffer fact submit renderer evt-4 job-failed j-1`
+}
+
+// Run executes "coffer fact submit".
+func (f *factSubmit) Run(c *cli.Context) error {
+	lines, err := parseLines(c, f.Line, f.Currency)
+	if err != nil {
+		return err
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) ([]*cofferv1.SubmitFactsResult, error) {
+		return s.SubmitFacts(ctx, &cofferv1.NewFact{
+			Source: f.Source, EventId: f.Event, Kind: cofferv1.FactKind(cofferv1.FactKind_value["FACT_KIND_"+cli.EnumName(f.Kind)]), OrderId: f.Order,
+			ReferenceId: f.Reference, Attempt: f.Attempt, Lines: lines, Currency: f.Currency, CorrelationId: f.Correlation,
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if d := res[0].GetError(); d != nil {
+		return c.WithFlagHint(cli.ItemError{Detail: d}, d)
+	}
+	return printFact(c, res[0], res[0].GetFact(), res[0].GetReplayed())
+}
+
+func factState(s cofferv1.FactState) string { return terminal.Enum(s, "FACT_STATE_") }
+
+// printFact prints a fact and its effects. resp is the response to print with --json.
+func printFact(c *cli.Context, resp proto.Message, f *cofferv1.Fact, replayed bool) error {
+	if c.JSON {
+		return c.PrintMessage(resp)
+	}
+	if replayed {
+		c.Printf("already submitted; showing the current fact\n\n")
+	}
+	factTable(c, []*cofferv1.Fact{f})
+	if f.GetResolution() != "" {
+		c.Printf("\nresolved: %s\n", f.GetResolution())
+	}
+	if len(f.GetEffects()) == 0 {
+		return nil
+	}
+	c.Printf("\n")
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		effectTable(c, f.GetEffects(), func(budget string) string { return s.CurrencyOf(ctx, budget) })
+		return nil
+	})
+}
+
+func effectTable(c *cli.Context, effects []*cofferv1.FactEffect, currency func(budget string) string) {
+	t := c.Table([]string{"operation", "benefit", "attempt", "budget", "state", "moved", "entry", "time", "done"}, "attempt", "moved")
+	for _, e := range effects {
+		o := e.GetOutcome()
+		entry, done := "", "by this fact"
+		if o.GetReplayed() {
+			done = "before this fact"
+		}
+		if o.GetEntrySeq() > 0 {
+			entry = display.EntryName(o.GetBucket(), o.GetEntrySeq())
+		}
+		t.Row(terminal.Enum(e.GetOperation(), "OPERATION_"), o.GetBenefitKey(), o.GetAttempt(), o.GetBudget(), display.StateName(o.GetState()),
+			terminal.Money(o.GetAmountMinor(), currency(o.GetBudget())), entry, terminal.Clock(o.GetTime()), done)
+	}
+	t.Print()
+}
+
+func factTable(c *cli.Context, facts []*cofferv1.Fact) {
+	t := c.Table([]string{"source", "event", "kind", "order", "reference", "state", "code", "reason", "received", "next check", "deadline"})
+	for _, f := range facts {
+		n := f.GetFact()
+		deadline := ""
+		if f.GetState() == cofferv1.FactState_FACT_STATE_PENDING {
+			deadline = terminal.Clock(f.GetDeadlineTime())
+		}
+		reason := f.GetReason()
+		if len(facts) > 1 {
+			reason = cli.TruncateLine(reason)
+		}
+		t.Row(n.GetSource(), n.GetEventId(), terminal.Enum(n.GetKind(), "FACT_KIND_"), n.GetOrderId(), n.GetReferenceId(), factState(f.GetState()), f.GetCode(), reason,
+			terminal.Clock(f.GetReceiveTime()), terminal.Clock(f.GetDueTime()), deadline)
+	}
+	t.Print()
+}
+
+type factGet struct {
+	cli.WatchFlag `embed:""`
+	factName      `embed:""`
+}
+
+// Help returns the extended help text.
+func (factGet) Help() string { return "Example:\n  coffer fact get shop evt-1" }
+
+// Run executes "coffer fact get".
+func (f *factGet) Run(c *cli.Context) error {
+	got, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Fact, error) {
+		return s.GetFact(ctx, f.Source, f.Event)
+	})
+	if err != nil {
+		return err
+	}
+	return printFact(c, got, got, false)
+}
+
+type factList struct {
+	State         string `help:"Facts in this state: pending, applied, exception, resolved, or all (default: exception)." enum:"pending,applied,exception,resolved,all" default:"exception" placeholder:"STATE"`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (factList) Help() string {
+	return "Examples:\n  coffer fact list\n  coffer fact list --state pending"
+}
+
+// Run executes "coffer fact list".
+func (f *factList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListFactsResponse, error) {
+		return s.ListFacts(ctx, &cofferv1.ListFactsRequest{
+			State: cofferv1.FactState(cofferv1.FactState_value["FACT_STATE_"+cli.EnumName(f.State)]), PageSize: int32(f.Rows), PageToken: f.Page,
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if len(res.GetFacts()) == 0 {
+		c.Printf("no facts in state %s\n", f.State)
+		if f.State == "exception" {
+			c.Sayf("pending facts: coffer fact list --state pending\n")
+		}
+	} else {
+		factTable(c, res.GetFacts())
+	}
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}
+
+type factRetry struct {
+	factName `embed:""`
+}
+
+// Help returns the extended help text.
+func (factRetry) Help() string { return "Example:\n  coffer fact retry shop evt-2" }
+
+// Run executes "coffer fact retry".
+func (f *factRetry) Run(c *cli.Context) error {
+	got, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Fact, error) {
+		return s.RetryFact(ctx, f.Source, f.Event)
+	})
+	if err != nil {
+		return err
+	}
+	return printFact(c, got, got, false)
+}
+
+type factResolve struct {
+	factName `embed:""`
+	Reason   string `help:"How the exception was resolved; stored with the fact." required:"" placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (factResolve) Help() string {
+	return `This command moves no money. Make any corrections first, with other commands or outside
+Coffer.
+
+Example:
+  coffer fact resolve shop evt-2 --reason 'refunded by bank transfer, ticket 88'`
+}
+
+// Run executes "coffer fact resolve".
+func (f *factResolve) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ResolveFactResponse, error) {
+		return f.resolve(ctx, s)
+	})
+	if err != nil {
+		return err
+	}
+	return printFact(c, res, res.GetFact(), res.GetReplayed())
+}
+
+func (f *factResolve) resolve(ctx context.Context, s *cli.Server) (*cofferv1.ResolveFactResponse, error) {
+	return s.ResolveFact(ctx, f.Source, f.Event, f.Reason)
+}

@@ -1,0 +1,314 @@
+package paymentcmd
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+// Payment is the command "coffer payment".
+type Payment struct {
+	cli.ServerFlags `embed:""`
+
+	Start   paymentStart   `cmd:"" help:"Register a payment before sending it to its channel."`
+	Report  paymentReport  `cmd:"" help:"Report a channel's result for a payment, or a lost response."`
+	Refund  paymentRefund  `cmd:"" help:"Register a refund before sending it to its channel, or a chargeback."`
+	Settle  paymentSettle  `cmd:"" help:"Set a payment's outcome after manual review."`
+	Get     paymentGet     `cmd:"" help:"Show a payment, its reports, its customer-facing status and its next query."`
+	List    paymentList    `cmd:"" help:"List payments of an order, or in a state."`
+	Channel paymentChannel `cmd:"" help:"Configure payment channels and how they are queried."`
+}
+
+// paymentName is the argument that identifies a payment.
+type paymentName struct {
+	Payment string `arg:"" help:"Payment ID: the merchant's own reference."`
+}
+
+type paymentStart struct {
+	paymentName         `embed:""`
+	Order               string `help:"Order that the payment is for." required:"" placeholder:"ID"`
+	cli.RequiredAmount  `embed:""`
+	Currency            string `help:"Currency of the payment." required:"" placeholder:"BRL"`
+	Channel             string `help:"Payment channel." required:"" placeholder:"NAME"`
+	Attempt             uint32 `help:"If above 1, use this attempt for the benefits that have it. Rarely required." default:"1" range:"1 to 16"`
+	Part                string `help:"Name of this part of a split payment, such as card." placeholder:"NAME"`
+	Parts               uint32 `help:"Number of parts in which the order is paid." default:"1" range:"1 to 16"`
+	Supersedes          string `help:"Earlier payment of the same part whose outcome is not known." placeholder:"ID"`
+	NotSent             bool   `help:"The payment has not been sent yet because it requires customer action."`
+	cli.CorrelationFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (paymentStart) Help() string {
+	return `Coffer does not charge anyone; it tracks a payment until the outcome is known. Register the
+payment before sending it. If no result is reported, the payment becomes UNKNOWN, Coffer
+queries its channel, and the order's benefits stay held.
+
+Examples:
+  coffer payment start p-1 --order o-1 --amount 99.90 --currency BRL --channel acme
+  coffer payment start p-2 --order o-2 --amount 60.00 --currency BRL --channel acme --part card --parts 2`
+}
+
+// Run executes "coffer payment start".
+func (p *paymentStart) Run(c *cli.Context) error {
+	amount, err := p.MinorUnits(p.Currency)
+	if err != nil {
+		return err
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.StartPaymentResponse, error) {
+		return s.StartPayment(ctx, &cofferv1.StartPaymentRequest{
+			PaymentId: p.Payment, OrderId: p.Order, AmountMinor: amount, Currency: p.Currency, Channel: p.Channel, Attempt: p.Attempt, Part: p.Part, Parts: p.Parts,
+			Supersedes: p.Supersedes, NotSent: p.NotSent, CorrelationId: p.Correlation,
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return printPayment(c, res, res.GetPayment(), res.GetReplayed())
+}
+
+// printPayment prints a payment. resp is the response to print with --json.
+func printPayment(c *cli.Context, resp proto.Message, p *cofferv1.Payment, replayed bool) error {
+	if c.JSON {
+		return c.PrintMessage(resp)
+	}
+	if replayed {
+		c.Printf("already done; showing the current payment\n\n")
+	}
+	if p.GetOrderId() != "" { // empty until the payment is registered
+		display.PaymentTable(c, []*cofferv1.Payment{p})
+	}
+	return nil
+}
+
+// reportTarget identifies the payment or refund that a result applies to.
+type reportTarget struct {
+	paymentName `embed:""`
+	Refund      string `help:"Apply the result to this refund instead of the payment." placeholder:"ID"`
+}
+
+type paymentReport struct {
+	reportTarget `embed:""`
+	Result       string `help:"Result: accepted, succeeded, failed, unknown, not-found, nothing or closed." enum:"accepted,succeeded,failed,unknown,not-found,nothing,closed" required:"" placeholder:"RESULT"`
+	Reference    string `help:"The channel's own reference." placeholder:"ID"`
+	Code         string `help:"The channel's reason, such as TIMEOUT." placeholder:"CODE"`
+	Message      string `help:"The channel's message." placeholder:"TEXT"`
+	Minor        int64  `help:"Amount paid, in minor units, if the channel reported it." placeholder:"1234" range:"0 to 9223372036854775807"`
+}
+
+// Help returns the extended help text.
+func (paymentReport) Help() string {
+	return `Reports may be duplicated, late or out of order. A report that does not apply to the current
+state is recorded but changes nothing. A report that contradicts the state opens a case
+(coffer case list).
+
+Examples:
+  coffer payment report p-1 --result unknown --code TIMEOUT
+  coffer payment report p-1 --result succeeded --reference ch-17
+  coffer payment report p-1 --refund r-1 --result succeeded`
+}
+
+// Run executes "coffer payment report".
+func (p *paymentReport) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ReportPaymentResponse, error) {
+		return s.ReportPayment(ctx, &cofferv1.ReportPaymentRequest{
+			PaymentId: p.Payment, RefundId: p.Refund, Result: paymentResult(p.Result), ChannelReference: p.Reference, Code: p.Code, Message: p.Message, AmountMinor: p.Minor,
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if msg := standingText[res.GetStanding()]; msg != "" && !c.JSON {
+		c.Printf("%s\n\n", msg)
+	}
+	return printPayment(c, res, res.GetPayment(), false)
+}
+
+func paymentResult(s string) cofferv1.PaymentResult {
+	return cofferv1.PaymentResult(cofferv1.PaymentResult_value["PAYMENT_RESULT_"+cli.EnumName(s)])
+}
+
+// standingText holds the message for each kind of report that changed nothing.
+var standingText = map[cofferv1.PaymentStanding]string{
+	cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES:   "already known",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_IDLE:     "recorded; it does not affect the outcome",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_LATE:     "recorded but not applied: it is out of date",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY: "recorded but not applied: it contradicts the known state, so a case is open (coffer case list)",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_DEFERRED: "stored: it is applied once its payment or refund is registered, and is a case until then (coffer case list)",
+}
+
+type paymentRefund struct {
+	paymentName     `embed:""`
+	Refund          string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
+	cli.AmountFlags `embed:""`
+	Line            []string `help:"Benefit to refund with the payment, as BENEFIT=AMOUNT (3.00, or 300 in minor units); repeatable. By default no benefit is refunded." sep:"none" placeholder:"BENEFIT=AMOUNT"`
+	Chargeback      bool     `help:"The channel has already taken the money back."`
+}
+
+// Help returns the extended help text.
+func (paymentRefund) Help() string {
+	return `The default amount is everything paid and not yet refunded. Report the result with "coffer
+payment report --refund". While the result is unknown, the same money cannot be refunded
+under another ID.
+
+Examples:
+  coffer payment refund p-1 --refund r-1 --amount 30.00 --line coupon:SPRING=3.00
+  coffer payment refund p-1 --refund dispute-9 --amount 30.00 --chargeback`
+}
+
+// Run executes "coffer payment refund".
+func (p *paymentRefund) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		req := &cofferv1.RefundPaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Chargeback: p.Chargeback}
+		if p.Given() || len(p.Line) > 0 {
+			current, err := s.GetPayment(ctx, p.Payment)
+			switch unregistered := client.ReasonOf(err) == ledger.PaymentNotFound; {
+			case unregistered && p.Minor == nil:
+				return fmt.Errorf("%w; to store the refund until the payment is registered, give its amount with --minor", s.ExplainUnsent("payment "+p.Payment, err))
+			case err != nil && !unregistered:
+				return s.ExplainUnsent("payment "+p.Payment, err)
+			}
+			if req.AmountMinor, err = p.MinorUnits(current.GetPayment().GetCurrency()); err != nil {
+				return err
+			}
+			s.KnownCurrency = current.GetPayment().GetCurrency()
+			if req.Lines, err = parseLines(c, p.Line, s.KnownCurrency); err != nil {
+				return err
+			}
+		}
+		res, err := s.RefundPayment(ctx, req)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if res.GetDeferred() && !c.JSON {
+			c.Printf("stored: it is applied once the payment has succeeded, and is a case until then (coffer case list)\n\n")
+		}
+		return printPayment(c, res, res.GetPayment(), res.GetReplayed() && !res.GetDeferred())
+	})
+}
+
+type paymentSettle struct {
+	reportTarget `embed:""`
+	Result       string `help:"Outcome: succeeded, failed or closed." enum:"succeeded,failed,closed" required:"" placeholder:"RESULT"`
+	Reason       string `help:"How the outcome was determined; stored with the payment." required:"" placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (paymentSettle) Help() string {
+	return `Sets the outcome of a payment that could not be resolved automatically, and closes its
+cases. Settling a failed payment as succeeded makes it count from then on. Settling a
+payment to its current state confirms that state.
+
+Examples:
+  coffer payment settle p-1 --result succeeded --reason 'in the bank statement of 3 March'
+  coffer payment settle p-2 --result failed --reason 'refunded by bank transfer, ticket 88'`
+}
+
+// Run executes "coffer payment settle".
+func (p *paymentSettle) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.SettlePaymentResponse, error) {
+		return s.SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Result: paymentResult(p.Result), Reason: p.Reason})
+	})
+	if err != nil {
+		return err
+	}
+	return printPayment(c, res, res.GetPayment(), false)
+}
+
+type paymentGet struct {
+	cli.WatchFlag `embed:""`
+	paymentName   `embed:""`
+}
+
+// Help returns the extended help text.
+func (paymentGet) Help() string { return "Example:\n  coffer payment get p-1" }
+
+// Run executes "coffer payment get".
+func (p *paymentGet) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetPaymentResponse, error) {
+		return s.GetPayment(ctx, p.Payment)
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	pay := res.GetPayment()
+	display.PaymentTable(c, []*cofferv1.Payment{pay})
+	c.Printf("\nstatus shown to the customer: %s\n", strings.ToLower(strings.ReplaceAll(terminal.Enum(res.GetShown(), "SHOWN_STATE_"), "_", " ")))
+	if res.GetMayBeRepeated() {
+		c.Printf("it may be sent again under the same id: the channel charges it once\n")
+	}
+	if a := res.GetAdvice(); a != nil {
+		c.Printf("%s\n", adviceText(a))
+	}
+	if len(pay.GetRefunds()) > 0 {
+		c.Printf("\n")
+		t := c.Table([]string{"refund", "state", "amount", "kind", "reference", "started", "settled"}, "amount")
+		for _, r := range pay.GetRefunds() {
+			kind := "refund"
+			if r.GetChargeback() {
+				kind = "chargeback"
+			}
+			t.Row(r.GetRefundId(), display.PaymentState(r.GetState()), terminal.Major(r.GetAmountMinor(), pay.GetCurrency()), kind, r.GetChannelReference(),
+				terminal.Clock(r.GetStartTime()), terminal.Clock(r.GetSettleTime()))
+		}
+		t.Print()
+	}
+	if len(pay.GetReports()) > 0 {
+		c.Printf("\n")
+		t := c.Table([]string{"time", "source", "refund", "result", "effect", "times", "code", "message"}, "times")
+		for _, r := range pay.GetReports() {
+			t.Row(terminal.Clock(r.GetTime()), strings.ToLower(terminal.Enum(r.GetSource(), "PAYMENT_SOURCE_")), r.GetRefundId(), strings.ToLower(terminal.Enum(r.GetResult(), "PAYMENT_RESULT_")),
+				strings.ToLower(terminal.Enum(r.GetStanding(), "PAYMENT_STANDING_")), r.GetCount(), r.GetCode(), cli.TruncateLine(r.GetMessage()))
+		}
+		t.Print()
+	}
+	return nil
+}
+
+// adviceText summarizes the outcomes of similar payments.
+func adviceText(a *cofferv1.PaymentAdvice) string {
+	if a.GetCount() < 20 {
+		return fmt.Sprintf("too few similar payments for an estimate: %d ended so far", a.GetCount())
+	}
+	return fmt.Sprintf("of %d similar payments (%s), %.0f %% succeeded in the end; the rate is between %.0f and %.0f %%",
+		a.GetCount(), a.GetLike(), 100*a.GetRate(), 100*a.GetLow(), 100*a.GetHigh())
+}
+
+type paymentList struct {
+	Order         string `help:"Payments of this order." placeholder:"ID"`
+	State         string `help:"Only payments in this state: ${enum}." enum:"all,created,processing,unknown,succeeded,failed,closed,refunding,refund-unknown,refunded,revoked" default:"all" placeholder:"STATE"`
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (paymentList) Help() string {
+	return "Examples:\n  coffer payment list --state unknown\n  coffer payment list --order o-1"
+}
+
+// Run executes "coffer payment list".
+func (p *paymentList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListPaymentsResponse, error) {
+		return s.ListPayments(ctx, &cofferv1.ListPaymentsRequest{
+			OrderId: p.Order, State: cofferv1.PaymentState(cofferv1.PaymentState_value["PAYMENT_STATE_"+cli.EnumName(p.State)]), PageSize: int32(p.Rows), PageToken: p.Page,
+		})
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, res, err)
+	}
+	if len(res.GetPayments()) == 0 {
+		c.Printf("no payments\n")
+	} else {
+		display.PaymentTable(c, res.GetPayments())
+	}
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}

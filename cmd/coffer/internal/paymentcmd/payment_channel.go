@@ -1,0 +1,205 @@
+package paymentcmd
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/redact"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/receiver"
+)
+
+type paymentChannel struct {
+	Set    channelSet    `cmd:"" help:"Configure a channel's capabilities and how it is queried."`
+	Get    channelGet    `cmd:"" help:"Show a channel and the accuracy of its outcome predictions."`
+	List   channelList   `cmd:"" help:"List the channels."`
+	Delete channelDelete `cmd:"" help:"Delete a channel's configuration, restoring the defaults."`
+}
+
+// channelName is the argument that identifies a payment channel.
+type channelName struct {
+	Channel string `arg:"" help:"Name of the channel."`
+}
+
+type channelSet struct {
+	channelName    `embed:""`
+	Idempotent     bool            `help:"The channel charges only once if a payment is resent with the same ID."`
+	Statements     bool            `help:"The channel provides statements. An unknown payment fails if it is missing from all statements that cover its booking window."`
+	Ladder         []time.Duration `help:"Schedule for querying a payment with no result; daily after the last step (default: 30s,1m,5m,30m,4h)." placeholder:"30s,5m" range:"1s to 9600h"`
+	NotFoundWindow time.Duration   `help:"How long after a payment starts a not-found result is inconclusive (default: always)." placeholder:"24h" range:"0s to 9600h"`
+	NotPaidAfter   time.Duration   `help:"How long until an unknown payment is shown to the customer as not paid (default: never)." placeholder:"10m" range:"0s to 9600h"`
+	Within         time.Duration   `help:"Maximum time from the start of a payment until it appears in the channel's statements." default:"168h" range:"1m to 9600h"`
+	TakeLate       bool            `help:"Accept a success reported after a failure, instead of opening a case."`
+	Paused         bool            `help:"Suspend queries, for example during channel maintenance."`
+	URL            string          `help:"Endpoint that receives payment queries." name:"url" xor:"asked" placeholder:"URL"`
+	NewSecret      bool            `help:"Sign queries with a new secret."`
+	Queue          string          `help:"Queue that receives payment queries as tasks." xor:"asked" placeholder:"QUEUE"`
+	Rate           uint32          `help:"Maximum queries per second." default:"10" range:"1 to 1000"`
+}
+
+// Help returns the extended help text.
+func (channelSet) Help() string {
+	return `Replaces the whole configuration: omitted flags revert to their defaults.
+
+Queries go either to your URL, as JSON signed like a webhook, or to a queue whose workers
+respond with "coffer payment report". A channel error never changes a payment. A new URL
+gets a new secret, which is shown once and kept until the URL changes.
+
+Examples:
+  coffer payment channel set acme --idempotent --queue ask-acme --not-paid-after 10m
+  coffer payment channel set acme --url https://shop.example/acme --not-found-window 24h
+  coffer payment channel set acme --queue ask-acme --paused`
+}
+
+// Run executes "coffer payment channel set".
+func (p *channelSet) Run(c *cli.Context) error {
+	m := &cofferv1.Channel{
+		Channel: p.Channel, Idempotent: p.Idempotent, Statements: p.Statements, TakeLateSuccess: p.TakeLate, Paused: p.Paused, Queue: p.Queue,
+		NotFoundWindow: durationpb.New(p.NotFoundWindow), NotPaidAfter: durationpb.New(p.NotPaidAfter), QuestionsPerSecond: p.Rate,
+		InStatementsWithin: durationpb.New(p.Within),
+	}
+	for _, d := range p.Ladder {
+		m.Ladder = append(m.Ladder, durationpb.New(d))
+	}
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		if m.Url = p.URL; p.URL != "" {
+			m.Insecure, m.KeyId = strings.HasPrefix(p.URL, "http:"), cli.WebhookKey
+			if current, err := s.GetChannel(ctx, p.Channel); err != nil || p.NewSecret || redact.URL(current.GetConfig().GetUrl()) != redact.URL(p.URL) {
+				m.Secret = receiver.NewSecret()
+			}
+		} else if p.NewSecret {
+			return cli.UnusedFlagError("new-secret", "with --url")
+		}
+		got, err := s.SetChannel(ctx, m)
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		got.Secret = m.GetSecret() // the server never returns the secret
+		if err := printChannels(c, got, []*cofferv1.Channel{got}, nil); err != nil || c.JSON || got.GetSecret() == "" {
+			return err
+		}
+		c.Printf("\nkey id %s, secret %s: the endpoint needs both, and they are not shown again\n", got.GetKeyId(), got.GetSecret())
+		return nil
+	})
+}
+
+// printChannels prints channels, or returns err if it is not nil. resp is the response to print with --json.
+func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, err error) error {
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, resp, err)
+	}
+	t := c.Table([]string{"channel", "queried via", "at", "not found is final after", "not paid after", "late success", "can", "state"})
+	for _, m := range all {
+		var ladder, features []string
+		for _, d := range m.GetLadder() {
+			ladder = append(ladder, terminal.Span(d.AsDuration()))
+		}
+		for name, enabled := range map[string]bool{"repeat": m.GetIdempotent(), "statements": m.GetStatements()} {
+			if enabled {
+				features = append(features, name)
+			}
+		}
+		target, late, state := "nobody", "a case", "asked"
+		switch {
+		case m.GetUrl() != "":
+			target = m.GetUrl()
+		case m.GetQueue() != "":
+			target = "queue " + m.GetQueue()
+		}
+		if m.GetTakeLateSuccess() {
+			late = "counts"
+		}
+		if m.GetPaused() {
+			state = "paused"
+		}
+		t.Row(m.GetChannel(), target, strings.Join(ladder, ", "), spanOf(m.GetNotFoundWindow()), spanOf(m.GetNotPaidAfter()), late, strings.Join(features, ", "), state)
+	}
+	t.Print()
+	return nil
+}
+
+func spanOf(d *durationpb.Duration) string {
+	if d.AsDuration() == 0 {
+		return ""
+	}
+	return terminal.Span(d.AsDuration())
+}
+
+type channelGet struct {
+	channelName   `embed:""`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (channelGet) Help() string {
+	return `Also backtests the predictions for unknown payments in this channel. Each payment is
+predicted from the earlier ones, and the mean squared error (Brier score; lower is better)
+is compared with that of the channel's base rate.
+
+Example:
+  coffer payment channel get acme`
+}
+
+// Run executes "coffer payment channel get".
+func (p *channelGet) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetChannelResponse, error) {
+		return s.GetChannel(ctx, p.Channel)
+	})
+	if err := printChannels(c, res, []*cofferv1.Channel{res.GetConfig()}, err); err != nil || c.JSON {
+		return err
+	}
+	if res.GetForetold() == 0 {
+		c.Printf("\nadvice: too few of its unknown payments have ended to make predictions\n")
+		return nil
+	}
+	c.Printf("\nadvice: %d payments predicted, Brier score %.3f; with the base rate %.3f\n", res.GetForetold(), res.GetBrier(), res.GetPlainBrier())
+	return nil
+}
+
+type channelList struct {
+	cli.PageFlags `embed:""`
+}
+
+// Help returns the extended help text.
+func (channelList) Help() string { return "Example:\n  coffer payment channel list" }
+
+// Run executes "coffer payment channel list".
+func (p *channelList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListChannelsResponse, error) {
+		return s.ListChannels(ctx, &cofferv1.ListChannelsRequest{PageSize: int32(p.Rows), PageToken: p.Page})
+	})
+	if err == nil && !c.JSON && len(res.GetChannels()) == 0 {
+		c.Printf("no channels are configured\n")
+		return nil
+	}
+	if err := printChannels(c, res, res.GetChannels(), err); err != nil || c.JSON {
+		return err
+	}
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}
+
+type channelDelete struct {
+	channelName `embed:""`
+}
+
+// Help returns the extended help text.
+func (channelDelete) Help() string { return "Example:\n  coffer payment channel delete acme" }
+
+// Run executes "coffer payment channel delete".
+func (p *channelDelete) Run(c *cli.Context) error {
+	_, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (struct{}, error) {
+		return struct{}{}, s.DeleteChannel(ctx, p.Channel)
+	})
+	if err != nil || c.JSON {
+		return cli.OrPrint(c, &cofferv1.DeleteChannelResponse{}, err)
+	}
+	c.Printf("channel %s is deleted\n", p.Channel)
+	return nil
+}

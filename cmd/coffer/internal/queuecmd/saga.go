@@ -1,0 +1,192 @@
+package queuecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Saga is the command "coffer saga".
+type Saga struct {
+	Start      sagaStart      `cmd:"" help:"Start a saga. Its steps run automatically."`
+	List       sagaList       `cmd:"" help:"List sagas."`
+	Get        sagaGet        `cmd:"" help:"Show a saga and its history."`
+	Retry      sagaRetry      `cmd:"" help:"Retry stuck or waiting steps now."`
+	Compensate sagaCompensate `cmd:"" help:"Roll back a saga that has not finished."`
+	Stop       sagaStop       `cmd:"" help:"Suspend a saga until it is resumed."`
+	Resume     sagaResume     `cmd:"" help:"Resume a stopped saga."`
+	Settle     sagaSettle     `cmd:"" help:"Mark a stuck step as completed manually."`
+	Verify     sagaVerify     `cmd:"" help:"Check that a service follows the participant protocol."`
+	Schema     sagaSchema     `cmd:"" help:"Print the JSON schema of definitions, for editors."`
+}
+
+// sagaName holds the server flags and the ID of a saga.
+type sagaName struct {
+	cli.ServerFlags `embed:""`
+	Saga            string `arg:"" help:"Saga ID."`
+}
+
+// sagaKey holds the flags for the key that signs messages to participants.
+type sagaKey struct {
+	KeyID      string `help:"Key ID that participants use to look up the signing key." name:"key-id" default:"1"`
+	SecretFile string `help:"File that contains the signing secret: whsec_ followed by 24 to 64 bytes in base64." name:"secret-file" placeholder:"FILE"`
+}
+
+// read returns the key, or nil if --secret-file is not set.
+func (k *sagaKey) read() (*cofferv1.WebhookKey, error) {
+	if k.SecretFile == "" {
+		return nil, nil //nolint:nilnil // the server reports a missing key
+	}
+	b, err := cli.ReadText(k.SecretFile, cli.MaxTokenFile)
+	if err != nil {
+		return nil, fmt.Errorf("read the secret: %w", err)
+	}
+	return &cofferv1.WebhookKey{Id: k.KeyID, Secret: strings.TrimSpace(string(b))}, nil
+}
+
+type sagaStart struct {
+	cli.ServerFlags `embed:""`
+	File            string            `arg:"" help:"Definition file in YAML or JSON, or - for standard input."`
+	ID              string            `help:"Saga ID, such as the order ID. Repeating the same start has no effect." required:"" placeholder:"ID"`
+	Input           map[string]string `help:"A value that the definition refers to as $${input.NAME}; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
+	sagaKey         `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaStart) Help() string {
+	return `A definition lists steps, each run by the ledger, a service or a queue worker:
+
+  name: checkout
+  steps:
+    - {name: benefit, command: reserve, confirm: true, with: {benefit_key: "coupon:SPRING",
+       budget: SPRING, amount_minor: 1250, currency: BRL, ttl: 15m}}
+    - {name: payment, url: "https://pay.example/saga", with: {amount: "${input.amount}"}}
+    - {name: shipment, queue: shipments, final: true}
+
+Example:
+  coffer saga start checkout.yaml --id o-17 --input amount=8750 --secret-file saga.secret`
+}
+
+// Run executes "coffer saga start".
+func (s *sagaStart) Run(c *cli.Context) error {
+	definition, err := readDefinition(s.File)
+	if err != nil {
+		return err
+	}
+	key, err := s.read()
+	if err != nil {
+		return err
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.StartSagaResponse, error) {
+		return srv.StartSaga(ctx, &cofferv1.StartSagaRequest{SagaId: s.ID, Definition: definition, Input: s.Input, SigningKey: key})
+	})
+	if err != nil {
+		return err
+	}
+	if res.GetReplayed() && !c.JSON {
+		c.Printf("already started; showing the current saga\n\n")
+	}
+	return showSaga(c, res, res.GetSaga())
+}
+
+// showSaga prints a saga, its steps and its history.
+func showSaga(c *cli.Context, resp proto.Message, s *cofferv1.Saga) error {
+	if c.JSON {
+		return c.PrintMessage(resp)
+	}
+	sagaTable(c, []*cofferv1.Saga{s})
+	c.Printf("\n")
+	t := c.Table([]string{"step", "state", "tries", "error", "result"}, "tries")
+	for _, p := range s.GetSteps() {
+		t.Row(p.GetStep(), terminal.Enum(p.GetState(), "SAGA_STEP_STATE_"), p.GetTries(), cli.TruncateLine(p.GetError()), cli.TruncateLine(p.GetResult()))
+	}
+	t.Print()
+	c.Printf("\n")
+	for _, e := range s.GetStory() {
+		c.Printf("%s  %s\n", terminal.Clock(e.GetTime()), e.GetText())
+	}
+	return nil
+}
+
+func sagaTable(c *cli.Context, all []*cofferv1.Saga) {
+	t := c.Table([]string{"saga", "name", "state", "started", "ended", "next check", "rollback reason"})
+	for _, s := range all {
+		t.Row(s.GetSagaId(), s.GetName(), terminal.Enum(s.GetState(), "SAGA_STATE_"), terminal.Clock(s.GetCreateTime()), terminal.Clock(s.GetEndTime()),
+			terminal.Clock(s.GetDueTime()), cli.TruncateLine(s.GetReason()))
+	}
+	t.Print()
+}
+
+type sagaList struct {
+	cli.ServerFlags `embed:""`
+	State           string `help:"Only sagas in this state: ${enum} (default: all)." enum:"running,compensating,stuck,stopped,completed,compensated,all" default:"all" placeholder:"STATE"`
+	cli.PageFlags   `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaList) Help() string {
+	return "Stuck sagas require manual review.\n\nExamples:\n  coffer saga list\n  coffer saga list --state stuck"
+}
+
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+func (s *sagaList) AfterApply(c *cli.Context) error {
+	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
+}
+
+// Run executes "coffer saga list".
+func (s *sagaList) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.ListSagasResponse, error) {
+		return srv.ListSagas(ctx, &cofferv1.ListSagasRequest{
+			State: cofferv1.SagaState(cofferv1.SagaState_value["SAGA_STATE_"+cli.EnumName(s.State)]), PageSize: s.Rows, PageToken: s.Page,
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if len(res.GetSagas()) == 0 {
+		c.Printf("no sagas\n")
+		return nil
+	}
+	sagaTable(c, res.GetSagas())
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}
+
+type sagaGet struct {
+	cli.WatchFlag `embed:""`
+	sagaName      `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaGet) Help() string {
+	return "Examples:\n  coffer saga get o-17\n  coffer saga get o-17 --watch"
+}
+
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+func (s *sagaGet) AfterApply(c *cli.Context) error {
+	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
+}
+
+// Run executes "coffer saga get".
+func (s *sagaGet) Run(c *cli.Context) error {
+	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.GetSaga(ctx, s.Saga) })
+}
+
+// changeSaga makes a call that returns a saga and prints the saga.
+func changeSaga(c *cli.Context, call func(context.Context, *cli.Server) (*cofferv1.Saga, error)) error {
+	s, err := cli.OnServer(c, call)
+	if err != nil {
+		return err
+	}
+	return showSaga(c, s, s)
+}

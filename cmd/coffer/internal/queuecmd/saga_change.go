@@ -1,0 +1,195 @@
+package queuecmd
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/participant"
+	"github.com/coffer-ledger/coffer/rpc/receiver"
+)
+
+type sagaRetry struct {
+	sagaName `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaRetry) Help() string {
+	return `Once the participant has recovered, a stuck saga continues from the step that failed.
+
+Example:
+  coffer saga retry o-17`
+}
+
+// Run executes "coffer saga retry".
+func (s *sagaRetry) Run(c *cli.Context) error {
+	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.RetrySaga(ctx, s.Saga) })
+}
+
+// sagaReason holds the operator's reason for intervening in a saga.
+type sagaReason struct {
+	Reason string `help:"Reason, stored in the saga's history." required:"" placeholder:"TEXT"`
+}
+
+type sagaCompensate struct {
+	sagaName   `embed:""`
+	sagaReason `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaCompensate) Help() string {
+	return `The saga waits for in-flight steps and then compensates them too.
+
+Example:
+  coffer saga compensate o-17 --reason 'the customer has cancelled'`
+}
+
+// Run executes "coffer saga compensate".
+func (s *sagaCompensate) Run(c *cli.Context) error {
+	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
+		return srv.CompensateSaga(ctx, s.Saga, s.Reason)
+	})
+}
+
+type sagaStop struct {
+	sagaName   `embed:""`
+	sagaReason `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaStop) Help() string {
+	return "Example:\n  coffer saga stop o-17 --reason 'the warehouse is moving'"
+}
+
+// Run executes "coffer saga stop".
+func (s *sagaStop) Run(c *cli.Context) error {
+	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
+		return srv.StopSaga(ctx, s.Saga, s.Reason)
+	})
+}
+
+type sagaResume struct {
+	sagaName `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaResume) Help() string { return "Example:\n  coffer saga resume o-17" }
+
+// Run executes "coffer saga resume".
+func (s *sagaResume) Run(c *cli.Context) error {
+	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.ResumeSaga(ctx, s.Saga) })
+}
+
+type sagaSettle struct {
+	sagaName `embed:""`
+	Step     string `arg:"" help:"Name of the stuck step."`
+	Reason   string `help:"What you did; stored in the saga's history." required:"" placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (sagaSettle) Help() string {
+	return `Some steps can never succeed, such as a refund to an expired card. Perform the step
+manually, then record it with this command. The step counts as compensated or confirmed, and
+the saga continues.
+
+Example:
+  coffer saga settle o-17 payment --reason 'paid back by bank transfer 4711'`
+}
+
+// Run executes "coffer saga settle".
+func (s *sagaSettle) Run(c *cli.Context) error {
+	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
+		return srv.SettleSagaStep(ctx, s.Saga, s.Step, s.Reason)
+	})
+}
+
+type sagaSchema struct{}
+
+// Help returns the extended help text.
+func (sagaSchema) Help() string {
+	return `An editor with YAML support completes and validates a definition that starts with:
+
+  # yaml-language-server: $schema=saga.schema.json
+
+Example:
+  coffer saga schema >saga.schema.json`
+}
+
+// Run executes "coffer saga schema".
+func (sagaSchema) Run(c *cli.Context) error {
+	_, err := c.Out.Write(saga.Schema)
+	return err
+}
+
+type sagaVerify struct {
+	URL     string `arg:"" help:"URL of the service, as it appears in a step." name:"url"`
+	With    string `help:"JSON input for the test requests; the service must be able to perform and undo it." default:"{}"`
+	Confirm bool   `help:"Also test confirmations. One test request is confirmed and is not undone."`
+	sagaKey `embed:""`
+}
+
+// Help returns the extended help text.
+func (sagaVerify) Help() string {
+	return `Tests each protocol requirement against the running service, with fresh idempotency keys.
+Use a test system: the requests take effect until they are cancelled.
+
+Example:
+  coffer saga verify https://stock.example/saga --with '{"sku":"test","count":1}' \
+    --secret-file saga.secret`
+}
+
+// Run executes "coffer saga verify".
+func (s *sagaVerify) Run(c *cli.Context) error {
+	k, err := s.read()
+	switch {
+	case err != nil:
+		return err
+	case k == nil:
+		return cli.Usagef("--secret-file is missing: the messages are signed with the key that the service knows")
+	case !json.Valid([]byte(s.With)):
+		return cli.Usagef("--with is %.80q (allowed: JSON)", s.With)
+	}
+	key, err := receiver.ParseKey(k.GetId(), k.GetSecret())
+	if err != nil {
+		return cli.Usage(err)
+	}
+	found, err := participant.Verify(c.Ctx, participant.Service{URL: s.URL, Key: key, With: json.RawMessage(s.With), Confirms: s.Confirm})
+	if err != nil {
+		return err
+	}
+	type result struct {
+		Promise string `json:"promise"`
+		Holds   bool   `json:"holds"`
+		Problem string `json:"problem,omitempty"`
+	}
+	results, broken := make([]result, len(found)), 0
+	for i, f := range found {
+		results[i] = result{Promise: f.Promise, Holds: f.Err == nil}
+		if f.Err != nil {
+			results[i].Problem = f.Err.Error()
+			broken++
+		}
+	}
+	if c.JSON {
+		if err := c.PrintJSON(map[string]any{"promises": results}); err != nil {
+			return err
+		}
+	} else {
+		for _, r := range results {
+			word := "ok  "
+			if !r.Holds {
+				word = "FAIL"
+			}
+			c.Printf("%s  %s\n", word, r.Promise)
+			if r.Problem != "" {
+				c.Printf("      %s\n", r.Problem)
+			}
+		}
+	}
+	if broken > 0 {
+		return cli.ErrFailed
+	}
+	return nil
+}

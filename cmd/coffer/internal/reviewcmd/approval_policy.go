@@ -1,0 +1,159 @@
+package reviewcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type approvalPolicyCmd struct {
+	Get    policyGet    `cmd:"" help:"List the rules."`
+	Set    policySet    `cmd:"" help:"Create or replace rules."`
+	Remove policyRemove `cmd:"" help:"Remove rules."`
+}
+
+type policyGet struct {
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (policyGet) Help() string { return "Example:\n  coffer approval policy get" }
+
+// Run executes "coffer approval policy get".
+func (policyGet) Run(c *cli.Context) error {
+	p, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ApprovalPolicy, error) {
+		return s.GetApprovalPolicy(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	return showPolicy(c, p)
+}
+
+func showPolicy(c *cli.Context, p *cofferv1.ApprovalPolicy) error {
+	if c.JSON {
+		return c.PrintMessage(p)
+	}
+	if len(p.GetRules()) == 0 {
+		c.Printf("no rules: only requests from proposers require approval\n")
+		return nil
+	}
+	for _, r := range p.GetRules() {
+		c.Printf("%s\n", ruleText(r))
+	}
+	return nil
+}
+
+// ruleText formats an approval rule as one line.
+func ruleText(r *cofferv1.ApprovalRule) string {
+	text := operationName(r.GetOperation())
+	if r.GetAboveMinor() > 0 {
+		text += " above " + terminal.Money(r.GetAboveMinor(), r.GetCurrency())
+	} else if r.GetCurrency() != "" {
+		text += " in " + r.GetCurrency()
+	}
+	return fmt.Sprintf("%s: %s (%s), within %s", text, terminal.Count(int64(r.GetPeople()), "approval"),
+		cmp.Or(strings.Join(r.GetRoles(), " or "), "approver or operator"), r.GetValid().AsDuration())
+}
+
+func operationName(op cofferv1.ApprovalOperation) string {
+	return strings.ToLower(strings.ReplaceAll(terminal.Enum(op, "APPROVAL_OPERATION_"), "_", "-"))
+}
+
+// operationArgs holds the operations that a rule applies to.
+type operationArgs struct {
+	Operation []string `arg:"" help:"One or more of: refund, undo-refund, reclaim, job-refund, fund, defund, update, reshard, unfreeze, close, acknowledge (a corrupt ledger), limit, channel (payment channel settings), settle-payment." enum:"refund,undo-refund,reclaim,job-refund,fund,defund,update,reshard,unfreeze,close,acknowledge,limit,channel,settle-payment"`
+}
+
+type policySet struct {
+	operationArgs `embed:""`
+	Above         string        `help:"Largest amount that requires no approval, in major units. Refunds of one benefit are added together." type:"decimal" placeholder:"100.00" range:"0 or more"`
+	Currency      string        `help:"Currency that the rules apply to (default: any)." placeholder:"BRL"`
+	People        uint32        `help:"Number of approvals required." default:"1" range:"1 to 8"`
+	Valid         time.Duration `help:"How long a request and its approvals remain valid." default:"72h" range:"1m to 2160h"`
+	Role          []string      `help:"Role that may approve: approver or operator (default: both)." placeholder:"ROLE"`
+}
+
+// Help returns the extended help text.
+func (policySet) Help() string {
+	return `A rule replaces the existing rule for the same operation and currency. Once any rule exists,
+changing the policy also requires approval, from as many people as the strictest rule
+requires.
+
+Examples:
+  coffer approval policy set refund --above 100.00 --currency BRL
+  coffer approval policy set fund defund close --people 2`
+}
+
+// Run executes "coffer approval policy set".
+func (p *policySet) Run(c *cli.Context) error {
+	above := int64(0)
+	if p.Above != "" {
+		if p.Currency == "" {
+			return cli.Usagef("--above %s requires --currency", p.Above)
+		}
+		var err error
+		if above, err = terminal.ParseMajor("--above", p.Above, p.Currency); err != nil {
+			return cli.Usage(err)
+		}
+	}
+	return changePolicy(c, func(rules []*cofferv1.ApprovalRule) []*cofferv1.ApprovalRule {
+		for _, op := range p.operations() {
+			r := &cofferv1.ApprovalRule{Operation: op, AboveMinor: above, Currency: p.Currency, People: p.People, Valid: durationpb.New(p.Valid), Roles: p.Role}
+			at := slices.IndexFunc(rules, func(old *cofferv1.ApprovalRule) bool {
+				return old.GetOperation() == op && old.GetCurrency() == p.Currency
+			})
+			if at < 0 {
+				rules = append(rules, r)
+			} else {
+				rules[at] = r
+			}
+		}
+		return rules
+	})
+}
+
+func (r *operationArgs) operations() (ops []cofferv1.ApprovalOperation) {
+	for _, name := range r.Operation {
+		ops = append(ops, cofferv1.ApprovalOperation(cofferv1.ApprovalOperation_value["APPROVAL_OPERATION_"+cli.EnumName(name)]))
+	}
+	return ops
+}
+
+// changePolicy fetches the rules, applies change, saves them and prints the resulting policy.
+func changePolicy(c *cli.Context, change func([]*cofferv1.ApprovalRule) []*cofferv1.ApprovalRule) error {
+	p, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ApprovalPolicy, error) {
+		p, err := s.GetApprovalPolicy(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return s.SetApprovalPolicy(ctx, &cofferv1.ApprovalPolicy{Rules: change(p.GetRules())})
+	})
+	if err != nil {
+		return err
+	}
+	return showPolicy(c, p)
+}
+
+type policyRemove struct {
+	operationArgs `embed:""`
+}
+
+// Help returns the extended help text.
+func (policyRemove) Help() string { return "Example:\n  coffer approval policy remove fund" }
+
+// Run executes "coffer approval policy remove".
+func (p *policyRemove) Run(c *cli.Context) error {
+	return changePolicy(c, func(rules []*cofferv1.ApprovalRule) []*cofferv1.ApprovalRule {
+		return slices.DeleteFunc(rules, func(r *cofferv1.ApprovalRule) bool { return slices.Contains(p.operations(), r.GetOperation()) })
+	})
+}

@@ -1,0 +1,229 @@
+package reviewcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Case is the command "coffer case".
+type Case struct {
+	List   caseList   `cmd:"" help:"List cases, most severe first."`
+	Get    caseGet    `cmd:"" help:"Show a case, its order's timeline, how similar cases ended, and the suggested repair."`
+	Repair caseRepair `cmd:"" help:"Run or preview the command that repairs a case."`
+	Close  caseClose  `cmd:"" help:"Close a case that requires no action."`
+	Export caseExport `cmd:"" help:"Export a case and its supporting ledgers to a directory."`
+	Verify caseVerify `cmd:"" help:"Verify an exported case without a server."`
+}
+
+type caseList struct {
+	cli.ServerFlags `embed:""`
+	State           string        `help:"Only cases in this state: ${enum} (default: open)." enum:"open,closed,all" default:"open" placeholder:"STATE"`
+	Kind            string        `help:"Only cases of this kind, such as HELD_TWICE." placeholder:"KIND"`
+	Severity        string        `help:"Only cases of this severity: ${enum} (default: any)." enum:"notice,warning,critical,any" default:"any" placeholder:"SEVERITY"`
+	Order           string        `help:"Only the cases of this order." placeholder:"ORDER"`
+	Budget          string        `help:"Only the cases of this budget." placeholder:"BUDGET"`
+	Older           time.Duration `help:"Only cases opened at least this long ago." placeholder:"24h" range:"0s or more"`
+	cli.PageFlags   `embed:""`
+}
+
+// Help returns the extended help text.
+func (caseList) Help() string {
+	return `A case stays open until its cause disappears or an operator resolves it.
+
+Examples:
+  coffer case list
+  coffer case list --severity critical --older 24h
+  coffer case list --order o-1001 --state all`
+}
+
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+func (l *caseList) AfterApply(c *cli.Context) error {
+	return errors.Join(l.ServerFlags.AfterApply(c), l.WatchFlag.AfterApply(c))
+}
+
+// Run executes "coffer case list".
+func (l *caseList) Run(c *cli.Context) error {
+	var before *timestamppb.Timestamp
+	if l.Older > 0 {
+		before = timestamppb.New(time.Now().Add(-l.Older))
+	}
+	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.ListCasesResponse, error) {
+		return srv.ListCases(ctx, &cofferv1.ListCasesRequest{
+			OpenBefore: before,
+			State:      cofferv1.CaseState(cofferv1.CaseState_value["CASE_STATE_"+cli.EnumName(l.State)]), Kind: cli.EnumName(l.Kind),
+			Severity: cofferv1.CaseSeverity(cofferv1.CaseSeverity_value["CASE_SEVERITY_"+cli.EnumName(l.Severity)]),
+			OrderId:  l.Order, Budget: l.Budget, PageSize: l.Rows, PageToken: l.Page,
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	if len(res.GetCases()) == 0 {
+		c.Printf("no cases\n")
+		return nil
+	}
+	t := c.Table([]string{"case", "severity", "at stake", "currency", "opened", "closed", "why"}, "at stake")
+	for _, k := range res.GetCases() {
+		why := k.GetEvidence()
+		if k.GetCloseTime() != nil {
+			why = k.GetResolution()
+		}
+		t.Row(k.GetCaseId(), terminal.Enum(k.GetSeverity(), "CASE_SEVERITY_"), display.AtStake(k), k.GetCurrency(), terminal.Clock(k.GetOpenTime()), terminal.Clock(k.GetCloseTime()), cli.TruncateLine(why))
+	}
+	t.Print()
+	c.PrintNextPage(res.GetNextPageToken())
+	return nil
+}
+
+// caseID holds the server flags and the ID of a case.
+type caseID struct {
+	cli.ServerFlags `embed:""`
+	Case            string `arg:"" help:"Case ID, KIND/SUBJECT, as shown by coffer case list."`
+}
+
+type caseGet struct {
+	caseID        `embed:""`
+	cli.WatchFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (caseGet) Help() string { return "Example:\n  coffer case get HELD_TWICE/o-1001/coupon:SPRING" }
+
+// AfterApply calls both embedded hooks, which would otherwise be ambiguous.
+func (s *caseGet) AfterApply(c *cli.Context) error {
+	return errors.Join(s.ServerFlags.AfterApply(c), s.WatchFlag.AfterApply(c))
+}
+
+// Run executes "coffer case get".
+func (s *caseGet) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.GetCaseResponse, error) {
+		return srv.GetCase(ctx, s.Case)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	display.ShowCase(c, res.GetCase())
+	if res.GetRepairText() != "" {
+		c.Sayf("to repair it: %s (coffer case repair %s --dry-run)\n", res.GetRepairText(), s.Case)
+	}
+	if k := res.GetCase(); k.GetCloseTime() == nil && k.GetSettleCommand() == "" {
+		c.Sayf("if no action is required: coffer case close %s --seen %s --reason …\n", s.Case, k.GetDigest())
+	}
+	if len(res.GetReservations()) > 0 {
+		c.Printf("\n")
+		display.ReservationTable(c, res.GetReservations())
+	}
+	if len(res.GetPayments()) > 0 {
+		c.Printf("\n")
+		display.PaymentTable(c, res.GetPayments())
+	}
+	if len(res.GetTimeline()) > 0 {
+		c.Printf("\n")
+		display.PrintTimeline(c, res.GetTimeline())
+	}
+	if len(res.GetSimilar()) > 0 {
+		c.Printf("\nhow the latest cases of this kind ended:\n")
+		for _, e := range res.GetSimilar() {
+			c.Printf("  %3d  %s\n", e.GetCount(), cli.TruncateLine(e.GetResolution()))
+		}
+	}
+	return nil
+}
+
+type caseRepair struct {
+	caseID         `embed:""`
+	cli.DryRunFlag `embed:""`
+}
+
+// Help returns the extended help text.
+func (caseRepair) Help() string {
+	return `A repair is an ordinary command: it appends an entry that references the case and never
+modifies existing entries. It may require approval. The case closes when its cause
+disappears, and reopens if the cause returns.
+
+Examples:
+  coffer case repair HELD_TWICE/o-1001/coupon:SPRING --dry-run
+  coffer case repair HELD_TWICE/o-1001/coupon:SPRING`
+}
+
+// Run executes "coffer case repair".
+func (r *caseRepair) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		res, err := s.GetCase(ctx, r.Case)
+		switch {
+		case err != nil:
+			return s.ExplainError(err)
+		case res.GetRepair() == nil:
+			return fmt.Errorf("case %s has no automatic repair: %s", r.Case, manualAdvice(res.GetCase()))
+		case r.DryRun:
+			return display.Preview(ctx, c, s, res.GetRepair())
+		}
+		results, err := s.Execute(ctx, []*cofferv1.Command{res.GetRepair()})
+		if err != nil {
+			return s.ExplainError(err)
+		}
+		if d := results[0].GetError().GetDetail(); d != nil {
+			return cli.ItemError{Detail: d}
+		}
+		if !c.JSON {
+			c.Printf("%s\n\n", res.GetRepairText())
+		}
+		return display.Outcome(ctx, c, s, results[0].GetOutcome())
+	})
+}
+
+// manualAdvice returns the next step for a case that has no automatic repair.
+func manualAdvice(k *cofferv1.Case) string {
+	switch settle := k.GetSettleCommand(); {
+	case k.GetCloseTime() != nil:
+		return "it is closed"
+	case settle != "":
+		return settle + " resolves its cause"
+	}
+	return "investigate it, then close it with a reason (coffer case close)"
+}
+
+type caseClose struct {
+	caseID `embed:""`
+	Seen   string `help:"Digest of the case that you reviewed (see: coffer case get). Required for a tampered ledger." placeholder:"DIGEST"`
+	Reason string `help:"Why no action is required; stored with the case." required:"" placeholder:"TEXT"`
+}
+
+// Help returns the extended help text.
+func (caseClose) Help() string {
+	return `The same discrepancy does not reopen the case, but a different amount does. With --seen, the
+case stays open if it has changed since you reviewed it.
+
+Example:
+  coffer case close HELD_TWICE/o-1001/coupon:SPRING --reason 'two vouchers, both meant'`
+}
+
+// Run executes "coffer case close".
+func (s *caseClose) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.CloseCaseResponse, error) {
+		return srv.CloseCase(ctx, s.Case, s.Seen, s.Reason)
+	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintMessage(res)
+	}
+	display.ShowCase(c, res.GetCase())
+	return nil
+}

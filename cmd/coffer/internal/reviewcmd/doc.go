@@ -1,0 +1,2 @@
+// Package reviewcmd implements the commands for manual review: approval and case.
+package reviewcmd
