@@ -78,14 +78,15 @@ ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/kv ledger/money ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/schema
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/intake shard/payments shard/record
-node/asker: ledger ledger/payment node/relay/sink rpc/receiver
+node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
 node/console: ledger/money proto/gen rpc
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views
+node/internal/outbound: rpc/receiver
 node/regions: ledger ledger/region proto/gen rpc/client rpc/convert
 node/relay: ledger ledger/event ledger/store/... node/relay/sink
-node/relay/sink: ledger ledger/event rpc/receiver
-node/sagas: ledger ledger/money ledger/saga ledger/store/... node/relay/sink rpc/receiver shard/admission
+node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
+node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
 rpc: ledger ledger/approval ledger/casefile ledger/difference ledger/event ledger/fact ledger/kv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/client rpc/codec rpc/convert rpc/receiver shard shard/admission shard/payments
@@ -105,6 +106,7 @@ shard/admission: ledger
 shard/intake: ledger ledger/fact ledger/store/... shard/admission
 shard/payments: ledger ledger/approval ledger/fact ledger/payment ledger/store/...
 shard/record: ledger ledger/store/... shard/admission
+shard/sagas: ledger ledger/money ledger/saga ledger/store/... shard/admission
 `
 
 // everywhere lists small packages that have no internal imports.

@@ -1,5 +1,5 @@
 // Package asker queries payment channels for the outcome of payments. It posts a request, signed like a webhook, to
-// the channel's configured endpoint. It imports ledger, ledger/payment, node/relay/sink and rpc/receiver, which
+// the channel's configured endpoint. It imports ledger, ledger/payment, node/internal/outbound and rpc/receiver, which
 // implements the receiving side.
 //
 //	request:  {"payment_id": "p-1", "amount_minor": "9990", "currency": "BRL", "order_id": "o-1", …}
@@ -21,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -39,7 +39,7 @@ const (
 
 // Asker queries payment channels. It is safe for concurrent use.
 type Asker struct {
-	caller *sink.Caller
+	caller *outbound.Caller
 	now    func() time.Time
 
 	mu       sync.Mutex
@@ -54,8 +54,8 @@ type channelState struct {
 }
 
 // New returns an Asker that is subject to the same address restrictions as sinks.
-func New(d sink.Deps) *Asker {
-	a := &Asker{caller: sink.NewCaller(d), now: d.Now, channels: map[[2]string]*channelState{}}
+func New(d outbound.Deps) *Asker {
+	a := &Asker{caller: outbound.NewCaller(d), now: d.Now, channels: map[[2]string]*channelState{}}
 	if a.now == nil {
 		a.now = time.Now
 	}

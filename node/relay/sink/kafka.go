@@ -2,10 +2,8 @@ package sink
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,6 +14,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // KafkaHeaderPrefix is the prefix of Kafka headers that carry CloudEvents attributes.
@@ -38,13 +37,13 @@ const batchShrink = 16
 
 func newKafka(k *Kafka, d Deps) (*kafka, error) {
 	timeout := durationOr(k.Timeout, DefaultTimeout)
-	dial := d.dialer()
+	dial := d.Dialer()
 	if !k.Plaintext {
 		c, err := k.TLS.config()
 		if err != nil {
 			return nil, err
 		}
-		dial = overTLS(dial, c)
+		dial = outbound.OverTLS(dial, c)
 	}
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(k.Brokers...), kgo.ClientID(natsClient), kgo.Dialer(dial), kgo.DefaultProduceTopic(k.Topic),
@@ -66,29 +65,6 @@ func newKafka(k *Kafka, d Deps) (*kafka, error) {
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
 	return &kafka{topic: k.Topic, client: client, capacity: semaphore.NewWeighted(maxPending)}, nil
-}
-
-type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
-
-func overTLS(dial dialFunc, c *tls.Config) dialFunc {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
-		if err != nil {
-			return nil, err
-		}
-		c := c.Clone()
-		if c.ServerName == "" {
-			if c.ServerName, _, err = net.SplitHostPort(address); err != nil {
-				c.ServerName = address
-			}
-		}
-		t := tls.Client(conn, c)
-		if err := t.HandshakeContext(ctx); err != nil {
-			_ = conn.Close()
-			return nil, err
-		}
-		return t, nil
-	}
 }
 
 // Deliver waits for the record's ack. The client batches concurrent records, and the broker rejects a batch as a
@@ -123,7 +99,7 @@ func kafkaError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge), errors.Is(err, kerr.InvalidRecord):
-		return &Refused{Reason: quoteReason(err.Error())}
+		return &Refused{Reason: outbound.QuoteReason(err.Error())}
 	default:
 		return &Trouble{Err: fmt.Errorf("kafka: produce: %w", err)}
 	}

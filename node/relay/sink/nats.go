@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 const (
@@ -52,10 +53,10 @@ func newNATS(n *NATS, d Deps) (*natsSink, error) {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.options = []nats.Option{
-		nats.Name(natsClient), nats.Timeout(min(s.timeout, dialTimeout)), nats.MaxReconnects(-1), nats.ReconnectWait(reconnectWait),
+		nats.Name(natsClient), nats.Timeout(min(s.timeout, outbound.DialTimeout)), nats.MaxReconnects(-1), nats.ReconnectWait(reconnectWait),
 		// Disable the reconnect buffer, which would send messages that were already reported as failed.
 		nats.ReconnectBufSize(-1),
-		nats.SetCustomDialer(natsDialer{s.ctx, d.dialer()}), nats.SkipHostLookup(), // the dialer resolves names, with a timeout
+		nats.SetCustomDialer(natsDialer{s.ctx, d.Dialer()}), nats.SkipHostLookup(), // the dialer resolves names, with a timeout
 	}
 	switch {
 	case n.User != "":
@@ -89,9 +90,9 @@ type natsDialer struct {
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Dial connects within dialTimeout.
+// Dial connects within outbound.DialTimeout.
 func (d natsDialer) Dial(network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(d.ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(d.ctx, outbound.DialTimeout)
 	defer cancel()
 	return d.dial(ctx, network, address)
 }
@@ -190,7 +191,7 @@ func natsError(err error, subject string) error {
 		return nil
 	case errors.Is(err, nats.ErrMaxPayload),
 		errors.As(err, &api) && api.APIError() != nil && api.APIError().ErrorCode == jetstream.JSErrCodeStreamMessageExceedsMaximum:
-		return &Refused{Reason: quoteReason(err.Error())}
+		return &Refused{Reason: outbound.QuoteReason(err.Error())}
 	case errors.Is(err, jetstream.ErrNoStreamResponse), errors.Is(err, nats.ErrNoResponders):
 		return &Trouble{Err: noStream(subject, err)}
 	default:

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink/sinktest"
 )
 
@@ -68,13 +69,13 @@ func TestNATSConnectsInTime(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		if dials != 2 || time.Since(start) != 2*dialTimeout {
+		if dials != 2 || time.Since(start) != 2*outbound.DialTimeout {
 			t.Errorf("%d dials in %s", dials, time.Since(start))
 		}
 		go func() { done <- s.Ping(t.Context()) }()
 		synctest.Wait()
 		_ = s.Close()
-		if err := <-done; err == nil || time.Since(start) != 2*dialTimeout {
+		if err := <-done; err == nil || time.Since(start) != 2*outbound.DialTimeout {
 			t.Errorf("after Close: %v, %s", err, time.Since(start))
 		}
 	})

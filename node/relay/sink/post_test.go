@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -32,8 +33,8 @@ func TestAnswersToCalls(t *testing.T) {
 			_, _ = io.WriteString(w, `{"ref":`)
 		}, "open"},
 		"without end": {func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = io.WriteString(w, strings.Repeat("x", maxResponseBytes+1))
-		}, strings.Repeat("x", maxResponseBytes)},
+			_, _ = io.WriteString(w, strings.Repeat("x", outbound.MaxResponseBytes+1))
+		}, strings.Repeat("x", outbound.MaxResponseBytes)},
 	} {
 		srv := httptest.NewServer(tc.answer)
 		c := NewCaller(Deps{Private: true})
@@ -53,7 +54,7 @@ func TestAnswersToCalls(t *testing.T) {
 	}
 	own := httptest.NewServer(status(http.StatusOK))
 	defer own.Close()
-	if _, err := NewCaller(Deps{}).Call(t.Context(), own.URL, key, "id", nil); !errors.Is(err, ErrNotSent) || !errors.Is(err, errPrivate) {
+	if _, err := NewCaller(Deps{}).Call(t.Context(), own.URL, key, "id", nil); !errors.Is(err, ErrNotSent) || !errors.Is(err, outbound.ErrPrivate) {
 		t.Errorf("a private address: %v", err)
 	}
 }

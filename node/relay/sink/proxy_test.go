@@ -17,6 +17,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // fakeProxy is an in-memory network in which every address is a proxy. It responds to CONNECT and then acts as the
@@ -73,7 +75,7 @@ func TestWebhookThroughAProxy(t *testing.T) {
 		problem               string
 	}{
 		"the checked address is tunneled": {resolves: "10.0.0.7 203.0.113.9", want: []string{toProxy, "CONNECT 203.0.113.9:443" + login, "POST example.com"}},
-		"a private address is refused":    {resolves: "10.0.0.7 ::ffff:127.0.0.1 fe80::1", problem: errPrivate.Error()},
+		"a private address is refused":    {resolves: "10.0.0.7 ::ffff:127.0.0.1 fe80::1", problem: outbound.ErrPrivate.Error()},
 		"the name, without the guard":     {private: true, want: []string{toProxy, "CONNECT example.com:443" + login, "POST example.com"}},
 		"the proxy refuses": {
 			resolves: "203.0.113.9", status: "403 Forbidden", want: []string{toProxy, "CONNECT 203.0.113.9:443" + login},
@@ -89,7 +91,7 @@ func TestWebhookThroughAProxy(t *testing.T) {
 			if tc.exempt {
 				deps.Proxy = http.ProxyURL(nil)
 			}
-			deps.lookup = func(context.Context, string, string) (addrs []netip.Addr, _ error) {
+			deps.Lookup = func(context.Context, string, string) (addrs []netip.Addr, _ error) {
 				for a := range strings.FieldsSeq(tc.resolves) {
 					addrs = append(addrs, netip.MustParseAddr(a))
 				}

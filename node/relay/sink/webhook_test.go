@@ -19,6 +19,7 @@ import (
 	cloudevents "github.com/cloudevents/sdk-go/v2/event"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -281,7 +282,7 @@ func TestPrivateAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if errs := deliver(t.Context(), s, story(1, 1)); !errors.Is(errs[0], errPrivate) {
+	if errs := deliver(t.Context(), s, story(1, 1)); !errors.Is(errs[0], outbound.ErrPrivate) {
 		t.Error(errs)
 	}
 	for a, want := range map[string]bool{
@@ -290,7 +291,7 @@ func TestPrivateAddresses(t *testing.T) {
 		"::ffff:10.0.0.1": false, "64:ff9b::a00:1": false, "64:ff9b:1::a00:1": false, "2002:a00:1::1": false, "2001:0:a00:1::1": false, "::10.0.0.1": false,
 		"::ffff:0:a00:1": false, "fec0::1": false, "0.1.2.3": false, "192.0.0.8": false, "198.18.0.1": false, "240.0.0.1": false, "2001:4860:4860::8888": true,
 	} {
-		if isPublic(netip.MustParseAddr(a)) != want {
+		if outbound.IsPublic(netip.MustParseAddr(a)) != want {
 			t.Errorf("%s: public %v", a, !want)
 		}
 	}

@@ -1,4 +1,4 @@
-package sink
+package outbound
 
 import (
 	"bytes"
@@ -16,37 +16,46 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// client returns an HTTP client for tenant-supplied URLs. It does not follow redirects.
-func (d Deps) client(tlsConfig *tls.Config, idle, idlePerHost int) *http.Client {
+// Client returns an HTTP client for tenant-supplied URLs. It does not follow redirects.
+func (d Deps) Client(tlsConfig *tls.Config, idle, idlePerHost int) *http.Client {
 	return &http.Client{
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
-			DialContext: d.httpDialer(), TLSClientConfig: tlsConfig, TLSHandshakeTimeout: dialTimeout,
+			DialContext: d.httpDialer(), TLSClientConfig: tlsConfig, TLSHandshakeTimeout: DialTimeout,
 			MaxIdleConns: idle, MaxIdleConnsPerHost: idlePerHost, IdleConnTimeout: keepAlive,
 			MaxResponseHeaderBytes: maxResponseHeaderBytes, DisableCompression: true,
 		},
 	}
 }
 
-// message is a signed request.
-type message struct {
-	to, contentType string
-	keys            []receiver.Key
-	id              string
-	body            []byte
-	at              time.Time
+// Message is a request to sign with each of Keys at time At.
+type Message struct {
+	To, ContentType string
+	Keys            []receiver.Key
+	ID              string
+	Body            []byte
+	At              time.Time
 }
 
-func post(ctx context.Context, client *http.Client, m message) (*response, error) {
-	req, err := http.NewRequestWithContext(context.WithValue(ctx, targetKey{}, m.to), http.MethodPost, m.to, bytes.NewReader(m.body))
+// Deliver posts m. It returns nil for a 2xx status, a *Refused for a permanent rejection and otherwise a *Trouble.
+func Deliver(ctx context.Context, client *http.Client, m Message) error {
+	a, err := post(ctx, client, m)
+	if err != nil {
+		return &Trouble{Err: fmt.Errorf("webhook: %w", err)}
+	}
+	return a.err()
+}
+
+func post(ctx context.Context, client *http.Client, m Message) (*response, error) {
+	req, err := http.NewRequestWithContext(context.WithValue(ctx, targetKey{}, m.To), http.MethodPost, m.To, bytes.NewReader(m.Body))
 	if err != nil {
 		return nil, err
 	}
-	req.Header.Set("Content-Type", m.contentType)
+	req.Header.Set("Content-Type", m.ContentType)
 	req.Header.Set("User-Agent", userAgent)
-	m.keys[0].Sign(req.Header, m.id, m.at, m.body)
-	for _, k := range m.keys[1:] {
-		k.Cosign(req.Header, m.body)
+	m.Keys[0].Sign(req.Header, m.ID, m.At, m.Body)
+	for _, k := range m.Keys[1:] {
+		k.Cosign(req.Header, m.Body)
 	}
 	res, err := client.Do(req)
 	var urlErr *url.Error
@@ -58,9 +67,9 @@ func post(ctx context.Context, client *http.Client, m message) (*response, error
 	}
 	// The status decides the outcome. Read a bounded body for error messages, and so that the connection can be
 	// reused.
-	raw, readErr := io.ReadAll(io.LimitReader(res.Body, maxResponseBytes))
+	raw, readErr := io.ReadAll(io.LimitReader(res.Body, MaxResponseBytes))
 	_ = res.Body.Close()
-	return &response{status: res.StatusCode, after: retryAfter(res.Header.Get("Retry-After"), m.at), body: strings.TrimSpace(string(raw)), readErr: readErr}, nil
+	return &response{status: res.StatusCode, after: retryAfter(res.Header.Get("Retry-After"), m.At), body: strings.TrimSpace(string(raw)), readErr: readErr}, nil
 }
 
 // Caller posts signed messages to tenant-supplied services. It uses the webhook rules for allowed addresses,
@@ -72,15 +81,18 @@ type Caller struct {
 
 // NewCaller returns a Caller. It does not connect until the first call.
 func NewCaller(d Deps) *Caller {
-	c := &Caller{client: d.client(&tls.Config{MinVersion: tls.VersionTLS12}, callerIdle, MaxConcurrency), now: d.Now}
+	c := &Caller{client: d.Client(&tls.Config{MinVersion: tls.VersionTLS12}, callerIdle, callerIdlePerHost), now: d.Now}
 	if c.now == nil {
 		c.now = time.Now
 	}
 	return c
 }
 
-// callerIdle limits a Caller's idle connections across all hosts.
-const callerIdle = 1024
+// Limits on a Caller's idle connections.
+const (
+	callerIdle        = 1024
+	callerIdlePerHost = 64
+)
 
 // ErrNotSent means that a message never left this node.
 var ErrNotSent = errors.New("not sent")
@@ -89,10 +101,10 @@ var ErrNotSent = errors.New("not sent")
 // intermediaries do not generate. After any other error except ErrNotSent the outcome is unknown. Wait for RetryAfter
 // before retrying.
 func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id string, body []byte) (string, error) {
-	a, err := post(ctx, c.client, message{to: to, contentType: "application/json", keys: []receiver.Key{key}, id: id, body: body, at: c.now()})
+	a, err := post(ctx, c.client, Message{To: to, ContentType: "application/json", Keys: []receiver.Key{key}, ID: id, Body: body, At: c.now()})
 	var op *net.OpError
 	switch {
-	case errors.As(err, &op) && op.Op == "dial", errors.Is(err, errPrivate):
+	case errors.As(err, &op) && op.Op == "dial", errors.Is(err, ErrPrivate):
 		return "", fmt.Errorf("%w: %w", ErrNotSent, err)
 	case err != nil:
 		return "", err

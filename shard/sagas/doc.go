@@ -1,5 +1,5 @@
 // Package sagas runs saga steps: it makes the calls that ledger/saga requests and stores the replies. It imports the
-// domain packages, the store, shard/admission, node/relay/sink for HTTP and rpc/receiver for signatures.
+// domain packages, the store and shard/admission. node/sagas makes its HTTP calls. It is not public API.
 //
 //	Start, Change, Due ──▶ transaction: advance the saga, mark its calls as sent ──▶ calls ──▶ replies ──▶ next transaction
 //

@@ -1,4 +1,4 @@
-package sink
+package outbound
 
 import (
 	"bufio"
@@ -27,8 +27,8 @@ type targetKey struct{}
 //
 // http.Transport.Proxy is not used: the address guard would then see the proxy's address instead of the
 // target's, and the proxy would resolve the name again, possibly to a private address.
-func (d Deps) httpDialer() dialFunc {
-	direct := d.dialer()
+func (d Deps) httpDialer() DialFunc {
+	direct := d.Dialer()
 	if d.Proxy == nil {
 		return direct
 	}
@@ -77,19 +77,19 @@ func (d Deps) allowedTargets(ctx context.Context, address string) (targets []str
 	if err != nil {
 		return nil, err
 	}
-	lookup := d.lookup
+	lookup := d.Lookup
 	if lookup == nil {
 		lookup = net.DefaultResolver.LookupNetIP
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, DialTimeout)
 	defer cancel()
 	addrs, err := lookup(ctx, "ip", host)
 	if err != nil {
 		return nil, err
 	}
-	addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return !isPublic(a) })
+	addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return !IsPublic(a) })
 	if len(addrs) == 0 {
-		return nil, errPrivate
+		return nil, ErrPrivate
 	}
 	for _, a := range addrs[:min(len(addrs), maxTargets)] {
 		targets = append(targets, net.JoinHostPort(a.Unmap().WithZone("").String(), port))
@@ -100,15 +100,15 @@ func (d Deps) allowedTargets(ctx context.Context, address string) (targets []str
 // tunnel connects to a proxy and asks it for a connection to target (RFC 9110, section 9.3.6).
 func (d Deps) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
 	d.Private = true // the operator chose the proxy, which is usually in the node's own network
-	dial, port := d.dialer(), "80"
+	dial, port := d.Dialer(), "80"
 	switch proxy.Scheme {
 	case "http":
 	case "https":
-		dial, port = overTLS(dial, &tls.Config{MinVersion: tls.VersionTLS12}), "443"
+		dial, port = OverTLS(dial, &tls.Config{MinVersion: tls.VersionTLS12}), "443"
 	default:
 		return nil, fmt.Errorf("scheme %s is not supported (allowed: http, https); change HTTPS_PROXY or NO_PROXY", proxy.Scheme)
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, DialTimeout)
 	defer cancel()
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
 	if err != nil {
@@ -142,7 +142,7 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 		return err
 	}
 	if res.StatusCode/100 != 2 {
-		return errors.New("CONNECT " + target + " was answered with " + quoteReason(strings.TrimSpace(res.Status)))
+		return errors.New("CONNECT " + target + " was answered with " + QuoteReason(strings.TrimSpace(res.Status)))
 	}
 	return nil
 }

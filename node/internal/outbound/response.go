@@ -1,0 +1,107 @@
+package outbound
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+)
+
+// Limits on a receiver's response.
+const (
+	MaxResponseBytes       = 64 << 10
+	maxResponseHeaderBytes = 16 << 10
+	userAgent              = "coffer-webhook/1"
+	// MaxRetryAfter caps the delay that a receiver may request.
+	MaxRetryAfter = time.Hour
+)
+
+// ErrGone is wrapped in a Trouble when the receiver wants no more events. The caller should stop sending.
+var ErrGone = errors.New("the receiver is gone")
+
+// Refused is a permanent delivery error: the receiver rejects the event.
+type Refused struct {
+	// Reason is the receiver's message, truncated to MaxReason bytes.
+	Reason string
+}
+
+func (r *Refused) Error() string { return "refused by the receiver: " + r.Reason }
+
+// MaxReason is the maximum stored length of a receiver's message, in bytes.
+const MaxReason = 512
+
+// Trouble is a transient delivery error: a retry may succeed.
+type Trouble struct {
+	Err error
+	// After is the delay that the receiver requested, or 0.
+	After time.Duration
+}
+
+func (t *Trouble) Error() string { return t.Err.Error() }
+func (t *Trouble) Unwrap() error { return t.Err }
+
+// RetryAfter returns the retry delay that err requests, or 0.
+func RetryAfter(err error) time.Duration {
+	var t *Trouble
+	if errors.As(err, &t) {
+		return t.After
+	}
+	return 0
+}
+
+// QuoteReason truncates and quotes a receiver's message for display.
+func QuoteReason(s string) string {
+	if len(s) > MaxReason {
+		s = s[:MaxReason]
+	}
+	return fmt.Sprintf("%.*q", MaxReason, s)
+}
+
+// response is a receiver's HTTP response.
+type response struct {
+	status  int
+	after   time.Duration
+	body    string
+	readErr error // set if body is incomplete
+}
+
+func (a *response) refused() bool {
+	switch a.status {
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired,
+		http.StatusRequestTimeout, http.StatusMisdirectedRequest, http.StatusTooEarly, http.StatusUpgradeRequired, http.StatusTooManyRequests:
+		return false
+	default:
+		return a.status >= 400 && a.status < 500
+	}
+}
+
+func (a *response) err() error {
+	msg := fmt.Sprintf("status %d", a.status)
+	if a.body != "" {
+		msg += ": " + QuoteReason(a.body)
+	}
+	switch {
+	case a.status >= 200 && a.status < 300:
+		return nil
+	case a.status == http.StatusGone:
+		return &Trouble{Err: fmt.Errorf("%w: %s", ErrGone, msg), After: a.after}
+	case a.refused():
+		return &Refused{Reason: msg}
+	case a.status >= 300 && a.status < 400:
+		return &Trouble{Err: fmt.Errorf("the receiver redirects (status %d), which is not followed: set the new URL", a.status), After: a.after}
+	default:
+		return &Trouble{Err: errors.New("the receiver answered with " + msg), After: a.after}
+	}
+}
+
+// retryAfter parses a Retry-After header, capped at MaxRetryAfter. It returns 0 if the header is invalid.
+func retryAfter(s string, now time.Time) time.Duration {
+	d := time.Duration(0)
+	if sec, err := strconv.ParseUint(s, 10, 31); err == nil {
+		d = time.Duration(sec) * time.Second
+	} else if at, err := http.ParseTime(s); err == nil {
+		d = at.Sub(now)
+	}
+	return min(max(d, 0), MaxRetryAfter)
+}
