@@ -23,7 +23,7 @@ cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
 cmd/coffer/ingest: cmd/coffer/internal/table cmd/coffer/terminal ledger proto/gen
-cmd/coffer/internal: bench cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/convert rpc/participant rpc/receiver shard
+cmd/coffer/internal: bench cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver shard
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
 cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
@@ -31,9 +31,6 @@ cmd/coffer/internal/heap:
 cmd/coffer/internal/table: ledger ledger/money
 cmd/coffer/storage: ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/store ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
-internal/compat:
-internal/paste:
-internal/redact:
 ledger:
 ledger/approval: ledger ledger/casefile
 ledger/archive: ledger
@@ -51,8 +48,10 @@ ledger/kv/fdbkv: ledger/kv
 ledger/kv/kvtest: ledger/kv
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv
 ledger/money: ledger
+ledger/paste:
 ledger/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/money
+ledger/redact:
 ledger/region: ledger ledger/casefile ledger/money
 ledger/saga: ledger ledger/casefile ledger/work
 ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/event ledger/fact ledger/kv ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/schema ledger/store/views ledger/work
@@ -110,7 +109,7 @@ shard/sagas: ledger ledger/money ledger/saga ledger/store/... shard/admission
 `
 
 // everywhere lists small packages that have no internal imports.
-var everywhere = []string{"internal/compat", "internal/paste", "internal/redact", "ledger/bounds", "ledger/invariant", "ledger/pause"}
+var everywhere = []string{"ledger/bounds", "ledger/invariant", "ledger/paste", "ledger/pause", "ledger/redact"}
 
 // mayImport is layering, parsed and keyed by directory.
 var mayImport = func() map[string][]string {

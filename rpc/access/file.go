@@ -11,7 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/coffer-ledger/coffer/internal/paste"
+	"github.com/coffer-ledger/coffer/ledger/paste"
 )
 
 // Limits for a token file.

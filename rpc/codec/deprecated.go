@@ -1,7 +1,10 @@
 package codec
 
 import (
-	"github.com/coffer-ledger/coffer/internal/compat"
+	"fmt"
+	"regexp"
+	"time"
+
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -9,7 +12,24 @@ import (
 func withSinkDurations(raw []byte, msg any) []byte {
 	switch msg.(type) {
 	case *cofferv1.CreateSinkRequest, *cofferv1.UpdateSinkRequest:
-		return compat.SinkDurations(raw)
+		return SinkDurations(raw)
 	}
 	return raw
+}
+
+// sinkDuration matches the two JSON members of a sink's configuration that hold a duration. Quotes inside a JSON string are escaped,
+// so it cannot match there.
+var sinkDuration = regexp.MustCompile(`([{,]\s*"(?:timeout|open)"\s*:\s*")([0-9.a-zµμ+]+)"`)
+
+// SinkDurations rewrites durations such as "500ms" or "1m30s" in the JSON of a sink's configuration as seconds, the only unit that
+// Protobuf's JSON has. Everything else stays as it is, malformed input included.
+func SinkDurations(raw []byte) []byte {
+	return sinkDuration.ReplaceAllFunc(raw, func(member []byte) []byte {
+		m := sinkDuration.FindSubmatch(member)
+		d, err := time.ParseDuration(string(m[2]))
+		if err != nil {
+			return member
+		}
+		return fmt.Appendf(nil, `%s%d.%09ds"`, m[1], int64(d/time.Second), int64(d%time.Second))
+	})
 }

@@ -1,4 +1,4 @@
-// Package redact hides the credentials in URLs: passwords and query values. It imports nothing of Coffer.
+// Package redact hides the credentials in URLs: passwords and query values. It is not public API.
 package redact
 
 import (
