@@ -30,7 +30,13 @@ func transact(ctx context.Context, s kv.Store, fn func(kv.Tx)) error {
 
 func TestConformance(t *testing.T) {
 	kvtest.Run(t, func(t *testing.T) kvtest.Harness {
-		return kvtest.Harness{Store: open(t, distant.Options{Timeout: time.Minute}), Prefix: []byte("test/")}
+		s := open(t, distant.Options{Timeout: time.Minute, IgnoreRecent: true})
+		return kvtest.Harness{
+			Store: s, Prefix: []byte("test/"), Remote: true,
+			OpenLimited: func(_ *testing.T, timeout time.Duration, maxOpen int) kv.Store {
+				return distant.New(s.Store, distant.Options{Timeout: timeout, MaxOpen: maxOpen})
+			},
+		}
 	})
 }
 
@@ -104,4 +110,40 @@ func TestAbandonedCommitTakesEffect(t *testing.T) {
 			t.Errorf("found %v, error %v", found, err)
 		}
 	})
+}
+
+func TestRecentReadVersion(t *testing.T) {
+	for name, c := range map[string]struct {
+		between func(other kv.Store)
+		seen    string // the value that each attempt reads
+		want    distant.Counts
+	}{
+		"current": {func(kv.Store) {}, "a", distant.Counts{Transactions: 1, Rounds: 1, Commits: 1}},
+		"stale": {func(other kv.Store) {
+			transact(context.Background(), other, func(tx kv.Tx) { tx.Set(key(1), []byte("b")) })
+		}, "ab", distant.Counts{Transactions: 2, Versions: 1, Rounds: 2, Commits: 1}},
+		"too old": {func(kv.Store) { time.Sleep(kv.MaxTxAge) }, "a", distant.Counts{Transactions: 2, Versions: 1, Rounds: 2}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := open(t, distant.Options{RoundTrip: trip})
+				stamp, err := kv.Transact(t.Context(), s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error { tx.Set(key(1), []byte("a")); return nil })
+				if err != nil {
+					t.Fatal(err)
+				}
+				c.between(s.Store)
+				seen := ""
+				got := s.Measure(func() {
+					err = kv.Read(t.Context(), s, kv.Options{Recent: stamp.Version()}, func(r kv.Reader) error {
+						v, _, err := r.Get(key(1)).Wait()
+						seen += string(v)
+						return err
+					})
+				})
+				if err != nil || seen != c.seen || got != c.want {
+					t.Errorf("read %q with %+v, %v; want %q with %+v", seen, got, err, c.seen, c.want)
+				}
+			})
+		})
+	}
 }

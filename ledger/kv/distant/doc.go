@@ -7,6 +7,9 @@
 //   - a round of reads, which is all the reads issued before the transaction next waits for one of them;
 //   - a commit that writes. The writes take effect halfway through the trip.
 //
+// A transaction that is offered a recent read version (kv.Options.Recent) fetches none. If that version comes from one
+// of the Store's own latest commits, the transaction reads the data of that time and conflicts with all later writes.
+//
 // A point read of a key that the transaction has already read, set or cleared costs no further trip. A range read
 // takes one more trip of time, which is not counted as a round, for every 80,000 bytes that it returns. Run tests in
 // a testing/synctest bubble, where the delays take no real time and elapsed time is an exact multiple of the trip.

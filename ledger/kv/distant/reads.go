@@ -32,7 +32,7 @@ func (t *tx) await(op string, a arrival) error {
 			t.store.opt.OnRound(t.rounds)
 		}
 	}
-	return t.sleepUntil(t.ctx, op, a.at)
+	return t.waitFor(t.ctx, op, a.at)
 }
 
 // isArgumentError reports whether a read was rejected before it was sent, which does not fail the commit.

@@ -18,6 +18,8 @@ type Options struct {
 	Timeout time.Duration
 	// MaxOpen is the maximum number of open transactions. The default is 128.
 	MaxOpen int
+	// IgnoreRecent leaves offers of a recent read version to the wrapped engine.
+	IgnoreRecent bool
 	// OnRound, if set, is called on a transaction's goroutine when it waits for its nth round of reads.
 	OnRound func(n int)
 }
@@ -42,9 +44,10 @@ func (c Counts) Sub(o Counts) Counts {
 // use.
 type Store struct {
 	kv.Store
-	opt   Options
-	trip  atomic.Int64
-	slots chan struct{}
+	opt     Options
+	trip    atomic.Int64
+	slots   chan struct{}
+	history history
 
 	transactions, versions, rounds, commits atomic.Int64
 }
@@ -80,13 +83,23 @@ func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
 	case <-ctx.Done():
 		return nil, kv.ContextError(ctx, "begin")
 	}
-	inner, err := s.Store.Begin(ctx)
-	if err != nil {
-		<-s.slots
-		return nil, err
+	now := time.Now()
+	t := &tx{store: s, ctx: ctx, trip: time.Duration(s.trip.Load()), deadline: now.Add(s.opt.Timeout)}
+	if !s.opt.IgnoreRecent && ctx.Err() == nil {
+		if version, ok := kv.AcceptReadVersion(ctx); ok {
+			t.Tx, t.expires = s.history.take(version)
+			t.versionAt = now
+		}
+	}
+	if t.Tx == nil {
+		var err error
+		if t.Tx, err = s.Store.Begin(ctx); err != nil {
+			<-s.slots
+			return nil, err
+		}
 	}
 	s.transactions.Add(1)
-	return &tx{Tx: inner, store: s, ctx: ctx, trip: time.Duration(s.trip.Load()), deadline: time.Now().Add(s.opt.Timeout)}, nil
+	return t, nil
 }
 
 // Watch implements kv.Store. Setting a watch costs a read version and a round of reads.

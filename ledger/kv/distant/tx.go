@@ -19,6 +19,7 @@ type tx struct {
 	deadline time.Time
 
 	versionAt time.Time // when the read version arrives; zero until it is requested
+	expires   time.Time // when an offered read version becomes too old; zero if there is none
 	rounds    int       // rounds of reads waited for
 	reads     []pending
 	// known holds the keys that the client library would serve from memory, and when their values arrive.
@@ -30,13 +31,22 @@ type tx struct {
 
 // sleepUntil waits until the given time. It fails if ctx ends or the transaction times out first.
 func (t *tx) sleepUntil(ctx context.Context, op string, at time.Time) error {
-	if d := min(time.Until(at), time.Until(t.deadline)); d > 0 && !pause.For(ctx, d) {
+	if d := min(time.Until(at), time.Until(t.deadline)); ctx.Err() != nil || d > 0 && !pause.For(ctx, d) {
 		return kv.ContextError(ctx, op)
 	}
 	if !time.Now().Before(t.deadline) {
 		return &kv.Error{Code: kv.CodeTimedOut, Op: op}
 	}
 	return nil
+}
+
+// waitFor waits for the result of a request that uses the read version.
+func (t *tx) waitFor(ctx context.Context, op string, at time.Time) error {
+	err := t.sleepUntil(ctx, op, at)
+	if err == nil && !t.expires.IsZero() && at.After(t.expires) {
+		return &kv.Error{Code: kv.CodeTooOld, Op: op}
+	}
+	return err
 }
 
 // requestVersion requests the read version if necessary and returns the earliest time at which it is available.
@@ -135,21 +145,30 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if !t.wrote {
 		return t.Tx.Commit(ctx)
 	}
-	if err := t.sleepUntil(ctx, "commit", t.requestVersion()); err != nil {
+	if err := t.waitFor(ctx, "commit", t.requestVersion()); err != nil {
 		return kv.Stamp{}, err
 	}
 	t.store.commits.Add(1)
 	if t.trip == 0 {
-		return t.Tx.Commit(ctx)
+		return t.apply(ctx)
 	}
 	// A commit that was sent takes effect even if its caller stops waiting.
 	if err := t.sleepUntil(ctx, "commit", time.Now().Add(t.trip/2)); err != nil {
 		_, _ = t.Tx.Commit(context.WithoutCancel(ctx))
 		return kv.Stamp{}, err
 	}
-	stamp, err := t.Tx.Commit(ctx)
+	stamp, err := t.apply(ctx)
 	if err := t.sleepUntil(ctx, "commit", time.Now().Add(t.trip-t.trip/2)); err != nil {
 		return kv.Stamp{}, err
+	}
+	return stamp, err
+}
+
+// apply commits on the engine.
+func (t *tx) apply(ctx context.Context) (kv.Stamp, error) {
+	stamp, err := t.Tx.Commit(ctx)
+	if err == nil && !t.store.opt.IgnoreRecent {
+		t.store.history.record(t.store.Store, stamp.Version())
 	}
 	return stamp, err
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
 )
 
@@ -29,6 +30,15 @@ func TestConformance(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return kvtest.Harness{Store: s, Prefix: fmt.Appendf(nil, "kvtest/%016x/", rand.Uint64())}
+		return kvtest.Harness{
+			Store: s, Prefix: fmt.Appendf(nil, "kvtest/%016x/", rand.Uint64()), Remote: true,
+			OpenLimited: func(t *testing.T, timeout time.Duration, maxOpen int) kv.Store {
+				limited, err := open(Options{ClusterFile: path, Timeout: timeout, MaxInFlight: maxOpen})
+				if err != nil {
+					t.Fatal(err)
+				}
+				return limited
+			},
+		}
 	})
 }

@@ -33,6 +33,11 @@ type Harness struct {
 	Inject func(f Fault) (land func() error)
 	// MaxWatches is the store's watch limit; 0 skips that case.
 	MaxWatches int
+	// Remote enables the cases for the rules in which a cluster's client is stricter than the embedded engine.
+	Remote bool
+	// OpenLimited opens another client of a Remote engine, with the given transaction timeout and limit on open
+	// transactions.
+	OpenLimited func(t *testing.T, timeout time.Duration, maxOpen int) kv.Store
 }
 
 // Fault is a fault that a Harness can inject.
@@ -59,7 +64,7 @@ type testCase struct {
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	groups := [][]testCase{
 		conflictCases, rangeConflictCases, readCases, addCases, stampCases, stampOrderCases, limitCases,
-		lifeCases, watchCases, concurrencyCases, faultCases, oracleCases,
+		lifeCases, watchCases, concurrencyCases, faultCases, oracleCases, remoteCases,
 	}
 	for _, g := range groups {
 		for _, c := range g {

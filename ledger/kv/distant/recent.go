@@ -1,0 +1,74 @@
+package distant
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
+
+// The engine cannot read at a past version, so a Store opens spare transactions right after each of its commits and
+// hands them to the callers that offer the commit's version. Once they run out, a caller gets the spare of a later
+// commit, or a new transaction.
+const (
+	keptCommits     = 64
+	sparesPerCommit = 4
+)
+
+// history holds the spare transactions of a Store's latest commits, oldest first.
+type history struct {
+	mu      sync.Mutex
+	commits []pastCommit
+}
+
+type pastCommit struct {
+	version kv.Version
+	at      time.Time
+	spares  []kv.Tx
+}
+
+// record opens the spare transactions for a commit that has just succeeded.
+func (h *history) record(engine kv.Store, version kv.Version) {
+	c := pastCommit{version: version, at: time.Now()}
+	for range sparesPerCommit {
+		spare, err := engine.Begin(context.Background())
+		if err != nil {
+			break
+		}
+		if _, err := spare.ReadVersion(); err != nil {
+			spare.Cancel()
+			break
+		}
+		c.spares = append(c.spares, spare)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.commits = append(h.commits, c); len(h.commits) > keptCommits {
+		for _, spare := range h.commits[0].spares {
+			spare.Cancel()
+		}
+		h.commits = h.commits[1:]
+	}
+}
+
+// take returns the oldest spare transaction that reads at version or later, or nil, and the time at which version
+// becomes too old.
+func (h *history) take(version kv.Version) (spare kv.Tx, expires time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for i := range h.commits {
+		c := &h.commits[i]
+		if c.version < version {
+			continue
+		}
+		if expires.IsZero() {
+			expires = c.at.Add(kv.MaxTxAge)
+		}
+		if len(c.spares) > 0 {
+			spare, c.spares = c.spares[0], c.spares[1:]
+			break
+		}
+	}
+	return spare, expires
+}
