@@ -1,9 +1,11 @@
 package kv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // Code identifies an engine error. All engines use FoundationDB's error numbers, so its documentation applies.
@@ -54,6 +56,8 @@ type Error struct {
 	Op string
 	// Detail describes the offending value and the limit, if any.
 	Detail string
+	// Note explains the failure in the engine's own terms, if any. It names no key, path or address.
+	Note string
 	// Cause is the underlying error, if any.
 	Cause error
 }
@@ -98,6 +102,7 @@ var (
 	ErrCommitUnknown    = &Error{Code: CodeCommitUnknown}
 	ErrCancelled        = &Error{Code: CodeCancelled}
 	ErrTimedOut         = &Error{Code: CodeTimedOut}
+	ErrThrottled        = &Error{Code: CodeThrottled}
 	ErrClosed           = &Error{Code: CodeClosed}
 	ErrTooManyWatches   = &Error{Code: CodeTooManyWatches}
 	ErrKeyOutside       = &Error{Code: CodeKeyOutside}
@@ -117,21 +122,40 @@ var ErrDamaged = errors.New("store is damaged")
 
 // Error returns a message with the operation, description and numeric code.
 func (e *Error) Error() string {
-	s := codes[e.Code].name
-	if s == "" {
-		s = "engine error"
-	}
+	s := e.summary()
 	if e.Op != "" {
 		s = e.Op + ": " + s
 	}
-	s = fmt.Sprintf("%s (%d)", s, int(e.Code))
 	if e.Detail != "" {
 		s += ": " + e.Detail
 	}
-	if e.Cause != nil {
+	if e.Cause != nil && e.Cause.Error() != e.Note {
 		s += ": " + e.Cause.Error()
 	}
 	return s
+}
+
+func (e *Error) summary() string {
+	s := fmt.Sprintf("%s (%d)", cmp.Or(codes[e.Code].name, "engine error"), int(e.Code))
+	if e.Note != "" {
+		s += ": " + e.Note
+	}
+	return s
+}
+
+// Summary describes the engine errors in err's chain, or returns "" if there are none. It names no key, path or
+// address, so any caller may see it.
+func Summary(err error) string {
+	var parts []string
+	for e := (*Error)(nil); errors.As(err, &e); err = e.Cause {
+		parts = append(parts, e.summary())
+	}
+	return strings.Join(parts, ", after: ")
+}
+
+// Overloaded reports whether e asks the client to reduce its load.
+func (e *Error) Overloaded() bool {
+	return e.Code == CodeThrottled || e.Code == CodeProcessBehind || e.Code == CodeFutureVersion
 }
 
 // Unwrap returns the cause.
