@@ -68,6 +68,8 @@ type Config struct {
 	Archive scan.ArchiveConfig `yaml:"archive"`
 	// Spending tracks spend rates for alerts and metrics.
 	Spending scan.SpendingConfig `yaml:"spending"`
+	// Scanners applies to all of the scanners above.
+	Scanners Scanners `yaml:"scanners"`
 	// Regions configures budgets that are shared with other regions.
 	Regions  Regions    `yaml:"regions"`
 	HTTP     HTTP       `yaml:"http"`
@@ -163,6 +165,7 @@ func DefaultConfig() Config {
 		Lists:     scan.DefaultListsConfig(),
 		Archive:   scan.DefaultArchiveConfig(),
 		Spending:  scan.DefaultSpendingConfig(),
+		Scanners:  Scanners{FailAfter: 10 * time.Minute},
 		Regions:   defaultRegions(),
 		HTTP: HTTP{
 			MaxStreams:        1024,
@@ -199,6 +202,7 @@ func (c Config) Validate() error {
 	f.addSection("lists", c.Lists.Validate())
 	f.addSection("archive", c.Archive.Validate())
 	f.addSection("spending", c.Spending.Validate())
+	f.addSection("scanners", bounds.Check("fail_after", c.Scanners.FailAfter, 0, 30*24*time.Hour))
 	f.addSection("queue", errors.Join(
 		bounds.Check("open_jobs", c.Queue.OpenJobs, 1, 1<<30),
 		bounds.Check("leases", c.Queue.Leases, 1, 1<<20),

@@ -40,6 +40,8 @@ var settingDocs = map[string]string{
 	"expiry.catch_up_rate":  "Expiry rate while a reservation is overdue by more than catch_up_after (reservations per second).",
 	"expiry.stall_after":    "Time without a completed pass before the leader reports not ready, and without a leader before a node warns (duration).",
 
+	"scanners.fail_after": "How long every pass of a scanner may fail before the leader reports not ready; 0: /readyz only warns (duration).",
+
 	"queue.open_jobs": "Maximum ready, leased and dead-lettered tasks per tenant; more are rejected with QUEUE_FULL (tasks).",
 	"queue.leases":    "Maximum concurrent leases per queue (tasks).",
 

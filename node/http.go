@@ -1,11 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"io"
 	"log"
+	"math"
 	"net"
 	"net/http"
 	"net/http/pprof"
@@ -16,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/node/console"
@@ -162,7 +165,7 @@ func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *promethe
 		if is, _ := p.ledger.Outbox.Quiet(r.Context()); is {
 			quiet = errStandby
 		}
-		writeHealth(w, err, p.clock.Status().Err(), quiet)
+		writeHealth(w, err, p.clock.Status().Err(), quiet, p.scannerErr(0))
 	})
 	if n.cfg.Debug.Pprof {
 		guarded("/debug/pprof/", http.HandlerFunc(pprof.Index))
@@ -178,13 +181,16 @@ func (n *Node) ready(ctx context.Context, p *components) error {
 	if n.draining.Load() {
 		return errors.New("the node is draining")
 	}
-	if err := p.stalled(); err != nil {
+	if err := p.scannerErr(cmp.Or(n.cfg.Scanners.FailAfter, math.MaxInt64)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	if _, _, err := p.ledger.Budgets(ctx, "readyz", db.Page{Size: 1}); err != nil {
 		n.log.Warn().Err(err).Msg("store does not answer")
+		if reason := kv.Summary(err); reason != "" {
+			return errors.New("the store does not answer: " + reason)
+		}
 		return errors.New("the store does not answer")
 	}
 	return nil

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/sync/errgroup"
@@ -57,13 +58,18 @@ func (p *components) scanners() []scan.Scanner {
 	return []scan.Scanner{p.expiry, p.work, p.paymentScanner, p.transferScanner, p.shares, p.rebalancer, p.integrityScanner, p.reconciler, p.lists, p.spendingScanner, p.archive}
 }
 
-// stalled returns an error if a customer-facing scanner has stalled. Only those scanners have a Ready method.
-func (p *components) stalled() error {
+// Scanners holds the settings that apply to every scanner.
+type Scanners struct {
+	// FailAfter is how long every pass of a scanner may fail before the leader reports not ready. Zero only adds a
+	// warning to the response. The stall_after settings apply regardless.
+	FailAfter time.Duration `yaml:"fail_after"`
+}
+
+// scannerErr returns an error for the first scanner that has stalled, or has failed for longer than failAfter.
+func (p *components) scannerErr(failAfter time.Duration) error {
 	for _, s := range p.scanners() {
-		if s, ok := s.(interface{ Ready() error }); ok {
-			if err := s.Ready(); err != nil {
-				return err
-			}
+		if err := s.Progress().Err(failAfter); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -89,8 +90,9 @@ func NewArchive(cfg ArchiveConfig, eventRetention time.Duration, followers archi
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("archive config: %w", err)
 	}
-	a := &Archive{cfg: cfg, eventRetention: eventRetention, followers: followers, archiver: arch, exec: exec, log: log, walker: budgetWalker{all: arch, limit: archivePassLimit, rate: archivePassLimit}, minRetention: cfg.Retention}
+	a := &Archive{cfg: cfg, eventRetention: eventRetention, followers: followers, archiver: arch, exec: exec, log: log, walker: budgetWalker{all: arch, limit: archivePassLimit, rate: archivePassLimit, page: views.MaxBudgetPage}, minRetention: cfg.Retention}
 	a.loop = newLoop("archive", cfg.Interval, noStall, a.pass, log)
+	a.loop.priority = kv.PriorityBatch
 	return a, nil
 }
 

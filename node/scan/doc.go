@@ -13,4 +13,12 @@
 // Concurrent scanners waste work but are safe. The expiry index is only a hint: EXPIRE is rejected if the reservation
 // has since been committed, released or extended. Task and fact rows are reread in the transaction that changes them.
 // A stale rebalancing plan is rejected, and plans made from the same state share idempotency keys.
+//
+// Scanners whose work can wait use batch priority, which a saturated cluster serves last: the full replay, Archive,
+// Reconcile and Lists. The others keep the default priority, because they matter most at peak load. Expiry, Work and
+// payments return held funds; Rebalance, Shares and transfers move funds to where orders need them; Spending warns
+// before a budget is exhausted; and the incremental replay bounds how long a corrupt budget keeps selling. Heartbeats
+// and leases are not scanners and also keep it, since a starved lease causes a failover.
+//
+// A pass that times out or is too large halves its scanner's batches (db.BatchSize) until passes succeed again.
 package scan

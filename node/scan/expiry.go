@@ -44,6 +44,7 @@ type Expiry struct {
 
 	next         uint64                              // first slot of the next pass
 	cursors      [schema.ExpirySlots]schema.DueBlock // last row tried per slot; zero to start over
+	failed       [schema.ExpirySlots]bool            // a row before the slot's cursor has failed
 	beforeExpire func(ctx context.Context, holds []schema.DueKey) error
 	reported     time.Time // when stuck holds were last logged
 

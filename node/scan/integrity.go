@@ -14,6 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -88,6 +89,8 @@ type sweep struct {
 	// began and entries are the start time and the cost of the current page, for rate limiting.
 	began   time.Time
 	entries int
+	// verified holds the buckets of the current page that need no step.
+	verified map[ledger.BucketID]bool
 }
 
 // IntegrityCounters holds the integrity scanner's totals since the process started.
@@ -123,6 +126,7 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, l
 	for _, s := range []*sweep{&g.incremental, &g.fullReplay} {
 		s.loop = newLoop("integrity", cfg.Interval, noStall, func(ctx context.Context) (bool, error) { return g.pass(ctx, s) }, log)
 	}
+	g.fullReplay.priority = kv.PriorityBatch
 	g.incremental.now = time.Now // run at a fixed rate, however long a pass takes
 	return g, nil
 }
@@ -164,7 +168,7 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 	var errs []error
 	for remaining := g.cfg.PassLimit; remaining > 0; {
 		s.began, s.entries = time.Now(), 0
-		page, err := g.v.AllBudgets(ctx, s.next, min(remaining, views.MaxBudgetPage), anyBudget)
+		page, err := g.v.AllBudgets(ctx, s.next, min(remaining, views.LargeBudgetPage), anyBudget)
 		if err != nil {
 			return false, err
 		}
@@ -176,6 +180,9 @@ func (g *Integrity) pass(ctx context.Context, s *sweep) (more bool, err error) {
 				errs = append(errs, err)
 			}
 			return nil
+		}
+		if err := recordErr(g.findVerified(ctx, s, page.Budgets)); err != nil {
+			return false, err
 		}
 		if s.round == schema.RoundAll {
 			page.Unreadable = nil // the incremental sweep reports these
@@ -222,6 +229,10 @@ func (g *Integrity) verifyBudget(ctx context.Context, v *views.Budget, s *sweep)
 	for i := range v.Buckets {
 		if int(v.Buckets[i].ID.Index) < v.Made() {
 			present++
+		}
+		if s.verified[v.Buckets[i].ID] {
+			g.markResolved(v.ID, location(v.Buckets[i].ID, s.round))
+			continue
 		}
 		hasMore, err := g.verifyBucket(ctx, v, v.Buckets[i].ID, s)
 		more = more || hasMore

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // ListsConfig configures the scanner that maintains the order index.
@@ -60,6 +61,7 @@ func NewLists(cfg ListsConfig, idx Follower, log zerolog.Logger) (*Lists, error)
 	}
 	x := &Lists{cfg: cfg, idx: idx}
 	x.loop = newLoop("lists", cfg.Interval, noStall, x.pass, log)
+	x.loop.priority = kv.PriorityBatch
 	return x, nil
 }
 

@@ -4,17 +4,27 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
 // isFenced reports whether err means that a newer leader term has superseded this one.
 func isFenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
+
+const (
+	// noStall is the stall timeout of scanners whose passes may take any time. Only their failures affect readiness.
+	noStall = time.Duration(math.MaxInt64)
+	// maxThrottledDelay is the longest wait of a scanner with batch priority after the store throttled it.
+	maxThrottledDelay = time.Minute
+)
 
 func newLoop(name string, interval, stallAfter time.Duration, pass func(context.Context) (bool, error), log zerolog.Logger) loop {
 	return loop{name: name, interval: interval, stallAfter: stallAfter, pass: pass, log: log, passLock: make(chan struct{}, 1)}
@@ -30,6 +40,8 @@ type loop struct {
 	// external is set if passes call other systems. Only persistent failures then count as a stall, so that a slow
 	// dependency cannot take this node out of service.
 	external bool
+	// priority is the priority of the passes' transactions; see the package comment.
+	priority kv.Priority
 	// pass runs one pass. more reports whether a backlog remains.
 	pass func(ctx context.Context) (more bool, err error)
 	log  zerolog.Logger
@@ -47,6 +59,11 @@ type loop struct {
 	passes, failed uint64
 	// firstFailure and lastFailure span the failed passes since the last complete one; zero if there are none.
 	firstFailure, lastFailure time.Time
+	// reason describes the last failure without naming any tenant's data.
+	reason string
+	// throttled counts the consecutive passes that yielded to other transactions.
+	throttled int
+	size      batchSizer
 }
 
 type loopStatus struct {
@@ -57,6 +74,9 @@ type loopStatus struct {
 	sincePass time.Duration
 	// failing is the duration of the current failure streak, or zero when not running.
 	failing time.Duration
+	// reason describes the last failure of that streak.
+	reason   string
+	halvings int
 }
 
 // run runs passes until ctx is done and returns nil. Failed passes are logged and retried, except that a FENCED error
@@ -91,6 +111,12 @@ func (l *loop) run(ctx context.Context) error {
 
 // nextDelay returns the time until the next pass.
 func (l *loop) nextDelay() time.Duration {
+	l.mu.Lock()
+	throttled := l.throttled
+	l.mu.Unlock()
+	if throttled > 0 {
+		return max(l.interval, pause.Backoff(l.interval, maxThrottledDelay, throttled))
+	}
 	if l.now == nil {
 		return l.interval
 	}
@@ -118,14 +144,14 @@ func (l *loop) safePass(ctx context.Context) (more bool, err error) {
 			err = fmt.Errorf("%s pass: panic: %v", l.name, p)
 		}
 	}()
-	return l.pass(ctx)
+	return l.pass(kv.WithPriority(db.WithSmallerBatches(ctx, l.status().halvings), l.priority))
 }
 
 func (l *loop) begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.running, l.started, l.lastPass = true, time.Now(), time.Time{}
-	l.firstFailure, l.lastFailure = time.Time{}, time.Time{}
+	l.firstFailure, l.lastFailure, l.reason = time.Time{}, time.Time{}, ""
 }
 
 func (l *loop) end() {
@@ -136,31 +162,57 @@ func (l *loop) end() {
 
 func (l *loop) finish(start time.Time, err error) {
 	l.mu.Lock()
-	if err != nil {
+	l.size.observe(err)
+	switch {
+	case err == nil:
+		l.passes++
+		l.lastPass, l.firstFailure, l.lastFailure, l.reason, l.throttled = start, time.Time{}, time.Time{}, "", 0
+	case l.priority == kv.PriorityBatch && errors.Is(err, kv.ErrThrottled):
+		// Yielding is intended. Taking the node out of service for it would add load to the others.
 		l.failed++
-		if l.lastFailure = time.Now(); l.firstFailure.IsZero() {
+		l.throttled++
+		l.firstFailure, l.lastFailure, l.reason = time.Time{}, time.Time{}, ""
+	default:
+		l.failed++
+		if l.lastFailure, l.reason, l.throttled = time.Now(), publicReason(err), 0; l.firstFailure.IsZero() {
 			l.firstFailure = l.lastFailure
 		}
-	} else {
-		l.passes++
-		l.lastPass, l.firstFailure, l.lastFailure = start, time.Time{}, time.Time{}
 	}
+	halvings := l.size.halvings
 	l.mu.Unlock()
 	if err != nil {
 		level := zerolog.ErrorLevel
 		if errors.Is(err, &ledger.Rejection{Code: ledger.Unavailable}) || errors.Is(err, &ledger.Rejection{Code: ledger.OutcomeUnknown}) {
 			level = zerolog.WarnLevel // usually transient; the node reports a lasting store outage itself
 		}
-		l.log.WithLevel(level).Err(err).Msg(l.name + " pass failed")
+		ev := l.log.WithLevel(level).Err(err)
+		if r := (*ledger.Rejection)(nil); errors.As(err, &r) {
+			ev = ev.AnErr("cause", r.Cause)
+		}
+		if halvings > 0 {
+			ev = ev.Int("batch_halvings", halvings)
+		}
+		ev.Msg(l.name + " pass failed")
 	}
+}
+
+// publicReason describes err for health checks, which need no token, so it omits the names of tenants and budgets.
+func publicReason(err error) string {
+	if reason := kv.Summary(err); reason != "" {
+		return reason
+	}
+	if r := (*ledger.Rejection)(nil); errors.As(err, &r) {
+		return string(r.Code)
+	}
+	return "see the log"
 }
 
 func (l *loop) status() loopStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s := loopStatus{running: l.running, passes: l.passes, failed: l.failed}
+	s := loopStatus{running: l.running, passes: l.passes, failed: l.failed, halvings: l.size.halvings}
 	if l.running {
-		s.failing = l.lastFailure.Sub(l.firstFailure)
+		s.failing, s.reason = l.lastFailure.Sub(l.firstFailure), l.reason
 	}
 	switch {
 	case !l.running:
@@ -174,11 +226,15 @@ func (l *loop) status() loopStatus {
 
 // ready returns an error if the loop has stalled. A stopped loop is ready, because scanners run only on the leader.
 func (l *loop) ready() error {
-	if s := l.status(); s.sincePass > l.stallAfter && (!l.external || s.failing > l.stallAfter) {
-		return fmt.Errorf("the %s scanner has completed no pass for %s (allowed: %s)",
-			l.name, s.sincePass.Round(time.Millisecond), l.stallAfter)
+	s := l.status()
+	if s.sincePass <= l.stallAfter || l.external && s.failing <= l.stallAfter {
+		return nil
 	}
-	return nil
+	err := fmt.Errorf("the %s scanner has completed no pass for %s (allowed: %s)", l.name, s.sincePass.Round(time.Millisecond), l.stallAfter)
+	if s.reason != "" {
+		err = fmt.Errorf("%w: %s", err, s.reason)
+	}
+	return err
 }
 
 // throttle sleeps until n operations since start fit the per-second rate.

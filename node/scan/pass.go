@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -39,6 +40,9 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 				return false, errors.Join(ctx.Err(), err)
 			}
 			errs = append(errs, fmt.Errorf("expiry slot %d: %w", slot, err))
+			if batchTooLarge(err) {
+				break // the other slots would time out too, so continue with smaller batches
+			}
 		}
 		if hasMore {
 			more = true
@@ -52,37 +56,42 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 
 // expireSlot expires about limit reservations from the slot's cursor. hasMore reports whether untried due rows
 // remain. Rows that are kept or that fail are retried only after the cursor wraps around, so they cannot block later
-// rows.
+// rows. Failed rows are retried in the same pass, which therefore succeeds only if they do.
 func (e *Expiry) expireSlot(ctx context.Context, slot uint64, limit int) (done int, hasMore bool, err error) {
+	pageRows := db.BatchSize(ctx, e.cfg.PageRows)
 	for {
-		blocks, err := e.idx.DueBlocks(ctx, slot, e.cursors[slot], e.cfg.PageRows)
+		blocks, err := e.idx.DueBlocks(ctx, slot, e.cursors[slot], pageRows)
 		if err != nil {
 			return done, false, err
 		}
-		for _, group := range groupRows(blocks) {
+		for _, group := range groupRows(blocks, db.BatchSize(ctx, maxCommands)) {
 			e.cursors[slot] = group[len(group)-1]
 			n, err := e.expire(ctx, group)
 			done += n
 			if err != nil {
+				e.failed[slot] = true
 				return done, false, err
 			}
 			if done >= limit {
 				return done, true, nil
 			}
 		}
-		if len(blocks) < e.cfg.PageRows {
+		if len(blocks) < pageRows {
 			e.cursors[slot] = schema.DueBlock{}
-			return done, false, nil
+			if !e.failed[slot] {
+				return done, false, nil
+			}
+			e.failed[slot] = false
 		}
 	}
 }
 
-// groupRows splits rows into groups of at most maxCommands reservations. It never splits a row.
-func groupRows(blocks []schema.DueBlock) [][]schema.DueBlock {
+// groupRows splits rows into groups of at most size reservations. It never splits a row.
+func groupRows(blocks []schema.DueBlock, size int) [][]schema.DueBlock {
 	var out [][]schema.DueBlock
 	n, from := 0, 0
 	for i := range blocks {
-		if n > 0 && n+len(blocks[i].Keys) > maxCommands {
+		if n > 0 && n+len(blocks[i].Keys) > size {
 			out = append(out, blocks[from:i])
 			n, from = 0, i
 		}
@@ -101,8 +110,10 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) (done int
 	for i := range blocks {
 		holds = append(holds, blocks[i].Keys...)
 	}
-	if err := e.beforeExpire(ctx, holds); err != nil {
-		return 0, fmt.Errorf("keep holds: %w", err)
+	for chunk := range slices.Chunk(holds, db.BatchSize(ctx, maxCommands)) { // a single row may exceed the batch size
+		if err := e.beforeExpire(ctx, chunk); err != nil {
+			return 0, fmt.Errorf("keep holds: %w", err)
+		}
 	}
 	replies, err := e.send(ctx, blocks)
 	if err != nil {

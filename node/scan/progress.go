@@ -2,6 +2,7 @@ package scan
 
 import (
 	"context"
+	"fmt"
 	"time"
 )
 
@@ -21,11 +22,27 @@ type Progress struct {
 	Passes, Failed uint64
 	// SincePass is the time since the last completed pass began, or zero if the scanner does not run.
 	SincePass time.Duration
+	// Failing is how long every pass has failed, and Reason describes the last failure without naming any tenant's
+	// data.
+	Failing time.Duration
+	Reason  string
+	// Stalled is not nil if a scanner with a stall_after setting has exceeded it.
+	Stalled error
+	// Halvings is the number of times that the scanner's batch is currently halved.
+	Halvings int
+}
+
+// Err returns an error if the scanner has stalled, or if every pass has failed for longer than failAfter.
+func (p Progress) Err(failAfter time.Duration) error {
+	if p.Stalled != nil || p.Failing <= failAfter {
+		return p.Stalled
+	}
+	return fmt.Errorf("every pass of the %s scanner has failed for %s: %s", p.Name, p.Failing.Round(time.Millisecond), p.Reason)
 }
 
 func (l *loop) progress() Progress {
 	s := l.status()
-	return Progress{Name: l.name, Passes: s.passes, Failed: s.failed, SincePass: s.sincePass}
+	return Progress{Name: l.name, Passes: s.passes, Failed: s.failed, SincePass: s.sincePass, Failing: s.failing, Reason: s.reason, Stalled: l.ready(), Halvings: s.halvings}
 }
 
 // Progress implements Scanner.
@@ -56,5 +73,9 @@ func (s *Shares) Progress() Progress { return s.loop.progress() }
 func (g *Integrity) Progress() Progress {
 	p, full := g.incremental.progress(), g.fullReplay.progress()
 	p.Passes, p.Failed, p.SincePass = p.Passes+full.Passes, p.Failed+full.Failed, max(p.SincePass, full.SincePass)
+	p.Halvings = max(p.Halvings, full.Halvings)
+	if full.Failing > p.Failing {
+		p.Failing, p.Reason = full.Failing, full.Reason
+	}
 	return p
 }

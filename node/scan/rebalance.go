@@ -14,9 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// noStall is the stall timeout of scanners that do not affect readiness and are monitored by metrics only.
-const noStall = 24 * time.Hour
-
 // maxWatched limits the per-budget caches, which are cleared when full.
 const maxWatched = 8192
 

@@ -11,6 +11,8 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -93,6 +95,7 @@ func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reco
 	}
 	x := &Reconcile{cfg: cfg, orders: orders, log: log, count: ReconcileStatus{Found: map[casefile.Kind]uint64{}}}
 	x.loop = newLoop("reconcile", cfg.Interval, noStall, x.pass, log)
+	x.loop.priority = kv.PriorityBatch
 	return x, nil
 }
 
@@ -129,8 +132,9 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 		return err
 	}
 	x.newCases = nil
+	unread := x.unread(ctx)
 	for p := range uint64(schema.Partitions) {
-		if before.Before(x.due[p]) {
+		if before.Before(x.due[p]) || unread != nil && !unread[p] {
 			continue
 		}
 		next, err := x.orders.Entries(ctx, p, before)
@@ -157,6 +161,19 @@ func (x *Reconcile) pass(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
+// unread reports which partitions have new entries. It returns nil if that is unknown: each partition is then read,
+// and reports its own error.
+func (x *Reconcile) unread(ctx context.Context) []bool {
+	if o, ok := x.orders.(interface {
+		Unread(ctx context.Context) ([]bool, error)
+	}); ok {
+		if unread, err := o.Unread(ctx); err == nil {
+			return unread
+		}
+	}
+	return nil
+}
+
 // recheckOpenCases compares the next page of orders with open cases, at most once per interval.
 func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
 	if time.Since(x.lastRecheck) < x.cfg.Interval {
@@ -173,7 +190,7 @@ func (x *Reconcile) recheckOpenCases(ctx context.Context) error {
 // compare reconciles orders in rate-limited batches.
 func (x *Reconcile) compare(ctx context.Context, orders []reconciler.Key) error {
 	for len(orders) > 0 {
-		start, n := time.Now(), min(len(orders), compareBatchSize)
+		start, n := time.Now(), min(len(orders), db.BatchSize(ctx, compareBatchSize))
 		results, _, err := x.orders.Orders(ctx, orders[:n], reconciler.Look{Grace: x.cfg.Grace})
 		if err != nil {
 			return err

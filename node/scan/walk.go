@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,9 @@ type budgetWalker struct {
 	all Budgets
 	// limit is the maximum number of budgets per pass. rate limits budgets plus commands per second.
 	limit, rate int
-	next        []byte // cursor of the next pass; nil for the first budget
+	// page is the number of budgets read at once; 0 means views.LargeBudgetPage.
+	page int
+	next []byte // cursor of the next pass; nil for the first budget
 }
 
 // pass calls visit for each budget that matches filter, from the cursor up to the limit or the last budget. visit
@@ -31,7 +34,7 @@ func (w *budgetWalker) pass(
 	var errs []error
 	for remaining := w.limit; remaining > 0; {
 		start := time.Now()
-		page, err := w.all.AllBudgets(ctx, w.next, min(remaining, views.MaxBudgetPage), filter)
+		page, err := w.all.AllBudgets(ctx, w.next, min(remaining, cmp.Or(w.page, views.LargeBudgetPage)), filter)
 		if err != nil {
 			return err
 		}

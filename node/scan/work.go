@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
@@ -166,7 +167,8 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 
 // scanLane processes the due items of one lane. more reports whether a backlog remains.
 func (w *Work) scanLane(ctx context.Context, lane jobs.Lane) (more bool, err error) {
-	owners, err := w.idx.DueOwners(ctx, lane, w.after[lane], w.cfg.Owners)
+	maxOwners := db.BatchSize(ctx, w.cfg.Owners)
+	owners, err := w.idx.DueOwners(ctx, lane, w.after[lane], maxOwners)
 	if err != nil || len(owners) == 0 {
 		return false, err
 	}
@@ -178,7 +180,8 @@ func (w *Work) scanLane(ctx context.Context, lane jobs.Lane) (more bool, err err
 	parts := work.Share(want, w.cfg.PassLimit, w.turn)
 	var errs []error
 	for i, o := range owners {
-		n, err := w.processOwner(ctx, lane, o.Place, min(parts[i], work.MaxBatch))
+		size := db.BatchSize(ctx, min(parts[i], work.MaxBatch))
+		n, err := w.processOwner(ctx, lane, o.Place, size)
 		if ctx.Err() != nil {
 			return false, ctx.Err()
 		}
@@ -186,9 +189,9 @@ func (w *Work) scanLane(ctx context.Context, lane jobs.Lane) (more bool, err err
 			errs = append(errs, err)
 			continue
 		}
-		more = more || n >= min(parts[i], work.MaxBatch)
+		more = more || n >= size
 	}
-	return more || len(owners) == w.cfg.Owners, errors.Join(errs...)
+	return more || len(owners) == maxOwners, errors.Join(errs...)
 }
 
 // processOwner processes up to n items of one queue or tenant.

@@ -45,15 +45,15 @@ var errCursorMoved = errors.New("another process advanced the index")
 // Follow indexes a batch of new entries. It returns their number and whether more are waiting. Of several concurrent
 // calls, only one makes progress.
 func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) {
-	at, err := x.cursors(ctx)
+	b, err := x.backlog(ctx)
 	if err != nil {
 		return 0, false, err
 	}
-	if at == nil {
+	if b.missing {
 		return 0, true, x.initIndex(ctx)
 	}
-	for p := range at {
-		n, hasMore, err := x.followPartition(ctx, at[p])
+	for _, at := range b.cursors {
+		n, hasMore, err := x.followPartition(ctx, at)
 		if trimmed := (*ledger.Rejection)(nil); errors.As(err, &trimmed) && trimmed.Code == ledger.EventsTrimmed {
 			return entries, true, x.Drop(ctx) // unread events were trimmed, so rebuild
 		}
@@ -62,7 +62,10 @@ func (x *Lists) Follow(ctx context.Context) (entries int, more bool, err error) 
 		}
 		entries, more = entries+n, more || hasMore
 	}
-	n, hasMore, err := x.backfill(ctx, backfillBlocks)
+	if !b.backfill {
+		return entries, more, nil
+	}
+	n, hasMore, err := x.backfill(ctx, db.BatchSize(ctx, backfillBlocks))
 	return entries + n, more || hasMore, err
 }
 
@@ -74,26 +77,44 @@ func (x *Lists) Drop(ctx context.Context) error {
 	})
 }
 
-// cursors returns the index's position in each partition, or nil if there is no index.
-func (x *Lists) cursors(ctx context.Context) (at []event.Position, err error) {
-	err = x.db.Read(ctx, func(r kv.Reader) error {
-		at = make([]event.Position, schema.Partitions)
-		rows := make([]kv.Value, schema.Partitions)
+// backlog is the work that Follow has to do.
+type backlog struct {
+	// missing is set if there is no index. backfill is set if blocks that predate the index remain.
+	missing, backfill bool
+	// cursors holds the index's position in each partition that has unread events.
+	cursors []event.Position
+}
+
+// backlog finds the pending work in one transaction, which is all that an idle index costs.
+func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
+	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		b = backlog{}
+		backfill := tx.Snapshot().Get(x.keys.IndexBackfill())
+		at, rows := make([]event.Position, schema.Partitions), make([]kv.Value, schema.Partitions)
 		for p := range rows {
-			rows[p] = r.Get(x.keys.IndexCursor(uint64(p)))
+			rows[p] = tx.Snapshot().Get(x.keys.IndexCursor(uint64(p)))
 		}
 		for p, v := range rows {
 			if _, ok, err := v.Wait(); err != nil || !ok {
-				at = nil
+				b.missing = true
 				return err
 			}
 			if at[p], err = x.keys.PositionIn(v, uint64(p)); err != nil {
 				return err
 			}
 		}
-		return nil
+		if _, b.backfill, err = backfill.Wait(); err != nil {
+			return err
+		}
+		unread, err := x.outbox.Unread(tx, at)
+		for p := range unread {
+			if unread[p] {
+				b.cursors = append(b.cursors, at[p])
+			}
+		}
+		return err
 	})
-	return at, err
+	return b, err
 }
 
 // initIndex sets the cursors to the end of the outbox and schedules a backfill of all existing blocks.
@@ -120,7 +141,7 @@ func (x *Lists) initIndex(ctx context.Context) error {
 // followPartition indexes up to pagesPerTurn pages after at.
 func (x *Lists) followPartition(ctx context.Context, at event.Position) (entries int, more bool, err error) {
 	for range pagesPerTurn {
-		page, err := x.outbox.ReadBlocks(ctx, at, pageEntries)
+		page, err := x.outbox.ReadBlocks(ctx, at, db.BatchSize(ctx, pageEntries))
 		if err != nil || page.Next == at {
 			return entries, false, err
 		}

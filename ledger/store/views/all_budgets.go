@@ -1,16 +1,25 @@
 package views
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// MaxBudgetPage is the maximum number of budgets scanned per AllBudgets call.
-const MaxBudgetPage = 16
+const (
+	// MaxBudgetPage is the page size for callers of AllBudgets that may spend a long time on each budget.
+	MaxBudgetPage = 16
+	// LargeBudgetPage is the maximum number of budgets scanned per AllBudgets call.
+	LargeBudgetPage = 512
+	// pageBuckets is the number of buckets at which a page ends early.
+	pageBuckets = 1024
+)
 
 // BudgetPage is a page of the budgets of all tenants, in name order.
 type BudgetPage struct {
@@ -31,7 +40,8 @@ type UnreadableBudget struct {
 }
 
 // AllBudgets scans up to limit budgets of all tenants from a cursor (nil for the start) and returns those that want
-// accepts, with their buckets. It is meant for scanners: an unreadable budget does not fail the page.
+// accepts, with their buckets. It is meant for scanners: an unreadable budget does not fail the page. It uses one
+// transaction with two rounds of reads.
 func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, want func(*ledger.Budget) bool) (BudgetPage, error) {
 	rng := s.keys.Table(schema.TableBudget).All()
 	if from != nil {
@@ -40,43 +50,80 @@ func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, want fun
 	var page BudgetPage
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		page = BudgetPage{}
-		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: min(max(limit, 1), MaxBudgetPage)}).Wait()
+		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, min(limit, LargeBudgetPage))}).Wait()
 		if err != nil {
 			return err
 		}
-		if page.Looked = len(rows); more && len(rows) > 0 {
-			page.Next = kv.After(rows[len(rows)-1].Key)
+		runs := s.selectBudgets(&page, rows, db.BatchSize(ctx, pageBuckets), want)
+		if page.Looked > 0 && (more || page.Looked < len(rows)) {
+			page.Next = kv.After(rows[page.Looked-1].Key)
 		}
-		type pending struct {
-			budget *ledger.Budget
-			rows   kv.Rows
+		pending := make([]kv.Rows, len(runs))
+		for i, run := range runs {
+			pending[i] = r.Range(kv.Range{Begin: s.keys.BucketsOf(run[0].ID).Begin, End: s.keys.BucketsOf(run[len(run)-1].ID).End}, kv.RangeOptions{})
 		}
-		var wanted []pending
-		for _, row := range rows {
-			k := s.keys.Read(row.Key, schema.TableBudget)
-			id := k.Budget()
-			if k.End() != nil {
-				continue
-			}
-			b, err := schema.DecodeBudget(id, row.Value)
-			if err != nil {
-				page.Unreadable = append(page.Unreadable, UnreadableBudget{ID: id, Problem: fmt.Sprintf("the row of budget %s cannot be read: %v", id, err)})
-			} else if want(b) {
-				wanted = append(wanted, pending{b, r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})})
-			}
-		}
-		for _, p := range wanted {
-			view, err := s.View(p.budget, p.rows)
-			if schema.IsCorrupt(err) {
-				page.Unreadable = append(page.Unreadable, UnreadableBudget{ID: p.budget.ID, Budget: p.budget, Problem: fmt.Sprintf("%v: %v", err, schema.Unwrapped(err))})
-				continue
-			}
-			if err != nil {
+		for i, run := range runs {
+			if err := s.addViews(&page, run, pending[i]); err != nil {
 				return err
 			}
-			page.Budgets = append(page.Budgets, *view)
 		}
 		return nil
 	})
 	return page, err
 }
+
+// selectBudgets decodes rows until the wanted budgets have maxBuckets buckets. It returns them in runs of adjacent
+// budgets, whose buckets one range read can fetch.
+func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets int, want func(*ledger.Budget) bool) (runs [][]*ledger.Budget) {
+	last := -1 // value of page.Looked at the previous wanted budget
+	for buckets := 0; page.Looked < len(rows) && buckets < maxBuckets; {
+		row := rows[page.Looked]
+		page.Looked++
+		k := s.keys.Read(row.Key, schema.TableBudget)
+		id := k.Budget()
+		if k.End() != nil {
+			continue
+		}
+		b, err := schema.DecodeBudget(id, row.Value)
+		if err != nil {
+			page.Unreadable = append(page.Unreadable, UnreadableBudget{ID: id, Problem: fmt.Sprintf("the row of budget %s cannot be read: %v", id, err)})
+		} else if want(b) {
+			if last != page.Looked-1 {
+				runs = append(runs, nil)
+			}
+			runs[len(runs)-1] = append(runs[len(runs)-1], b)
+			last, buckets = page.Looked, buckets+b.Made()
+		}
+	}
+	return runs
+}
+
+// addViews adds a run of budgets to page, given the read of all their buckets.
+func (s *Views) addViews(page *BudgetPage, run []*ledger.Budget, pending kv.Rows) error {
+	rows, _, err := pending.Wait()
+	if err != nil {
+		return err
+	}
+	position := func(key []byte) int {
+		i, _ := slices.BinarySearchFunc(rows, key, func(row kv.KeyValue, key []byte) int { return bytes.Compare(row.Key, key) })
+		return i
+	}
+	for _, b := range run {
+		own := s.keys.BucketsOf(b.ID)
+		view, err := s.View(b, fetchedRows(rows[position(own.Begin):position(own.End)]))
+		switch {
+		case schema.IsCorrupt(err):
+			page.Unreadable = append(page.Unreadable, UnreadableBudget{ID: b.ID, Budget: b, Problem: fmt.Sprintf("%v: %v", err, schema.Unwrapped(err))})
+		case err != nil:
+			return err
+		default:
+			page.Budgets = append(page.Budgets, *view)
+		}
+	}
+	return nil
+}
+
+// fetchedRows is a range read that has completed.
+type fetchedRows []kv.KeyValue
+
+func (r fetchedRows) Wait() ([]kv.KeyValue, bool, error) { return r, false, nil }

@@ -1,0 +1,74 @@
+package audit
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Unverified reports, for each bucket row, whether VerifyNext has entries to replay or a problem to report. It uses
+// one transaction and one round of reads, so an unchanged bucket needs no transaction of its own. buckets must be in
+// key order, and should be adjacent because the checkpoints between them are read too.
+func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, every time.Duration) ([]bool, error) {
+	if len(buckets) == 0 {
+		return nil, nil
+	}
+	first, last := buckets[0].ID, buckets[len(buckets)-1].ID
+	out := make([]bool, len(buckets))
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		pending := []kv.Rows{r.Range(kv.Range{Begin: s.keys.VerifiedKey(round, first), End: kv.After(s.keys.VerifiedKey(round, last))}, kv.RangeOptions{})}
+		var later []kv.Rows // blocks that a bucket's row does not cover
+		if round == schema.RoundNew {
+			pending = append(pending, r.Range(kv.Range{Begin: s.keys.Begin(first), End: kv.After(s.keys.Begin(last))}, kv.RangeOptions{}))
+			for i := range buckets {
+				later = append(later, r.Range(s.keys.BlocksAfter(buckets[i].ID, buckets[i].Seq), kv.RangeOptions{Limit: 1}))
+			}
+		}
+		values, err := valuesByKey(pending)
+		if err != nil {
+			return err
+		}
+		for i := range buckets {
+			b := &buckets[i]
+			v, err := schema.DecodeVerified(values[string(s.keys.VerifiedKey(round, b.ID))])
+			if err != nil { // absent or unreadable, so verification starts at the first entry
+				v = schema.Verified{}
+			}
+			if round == schema.RoundAll {
+				out[i] = !v.Through || beginStep(v, round, s.db.Now(), every) != v
+				continue
+			}
+			blocks, _, err := later[i].Wait()
+			if err != nil {
+				return err
+			}
+			begin, err := schema.DecodeBegin(values[string(s.keys.Begin(b.ID))])
+			out[i] = err != nil || begin.Seq > v.Seq || len(blocks) > 0 || !atHead(&v, b)
+		}
+		return nil
+	})
+	return out, err
+}
+
+// atHead reports whether a checkpoint matches every field of a bucket's row that verification compares.
+func atHead(v *schema.Verified, b *ledger.Bucket) bool {
+	return v.Seq == b.Seq && v.Hash == b.Hash && v.Sum == b.Balances && (b.Seq == 0 || v.Time == schema.UnixMilli(b.Time))
+}
+
+// valuesByKey waits for range reads and indexes their rows.
+func valuesByKey(pending []kv.Rows) (map[string][]byte, error) {
+	values := map[string][]byte{}
+	for _, p := range pending {
+		rows, _, err := p.Wait()
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			values[string(row.Key)] = row.Value
+		}
+	}
+	return values, nil
+}

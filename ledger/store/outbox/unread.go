@@ -1,0 +1,45 @@
+package outbox
+
+import (
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Unread reports, for each cursor, whether ReadBlocks has blocks, a new position or a rejection to return. It uses
+// one round of reads, so an idle partition needs no transaction of its own.
+func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
+	r := tx.Snapshot()
+	incarnation := r.Get(s.keys.Meta(schema.MetaIncarnation))
+	marks, pointers := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
+	for i, at := range cursors {
+		rng := s.keys.PointersFrom(at)
+		if at.Index == schema.WholeBlock {
+			rng.Begin = kv.After(rng.Begin)
+		}
+		marks[i], pointers[i] = r.Get(s.keys.Trimmed(at.Partition)), r.Range(rng, kv.RangeOptions{Limit: 1})
+	}
+	raw, err := db.Wanted(incarnation, "incarnation")
+	if err != nil {
+		return nil, err
+	}
+	current, err := schema.MetaNumber(schema.MetaIncarnation, raw)
+	if err != nil {
+		return nil, schema.Corrupt("incarnation", err)
+	}
+	version, err := tx.ReadVersion()
+	if err != nil {
+		return nil, err
+	}
+	unread := make([]bool, len(cursors))
+	for i, at := range cursors {
+		rows, _, err := pointers[i].Wait()
+		if err != nil {
+			return nil, err
+		}
+		trimmed, err := s.keys.PositionIn(marks[i], at.Partition) // ReadBlocks reports a corrupt mark for its partition alone
+		unread[i] = err != nil || len(rows) > 0 || at.Incarnation != current || kv.Stamp(at.Stamp).Version() > version || SameOrder(at).Before(trimmed)
+	}
+	return unread, nil
+}

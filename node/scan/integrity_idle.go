@@ -1,0 +1,43 @@
+package scan
+
+import (
+	"context"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+)
+
+// pageVerifier is a Verifier that can check many unchanged buckets at once. *audit.Auditor implements it.
+type pageVerifier interface {
+	Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, every time.Duration) ([]bool, error)
+}
+
+// findVerified sets s.verified to the buckets of a page that need no step. Each costs one entry against the rate
+// limit. After an error the set is empty, so every bucket gets its own step.
+func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.Budget) error {
+	s.verified = map[ledger.BucketID]bool{}
+	v, ok := g.v.(pageVerifier)
+	if !ok {
+		return nil
+	}
+	var buckets []ledger.Bucket
+	for i := range budgets {
+		buckets = append(buckets, budgets[i].Buckets...)
+	}
+	unverified, err := v.Unverified(ctx, buckets, s.round, g.cfg.FullEvery)
+	if err != nil {
+		return err
+	}
+	for i := range buckets {
+		if !unverified[i] {
+			s.verified[buckets[i].ID] = true
+		}
+	}
+	s.entries += len(s.verified)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.count.Looks += uint64(len(s.verified))
+	return nil
+}
