@@ -1,13 +1,13 @@
--- The ledger as a careful team would build it on PostgreSQL: one function call
--- a command, one transaction a call, one row of balances a bucket that a
--- conditional UPDATE changes last (so that its lock is held for the commit
--- only), a row of state and receipts a reservation, an entry and an event a
--- transition. Amounts are in minor units.
+-- A hand-tuned PostgreSQL implementation of the ledger. Each command is one
+-- function call in one transaction. Each bucket has one balance row, which a
+-- conditional UPDATE changes last, so that its lock is held only for the commit.
+-- Each reservation has one row, and each transition writes an entry and an event.
+-- Amounts are in minor units.
 --
--- Choices that make it fast: HOT updates of balances (no index on what changes,
--- room in the page), of reservations likewise; identity keys; the event is the
--- entry's own row, not a second copy; no foreign keys on the hot path, the
--- functions being the only writers.
+-- Optimizations: balances and reservations use HOT updates (no index on changing
+-- columns, and a low fill factor). Keys are identity columns. An event refers to
+-- its entry instead of copying it. The hot path has no foreign keys, because the
+-- functions are the only writers.
 DROP SCHEMA IF EXISTS coffer_bench CASCADE;
 CREATE SCHEMA coffer_bench;
 SET search_path = coffer_bench;
@@ -26,7 +26,7 @@ CREATE TABLE balance (
 CREATE TABLE hold (
   id       bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   key      text   NOT NULL UNIQUE,           -- tenant, order, benefit, attempt
-  request  bytea  NOT NULL,                  -- hash of what Reserve asked for
+  request  bytea  NOT NULL,                  -- hash of the Reserve request
   budget   int    NOT NULL,
   bucket   int    NOT NULL,
   amount   bigint NOT NULL,
@@ -35,7 +35,7 @@ CREATE TABLE hold (
   state    "char" NOT NULL DEFAULT 'R',      -- R held, C committed, L released, E expired
   due      timestamptz NOT NULL
 ) WITH (fillfactor = 80);
--- Not a partial index on the state: a change of an indexed state forbids HOT.
+-- A partial index on the state would prevent HOT updates.
 CREATE INDEX hold_due ON hold USING brin (due);
 
 CREATE TABLE entry (
@@ -57,7 +57,7 @@ CREATE TABLE outbox (
   payload jsonb  NOT NULL
 );
 
--- Each function gives 'done', 'replayed', or the reason of a refusal.
+-- Each function returns 'done', 'replayed', or an error code.
 
 CREATE FUNCTION note(h bigint, k "char", r text, b int, s int, a bigint, e text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE n bigint;
@@ -123,13 +123,13 @@ BEGIN
   RETURN coffer_bench.settle(k, 'C', '');
 END $$;
 
--- Gives up to n lapsed holds back, those no other call works on.
+-- Expires up to n overdue holds, skipping those that other calls have locked.
 CREATE FUNCTION lapse(n int) RETURNS bigint LANGUAGE sql AS $$
   SELECT count(coffer_bench.settle(key, 'E', '')) FROM (
     SELECT key FROM coffer_bench.hold WHERE state = 'R' AND due < now() LIMIT n FOR UPDATE SKIP LOCKED) due
 $$;
 
--- One row for each thing that is wrong. Empty is good.
+-- Returns one row per inconsistency.
 CREATE FUNCTION audit() RETURNS TABLE (problem text) LANGUAGE sql AS $$
   SELECT format('budget %s bucket %s does not add up', budget, bucket) FROM coffer_bench.balance
     WHERE available + held + spent - refunded <> funded

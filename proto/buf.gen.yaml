@@ -16,3 +16,7 @@ plugins:
   - local: [go, run, ./openapi]
     out: gen
     strategy: all
+  - local: [go, run, ./openapi]
+    out: ../rpc/python/coffer/v1
+    opt: python
+    strategy: all

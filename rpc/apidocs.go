@@ -20,7 +20,7 @@ func mountAPIDocs(mux connecthttp.ServeMux) {
 	} {
 		mux.Handle("GET "+path, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", file.contentType)
-			w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
+			w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; script-src '"+openapi.ScriptHash+"'")
 			_, _ = w.Write(file.content)
 		}))
 	}

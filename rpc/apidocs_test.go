@@ -1,7 +1,10 @@
 package rpc
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,6 +25,32 @@ func get(t *testing.T, url, contentType string) []byte {
 		t.Fatalf("%s: %s, %s", url, res.Status, res.Header.Get("Content-Type"))
 	}
 	return raw
+}
+
+// The page's links have targets, and its Content-Security-Policy allows its script and nothing from outside.
+func TestAPIPageIsSelfContained(t *testing.T) {
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, newEnv(t).url+"/docs", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, raw := sendRaw(t, req)
+	page := string(raw)
+	_, script, _ := strings.Cut(page, "<script>")
+	script, _, _ = strings.Cut(script, "</script>")
+	hash := sha256.Sum256([]byte(script))
+	want := "default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"
+	if got := res.Header.Get("Content-Security-Policy"); got != want {
+		t.Errorf("the policy is %q, want %q", got, want)
+	}
+	ids := map[string]int{}
+	for _, m := range regexp.MustCompile(` id="(.*?)"`).FindAllStringSubmatch(page, -1) {
+		ids[m[1]]++
+	}
+	for _, m := range regexp.MustCompile(`href="#(.*?)"`).FindAllStringSubmatch(page, -1) {
+		if ids[m[1]] != 1 {
+			t.Errorf("the link to #%s has %d targets, want 1", m[1], ids[m[1]])
+		}
+	}
 }
 
 // Responses match the OpenAPI document, which covers every call available over plain HTTP.
@@ -48,6 +77,10 @@ func TestOpenAPISaysWhatTheServerDoes(t *testing.T) {
 		}
 	}
 	reserve := doc.Paths.Value(reservePath).Post
+	attributes := reserve.RequestBody.Value.Content.Get("application/json").Schema.Value.Properties["attributes"].Value
+	if values := attributes.AdditionalProperties.Schema; values == nil || !values.Value.Type.Is("string") {
+		t.Errorf("attributes is not described as a map of strings")
+	}
 	for name, tc := range map[string]struct {
 		body   string
 		status int

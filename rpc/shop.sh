@@ -1,20 +1,19 @@
 #!/usr/bin/env bash
-# A small shop whose coupons are paid by Coffer, with curl alone. It keeps books of its own, and
-# compares them with the ledger's at the end: exit code 1 says that they differ.
+# A small shop whose coupons are funded by Coffer budgets, using only curl. It keeps its own books and
+# compares them with the ledger at the end. Exit code 1 means that they differ.
 #
 #     shop.sh [URL] [ORDERS]
 set -euo pipefail
 server=${1:-http://127.0.0.1:7420} orders=${2:-50}
 
-# field NAME: the first field of that name in the last answer.
-field() { [[ $answer =~ \"$1\":\ *\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
+# field NAME: prints the first field of that name in the last response.
+field() { [[ $response =~ \"$1\":\ *\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
 
-# fail: ends the shop with the last answer.
-fail() { echo "$answer" >&2 && exit 1; }
+# fail: prints the last response and exits.
+fail() { echo "$response" >&2 && exit 1; }
 
-# call METHOD [NAME VALUE]...: makes a call with these fields, and tells whether it was done. $answer has
-# the answer. While none comes, or the server says that another time may be better, the call is sent
-# again, with the same key.
+# call METHOD [NAME VALUE]...: makes a call with these fields and stores the response in $response.
+# It retries with the same key if there is no response or the error is retryable.
 call() {
   local method=$1 fields= attempt pause
   shift
@@ -23,10 +22,10 @@ call() {
     shift 2
   done
   for attempt in 1 2 3 4 5 6 7 8; do
-    answer=$(curl -s --max-time 5 -w '%{http_code}' -H 'Content-Type: application/json' -d "{${fields#,}}" "$server/coffer.v1.$method") || answer=
-    case $(field code):$answer in
+    response=$(curl -s --max-time 5 -w '%{http_code}' -H 'Content-Type: application/json' -d "{${fields#,}}" "$server/coffer.v1.$method") || response=
+    case $(field code):$response in
       :*200) return 0 ;;
-      unavailable:* | deadline_exceeded:* | :*) ;; # the last one: nobody answered, or only a proxy
+      unavailable:* | deadline_exceeded:* | :*) ;; # the last pattern: no response, or one from a proxy
       *) return 1 ;;
     esac
     pause=$((attempt * 50 + RANDOM % 50 + $(field retry_after_ms || echo 0)))
@@ -35,14 +34,14 @@ call() {
   return 1
 }
 
-# took METHOD ID [NAME VALUE]...: whether a command on $order took effect. Where its answer is lost for
-# good, the ledger says what became of it, or makes sure that it never happens.
-took() {
+# applied METHOD ID [NAME VALUE]...: sends a command on $order and succeeds if it took effect. If its
+# outcome is unknown, Resolve returns the recorded outcome or voids the command.
+applied() {
   local key=(order_id "$order" benefit_key coupon) method=$1 id=$2
   shift 2
   call "ReservationService/$method" "${key[@]}" "$@" && return 0
   case $(field code):$(field reason) in
-    *:INSUFFICIENT_BUDGET) return 1 ;; # the budget is spent
+    *:INSUFFICIENT_BUDGET) return 1 ;;
     unavailable:* | deadline_exceeded:* | internal:* | :*) ;;
     *) fail ;;
   esac
@@ -59,16 +58,16 @@ done
 
 for ((number = 1; number <= orders; number++)); do
   order=$run-$number b=$((number % 2)) amount=$((500 + 25 * (number % 10))) # in cents
-  took Reserve "" budget "${budgets[b]}" amount_minor $amount currency BRL ttl 900s || continue # sold without the coupon
+  applied Reserve "" budget "${budgets[b]}" amount_minor $amount currency BRL ttl 900s || continue # sold without the coupon
   reserved[b]=$((reserved[b] + amount))
   if ((number % 8 == 0)); then
     continue # the customer has not decided yet
   fi
   if ((number % 5 == 0)); then # the customer leaves
-    took Release "" && reserved[b]=$((reserved[b] - amount))
-  elif took Commit ""; then
+    applied Release "" && reserved[b]=$((reserved[b] - amount))
+  elif applied Commit ""; then
     reserved[b]=$((reserved[b] - amount)) committed[b]=$((committed[b] + amount))
-    if ((number % 7 == 0)) && took Refund r-1 refund_id r-1 amount_minor 200; then
+    if ((number % 7 == 0)) && applied Refund r-1 refund_id r-1 amount_minor 200; then
       refunded[b]=$((refunded[b] + 200))
     fi
   fi

@@ -22,6 +22,19 @@ type service struct {
 	Streams    []string // streaming calls, which plain HTTP cannot make
 }
 
+// publicServices returns the services of the client API, in schema order.
+func publicServices(p *protogen.Plugin) []*protogen.Service {
+	var services []*protogen.Service
+	for _, f := range p.Files {
+		for _, s := range f.Services {
+			if f.Generate && s.Desc.Name() != internalService {
+				services = append(services, s)
+			}
+		}
+	}
+	return services
+}
+
 // documentOf describes every unary call. Streams are omitted because they need their own framing.
 func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 	doc := &openapi3.T{
@@ -46,30 +59,22 @@ func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 	}
 	schemas := schemas{doc.Components.Schemas, map[string][]string{}}
 	var services []service
-	for _, f := range p.Files {
-		if !f.Generate {
-			continue
-		}
-		for _, s := range f.Services {
-			name := string(s.Desc.Name())
-			if name == internalService {
+	for _, s := range publicServices(p) {
+		name := string(s.Desc.Name())
+		svc := service{Name: name, Text: commentText(s.Comments)}
+		doc.Tags = append(doc.Tags, &openapi3.Tag{Name: name, Description: svc.Text})
+		for _, m := range s.Methods {
+			if m.Desc.IsStreamingClient() || m.Desc.IsStreamingServer() {
+				svc.Streams = append(svc.Streams, string(m.Desc.Name()))
 				continue
 			}
-			svc := service{Name: name, Text: commentText(s.Comments)}
-			doc.Tags = append(doc.Tags, &openapi3.Tag{Name: name, Description: svc.Text})
-			for _, m := range s.Methods {
-				if m.Desc.IsStreamingClient() || m.Desc.IsStreamingServer() {
-					svc.Streams = append(svc.Streams, string(m.Desc.Name()))
-					continue
-				}
-				path := "/" + string(s.Desc.FullName()) + "/" + string(m.Desc.Name())
-				doc.Paths.Set(path, &openapi3.PathItem{Post: schemas.operation(name, m)})
-				if !deprecated(m.Desc) {
-					svc.Calls = append(svc.Calls, path)
-				}
+			path := "/" + string(s.Desc.FullName()) + "/" + string(m.Desc.Name())
+			doc.Paths.Set(path, &openapi3.PathItem{Post: schemas.operation(name, m)})
+			if !deprecated(m.Desc) {
+				svc.Calls = append(svc.Calls, path)
 			}
-			services = append(services, svc)
 		}
+		services = append(services, svc)
 	}
 	return doc, &page{Services: services, order: schemas.order}
 }

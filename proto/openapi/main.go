@@ -1,9 +1,12 @@
-// Command openapi is a buf plugin that generates an OpenAPI document (openapi.yaml) and an HTML reference
-// (reference.html) from the schema and its comments. proto/generate runs it.
+// Command openapi is a buf plugin that describes the JSON form of the API. From the schema and its comments, it
+// generates an OpenAPI document (openapi.yaml) and an HTML reference (reference.html) or, with the option "python",
+// the typed layer of the Python client. proto/generate runs it.
 package main
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"fmt"
 
 	"github.com/getkin/kin-openapi/openapi3"
@@ -27,11 +30,17 @@ var Document []byte
 //
 //go:embed reference.html
 var Reference []byte
+
+// ScriptHash identifies the inline script of Reference in a Content-Security-Policy.
+const ScriptHash = "sha256-%s"
 `
 
 func main() {
 	protogen.Options{}.Run(func(p *protogen.Plugin) error {
 		p.SupportedFeatures = 1 // proto3 optional fields
+		if p.Request.GetParameter() == "python" {
+			return emit(p, "", pythonFiles(p))
+		}
 		generated, page := documentOf(p)
 		yaml, err := yamlOf(generated)
 		if err != nil {
@@ -48,11 +57,18 @@ func main() {
 		if err != nil {
 			return err
 		}
-		for name, content := range map[string][]byte{"openapi.yaml": yaml, "reference.html": reference, "openapi.go": []byte(embedSource)} {
-			if _, err := p.NewGeneratedFile("openapi/"+name, "").Write(content); err != nil {
-				return err
-			}
-		}
-		return nil
+		hash := sha256.Sum256([]byte(pageScript))
+		source := fmt.Appendf(nil, embedSource, base64.StdEncoding.EncodeToString(hash[:]))
+		return emit(p, "openapi/", map[string][]byte{"openapi.yaml": yaml, "reference.html": reference, "openapi.go": source})
 	})
+}
+
+// emit adds files to the plugin's output, under the path prefix.
+func emit(p *protogen.Plugin, prefix string, files map[string][]byte) error {
+	for name, content := range files {
+		if _, err := p.NewGeneratedFile(prefix+name, "").Write(content); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -16,6 +16,9 @@ import (
 //go:embed page.html
 var pageText string
 
+//go:embed page.js
+var pageScript string
+
 // page is the data of the HTML reference. Unlike the OpenAPI document, it keeps the schema's order.
 type page struct {
 	Doc      *openapi3.T
@@ -45,6 +48,8 @@ func (p *page) write(doc *openapi3.T) ([]byte, error) {
 		"fields":     p.fields,
 		"text":       func(name string) string { return doc.Components.Schemas[name].Value.Description },
 		"paragraphs": func(s string) []string { return strings.Split(s, "\n\n") },
+		"summary":    firstSentence,
+		"script":     func() template.JS { return template.JS(pageScript) },
 		"join":       func(s []string) string { return strings.Join(s, ", ") },
 	}).Parse(pageText)
 	if err != nil {
@@ -62,6 +67,13 @@ func (p *page) write(doc *openapi3.T) ([]byte, error) {
 	var out bytes.Buffer
 	err = t.Execute(&out, p)
 	return out.Bytes(), err
+}
+
+// firstSentence returns the first sentence of a comment, without the name that it starts with.
+func firstSentence(name, text string) string {
+	text, _, _ = strings.Cut(text, "\n")
+	text, _, _ = strings.Cut(text, ". ")
+	return strings.TrimSuffix(strings.TrimPrefix(text, name+" "), ".")
 }
 
 func requestOf(o *openapi3.Operation) string {
@@ -96,6 +108,9 @@ func (p *page) fields(message string) []field {
 			}
 			if v.Type.Is("array") {
 				f.Type, ref = "list of ", v.Items
+			}
+			if values := v.AdditionalProperties.Schema; values != nil {
+				f.Type, ref = "map of ", values
 			}
 		}
 		if f.Link = refName(ref); f.Link != "" {
@@ -132,6 +147,8 @@ func typeName(s *openapi3.Schema) string {
 		return "string"
 	case s.Type.Is("boolean"):
 		return "true or false"
+	case s.Type.Is("object"):
+		return "object"
 	}
 	return "number"
 }

@@ -53,9 +53,15 @@ func withExample(s *openapi3.Schema, example any) *openapi3.SchemaRef {
 
 // field returns a field's schema. A described message field uses allOf, because a reference may not have siblings.
 func (s schemas) field(f *protogen.Field) *openapi3.SchemaRef {
-	item := s.value(f)
-	if f.Desc.IsList() {
-		item = openapi3.NewSchemaRef("", &openapi3.Schema{Type: &openapi3.Types{"array"}, Items: item})
+	var item *openapi3.SchemaRef
+	switch {
+	case f.Desc.IsMap():
+		values := openapi3.AdditionalProperties{Schema: s.value(f.Message.Fields[1])}
+		item = openapi3.NewSchemaRef("", &openapi3.Schema{Type: &openapi3.Types{"object"}, AdditionalProperties: values})
+	case f.Desc.IsList():
+		item = openapi3.NewSchemaRef("", &openapi3.Schema{Type: &openapi3.Types{"array"}, Items: s.value(f)})
+	default:
+		item = s.value(f)
 	}
 	description := commentText(f.Comments)
 	switch {

@@ -1,42 +1,54 @@
 import json
+import struct
 import threading
+import typing
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from coffer import Client, CofferError, verify_webhook
+from coffer.v1 import messages, services
 
 
-def refusal(status, code, reason, retry_after_ms=0):
-    """A refusal as the server writes it."""
+def rejection(status, code, reason, retry_after_ms=0):
+    """Returns an error response in the server's format."""
     return status, {"code": code, "message": f"{reason}: no", "reason": reason, "next": "do this", "field": "amount_minor", "value": "9",
                     "limit": "5", "state": "COMMITTED", "retry_after_ms": retry_after_ms, "differing_fields": [], "details": [{"type": "coffer.v1.ErrorDetail"}]}
 
 
-BUSY = refusal(503, "unavailable", "OVERLOADED", 400)
+def frame(flags: int, message: dict) -> bytes:
+    """Returns one message of a Connect stream."""
+    raw = json.dumps(message).encode()
+    return struct.pack(">BI", flags, len(raw)) + raw
+
+
+BUSY = rejection(503, "unavailable", "OVERLOADED", 400)
 DONE = 200, {"outcome": {"amount_minor": "9007199254740993", "entry_seq": "7"}}
 LOST, SILENCE = None, "silence"
 
 
 class Calls(unittest.TestCase):
-    def server(self, *answers, **options):
-        """A client of a server that gives the answers one after the other, the last one again and again."""
+    def server(self, *responses, **options):
+        """Returns a client of a server that sends the responses in order and repeats the last one."""
         self.seen, self.waits = [], []
 
         class Handler(BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(handler):
-                answer = answers[min(len(self.seen), len(answers) - 1)]
-                self.seen.append((handler.path, json.loads(handler.rfile.read(int(handler.headers["Content-Length"]))), handler.headers))
-                if answer is LOST:
+                response = responses[min(len(self.seen), len(responses) - 1)]
+                request = handler.rfile.read(int(handler.headers["Content-Length"]))
+                streaming = handler.headers["Content-Type"] == "application/connect+json"
+                self.seen.append((handler.path, json.loads(request[5:] if streaming else request), handler.headers))
+                if response is LOST:
                     handler.close_connection = True
                     return
-                if answer is SILENCE:
-                    handler.rfile.read(1)  # until the client hangs up
+                if response is SILENCE:
+                    handler.rfile.read(1)  # until the client disconnects
                     return
-                status, body = answer
+                status, body = response
                 raw = body if isinstance(body, bytes) else json.dumps(body).encode()
                 handler.send_response(status)
+                handler.send_header("Content-Type", handler.headers["Content-Type"])
                 handler.send_header("Content-Length", str(len(raw)))
                 handler.end_headers()
                 handler.wfile.write(raw)
@@ -53,49 +65,49 @@ class Calls(unittest.TestCase):
         self.addCleanup(client.close)
         return client
 
-    def test_a_lost_answer_is_asked_for_again_with_the_same_key(self):
+    def test_a_lost_response_is_retried_with_the_same_key(self):
         outcome = self.server(LOST, LOST, DONE).reserve(order_id="o-1", amount_minor=9007199254740993)
         self.assertEqual(outcome, {"amount_minor": 9007199254740993, "entry_seq": "7"})  # no float has this amount
         self.assertEqual([call[:2] for call in self.seen], [("/coffer.v1.ReservationService/Reserve", {"order_id": "o-1", "amount_minor": 9007199254740993})] * 3)
         self.assertTrue(0.01 <= self.waits[0] <= 0.02 <= self.waits[1] <= 0.04, self.waits)
 
-    def test_a_server_that_says_nothing_is_asked_again(self):
+    def test_a_timeout_is_retried(self):
         self.server(SILENCE, DONE, attempt_timeout=0.3).reserve(order_id="o-1")
         self.assertGreaterEqual(len(self.seen), 2)
 
-    def test_the_server_says_when_to_come_again(self):
+    def test_the_retry_delay_is_honored(self):
         self.server(BUSY, DONE).commit(order_id="o-1")
         self.assertEqual(len(self.waits), 1)
         self.assertTrue(0.4 <= self.waits[0] <= 0.5, self.waits)
 
-    def test_a_refusal_names_its_approval_its_region_and_its_limits(self) -> None:
-        status, body = refusal(400, "failed_precondition", "LIMIT_REACHED")
+    def test_a_rejection_names_its_approval_its_region_and_its_limits(self) -> None:
+        status, body = rejection(400, "failed_precondition", "LIMIT_REACHED")
         body.update(approval_id="a1", address="https://us.example", limits=[{"limit": "once", "left": "0", "max": "1"}])
         with self.assertRaises(CofferError) as raised:
             self.server((status, body)).reserve(order_id="o-1")
         e = raised.exception
         self.assertEqual((e.approval_id, e.address, e.limits), ("a1", "https://us.example", [{"limit": "once", "left": 0, "max": 1}]))
 
-    def test_what_a_call_failed_with(self):
-        for name, answers, sent, reason, unknown in [
-            ("a refusal stays", [refusal(400, "failed_precondition", "INSUFFICIENT_BUDGET")], 1, "INSUFFICIENT_BUDGET", False),
-            ("it settles a lost answer", [LOST, refusal(409, "already_exists", "IDEMPOTENCY_CONFLICT")], 2, "IDEMPOTENCY_CONFLICT", False),
-            ("a busy server settles nothing", [LOST, BUSY], 8, "OVERLOADED", True),
-            ("nor does one that asks for a token", [LOST, refusal(401, "unauthenticated", "UNAUTHENTICATED")], 2, "UNAUTHENTICATED", True),
-            ("a busy server did nothing", [BUSY], 8, "OVERLOADED", False),
-            ("a server that failed may have done it", [refusal(500, "internal", "INTERNAL")], 1, "INTERNAL", True),
-            ("all answers are lost", [LOST], 8, "", True),
-            ("a proxy has no server", [(502, b"<html>"), (503, {"message": "no"})], 8, "", True),
-            ("it is no Coffer server", [(404, b"<html>")], 1, "", False),
+    def test_errors(self):
+        for name, responses, sent, reason, unknown in [
+            ("a rejection is not retried", [rejection(400, "failed_precondition", "INSUFFICIENT_BUDGET")], 1, "INSUFFICIENT_BUDGET", False),
+            ("a rejection settles a lost response", [LOST, rejection(409, "already_exists", "IDEMPOTENCY_CONFLICT")], 2, "IDEMPOTENCY_CONFLICT", False),
+            ("an overloaded server leaves the outcome unknown", [LOST, BUSY], 8, "OVERLOADED", True),
+            ("a missing token leaves the outcome unknown", [LOST, rejection(401, "unauthenticated", "UNAUTHENTICATED")], 2, "UNAUTHENTICATED", True),
+            ("an overloaded server applied nothing", [BUSY], 8, "OVERLOADED", False),
+            ("an internal error leaves the outcome unknown", [rejection(500, "internal", "INTERNAL")], 1, "INTERNAL", True),
+            ("all responses are lost", [LOST], 8, "", True),
+            ("a proxy has no backend", [(502, b"<html>"), (503, {"message": "no"})], 8, "", True),
+            ("not a Coffer server", [(404, b"<html>")], 1, "", False),
         ]:
             with self.subTest(name), self.assertRaises(CofferError) as raised:
-                self.server(*answers).release(order_id="o-1")
+                self.server(*responses).release(order_id="o-1")
             error = raised.exception
             self.assertEqual((error.attempts, len(self.seen), error.reason, error.unknown), (sent, sent, reason, unknown), name)
             if reason:
                 self.assertEqual((error.field, error.value, error.limit, error.state, error.next), ("amount_minor", "9", "5", "COMMITTED", "do this"))
 
-    def test_a_read_leaves_nothing_unknown_nor_does_a_server_that_is_not_there(self):
+    def test_reads_and_refused_connections_have_a_known_outcome(self):
         with self.assertRaises(CofferError) as raised:
             self.server(LOST).get_budget("SPRING")
         self.assertFalse(raised.exception.unknown)
@@ -103,13 +115,52 @@ class Calls(unittest.TestCase):
             Client("http://127.0.0.1:1", sleep=self.waits.append).release(order_id="o-1")
         self.assertEqual((raised.exception.attempts, raised.exception.unknown), (8, False))
 
-    def test_each_call_says_who_calls(self):
+    def test_every_read_has_a_known_outcome(self) -> None:
+        for method in ("ReservationService/Preview", "ReservationService/FindReservations", "CaseService/ExportCase"):
+            with self.subTest(method), self.assertRaises(CofferError) as raised:
+                self.server(LOST, max_attempts=1).call(method)
+            self.assertFalse(raised.exception.unknown, method)
+
+    def test_call_converts_maps_of_amounts_and_leaves_attributes_alone(self) -> None:
+        body = {"share": {"sent_minor": {"us": "5"}}, "attributes": {"is_minor": "yes"}}
+        self.assertEqual(self.server((200, body)).call("BudgetService/GetShares"), {"share": {"sent_minor": {"us": 5}}, "attributes": {"is_minor": "yes"}})
+
+    def test_typed_methods_convert_integers_and_keep_unknown_fields(self) -> None:
+        client = self.server((200, {"outcome": {"amount_minor": "9007199254740993", "entry_seq": "7", "added_later": {"n": "1"}}}))
+        response = client.reservations.commit(order_id="o-1", benefit_key="coupon", partial=False)
+        self.assertEqual(response, {"outcome": {"amount_minor": 9007199254740993, "entry_seq": 7, "added_later": {"n": "1"}}})
+        self.assertEqual(self.seen[0][:2], ("/coffer.v1.ReservationService/Commit", {"order_id": "o-1", "benefit_key": "coupon", "partial": False}))
+
+    def test_typed_methods_convert_bytes(self) -> None:
+        response = self.server((200, {"job": {"payload": "/wA="}})).queue.get_queue_job(queue="q", job_id="j")
+        self.assertEqual(response["job"]["payload"], b"\xff\x00")
+        self.server((200, {})).queue.enqueue(queue="q", jobs=[{"job_id": "j", "payload": b"\xff\x00"}])
+        self.assertEqual(self.seen[0][1]["jobs"], [{"job_id": "j", "payload": "/wA="}])
+
+    def test_a_stream_yields_its_messages_and_then_its_error(self) -> None:
+        error = {"code": "unavailable", "message": "no", "details": [{"type": "coffer.v1.ErrorDetail", "debug": {"reason": "DRAINING", "approvalId": "a1"}}]}
+        for name, end, want in [("error", frame(2, {"error": error}), ("DRAINING", "a1")), ("cut off", b"\0\0", ("", ""))]:
+            stream = self.server((200, frame(0, {"n": 1}) + end)).events.subscribe()
+            self.assertEqual(next(stream), {"n": 1})
+            with self.subTest(name), self.assertRaises(CofferError) as raised:
+                next(stream)
+            self.assertEqual((raised.exception.reason, raised.exception.approval_id), want)
+        self.assertEqual(list(self.server((200, frame(0, {}) + frame(2, {}))).events.subscribe()), [{}])
+
+    def test_every_service_has_an_attribute_and_every_annotation_resolves(self) -> None:
+        attributes = {type(value).__name__ for value in vars(Client("http://127.0.0.1:7420")).values()}
+        self.assertEqual({name for name in vars(services) if name.endswith("Service")} - attributes, {"Service"})
+        for message in vars(messages).values():
+            if isinstance(message, type) and issubclass(message, dict):
+                self.assertEqual(typing.get_type_hints(message).keys(), message.__annotations__.keys())
+
+    def test_calls_carry_token_and_tenant(self):
         self.server(DONE, token="coffer_t\n", tenant="shop").commit(order_id="o-1")
         headers = self.seen[0][2]
         self.assertEqual((headers["Authorization"], headers["Coffer-Tenant"]), ("Bearer coffer_t", "shop"))
 
-    def test_what_is_refused_before_it_is_sent(self):
-        with self.assertRaisesRegex(TypeError, "12.5 is no whole number"):
+    def test_invalid_input_is_rejected_locally(self):
+        with self.assertRaisesRegex(TypeError, "12.5 is not an integer"):
             self.server(DONE).reserve(amount_minor=12.5)
         self.assertEqual(self.seen, [])
         with self.assertRaisesRegex(ValueError, "ledger.example.com in plain text"):
@@ -137,14 +188,14 @@ class Webhooks(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "does not verify"):
             verify_webhook(both, self.BODY + b" ", self.KEYS, self.AT)
 
-    def test_anything_else_is_refused(self):
+    def test_invalid_requests_are_rejected(self):
         for change, body, now, words in [
             ({}, self.BODY + b" ", self.AT, "does not verify"),
             ({"Webhook-Id": "msg_2"}, self.BODY, self.AT, "does not verify"),
             ({"Webhook-Timestamp": "1614265331"}, self.BODY, self.AT, "does not verify"),
             ({"Webhook-Signature": "v1,AAAA"}, self.BODY, self.AT, "does not verify"),
             ({"Webhook-Signature": ""}, self.BODY, self.AT, "does not verify"),
-            ({"Webhook-Key-Id": "other"}, self.BODY, self.AT, "'other', which is no active key"),
+            ({"Webhook-Key-Id": "other"}, self.BODY, self.AT, "'other', which is not an active key"),
             ({}, self.BODY, self.AT + 301, "more than 300 seconds"),
             ({}, self.BODY, self.AT - 301, "more than 300 seconds"),
         ]:

@@ -1,4 +1,4 @@
-# Run by ./generate. The rules for values stay out: the server checks them.
+# Run by npm run generate. Validation rules are excluded, because the server checks them.
 version: v2
 clean: true
 inputs:

@@ -1,6 +1,6 @@
 /**
- * A small shop whose coupons are paid by Coffer. It keeps books of its own, and compares them with the
- * ledger's at the end: exit code 1 says that they differ.
+ * A small shop whose coupons are funded by Coffer budgets. It keeps its own books and compares them with
+ * the ledger at the end. Exit code 1 means that they differ.
  *
  *     npm run shop [URL] [ORDERS]
  */
@@ -12,10 +12,10 @@ const [url = "http://127.0.0.1:7420", orders = "50"] = process.argv.slice(2);
 const { budgets, reservations } = new Coffer({ baseUrl: url });
 
 /**
- * Whether a command took effect. Where its answer is lost for good, the ledger says what became of it,
- * or makes sure that it never happens.
+ * Reports whether a command took effect. If its outcome is unknown, `resolve` returns the recorded outcome
+ * or voids the command.
  */
-async function done(command: Promise<unknown>, lost: { orderId: string; benefitKey: string; operation: Operation; id?: string }) {
+async function applied(command: Promise<unknown>, key: { orderId: string; benefitKey: string; operation: Operation; id?: string }): Promise<boolean> {
   try {
     await command;
     return true;
@@ -24,12 +24,12 @@ async function done(command: Promise<unknown>, lost: { orderId: string; benefitK
       throw error;
     }
     if (error.reason === "INSUFFICIENT_BUDGET") {
-      return false; // the budget is spent
+      return false;
     }
     if (!error.unknown) {
       throw error;
     }
-    const { resolution } = await reservations.resolve(lost);
+    const { resolution } = await reservations.resolve(key);
     return resolution === Resolution.APPLIED;
   }
 }
@@ -47,7 +47,7 @@ for (let number = 1; number <= Number(orders); number++) {
   const order = { orderId: `${run}-${number}`, benefitKey: "coupon" };
   const amount = 500n + 25n * BigInt(number % 10); // in cents
   const hold = { ...order, budget: own.budget, amountMinor: amount, currency, ttl: { seconds: 900n } };
-  if (!(await done(reservations.reserve(hold), { ...order, operation: Operation.RESERVE }))) {
+  if (!(await applied(reservations.reserve(hold), { ...order, operation: Operation.RESERVE }))) {
     continue; // sold without the coupon
   }
   own.reserved += amount;
@@ -55,14 +55,14 @@ for (let number = 1; number <= Number(orders); number++) {
     continue; // the customer has not decided yet
   }
   if (number % 5 === 0) { // the customer leaves
-    if (await done(reservations.release(order), { ...order, operation: Operation.RELEASE })) {
+    if (await applied(reservations.release(order), { ...order, operation: Operation.RELEASE })) {
       own.reserved -= amount;
     }
-  } else if (await done(reservations.commit(order), { ...order, operation: Operation.COMMIT })) {
+  } else if (await applied(reservations.commit(order), { ...order, operation: Operation.COMMIT })) {
     own.reserved -= amount;
     own.committed += amount;
     const refund = { ...order, refundId: "r-1", amountMinor: 200n };
-    if (number % 7 === 0 && (await done(reservations.refund(refund), { ...order, operation: Operation.REFUND, id: "r-1" }))) {
+    if (number % 7 === 0 && (await applied(reservations.refund(refund), { ...order, operation: Operation.REFUND, id: "r-1" }))) {
       own.refunded += 200n;
     }
   }

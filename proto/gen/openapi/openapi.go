@@ -14,3 +14,6 @@ var Document []byte
 //
 //go:embed reference.html
 var Reference []byte
+
+// ScriptHash identifies the inline script of Reference in a Content-Security-Policy.
+const ScriptHash = "sha256-PO0rAmu7VzHxlg4XDcWh4NM8IRUdPzP2ZKemFIBJ4C0="

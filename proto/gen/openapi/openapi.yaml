@@ -346,13 +346,6 @@ components:
           description: Why newer entries that are past the retention period cannot be archived yet. Empty if nothing blocks them.
           type: string
       type: object
-    AttributesEntry:
-      properties:
-        key:
-          type: string
-        value:
-          type: string
-      type: object
     Balances:
       description: Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed = funded.
       properties:
@@ -882,9 +875,10 @@ components:
           description: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one was rejected, voided or abandoned.
           type: integer
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: 'The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu, determines which grants may pay. A retry must send the same attributes.'
+          type: object
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
@@ -2250,9 +2244,10 @@ components:
     GetLimitUsageRequest:
       properties:
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: 'The subject: a value for each attribute in the limit''s "by" list.'
+          type: object
         limit:
           maxLength: 128
           type: string
@@ -2486,15 +2481,6 @@ components:
         wallet:
           $ref: '#/components/schemas/Wallet'
       type: object
-    GivenEntry:
-      properties:
-        key:
-          type: string
-        value:
-          example: "1250"
-          pattern: ^-?[0-9]+$
-          type: string
-      type: object
     GoLiveRequest:
       type: object
     GoLiveResponse:
@@ -2502,15 +2488,6 @@ components:
         was_quiet:
           description: True if the store was in standby, false if it was already live.
           type: boolean
-      type: object
-    GotEntry:
-      properties:
-        key:
-          type: string
-        value:
-          example: "1250"
-          pattern: ^-?[0-9]+$
-          type: string
       type: object
     GrantRequest:
       properties:
@@ -2576,9 +2553,10 @@ components:
         attempt:
           type: integer
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: See ChargeRequest.attributes.
+          type: object
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
@@ -2608,13 +2586,6 @@ components:
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
-      type: object
-    InputEntry:
-      properties:
-        key:
-          type: string
-        value:
-          type: string
       type: object
     Job:
       description: Job is the billing state of one attempt of a job.
@@ -2822,9 +2793,10 @@ components:
       description: LimitException overrides the maximum for one subject.
       properties:
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: 'The subject: a value for each attribute in the limit''s "by" list.'
+          type: object
         max:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -2834,11 +2806,18 @@ components:
       description: LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way as funds.
       properties:
         given:
-          allOf:
-            - $ref: '#/components/schemas/GivenEntry'
+          additionalProperties:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
           description: The cumulative allowance given to and received from other regions, by region.
+          type: object
         got:
-          $ref: '#/components/schemas/GotEntry'
+          additionalProperties:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          type: object
         left:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -2855,9 +2834,10 @@ components:
       description: LimitUsage is a subject's remaining allowance under a limit.
       properties:
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: The attributes that identify the subject. Empty for a global limit.
+          type: object
         currency:
           type: string
         left:
@@ -3234,9 +3214,10 @@ components:
     ListReservationsRequest:
       properties:
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: 'Returns only reservations with these attributes, such as customer: c-17.'
+          type: object
         budget:
           description: The budget or wallet. Optional if attributes is set.
           maxLength: 257
@@ -4177,15 +4158,6 @@ components:
         replayed:
           type: boolean
       type: object
-    ReceivedMinorEntry:
-      properties:
-        key:
-          type: string
-        value:
-          example: "1250"
-          pattern: ^-?[0-9]+$
-          type: string
-      type: object
     ReclaimRequest:
       properties:
         amount_minor:
@@ -4636,7 +4608,9 @@ components:
         attempt:
           type: integer
         attributes:
-          $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
+          type: object
         benefit_key:
           type: string
         bucket:
@@ -4701,9 +4675,10 @@ components:
           description: The attempt number for this benefit. Defaults to 1.
           type: integer
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: 'The attributes by which limits are counted, such as customer: c-17. A retry must send the same attributes.'
+          type: object
         benefit_key:
           maxLength: 128
           type: string
@@ -5049,7 +5024,9 @@ components:
           format: date-time
           type: string
         input:
-          $ref: '#/components/schemas/InputEntry'
+          additionalProperties:
+            type: string
+          type: object
         name:
           description: The name of the saga's definition.
           type: string
@@ -5151,15 +5128,6 @@ components:
           type: string
         replayed:
           type: boolean
-      type: object
-    SentMinorEntry:
-      properties:
-        key:
-          type: string
-        value:
-          example: "1250"
-          pattern: ^-?[0-9]+$
-          type: string
       type: object
     SetApprovalPolicyRequest:
       properties:
@@ -5314,13 +5282,20 @@ components:
             $ref: '#/components/schemas/LimitShare'
           type: array
         received_minor:
-          $ref: '#/components/schemas/ReceivedMinorEntry'
+          additionalProperties:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          type: object
         region:
           type: string
         sent_minor:
-          allOf:
-            - $ref: '#/components/schemas/SentMinorEntry'
+          additionalProperties:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
           description: The cumulative amounts sent to and received from other regions, by region.
+          type: object
         settings:
           description: The changes to the budget and its limits that apply to all regions. Set only for the serving region.
           items:
@@ -5348,9 +5323,10 @@ components:
       description: SharedSetting is the most recent value of a setting across all regions.
       properties:
         attributes:
-          allOf:
-            - $ref: '#/components/schemas/AttributesEntry'
+          additionalProperties:
+            type: string
           description: For an exception, the attributes that identify its subject.
+          type: object
         limit:
           description: The limit that the setting belongs to. Empty for a budget setting.
           type: string
@@ -5584,9 +5560,10 @@ components:
           maxLength: 16384
           type: string
         input:
-          allOf:
-            - $ref: '#/components/schemas/InputEntry'
+          additionalProperties:
+            type: string
           description: Values that the definition refers to as ${input.NAME}.
+          type: object
         saga_id:
           description: The saga's id, which is also its idempotency key. The order id is a good choice.
           maxLength: 80

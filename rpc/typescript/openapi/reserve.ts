@@ -1,6 +1,6 @@
 /**
- * Holds money with a client that others made: openapi-fetch, with the types that openapi-typescript
- * reads from the server's OpenAPI document. `npm run openapi URL` makes the types and runs this.
+ * Reserves with a third-party client: openapi-fetch, with types that openapi-typescript generates from
+ * the OpenAPI document. `npm run openapi URL` generates the types and runs this program.
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
@@ -15,7 +15,7 @@ const order = { order_id: budget, benefit_key: "coupon" };
 
 await POST("/coffer.v1.BudgetService/CreateBudget", { body: { budget, currency: "BRL" } });
 await POST("/coffer.v1.BudgetService/FundBudget", { body: { budget, currency: "BRL", amount_minor: "1250", idempotency_key: budget } });
-const hold = { ...order, budget, amount_minor: "1250", currency: "BRL", ttl: "900s" };
+const hold = { ...order, budget, amount_minor: "1250", currency: "BRL", ttl: "900s", attributes: { customer: "c-17" } };
 const { data } = await POST("/coffer.v1.ReservationService/Reserve", { body: hold });
 assert.equal(data?.outcome?.state, "RESERVATION_STATE_RESERVED");
 assert.equal(data.outcome.held_minor, "1250");

@@ -14,23 +14,23 @@ import { PaymentService } from "../gen/coffer/v1/payment_pb.js";
 import { QueueService } from "../gen/coffer/v1/queue_pb.js";
 import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { SagaService } from "../gen/coffer/v1/saga_pb.js";
-import { defaultPatience, type Patience, repeating } from "./repeat.js";
+import { defaultRetryOptions, type RetryOptions, withRetries } from "./retry.js";
 
-/** Where the server is, and who calls it. */
-export interface Options extends Partial<Patience> {
-  /** Such as "http://127.0.0.1:7420". */
+/** The server's address, the credentials and the retry options. */
+export interface Options extends Partial<RetryOptions> {
+  /** The server's URL, such as "http://127.0.0.1:7420". */
   baseUrl: string;
-  /** Shown with every call; beyond this machine over https:// alone. */
+  /** The bearer token. It is sent over http:// only to loopback addresses. */
   token?: string;
-  /** Lets the token go over http:// to other machines: where something else encrypts. */
+  /** Allows the token over http:// to any host. Set it only if another layer encrypts the connection. */
   plainToken?: boolean;
-  /** A token for one tenant needs none. */
+  /** The tenant. Optional if the token is for one tenant. */
   tenant?: string;
 }
 
 /**
- * The services of a Coffer server. Each call is sent again by itself while that is safe, and fails
- * with a `CofferError`. Amounts are `bigint`, in minor units. Keep one for the life of the process.
+ * A client for a Coffer server, with one property per service. Calls are retried while that is safe, and fail
+ * with a `CofferError`. Amounts are `bigint`, in minor units. Create one client and reuse it.
  */
 export class Coffer {
   readonly approvals: Client<typeof ApprovalService>;
@@ -49,8 +49,8 @@ export class Coffer {
   readonly sinks: Client<typeof SinkService>;
 
   constructor(options: Options) {
-    const once = createConnectTransport({ baseUrl: options.baseUrl, httpVersion: "1.1", interceptors: [callerOf(options)] });
-    const transport = repeating(once, { ...defaultPatience, ...options });
+    const base = createConnectTransport({ baseUrl: options.baseUrl, httpVersion: "1.1", interceptors: [credentials(options)] });
+    const transport = withRetries(base, { ...defaultRetryOptions, ...options });
     this.approvals = createClient(ApprovalService, transport);
     this.budgets = createClient(BudgetService, transport);
     this.cases = createClient(CaseService, transport);
@@ -68,12 +68,12 @@ export class Coffer {
   }
 }
 
-/** Says with each call who makes it. */
-function callerOf({ baseUrl, token, plainToken, tenant }: Options): Interceptor {
+/** Returns an interceptor that adds the token and the tenant to each call. */
+function credentials({ baseUrl, token, plainToken, tenant }: Options): Interceptor {
   const { protocol, hostname } = new URL(baseUrl);
   const local = /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname);
   if (token && protocol !== "https:" && !local && !plainToken) {
-    throw new Error(`the token would go to ${hostname} in plain text: use https://, or plainToken where something else encrypts`);
+    throw new Error(`the token would be sent to ${hostname} in plain text: use https://, or set plainToken if another layer encrypts`);
   }
   return (next) => (request) => {
     if (token) {

@@ -3,31 +3,31 @@ import type { ConnectError } from "@connectrpc/connect";
 
 import { type ErrorDetail, ErrorDetailSchema, type LimitUsage } from "../gen/coffer/v1/types_pb.js";
 
-/** What a call failed with, after all its attempts. */
+/** The error of a call that failed after all its attempts. */
 export class CofferError extends Error {
   override readonly name = "CofferError";
 
-  /** Field, value, limit, state and what to do next; empty where the call did not reach the ledger. */
+  /** The field, value, limit, state and advice. Empty if no Coffer server responded. */
   readonly detail: ErrorDetail;
 
   constructor(
     /** The error of the last attempt. */
     override readonly cause: ConnectError,
-    /** How often the call was sent. */
+    /** The number of times that the call was sent. */
     readonly attempts: number,
-    /** The command may have taken effect: send it again, or ask `resolve` what became of it. */
+    /** True if the command may have taken effect. Retry it, or call `resolve` to determine its outcome. */
     readonly unknown: boolean,
   ) {
     super(cause.rawMessage + (attempts > 1 ? ` (sent ${attempts} times)` : "") + (unknown ? "; the outcome is unknown" : ""));
     this.detail = cause.findDetails(ErrorDetailSchema)[0] ?? create(ErrorDetailSchema);
   }
 
-  /** What programs act on, such as "INSUFFICIENT_BUDGET". */
+  /** The machine-readable error code, such as "INSUFFICIENT_BUDGET". */
   get reason(): string {
     return this.detail.reason;
   }
 
-  /** The request that waits for approval (APPROVAL_REQUIRED) or was rejected. */
+  /** The approval request that is pending (APPROVAL_REQUIRED) or was rejected. */
   get approvalId(): string {
     return this.detail.approvalId;
   }
@@ -37,7 +37,7 @@ export class CofferError extends Error {
     return this.detail.address;
   }
 
-  /** The limits that refused the command (LIMIT_REACHED). */
+  /** The limits that the command would exceed (LIMIT_REACHED). */
   get limits(): LimitUsage[] {
     return this.detail.limits;
   }

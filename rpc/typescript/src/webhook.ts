@@ -4,9 +4,9 @@ import type { IncomingHttpHeaders } from "node:http";
 const toleranceSeconds = 300;
 
 /**
- * The id of the event in a request that Coffer signed; anything else throws. `keys` has the secrets
- * ("whsec_…") by their ids, the old and the new one while they change. `body` is the request's, byte
- * for byte. The same event may come again: keep the ids of those you had.
+ * Verifies the signature of a webhook request and returns the event's id. Throws if it is invalid.
+ * `keys` maps key ids to secrets ("whsec_…"); during a rotation, pass both keys. `body` is the raw
+ * request body. Events are delivered at least once, so deduplicate them by id.
  */
 export function verifyWebhook(headers: IncomingHttpHeaders, body: string | Buffer, keys: Record<string, string>, now = new Date()): string {
   const header = (name: string) => String(headers[`webhook-${name}`] ?? "");
@@ -18,13 +18,13 @@ export function verifyWebhook(headers: IncomingHttpHeaders, body: string | Buffe
     .filter(([name, secret]) => (name === header("key-id") || given.length > 1) && secret?.startsWith("whsec_"))
     .map(([, secret]) => secret);
   if (!id || secrets.length === 0) {
-    throw new Error(`webhook-key-id is ${JSON.stringify(header("key-id"))}, which is no active key`);
+    throw new Error(`webhook-key-id is ${JSON.stringify(header("key-id"))}, which is not an active key`);
   }
-  const good: boolean = secrets.some((secret) => {
+  const valid: boolean = secrets.some((secret) => {
     const wanted = createHmac("sha256", Buffer.from(secret.slice("whsec_".length), "base64")).update(`${id}.${time}.`).update(body).digest();
     return given.some((mac) => mac.length === wanted.length && timingSafeEqual(mac, wanted));
   });
-  if (!good) {
+  if (!valid) {
     throw new Error(`webhook-signature does not verify with key ${JSON.stringify(header("key-id"))}`);
   }
   if (!(Math.abs(now.getTime() / 1000 - Number(time)) <= toleranceSeconds)) {

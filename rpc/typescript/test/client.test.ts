@@ -11,18 +11,18 @@ import { connectNodeAdapter } from "@connectrpc/connect-node";
 import * as everything from "../src/index.js";
 import { BudgetService, Coffer, CofferError, ErrorDetailSchema, type Options, ReservationService } from "../src/index.js";
 
-type Answer = "done" | "lost" | "silence" | ConnectError;
+type Reply = "done" | "lost" | "silence" | ConnectError;
 
-const refusal = (code: Code, reason: string, retryAfterMs = 0) =>
+const rejection = (code: Code, reason: string, retryAfterMs = 0) =>
   new ConnectError(`${reason}: no`, code, undefined, [{ desc: ErrorDetailSchema, value: { reason, retryAfterMs, field: "amount_minor", limit: "1250" } }]);
 
-/** A server that gives the answers one after the other, the last one again and again. */
-async function server(t: TestContext, answers: Answer[], options: Partial<Options> = {}) {
+/** Starts a server that sends the responses in order and repeats the last one. */
+async function server(t: TestContext, replies: Reply[], options: Partial<Options> = {}) {
   const waits: number[] = [];
   const seen: { headers: IncomingHttpHeaders; orderId: string }[] = [];
   let headers: IncomingHttpHeaders = {};
-  const answer = (orderId = "") => {
-    const next = answers[Math.min(seen.length, answers.length - 1)]!;
+  const nextReply = (orderId = "") => {
+    const next = replies[Math.min(seen.length, replies.length - 1)]!;
     seen.push({ headers, orderId });
     if (next instanceof Error) {
       throw next;
@@ -34,7 +34,7 @@ async function server(t: TestContext, answers: Answer[], options: Partial<Option
     routes: (router) => {
       router.service(ReservationService, {
         reserve: async ({ orderId, amountMinor }, { signal }) => {
-          const next = answer(orderId);
+          const next = nextReply(orderId);
           if (next === "lost") {
             lose();
           } else if (next === "silence") {
@@ -44,7 +44,7 @@ async function server(t: TestContext, answers: Answer[], options: Partial<Option
         },
       });
       router.service(BudgetService, { getBudget: () => {
-        if (answer() === "lost") lose();
+        if (nextReply() === "lost") lose();
         return {};
       } });
     },
@@ -63,7 +63,7 @@ async function server(t: TestContext, answers: Answer[], options: Partial<Option
 
 const hold = { orderId: "o-1", benefitKey: "coupon", budget: "SPRING", amountMinor: 9007199254740993n, currency: "BRL", ttl: { seconds: 900n } };
 
-test("a command whose answers are lost is sent again with the same key", async (t) => {
+test("a lost response is retried with the same key", async (t) => {
   const { coffer, seen, waits } = await server(t, ["lost", "lost", "done"]);
   const { outcome } = await coffer.reservations.reserve(hold);
   assert.equal(outcome?.amountMinor, 9007199254740993n); // no double has this amount
@@ -71,23 +71,23 @@ test("a command whose answers are lost is sent again with the same key", async (
   assert.ok(waits[0]! >= 10 && waits[0]! <= 20 && waits[1]! >= 20 && waits[1]! <= 40, `waits are ${waits}`);
 });
 
-test("the server says when to come again", async (t) => {
-  const { coffer, waits } = await server(t, [refusal(Code.Unavailable, "OVERLOADED", 400), "done"]);
+test("the retry delay is honored", async (t) => {
+  const { coffer, waits } = await server(t, [rejection(Code.Unavailable, "OVERLOADED", 400), "done"]);
   await coffer.reservations.reserve(hold);
   assert.ok(waits.length === 1 && waits[0]! >= 400 && waits[0]! <= 500, `waits are ${waits}`);
 });
 
-for (const { name, answers, sent, reason, unknown } of [
-  { name: "a refusal stays", answers: [refusal(Code.FailedPrecondition, "INSUFFICIENT_BUDGET")], sent: 1, reason: "INSUFFICIENT_BUDGET", unknown: false },
-  { name: "a refusal settles a lost answer", answers: ["lost", refusal(Code.AlreadyExists, "IDEMPOTENCY_CONFLICT")], sent: 2, reason: "IDEMPOTENCY_CONFLICT", unknown: false },
-  { name: "a busy server settles nothing", answers: ["lost", refusal(Code.Unavailable, "OVERLOADED")], sent: 8, reason: "OVERLOADED", unknown: true },
-  { name: "nor does one that asks for a token", answers: ["lost", refusal(Code.Unauthenticated, "UNAUTHENTICATED")], sent: 2, reason: "UNAUTHENTICATED", unknown: true },
-  { name: "a busy server did nothing", answers: [refusal(Code.Unavailable, "OVERLOADED")], sent: 8, reason: "OVERLOADED", unknown: false },
-  { name: "a server that failed may have done it", answers: [refusal(Code.Internal, "INTERNAL")], sent: 1, reason: "INTERNAL", unknown: true },
-  { name: "all answers are lost", answers: ["lost"], sent: 8, reason: "", unknown: true },
-] satisfies { name: string; answers: Answer[]; sent: number; reason: string; unknown: boolean }[]) {
+for (const { name, replies, sent, reason, unknown } of [
+  { name: "a rejection is not retried", replies: [rejection(Code.FailedPrecondition, "INSUFFICIENT_BUDGET")], sent: 1, reason: "INSUFFICIENT_BUDGET", unknown: false },
+  { name: "a rejection settles a lost response", replies: ["lost", rejection(Code.AlreadyExists, "IDEMPOTENCY_CONFLICT")], sent: 2, reason: "IDEMPOTENCY_CONFLICT", unknown: false },
+  { name: "an overloaded server leaves the outcome unknown", replies: ["lost", rejection(Code.Unavailable, "OVERLOADED")], sent: 8, reason: "OVERLOADED", unknown: true },
+  { name: "a missing token leaves the outcome unknown", replies: ["lost", rejection(Code.Unauthenticated, "UNAUTHENTICATED")], sent: 2, reason: "UNAUTHENTICATED", unknown: true },
+  { name: "an overloaded server applied nothing", replies: [rejection(Code.Unavailable, "OVERLOADED")], sent: 8, reason: "OVERLOADED", unknown: false },
+  { name: "an internal error leaves the outcome unknown", replies: [rejection(Code.Internal, "INTERNAL")], sent: 1, reason: "INTERNAL", unknown: true },
+  { name: "all responses are lost", replies: ["lost"], sent: 8, reason: "", unknown: true },
+] satisfies { name: string; replies: Reply[]; sent: number; reason: string; unknown: boolean }[]) {
   test(name, async (t) => {
-    const { coffer, seen } = await server(t, answers);
+    const { coffer, seen } = await server(t, replies);
     await assert.rejects(coffer.reservations.reserve(hold), (error) => {
       assert.ok(error instanceof CofferError);
       assert.deepEqual({ sent: error.attempts, reason: error.reason, unknown: error.unknown }, { sent, reason, unknown });
@@ -98,7 +98,7 @@ for (const { name, answers, sent, reason, unknown } of [
   });
 }
 
-test("a server that says nothing is asked again, as long as the caller waits", async (t) => {
+test("a timeout is retried until the call's deadline", async (t) => {
   const { coffer, seen } = await server(t, ["silence", "done"], { attemptTimeoutMs: 300 });
   await coffer.reservations.reserve(hold);
   assert.ok(seen.length >= 2);
@@ -106,28 +106,28 @@ test("a server that says nothing is asked again, as long as the caller waits", a
   await assert.rejects(patient.coffer.reservations.reserve(hold, { timeoutMs: 300 }), { name: "CofferError", unknown: true, attempts: 1 });
 });
 
-test("a read leaves nothing unknown, nor does a server that is not there", async (t) => {
+test("reads and refused connections have a known outcome", async (t) => {
   const { coffer, http } = await server(t, ["lost"], { maxAttempts: 2 });
   await assert.rejects(coffer.budgets.getBudget({ budget: "SPRING" }), { name: "CofferError", unknown: false, attempts: 2 });
   await new Promise((closed) => http.close(closed));
   await assert.rejects(coffer.reservations.reserve(hold), { name: "CofferError", unknown: false, attempts: 2 });
 });
 
-test("each call says who calls", async (t) => {
+test("calls carry the token and the tenant", async (t) => {
   const { coffer, seen } = await server(t, ["done"], { token: "coffer_t\n", tenant: "shop" });
   await coffer.reservations.reserve(hold);
   assert.equal(seen[0]?.headers.authorization, "Bearer coffer_t");
   assert.equal(seen[0]?.headers["coffer-tenant"], "shop");
 });
 
-test("a token leaves the machine encrypted, or not at all", () => {
+test("a token is not sent to other hosts in plain text", () => {
   assert.throws(() => new Coffer({ baseUrl: "http://ledger.example.com", token: "t" }), /ledger\.example\.com in plain text/);
   new Coffer({ baseUrl: "https://ledger.example.com", token: "t" });
   new Coffer({ baseUrl: "http://ledger.example.com", token: "t", plainToken: true });
   new Coffer({ baseUrl: "http://[::1]:7420", token: "t" });
 });
 
-test("every service of the schema has a client, and its messages are there", async () => {
+test("every service of the schema has a client, and its messages are exported", async () => {
   const generated = new URL("../gen/coffer/v1/", import.meta.url);
   const exported: Record<string, unknown> = everything;
   const clients = Object.values(new Coffer({ baseUrl: "http://127.0.0.1:7420" })).map((client) => Object.keys(client).join());
@@ -139,7 +139,7 @@ test("every service of the schema has a client, and its messages are there", asy
   }
 });
 
-test("a refusal names its approval, its region and its limits", async (t) => {
+test("a rejection names its approval, its region and its limits", async (t) => {
   const value = { reason: "LIMIT_REACHED", approvalId: "a1", address: "https://us.example", limits: [{ limit: "once", left: 0n, max: 1n }] };
   const { coffer } = await server(t, [new ConnectError("no", Code.FailedPrecondition, undefined, [{ desc: ErrorDetailSchema, value }])]);
   await assert.rejects(coffer.reservations.reserve(hold), (e: CofferError) => {

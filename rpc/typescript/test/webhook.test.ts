@@ -22,18 +22,18 @@ test("a signed request gives the event's id", () => {
 test("either key of a rotation verifies", () => {
   const both: Record<string, string> = { ...headers, "webhook-key-id": "new", "webhook-signature": `v1,AAAA ${headers["webhook-signature"]}` };
   assert.equal(verifyWebhook(both, body, keys, at), headers["webhook-id"]);
-  assert.throws(() => verifyWebhook(both, body + " ", keys, at), /does not verify/);
+  assert.throws(() => verifyWebhook(both, `${body} `, keys, at), /does not verify/);
 });
 
-test("anything else is refused", () => {
-  const refused = (change: object, words: RegExp, text = body, now = at) =>
+test("invalid requests are rejected", () => {
+  const rejected = (change: object, words: RegExp, text = body, now = at) =>
     assert.throws(() => verifyWebhook({ ...headers, ...change }, text, keys, now), words);
-  refused({}, /does not verify/, `${body} `);
-  refused({ "webhook-id": "msg_2" }, /does not verify/);
-  refused({ "webhook-timestamp": "1614265331" }, /does not verify/);
-  refused({ "webhook-signature": "v1,AAAA" }, /does not verify/);
-  refused({ "webhook-signature": undefined }, /does not verify/);
-  refused({ "webhook-key-id": "constructor" }, /"constructor", which is no active key/);
-  refused({}, /more than 300 seconds/, body, new Date(at.getTime() + 301_000));
-  refused({}, /more than 300 seconds/, body, new Date(at.getTime() - 301_000));
+  rejected({}, /does not verify/, `${body} `);
+  rejected({ "webhook-id": "msg_2" }, /does not verify/);
+  rejected({ "webhook-timestamp": "1614265331" }, /does not verify/);
+  rejected({ "webhook-signature": "v1,AAAA" }, /does not verify/);
+  rejected({ "webhook-signature": undefined }, /does not verify/);
+  rejected({ "webhook-key-id": "constructor" }, /"constructor", which is not an active key/);
+  rejected({}, /more than 300 seconds/, body, new Date(at.getTime() + 301_000));
+  rejected({}, /more than 300 seconds/, body, new Date(at.getTime() - 301_000));
 });

@@ -1,0 +1,233 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/compiler/protogen"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/descriptorpb"
+)
+
+const (
+	pythonHeader = "# Generated from the schema by proto/generate; do not edit.\n"
+	pythonWidth  = 116
+)
+
+// pythonKeywords are the reserved words that are plausible field names.
+var pythonKeywords = strings.Fields("and as async class continue def for from global if import in is not or pass raise return try while with yield")
+
+// pythonModules generates the Python client's typed layer: a TypedDict for each message and a class for each service.
+type pythonModules struct {
+	messages, services strings.Builder
+	inputs             map[*protogen.Message]bool // messages that occur in requests
+	declared           map[protoreflect.FullName]bool
+}
+
+// pythonFiles returns the files of the package coffer.v1, by name.
+func pythonFiles(p *protogen.Plugin) map[string][]byte {
+	py := &pythonModules{inputs: map[*protogen.Message]bool{}, declared: map[protoreflect.FullName]bool{}}
+	services := publicServices(p)
+	for _, s := range services {
+		for _, m := range s.Methods {
+			py.markInput(m.Input)
+		}
+	}
+	var readOnly strings.Builder
+	for _, s := range services {
+		fmt.Fprintf(&py.services, "\n\nclass %s(Service):\n%s", s.Desc.Name(), docstring("    ", commentText(s.Comments)))
+		for _, m := range s.Methods {
+			if !m.Desc.IsStreamingClient() && !deprecated(m.Desc) {
+				py.method(m)
+			}
+			if o, _ := m.Desc.Options().(*descriptorpb.MethodOptions); o.GetIdempotencyLevel() == descriptorpb.MethodOptions_NO_SIDE_EFFECTS {
+				fmt.Fprintf(&readOnly, "    \"%s/%s\",\n", s.Desc.Name(), m.Desc.Name())
+			}
+		}
+	}
+	return map[string][]byte{
+		"__init__.py": []byte(pythonHeader + `"""Typed messages and services of the API."""` + "\n"),
+		"messages.py": []byte(pythonHeader + `"""The messages and enums of the API. At run time, messages are dicts and enums are strings."""
+
+from __future__ import annotations
+
+from typing import Dict, List, Literal, TypedDict
+
+from .._codec import NotRequired
+
+Bytes = bytes  # an alias, because some messages have a field named "bytes"
+` + py.messages.String()),
+		"services.py": []byte(pythonHeader + `"""The services of the API. Each is an attribute of coffer.Client."""
+
+from __future__ import annotations
+
+from typing import Dict, Iterator, List
+
+from .._codec import Service
+from . import messages
+
+#: The methods without side effects.
+READ_ONLY: frozenset[str] = frozenset({
+` + readOnly.String() + "})\n" + py.services.String()),
+	}
+}
+
+func (py *pythonModules) markInput(m *protogen.Message) {
+	if m == nil || py.inputs[m] {
+		return
+	}
+	py.inputs[m] = true
+	for _, f := range m.Fields {
+		py.markInput(f.Message)
+	}
+}
+
+// method writes a method whose keyword arguments are the request's fields.
+func (py *pythonModules) method(m *protogen.Method) {
+	var params, fields strings.Builder
+	doc := commentText(m.Comments)
+	for _, f := range m.Input.Fields {
+		name := string(f.Desc.Name())
+		param := name
+		if slices.Contains(pythonKeywords, name) {
+			param += "_"
+		}
+		optional := " | None = None"
+		if required(f) {
+			optional = ""
+		}
+		fmt.Fprintf(&params, "        %s: %s%s,\n", param, py.fieldType(f, "messages."), optional)
+		fmt.Fprintf(&fields, "            %q: %s,\n", name, param)
+		if text := commentText(f.Comments); text != "" {
+			doc += "\n\n" + param + ": " + text
+		}
+	}
+	response := "messages." + py.message(m.Output)
+	result, send := response, "_unary"
+	if m.Desc.IsStreamingServer() {
+		result, send = "Iterator["+response+"]", "_stream"
+	}
+	w := &py.services
+	fmt.Fprintf(w, "\n    def %s(\n        self,\n", snakeCase(string(m.Desc.Name())))
+	if params.Len() > 0 {
+		fmt.Fprintf(w, "        *,\n%s", params.String())
+	}
+	fmt.Fprintf(w, "    ) -> %s:\n%s", result, docstring("        ", doc))
+	fmt.Fprintf(w, "        return self.%s(\"%s/%s\", %s, {\n%s        })\n", send, m.Parent.Desc.Name(), m.Desc.Name(), response, fields.String())
+}
+
+// message declares a message on first use and returns its name. All keys of a message that occurs in requests are
+// optional. In other messages, only the keys that the server omits when they are unset are optional.
+func (py *pythonModules) message(m *protogen.Message) string {
+	name := m.GoIdent.GoName
+	if py.declared[m.Desc.FullName()] {
+		return name
+	}
+	py.declared[m.Desc.FullName()] = true
+	var class, literal strings.Builder
+	hasKeyword := false
+	for _, f := range m.Fields {
+		typ := py.fieldType(f, "")
+		if f.Desc.HasPresence() && !py.inputs[m] {
+			typ = "NotRequired[" + typ + "]"
+		}
+		comment := wrap("    #: ", commentText(f.Comments))
+		fmt.Fprintf(&class, "%s    %s: %s\n", comment, f.Desc.Name(), typ)
+		fmt.Fprintf(&literal, "%s    %q: %q,\n", comment, f.Desc.Name(), typ)
+		hasKeyword = hasKeyword || slices.Contains(pythonKeywords, string(f.Desc.Name()))
+	}
+	total, doc := "", commentText(m.Comments)
+	if py.inputs[m] {
+		total = ", total=False"
+	}
+	if hasKeyword { // the class syntax cannot declare such a key
+		fmt.Fprintf(&py.messages, "\n\n%s%s = TypedDict(%[2]q, {\n%s}%s)\n", wrap("#: ", doc), name, literal.String(), total)
+		return name
+	}
+	body := docstring("    ", doc) + class.String()
+	if body == "" {
+		body = "    pass\n"
+	}
+	fmt.Fprintf(&py.messages, "\n\nclass %s(TypedDict%s):\n%s", name, total, body)
+	return name
+}
+
+// enum declares an enum on first use and returns its name.
+func (py *pythonModules) enum(e *protogen.Enum) string {
+	if !py.declared[e.Desc.FullName()] {
+		py.declared[e.Desc.FullName()] = true
+		fmt.Fprintf(&py.messages, "\n\n%s%s = Literal[\n", wrap("#: ", commentText(e.Comments)), e.GoIdent.GoName)
+		for _, v := range e.Values {
+			fmt.Fprintf(&py.messages, "%s    %q,\n", wrap("    # ", commentText(v.Comments)), v.Desc.Name())
+		}
+		py.messages.WriteString("]\n")
+	}
+	return e.GoIdent.GoName
+}
+
+// fieldType returns a field's annotation. The names of messages and enums get the prefix.
+func (py *pythonModules) fieldType(f *protogen.Field, prefix string) string {
+	switch {
+	case f.Desc.IsMap():
+		return "Dict[str, " + py.valueType(f.Message.Fields[1], prefix) + "]"
+	case f.Desc.IsList():
+		return "List[" + py.valueType(f, prefix) + "]"
+	}
+	return py.valueType(f, prefix)
+}
+
+func (py *pythonModules) valueType(f *protogen.Field, prefix string) string {
+	switch f.Desc.Kind() {
+	case protoreflect.MessageKind:
+		if name := f.Message.Desc.FullName(); name == "google.protobuf.Duration" || name == "google.protobuf.Timestamp" {
+			return "str"
+		}
+		return prefix + py.message(f.Message)
+	case protoreflect.EnumKind:
+		return prefix + py.enum(f.Enum)
+	case protoreflect.StringKind:
+		return "str"
+	case protoreflect.BytesKind:
+		return prefix + "Bytes"
+	case protoreflect.BoolKind:
+		return "bool"
+	case protoreflect.DoubleKind, protoreflect.FloatKind:
+		return "float"
+	default:
+		return "int"
+	}
+}
+
+var wordBoundary = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+
+func snakeCase(s string) string {
+	return strings.ToLower(wordBoundary.ReplaceAllString(s, "${1}_${2}"))
+}
+
+// docstring returns text as an indented docstring, or "" if the text is empty.
+func docstring(indent, text string) string {
+	text = strings.TrimSpace(text)
+	if text == "" {
+		return ""
+	}
+	return wrap(indent, `"""`+strings.ReplaceAll(text, `\`, `\\`)) + indent + `"""` + "\n"
+}
+
+// wrap breaks text into lines of up to pythonWidth characters that start with the prefix.
+func wrap(prefix, text string) string {
+	var out strings.Builder
+	for paragraph := range strings.Lines(text) {
+		line := prefix
+		for word := range strings.FieldsSeq(paragraph) {
+			if len(line)+len(word) > pythonWidth && line != prefix {
+				out.WriteString(strings.TrimRight(line, " ") + "\n")
+				line = prefix
+			}
+			line += word + " "
+		}
+		out.WriteString(strings.TrimRight(line, " ") + "\n")
+	}
+	return out.String()
+}

@@ -1,0 +1,89 @@
+"""The client and its services."""
+
+from __future__ import annotations
+
+import re
+import time
+from typing import Any, Callable, Dict, cast
+from urllib.parse import urlsplit
+
+from ._codec import decode_amounts, encode
+from ._transport import Transport
+from .v1 import services
+
+Json = Dict[str, Any]
+
+
+class Client:
+    """A client for a Coffer server, with one attribute per service. It is safe for use by multiple threads.
+
+    Calls are retried while that is safe. Each attempt has the same idempotency key, so a command takes effect once.
+    A call that fails raises CofferError.
+    """
+
+    def __init__(self, base_url: str, *, token: str = "", plain_token: bool = False, tenant: str = "", max_attempts: int = 8,
+                 attempt_timeout: float = 5.0, sleep: Callable[[float], None] = time.sleep) -> None:
+        """The token is sent over http:// only to loopback addresses, unless plain_token is set because another layer
+        encrypts the connection. tenant is optional if the token is for one tenant. attempt_timeout is in seconds."""
+        url = urlsplit(base_url)
+        if url.scheme not in ("http", "https") or not url.hostname:
+            raise ValueError(f'base_url is {base_url!r} (allowed: a URL such as "http://127.0.0.1:7420")')
+        local = re.fullmatch(r"localhost|127\.[\d.]+|::1", url.hostname)
+        if token and url.scheme == "http" and not local and not plain_token:
+            raise ValueError(f"the token would be sent to {url.hostname} in plain text: use https://, or set plain_token if another layer encrypts")
+        headers: dict[str, str] = {}
+        if token:
+            headers["Authorization"] = "Bearer " + token.strip()
+        if tenant:
+            headers["Coffer-Tenant"] = tenant
+        self._transport: Transport = Transport(url, headers, max_attempts, attempt_timeout, sleep)
+        self.approvals: services.ApprovalService = services.ApprovalService(self._transport)
+        self.budgets: services.BudgetService = services.BudgetService(self._transport)
+        self.cases: services.CaseService = services.CaseService(self._transport)
+        self.credits: services.CreditService = services.CreditService(self._transport)
+        self.events: services.EventService = services.EventService(self._transport)
+        self.facts: services.FactService = services.FactService(self._transport)
+        self.ledger: services.LedgerService = services.LedgerService(self._transport)
+        self.limits: services.LimitService = services.LimitService(self._transport)
+        self.operator: services.OperatorService = services.OperatorService(self._transport)
+        self.payments: services.PaymentService = services.PaymentService(self._transport)
+        self.queue: services.QueueService = services.QueueService(self._transport)
+        self.reservations: services.ReservationService = services.ReservationService(self._transport)
+        self.sagas: services.SagaService = services.SagaService(self._transport)
+        self.sinks: services.SinkService = services.SinkService(self._transport)
+
+    def close(self) -> None:
+        """Closes the calling thread's connection. The thread's next call opens a new one."""
+        self._transport.close()
+
+    def call(self, method: str, /, **fields: Any) -> Json:
+        """Makes a unary call by name, such as call("BudgetService/ListBudgets", page_size=10).
+
+        In the response, amounts are ints. Other 64-bit integers are strings, and bytes are base64 strings. The same
+        applies to the shortcuts below.
+        """
+        return cast(Json, decode_amounts(self._transport.unary(method, encode(fields))))
+
+    def reserve(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.reserve that returns the outcome."""
+        return cast(Json, self.call("ReservationService/Reserve", **command)["outcome"])
+
+    def commit(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.commit that returns the outcome."""
+        return cast(Json, self.call("ReservationService/Commit", **command)["outcome"])
+
+    def release(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.release that returns the outcome."""
+        return cast(Json, self.call("ReservationService/Release", **command)["outcome"])
+
+    def refund(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.refund that returns the outcome."""
+        return cast(Json, self.call("ReservationService/Refund", **command)["outcome"])
+
+    def resolve(self, **command: Any) -> Json:
+        """An untyped shortcut for reservations.resolve."""
+        return self.call("ReservationService/Resolve", **command)
+
+    def get_budget(self, budget: str) -> Json:
+        """An untyped shortcut for budgets.get_budget that returns the budget."""
+        return cast(Json, self.call("BudgetService/GetBudget", budget=budget)["budget"])

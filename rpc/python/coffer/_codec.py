@@ -1,0 +1,88 @@
+"""Conversion between Python values and the API's JSON."""
+
+from __future__ import annotations
+
+import base64
+import functools
+import json
+from typing import TYPE_CHECKING, Any, Iterator, Mapping, Optional, Protocol, TypeVar, Union, cast, get_args, get_origin, get_type_hints
+
+if TYPE_CHECKING:
+    from typing_extensions import NotRequired as NotRequired
+else:
+    NotRequired = Optional  # typing.NotRequired requires Python 3.11
+
+Response = TypeVar("Response")
+
+# The fields that are maps with keys chosen by the caller.
+_USER_MAPS: frozenset[str] = frozenset({"attributes", "input"})
+
+
+class Sender(Protocol):
+    """Sends encoded requests and returns parsed JSON."""
+
+    def unary(self, method: str, body: bytes) -> dict[str, Any]: ...
+
+    def stream(self, method: str, body: bytes) -> Iterator[dict[str, Any]]: ...
+
+
+class Service:
+    """The base class of the generated services."""
+
+    def __init__(self, sender: Sender) -> None:
+        self._sender: Sender = sender
+
+    def _unary(self, method: str, response: type[Response], fields: Mapping[str, Any]) -> Response:
+        return cast(Response, decode(response, self._sender.unary(method, encode(fields))))
+
+    def _stream(self, method: str, response: type[Response], fields: Mapping[str, Any]) -> Iterator[Response]:
+        return (decode(response, message) for message in self._sender.stream(method, encode(fields)))
+
+
+def encode(fields: Mapping[str, Any]) -> bytes:
+    """Returns a request as JSON, without the fields that are None. Floats are rejected, because they can lose money."""
+    body = json.dumps({name: value for name, value in fields.items() if value is not None}, default=_encode_bytes)
+    json.loads(body, parse_float=_reject_float)
+    return body.encode()
+
+
+def _encode_bytes(value: object) -> str:
+    if not isinstance(value, (bytes, bytearray)):
+        raise TypeError(f"{value!r} cannot be sent (allowed: str, int, bool, bytes, list, dict)")
+    return base64.b64encode(value).decode()
+
+
+def _reject_float(number: str) -> None:
+    raise TypeError(f"{number} is not an integer (allowed: amounts as an int, in minor units)")
+
+
+def decode(annotation: Any, value: Any) -> Any:
+    """Converts parsed JSON to the annotated type. Fields that this client does not know are kept as they are."""
+    origin, args = get_origin(annotation), get_args(annotation)
+    if annotation is int or annotation is float:
+        return annotation(value)
+    if annotation is bytes:
+        return base64.b64decode(value)
+    if origin is Union:
+        return decode(args[0], value)
+    if origin is list:
+        return [decode(args[0], item) for item in value]
+    if origin is dict:
+        return {key: decode(args[1], item) for key, item in value.items()}
+    if annotation is not None and isinstance(value, dict):
+        return {name: decode(_field_types(annotation).get(name), item) for name, item in value.items()}
+    return value
+
+
+@functools.lru_cache(maxsize=None)
+def _field_types(message: Any) -> dict[str, Any]:
+    return get_type_hints(message)
+
+
+def decode_amounts(value: Any, is_amount: bool = False) -> Any:
+    """Converts the fields whose names end in "_minor" to ints, and leaves all others as they are in JSON."""
+    if isinstance(value, list):
+        return [decode_amounts(item, is_amount) for item in value]
+    if isinstance(value, dict):
+        return {name: item if name in _USER_MAPS and not is_amount else decode_amounts(item, is_amount or name.endswith("_minor")) for name, item in value.items()}
+    return int(value) if is_amount else value

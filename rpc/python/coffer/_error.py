@@ -1,0 +1,37 @@
+"""The error of a failed call."""
+
+from __future__ import annotations
+
+from typing import Any, Mapping
+
+
+class CofferError(Exception):
+    """The error of a call that failed after all its attempts."""
+
+    def __init__(self, answer: Mapping[str, Any], attempts: int, unknown: bool) -> None:
+        message = answer.get("message") or answer["code"]
+        super().__init__(message + (f" (sent {attempts} times)" if attempts > 1 else "") + ("; the outcome is unknown" if unknown else ""))
+        #: The machine-readable error code, such as "INSUFFICIENT_BUDGET". Empty if no Coffer server responded.
+        self.reason: str = answer.get("reason", "")
+        #: The invalid field, its value and the allowed values.
+        self.field: str = answer.get("field", "")
+        self.value: str = answer.get("value", "")
+        self.limit: str = answer.get("limit", "")
+        #: The state of the reservation or budget, if it caused the error.
+        self.state: str = answer.get("state", "")
+        #: What to do next.
+        self.next: str = answer.get("next", "")
+        #: The currency of the amounts in this error, if known.
+        self.currency: str = answer.get("currency", "")
+        #: The fields in which the command differs from the first command with the same key (IDEMPOTENCY_CONFLICT).
+        self.differing_fields: list[str] = answer.get("differing_fields", [])
+        #: The approval request that is pending (APPROVAL_REQUIRED) or was rejected.
+        self.approval_id: str = answer.get("approval_id", "")
+        #: The base URL of the region where the order belongs (WRONG_REGION).
+        self.address: str = answer.get("address", "")
+        #: The limits that the command would exceed (LIMIT_REACHED). "left" and "max" are ints.
+        self.limits: list[dict[str, Any]] = [{**u, "left": int(u["left"]), "max": int(u["max"])} for u in answer.get("limits", [])]
+        #: The number of times that the call was sent.
+        self.attempts: int = attempts
+        #: True if the command may have taken effect. Retry it, or call resolve to determine its outcome.
+        self.unknown: bool = unknown

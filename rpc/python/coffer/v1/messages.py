@@ -1,0 +1,2966 @@
+# Generated from the schema by proto/generate; do not edit.
+"""The messages and enums of the API. At run time, messages are dicts and enums are strings."""
+
+from __future__ import annotations
+
+from typing import Dict, List, Literal, TypedDict
+
+from .._codec import NotRequired
+
+Bytes = bytes  # an alias, because some messages have a field named "bytes"
+
+
+#: LateCommit determines how a commit is handled after the hold has expired.
+LateCommit = Literal[
+    # Defaults to REJECT.
+    "LATE_COMMIT_UNSPECIFIED",
+    "LATE_COMMIT_REJECT",
+    # Spend the amount from the available funds, or reject the commit if they are insufficient.
+    "LATE_COMMIT_RECLAIM",
+    # Reject the commit and open a case for manual review.
+    "LATE_COMMIT_CASE",
+]
+
+
+#: Exhaustion determines when Reserve is rejected for insufficient funds.
+Exhaustion = Literal[
+    # Defaults to EXACT.
+    "EXHAUSTION_UNSPECIFIED",
+    # Reject only if the budget as a whole has insufficient funds.
+    "EXHAUSTION_EXACT",
+    # Reject as soon as the order's bucket has insufficient funds.
+    "EXHAUSTION_STRICT",
+]
+
+
+#: OnUnavailable determines the response to Reserve when the store is unavailable and the reservation is known not
+#: to have been written.
+OnUnavailable = Literal[
+    # Defaults to FAIL_CLOSED.
+    "ON_UNAVAILABLE_UNSPECIFIED",
+    "ON_UNAVAILABLE_FAIL_CLOSED",
+    "ON_UNAVAILABLE_SKIP_BENEFIT",
+]
+
+
+class OverCommit(TypedDict, total=False):
+    """OverCommit limits how far a commit may exceed the reserved amount. The larger of the two allowances applies.
+    If both are zero, any excess is rejected.
+    """
+    percent: int
+    amount_minor: int
+
+
+#: RiskClass determines which kinds of cases freeze a budget automatically. A frozen budget rejects new reservations
+#: but still accepts commits, releases and refunds.
+RiskClass = Literal[
+    # Same as DEFAULT.
+    "RISK_CLASS_UNSPECIFIED",
+    # Freeze on ledger inconsistencies: BALANCE_DRIFT and CHAIN_BREAK.
+    "RISK_CLASS_DEFAULT",
+    # Also freeze on HELD_TWICE and PAID_NOT_COMMITTED.
+    "RISK_CLASS_STRICT",
+]
+
+
+class BudgetPolicy(TypedDict, total=False):
+    late_commit: LateCommit
+    exhaustion: Exhaustion
+    on_unavailable: OnUnavailable
+    over_commit: OverCommit
+    #: The budget that receives refunds after this budget is closed. If empty, they go to this budget's unallocated
+    #: bucket.
+    reversal_sink: str
+    #: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
+    max_lifetime: str
+    risk: RiskClass
+    #: How long entries and settled orders stay in the store before they are archived. If 0s, the server's
+    #: archive.retention setting applies.
+    retention: str
+    #: For a budget shared by several regions, the region that owns this share. Each region has a budget with the
+    #: same name and its own funds. The field can be set only once.
+    region: str
+
+
+class BudgetAlerts(TypedDict, total=False):
+    """BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given
+    funded total.
+    """
+    #: Alert when this percentage of the funds is spent or held. 0 disables the alert.
+    spent_percent: int
+    #: Alert when the budget would be exhausted within this time at the current spending rate. 0s disables the
+    #: alert.
+    dry_within: str
+
+
+#: BudgetState is the lifecycle state of a budget.
+BudgetState = Literal[
+    "BUDGET_STATE_UNSPECIFIED",
+    "BUDGET_STATE_OPEN",
+    "BUDGET_STATE_FROZEN",
+    "BUDGET_STATE_CLOSED",
+]
+
+
+class Balances(TypedDict):
+    """Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed -
+    reversed = funded.
+    """
+    funded_minor: int
+    available_minor: int
+    reserved_minor: int
+    committed_minor: int
+    reversed_minor: int
+
+
+#: BudgetKind distinguishes promotion budgets from wallets.
+BudgetKind = Literal[
+    "BUDGET_KIND_UNSPECIFIED",
+    # A budget that pays for benefits on orders.
+    "BUDGET_KIND_PROMOTION",
+    # A customer's credits, managed through CreditService.
+    "BUDGET_KIND_WALLET",
+]
+
+
+class Budget(TypedDict):
+    budget: str
+    currency: str
+    state: BudgetState
+    policy: NotRequired[BudgetPolicy]
+    buckets: int
+    routing_epoch: int
+    create_time: NotRequired[str]
+    #: The totals over all buckets.
+    balances: NotRequired[Balances]
+    kind: BudgetKind
+    #: The names of the limits that apply to spending from this budget.
+    limits: List[str]
+    #: A human-readable name.
+    display_name: str
+    #: New reservations are accepted from start_time (inclusive) until end_time (exclusive). An unset time means no
+    #: bound. Existing reservations are not affected.
+    start_time: NotRequired[str]
+    end_time: NotRequired[str]
+    alerts: NotRequired[BudgetAlerts]
+    #: Increases with every change to the budget other than its balances.
+    version: int
+
+
+class CreateBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+
+
+class BucketBalances(TypedDict):
+    bucket: int
+    #: True for the bucket that receives refunds after the budget is closed.
+    unallocated: bool
+    balances: NotRequired[Balances]
+    last_seq: int
+    #: True if resharding took the bucket out of use. It accepts no new reservations but still settles its existing
+    #: ones.
+    retired: bool
+
+
+class GetBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    buckets: List[BucketBalances]
+
+
+class ListBudgetsResponse(TypedDict):
+    budgets: List[Budget]
+    next_page_token: str
+
+
+class FundBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+
+
+class DefundBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+
+
+class RegionConfirmations(TypedDict):
+    """RegionConfirmations lists which other regions have applied a change to a shared budget or to one of its
+    limits.
+    """
+    confirmed: List[str]
+    #: These regions may still use the old value. They apply the change once they can reach a region that has it.
+    unconfirmed: List[str]
+
+
+class FreezeBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+    #: Set if the budget is shared with other regions.
+    regions: NotRequired[RegionConfirmations]
+
+
+class UnfreezeBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+    #: Set if the budget is shared with other regions.
+    regions: NotRequired[RegionConfirmations]
+
+
+class CloseBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+    #: Set if the budget is shared with other regions.
+    regions: NotRequired[RegionConfirmations]
+
+
+class BudgetLimits(TypedDict, total=False):
+    names: List[str]
+
+
+class UpdateBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+
+
+#: EntryType is the kind of transition that a ledger entry records.
+EntryType = Literal[
+    "ENTRY_TYPE_UNSPECIFIED",
+    "ENTRY_TYPE_RESERVE",
+    "ENTRY_TYPE_COMMIT",
+    "ENTRY_TYPE_EXTEND",
+    "ENTRY_TYPE_RELEASE",
+    "ENTRY_TYPE_EXPIRE",
+    "ENTRY_TYPE_RECLAIM",
+    "ENTRY_TYPE_REVERSE",
+    "ENTRY_TYPE_REINSTATE",
+    "ENTRY_TYPE_CREATE",
+    "ENTRY_TYPE_FUND",
+    "ENTRY_TYPE_DEFUND",
+    "ENTRY_TYPE_FREEZE",
+    "ENTRY_TYPE_UNFREEZE",
+    "ENTRY_TYPE_CLOSE",
+    "ENTRY_TYPE_MOVE_OUT",
+    "ENTRY_TYPE_MOVE_IN",
+    # The number of buckets changed. The entry's peer is the last bucket that receives new orders.
+    "ENTRY_TYPE_RESHARD",
+    "ENTRY_TYPE_UPDATE",
+    # The budget reached an alert threshold. The entry's cause identifies the alert.
+    "ENTRY_TYPE_THRESHOLD",
+    # An event that concerns the budget but moves no money. The entry's cause describes the event, and its
+    # correlation_id identifies the subject.
+    "ENTRY_TYPE_NOTE",
+    # Older entries were moved to an archive file. The entry's cause contains the file's number and digest, and its
+    # correlation_id is the file's name.
+    "ENTRY_TYPE_CHECKPOINT",
+    # CHARGE, REFUND, HOLD and SETTLE apply to CreditService jobs. A reclaimed charge is recorded as RECLAIM.
+    "ENTRY_TYPE_CHARGE",
+    "ENTRY_TYPE_REFUND",
+    "ENTRY_TYPE_HOLD",
+    "ENTRY_TYPE_SETTLE",
+    # A wallet's grant expired. The entry removes the grant's remaining credits and is written even if none
+    # remained. A positive amount restores expired credits to pay for a job's late success.
+    "ENTRY_TYPE_BREAKAGE",
+]
+
+
+FieldChange = TypedDict("FieldChange", {
+    "field": "str",
+    "from": "str",
+    "to": "str",
+})
+
+
+class BudgetChange(TypedDict):
+    """BudgetChange describes one change to a budget's settings or state.
+    """
+    #: The budget's version after the change.
+    version: int
+    #: FREEZE, UNFREEZE, CLOSE, RESHARD or UPDATE.
+    type: EntryType
+    time: NotRequired[str]
+    #: Keys that start with "integrity:" or "adapt:" mark changes made automatically by the server.
+    idempotency_key: str
+    fields: List[FieldChange]
+
+
+class ListBudgetChangesResponse(TypedDict):
+    changes: List[BudgetChange]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class ReshardBudgetResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+
+
+class BucketStatus(TypedDict):
+    """BucketStatus contains a bucket's balances and the load statistics of the node that serves the request.
+    """
+    balances: NotRequired[BucketBalances]
+    #: The bucket's fraction of the budget's available funds, from 0 to 1.
+    share: float
+    #: Commands per second, averaged over about ten seconds.
+    rate_per_second: float
+    #: The number of commands currently queued.
+    queued: int
+    commands: int
+    batches: int
+    #: The number of batches that conflicted with another writer. The retries field counts the resulting retries.
+    conflicts: int
+    retries: int
+
+
+class GetBucketsResponse(TypedDict):
+    budget: NotRequired[Budget]
+    buckets: List[BucketStatus]
+    #: The difference between the highest and lowest available balance of the active buckets, divided by their mean.
+    #: 0 means perfectly balanced.
+    skew: float
+
+
+class SpendingPoint(TypedDict):
+    """SpendingPoint contains a budget's balances at one point in time.
+    """
+    time: NotRequired[str]
+    balances: NotRequired[Balances]
+
+
+class GetSpendingResponse(TypedDict):
+    currency: str
+    #: The points, oldest first.
+    points: List[SpendingPoint]
+
+
+class LimitShare(TypedDict):
+    """LimitShare is one region's part of a global limit. Global limits are divided between regions in the same way
+    as funds.
+    """
+    limit: str
+    #: The region's maximum and its remaining allowance, in uses or minor units.
+    max: int
+    left: int
+    #: The cumulative allowance given to and received from other regions, by region.
+    given: Dict[str, int]
+    got: Dict[str, int]
+
+
+class SharedSetting(TypedDict):
+    """SharedSetting is the most recent value of a setting across all regions.
+    """
+    #: The limit that the setting belongs to. Empty for a budget setting.
+    limit: str
+    #: "state" for the budget; "max", "paused", "start_time", "end_time" or "exception" for a limit.
+    name: str
+    #: For an exception, the attributes that identify its subject.
+    attributes: Dict[str, str]
+    #: Depending on name: a BudgetState, a maximum (-1 removes an exception), a boolean as 0 or 1, or a time in Unix
+    #: milliseconds.
+    value: int
+    #: When and in which region the value was set.
+    time: NotRequired[str]
+    region: str
+
+
+class Share(TypedDict):
+    """Share is one region's part of a shared budget.
+    """
+    region: str
+    state: BudgetState
+    #: The region's balances, less any amounts it is known to have sent since.
+    balances: NotRequired[Balances]
+    #: When the share was last reported. For the serving region, the current time.
+    time: NotRequired[str]
+    #: The cumulative amounts sent to and received from other regions, by region.
+    sent_minor: Dict[str, int]
+    received_minor: Dict[str, int]
+    #: The regions to which this region sends no funds.
+    drained: List[str]
+    #: The region's hourly spending rate, measured over the last few minutes.
+    spent_per_hour_minor: int
+    #: The region's shares of the budget's global limits (limits without attributes).
+    limits: List[LimitShare]
+    #: The changes to the budget and its limits that apply to all regions. Set only for the serving region.
+    settings: List[SharedSetting]
+
+
+class MoneyInTransit(TypedDict):
+    from_region: str
+    to_region: str
+    amount_minor: int
+
+
+class GetSharesResponse(TypedDict):
+    #: The region that served the request.
+    region: str
+    currency: str
+    #: The total funding across regions: the funds of all shares plus the amounts in transit.
+    funded_minor: int
+    shares: List[Share]
+    in_transit: List[MoneyInTransit]
+
+
+class SendShareResponse(TypedDict):
+    budget: NotRequired[Budget]
+    replayed: bool
+    #: The amount sent to the destination region whose arrival is not yet confirmed, including earlier transfers of
+    #: this budget.
+    in_transit_minor: int
+
+
+class ReceiveShareResponse(TypedDict):
+    replayed: bool
+
+
+class RecoverShareResponse(TypedDict):
+    budget: NotRequired[Budget]
+    amount_minor: int
+
+
+#: ApprovalOperation is a kind of command that can require approval.
+ApprovalOperation = Literal[
+    "APPROVAL_OPERATION_UNSPECIFIED",
+    # Refund a benefit of an order.
+    "APPROVAL_OPERATION_REFUND",
+    # Spend a benefit of an order after its hold was released or expired.
+    "APPROVAL_OPERATION_RECLAIM",
+    "APPROVAL_OPERATION_JOB_REFUND",
+    # Add funds to a budget or wallet.
+    "APPROVAL_OPERATION_FUND",
+    "APPROVAL_OPERATION_DEFUND",
+    "APPROVAL_OPERATION_UPDATE",
+    "APPROVAL_OPERATION_RESHARD",
+    "APPROVAL_OPERATION_UNFREEZE",
+    "APPROVAL_OPERATION_CLOSE",
+    # Acknowledge an inconsistency in a budget's ledger.
+    "APPROVAL_OPERATION_ACKNOWLEDGE",
+    # Undo a refund of an order, which spends the amount again.
+    "APPROVAL_OPERATION_UNDO_REFUND",
+    # Create, update or delete a limit.
+    "APPROVAL_OPERATION_LIMIT",
+    # Change or delete the configuration of a payment channel.
+    "APPROVAL_OPERATION_CHANNEL",
+    # Record the outcome of a payment manually.
+    "APPROVAL_OPERATION_SETTLE_PAYMENT",
+    # Rules cannot apply to this operation or the ones after it. They require approval only when the caller is
+    # restricted to proposing commands.
+    "APPROVAL_OPERATION_COMMIT",
+    "APPROVAL_OPERATION_RELEASE",
+    # Reclaim the charge for a job whose work was delivered.
+    "APPROVAL_OPERATION_JOB_RECLAIM",
+]
+
+
+class ApprovalRule(TypedDict, total=False):
+    operation: ApprovalOperation
+    #: The largest amount that does not require approval. All refunds of one benefit are added together.
+    above_minor: int
+    #: The currency that the rule applies to. Empty matches all currencies.
+    currency: str
+    #: The number of approvers required. Defaults to 1.
+    people: int
+    #: How long a request and its approvals remain valid. Defaults to 3 days.
+    valid: str
+    #: The roles that may approve: "approver", "operator". Defaults to both.
+    roles: List[str]
+
+
+class ApprovalPolicy(TypedDict, total=False):
+    rules: List[ApprovalRule]
+    #: Increases with every change.
+    version: int
+
+
+class GetApprovalPolicyResponse(TypedDict):
+    policy: NotRequired[ApprovalPolicy]
+
+
+class SetApprovalPolicyResponse(TypedDict):
+    policy: NotRequired[ApprovalPolicy]
+
+
+ApprovalState = Literal[
+    "APPROVAL_STATE_UNSPECIFIED",
+    # The request is waiting for approvals.
+    "APPROVAL_STATE_OPEN",
+    # The request has enough approvals, but the command has not taken effect yet. Approve it again or resend the
+    # command.
+    "APPROVAL_STATE_APPROVED",
+    # The command has taken effect.
+    "APPROVAL_STATE_DONE",
+    "APPROVAL_STATE_REJECTED",
+    # The request expired. Resending the command requests approval again.
+    "APPROVAL_STATE_EXPIRED",
+]
+
+
+class ApprovalValue(TypedDict):
+    field: str
+    value: str
+
+
+ApprovalAct = Literal[
+    "APPROVAL_ACT_UNSPECIFIED",
+    "APPROVAL_ACT_ASKED",
+    # The request or its target changed, which voids earlier approvals.
+    "APPROVAL_ACT_CHANGED",
+    "APPROVAL_ACT_APPROVED",
+    "APPROVAL_ACT_REJECTED",
+    "APPROVAL_ACT_DONE",
+]
+
+
+class ApprovalEvent(TypedDict):
+    time: NotRequired[str]
+    act: ApprovalAct
+    #: The user who acted. Empty if there is no known user, for example when a payment channel reports a refund or
+    #: when approvals execute the command.
+    person: str
+    #: The amount of the request at the time of the event.
+    amount_minor: int
+    reason: str
+
+
+class Approval(TypedDict):
+    """Approval is a request for other users to approve a command.
+    """
+    approval_id: str
+    #: Increases with every change. Pass the reviewed version to Approve.
+    version: int
+    state: ApprovalState
+    #: The requested operation. Unspecified for a policy change, which sets policy instead.
+    operation: ApprovalOperation
+    order_id: str
+    benefit_key: str
+    attempt: int
+    budget: str
+    #: The command's refund id, operation id or idempotency key. For limits, channels and payments, the limit name,
+    #: channel name or payment id.
+    id: str
+    #: The amount that the command moves.
+    amount_minor: int
+    currency: str
+    #: The command's remaining parameters. For a limit or channel, the new settings, or empty if it is being
+    #: deleted.
+    values: List[ApprovalValue]
+    policy: NotRequired[ApprovalPolicy]
+    #: The users who created or changed the request. They cannot approve it.
+    proposers: List[str]
+    #: The total number of approvers required. The approvers field lists the users who have approved the request in
+    #: its current form.
+    people: int
+    approvers: List[str]
+    expire_time: NotRequired[str]
+    story: List[ApprovalEvent]
+    #: The amount that is compared with the rule's threshold. For refunds and reclaims, it includes earlier ones of
+    #: the same benefit.
+    total_minor: int
+
+
+class ListApprovalsResponse(TypedDict):
+    approvals: List[Approval]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class GetApprovalResponse(TypedDict):
+    approval: NotRequired[Approval]
+
+
+#: ReservationState is the state of one attempt of a reservation.
+ReservationState = Literal[
+    "RESERVATION_STATE_UNSPECIFIED",
+    # No Reserve has arrived. The attempt exists only because Resolve was called for another command.
+    "RESERVATION_STATE_NONE",
+    # The amount is held.
+    "RESERVATION_STATE_RESERVED",
+    # The amount is spent.
+    "RESERVATION_STATE_COMMITTED",
+    # Part of the committed amount was refunded.
+    "RESERVATION_STATE_PARTLY_REVERSED",
+    # The entire committed amount was refunded.
+    "RESERVATION_STATE_REVERSED",
+    # The hold was released.
+    "RESERVATION_STATE_RELEASED",
+    # The hold expired.
+    "RESERVATION_STATE_EXPIRED",
+    # Reserve was rejected. The rejection is final for this attempt.
+    "RESERVATION_STATE_REJECTED",
+    # Release arrived before Reserve, so a Reserve for this attempt is rejected.
+    "RESERVATION_STATE_CANCELLED",
+    # Resolve voided the Reserve, so it can never take effect.
+    "RESERVATION_STATE_VOID",
+]
+
+
+class Outcome(TypedDict):
+    """Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately
+    after that command.
+    """
+    order_id: str
+    benefit_key: str
+    attempt: int
+    budget: str
+    state: ReservationState
+    #: The amount that this command moved.
+    amount_minor: int
+    held_minor: int
+    committed_minor: int
+    reversed_minor: int
+    expire_time: NotRequired[str]
+    #: When the command took effect.
+    time: NotRequired[str]
+    #: bucket and entry_seq identify the ledger entry that the command wrote. entry_seq is 0 if it wrote none.
+    bucket: int
+    entry_seq: int
+    #: True if a commit was accepted after the hold had expired.
+    late: bool
+    #: True if the command had already taken effect. This is its original result, and nothing was written.
+    replayed: bool
+    #: True if Reserve was skipped under the SKIP_BENEFIT policy because the store was unavailable. Nothing was
+    #: reserved; continue without the benefit.
+    skipped: bool
+
+
+class ApproveResponse(TypedDict):
+    approval: NotRequired[Approval]
+    #: The result, once the command has taken effect. Commands on an order or job set outcome; commands on a budget
+    #: set budget.
+    outcome: NotRequired[Outcome]
+    budget: NotRequired[Budget]
+    #: True if the command had already taken effect with the listed approvals.
+    replayed: bool
+    #: Set if the change applies to other regions too.
+    regions: NotRequired[RegionConfirmations]
+
+
+class RejectResponse(TypedDict):
+    approval: NotRequired[Approval]
+
+
+FactKind = Literal[
+    "FACT_KIND_UNSPECIFIED",
+    # Commits the held benefits. If the fact has lines, it commits their amounts and leaves the remainder held for
+    # other payments. Released and expired holds follow the budget's late_commit policy. See NewFact.attempt for
+    # which holds are selected.
+    "FACT_KIND_PAYMENT_SUCCEEDED",
+    # Releases the holds, unless another payment covers them or has paid part of them. Without lines, it affects
+    # only holds that existed when the fact was received. A line that arrives before its Reserve leaves a tombstone,
+    # which rejects that Reserve.
+    "FACT_KIND_PAYMENT_FAILED",
+    # Releases the holds, then stays pending until any paid amount is refunded. A line that arrives before its
+    # Reserve leaves a tombstone, which rejects that Reserve.
+    "FACT_KIND_ORDER_CANCELLED",
+    # Refunds the amounts in the fact's lines.
+    "FACT_KIND_REFUND_SUCCEEDED",
+    # Undoes the refund identified by reference_id.
+    "FACT_KIND_REFUND_CANCELLED",
+    # Marks a job as delivered, and reclaims its refunded charge or released hold. While credits are held, the fact
+    # waits for the settlement.
+    "FACT_KIND_JOB_SUCCEEDED",
+    # Refunds a job's charge or releases its hold. It has no effect once the job is delivered.
+    "FACT_KIND_JOB_FAILED",
+    # Declares that no further payment will follow, and releases the remainder of partly paid benefits. For a
+    # benefit that is entirely unpaid, the fact waits for a payment or for the hold to end.
+    "FACT_KIND_ORDER_COMPLETED",
+]
+
+
+class FactLine(TypedDict, total=False):
+    benefit_key: str
+    #: The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once
+    #: applies to the attempt that was paid, unless it names a committed attempt above 1.
+    attempt: int
+    #: Required for a refund. For a payment, the part of the benefit that was paid; 0 means the entire hold.
+    amount_minor: int
+
+
+class NewFact(TypedDict, total=False):
+    #: The reporting system. Together, source and event_id identify the fact.
+    source: str
+    event_id: str
+    kind: FactKind
+    #: The order id or job id.
+    order_id: str
+    #: The payment id or refund id.
+    reference_id: str
+    #: For a job, the attempt number, which defaults to 1. For an order, the default attempt of the fact's lines.
+    #:
+    #: Attempts are numbered per benefit, so in a fact without lines, 0 and 1 both mean "unspecified". A higher
+    #: value selects that attempt of each benefit that has it. For all other benefits, the server selects the
+    #: attempt as follows.
+    #:
+    #: The success of a payment registered with StartPayment applies to the holds recorded when the payment started,
+    #: and to later holds.
+    #:
+    #: Any other success applies to the attempt that holds money. A benefit that the caller released follows
+    #: late_commit only if the order holds nothing else and nothing was reserved for it afterwards.
+    #:
+    #: A refund applies to the attempt that was paid.
+    attempt: int
+    #: The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up
+    #: to 128. Must be empty for a job.
+    lines: List[FactLine]
+    #: If set, must match the currency of the reservations.
+    currency: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+FactState = Literal[
+    "FACT_STATE_UNSPECIFIED",
+    # The fact is stored but not yet applied to the ledger.
+    "FACT_STATE_PENDING",
+    "FACT_STATE_APPLIED",
+    # The fact cannot be applied and needs manual review. It is still applied automatically if its precondition is
+    # met later.
+    "FACT_STATE_EXCEPTION",
+    # An operator resolved the exception.
+    "FACT_STATE_RESOLVED",
+]
+
+
+#: Operation is a kind of command on an order's benefit.
+Operation = Literal[
+    "OPERATION_UNSPECIFIED",
+    "OPERATION_RESERVE",
+    "OPERATION_COMMIT",
+    "OPERATION_EXTEND",
+    "OPERATION_RELEASE",
+    "OPERATION_RECLAIM",
+    "OPERATION_REVERSE",
+    "OPERATION_REINSTATE",
+    # Expires an overdue hold. Only the server's expiry scanner sends it.
+    "OPERATION_EXPIRE",
+    # Appears only in timelines.
+    "OPERATION_RESOLVE",
+    # This operation and the following ones apply to CreditService jobs, whose benefit key is "$job".
+    "OPERATION_CHARGE",
+    "OPERATION_REFUND",
+    "OPERATION_RECLAIM_CHARGE",
+    "OPERATION_HOLD",
+    "OPERATION_SETTLE",
+]
+
+
+class FactEffect(TypedDict):
+    operation: Operation
+    #: If replayed is set, the command had already taken effect at the outcome's time, and the fact moved no money.
+    outcome: NotRequired[Outcome]
+
+
+class Fact(TypedDict):
+    fact: NotRequired[NewFact]
+    state: FactState
+    #: Why the fact is pending, why it cannot be applied, or why it was applied without a command.
+    reason: str
+    #: The reason code of the ledger's rejection, if any.
+    code: str
+    receive_time: NotRequired[str]
+    #: When the fact was applied, became an exception, or was resolved.
+    settle_time: NotRequired[str]
+    #: When the fact becomes an exception if it is still pending.
+    deadline_time: NotRequired[str]
+    #: When the fact is next retried.
+    due_time: NotRequired[str]
+    #: The number of unsuccessful tries to apply the fact.
+    tries: int
+    #: The commands that the fact resulted in.
+    effects: List[FactEffect]
+    #: The reason passed to ResolveFact.
+    resolution: str
+
+
+class LimitUsage(TypedDict):
+    """LimitUsage is a subject's remaining allowance under a limit.
+    """
+    limit: str
+    #: The attributes that identify the subject. Empty for a global limit.
+    attributes: Dict[str, str]
+    #: The remaining allowance, in uses or minor units. It is negative if the maximum was lowered below the usage.
+    left: int
+    max: int
+    currency: str
+    #: When the limit resets. Unset if it never does.
+    renew_time: NotRequired[str]
+
+
+class ErrorDetail(TypedDict):
+    """ErrorDetail describes why a call or command was rejected. It is attached to every Connect error as a detail,
+    and included in each failed result of a batch.
+    """
+    #: A machine-readable reason code, such as INSUFFICIENT_BUDGET. Branch on this field, because several reasons
+    #: share the same Connect code and HTTP status.
+    reason: str
+    #: A human-readable description. It does not repeat field, value or limit.
+    message: str
+    #: The suggested next step.
+    next: str
+    #: For an invalid request, field, value and limit contain the offending field, its value and the allowed values.
+    #: Long values are truncated.
+    field: str
+    value: str
+    limit: str
+    #: The fields that differ from the original request with the same idempotency key.
+    differing_fields: List[str]
+    #: The current state of the reservation or budget, if it caused the rejection.
+    state: str
+    attempt: int
+    requested_minor: int
+    available_minor: int
+    #: The suggested delay before a retry, in milliseconds, or 0 if there is none.
+    retry_after_ms: int
+    #: True if this is a replay of a recorded rejection.
+    replayed: bool
+    #: The outcome that already spent the hold, if that is why the command was rejected: for example, the commit
+    #: that preceded a release.
+    spent: NotRequired[Outcome]
+    #: For LIMIT_REACHED, the limits that the command would exceed.
+    limits: List[LimitUsage]
+    #: The id of the pending (APPROVAL_REQUIRED) or rejected approval request.
+    approval_id: str
+    #: For WRONG_REGION, the base URL of the region that owns the order. The value field contains the region's name.
+    address: str
+    #: The currency of the amounts in this error, if there are any and it is known.
+    currency: str
+    #: The same delay as retry_after_ms. Use that field instead.
+    retry_delay: NotRequired[str]
+
+
+class SubmitFactsResult(TypedDict):
+    fact: NotRequired[Fact]
+    error: NotRequired[ErrorDetail]
+    #: True if the fact is a duplicate. The result shows its current state.
+    replayed: bool
+
+
+class SubmitFactsResponse(TypedDict):
+    results: List[SubmitFactsResult]
+
+
+class GetFactResponse(TypedDict):
+    fact: NotRequired[Fact]
+
+
+class ListFactsResponse(TypedDict):
+    facts: List[Fact]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class RetryFactResponse(TypedDict):
+    fact: NotRequired[Fact]
+
+
+class ResolveFactResponse(TypedDict):
+    fact: NotRequired[Fact]
+    replayed: bool
+
+
+PaymentState = Literal[
+    "PAYMENT_STATE_UNSPECIFIED",
+    # The payment is registered but has not been sent to the channel.
+    "PAYMENT_STATE_CREATED",
+    "PAYMENT_STATE_PROCESSING",
+    # The payment may have succeeded. Only the channel, its statement or an operator can determine the outcome.
+    "PAYMENT_STATE_UNKNOWN",
+    "PAYMENT_STATE_SUCCEEDED",
+    "PAYMENT_STATE_FAILED",
+    # The payment was abandoned while its outcome was unknown.
+    "PAYMENT_STATE_CLOSED",
+    # The payment succeeded, and a refund is in progress.
+    "PAYMENT_STATE_REFUNDING",
+    # The payment succeeded, and the outcome of a refund is unknown.
+    "PAYMENT_STATE_REFUND_UNKNOWN",
+    "PAYMENT_STATE_REFUNDED",
+    # The channel charged back the whole payment or its unrefunded remainder.
+    "PAYMENT_STATE_REVOKED",
+]
+
+
+class PaymentRefund(TypedDict):
+    refund_id: str
+    state: PaymentState
+    amount_minor: int
+    #: True if the channel initiated the refund as a chargeback.
+    chargeback: bool
+    lines: List[FactLine]
+    channel_reference: str
+    start_time: NotRequired[str]
+    settle_time: NotRequired[str]
+
+
+#: PaymentResult is the reported outcome of a payment or refund.
+PaymentResult = Literal[
+    "PAYMENT_RESULT_UNSPECIFIED",
+    # The channel received the request and is processing it.
+    "PAYMENT_RESULT_ACCEPTED",
+    "PAYMENT_RESULT_SUCCEEDED",
+    "PAYMENT_RESULT_FAILED",
+    # The channel's response was lost.
+    "PAYMENT_RESULT_UNKNOWN",
+    # The channel has no record of the request. This result is final once the channel's not_found_window has passed.
+    "PAYMENT_RESULT_NOT_FOUND",
+    # The channel returned an error or is under maintenance, which implies nothing about the outcome.
+    "PAYMENT_RESULT_NOTHING",
+    # The merchant abandoned the request.
+    "PAYMENT_RESULT_CLOSED",
+]
+
+
+#: PaymentStanding describes how a report relates to the known state.
+PaymentStanding = Literal[
+    "PAYMENT_STANDING_UNSPECIFIED",
+    # The report changed the state.
+    "PAYMENT_STANDING_APPLIED",
+    # The report confirms the known state.
+    "PAYMENT_STANDING_AGREES",
+    # The report has no information about the outcome.
+    "PAYMENT_STANDING_IDLE",
+    # The report is outdated. It is stored but not applied.
+    "PAYMENT_STANDING_LATE",
+    # The report contradicts the known state. It is stored but not applied, and a case is opened.
+    "PAYMENT_STANDING_CONTRARY",
+    # The payment or refund is not registered yet. The report is stored and applied on registration. A case stays
+    # open until then.
+    "PAYMENT_STANDING_DEFERRED",
+]
+
+
+#: PaymentSource is the origin of a report.
+PaymentSource = Literal[
+    "PAYMENT_SOURCE_UNSPECIFIED",
+    # The caller, including callbacks that it forwarded.
+    "PAYMENT_SOURCE_CALLER",
+    # The channel's response to a status query.
+    "PAYMENT_SOURCE_QUERY",
+    "PAYMENT_SOURCE_STATEMENT",
+    # No report arrived in time.
+    "PAYMENT_SOURCE_SILENCE",
+    "PAYMENT_SOURCE_PERSON",
+]
+
+
+class PaymentReport(TypedDict):
+    #: The refund that the report is about. Empty for the payment itself.
+    refund_id: str
+    result: PaymentResult
+    standing: PaymentStanding
+    source: PaymentSource
+    channel_reference: str
+    code: str
+    message: str
+    amount_minor: int
+    #: When the report was first received. It was received count times, most recently at last_time.
+    time: NotRequired[str]
+    last_time: NotRequired[str]
+    count: int
+
+
+class Payment(TypedDict):
+    payment_id: str
+    order_id: str
+    state: PaymentState
+    amount_minor: int
+    #: The amount that is neither refunded nor being refunded.
+    rest_minor: int
+    currency: str
+    channel: str
+    attempt: int
+    part: str
+    parts: int
+    supersedes: str
+    #: The channel's reference for the payment.
+    channel_reference: str
+    start_time: NotRequired[str]
+    settle_time: NotRequired[str]
+    #: When the channel is next queried, while the payment or a refund is pending.
+    due_time: NotRequired[str]
+    refunds: List[PaymentRefund]
+    #: The reports received, oldest first.
+    reports: List[PaymentReport]
+    correlation_id: str
+
+
+class StartPaymentResponse(TypedDict):
+    payment: NotRequired[Payment]
+    replayed: bool
+
+
+class ReportPaymentResponse(TypedDict):
+    #: If the payment is not registered yet, only payment_id is set.
+    payment: NotRequired[Payment]
+    standing: PaymentStanding
+
+
+class RefundPaymentResponse(TypedDict):
+    #: If the payment is not registered yet, only payment_id is set.
+    payment: NotRequired[Payment]
+    replayed: bool
+    #: True if the payment has not succeeded yet. The refund is stored and applied when it does. A case stays open
+    #: until then.
+    deferred: bool
+
+
+class SettlePaymentResponse(TypedDict):
+    payment: NotRequired[Payment]
+
+
+#: ShownState is the payment status to show to the customer.
+ShownState = Literal[
+    "SHOWN_STATE_UNSPECIFIED",
+    "SHOWN_STATE_PENDING",
+    "SHOWN_STATE_PAID",
+    "SHOWN_STATE_NOT_PAID",
+]
+
+
+class PaymentAdvice(TypedDict):
+    """PaymentAdvice estimates how likely an unknown payment is to have succeeded, based on similar payments. It is
+    informational and affects no decisions.
+    """
+    rate: float
+    #: low and high bound the 95% confidence interval of the rate.
+    low: float
+    high: float
+    #: The sample size. Estimates from fewer than 20 payments are unreliable.
+    count: int
+    #: The properties that the sampled payments share with this payment.
+    like: str
+
+
+class GetPaymentResponse(TypedDict):
+    payment: NotRequired[Payment]
+    #: The status to show to the customer now.
+    shown: ShownState
+    #: True if it is safe to resend the payment with the same id, because it is still pending and the channel is
+    #: idempotent.
+    may_be_repeated: bool
+    #: The success rate of similar payments. Set while the outcome is unknown.
+    advice: NotRequired[PaymentAdvice]
+
+
+class ListPaymentsResponse(TypedDict):
+    payments: List[Payment]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class Channel(TypedDict, total=False):
+    """Channel is the configuration of a payment channel, such as a payment provider or a bank.
+    """
+    channel: str
+    #: True if the channel charges only once when a payment is resent with the same id.
+    idempotent: bool
+    #: True if the channel provides statements. An unknown payment that is missing from the statements covering its
+    #: booking window is treated as failed.
+    statements: bool
+    #: The schedule of status queries for an unresolved payment, measured from its start or from the loss of its
+    #: response. After the last step, the channel is queried daily. Defaults to 30s, 1m, 5m, 30m, 4h.
+    ladder: List[str]
+    #: The time after a payment's start from which a NOT_FOUND result is final. If unset, NOT_FOUND is never final.
+    not_found_window: str
+    #: The time after its start at which an unresolved payment is shown to the customer as NOT_PAID. If unset, it
+    #: stays PENDING.
+    not_paid_after: str
+    #: If true, a success reported for a failed payment is applied. Otherwise it opens a case.
+    take_late_success: bool
+    #: If true, the channel is under maintenance: it is not queried, and its payments do not change.
+    paused: bool
+    #: The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is
+    #: never returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
+    url: str
+    insecure: bool
+    key_id: str
+    secret: str
+    #: A queue that receives status queries as tasks, as an alternative to url.
+    queue: str
+    #: The rate limit for status queries. Defaults to 10.
+    questions_per_second: int
+    #: The booking window: the maximum time from a payment's start until it appears in the channel's statements.
+    #: Defaults to 7 days.
+    in_statements_within: str
+
+
+class SetChannelResponse(TypedDict):
+    config: NotRequired[Channel]
+
+
+class GetChannelResponse(TypedDict):
+    config: NotRequired[Channel]
+    #: The number of past payments used to backtest PaymentAdvice, each predicted from the payments before it. brier
+    #: is the mean squared error (Brier score) of the advice, and plain_brier is that of the overall success rate.
+    #: Lower is better.
+    foretold: int
+    brier: float
+    plain_brier: float
+
+
+class ListChannelsResponse(TypedDict):
+    channels: List[Channel]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class DeleteChannelResponse(TypedDict):
+    pass
+
+
+class StatementBooking(TypedDict, total=False):
+    """StatementBooking is one transaction in a channel's statement.
+    """
+    #: The merchant's reference for the payment.
+    payment_id: str
+    #: The merchant's reference for a refund, if the statement includes it.
+    refund_id: str
+    #: True if the money was returned to the customer.
+    returned: bool
+    amount_minor: int
+    currency: str
+    channel_reference: str
+    #: The booking date, such as 2026-03-01.
+    date: str
+    #: Numbers otherwise identical bookings within a statement, starting at 1, so that they are not mistaken for
+    #: duplicates.
+    occurrence: int
+
+
+class BookingResult(TypedDict):
+    #: How the booking relates to the known state of the payment.
+    standing: PaymentStanding
+    #: The payment's state after the booking.
+    state: PaymentState
+    #: True if the booking had already been imported.
+    replayed: bool
+    #: Set if the booking was rejected.
+    error: NotRequired[ErrorDetail]
+
+
+class BookStatementResponse(TypedDict):
+    results: List[BookingResult]
+
+
+class Statement(TypedDict, total=False):
+    channel: str
+    #: The fingerprint of the statement file.
+    statement_id: str
+    name: str
+    #: The statement covers from_date through to_date, inclusive.
+    from_date: str
+    to_date: str
+    bookings: int
+    #: The number of bookings that match no registered payment. unknown_minor is their total, if they are all in one
+    #: currency.
+    unknown: int
+    unknown_minor: int
+    currency: str
+    take_time: str
+    #: How the unmatched bookings were handled.
+    resolution: str
+
+
+class CloseStatementResponse(TypedDict):
+    #: The number of payments in this page that are missing from the statements covering their booking window.
+    missing: int
+    next_page_token: str
+
+
+class ListStatementsResponse(TypedDict):
+    statements: List[Statement]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class ResolveStatementResponse(TypedDict):
+    statement: NotRequired[Statement]
+
+
+class WalletPolicy(TypedDict, total=False):
+    #: How far below zero charges, holds and settlements may take the balance.
+    overdraft_minor: int
+    #: How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
+    debt_cap_minor: int
+    #: How far a settlement may exceed its hold.
+    over_commit: OverCommit
+    #: How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already
+    #: been done.
+    late_settle: LateCommit
+    #: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
+    max_lifetime: str
+    #: How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
+    refund_grace: str
+
+
+class WalletGrant(TypedDict):
+    #: The idempotency key of the request that created the grant.
+    grant: str
+    left_minor: int
+    priority: int
+    #: Unset if the grant never expires.
+    expire_time: NotRequired[str]
+    #: The grant pays only for jobs whose "kind" attribute is in this list. If empty, it pays for any job.
+    kinds: List[str]
+    #: The sequence number of the entry that created the grant. The grant's other entries refer to it.
+    entry_seq: int
+
+
+class Wallet(TypedDict):
+    wallet: str
+    currency: str
+    state: BudgetState
+    policy: NotRequired[WalletPolicy]
+    create_time: NotRequired[str]
+    #: The available balance, which is the sum of the wallet's entries. A negative balance is owed.
+    balance_minor: int
+    #: The amount owed. Grants restricted to certain kinds of jobs do not repay debt, so a wallet can have debt and
+    #: a positive balance at the same time.
+    debt_minor: int
+    #: The most that a charge without a kind can spend now, including the overdraft.
+    spendable_minor: int
+    held_minor: int
+    #: The total charged, less refunds.
+    spent_minor: int
+    #: The total granted, less withdrawn and expired credits.
+    granted_minor: int
+    #: The names of the limits that apply to spending from this wallet.
+    limits: List[str]
+    #: The wallet's grants in spending order. Credits that belong to no grant are spent last.
+    grants: List[WalletGrant]
+
+
+class CreateWalletResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+
+
+class GrantResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+    replayed: bool
+
+
+class GetWalletResponse(TypedDict):
+    wallet: NotRequired[Wallet]
+
+
+class ListWalletsResponse(TypedDict):
+    wallets: List[Wallet]
+    next_page_token: str
+
+
+class GrantShare(TypedDict):
+    """GrantShare is the effect of an entry on one grant of a wallet.
+    """
+    #: The idempotency key of the request that created the grant.
+    grant: str
+    #: Negative if the grant paid the amount, positive if it was refunded.
+    amount_minor: int
+
+
+class StatementRow(TypedDict):
+    time: NotRequired[str]
+    type: EntryType
+    #: Empty for grants.
+    job_id: str
+    attempt: int
+    #: The change to the balance, negative for a debit.
+    amount_minor: int
+    #: The balance after this row.
+    balance_minor: int
+    entry_seq: int
+    #: The sequence number of the entry that this entry undoes, or 0.
+    refers_to: int
+    #: For a grant or its expiry, the grant's idempotency key. For an internal command, its reason.
+    cause: str
+    #: The amounts that individual grants paid for the job or were refunded.
+    grants: List[GrantShare]
+
+
+class StatementResponse(TypedDict):
+    wallet: str
+    currency: str
+    from_time: NotRequired[str]
+    cutoff_time: NotRequired[str]
+    #: The opening and closing balances cover the whole statement and are repeated on every page.
+    opening_balance_minor: int
+    closing_balance_minor: int
+    rows: List[StatementRow]
+    next_page_token: str
+    #: True if the request had no cutoff. The statement shows the ledger as it was when read, and more entries with
+    #: the same timestamp may follow.
+    snapshot: bool
+
+
+class ChargeResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class RefundResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class CreditServiceReclaimResponse(TypedDict):
+    #: Its entry_seq is 0 if the job had not been refunded.
+    outcome: NotRequired[Outcome]
+
+
+class HoldResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class SettleResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class ReleaseHoldResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+#: JobState is the state of a job's charge.
+JobState = Literal[
+    "JOB_STATE_UNSPECIFIED",
+    # Nothing has been charged or held. The attempt exists only because Resolve was called for another command.
+    "JOB_STATE_NONE",
+    "JOB_STATE_HELD",
+    # The job is charged. A failure refunds the charge.
+    "JOB_STATE_CHARGED",
+    "JOB_STATE_REFUNDED",
+    # The work was delivered and the charge is final.
+    "JOB_STATE_DELIVERED",
+    # The hold was released.
+    "JOB_STATE_RELEASED",
+    # The hold expired.
+    "JOB_STATE_EXPIRED",
+    # The charge or hold was rejected. The rejection is final for this attempt.
+    "JOB_STATE_REJECTED",
+    # ReleaseHold arrived before the Charge or Hold.
+    "JOB_STATE_CANCELLED",
+    # Resolve voided the charge or hold, so it can never take effect.
+    "JOB_STATE_VOID",
+]
+
+
+class Receipt(TypedDict):
+    """Receipt is the stored outcome of one command.
+    """
+    operation: Operation
+    #: The command's payment, refund or operation id.
+    id: str
+    #: The SHA-256 hash of the canonical request.
+    request_hash: Bytes
+    #: True if Resolve voided the command.
+    void: bool
+    #: The reason code if the command was rejected. Empty if it was accepted.
+    rejection: str
+    outcome: NotRequired[Outcome]
+    #: For a job, the amounts that individual grants paid or were refunded. Any remainder applies to the wallet's
+    #: general balance.
+    grants: List[GrantShare]
+
+
+class Job(TypedDict):
+    """Job is the billing state of one attempt of a job.
+    """
+    job_id: str
+    attempt: int
+    wallet: str
+    currency: str
+    state: JobState
+    #: The amount requested by Charge or Hold.
+    amount_minor: int
+    held_minor: int
+    #: The total charged or settled, including the part that was later refunded.
+    charged_minor: int
+    refunded_minor: int
+    create_time: NotRequired[str]
+    expire_time: NotRequired[str]
+    receipts: List[Receipt]
+    #: True if the hold is past its expire_time and is about to be expired. A settlement that arrives before then is
+    #: still accepted.
+    overdue: bool
+
+
+class Entry(TypedDict):
+    """Entry is one immutable ledger row.
+    """
+    budget: str
+    bucket: int
+    #: The entry's sequence number within its bucket, starting at 1, without gaps.
+    seq: int
+    type: EntryType
+    time: NotRequired[str]
+    order_id: str
+    benefit_key: str
+    attempt: int
+    #: The entry's sequence number within its reservation, starting at 1.
+    event_seq: int
+    delta: NotRequired[Balances]
+    after: NotRequired[Balances]
+    #: The sequence number of the entry that this entry undoes, or 0. For an entry that adds or removes a grant's
+    #: credits, the entry that created the grant.
+    refers_to: int
+    cause: str
+    correlation_id: str
+    #: For a move, the other bucket, as "budget#index".
+    peer: str
+    #: The entry's fingerprint, which is also included in its event.
+    digest: str
+
+
+class TimelineEvent(TypedDict):
+    """TimelineEvent is one item in an order's history: a command that took effect, a group of duplicate commands, a
+    group of commands rejected for the same reason, or another event such as a payment report.
+    """
+    #: When the event happened. For a group, the time of its first command.
+    time: NotRequired[str]
+    #: A human-readable description of the event and its cause.
+    text: str
+    benefit_key: str
+    attempt: int
+    operation: Operation
+    #: The ledger entry. Unset for rejected and voided commands, which move no money.
+    entry: NotRequired[Entry]
+    #: The number of commands in a group, or 0 for a command that took effect.
+    count: int
+    #: For a group, the time of its last command.
+    last_time: NotRequired[str]
+    #: For a group of rejected commands, the reason code, such as REFUND_EXCEEDS_COMMITTED. Empty for a group of
+    #: duplicates.
+    reason: str
+    #: The most recent correlation ids of the group's commands, newest first.
+    correlation_ids: List[str]
+    #: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
+    #: subject's id.
+    about: str
+    about_id: str
+
+
+class GetJobResponse(TypedDict):
+    #: All attempts, in ascending order.
+    attempts: List[Job]
+    #: The job's history, oldest first.
+    timeline: List[TimelineEvent]
+
+
+class EventFilter(TypedDict, total=False):
+    """EventFilter selects the events that match every non-empty list. Each name is validated: budgets by the usual
+    naming rules, and types against the event schema.
+    """
+    budgets: List[str]
+    #: Event types, or type prefixes that end in ".*".
+    types: List[str]
+    #: If true, control plane events are included.
+    internal: bool
+
+
+class EventStart(TypedDict, total=False):
+    """EventStart specifies where reading starts. If unset, only new events are read.
+    """
+    #: Start at the oldest retained event.
+    beginning: bool
+    #: Start with the events written at or after this time, subject to clock skew between nodes.
+    time: str
+    #: Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the
+    #: other fields specify.
+    cursors: List[str]
+
+
+class Event(TypedDict):
+    """Event is a ledger entry as published to other systems.
+    """
+    #: The event's id, which is the same on every delivery. It also works as a cursor to resume after this event.
+    id: str
+    #: The event type, such as coffer.reservation.committed.v1.
+    type: str
+    #: The ordering key. Events with the same key are delivered in order.
+    key: str
+    #: Increases with each event of the key.
+    sequence: int
+    #: The sequence number of the key's next event, or 0 if unknown.
+    next_sequence: int
+    currency: str
+    entry: NotRequired[Entry]
+
+
+class Heartbeat(TypedDict):
+    """Heartbeat is sent when the stream opens and then every ten seconds. Its cursors point past all events that
+    were sent or filtered out.
+    """
+    #: One cursor per partition.
+    cursors: List[str]
+
+
+class SubscribeResponse(TypedDict):
+    event: NotRequired[Event]
+    heartbeat: NotRequired[Heartbeat]
+
+
+class WebhookKey(TypedDict, total=False):
+    """WebhookKey is a signing key in the Standard Webhooks format.
+    """
+    id: str
+    #: "whsec_" followed by the base64-encoded key.
+    secret: str
+
+
+class WebhookCircuit(TypedDict, total=False):
+    """WebhookCircuit configures the circuit breaker, which suspends delivery to a failing receiver.
+    """
+    #: The circuit opens after this many consecutive keys fail. Defaults to 5.
+    failures: int
+    #: The maximum time the circuit stays open. Defaults to the server's setting.
+    open: str
+
+
+class SinkTls(TypedDict, total=False):
+    """SinkTls configures TLS for connections to the receiver. By default, a sink uses the system's root
+    certificates and no client certificate.
+    """
+    #: PEM certificates to trust instead of the system's root certificates.
+    ca: str
+    #: The client certificate and its private key, in PEM format.
+    cert: str
+    key: str
+    #: The name to verify in the receiver's certificate instead of the host name.
+    server_name: str
+
+
+class WebhookSink(TypedDict, total=False):
+    """WebhookSink posts each event to a URL.
+    """
+    #: An https URL. An http URL is allowed only if insecure is set.
+    url: str
+    insecure: bool
+    #: The signing keys. Each request is signed with every key. To rotate, add the new key after the old one, give
+    #: it to the receiver, then remove the old key.
+    keys: List[WebhookKey]
+    #: The timeout per request. Defaults to 10s.
+    timeout: str
+    #: The maximum number of requests in flight per node, each for a different event key. Defaults to 64.
+    concurrency: int
+    circuit: WebhookCircuit
+    tls: SinkTls
+
+
+class NatsSink(TypedDict, total=False):
+    """NatsSink publishes events to NATS JetStream. The subjects must belong to a stream.
+    """
+    #: Server URLs, as nats://host:port or tls://host:port.
+    servers: List[str]
+    #: The subject template, in which {tenant} and {type} are substituted. Defaults to "coffer.{tenant}.{type}".
+    subject: str
+    #: Optional credentials: user and password, token, or a user's nkey_seed.
+    user: str
+    password: str
+    token: str
+    nkey_seed: str
+    timeout: str
+    tls: SinkTls
+
+
+class KafkaSink(TypedDict, total=False):
+    """KafkaSink produces one record per event, keyed by the event's key.
+    """
+    #: Bootstrap brokers, as host:port.
+    brokers: List[str]
+    topic: str
+    #: The SASL mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Empty disables SASL.
+    mechanism: str
+    user: str
+    password: str
+    #: If true, the sink connects without TLS.
+    plaintext: bool
+    timeout: str
+    tls: SinkTls
+
+
+class SinkConfig(TypedDict, total=False):
+    """SinkConfig specifies the receiver of a sink and how to connect to it. Responses show secrets as "***".
+    """
+    webhook: WebhookSink
+    nats: NatsSink
+    kafka: KafkaSink
+    #: The type of the configured receiver: webhook, nats or kafka. Optional in requests.
+    kind: str
+
+
+SinkState = Literal[
+    "SINK_STATE_UNSPECIFIED",
+    "SINK_STATE_RUNNING",
+    "SINK_STATE_PAUSED",
+]
+
+
+class Sink(TypedDict):
+    name: str
+    config: NotRequired[SinkConfig]
+    filter: NotRequired[EventFilter]
+    state: SinkState
+    #: Why the sink was paused.
+    reason: str
+    #: Increases with every change.
+    version: int
+    create_time: NotRequired[str]
+    change_time: NotRequired[str]
+
+
+class CreateSinkResponse(TypedDict):
+    sink: NotRequired[Sink]
+    #: True if the sink already existed. The response shows its current state.
+    replayed: bool
+
+
+class UpdateSinkResponse(TypedDict):
+    sink: NotRequired[Sink]
+
+
+class SinkCursor(TypedDict):
+    """SinkCursor is a sink's progress in one partition.
+    """
+    partition: int
+    cursor: str
+    #: The number of events delivered, including redeliveries.
+    delivered: int
+    #: The number of parked events.
+    parked: int
+    #: The error that blocks delivery, if any. It began at trouble_time.
+    trouble: str
+    trouble_time: NotRequired[str]
+    #: The number of ledger blocks that the sink has yet to process, capped at 1000. The count may include other
+    #: tenants' blocks. The oldest block was written at oldest_time.
+    behind_blocks: int
+    oldest_time: NotRequired[str]
+
+
+class GetSinkResponse(TypedDict):
+    sink: NotRequired[Sink]
+    cursors: List[SinkCursor]
+
+
+class ListSinksResponse(TypedDict):
+    #: All sinks of the tenant, at most 16.
+    sinks: List[Sink]
+
+
+class PauseSinkResponse(TypedDict):
+    sink: NotRequired[Sink]
+
+
+class ResumeSinkResponse(TypedDict):
+    sink: NotRequired[Sink]
+
+
+class RewindSinkResponse(TypedDict):
+    pass
+
+
+class PingSinkResponse(TypedDict):
+    ok: bool
+    #: The error, if ok is false.
+    problem: str
+
+
+class DeleteSinkResponse(TypedDict):
+    pass
+
+
+class ParkedKey(TypedDict):
+    """ParkedKey is a key whose events are set aside after a delivery failure, so that other keys are not blocked.
+    """
+    key: str
+    partition: int
+    since_time: NotRequired[str]
+    #: Why delivery of the first event failed. The tries field counts the attempts.
+    reason: str
+    tries: int
+    events: int
+    #: True if delivery is retried automatically. Otherwise an operator must retry or skip the event.
+    retrying: bool
+
+
+class ListParkedResponse(TypedDict):
+    keys: List[ParkedKey]
+    next_page_token: str
+
+
+class GetParkedResponse(TypedDict):
+    #: Has several elements if an order's attempts used different budgets.
+    keys: List[ParkedKey]
+    #: The first 100 events of each element of keys.
+    events: List[Event]
+
+
+class RetryParkedResponse(TypedDict):
+    pass
+
+
+class SkipParkedResponse(TypedDict):
+    event_ids: List[str]
+
+
+class SkippedEvent(TypedDict):
+    event_id: str
+    key: str
+    reason: str
+    time: NotRequired[str]
+
+
+class ListSkippedResponse(TypedDict):
+    events: List[SkippedEvent]
+    next_page_token: str
+
+
+#: Rounding determines how a line's share of a refund is rounded to minor units.
+Rounding = Literal[
+    # Defaults to HALF_UP.
+    "ROUNDING_UNSPECIFIED",
+    "ROUNDING_HALF_UP",
+    "ROUNDING_HALF_EVEN",
+    "ROUNDING_DOWN",
+    "ROUNDING_UP",
+]
+
+
+class QuoteLine(TypedDict, total=False):
+    line_id: str
+    #: The number of units, 1 to 1000000000.
+    quantity: int
+    #: The total benefit for all units of the line.
+    amount_minor: int
+
+
+class QuoteFunder(TypedDict, total=False):
+    funder_id: str
+    #: The funder's relative share, 1 to 1000000000.
+    weight: int
+
+
+class Quote(TypedDict, total=False):
+    """Quote allocates a benefit to the lines of an order and to its funders.
+    """
+    #: The quote's id in the pricing engine.
+    quote_id: str
+    rounding: Rounding
+    #: The order lines. Their amounts must add up to the reserved amount or, in a Commit, to the committed amount.
+    lines: List[QuoteLine]
+    #: The parties that share the cost of each line, in proportion to their weights. If empty, the budget is the
+    #: only funder.
+    funders: List[QuoteFunder]
+
+
+class ReserveResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class CommitResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class ExtendResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class ReleaseResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class ReclaimResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class RefundLine(TypedDict, total=False):
+    line_id: str
+    quantity: int
+
+
+class ReverseResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+class ReinstateResponse(TypedDict):
+    outcome: NotRequired[Outcome]
+
+
+#: Resolution is the final result of a command.
+Resolution = Literal[
+    "RESOLUTION_UNSPECIFIED",
+    # The command took effect. The outcome field contains its result.
+    "RESOLUTION_APPLIED",
+    # The command was rejected. The rejection field contains the error.
+    "RESOLUTION_REJECTED",
+    # The command did not take effect and never will.
+    "RESOLUTION_VOID",
+]
+
+
+class ResolveResponse(TypedDict):
+    resolution: Resolution
+    outcome: NotRequired[Outcome]
+    rejection: NotRequired[ErrorDetail]
+
+
+class FunderShare(TypedDict):
+    funder_id: str
+    weight: int
+    paid_minor: int
+    refunded_minor: int
+
+
+class AllocationLine(TypedDict):
+    line_id: str
+    quantity: int
+    #: The number of units refunded through refunds by line.
+    refunded_quantity: int
+    paid_minor: int
+    refunded_minor: int
+    #: The funders' shares. Has a single element if the quote names no funders.
+    funders: List[FunderShare]
+
+
+class AllocationRefundLine(TypedDict):
+    line_id: str
+    quantity: int
+    amount_minor: int
+    #: The amount per funder, in the same order as the line's funders.
+    funder_amounts_minor: List[int]
+
+
+class AllocationRefund(TypedDict):
+    refund_id: str
+    amount_minor: int
+    undone: bool
+    lines: List[AllocationRefundLine]
+
+
+class Allocation(TypedDict):
+    """Allocation breaks down the paid and refunded amounts of a quoted benefit by order line and funder.
+    """
+    quote_id: str
+    rounding: Rounding
+    #: The amount allocated to the lines: the reserved amount until the first refund, and the committed amount
+    #: afterwards.
+    total_minor: int
+    lines: List[AllocationLine]
+    #: All refunds, including undone ones, ordered by id.
+    refunds: List[AllocationRefund]
+
+
+class Reservation(TypedDict):
+    """Reservation is the current state of one attempt to reserve a benefit.
+    """
+    order_id: str
+    benefit_key: str
+    attempt: int
+    budget: str
+    bucket: int
+    currency: str
+    state: ReservationState
+    #: The amount requested by Reserve.
+    amount_minor: int
+    held_minor: int
+    committed_minor: int
+    reversed_minor: int
+    create_time: NotRequired[str]
+    expire_time: NotRequired[str]
+    correlation_id: str
+    receipts: List[Receipt]
+    #: The paid and refunded amounts by line and funder. Set if the benefit has a quote.
+    allocation: NotRequired[Allocation]
+    #: True if the hold is past its expire_time and is about to be expired. A commit that arrives before then is
+    #: still accepted.
+    overdue: bool
+    attributes: Dict[str, str]
+
+
+class GetReservationResponse(TypedDict):
+    #: All attempts, in ascending order.
+    attempts: List[Reservation]
+
+
+class ListReservationsResponse(TypedDict):
+    #: The results for a budget, in their current state and without receipts. A page may be shorter than page_size
+    #: even if more pages follow.
+    reservations: List[Reservation]
+    #: The results for a wallet.
+    jobs: List[Job]
+    #: Empty on the last page.
+    next_page_token: str
+    #: True while the index is being built after an upgrade. Older orders are missing until it is complete.
+    incomplete: bool
+    #: True if older orders have been archived and are not listed.
+    archive_omitted: bool
+
+
+class FindReservationsResponse(TypedDict):
+    #: All attempts of the matching reservations, without receipts.
+    reservations: List[Reservation]
+    jobs: List[Job]
+    #: Empty on the last page.
+    next_page_token: str
+    #: The orders and jobs that match only through rejected commands and never reserved the benefit in question. Use
+    #: ExplainOrder to see the reasons.
+    refused_order_ids: List[str]
+    #: True if the tenant has archived orders. They can be found only by order id or by the id of a registered
+    #: payment.
+    archive_omitted: bool
+
+
+class ReserveRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    budget: str
+    amount_minor: int
+    #: Must match the budget's currency.
+    currency: str
+    #: How long the hold lasts, up to the budget's max_lifetime.
+    ttl: str
+    #: The pricing of the benefit by order line. It is stored to allow refunds by line. A retry must send the same
+    #: quote.
+    quote: Quote
+    #: The attributes by which limits are counted, such as customer: c-17. A retry must send the same attributes.
+    attributes: Dict[str, str]
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class CommitRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the reservation's budget.
+    budget: str
+    #: The amount to commit. 0 commits the entire hold.
+    amount_minor: int
+    #: If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the remainder
+    #: returns to the budget.
+    partial: bool
+    #: Distinguishes multiple commits of one reservation. Commits without an id share one idempotency key: the same
+    #: values are a replay and commit nothing more, and different values are a conflict.
+    payment_id: str
+    #: The quote for the items actually bought. It replaces the reservation's quote for refunds by line. Its lines
+    #: must add up to the total committed, including this commit. A quote is rejected after the first refund. A
+    #: retry must send the same quote.
+    quote: Quote
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ExtendRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the reservation's budget.
+    budget: str
+    #: The new time to live, measured from now. A hold is never shortened.
+    ttl: str
+    #: Distinguishes multiple extensions. Extensions without an id share one idempotency key: the same ttl is a
+    #: replay and extends nothing, and a different ttl is a conflict.
+    operation_id: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ReleaseRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the reservation's budget.
+    budget: str
+    operation_id: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ReclaimRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the reservation's budget.
+    budget: str
+    #: Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id. Reclaims without an
+    #: id share one idempotency key.
+    operation_id: str
+    #: The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0 reclaims all of
+    #: it.
+    amount_minor: int
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ReverseRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the reservation's budget.
+    budget: str
+    refund_id: str
+    #: The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is divided over the
+    #: unrefunded amounts of its lines.
+    amount_minor: int
+    #: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the amount
+    #: paid for it, up to the amount that earlier refunds by amount have left on its line.
+    lines: List[RefundLine]
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ReinstateRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the reservation's budget.
+    budget: str
+    #: The id of the refund to undo.
+    refund_id: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ResolveRequest(TypedDict, total=False):
+    order_id: str
+    benefit_key: str
+    #: The attempt number for this benefit. Defaults to 1.
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the reservation's budget.
+    budget: str
+    #: The operation of the command whose response was lost. Set id to the command's payment, refund or operation
+    #: id, if it had one. For a refund of an order, REFUND and REVERSE are equivalent.
+    operation: Operation
+    id: str
+
+
+class ChargeRequest(TypedDict, total=False):
+    job_id: str
+    #: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the previous one
+    #: was rejected, voided or abandoned.
+    attempt: int
+    wallet: str
+    amount_minor: int
+    #: Must match the wallet's currency.
+    currency: str
+    #: The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu,
+    #: determines which grants may pay. A retry must send the same attributes.
+    attributes: Dict[str, str]
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class RefundRequest(TypedDict, total=False):
+    job_id: str
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the job's wallet.
+    wallet: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class CreditServiceReclaimRequest(TypedDict, total=False):
+    job_id: str
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the job's wallet.
+    wallet: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class HoldRequest(TypedDict, total=False):
+    job_id: str
+    attempt: int
+    wallet: str
+    #: The estimated cost.
+    amount_minor: int
+    currency: str
+    #: How long the hold lasts, up to the wallet's max_lifetime.
+    ttl: str
+    #: See ChargeRequest.attributes.
+    attributes: Dict[str, str]
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class SettleRequest(TypedDict, total=False):
+    job_id: str
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the job's wallet.
+    wallet: str
+    #: The actual cost. If the job cost nothing, call ReleaseHold instead.
+    amount_minor: int
+    #: If true, the remainder stays held for further settlements.
+    partial: bool
+    #: Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same
+    #: values are a replay, and different values are a conflict.
+    operation_id: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class ReleaseHoldRequest(TypedDict, total=False):
+    job_id: str
+    attempt: int
+    #: Optional. Saves the server a lookup. Must match the job's wallet.
+    wallet: str
+    operation_id: str
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+class Command(TypedDict, total=False):
+    reserve: ReserveRequest
+    commit: CommitRequest
+    extend: ExtendRequest
+    release: ReleaseRequest
+    reclaim: ReclaimRequest
+    reverse: ReverseRequest
+    reinstate: ReinstateRequest
+    resolve: ResolveRequest
+    #: This command and the following ones belong to CreditService.
+    charge: ChargeRequest
+    refund: RefundRequest
+    reclaim_charge: CreditServiceReclaimRequest
+    hold: HoldRequest
+    settle: SettleRequest
+    release_hold: ReleaseHoldRequest
+
+
+class FundBudgetRequest(TypedDict, total=False):
+    budget: str
+    amount_minor: int
+    currency: str
+    #: Makes retries safe: requests with the same key move money only once.
+    idempotency_key: str
+
+
+class DefundBudgetRequest(TypedDict, total=False):
+    budget: str
+    amount_minor: int
+    currency: str
+    idempotency_key: str
+
+
+class FreezeBudgetRequest(TypedDict, total=False):
+    budget: str
+    idempotency_key: str
+
+
+class UnfreezeBudgetRequest(TypedDict, total=False):
+    budget: str
+    idempotency_key: str
+
+
+class CloseBudgetRequest(TypedDict, total=False):
+    budget: str
+    idempotency_key: str
+
+
+class ReshardBudgetRequest(TypedDict, total=False):
+    budget: str
+    #: The new number of buckets, 1 to 256. Must differ from the current number.
+    buckets: int
+    idempotency_key: str
+
+
+class UpdateBudgetRequest(TypedDict, total=False):
+    budget: str
+    idempotency_key: str
+    #: If nonzero, the update is rejected unless this is the current version.
+    version: int
+    #: Unset policy fields are left unchanged. over_commit is replaced as a whole. To send refunds to the budget's
+    #: unallocated bucket, set reversal_sink to the budget's own name.
+    policy: BudgetPolicy
+    display_name: str
+    #: Set start_time or end_time to 1970-01-01T00:00:00Z to remove that bound.
+    start_time: str
+    end_time: str
+    #: If set, replaces both alerts.
+    alerts: BudgetAlerts
+    #: If set, replaces the whole list of limits that apply to the budget.
+    limits: BudgetLimits
+
+
+class CommandError(TypedDict):
+    #: The Connect code that the command would have failed with as a single call, such as "failed_precondition".
+    code: str
+    detail: NotRequired[ErrorDetail]
+
+
+class CommandResult(TypedDict):
+    outcome: NotRequired[Outcome]
+    resolution: NotRequired[ResolveResponse]
+    error: NotRequired[CommandError]
+
+
+class LimitChange(TypedDict):
+    """LimitChange is a limit's remaining allowance before and after a command, in the period to which the order or
+    job belongs.
+    """
+    before: NotRequired[LimitUsage]
+    after: NotRequired[LimitUsage]
+
+
+class PreviewResponse(TypedDict):
+    #: The result that the command would have. Unset for a budget command that would succeed.
+    result: NotRequired[CommandResult]
+    #: The affected budget or wallet before and after the command. Unset if there is none.
+    before: NotRequired[Budget]
+    after: NotRequired[Budget]
+    #: The limits whose usage the command would change.
+    limits: List[LimitChange]
+    #: The events that the command would produce, excluding internal events. They have no ids.
+    events: List[Event]
+
+
+class ExecuteResponse(TypedDict):
+    results: List[CommandResult]
+
+
+CaseState = Literal[
+    "CASE_STATE_UNSPECIFIED",
+    "CASE_STATE_OPEN",
+    "CASE_STATE_CLOSED",
+]
+
+
+CaseSeverity = Literal[
+    "CASE_SEVERITY_UNSPECIFIED",
+    # The case is informational.
+    "CASE_SEVERITY_NOTICE",
+    # An amount may be wrong, but review can safely wait a day.
+    "CASE_SEVERITY_WARNING",
+    # An amount is wrong, or the ledger is inconsistent.
+    "CASE_SEVERITY_CRITICAL",
+]
+
+
+class Case(TypedDict):
+    """Case is a discrepancy or stalled operation that needs manual review.
+    """
+    #: The id, in the form KIND/SUBJECT. A discrepancy has the same id each time it is detected.
+    case_id: str
+    #: The kind of problem, such as HELD_TWICE.
+    kind: str
+    severity: CaseSeverity
+    #: The affected object: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue or a sink.
+    subject: str
+    #: The affected order and budget. Either may be empty.
+    order_id: str
+    budget: str
+    #: The amount in question.
+    amount_minor: int
+    currency: str
+    #: A human-readable description of the problem.
+    evidence: str
+    open_time: NotRequired[str]
+    #: Set together with resolution when the case is closed.
+    close_time: NotRequired[str]
+    resolution: str
+    #: True if an operator closed the case. The same discrepancy does not reopen it.
+    dismissed: bool
+    #: The command that resolves the cause and thereby closes the case. Empty if the case can be closed with
+    #: CloseCase.
+    settle_command: str
+    #: A fingerprint of the case's current content. Pass it to CloseCase to detect changes made since you read the
+    #: case.
+    digest: str
+    #: benefit_key, attempt and state (the attempt's current state) are set only in lists, for LATE_COMMIT and
+    #: UNPAID_WORK cases. Use subject and GetCaseResponse.reservations instead.
+    benefit_key: str
+    attempt: int
+    state: ReservationState
+
+
+class ListCasesResponse(TypedDict):
+    cases: List[Case]
+    next_page_token: str
+
+
+class CaseEnding(TypedDict):
+    """CaseEnding counts the recent cases of one kind that had the same resolution.
+    """
+    resolution: str
+    #: The number of cases with this resolution among the last 100.
+    count: int
+
+
+class GetCaseResponse(TypedDict):
+    case: NotRequired[Case]
+    #: The resolutions of recent cases of the same kind, most frequent first.
+    similar: List[CaseEnding]
+    #: A command that repairs the case, described in repair_text. Unset if there is none. It is an ordinary command:
+    #: pass it to Preview to see its effect, or to Execute to run it. It may require approval. The case closes once
+    #: its cause is gone.
+    repair: NotRequired[Command]
+    repair_text: str
+    #: The affected order's reservations and timeline, as returned by ExplainOrder, followed by its payments.
+    reservations: List[Reservation]
+    timeline: List[TimelineEvent]
+    payments: List[Payment]
+
+
+class StoredRow(TypedDict):
+    """StoredRow is a raw row of the store. Hashes cover its key and value.
+    """
+    key: Bytes
+    value: Bytes
+
+
+class ExportCaseResponse(TypedDict):
+    #: Set only in the first message of the stream.
+    case: NotRequired[GetCaseResponse]
+    #: For each bucket involved in the case, the bucket's row followed by its blocks in order, from the earliest
+    #: relevant block to the latest block.
+    rows: List[StoredRow]
+
+
+class CloseCaseResponse(TypedDict):
+    case: NotRequired[Case]
+    replayed: bool
+
+
+class RestoreEventsResponse(TypedDict):
+    case: NotRequired[Case]
+    #: The number of events recreated, or 0 if none were missing.
+    events: int
+
+
+class ListEntriesResponse(TypedDict):
+    entries: List[Entry]
+    next_page_token: str
+
+
+class BucketReplay(TypedDict):
+    bucket: int
+    unallocated: bool
+    #: The sequence number of the last entry included.
+    seq: int
+    entries: int
+    replayed: NotRequired[Balances]
+    #: The stored balances at the cutoff.
+    stored: NotRequired[Balances]
+    #: A description of the inconsistency, or empty if there is none.
+    problem: str
+    #: The number of blocks replayed. head_hash is the hash of the last one, and covers all entries up to the
+    #: cutoff.
+    blocks: int
+    head_hash: Bytes
+    #: CHAIN_BREAK or BALANCE_DRIFT, if problem is set. off_minor is the amount by which the balances are wrong.
+    kind: str
+    off_minor: int
+
+
+class ReplayResponse(TypedDict):
+    budget: str
+    currency: str
+    cutoff_time: NotRequired[str]
+    buckets: List[BucketReplay]
+    total: NotRequired[Balances]
+    ok: bool
+    #: True if the request had no cutoff. The result shows the ledger as it was when read, and more entries with the
+    #: same timestamp may follow.
+    snapshot: bool
+
+
+class ExplainOrderResponse(TypedDict):
+    order_id: str
+    reservations: List[Reservation]
+    timeline: List[TimelineEvent]
+
+
+class BucketChain(TypedDict):
+    bucket: int
+    unallocated: bool
+    blocks: int
+    entries: int
+    head_hash: Bytes
+    #: A description of the inconsistency, or empty if there is none.
+    problem: str
+    #: The archive file that could not be read, if any. If set, the archived entries were not verified.
+    missing: str
+
+
+class VerifyChainResponse(TypedDict):
+    budget: str
+    buckets: List[BucketChain]
+    #: True if every entry was read and verified. False if verification failed or an archive file is missing.
+    ok: bool
+
+
+#: OrderState is the final state of an order according to an order file.
+OrderState = Literal[
+    # The state is unknown or the order is still open. Its benefits are not compared.
+    "ORDER_STATE_UNSPECIFIED",
+    "ORDER_STATE_PAID",
+    "ORDER_STATE_CANCELLED",
+]
+
+
+class OrderBenefit(TypedDict, total=False):
+    benefit_key: str
+    amount_minor: int
+
+
+class OrderLine(TypedDict, total=False):
+    """OrderLine is an order as recorded in an order file.
+    """
+    order_id: str
+    state: OrderState
+    currency: str
+    #: The amounts that the customer paid and was refunded. Unset if the file does not include them.
+    paid_minor: int
+    refunded_minor: int
+    #: The order's benefits. An element without a benefit_key is the total of all benefits.
+    benefits: List[OrderBenefit]
+
+
+class Difference(TypedDict):
+    """Difference is a discrepancy between the ledger and other records of an order.
+    """
+    #: The id of the case for this discrepancy.
+    case_id: str
+    #: The kind of discrepancy, such as PAID_NOT_COMMITTED.
+    kind: str
+    order_id: str
+    budget: str
+    #: The amount in question.
+    amount_minor: int
+    currency: str
+    #: A human-readable description of the discrepancy.
+    evidence: str
+
+
+class ReconcileResponse(TypedDict):
+    cutoff_time: NotRequired[str]
+    #: The number of orders compared. The moving field counts those that changed within the grace period; reconcile
+    #: them again later.
+    orders: int
+    moving: int
+    differences: List[Difference]
+    next_page_token: str
+    #: The orders that have unreadable rows.
+    unreadable: List[str]
+
+
+class LimitException(TypedDict, total=False):
+    """LimitException overrides the maximum for one subject.
+    """
+    #: The subject: a value for each attribute in the limit's "by" list.
+    attributes: Dict[str, str]
+    max: int
+
+
+#: LimitPeriod is how often a limit resets.
+LimitPeriod = Literal[
+    # The limit never resets.
+    "LIMIT_PERIOD_UNSPECIFIED",
+    "LIMIT_PERIOD_HOUR",
+    "LIMIT_PERIOD_DAY",
+    # Weeks start on Monday.
+    "LIMIT_PERIOD_WEEK",
+    "LIMIT_PERIOD_MONTH",
+    "LIMIT_PERIOD_YEAR",
+]
+
+
+class Limit(TypedDict, total=False):
+    limit: str
+    #: The currency of a limit on amounts. If empty, the limit counts uses.
+    currency: str
+    #: The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty,
+    #: the limit is global.
+    by: List[str]
+    #: The maximum per subject and period, in uses or minor units.
+    max: int
+    exceptions: List[LimitException]
+    per: LimitPeriod
+    #: The time zone of period boundaries, such as America/Sao_Paulo. Defaults to UTC.
+    time_zone: str
+    #: The limit applies from start_time until end_time. An unset time means no bound.
+    start_time: str
+    end_time: str
+    #: If true, the limit does not count usage.
+    paused: bool
+    create_time: str
+    #: Increases with every change.
+    version: int
+
+
+class CreateLimitResponse(TypedDict):
+    limit: NotRequired[Limit]
+    replayed: bool
+
+
+class UpdateLimitResponse(TypedDict):
+    limit: NotRequired[Limit]
+    #: Set if the limit applies to a budget that is shared with other regions.
+    regions: NotRequired[RegionConfirmations]
+
+
+class DeleteLimitResponse(TypedDict):
+    pass
+
+
+class GetLimitResponse(TypedDict):
+    limit: NotRequired[Limit]
+
+
+class ListLimitsResponse(TypedDict):
+    limits: List[Limit]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class GetLimitUsageResponse(TypedDict):
+    usage: NotRequired[LimitUsage]
+
+
+class AuditProgress(TypedDict):
+    phase: str
+    done: int
+
+
+class AuditCheck(TypedDict):
+    """AuditCheck is the result of checking one invariant.
+    """
+    #: A short, stable name, such as "balances_match_replay".
+    name: str
+    #: A human-readable statement of the invariant.
+    statement: str
+    checked: int
+    problems: int
+    #: Up to ten problems, each identifying the affected row.
+    examples: List[str]
+
+
+class CurrencyTotal(TypedDict):
+    currency: str
+    balances: NotRequired[Balances]
+
+
+class AuditReport(TypedDict):
+    ok: bool
+    checks: List[AuditCheck]
+    budgets: int
+    buckets: int
+    blocks: int
+    entries: int
+    reservations: int
+    events: int
+    cases: int
+    totals: List[CurrencyTotal]
+    #: Ledger inconsistencies that an operator acknowledged by closing their cases.
+    known: List[str]
+    #: Archive files that were not found. The data in the store was still checked.
+    missing: List[str]
+
+
+class AuditResponse(TypedDict):
+    progress: NotRequired[AuditProgress]
+    report: NotRequired[AuditReport]
+
+
+class RebuildExpiryResponse(TypedDict):
+    reservations_scanned: int
+    rows_written: int
+    done: bool
+
+
+class GetStatusResponse(TypedDict):
+    version: str
+    node_id: str
+    #: "embedded" or "fdb".
+    store: str
+    draining: bool
+    queued_commands: int
+    #: The time in seconds for which the oldest overdue hold has been waiting to be expired.
+    oldest_overdue_seconds: float
+    #: Seconds since the expiry scanner last finished a pass.
+    last_expiry_pass_seconds: float
+
+
+class ClusterNode(TypedDict):
+    """ClusterNode is the status of a node, as seen by the serving node.
+    """
+    node_id: str
+    address: str
+    #: True if the node sent a heartbeat recently.
+    live: bool
+    draining: bool
+    #: The term in which the node claims to be the leader, or 0 if it does not.
+    leads_term: int
+    #: The number of buckets that the node worked on in about the last minute.
+    buckets: int
+    #: Seconds since the node's heartbeat last changed.
+    last_seen_seconds: float
+    #: The highest store format version that the node can read.
+    format: int
+
+
+class GetClusterResponse(TypedDict):
+    #: The node that served the request.
+    node_id: str
+    #: The leader's term as recorded in the store, or 0 if there is no leader. The leader field is its node id.
+    term: int
+    leader: str
+    #: Empty if the serving node has no cluster.advertise setting.
+    nodes: List[ClusterNode]
+    #: The time in seconds for which the oldest overdue hold has been waiting to be expired.
+    oldest_overdue_seconds: float
+    #: True if the store is a copy in standby. It contacts no external system until GoLive is called.
+    quiet: bool
+    #: The format version of the store.
+    format: int
+    #: The steps an operator must take before the format can be upgraded, such as the nodes to upgrade. Empty if the
+    #: format is current or about to be upgraded.
+    format_steps: str
+
+
+class DrainNodeResponse(TypedDict):
+    #: The node's status at the time of the request.
+    node: NotRequired[ClusterNode]
+
+
+class GoLiveResponse(TypedDict):
+    #: True if the store was in standby, false if it was already live.
+    was_quiet: bool
+
+
+class Snapshot(TypedDict):
+    """Snapshot is a complete copy of a store.
+    """
+    #: The snapshot's path on the node's file system.
+    path: str
+    bytes: int
+
+
+class TakeSnapshotResponse(TypedDict):
+    #: The number of bytes of the copy that have been checksummed, out of total_bytes.
+    done_bytes: int
+    total_bytes: int
+    #: Set only in the last message of the stream.
+    snapshot: NotRequired[Snapshot]
+
+
+class ArchivePlan(TypedDict):
+    """ArchivePlan describes the next archive file of a budget.
+    """
+    tenant: str
+    budget: str
+    retention: NotRequired[str]
+    entries: int
+    #: Entries written before this time will be archived.
+    until_time: NotRequired[str]
+    #: Why newer entries that are past the retention period cannot be archived yet. Empty if nothing blocks them.
+    waits_for: str
+
+
+class PlanArchiveResponse(TypedDict):
+    #: False if archive.files is not set, in which case nothing is archived.
+    enabled: bool
+    #: The next archive file of each budget that has entries to archive.
+    plans: List[ArchivePlan]
+    #: The age of the oldest command that was retried since this node started. A retry is rejected once its order
+    #: has been archived.
+    oldest_repeat: NotRequired[str]
+
+
+class Region(TypedDict):
+    """Region is a remote region, which runs its own cluster.
+    """
+    region: str
+    #: The base URL of the region's nodes. It is used for calls between regions and returned to clients whose orders
+    #: belong to that region.
+    address: str
+    #: True if no more funds are sent to the region.
+    drained: bool
+    #: When one of the region's nodes last responded. Unset if none ever has.
+    seen_time: NotRequired[str]
+    #: Why the region is currently unreachable. Empty if it is reachable.
+    error: str
+
+
+class SetRegionResponse(TypedDict):
+    region: NotRequired[Region]
+
+
+class ListRegionsResponse(TypedDict):
+    regions: List[Region]
+
+
+class DrainRegionResponse(TypedDict):
+    region: NotRequired[Region]
+
+
+class JobPolicy(TypedDict, total=False):
+    """JobPolicy is the retry policy of a task. An invalid policy causes only that task to be rejected.
+    """
+    #: The maximum number of failed attempts, up to 1000. Defaults to 10.
+    max_attempts: int
+    #: The delay after attempt n, counted from 0, is between 50% and 100% of min(backoff_base * 2^n, backoff_max).
+    #: Both values range from 1ms to 24h. If unset or 0, they default to 1s and 5m.
+    backoff_base: str
+    backoff_max: str
+    #: How long a finished task is retained and duplicates of it are detected, from 1 minute to 90 days. If unset or
+    #: 0, defaults to 7 days.
+    keep: str
+
+
+class NewJob(TypedDict, total=False):
+    job_id: str
+    #: The task's data, up to 64 KiB.
+    payload: Bytes
+    policy: JobPolicy
+    #: How long after being enqueued the task becomes due.
+    delay: str
+    #: The job_id of the CreditService Charge or Hold that pays for this task. When the task completes, the charge
+    #: is reclaimed and becomes final. When the task becomes a dead letter, the charge is refunded or the hold is
+    #: released.
+    charge_job_id: str
+    #: The attempt number of that charge. Defaults to 1.
+    charge_attempt: int
+    #: An id for tracing. It does not affect the result.
+    correlation_id: str
+
+
+QueueJobState = Literal[
+    "QUEUE_JOB_STATE_UNSPECIFIED",
+    # The task can be leased once it is due.
+    "QUEUE_JOB_STATE_READY",
+    # A worker holds a lease on the task.
+    "QUEUE_JOB_STATE_LEASED",
+    "QUEUE_JOB_STATE_DONE",
+    # The task is a dead letter and needs manual review.
+    "QUEUE_JOB_STATE_DEAD",
+    # An operator discarded the task.
+    "QUEUE_JOB_STATE_DISCARDED",
+]
+
+
+class QueueJob(TypedDict):
+    queue: str
+    job_id: str
+    state: QueueJobState
+    payload: Bytes
+    policy: NotRequired[JobPolicy]
+    delay: NotRequired[str]
+    #: The number of failed attempts since the task was enqueued or replayed.
+    attempt: int
+    #: When the task is due (READY), when its lease expires (LEASED), or when it is deleted (DONE, DISCARDED).
+    due_time: NotRequired[str]
+    create_time: NotRequired[str]
+    #: When the task became DONE, DEAD or DISCARDED.
+    end_time: NotRequired[str]
+    #: The token that proves ownership of the lease. Returned only by Lease and Work.
+    lease_token: str
+    worker: str
+    last_error: str
+    #: Why the task was discarded.
+    discard_reason: str
+    correlation_id: str
+    #: leases, deaths and replays count how often the task has been leased, dead-lettered and replayed over its
+    #: lifetime.
+    leases: int
+    deaths: int
+    replays: int
+    #: The job_id of the CreditService Charge or Hold that pays for this task.
+    charge_job_id: str
+    charge_attempt: int
+
+
+class EnqueueResult(TypedDict):
+    job: NotRequired[QueueJob]
+    error: NotRequired[ErrorDetail]
+    #: True if the task is a duplicate. The result shows its current state.
+    replayed: bool
+
+
+class EnqueueResponse(TypedDict):
+    results: List[EnqueueResult]
+
+
+class LeaseResponse(TypedDict):
+    jobs: List[QueueJob]
+
+
+class HeldLease(TypedDict, total=False):
+    job_id: str
+    lease_token: str
+
+
+class WorkResponse(TypedDict):
+    """WorkResponse carries a leased task. A message without one is a keepalive.
+    """
+    job: NotRequired[QueueJob]
+
+
+class ExtendLeaseResponse(TypedDict):
+    job: NotRequired[QueueJob]
+
+
+class CompleteResponse(TypedDict):
+    job: NotRequired[QueueJob]
+    replayed: bool
+
+
+class FailResponse(TypedDict):
+    job: NotRequired[QueueJob]
+    replayed: bool
+
+
+class ReturnLeaseResponse(TypedDict):
+    job: NotRequired[QueueJob]
+    replayed: bool
+
+
+class GetQueueJobResponse(TypedDict):
+    job: NotRequired[QueueJob]
+
+
+class ListJobsResponse(TypedDict):
+    #: A page may be shorter than page_size even if more pages follow.
+    jobs: List[QueueJob]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class QueueStats(TypedDict):
+    """QueueStats contains the number of tasks in a queue, by state.
+    """
+    queue: str
+    ready: int
+    leased: int
+    dead: int
+    #: The number of completed tasks that are still retained.
+    done: int
+    discarded: int
+    #: The earliest due time of any ready task.
+    oldest_due_time: NotRequired[str]
+
+
+class ListQueuesResponse(TypedDict):
+    queues: List[QueueStats]
+    next_page_token: str
+
+
+class ListDeadLettersResponse(TypedDict):
+    jobs: List[QueueJob]
+    next_page_token: str
+
+
+class ReplayDeadLetterResponse(TypedDict):
+    job: NotRequired[QueueJob]
+    replayed: bool
+
+
+class DiscardDeadLetterResponse(TypedDict):
+    job: NotRequired[QueueJob]
+    replayed: bool
+
+
+SagaState = Literal[
+    "SAGA_STATE_UNSPECIFIED",
+    "SAGA_STATE_RUNNING",
+    # The saga's steps are being undone.
+    "SAGA_STATE_COMPENSATING",
+    # A confirm or cancel message failed permanently. The saga needs manual review.
+    "SAGA_STATE_STUCK",
+    "SAGA_STATE_STOPPED",
+    "SAGA_STATE_COMPLETED",
+    "SAGA_STATE_COMPENSATED",
+]
+
+
+SagaStepState = Literal[
+    "SAGA_STEP_STATE_UNSPECIFIED",
+    "SAGA_STEP_STATE_WAITING",
+    "SAGA_STEP_STATE_TRYING",
+    "SAGA_STEP_STATE_DONE",
+    # The participant rejected the step, so it had no effect.
+    "SAGA_STEP_STATE_REFUSED",
+    # The participant did not respond. The step may have taken effect.
+    "SAGA_STEP_STATE_UNCERTAIN",
+    "SAGA_STEP_STATE_CONFIRMING",
+    "SAGA_STEP_STATE_CONFIRMED",
+    "SAGA_STEP_STATE_CANCELLING",
+    "SAGA_STEP_STATE_CANCELLED",
+    # The step was never sent.
+    "SAGA_STEP_STATE_SKIPPED",
+    # The step's confirm or cancel message failed permanently.
+    "SAGA_STEP_STATE_STUCK",
+]
+
+
+class SagaStep(TypedDict):
+    step: str
+    state: SagaStepState
+    #: The number of times the message for the current state was sent.
+    tries: int
+    error: str
+    #: The participant's response to the try message, as JSON.
+    result: str
+
+
+class SagaEvent(TypedDict):
+    time: NotRequired[str]
+    #: The step that the event belongs to. Empty for the saga as a whole.
+    step: str
+    text: str
+
+
+class Saga(TypedDict):
+    saga_id: str
+    #: The name of the saga's definition.
+    name: str
+    state: SagaState
+    steps: List[SagaStep]
+    input: Dict[str, str]
+    create_time: NotRequired[str]
+    end_time: NotRequired[str]
+    #: The time of the next retry or response timeout.
+    due_time: NotRequired[str]
+    #: Why the saga is being, or was, compensated.
+    reason: str
+    #: The saga's human-readable history. ListSagas omits it.
+    story: List[SagaEvent]
+    #: The saga's definition as JSON, with defaults filled in. ListSagas omits it.
+    definition: str
+
+
+class StartSagaResponse(TypedDict):
+    saga: NotRequired[Saga]
+    replayed: bool
+
+
+class GetSagaResponse(TypedDict):
+    saga: NotRequired[Saga]
+
+
+class ListSagasResponse(TypedDict):
+    sagas: List[Saga]
+    #: Empty on the last page.
+    next_page_token: str
+
+
+class CompensateSagaResponse(TypedDict):
+    saga: NotRequired[Saga]
+
+
+class RetrySagaResponse(TypedDict):
+    saga: NotRequired[Saga]
+
+
+class StopSagaResponse(TypedDict):
+    saga: NotRequired[Saga]
+
+
+class ResumeSagaResponse(TypedDict):
+    saga: NotRequired[Saga]
+
+
+class SettleSagaStepResponse(TypedDict):
+    saga: NotRequired[Saga]

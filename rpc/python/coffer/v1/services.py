@@ -1,0 +1,2596 @@
+# Generated from the schema by proto/generate; do not edit.
+"""The services of the API. Each is an attribute of coffer.Client."""
+
+from __future__ import annotations
+
+from typing import Dict, Iterator, List
+
+from .._codec import Service
+from . import messages
+
+#: The methods without side effects.
+READ_ONLY: frozenset[str] = frozenset({
+    "BudgetService/GetBudget",
+    "BudgetService/ListBudgets",
+    "BudgetService/ListBudgetChanges",
+    "BudgetService/GetBuckets",
+    "BudgetService/GetSpending",
+    "BudgetService/GetShares",
+    "ApprovalService/GetApprovalPolicy",
+    "ApprovalService/ListApprovals",
+    "ApprovalService/GetApproval",
+    "FactService/GetFact",
+    "FactService/ListFacts",
+    "PaymentService/GetPayment",
+    "PaymentService/ListPayments",
+    "PaymentService/GetChannel",
+    "PaymentService/ListChannels",
+    "PaymentService/ListStatements",
+    "CreditService/GetWallet",
+    "CreditService/ListWallets",
+    "CreditService/Statement",
+    "CreditService/GetJob",
+    "SinkService/GetSink",
+    "SinkService/ListSinks",
+    "SinkService/ListParked",
+    "SinkService/GetParked",
+    "SinkService/ListSkipped",
+    "ReservationService/GetReservation",
+    "ReservationService/ListReservations",
+    "ReservationService/FindReservations",
+    "ReservationService/Preview",
+    "CaseService/ListCases",
+    "CaseService/GetCase",
+    "CaseService/ExportCase",
+    "LedgerService/ListEntries",
+    "LedgerService/Replay",
+    "LedgerService/ExplainOrder",
+    "LedgerService/VerifyChain",
+    "LedgerService/ListCases",
+    "LimitService/GetLimit",
+    "LimitService/ListLimits",
+    "LimitService/GetLimitUsage",
+    "OperatorService/GetStatus",
+    "OperatorService/GetCluster",
+    "OperatorService/PlanArchive",
+    "OperatorService/ListRegions",
+    "QueueService/GetQueueJob",
+    "QueueService/ListJobs",
+    "QueueService/ListQueues",
+    "QueueService/ListDeadLetters",
+    "SagaService/GetSaga",
+    "SagaService/ListSagas",
+})
+
+
+class BudgetService(Service):
+    """BudgetService creates, funds and manages budgets.
+    """
+
+    def create_budget(
+        self,
+        *,
+        budget: str,
+        currency: str,
+        buckets: int | None = None,
+        policy: messages.BudgetPolicy | None = None,
+        limits: List[str] | None = None,
+        display_name: str | None = None,
+        start_time: str | None = None,
+        end_time: str | None = None,
+        alerts: messages.BudgetAlerts | None = None,
+    ) -> messages.CreateBudgetResponse:
+        """CreateBudget creates an unfunded budget. Repeating the call with the same definition is a replay; a
+        different definition is a conflict.
+
+        buckets: The number of buckets, up to 256. Defaults to 1.
+
+        limits: The names of the limits that apply to spending from this budget.
+        """
+        return self._unary("BudgetService/CreateBudget", messages.CreateBudgetResponse, {
+            "budget": budget,
+            "currency": currency,
+            "buckets": buckets,
+            "policy": policy,
+            "limits": limits,
+            "display_name": display_name,
+            "start_time": start_time,
+            "end_time": end_time,
+            "alerts": alerts,
+        })
+
+    def get_budget(
+        self,
+        *,
+        budget: str,
+    ) -> messages.GetBudgetResponse:
+        return self._unary("BudgetService/GetBudget", messages.GetBudgetResponse, {
+            "budget": budget,
+        })
+
+    def list_budgets(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListBudgetsResponse:
+        """ListBudgets lists promotion budgets. Use CreditService to list wallets.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("BudgetService/ListBudgets", messages.ListBudgetsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def fund_budget(
+        self,
+        *,
+        budget: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+    ) -> messages.FundBudgetResponse:
+        """FundBudget adds funds to a budget and spreads them evenly over its buckets.
+
+        idempotency_key: Makes retries safe: requests with the same key move money only once.
+        """
+        return self._unary("BudgetService/FundBudget", messages.FundBudgetResponse, {
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+        })
+
+    def defund_budget(
+        self,
+        *,
+        budget: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+    ) -> messages.DefundBudgetResponse:
+        """DefundBudget withdraws available funds from a budget.
+        """
+        return self._unary("BudgetService/DefundBudget", messages.DefundBudgetResponse, {
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+        })
+
+    def freeze_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+    ) -> messages.FreezeBudgetResponse:
+        """FreezeBudget makes a budget reject new reservations until UnfreezeBudget is called. Freezing, unfreezing
+        or closing a shared budget applies to all of its regions.
+        """
+        return self._unary("BudgetService/FreezeBudget", messages.FreezeBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+        })
+
+    def unfreeze_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+    ) -> messages.UnfreezeBudgetResponse:
+        return self._unary("BudgetService/UnfreezeBudget", messages.UnfreezeBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+        })
+
+    def close_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+    ) -> messages.CloseBudgetResponse:
+        """CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be
+        committed, released and refunded.
+        """
+        return self._unary("BudgetService/CloseBudget", messages.CloseBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+        })
+
+    def update_budget(
+        self,
+        *,
+        budget: str,
+        idempotency_key: str,
+        version: int | None = None,
+        policy: messages.BudgetPolicy | None = None,
+        display_name: str | None = None,
+        start_time: str | None = None,
+        end_time: str | None = None,
+        alerts: messages.BudgetAlerts | None = None,
+        limits: messages.BudgetLimits | None = None,
+    ) -> messages.UpdateBudgetResponse:
+        """UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset
+        fields are left unchanged. Existing reservations are kept and follow the new policy.
+
+        version: If nonzero, the update is rejected unless this is the current version.
+
+        policy: Unset policy fields are left unchanged. over_commit is replaced as a whole. To send refunds to the
+        budget's unallocated bucket, set reversal_sink to the budget's own name.
+
+        start_time: Set start_time or end_time to 1970-01-01T00:00:00Z to remove that bound.
+
+        alerts: If set, replaces both alerts.
+
+        limits: If set, replaces the whole list of limits that apply to the budget.
+        """
+        return self._unary("BudgetService/UpdateBudget", messages.UpdateBudgetResponse, {
+            "budget": budget,
+            "idempotency_key": idempotency_key,
+            "version": version,
+            "policy": policy,
+            "display_name": display_name,
+            "start_time": start_time,
+            "end_time": end_time,
+            "alerts": alerts,
+            "limits": limits,
+        })
+
+    def list_budget_changes(
+        self,
+        *,
+        budget: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListBudgetChangesResponse:
+        """ListBudgetChanges lists the changes to a budget's settings and state with their old and new values,
+        newest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("BudgetService/ListBudgetChanges", messages.ListBudgetChangesResponse, {
+            "budget": budget,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def reshard_budget(
+        self,
+        *,
+        budget: str,
+        buckets: int,
+        idempotency_key: str,
+    ) -> messages.ReshardBudgetResponse:
+        """ReshardBudget changes the number of buckets of a live budget. Existing reservations stay in their
+        buckets. The available funds are spread evenly over the new buckets in the same transaction.
+
+        buckets: The new number of buckets, 1 to 256. Must differ from the current number.
+        """
+        return self._unary("BudgetService/ReshardBudget", messages.ReshardBudgetResponse, {
+            "budget": budget,
+            "buckets": buckets,
+            "idempotency_key": idempotency_key,
+        })
+
+    def get_buckets(
+        self,
+        *,
+        budget: str,
+    ) -> messages.GetBucketsResponse:
+        """GetBuckets returns the funds and load of each bucket of a budget. Rates and counters cover only the node
+        that serves the request.
+        """
+        return self._unary("BudgetService/GetBuckets", messages.GetBucketsResponse, {
+            "budget": budget,
+        })
+
+    def get_spending(
+        self,
+        *,
+        budget: str,
+        period: str,
+        points: int | None = None,
+    ) -> messages.GetSpendingResponse:
+        """GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to
+        estimate the spending rate and when the funds will be exhausted.
+
+        period: The time between the first point and now.
+
+        points: The number of points, 2 to 100. Defaults to 25.
+        """
+        return self._unary("BudgetService/GetSpending", messages.GetSpendingResponse, {
+            "budget": budget,
+            "period": period,
+            "points": points,
+        })
+
+    def get_shares(
+        self,
+        *,
+        budget: str,
+        sync_region: str | None = None,
+    ) -> messages.GetSharesResponse:
+        """GetShares returns each region's share of a shared budget and the amounts in transit between regions.
+
+        sync_region: If set, the server fetches this region's changes before it responds, instead of waiting for its
+        next poll. Requires the region or operator role.
+        """
+        return self._unary("BudgetService/GetShares", messages.GetSharesResponse, {
+            "budget": budget,
+            "sync_region": sync_region,
+        })
+
+    def send_share(
+        self,
+        *,
+        budget: str,
+        to_region: str,
+        amount_minor: int,
+        idempotency_key: str,
+    ) -> messages.SendShareResponse:
+        """SendShare transfers funds of a shared budget to another region. The funds leave this region immediately
+        and are credited to the other region exactly once, as soon as it is reachable.
+
+        idempotency_key: Makes retries safe: requests with the same key move money only once.
+        """
+        return self._unary("BudgetService/SendShare", messages.SendShareResponse, {
+            "budget": budget,
+            "to_region": to_region,
+            "amount_minor": amount_minor,
+            "idempotency_key": idempotency_key,
+        })
+
+    def receive_share(
+        self,
+        *,
+        budget: str,
+        from_region: str,
+        to_region: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+    ) -> messages.ReceiveShareResponse:
+        """ReceiveShare credits funds sent by another region. It is called by the nodes of the sending region.
+        """
+        return self._unary("BudgetService/ReceiveShare", messages.ReceiveShareResponse, {
+            "budget": budget,
+            "from_region": from_region,
+            "to_region": to_region,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+        })
+
+    def recover_share(
+        self,
+        *,
+        budget: str,
+        from_region: str,
+    ) -> messages.RecoverShareResponse:
+        """RecoverShare takes over the last known remaining funds of a permanently lost region. The region must be
+        drained first, and the call may require approval. It takes effect only once.
+
+        from_region: The lost region.
+        """
+        return self._unary("BudgetService/RecoverShare", messages.RecoverShareResponse, {
+            "budget": budget,
+            "from_region": from_region,
+        })
+
+
+class ApprovalService(Service):
+    """ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails
+    with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes
+    effect when the request receives its last required approval. The server must be configured with tokens, which
+    identify the users.
+    """
+
+    def get_approval_policy(
+        self,
+    ) -> messages.GetApprovalPolicyResponse:
+        """GetApprovalPolicy returns the rules that determine which commands require approval.
+        """
+        return self._unary("ApprovalService/GetApprovalPolicy", messages.GetApprovalPolicyResponse, {
+        })
+
+    def set_approval_policy(
+        self,
+        *,
+        policy: messages.ApprovalPolicy,
+    ) -> messages.SetApprovalPolicyResponse:
+        """SetApprovalPolicy replaces all rules. If the current policy has any rules, the change itself requires
+        approval.
+
+        policy: The new policy. Its version is ignored.
+        """
+        return self._unary("ApprovalService/SetApprovalPolicy", messages.SetApprovalPolicyResponse, {
+            "policy": policy,
+        })
+
+    def list_approvals(
+        self,
+        *,
+        state: messages.ApprovalState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListApprovalsResponse:
+        """state: Returns only requests in this state. OPEN includes APPROVED requests. If unset, all requests are
+        returned, ordered by id.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("ApprovalService/ListApprovals", messages.ListApprovalsResponse, {
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def get_approval(
+        self,
+        *,
+        approval_id: str,
+    ) -> messages.GetApprovalResponse:
+        return self._unary("ApprovalService/GetApproval", messages.GetApprovalResponse, {
+            "approval_id": approval_id,
+        })
+
+    def approve(
+        self,
+        *,
+        approval_id: str,
+        version: int | None = None,
+        reason: str | None = None,
+    ) -> messages.ApproveResponse:
+        """Approve approves a request. The last required approval executes the command, and the response contains
+        its result. Approving a request that has already taken effect sets replayed.
+
+        version: The version of the request that you reviewed. If the request has changed since, the call fails and
+        you must review it again.
+        """
+        return self._unary("ApprovalService/Approve", messages.ApproveResponse, {
+            "approval_id": approval_id,
+            "version": version,
+            "reason": reason,
+        })
+
+    def reject(
+        self,
+        *,
+        approval_id: str,
+        version: int | None = None,
+        reason: str,
+    ) -> messages.RejectResponse:
+        """Reject rejects a request. Proposers may reject their own request.
+        """
+        return self._unary("ApprovalService/Reject", messages.RejectResponse, {
+            "approval_id": approval_id,
+            "version": version,
+            "reason": reason,
+        })
+
+
+class FactService(Service):
+    """FactService ingests facts, which are events reported by other systems: payments, refunds, cancellations and
+    job results. Facts may be duplicated, late or out of order. Each fact is stored first and then translated into
+    commands. A fact that cannot be applied yet stays pending, and becomes an exception if it is still pending at
+    its deadline.
+    """
+
+    def submit_facts(
+        self,
+        *,
+        facts: List[messages.NewFact],
+    ) -> messages.SubmitFactsResponse:
+        """SubmitFacts submits up to 100 facts. Each is accepted or rejected independently. Submitting a duplicate
+        returns the fact's current state.
+
+        facts: The facts to submit. Each is validated independently.
+        """
+        return self._unary("FactService/SubmitFacts", messages.SubmitFactsResponse, {
+            "facts": facts,
+        })
+
+    def get_fact(
+        self,
+        *,
+        source: str,
+        event_id: str,
+    ) -> messages.GetFactResponse:
+        return self._unary("FactService/GetFact", messages.GetFactResponse, {
+            "source": source,
+            "event_id": event_id,
+        })
+
+    def list_facts(
+        self,
+        *,
+        state: messages.FactState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListFactsResponse:
+        """ListFacts lists the facts in one state, oldest first, or all facts, sorted by order id.
+
+        state: Returns only facts in this state. If unset, all facts are returned.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("FactService/ListFacts", messages.ListFactsResponse, {
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def retry_fact(
+        self,
+        *,
+        source: str,
+        event_id: str,
+    ) -> messages.RetryFactResponse:
+        """RetryFact tries to apply a pending fact or an exception immediately.
+        """
+        return self._unary("FactService/RetryFact", messages.RetryFactResponse, {
+            "source": source,
+            "event_id": event_id,
+        })
+
+    def resolve_fact(
+        self,
+        *,
+        source: str,
+        event_id: str,
+        reason: str,
+    ) -> messages.ResolveFactResponse:
+        """ResolveFact closes an exception that an operator has handled manually.
+
+        reason: How the exception was handled.
+        """
+        return self._unary("FactService/ResolveFact", messages.ResolveFactResponse, {
+            "source": source,
+            "event_id": event_id,
+            "reason": reason,
+        })
+
+
+class PaymentService(Service):
+    """PaymentService tracks payments, including those whose outcome is unknown. It does not charge customers: the
+    caller registers each payment that it sends to a payment channel and reports the channel's responses. Once an
+    outcome is known, the server commits, releases or refunds the order's benefits.
+    """
+
+    def start_payment(
+        self,
+        *,
+        payment_id: str,
+        order_id: str,
+        amount_minor: int,
+        currency: str,
+        channel: str,
+        attempt: int | None = None,
+        part: str | None = None,
+        parts: int | None = None,
+        supersedes: str | None = None,
+        not_sent: bool | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.StartPaymentResponse:
+        """StartPayment registers a payment and records the holds that it covers. Call it before sending the payment
+        to its channel. Repeating the call returns the payment's current state.
+
+        payment_id: The merchant's reference. Send it to the channel with every try, because status queries identify
+        the payment by this id.
+
+        channel: The payment channel. A channel that is not configured uses the default settings and cannot be
+        queried.
+
+        attempt: Usually omitted. The payment covers the order's cart as it was when the payment started, with the
+        current attempt of each benefit, and any holds that arrive later. Benefits that the caller had already
+        released or replaced are not covered.
+
+        Attempts are numbered per benefit, so 0 and 1 both mean "unspecified". A higher value selects that attempt
+        of each benefit that has it; the other benefits are selected as usual.
+
+        part: For an order that is paid in parts, such as card and store balance, the name of this part. The parts
+        field is the number of parts and defaults to 1. The benefits are committed once all parts have succeeded.
+
+        supersedes: The id of an earlier payment that this payment replaces. It must be for the same part and have
+        an unknown outcome.
+
+        not_sent: True if the payment is not being sent yet because the customer must act first.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("PaymentService/StartPayment", messages.StartPaymentResponse, {
+            "payment_id": payment_id,
+            "order_id": order_id,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "channel": channel,
+            "attempt": attempt,
+            "part": part,
+            "parts": parts,
+            "supersedes": supersedes,
+            "not_sent": not_sent,
+            "correlation_id": correlation_id,
+        })
+
+    def report_payment(
+        self,
+        *,
+        payment_id: str,
+        refund_id: str | None = None,
+        result: messages.PaymentResult | None = None,
+        channel_reference: str | None = None,
+        code: str | None = None,
+        message: str | None = None,
+        amount_minor: int | None = None,
+    ) -> messages.ReportPaymentResponse:
+        """ReportPayment records a report about a payment or one of its refunds: a response, a callback, or a lost
+        response. Reports may be duplicated, late or out of order. The standing field of the response shows how the
+        report was handled.
+
+        refund_id: If set, the report is about this refund instead of the payment.
+
+        code: The channel's reason code, such as TIMEOUT. It is an input to PaymentAdvice.
+
+        message: The channel's message. Only the first 256 bytes are stored.
+
+        amount_minor: The amount paid, if reported. An amount that differs from the payment's is not applied and
+        opens a case.
+        """
+        return self._unary("PaymentService/ReportPayment", messages.ReportPaymentResponse, {
+            "payment_id": payment_id,
+            "refund_id": refund_id,
+            "result": result,
+            "channel_reference": channel_reference,
+            "code": code,
+            "message": message,
+            "amount_minor": amount_minor,
+        })
+
+    def refund_payment(
+        self,
+        *,
+        payment_id: str,
+        refund_id: str,
+        amount_minor: int | None = None,
+        lines: List[messages.FactLine] | None = None,
+        chargeback: bool | None = None,
+    ) -> messages.RefundPaymentResponse:
+        """RefundPayment registers a refund before it is sent to the channel, or records a chargeback.
+
+        amount_minor: The amount to refund. 0 refunds the entire remaining amount.
+
+        lines: The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
+
+        chargeback: True for a chargeback, where the channel has already taken the money back.
+        """
+        return self._unary("PaymentService/RefundPayment", messages.RefundPaymentResponse, {
+            "payment_id": payment_id,
+            "refund_id": refund_id,
+            "amount_minor": amount_minor,
+            "lines": lines,
+            "chargeback": chargeback,
+        })
+
+    def settle_payment(
+        self,
+        *,
+        payment_id: str,
+        refund_id: str | None = None,
+        result: messages.PaymentResult | None = None,
+        reason: str,
+    ) -> messages.SettlePaymentResponse:
+        """SettlePayment records an outcome that an operator determined manually, and closes the cases that this
+        resolves.
+
+        refund_id: If set, this refund is settled instead of the payment.
+
+        result: SUCCEEDED, FAILED or CLOSED. To confirm an outcome that is already recorded, pass that outcome.
+
+        reason: How the outcome was determined. The reason is stored with the payment.
+        """
+        return self._unary("PaymentService/SettlePayment", messages.SettlePaymentResponse, {
+            "payment_id": payment_id,
+            "refund_id": refund_id,
+            "result": result,
+            "reason": reason,
+        })
+
+    def get_payment(
+        self,
+        *,
+        payment_id: str,
+    ) -> messages.GetPaymentResponse:
+        return self._unary("PaymentService/GetPayment", messages.GetPaymentResponse, {
+            "payment_id": payment_id,
+        })
+
+    def list_payments(
+        self,
+        *,
+        order_id: str | None = None,
+        state: messages.PaymentState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListPaymentsResponse:
+        """ListPayments lists the payments of one order, the payments in one state (oldest first), or all payments
+        sorted by order id.
+
+        order_id: Returns only this order's payments.
+
+        state: Returns only payments in this state.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("PaymentService/ListPayments", messages.ListPaymentsResponse, {
+            "order_id": order_id,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def set_channel(
+        self,
+        *,
+        config: messages.Channel,
+    ) -> messages.SetChannelResponse:
+        """SetChannel configures a channel's capabilities and how to query it. It replaces the entire previous
+        configuration.
+        """
+        return self._unary("PaymentService/SetChannel", messages.SetChannelResponse, {
+            "config": config,
+        })
+
+    def get_channel(
+        self,
+        *,
+        channel: str,
+    ) -> messages.GetChannelResponse:
+        return self._unary("PaymentService/GetChannel", messages.GetChannelResponse, {
+            "channel": channel,
+        })
+
+    def list_channels(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListChannelsResponse:
+        """page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("PaymentService/ListChannels", messages.ListChannelsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def delete_channel(
+        self,
+        *,
+        channel: str,
+    ) -> messages.DeleteChannelResponse:
+        """DeleteChannel deletes a channel's configuration. Its payments continue with the default settings.
+        """
+        return self._unary("PaymentService/DeleteChannel", messages.DeleteChannelResponse, {
+            "channel": channel,
+        })
+
+    def book_statement(
+        self,
+        *,
+        channel: str,
+        bookings: List[messages.StatementBooking],
+        dry_run: bool | None = None,
+    ) -> messages.BookStatementResponse:
+        """BookStatement imports up to 200 bookings from a channel's statement, each independently. A booking that
+        was already imported, even from an overlapping statement, has no effect.
+
+        bookings: The bookings to import. Each is validated independently.
+
+        dry_run: If true, the results are computed but nothing is written.
+        """
+        return self._unary("PaymentService/BookStatement", messages.BookStatementResponse, {
+            "channel": channel,
+            "bookings": bookings,
+            "dry_run": dry_run,
+        })
+
+    def close_statement(
+        self,
+        *,
+        statement: messages.Statement,
+        page_token: str | None = None,
+    ) -> messages.CloseStatementResponse:
+        """CloseStatement marks a statement as fully imported and records the days that it covers. It then searches
+        for payments that are missing from the statements covering their booking window. Repeat the call until
+        next_page_token is empty.
+
+        Do not close a statement if any of its bookings was rejected, because that booking's payment could be
+        reported as missing.
+        """
+        return self._unary("PaymentService/CloseStatement", messages.CloseStatementResponse, {
+            "statement": statement,
+            "page_token": page_token,
+        })
+
+    def list_statements(
+        self,
+        *,
+        channel: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListStatementsResponse:
+        """ListStatements lists a channel's statements, newest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("PaymentService/ListStatements", messages.ListStatementsResponse, {
+            "channel": channel,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def resolve_statement(
+        self,
+        *,
+        channel: str,
+        statement_id: str,
+        reason: str,
+    ) -> messages.ResolveStatementResponse:
+        """ResolveStatement records how a statement's unmatched bookings were handled, and closes their case. Until
+        then, the statement is not used as evidence that a payment is missing. Call CloseStatement again afterwards
+        to search for missing payments.
+        """
+        return self._unary("PaymentService/ResolveStatement", messages.ResolveStatementResponse, {
+            "channel": channel,
+            "statement_id": statement_id,
+            "reason": reason,
+        })
+
+
+class CreditService(Service):
+    """CreditService bills usage against wallets. A job is a unit of billable work. It is charged before the work
+    starts, refunded if the work fails, and charged again if the work later turns out to have succeeded.
+
+    A job is billed at most once, however many signals arrive: call Refund on every failure and Reclaim on every
+    success, without checking its state first. As in ReservationService, every command is safe to retry and can be
+    batched with Execute.
+
+    A wallet is a budget of kind WALLET; use BudgetService to freeze, close or defund it. In
+    ReservationService.Resolve and Extend, in events and in ListEntries, a job appears as an order with the benefit
+    key "$job".
+    """
+
+    def create_wallet(
+        self,
+        *,
+        wallet: str,
+        currency: str,
+        policy: messages.WalletPolicy | None = None,
+        limits: List[str] | None = None,
+    ) -> messages.CreateWalletResponse:
+        """CreateWallet creates an empty wallet. Repeating the call with the same definition is a replay; a
+        different definition is a conflict.
+
+        limits: The names of the limits that apply to spending from this wallet.
+        """
+        return self._unary("CreditService/CreateWallet", messages.CreateWalletResponse, {
+            "wallet": wallet,
+            "currency": currency,
+            "policy": policy,
+            "limits": limits,
+        })
+
+    def grant(
+        self,
+        *,
+        wallet: str,
+        amount_minor: int,
+        currency: str,
+        idempotency_key: str,
+        expires_in: str | None = None,
+        priority: int | None = None,
+        kinds: List[str] | None = None,
+    ) -> messages.GrantResponse:
+        """Grant adds credits to a wallet. Credits with an expiry, a priority or kinds are tracked as a separate
+        grant. Grants are spent before the wallet's general balance, by lowest priority value and then by earliest
+        expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining
+        credits.
+
+        idempotency_key: Makes retries safe: requests with the same key grant credits only once.
+
+        expires_in: How long the credits remain spendable, up to ten years. If unset or 0, they never expire.
+
+        priority: Grants with lower values are spent first.
+
+        kinds: Restricts the grant to jobs whose "kind" attribute is one of these values (up to 4). If empty, the
+        grant pays for any job.
+        """
+        return self._unary("CreditService/Grant", messages.GrantResponse, {
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "idempotency_key": idempotency_key,
+            "expires_in": expires_in,
+            "priority": priority,
+            "kinds": kinds,
+        })
+
+    def get_wallet(
+        self,
+        *,
+        wallet: str,
+    ) -> messages.GetWalletResponse:
+        return self._unary("CreditService/GetWallet", messages.GetWalletResponse, {
+            "wallet": wallet,
+        })
+
+    def list_wallets(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListWalletsResponse:
+        """page_size: Maximum number of results, up to 1000. Defaults to 100. A page may be shorter even if more
+        pages follow.
+        """
+        return self._unary("CreditService/ListWallets", messages.ListWalletsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def statement(
+        self,
+        *,
+        wallet: str,
+        from_time: str | None = None,
+        cutoff_time: str | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.StatementResponse:
+        """Statement returns a page of a wallet's account statement up to a cutoff.
+
+        from_time: The start of the period, inclusive. Defaults to the wallet's creation.
+
+        cutoff_time: The end of the period, inclusive. A statement with a cutoff is final: repeating the request
+        returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If
+        unset, the first page takes a snapshot, and later pages use the same snapshot.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("CreditService/Statement", messages.StatementResponse, {
+            "wallet": wallet,
+            "from_time": from_time,
+            "cutoff_time": cutoff_time,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def charge(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str,
+        amount_minor: int,
+        currency: str,
+        attributes: Dict[str, str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ChargeResponse:
+        """Charge deducts the cost of a job. A rejection for insufficient credit is final for that attempt; use the
+        next attempt number to try again.
+
+        attempt: The attempt number. Defaults to 1. A job is charged only once; use a new attempt only after the
+        previous one was rejected, voided or abandoned.
+
+        currency: Must match the wallet's currency.
+
+        attributes: The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such
+        as kind: gpu, determines which grants may pay. A retry must send the same attributes.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("CreditService/Charge", messages.ChargeResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "attributes": attributes,
+            "correlation_id": correlation_id,
+        })
+
+    def refund(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.RefundResponse:
+        """Refund returns a job's charge to the wallet, at most once. Call it on every failure. It is rejected with
+        JOB_DELIVERED if the job's success was reported first.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("CreditService/Refund", messages.RefundResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "correlation_id": correlation_id,
+        })
+
+    def reclaim(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.CreditServiceReclaimResponse:
+        """Reclaim records that a job succeeded. Call it on every success. If the job was refunded, it is charged
+        again, even if that puts the wallet into debt. Otherwise no credits move. In both cases, later failures are
+        not refunded.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("CreditService/Reclaim", messages.CreditServiceReclaimResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "correlation_id": correlation_id,
+        })
+
+    def hold(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str,
+        amount_minor: int,
+        currency: str,
+        ttl: str,
+        attributes: Dict[str, str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldResponse:
+        """Hold reserves an estimated amount for work whose cost is known only afterwards.
+
+        amount_minor: The estimated cost.
+
+        ttl: How long the hold lasts, up to the wallet's max_lifetime.
+
+        attributes: See ChargeRequest.attributes.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("CreditService/Hold", messages.HoldResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "ttl": ttl,
+            "attributes": attributes,
+            "correlation_id": correlation_id,
+        })
+
+    def settle(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        amount_minor: int,
+        partial: bool | None = None,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.SettleResponse:
+        """Settle charges the actual cost of a job against its hold.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        amount_minor: The actual cost. If the job cost nothing, call ReleaseHold instead.
+
+        partial: If true, the remainder stays held for further settlements.
+
+        operation_id: Distinguishes multiple settlements of one job. Settlements without an id share one idempotency
+        key: the same values are a replay, and different values are a conflict.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("CreditService/Settle", messages.SettleResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "amount_minor": amount_minor,
+            "partial": partial,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    def release_hold(
+        self,
+        *,
+        job_id: str,
+        attempt: int | None = None,
+        wallet: str | None = None,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReleaseHoldResponse:
+        """ReleaseHold returns held credits to the wallet. If it arrives before the Charge or Hold, that command is
+        rejected.
+
+        wallet: Optional. Saves the server a lookup. Must match the job's wallet.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("CreditService/ReleaseHold", messages.ReleaseHoldResponse, {
+            "job_id": job_id,
+            "attempt": attempt,
+            "wallet": wallet,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    def get_job(
+        self,
+        *,
+        job_id: str,
+    ) -> messages.GetJobResponse:
+        return self._unary("CreditService/GetJob", messages.GetJobResponse, {
+            "job_id": job_id,
+        })
+
+
+class EventService(Service):
+    """EventService streams an event for each committed ledger entry of the tenant. Subscribers store their own
+    cursors. For delivery that the server tracks, see SinkService.
+    """
+
+    def subscribe(
+        self,
+        *,
+        filter: messages.EventFilter | None = None,
+        start: messages.EventStart | None = None,
+    ) -> Iterator[messages.SubscribeResponse]:
+        """Subscribe streams events as they are committed. Events are ordered per key, and the events of a partition
+        arrive in commit order. The stream pauses while the subscriber is not reading. It ends when the subscriber
+        disconnects or the node drains; to resume, subscribe again with the last cursors.
+        """
+        return self._stream("EventService/Subscribe", messages.SubscribeResponse, {
+            "filter": filter,
+            "start": start,
+        })
+
+
+class SinkService(Service):
+    """SinkService manages sinks, which deliver a tenant's events to webhooks, NATS JetStream or Kafka. Delivery is
+    at least once and ordered per key. A redelivered event keeps its id.
+    """
+
+    def create_sink(
+        self,
+        *,
+        name: str,
+        config: messages.SinkConfig,
+        filter: messages.EventFilter | None = None,
+        start: messages.EventStart | None = None,
+    ) -> messages.CreateSinkResponse:
+        """CreateSink creates and starts a sink. Repeating the call has no effect.
+        """
+        return self._unary("SinkService/CreateSink", messages.CreateSinkResponse, {
+            "name": name,
+            "config": config,
+            "filter": filter,
+            "start": start,
+        })
+
+    def update_sink(
+        self,
+        *,
+        name: str,
+        config: messages.SinkConfig | None = None,
+        filter: messages.EventFilter | None = None,
+        version: int | None = None,
+    ) -> messages.UpdateSinkResponse:
+        """UpdateSink replaces a sink's configuration and filter.
+
+        config: The new configuration. If unset, it is left unchanged. A secret given as "***" keeps its value,
+        except that a password or token must be sent again when the servers change.
+
+        filter: The new filter. If unset, it is left unchanged.
+
+        version: If nonzero, the update is rejected unless this is the current version.
+        """
+        return self._unary("SinkService/UpdateSink", messages.UpdateSinkResponse, {
+            "name": name,
+            "config": config,
+            "filter": filter,
+            "version": version,
+        })
+
+    def get_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.GetSinkResponse:
+        """GetSink returns a sink and its progress in each partition.
+        """
+        return self._unary("SinkService/GetSink", messages.GetSinkResponse, {
+            "name": name,
+        })
+
+    def list_sinks(
+        self,
+    ) -> messages.ListSinksResponse:
+        return self._unary("SinkService/ListSinks", messages.ListSinksResponse, {
+        })
+
+    def pause_sink(
+        self,
+        *,
+        name: str,
+        reason: str | None = None,
+    ) -> messages.PauseSinkResponse:
+        """PauseSink stops deliveries. Undelivered events are retained indefinitely.
+        """
+        return self._unary("SinkService/PauseSink", messages.PauseSinkResponse, {
+            "name": name,
+            "reason": reason,
+        })
+
+    def resume_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.ResumeSinkResponse:
+        return self._unary("SinkService/ResumeSink", messages.ResumeSinkResponse, {
+            "name": name,
+        })
+
+    def rewind_sink(
+        self,
+        *,
+        name: str,
+        start: messages.EventStart,
+    ) -> messages.RewindSinkResponse:
+        """RewindSink moves a sink's cursors backward or forward. Redelivered events keep their ids.
+
+        start: The new position. If only cursors are set, other partitions do not move.
+        """
+        return self._unary("SinkService/RewindSink", messages.RewindSinkResponse, {
+            "name": name,
+            "start": start,
+        })
+
+    def ping_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.PingSinkResponse:
+        """PingSink checks that the receiver is reachable from the serving node.
+        """
+        return self._unary("SinkService/PingSink", messages.PingSinkResponse, {
+            "name": name,
+        })
+
+    def delete_sink(
+        self,
+        *,
+        name: str,
+    ) -> messages.DeleteSinkResponse:
+        """DeleteSink deletes a sink, its cursors and its parked events.
+        """
+        return self._unary("SinkService/DeleteSink", messages.DeleteSinkResponse, {
+            "name": name,
+        })
+
+    def list_parked(
+        self,
+        *,
+        sink: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListParkedResponse:
+        """ListParked lists the keys that are parked because the receiver did not accept one of their events.
+        """
+        return self._unary("SinkService/ListParked", messages.ListParkedResponse, {
+            "sink": sink,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def get_parked(
+        self,
+        *,
+        sink: str,
+        key: str,
+    ) -> messages.GetParkedResponse:
+        """GetParked returns a parked key and its oldest events.
+        """
+        return self._unary("SinkService/GetParked", messages.GetParkedResponse, {
+            "sink": sink,
+            "key": key,
+        })
+
+    def retry_parked(
+        self,
+        *,
+        sink: str,
+        key: str,
+    ) -> messages.RetryParkedResponse:
+        """RetryParked retries delivery of a parked key's events, in order.
+        """
+        return self._unary("SinkService/RetryParked", messages.RetryParkedResponse, {
+            "sink": sink,
+            "key": key,
+        })
+
+    def skip_parked(
+        self,
+        *,
+        sink: str,
+        key: str,
+        reason: str,
+        all: bool | None = None,
+        event_id: str | None = None,
+    ) -> messages.SkipParkedResponse:
+        """SkipParked skips the first event of a parked key, or up to 256 events, and records them as skipped.
+        Delivery of the remaining events is retried.
+
+        all: If true, skips up to 256 events instead of only the first.
+
+        event_id: If set, only the event with this id is skipped, which makes the call safe to retry. Cannot be
+        combined with all.
+        """
+        return self._unary("SinkService/SkipParked", messages.SkipParkedResponse, {
+            "sink": sink,
+            "key": key,
+            "reason": reason,
+            "all": all,
+            "event_id": event_id,
+        })
+
+    def list_skipped(
+        self,
+        *,
+        sink: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListSkippedResponse:
+        """ListSkipped lists the skipped events.
+        """
+        return self._unary("SinkService/ListSkipped", messages.ListSkippedResponse, {
+            "sink": sink,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+
+class ReservationService(Service):
+    """ReservationService spends budgets on the benefits of orders, such as coupons. Reserve creates a hold, which
+    is then committed, released or left to expire. Reverse refunds a committed amount.
+
+    Every command is idempotent: a retry with the same key and values takes effect once and returns the original
+    response. A command's key consists of the tenant, order, benefit, attempt, operation and, if present, the
+    payment, refund or operation id.
+    """
+
+    def reserve(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str,
+        amount_minor: int,
+        currency: str,
+        ttl: str,
+        quote: messages.Quote | None = None,
+        attributes: Dict[str, str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReserveResponse:
+        """Reserve holds an amount of a budget for one benefit of one order.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        currency: Must match the budget's currency.
+
+        ttl: How long the hold lasts, up to the budget's max_lifetime.
+
+        quote: The pricing of the benefit by order line. It is stored to allow refunds by line. A retry must send
+        the same quote.
+
+        attributes: The attributes by which limits are counted, such as customer: c-17. A retry must send the same
+        attributes.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Reserve", messages.ReserveResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "currency": currency,
+            "ttl": ttl,
+            "quote": quote,
+            "attributes": attributes,
+            "correlation_id": correlation_id,
+        })
+
+    def commit(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        amount_minor: int | None = None,
+        partial: bool | None = None,
+        payment_id: str | None = None,
+        quote: messages.Quote | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.CommitResponse:
+        """Commit spends all or part of a hold.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        amount_minor: The amount to commit. 0 commits the entire hold.
+
+        partial: If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the
+        remainder returns to the budget.
+
+        payment_id: Distinguishes multiple commits of one reservation. Commits without an id share one idempotency
+        key: the same values are a replay and commit nothing more, and different values are a conflict.
+
+        quote: The quote for the items actually bought. It replaces the reservation's quote for refunds by line. Its
+        lines must add up to the total committed, including this commit. A quote is rejected after the first refund.
+        A retry must send the same quote.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Commit", messages.CommitResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "amount_minor": amount_minor,
+            "partial": partial,
+            "payment_id": payment_id,
+            "quote": quote,
+            "correlation_id": correlation_id,
+        })
+
+    def extend(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        ttl: str,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ExtendResponse:
+        """Extend postpones the expiry of a hold.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        ttl: The new time to live, measured from now. A hold is never shortened.
+
+        operation_id: Distinguishes multiple extensions. Extensions without an id share one idempotency key: the
+        same ttl is a replay and extends nothing, and a different ttl is a conflict.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Extend", messages.ExtendResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "ttl": ttl,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    def release(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        operation_id: str | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReleaseResponse:
+        """Release returns a hold to its budget. If Release arrives before Reserve, the Reserve is rejected.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Release", messages.ReleaseResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "operation_id": operation_id,
+            "correlation_id": correlation_id,
+        })
+
+    def reclaim(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        operation_id: str | None = None,
+        amount_minor: int | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReclaimResponse:
+        """Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed
+        one. Use it when an order is paid after its hold has ended.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        operation_id: Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id.
+        Reclaims without an id share one idempotency key.
+
+        amount_minor: The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0
+        reclaims all of it.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Reclaim", messages.ReclaimResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "operation_id": operation_id,
+            "amount_minor": amount_minor,
+            "correlation_id": correlation_id,
+        })
+
+    def reverse(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        refund_id: str,
+        amount_minor: int | None = None,
+        lines: List[messages.RefundLine] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReverseResponse:
+        """Reverse refunds all or part of the committed amount.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        amount_minor: The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is
+        divided over the unrefunded amounts of its lines.
+
+        lines: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the
+        amount paid for it, up to the amount that earlier refunds by amount have left on its line.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Reverse", messages.ReverseResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "refund_id": refund_id,
+            "amount_minor": amount_minor,
+            "lines": lines,
+            "correlation_id": correlation_id,
+        })
+
+    def refund(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        refund_id: str,
+        amount_minor: int | None = None,
+        lines: List[messages.RefundLine] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.ReverseResponse:
+        """Refund is an alias for Reverse.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        amount_minor: The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is
+        divided over the unrefunded amounts of its lines.
+
+        lines: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the
+        amount paid for it, up to the amount that earlier refunds by amount have left on its line.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Refund", messages.ReverseResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "refund_id": refund_id,
+            "amount_minor": amount_minor,
+            "lines": lines,
+            "correlation_id": correlation_id,
+        })
+
+    def reinstate(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        refund_id: str,
+        correlation_id: str | None = None,
+    ) -> messages.ReinstateResponse:
+        """Reinstate undoes a refund that was cancelled.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        refund_id: The id of the refund to undo.
+
+        correlation_id: An id for tracing. It does not affect the result.
+        """
+        return self._unary("ReservationService/Reinstate", messages.ReinstateResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "refund_id": refund_id,
+            "correlation_id": correlation_id,
+        })
+
+    def resolve(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+        attempt: int | None = None,
+        budget: str | None = None,
+        operation: messages.Operation,
+        id: str | None = None,
+    ) -> messages.ResolveResponse:
+        """Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or
+        voids the command so that it can never take effect.
+
+        attempt: The attempt number for this benefit. Defaults to 1.
+
+        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
+
+        operation: The operation of the command whose response was lost. Set id to the command's payment, refund or
+        operation id, if it had one. For a refund of an order, REFUND and REVERSE are equivalent.
+        """
+        return self._unary("ReservationService/Resolve", messages.ResolveResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+            "attempt": attempt,
+            "budget": budget,
+            "operation": operation,
+            "id": id,
+        })
+
+    def get_reservation(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str,
+    ) -> messages.GetReservationResponse:
+        return self._unary("ReservationService/GetReservation", messages.GetReservationResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+        })
+
+    def list_reservations(
+        self,
+        *,
+        budget: str | None = None,
+        state: messages.ReservationState | None = None,
+        older_than: str | None = None,
+        newer_than: str | None = None,
+        newest_first: bool | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+        attributes: Dict[str, str] | None = None,
+    ) -> messages.ListReservationsResponse:
+        """ListReservations lists the reservations of a budget or the jobs of a wallet, ordered by age. Changes from
+        the last two seconds may be missing.
+
+        budget: The budget or wallet. Optional if attributes is set.
+
+        state: Returns only reservations in this state, which must be RESERVED, COMMITTED, PARTLY_REVERSED,
+        REVERSED, RELEASED or EXPIRED. Defaults to all of these.
+
+        older_than: Returns only reservations older than this.
+
+        newer_than: Returns only reservations no older than this.
+
+        newest_first: If true, results are sorted newest first instead of oldest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        attributes: Returns only reservations with these attributes, such as customer: c-17.
+        """
+        return self._unary("ReservationService/ListReservations", messages.ListReservationsResponse, {
+            "budget": budget,
+            "state": state,
+            "older_than": older_than,
+            "newer_than": newer_than,
+            "newest_first": newest_first,
+            "page_size": page_size,
+            "page_token": page_token,
+            "attributes": attributes,
+        })
+
+    def find_reservations(
+        self,
+        *,
+        id: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.FindReservationsResponse:
+        """FindReservations finds orders and jobs by their own id, or by the payment, refund, operation or
+        correlation id of any of their commands, including duplicate and rejected commands.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("ReservationService/FindReservations", messages.FindReservationsResponse, {
+            "id": id,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def preview(
+        self,
+        *,
+        command: messages.Command | None = None,
+        fund: messages.FundBudgetRequest | None = None,
+        defund: messages.DefundBudgetRequest | None = None,
+        freeze: messages.FreezeBudgetRequest | None = None,
+        unfreeze: messages.UnfreezeBudgetRequest | None = None,
+        close: messages.CloseBudgetRequest | None = None,
+        reshard: messages.ReshardBudgetRequest | None = None,
+        update: messages.UpdateBudgetRequest | None = None,
+        approval_id: str | None = None,
+    ) -> messages.PreviewResponse:
+        """Preview returns the result that a command would have now, without writing anything. Use it for carts,
+        price quotes and dry runs.
+
+        command: A command on an order or job.
+
+        fund: The fields from fund to update are commands on a budget.
+
+        approval_id: Previews the command of this approval request.
+        """
+        return self._unary("ReservationService/Preview", messages.PreviewResponse, {
+            "command": command,
+            "fund": fund,
+            "defund": defund,
+            "freeze": freeze,
+            "unfreeze": unfreeze,
+            "close": close,
+            "reshard": reshard,
+            "update": update,
+            "approval_id": approval_id,
+        })
+
+    def execute(
+        self,
+        *,
+        commands: List[messages.Command],
+    ) -> messages.ExecuteResponse:
+        """Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does
+        not affect the others. Commands on the same benefit of an order run in the order given. If one of them fails
+        with a retryable error, the later ones do not run and must be retried with it.
+
+        commands: The commands to run. Each is validated independently, so an invalid command does not affect the
+        others. A command with the same idempotency key as an earlier one in the batch is rejected with
+        DUPLICATE_IN_BATCH.
+        """
+        return self._unary("ReservationService/Execute", messages.ExecuteResponse, {
+            "commands": commands,
+        })
+
+
+class CaseService(Service):
+    """CaseService manages cases, which are problems that need manual review: discrepancies between the ledger,
+    orders, payments and refunds, and work that could not be completed automatically. A case closes automatically
+    once its cause is gone.
+    """
+
+    def list_cases(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+        state: messages.CaseState | None = None,
+        kind: str | None = None,
+        severity: messages.CaseSeverity | None = None,
+        order_id: str | None = None,
+        budget: str | None = None,
+        open_before: str | None = None,
+    ) -> messages.ListCasesResponse:
+        """ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first
+        within a kind.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        state: Returns only cases in this state. If unset, all cases are returned.
+
+        kind: Returns only cases of this kind, such as HELD_TWICE.
+
+        order_id: Returns only this order's cases, in chronological order.
+
+        open_before: Returns only cases opened before this time.
+        """
+        return self._unary("CaseService/ListCases", messages.ListCasesResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+            "state": state,
+            "kind": kind,
+            "severity": severity,
+            "order_id": order_id,
+            "budget": budget,
+            "open_before": open_before,
+        })
+
+    def get_case(
+        self,
+        *,
+        case_id: str,
+    ) -> messages.GetCaseResponse:
+        """GetCase returns a case with its order's history, the resolutions of recent cases of the same kind, and a
+        suggested repair command.
+        """
+        return self._unary("CaseService/GetCase", messages.GetCaseResponse, {
+            "case_id": case_id,
+        })
+
+    def export_case(
+        self,
+        *,
+        case_id: str,
+    ) -> Iterator[messages.ExportCaseResponse]:
+        """ExportCase streams a case with its evidence: the stored rows of the ledgers involved. "coffer case
+        verify" verifies the export offline.
+        """
+        return self._stream("CaseService/ExportCase", messages.ExportCaseResponse, {
+            "case_id": case_id,
+        })
+
+    def close_case(
+        self,
+        *,
+        case_id: str,
+        reason: str,
+        digest: str | None = None,
+    ) -> messages.CloseCaseResponse:
+        """CloseCase dismisses a case that requires no action. The same discrepancy does not reopen it. A case with
+        a settle_command cannot be dismissed; run that command instead.
+
+        reason: Why the case requires no action.
+
+        digest: The digest of the case as you reviewed it. If the case has changed since, it stays open. Required
+        for ledger inconsistencies and optional otherwise.
+        """
+        return self._unary("CaseService/CloseCase", messages.CloseCaseResponse, {
+            "case_id": case_id,
+            "reason": reason,
+            "digest": digest,
+        })
+
+    def restore_events(
+        self,
+        *,
+        case_id: str,
+    ) -> messages.RestoreEventsResponse:
+        """RestoreEvents recreates the missing events of an EVENT_GAP case at their original positions, delivers
+        them to sinks that have already passed the gap, and closes the case. It is subject to the approval rule for
+        APPROVAL_OPERATION_ACKNOWLEDGE.
+        """
+        return self._unary("CaseService/RestoreEvents", messages.RestoreEventsResponse, {
+            "case_id": case_id,
+        })
+
+
+class LedgerService(Service):
+    """LedgerService reads and verifies the ledger.
+    """
+
+    def list_entries(
+        self,
+        *,
+        budget: str,
+        bucket: int | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListEntriesResponse:
+        """ListEntries lists the entries of a budget, bucket by bucket.
+
+        bucket: If set, returns only this bucket's entries. The request is rejected if the budget never had this
+        bucket.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("LedgerService/ListEntries", messages.ListEntriesResponse, {
+            "budget": budget,
+            "bucket": bucket,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def replay(
+        self,
+        *,
+        budget: str,
+        cutoff_time: str | None = None,
+    ) -> messages.ReplayResponse:
+        """Replay recomputes a budget's balances from its entries up to a cutoff. Without a cutoff, it compares the
+        result with the current stored balances.
+
+        cutoff_time: Includes entries up to and including this time. A result with a cutoff is final: repeating the
+        request returns the same result. If the cutoff is in the current second, the call waits for up to two
+        seconds. If unset, the call uses a snapshot of the current state.
+        """
+        return self._unary("LedgerService/Replay", messages.ReplayResponse, {
+            "budget": budget,
+            "cutoff_time": cutoff_time,
+        })
+
+    def explain_order(
+        self,
+        *,
+        order_id: str,
+        benefit_key: str | None = None,
+    ) -> messages.ExplainOrderResponse:
+        """ExplainOrder returns a timeline of an order's state transitions, including duplicate and rejected
+        commands. Duplicates and rejections from the last second may be missing.
+
+        benefit_key: If set, returns only this benefit.
+        """
+        return self._unary("LedgerService/ExplainOrder", messages.ExplainOrderResponse, {
+            "order_id": order_id,
+            "benefit_key": benefit_key,
+        })
+
+    def verify_chain(
+        self,
+        *,
+        budget: str,
+    ) -> messages.VerifyChainResponse:
+        """VerifyChain recomputes the hash chain of every bucket of a budget.
+        """
+        return self._unary("LedgerService/VerifyChain", messages.VerifyChainResponse, {
+            "budget": budget,
+        })
+
+    def reconcile(
+        self,
+        *,
+        cutoff_time: str | None = None,
+        grace: str | None = None,
+        orders: List[messages.OrderLine] | None = None,
+        page_token: str | None = None,
+    ) -> messages.ReconcileResponse:
+        """Reconcile compares a page of orders with their payments and with data from other systems. Repeat the call
+        until next_page_token is empty. Each discrepancy opens a case, which closes automatically once the
+        discrepancy is gone.
+
+        cutoff_time: The time at which both sides are compared, such as when the order file was exported. Defaults
+        to now. Pass the cutoff_time of the first response in the requests for later pages.
+
+        grace: How long an order must have been unchanged before the cutoff for a discrepancy to count. Defaults to
+        15 minutes.
+
+        orders: Orders from an order file. If set, only these orders are compared. If empty, all orders of the
+        tenant are compared, page by page.
+        """
+        return self._unary("LedgerService/Reconcile", messages.ReconcileResponse, {
+            "cutoff_time": cutoff_time,
+            "grace": grace,
+            "orders": orders,
+            "page_token": page_token,
+        })
+
+
+class LimitService(Service):
+    """LimitService manages limits, which cap the number of uses or the amount spent in a period: per customer, per
+    code, or globally. Each budget and wallet lists the limits that apply to it, and several can share one limit. A
+    reservation, charge or hold counts immediately. Released, expired and refunded usage is credited back to the
+    period in which it was counted.
+    """
+
+    def create_limit(
+        self,
+        *,
+        limit: messages.Limit,
+    ) -> messages.CreateLimitResponse:
+        """CreateLimit creates a limit. Repeating the call with the same values returns the original response.
+
+        limit: The limit to create. Its create_time and version are ignored.
+        """
+        return self._unary("LimitService/CreateLimit", messages.CreateLimitResponse, {
+            "limit": limit,
+        })
+
+    def update_limit(
+        self,
+        *,
+        limit: str,
+        max: int | None = None,
+        paused: bool | None = None,
+        start_time: str | None = None,
+        end_time: str | None = None,
+        exceptions: List[messages.LimitException] | None = None,
+    ) -> messages.UpdateLimitResponse:
+        """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
+        lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
+        maximum of a limit without attributes is the total across regions.
+
+        max: The new maximum. Like all fields of this request, it is left unchanged if unset.
+
+        exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
+        removes the exception.
+        """
+        return self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
+            "limit": limit,
+            "max": max,
+            "paused": paused,
+            "start_time": start_time,
+            "end_time": end_time,
+            "exceptions": exceptions,
+        })
+
+    def delete_limit(
+        self,
+        *,
+        limit: str,
+    ) -> messages.DeleteLimitResponse:
+        """DeleteLimit deletes a limit. No budget or wallet may still list it.
+        """
+        return self._unary("LimitService/DeleteLimit", messages.DeleteLimitResponse, {
+            "limit": limit,
+        })
+
+    def get_limit(
+        self,
+        *,
+        limit: str,
+    ) -> messages.GetLimitResponse:
+        return self._unary("LimitService/GetLimit", messages.GetLimitResponse, {
+            "limit": limit,
+        })
+
+    def list_limits(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListLimitsResponse:
+        """page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("LimitService/ListLimits", messages.ListLimitsResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def get_limit_usage(
+        self,
+        *,
+        limit: str,
+        attributes: Dict[str, str] | None = None,
+        time: str | None = None,
+    ) -> messages.GetLimitUsageResponse:
+        """GetLimitUsage returns a subject's usage and remaining allowance in a period.
+
+        attributes: The subject: a value for each attribute in the limit's "by" list.
+
+        time: Any time in the requested period. Defaults to now.
+        """
+        return self._unary("LimitService/GetLimitUsage", messages.GetLimitUsageResponse, {
+            "limit": limit,
+            "attributes": attributes,
+            "time": time,
+        })
+
+
+class OperatorService(Service):
+    """OperatorService administers the cluster. It spans all tenants, so a server with authentication requires a
+    token that is valid for all tenants.
+    """
+
+    def audit(
+        self,
+    ) -> Iterator[messages.AuditResponse]:
+        """Audit checks every invariant on the live store. It streams progress messages followed by the report.
+        """
+        return self._stream("OperatorService/Audit", messages.AuditResponse, {
+        })
+
+    def rebuild_expiry(
+        self,
+    ) -> Iterator[messages.RebuildExpiryResponse]:
+        """RebuildExpiry drops the expiry index and rebuilds it from the reservations.
+        """
+        return self._stream("OperatorService/RebuildExpiry", messages.RebuildExpiryResponse, {
+        })
+
+    def get_status(
+        self,
+    ) -> messages.GetStatusResponse:
+        """GetStatus returns the identity and health of the serving node.
+        """
+        return self._unary("OperatorService/GetStatus", messages.GetStatusResponse, {
+        })
+
+    def get_cluster(
+        self,
+    ) -> messages.GetClusterResponse:
+        """GetCluster returns the cluster's nodes and leader, as seen by the serving node.
+        """
+        return self._unary("OperatorService/GetCluster", messages.GetClusterResponse, {
+        })
+
+    def drain_node(
+        self,
+        *,
+        node_id: str | None = None,
+        undo: bool | None = None,
+    ) -> messages.DrainNodeResponse:
+        """DrainNode makes a node hand its buckets over to the other nodes, or cancels that. A draining node keeps
+        serving requests by forwarding them until it is stopped.
+
+        undo: If true, cancels an earlier drain request.
+        """
+        return self._unary("OperatorService/DrainNode", messages.DrainNodeResponse, {
+            "node_id": node_id,
+            "undo": undo,
+        })
+
+    def go_live(
+        self,
+    ) -> messages.GoLiveResponse:
+        """GoLive marks this store as the live one. A restored or copied store is in standby until then: it does not
+        deliver events to sinks, query payment channels or run saga steps.
+        """
+        return self._unary("OperatorService/GoLive", messages.GoLiveResponse, {
+        })
+
+    def take_snapshot(
+        self,
+    ) -> Iterator[messages.TakeSnapshotResponse]:
+        """TakeSnapshot copies a running embedded store into the directory set in the node's configuration. It
+        streams progress messages followed by the snapshot. For a FoundationDB cluster, use its own backup tools.
+        """
+        return self._stream("OperatorService/TakeSnapshot", messages.TakeSnapshotResponse, {
+        })
+
+    def plan_archive(
+        self,
+    ) -> messages.PlanArchiveResponse:
+        """PlanArchive reports which entries would be archived now. It changes nothing.
+        """
+        return self._unary("OperatorService/PlanArchive", messages.PlanArchiveResponse, {
+        })
+
+    def set_region(
+        self,
+        *,
+        region: str,
+        address: str,
+    ) -> messages.SetRegionResponse:
+        """SetRegion registers another region with which budgets are shared, or changes its address.
+        """
+        return self._unary("OperatorService/SetRegion", messages.SetRegionResponse, {
+            "region": region,
+            "address": address,
+        })
+
+    def list_regions(
+        self,
+    ) -> messages.ListRegionsResponse:
+        """ListRegions lists the other regions.
+        """
+        return self._unary("OperatorService/ListRegions", messages.ListRegionsResponse, {
+        })
+
+    def drain_region(
+        self,
+        *,
+        region: str,
+        undo: bool | None = None,
+    ) -> messages.DrainRegionResponse:
+        """DrainRegion stops transfers of shared budget funds to another region, or resumes them.
+
+        undo: If true, cancels an earlier drain request.
+        """
+        return self._unary("OperatorService/DrainRegion", messages.DrainRegionResponse, {
+            "region": region,
+            "undo": undo,
+        })
+
+
+class QueueService(Service):
+    """QueueService provides durable task queues. Tasks (called jobs in field and method names) are delivered at
+    least once and retried with capped backoff. A task that fails too often becomes a dead letter for manual review.
+    A queue belongs to a tenant and is created when its first task is enqueued.
+    """
+
+    def enqueue(
+        self,
+        *,
+        queue: str,
+        jobs: List[messages.NewJob],
+    ) -> messages.EnqueueResponse:
+        """Enqueue adds up to 100 tasks. Each is accepted or rejected independently. Enqueuing a duplicate returns
+        the task's current state.
+
+        jobs: The tasks, with up to 512 KiB of payload in total. Each is validated independently.
+        """
+        return self._unary("QueueService/Enqueue", messages.EnqueueResponse, {
+            "queue": queue,
+            "jobs": jobs,
+        })
+
+    def lease(
+        self,
+        *,
+        queue: str,
+        max_jobs: int | None = None,
+        lease: str | None = None,
+        worker: str,
+    ) -> messages.LeaseResponse:
+        """Lease leases up to 100 due tasks to a worker for a limited time.
+
+        max_jobs: The maximum number of tasks to lease. Defaults to 1.
+
+        lease: The lease duration. Defaults to 30s.
+
+        worker: A name that identifies the worker to operators.
+        """
+        return self._unary("QueueService/Lease", messages.LeaseResponse, {
+            "queue": queue,
+            "max_jobs": max_jobs,
+            "lease": lease,
+            "worker": worker,
+        })
+
+    def work(
+        self,
+        *,
+        queue: str,
+        max_jobs: int | None = None,
+        lease: str | None = None,
+        worker: str,
+        held: List[messages.HeldLease] | None = None,
+    ) -> Iterator[messages.WorkResponse]:
+        """Work streams leased tasks to a worker as they become due. At most max_jobs tasks are outstanding at a
+        time; a task is outstanding until it is completed, failed or returned. The stream ends when the worker
+        disconnects or the node drains.
+
+        max_jobs: The maximum number of tasks that the worker holds at once. Defaults to 1.
+
+        held: Leases that the worker still holds from an interrupted stream. They count toward max_jobs.
+        """
+        return self._stream("QueueService/Work", messages.WorkResponse, {
+            "queue": queue,
+            "max_jobs": max_jobs,
+            "lease": lease,
+            "worker": worker,
+            "held": held,
+        })
+
+    def extend_lease(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+        lease: str | None = None,
+    ) -> messages.ExtendLeaseResponse:
+        """ExtendLease extends the lease on a task.
+
+        lease: The new lease duration, measured from now. A lease is never shortened.
+        """
+        return self._unary("QueueService/ExtendLease", messages.ExtendLeaseResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+            "lease": lease,
+        })
+
+    def complete(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+    ) -> messages.CompleteResponse:
+        """Complete marks a task as done.
+        """
+        return self._unary("QueueService/Complete", messages.CompleteResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+        })
+
+    def fail(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+        error: str | None = None,
+        permanent: bool | None = None,
+    ) -> messages.FailResponse:
+        """Fail records a failed attempt. The task is retried after its backoff or becomes a dead letter.
+
+        error: A human-readable error message. It is truncated to 1 KiB.
+
+        permanent: If true, the task becomes a dead letter immediately, without retries.
+        """
+        return self._unary("QueueService/Fail", messages.FailResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+            "error": error,
+            "permanent": permanent,
+        })
+
+    def return_lease(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        lease_token: str,
+    ) -> messages.ReturnLeaseResponse:
+        """ReturnLease returns a task to the queue without counting an attempt.
+        """
+        return self._unary("QueueService/ReturnLease", messages.ReturnLeaseResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "lease_token": lease_token,
+        })
+
+    def get_queue_job(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+    ) -> messages.GetQueueJobResponse:
+        return self._unary("QueueService/GetQueueJob", messages.GetQueueJobResponse, {
+            "queue": queue,
+            "job_id": job_id,
+        })
+
+    def list_jobs(
+        self,
+        *,
+        queue: str,
+        state: messages.QueueJobState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListJobsResponse:
+        """ListJobs lists a queue's tasks, ordered by id.
+
+        state: Returns only tasks in this state. If unset, all tasks are returned.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("QueueService/ListJobs", messages.ListJobsResponse, {
+            "queue": queue,
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def list_queues(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListQueuesResponse:
+        """ListQueues lists the tenant's queues with their statistics.
+        """
+        return self._unary("QueueService/ListQueues", messages.ListQueuesResponse, {
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def list_dead_letters(
+        self,
+        *,
+        queue: str,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListDeadLettersResponse:
+        """ListDeadLetters lists a queue's dead letters, oldest first.
+        """
+        return self._unary("QueueService/ListDeadLetters", messages.ListDeadLettersResponse, {
+            "queue": queue,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def replay_dead_letter(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+    ) -> messages.ReplayDeadLetterResponse:
+        """ReplayDeadLetter requeues a dead letter under the same id and resets its attempt count.
+        """
+        return self._unary("QueueService/ReplayDeadLetter", messages.ReplayDeadLetterResponse, {
+            "queue": queue,
+            "job_id": job_id,
+        })
+
+    def discard_dead_letter(
+        self,
+        *,
+        queue: str,
+        job_id: str,
+        reason: str,
+    ) -> messages.DiscardDeadLetterResponse:
+        """DiscardDeadLetter discards a dead letter and records the reason.
+        """
+        return self._unary("QueueService/DiscardDeadLetter", messages.DiscardDeadLetterResponse, {
+            "queue": queue,
+            "job_id": job_id,
+            "reason": reason,
+        })
+
+
+class SagaService(Service):
+    """SagaService coordinates an order across several participants: the ledger, HTTP services and queue workers. If
+    a step fails, the earlier steps are compensated, even after a crash. All participants receive the same message
+    types (try, confirm, cancel). Each step has one idempotency key, which stays the same across retries.
+    """
+
+    def start_saga(
+        self,
+        *,
+        saga_id: str,
+        definition: str,
+        input: Dict[str, str] | None = None,
+        signing_key: messages.WebhookKey | None = None,
+    ) -> messages.StartSagaResponse:
+        """StartSaga starts a saga and returns immediately; the steps run in the background. Repeating the call with
+        the same values returns the saga's current state.
+
+        saga_id: The saga's id, which is also its idempotency key. The order id is a good choice.
+
+        definition: The saga's definition as JSON. "coffer saga schema" prints its JSON schema.
+
+        input: Values that the definition refers to as ${input.NAME}.
+
+        signing_key: The key that signs requests to HTTP participants, which need it to verify them. It is never
+        returned, and is deleted when the saga ends.
+        """
+        return self._unary("SagaService/StartSaga", messages.StartSagaResponse, {
+            "saga_id": saga_id,
+            "definition": definition,
+            "input": input,
+            "signing_key": signing_key,
+        })
+
+    def get_saga(
+        self,
+        *,
+        saga_id: str,
+    ) -> messages.GetSagaResponse:
+        return self._unary("SagaService/GetSaga", messages.GetSagaResponse, {
+            "saga_id": saga_id,
+        })
+
+    def list_sagas(
+        self,
+        *,
+        state: messages.SagaState | None = None,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListSagasResponse:
+        """state: Returns only sagas in this state, oldest first. If unset, all sagas are returned, ordered by id.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("SagaService/ListSagas", messages.ListSagasResponse, {
+            "state": state,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def compensate_saga(
+        self,
+        *,
+        saga_id: str,
+        reason: str,
+    ) -> messages.CompensateSagaResponse:
+        """CompensateSaga rolls back a saga that has not completed.
+
+        reason: The reason, which is recorded in the saga's history.
+        """
+        return self._unary("SagaService/CompensateSaga", messages.CompensateSagaResponse, {
+            "saga_id": saga_id,
+            "reason": reason,
+        })
+
+    def retry_saga(
+        self,
+        *,
+        saga_id: str,
+    ) -> messages.RetrySagaResponse:
+        """RetrySaga immediately retries the steps that are stuck or waiting for a retry.
+        """
+        return self._unary("SagaService/RetrySaga", messages.RetrySagaResponse, {
+            "saga_id": saga_id,
+        })
+
+    def stop_saga(
+        self,
+        *,
+        saga_id: str,
+        reason: str,
+    ) -> messages.StopSagaResponse:
+        """StopSaga stops sending a saga's messages. Responses to messages in flight are still recorded.
+
+        reason: The reason, which is recorded in the saga's history.
+        """
+        return self._unary("SagaService/StopSaga", messages.StopSagaResponse, {
+            "saga_id": saga_id,
+            "reason": reason,
+        })
+
+    def resume_saga(
+        self,
+        *,
+        saga_id: str,
+    ) -> messages.ResumeSagaResponse:
+        """ResumeSaga resumes a stopped saga.
+        """
+        return self._unary("SagaService/ResumeSaga", messages.ResumeSagaResponse, {
+            "saga_id": saga_id,
+        })
+
+    def settle_saga_step(
+        self,
+        *,
+        saga_id: str,
+        step: str,
+        reason: str,
+    ) -> messages.SettleSagaStepResponse:
+        """SettleSagaStep marks a stuck step as finished after an operator has completed it manually.
+
+        reason: A description of the manual action, which is recorded in the saga's history.
+        """
+        return self._unary("SagaService/SettleSagaStep", messages.SettleSagaStepResponse, {
+            "saga_id": saga_id,
+            "step": step,
+            "reason": reason,
+        })

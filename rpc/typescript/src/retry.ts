@@ -1,0 +1,99 @@
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
+import { Code, ConnectError, type Transport } from "@connectrpc/connect";
+
+import { CofferError } from "./error.js";
+
+/** Controls how calls are retried. */
+export interface RetryOptions {
+  /** The maximum number of attempts per call. Defaults to 8. */
+  maxAttempts: number;
+  /** The timeout of one attempt. Defaults to 5 seconds. */
+  attemptTimeoutMs: number;
+  /** Waits between attempts. Tests can replace it. */
+  wait(ms: number, signal?: AbortSignal): Promise<void>;
+}
+
+export const defaultRetryOptions: RetryOptions = {
+  maxAttempts: 8,
+  attemptTimeoutMs: 5_000,
+  wait: (ms, signal) => sleep(ms, undefined, { signal }),
+};
+
+const firstDelayMs = 20;
+const maxDelayMs = 2_000;
+
+/**
+ * Returns a transport that retries a call while that is safe and may help. Each attempt has the same
+ * idempotency key, so a command takes effect once. A call's `timeoutMs` covers all its attempts.
+ * Streams are not retried, because only the caller knows where to resume.
+ */
+export function withRetries(base: Transport, { maxAttempts, attemptTimeoutMs, wait }: RetryOptions): Transport {
+  return {
+    stream: base.stream.bind(base),
+    async unary(method, signal, timeoutMs, header, input, contextValues) {
+      const end = Date.now() + (timeoutMs ?? Infinity);
+      const command = method.idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
+      let lost = false;
+      for (let attempt = 1; ; attempt++) {
+        try {
+          const time = Math.min(attemptTimeoutMs, end - Date.now());
+          return await base.unary(method, signal, time, header, input, contextValues);
+        } catch (reason) {
+          const cause = ConnectError.from(reason);
+          const result = classify(cause);
+          lost ||= command && result.lost;
+          const error = new CofferError(cause, attempt, lost && !result.settled);
+          const pause = backoff(attempt, error.detail.retryAfterMs);
+          if (!result.retry || signal?.aborted || attempt >= maxAttempts || Date.now() + pause >= end) {
+            throw error;
+          }
+          await wait(pause, signal).catch(() => {
+            throw error;
+          });
+        }
+      }
+    },
+  };
+}
+
+/** The status codes of calls that were not applied and that a retry cannot fix. */
+const rejections = new Set([
+  Code.InvalidArgument, Code.NotFound, Code.AlreadyExists, Code.FailedPrecondition, Code.OutOfRange, Code.ResourceExhausted,
+  Code.Unimplemented, Code.Unauthenticated, Code.PermissionDenied, Code.DataLoss,
+]);
+
+/**
+ * Classifies the error of one attempt. `retry`: another attempt may succeed. `lost`: this attempt
+ * may have taken effect. `settled`: the server checked the command's key, so this response also
+ * applies to earlier attempts.
+ */
+function classify(error: ConnectError): { retry: boolean; lost: boolean; settled: boolean } {
+  const fromServer = error.details.length > 0; // as opposed to a proxy or the network
+  if (rejections.has(error.code)) {
+    const denied = error.code === Code.Unauthenticated || error.code === Code.PermissionDenied;
+    return { retry: false, lost: false, settled: fromServer && !denied };
+  }
+  return {
+    retry: !(fromServer && error.code === Code.Internal),
+    lost: fromServer ? error.code !== Code.Unavailable : !neverSent(error),
+    settled: false,
+  };
+}
+
+/** Reports whether the connection failed before the request was sent, including on an untrusted certificate. */
+function neverSent(error: unknown): boolean {
+  for (let e = error; e instanceof Error; e = e.cause) {
+    if ("code" in e && /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UNABLE_TO_VERIFY.*|.*CERT.*)$/.test(String(e.code))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/** Returns the milliseconds to wait: exponential backoff with jitter, and at least the server's retry delay. */
+function backoff(attempt: number, retryAfterMs: number): number {
+  const ceiling = Math.min(firstDelayMs * 2 ** (attempt - 1), maxDelayMs);
+  return Math.max((ceiling * (1 + Math.random())) / 2, retryAfterMs * (1 + Math.random() / 4));
+}
