@@ -13,6 +13,9 @@
 //     transaction gets a timeout and a size limit, with retries disabled.
 //   - Arguments are validated before they reach the client library. Commit
 //     reports errors with the same codes as other engines.
+//   - FoundationDB throttles by delaying read versions. A transaction with
+//     kv.PriorityBatch that is held back fails early with CodeThrottled.
+//   - A timeout says whether the cluster was responding to other requests.
 //   - Watches can be lost, so each is backed by polling.
 //   - Futures are freed by finalizers, so open transactions are bounded and
 //     drop their futures when they end.

@@ -20,7 +20,14 @@ type Options struct {
 	MaxInFlight int
 	// WatchPoll is the interval at which watched keys are polled. The default is 1 s.
 	WatchPoll time.Duration
+	// Threads is the number of the client library's network threads, up to MaxThreads. The default is 1. With more,
+	// the library writes a copy of itself to the temporary directory for each. Only the first Open in a process
+	// applies it.
+	Threads int
 }
+
+// MaxThreads is the maximum of Options.Threads.
+const MaxThreads = 32
 
 // Errors returned by Open and Check, for use with errors.Is.
 var (

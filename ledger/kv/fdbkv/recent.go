@@ -21,7 +21,7 @@ type ticket struct {
 
 // readAt sets the transaction's read version and requests its ticket.
 func (t *tx) readAt(v kv.Version, timeout time.Duration) error {
-	tr, err := t.s.db.CreateTransaction()
+	tr, err := t.s.nextDB().CreateTransaction()
 	if err == nil {
 		err = tr.Options().SetTimeout(timeout.Milliseconds())
 	}

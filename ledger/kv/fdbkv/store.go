@@ -21,14 +21,6 @@ import (
 
 const apiVersion = 730
 
-// opened caches databases by cluster file. The client library has one network thread and expects each cluster to be
-// opened once per process.
-var opened = struct {
-	sync.Mutex
-	dbs     map[string]fdb.Database
-	network bool // the network options have been set
-}{dbs: map[string]fdb.Database{}}
-
 func (o Options) withDefaults() Options {
 	if o.Timeout <= 0 {
 		o.Timeout = 4 * time.Second
@@ -39,6 +31,7 @@ func (o Options) withDefaults() Options {
 	if o.MaxInFlight <= 0 {
 		o.MaxInFlight = 128
 	}
+	o.Threads = max(o.Threads, 1)
 	if o.WatchPoll <= 0 {
 		o.WatchPoll = time.Second
 	}
@@ -54,6 +47,13 @@ type Store struct {
 	commits, conflicts, tooOld, unknown, throttled atomic.Uint64
 	closed                                         chan struct{}
 	once                                           sync.Once
+
+	// dbs holds one connection per client thread, starting with db. turn selects the next one.
+	dbs  []fdb.Database
+	turn atomic.Uint64
+	// admitting limits the transactions with batch priority that wait for a read version.
+	admitting chan struct{}
+	responses responses
 
 	// held counts the client library objects released since the last forced garbage collection.
 	held       atomic.Int64
@@ -82,48 +82,23 @@ func Check(ctx context.Context, opt Options) error {
 
 func open(opt Options) (*Store, error) {
 	opt = opt.withDefaults()
+	if opt.Threads > MaxThreads {
+		return nil, fmt.Errorf("%d client threads (allowed: 1 to %d)", opt.Threads, MaxThreads)
+	}
 	if _, err := readClusterFile(opt.ClusterFile); err != nil {
 		return nil, err
 	}
 	if err := fdb.APIVersion(apiVersion); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrAPIVersion, err)
 	}
-	opened.Lock()
-	defer opened.Unlock()
-	db, ok := opened.dbs[opt.ClusterFile]
-	if !ok {
-		var err error
-		if db, err = connect(opt); err != nil {
-			return nil, fmt.Errorf("open cluster file %s: %w", opt.ClusterFile, err)
-		}
-		opened.dbs[opt.ClusterFile] = db
-	}
-	return &Store{db: db, opt: opt, slots: make(chan struct{}, opt.MaxInFlight), closed: make(chan struct{})}, nil
-}
-
-// connect opens a cluster for the first time in this process. It enables protocol version monitoring even with a
-// single client library, so that a mismatch causes an error instead of a hang.
-func connect(opt Options) (fdb.Database, error) {
-	if len(opened.dbs) == 0 && !opened.network {
-		n := fdb.Options()
-		if err := errors.Join(n.SetDisableClientBypass(), n.SetFailIncompatibleClient()); err != nil {
-			return fdb.Database{}, fmt.Errorf("set network options: %w", err)
-		}
-		opened.network = true
-	}
-	db, err := fdb.OpenDatabase(opt.ClusterFile)
+	dbs, err := connections(opt)
 	if err != nil {
-		return db, err
+		return nil, err
 	}
-	if err := db.Options().SetMaxWatches(maxWatches); err != nil {
-		return db, fmt.Errorf("set watch limit: %w", err)
-	}
-	if opt.Datacenter != "" {
-		if err := db.Options().SetDatacenterId(opt.Datacenter); err != nil {
-			return db, fmt.Errorf("set datacenter id: %w", err)
-		}
-	}
-	return db, nil
+	return &Store{
+		db: dbs[0], dbs: dbs, opt: opt, responses: responses{opened: time.Now()},
+		slots: make(chan struct{}, opt.MaxInFlight), admitting: make(chan struct{}, max(1, opt.MaxInFlight/admissionShare)), closed: make(chan struct{}),
+	}, nil
 }
 
 // Timeouts for diagnosing an unresponsive cluster.
@@ -142,9 +117,12 @@ func (s *Store) ping(ctx context.Context) error {
 	pctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	// The first contact with a cluster fails pending requests with the retryable error cluster_version_changed.
-	err := s.readVersion(pctx)
-	for kvErr := (*kv.Error)(nil); errors.As(err, &kvErr) && kvErr.Retryable() && pctx.Err() == nil; {
+	var err error
+	for n := 0; n < len(s.dbs) && err == nil; n++ {
 		err = s.readVersion(pctx)
+		for kvErr := (*kv.Error)(nil); errors.As(err, &kvErr) && kvErr.Retryable() && pctx.Err() == nil; {
+			err = s.readVersion(pctx)
+		}
 	}
 	switch {
 	case err == nil:
@@ -159,8 +137,9 @@ func (s *Store) ping(ctx context.Context) error {
 	return fmt.Errorf("%w (no read version within %s: %w)", s.diagnose(dctx, err).explain(), limit.Round(time.Millisecond), err)
 }
 
+// readVersion fetches a read version with the default priority.
 func (s *Store) readVersion(ctx context.Context) error {
-	tx, err := s.Begin(ctx)
+	tx, err := s.begin(kv.WithPriority(ctx, kv.PriorityDefault))
 	if err != nil {
 		return err
 	}
@@ -269,8 +248,21 @@ func (s *Store) count(err error, inCommit bool) {
 	}
 }
 
-// Begin waits for one of MaxInFlight slots, then starts a transaction.
+// Begin waits for one of MaxInFlight slots, then starts a transaction with the priority of ctx.
 func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
+	begin := s.begin
+	if kv.PriorityOf(ctx) == kv.PriorityBatch {
+		begin = s.beginBatch
+	}
+	t, err := begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+func (s *Store) begin(ctx context.Context) (*tx, error) {
+	began := time.Now()
 	if ctx.Err() != nil { // select might pick a free slot even though ctx is done
 		return nil, kv.ContextError(ctx, "begin")
 	}
@@ -278,7 +270,9 @@ func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
 	case <-s.closed:
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin"}
 	case <-ctx.Done():
-		return nil, kv.ContextError(ctx, "begin")
+		err := kv.ContextError(ctx, "begin")
+		err.Detail = fmt.Sprintf("all %d transaction slots are in use", cap(s.slots))
+		return nil, s.responses.explain(err, began)
 	case s.slots <- struct{}{}:
 	}
 	t, err := s.newTx(ctx)
@@ -290,15 +284,12 @@ func (s *Store) Begin(ctx context.Context) (kv.Tx, error) {
 }
 
 func (s *Store) newTx(ctx context.Context) (*tx, error) {
-	tr, err := s.db.CreateTransaction()
+	tr, err := s.nextDB().CreateTransaction()
 	if err != nil {
 		return nil, wrap("begin", err)
 	}
 	// Until it has connected, the client library ignores cancellation and honors only timeouts.
-	timeout := s.opt.Timeout
-	if d, ok := ctx.Deadline(); ok {
-		timeout = max(time.Millisecond, min(timeout, time.Until(d)))
-	}
+	timeout := s.timeout(ctx)
 	o := tr.Options()
 	err = errors.Join(
 		o.SetTimeout(timeout.Milliseconds()),
@@ -306,13 +297,19 @@ func (s *Store) newTx(ctx context.Context) (*tx, error) {
 		o.SetMaxRetryDelay(100),
 		o.SetSizeLimit(s.opt.SizeLimit),
 	)
+	batch := kv.PriorityOf(ctx) == kv.PriorityBatch
+	if batch {
+		err = errors.Join(err, o.SetPriorityBatch())
+	}
 	if err != nil {
 		return nil, fmt.Errorf("set transaction options: %w", err)
 	}
-	t := &tx{s: s, tr: tr, ctx: ctx}
-	if v, ok := kv.AcceptReadVersion(ctx); ok {
-		if err := t.readAt(v, timeout); err != nil {
-			return nil, err
+	t := &tx{s: s, tr: tr, ctx: ctx, began: time.Now()}
+	if !batch { // batch priority takes effect only through a new read version
+		if v, ok := kv.AcceptReadVersion(ctx); ok {
+			if err := t.readAt(v, timeout); err != nil {
+				return nil, err
+			}
 		}
 	}
 	// The binding does not support contexts. Canceling the transaction unblocks its reads.
@@ -358,6 +355,9 @@ func wrap(op string, err error) error {
 		e.Code, e.Cause = kv.CodeThrottled, fe
 	default:
 		e.Code, e.Cause = kv.CodeInternal, fe
+	}
+	if e.Cause != nil { // the code was translated, so keep the original
+		e.Note = fe.Error()
 	}
 	return e
 }

@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/apple/foundationdb/bindings/go/src/fdb"
 
@@ -20,6 +21,7 @@ type tx struct {
 	s     *Store
 	tr    fdb.Transaction
 	ctx   context.Context
+	began time.Time
 	stop  func() bool
 	err   *kv.Error // the first argument error, returned by Commit
 	wrote bool
@@ -97,22 +99,23 @@ func (v *value) Wait() ([]byte, bool, error) {
 	}
 	b, err := v.f.Get()
 	if v.t.ctx.Err() != nil { // the cancellation may not have reached the transaction yet
-		return nil, false, kv.ContextError(v.t.ctx, "get")
+		err = v.t.ctx.Err()
 	}
 	if err != nil {
 		return nil, false, v.t.readError("get", err)
 	}
+	v.t.s.responses.record()
 	return b, b != nil, nil
 }
 
 // readError converts a read error, preferring the context's error to the cancellation that it caused.
 func (t *tx) readError(op string, err error) error {
 	if t.ctx.Err() != nil {
-		return kv.ContextError(t.ctx, op)
+		return t.s.responses.explain(kv.ContextError(t.ctx, op), t.began)
 	}
 	err = wrap(op, err)
 	t.s.count(err, false)
-	return err
+	return t.s.responses.explain(err, t.began)
 }
 
 func (t *tx) Get(k []byte) kv.Value {
@@ -151,6 +154,7 @@ func (r *rows) Wait() ([]kv.KeyValue, bool, error) {
 		return nil, false, r.err
 	}
 	r.done = true
+	r.t.s.responses.record()
 	r.out = make([]kv.KeyValue, len(got))
 	for i, kvp := range got {
 		r.out[i] = kv.KeyValue{Key: kvp.Key, Value: kvp.Value}
@@ -280,6 +284,7 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 	if err != nil {
 		return 0, t.readError("read version", err)
 	}
+	t.s.responses.record()
 	return kv.Version(v), nil
 }
 
@@ -314,12 +319,13 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	}
 	if err != nil {
 		t.s.count(err, true)
-		return kv.Stamp{}, err
+		return kv.Stamp{}, t.s.responses.explain(err, t.began)
 	}
 	if stamp == nil {
 		return kv.Stamp{}, nil
 	}
 	t.s.commits.Add(1)
+	t.s.responses.record()
 	var out kv.Stamp
 	copy(out[:10], ten)
 	t.ticket.wait(ctx)

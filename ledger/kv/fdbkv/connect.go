@@ -1,0 +1,92 @@
+//go:build fdb
+
+package fdbkv
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/apple/foundationdb/bindings/go/src/fdb"
+)
+
+// opened caches connections by cluster file. The client library expects each cluster to be opened once per process
+// and thread.
+var opened = struct {
+	sync.Mutex
+	dbs     map[string][]fdb.Database
+	threads int // 0 until the network options have been set
+}{dbs: map[string][]fdb.Database{}}
+
+// connections returns the process's connections to a cluster, one for each client thread.
+func connections(opt Options) ([]fdb.Database, error) {
+	opened.Lock()
+	defer opened.Unlock()
+	if opened.threads == 0 {
+		if err := setNetworkOptions(opt.Threads); err != nil {
+			return nil, fmt.Errorf("set network options: %w", err)
+		}
+		opened.threads = opt.Threads
+	}
+	dir, name := filepath.Split(opt.ClusterFile)
+	for i := len(opened.dbs[opt.ClusterFile]); i < opened.threads; i++ {
+		// The library assigns new connections to its threads in turn. The binding keeps one connection per path, so
+		// each gets its own spelling of the path.
+		db, err := connect(dir+strings.Repeat("./", i)+name, opt.Datacenter)
+		if err != nil {
+			return nil, fmt.Errorf("open cluster file %s: %w", opt.ClusterFile, err)
+		}
+		opened.dbs[opt.ClusterFile] = append(opened.dbs[opt.ClusterFile], db)
+	}
+	return opened.dbs[opt.ClusterFile], nil
+}
+
+// setNetworkOptions enables protocol version monitoring even with a single client library, so that a mismatch causes
+// an error instead of a hang.
+func setNetworkOptions(threads int) error {
+	n := fdb.Options()
+	if threads > 1 {
+		if err := errors.Join(useExternalClient(), n.SetClientThreadsPerVersion(int64(threads))); err != nil {
+			return err
+		}
+	}
+	return errors.Join(n.SetDisableClientBypass(), n.SetFailIncompatibleClient())
+}
+
+// useExternalClient registers the linked client library as an external one, unless the environment names others.
+// Only external libraries can run in several threads.
+func useExternalClient() error {
+	const library, directory = "FDB_NETWORK_OPTION_EXTERNAL_CLIENT_LIBRARY", "FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY"
+	if os.Getenv(library) != "" || os.Getenv(directory) != "" {
+		return nil
+	}
+	mappings, _ := os.ReadFile("/proc/self/maps") // absent outside Linux
+	for line := range strings.Lines(string(mappings)) {
+		if i := strings.IndexByte(line, '/'); i >= 0 && strings.HasPrefix(filepath.Base(line), "libfdb_c") {
+			return fdb.Options().SetExternalClientLibrary(strings.TrimSpace(line[i:]))
+		}
+	}
+	return fmt.Errorf("several client threads require the path of libfdb_c; set %s", library)
+}
+
+func connect(clusterFile, datacenter string) (fdb.Database, error) {
+	db, err := fdb.OpenDatabase(clusterFile)
+	if err != nil {
+		return db, err
+	}
+	if err := db.Options().SetMaxWatches(maxWatches); err != nil {
+		return db, fmt.Errorf("set watch limit: %w", err)
+	}
+	if datacenter != "" {
+		if err := db.Options().SetDatacenterId(datacenter); err != nil {
+			return db, fmt.Errorf("set datacenter id: %w", err)
+		}
+	}
+	return db, nil
+}
+
+// nextDB returns the store's connections in turn.
+func (s *Store) nextDB() fdb.Database { return s.dbs[s.turn.Add(1)%uint64(len(s.dbs))] }

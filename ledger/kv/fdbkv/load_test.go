@@ -1,0 +1,128 @@
+//go:build fdb
+
+package fdbkv
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/apple/foundationdb/bindings/go/src/fdb"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
+
+func get(r kv.Reader) error {
+	_, _, err := r.Get(fmt.Appendf(nil, "kvtest/%016x", rand.Uint64())).Wait()
+	return err
+}
+
+func TestDeadClusterIsNamed(t *testing.T) {
+	t.Parallel()
+	s, err := open(Options{ClusterFile: clusterFile(t, closedPort(t)), Timeout: 2 * minSilence})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range []kv.Priority{kv.PriorityDefault, kv.PriorityBatch} {
+		err := kv.Read(kv.WithPriority(t.Context(), p), s, kv.Options{Timeout: time.Minute}, get)
+		if !errors.Is(err, kv.ErrTimedOut) || !strings.Contains(kv.Summary(err), "has not responded to any request") {
+			t.Errorf("priority %d: %v", p, err)
+		}
+	}
+}
+
+func TestSlowTransactionIsNamed(t *testing.T) {
+	s, err := Open(t.Context(), Options{ClusterFile: cluster(t), Timeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = kv.Read(t.Context(), s, kv.Options{Timeout: 2 * time.Second}, func(r kv.Reader) (err error) {
+		for err == nil {
+			err = get(r)
+		}
+		return err
+	})
+	if !errors.Is(err, kv.ErrTimedOut) || !strings.Contains(kv.Summary(err), "is responding") {
+		t.Error(err)
+	}
+}
+
+func TestTranslatedErrorKeepsItsCode(t *testing.T) {
+	err := wrap("commit", fdb.Error{Code: 1042})
+	if !errors.Is(err, kv.ErrThrottled) || !strings.Contains(kv.Summary(err), "1042") || strings.Count(err.Error(), "1042") != 1 {
+		t.Error(err)
+	}
+}
+
+// COFFER_TEST_FDB_THROTTLED names a cluster that admits no transactions with batch priority. Start one with
+// FDB_KNOB_ratekeeper_batch_max_rate=0 in the environment.
+func TestBatchPriorityYields(t *testing.T) {
+	path := os.Getenv("COFFER_TEST_FDB_THROTTLED")
+	if path == "" {
+		t.Skip("COFFER_TEST_FDB_THROTTLED names no cluster file")
+	}
+	s, err := Open(t.Context(), Options{ClusterFile: path})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := 0; err == nil && i < 10_000; i++ { // the cluster may admit an initial burst
+		var tx kv.Tx
+		if tx, err = s.Begin(kv.WithPriority(t.Context(), kv.PriorityBatch)); err == nil {
+			tx.Cancel()
+		}
+	}
+	if !errors.Is(err, kv.ErrThrottled) {
+		t.Errorf("batch priority: %v, want it throttled", err)
+	}
+	if err := kv.Read(t.Context(), s, kv.Options{}, get); err != nil {
+		t.Errorf("default priority: %v", err)
+	}
+}
+
+// The number of threads is fixed per process, so the test runs itself in another one.
+func TestThreads(t *testing.T) {
+	const threads, child = 2, "COFFER_TEST_FDB_CHILD"
+	path := cluster(t)
+	if os.Getenv(child) == "" {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestThreads$")
+		cmd.Env = append(os.Environ(), child+"=1", "FDB_NETWORK_OPTION_CLIENT_TMP_DIR="+t.TempDir())
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		return
+	}
+	s, err := Open(t.Context(), Options{ClusterFile: path, Threads: threads, Timeout: time.Minute})
+	if err != nil {
+		t.Fatal(err)
+	}
+	key := fmt.Appendf(nil, "kvtest/%016x", rand.Uint64())
+	for i := range 5 { // each transaction reads what the other connection wrote
+		_, err := kv.Transact(kv.WithPriority(t.Context(), kv.Priority(i/3)), s, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
+			v, _, err := tx.Get(key).Wait()
+			if err == nil && len(v) != i {
+				t.Errorf("transaction %d reads %d bytes", i, len(v))
+			}
+			tx.Set(key, make([]byte, i+1))
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	names, _ := filepath.Glob("/proc/self/task/*/comm")
+	running := 0
+	for _, file := range names {
+		if name, _ := os.ReadFile(file); strings.HasPrefix(string(name), "fdb-7") {
+			running++
+		}
+	}
+	if len(names) > 0 && running != threads {
+		t.Errorf("%d client threads run, want %d", running, threads)
+	}
+}

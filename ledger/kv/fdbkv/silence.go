@@ -1,0 +1,38 @@
+package fdbkv
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
+
+// minSilence is how long the cluster must leave every request unanswered to count as unresponsive.
+const minSilence = time.Second
+
+// responses tracks when the cluster last responded. The client library reports a slow transaction and a dead cluster
+// with the same timeout, and only the process's other requests tell them apart.
+type responses struct {
+	opened time.Time
+	last   atomic.Int64 // nanoseconds since opened
+}
+
+func (r *responses) record() { r.last.Store(int64(time.Since(r.opened))) }
+
+// explain adds a note to a timeout of an operation that has been waiting since began. It returns err.
+func (r *responses) explain(err error, began time.Time) error {
+	var e *kv.Error
+	if !errors.As(err, &e) || e.Code != kv.CodeTimedOut {
+		return err
+	}
+	last := r.opened.Add(time.Duration(r.last.Load()))
+	switch silence := min(time.Since(last), time.Since(began)); {
+	case silence >= minSilence:
+		e.Note = fmt.Sprintf("FoundationDB has not responded to any request for %s; it is down, recovering or unreachable", silence.Round(time.Second))
+	case last.After(began):
+		e.Note = "FoundationDB is responding, but this transaction took too long"
+	}
+	return err
+}
