@@ -28,7 +28,7 @@ type silentListener struct {
 }
 
 func (l *silentListener) Accept() (net.Conn, error) { <-l.closed; return nil, net.ErrClosed }
-func (l *silentListener) Close() error { l.once.Do(func() { close(l.closed) }); return nil }
+func (l *silentListener) Close() error              { l.once.Do(func() { close(l.closed) }); return nil }
 
 func (*silentListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
 
@@ -61,8 +61,8 @@ func TestIdleCost(t *testing.T) {
 		time.Sleep(seconds * time.Second)
 		idle := counter.Counts().Sub(before)
 		t.Logf("per second: %.1f transactions, %d reads, %.1f writes", float64(idle.Begins)/seconds, idle.Reads()/seconds, float64(idle.Writes())/seconds)
-		if idle.Begins > 17*seconds {
-			t.Errorf("%d transactions in %d idle seconds, want at most 17 a second", idle.Begins, seconds)
+		if idle.Begins > 12*seconds {
+			t.Errorf("%d transactions in %d idle seconds, want at most 12 a second", idle.Begins, seconds)
 		}
 
 		id := storetest.Budget("b777")

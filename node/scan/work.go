@@ -148,7 +148,7 @@ func (w *Work) Pass(ctx context.Context) error { return w.loop.once(ctx) }
 // pass scans each lane once. A failing lane does not block the others.
 func (w *Work) pass(ctx context.Context) (more bool, err error) {
 	var errs []error
-	for _, lane := range slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers))) {
+	for _, lane := range w.lanesToScan(ctx) {
 		hasMore, err := w.scanLane(ctx, lane)
 		if ctx.Err() != nil {
 			return false, ctx.Err()
@@ -163,6 +163,20 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 	}
 	w.turn++
 	return more, errors.Join(errs...)
+}
+
+// lanesToScan returns the scanner's lanes, without the empty ones if the index can tell. If that fails, each lane is
+// scanned and reports its own error.
+func (w *Work) lanesToScan(ctx context.Context) []jobs.Lane {
+	lanes := slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers)))
+	if idx, ok := w.idx.(interface {
+		OccupiedLanes(ctx context.Context, lanes []jobs.Lane) ([]jobs.Lane, error)
+	}); ok && len(lanes) > 1 {
+		if occupied, err := idx.OccupiedLanes(ctx, lanes); err == nil {
+			return occupied
+		}
+	}
+	return lanes
 }
 
 // scanLane processes the due items of one lane. more reports whether a backlog remains.
