@@ -201,8 +201,9 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 			rep, err = nil, db.Rejection(resumeErr)
 		}
 	}()
+	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // the pause keeps the caller's priority, so that it is renewed in time
 	for _, phase := range []func(context.Context) error{
-		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readApprovals, a.readRegions, a.checkAbove, a.readSinks, a.compare,
+		a.readSnapshot, a.readArchive, a.readOrphans, a.readTrimmed, a.readLedger, a.readReservations, a.checkGrants, a.readLimits, a.checkHolds, a.readReceipts, a.readOutbox, a.readCases, a.readAllocations, a.readJobs, a.readFacts, a.readPayments, a.readSagas, a.readApprovals, a.readRegions, a.readChanged, a.checkAbove, a.readSinks, a.compare,
 	} {
 		if err := phase(ctx); err != nil {
 			return nil, err

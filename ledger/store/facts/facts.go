@@ -103,7 +103,7 @@ func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch 
 	}
 	counts[f.Order]++
 	tx.Set(s.keys.Inbox(f.ID), schema.EncodeInbox(f.Order))
-	tx.Set(s.keys.ChangedOrder(now, f.Tenant, f.Order), nil)
+	s.db.MarkChanged(tx, now, f.Tenant, f.Order)
 	return s.putFact(tx, nil, &row)
 }
 

@@ -165,7 +165,7 @@ func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Posit
 		tx.Set(k, schema.EncodePointer(b.Bucket, b.First))
 		for i := range b.Entries {
 			if order := b.Entries[i].Order; order != "" && b.Entries[i].Benefit != ledger.JobBenefit {
-				tx.Set(s.keys.ChangedOrder(s.db.Now(), tenant, order), nil) // schedule reconciliation
+				s.db.MarkChanged(tx, s.db.Now(), tenant, order)
 			}
 		}
 		if err := s.scheduleReindex(tx, b); err != nil {

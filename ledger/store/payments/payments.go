@@ -243,7 +243,7 @@ func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value
 	}
 	tx.Set(s.keys.Payment(next.Tenant, next.Order, next.ID), value)
 	tx.Set(s.keys.PaymentStatus(next), nil)
-	tx.Set(s.keys.ChangedOrder(b.Now, next.Tenant, next.Order), nil)
+	s.db.MarkChanged(tx, b.Now, next.Tenant, next.Order)
 	tx.Set(s.keys.PaymentVia(next), nil)
 	if !next.Due.IsZero() {
 		tx.Set(s.keys.PaymentDue(next), nil)

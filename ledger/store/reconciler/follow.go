@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -20,7 +21,7 @@ import (
 const (
 	// pageEntries is the maximum number of entries per Entries call, unless a single block has more.
 	pageEntries = 1024
-	// pageOrders is the maximum number of orders per Changed or Open call.
+	// pageOrders is the maximum number of orders per Open call, and per Changed call and marker format.
 	pageOrders = 1024
 )
 
@@ -47,45 +48,6 @@ func (r *Reconciler) Done(ctx context.Context, p *Part) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return p.done(tx) })
 }
 
-// Changed returns the orders whose payments or facts changed before the given time, oldest first.
-func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err error) {
-	rng := r.keys.ChangedOrders(before)
-	err = r.db.Read(ctx, func(tx kv.Reader) error {
-		p = Part{}
-		rows, more, err := tx.Range(rng, kv.RangeOptions{Limit: pageOrders}).Wait()
-		if err != nil || len(rows) == 0 {
-			return err
-		}
-		seen := map[Key]bool{}
-		for _, row := range rows {
-			_, tenant, order, err := r.keys.ReadChangedOrder(row.Key)
-			if err != nil {
-				return schema.Corrupt("changed order", err)
-			}
-			if k := (Key{tenant, order}); !seen[k] {
-				seen[k] = true
-				p.Orders = append(p.Orders, k)
-			}
-		}
-		end := kv.After(bytes.Clone(rows[len(rows)-1].Key))
-		p.More = more
-		p.done = func(tx kv.Tx) error {
-			tx.ClearRange(kv.Range{Begin: rng.Begin, End: end})
-			return nil
-		}
-		return nil
-	})
-	return p, err
-}
-
-// Skip discards the change markers before the given time. It is used while reconciliation is disabled.
-func (r *Reconciler) Skip(ctx context.Context, before time.Time) error {
-	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		tx.ClearRange(r.keys.ChangedOrders(before))
-		return nil
-	})
-}
-
 // Entries returns the orders of a partition's next entries before the given time. It ignores entries that open or
 // extend a hold, because another entry always ends the hold.
 func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.Time) (p Part, err error) {
@@ -101,7 +63,7 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	if from.IsZero() {
 		from = outbox.StartOfEvents(partition)
 	}
-	page, err := r.outbox.ReadBlocks(ctx, from, pageEntries)
+	page, err := r.outbox.ReadBlocks(ctx, from, db.BatchSize(ctx, pageEntries))
 	if errors.Is(err, &ledger.Rejection{Code: ledger.EventsTrimmed}) {
 		p.Lost = true
 		page, err = r.outbox.ReadBlocks(ctx, outbox.StartOfEvents(partition), pageEntries)

@@ -15,6 +15,7 @@ import (
 //	r, 1, at, tenant, order               order whose payments or facts changed
 //	r, 2, tenant, order                   order file line that caused a case
 //	r, 3, tenant, funder, key, bucket     last entry whose event was reconciled
+//	r, 4, h(order), at, tenant, order     like r, 1, but spread over ChangedSlots ranges (format 3)
 const tableReconcile = "r"
 
 // Sub-tables of r.
@@ -23,7 +24,12 @@ const (
 	reconcileChanged = 1
 	reconcileFiles   = 2
 	reconcileSeen    = 3
+	reconcileSpread  = 4
 )
+
+// ChangedSlots is the number of ranges that hold the markers of changed orders. The keys of one range only grow, so a
+// single storage team would take all of its writes.
+const ChangedSlots = 32
 
 // OrderSlots is the number of shards of the reservation table. An order's reservations share a slot.
 const OrderSlots = 256
@@ -38,23 +44,57 @@ func (s *Keys) ReconcileCursor(partition uint64) Key {
 	return s.Table(tableReconcile).Uint(reconcileCursors).Uint(partition)
 }
 
-// ChangedOrder returns the key that records a change to an order's payments or facts.
+// ChangedOrder returns the format 2 key that records a change to an order's payments or facts.
 func (s *Keys) ChangedOrder(at time.Time, tenant, order string) Key {
 	return s.Table(tableReconcile).Uint(reconcileChanged).Uint(ms(at)).Str(tenant).Str(order)
 }
 
-// ChangedOrders returns the range of the orders that were marked before a time.
+// ChangedOrders returns the range of the format 2 markers that were written before a time.
 func (s *Keys) ChangedOrders(before time.Time) kv.Range {
 	k := s.Table(tableReconcile).Uint(reconcileChanged)
 	return kv.Range{Begin: k.All().Begin, End: k.Uint(ms(before))}
 }
 
-// ReadChangedOrder parses a key built by ChangedOrder.
+// SpreadChangedOrder is the format 3 form of ChangedOrder.
+func (s *Keys) SpreadChangedOrder(at time.Time, tenant, order string) Key {
+	return s.changedSlot(changedSlotOf(tenant, order)).Uint(ms(at)).Str(tenant).Str(order)
+}
+
+func (s *Keys) changedSlot(slot uint64) Key {
+	return s.Table(tableReconcile).Uint(reconcileSpread).Uint(slot)
+}
+
+func changedSlotOf(tenant, order string) uint64 {
+	return ledger.Hash64(0, tenant, order) % ChangedSlots
+}
+
+// SpreadChangedOrders returns the ranges of the format 3 markers that were written before a time, one for each slot.
+func (s *Keys) SpreadChangedOrders(before time.Time) []kv.Range {
+	out := make([]kv.Range, ChangedSlots)
+	for slot := range uint64(ChangedSlots) {
+		k := s.changedSlot(slot)
+		out[slot] = kv.Range{Begin: k.All().Begin, End: k.Uint(ms(before))}
+	}
+	return out
+}
+
+// AllChangedOrders returns the ranges of all markers of both formats.
+func (s *Keys) AllChangedOrders() []kv.Range {
+	return []kv.Range{s.Table(tableReconcile).Uint(reconcileChanged).All(), s.Table(tableReconcile).Uint(reconcileSpread).All()}
+}
+
+// ReadChangedOrder parses a key built by ChangedOrder or SpreadChangedOrder.
 func (s *Keys) ReadChangedOrder(k []byte) (at time.Time, tenant, order string, err error) {
 	r := s.Read(k, tableReconcile)
-	r.expect(reconcileChanged)
+	sub, slot := r.Uint(), uint64(0)
+	if sub == reconcileSpread {
+		slot = r.Uint()
+	}
 	at = time.UnixMilli(int64(r.Uint())).UTC() //nolint:gosec // written by this package
 	tenant, order = r.Str(), r.Str()
+	if r.Err == nil && sub != reconcileChanged && (sub != reconcileSpread || slot != changedSlotOf(tenant, order)) {
+		r.Err = ErrKey
+	}
 	return at, tenant, order, r.End()
 }
 

@@ -1,0 +1,79 @@
+package reconciler
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// changedRanges returns the ranges of the markers written before a time. The last one holds those of format 2, which
+// a node may still write until it learns of the raise.
+func (r *Reconciler) changedRanges(before time.Time) []kv.Range {
+	return append(r.keys.SpreadChangedOrders(before), r.keys.ChangedOrders(before))
+}
+
+// Changed returns a batch of orders whose payments or facts changed before the given time, oldest first. It takes the
+// oldest markers of every range in one round of reads.
+func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err error) {
+	ranges := r.changedRanges(before)
+	err = r.db.Read(ctx, func(tx kv.Reader) error {
+		p = Part{}
+		pending := make([]kv.Rows, len(ranges))
+		for i, rng := range ranges {
+			limit := pageOrders
+			if i < schema.ChangedSlots {
+				limit /= schema.ChangedSlots
+			}
+			pending[i] = tx.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, limit)})
+		}
+		var read []kv.Range
+		since := map[Key]time.Time{}
+		for i := range pending {
+			rows, more, err := pending[i].Wait()
+			if err != nil {
+				return err
+			}
+			for _, row := range rows {
+				at, tenant, order, err := r.keys.ReadChangedOrder(row.Key)
+				if err != nil {
+					return schema.Corrupt("changed order", err)
+				}
+				k := Key{tenant, order}
+				if first, seen := since[k]; !seen || at.Before(first) {
+					since[k] = at
+				}
+			}
+			if len(rows) > 0 {
+				read, p.More = append(read, kv.Range{Begin: ranges[i].Begin, End: kv.After(rows[len(rows)-1].Key)}), p.More || more
+			}
+		}
+		p.Orders = slices.SortedFunc(maps.Keys(since), func(a, b Key) int {
+			return cmp.Or(since[a].Compare(since[b]), cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Order, b.Order))
+		})
+		if len(read) > 0 {
+			p.done = clearRanges(read)
+		}
+		return nil
+	})
+	return p, err
+}
+
+// Skip discards the change markers before the given time. It is used while reconciliation is disabled.
+func (r *Reconciler) Skip(ctx context.Context, before time.Time) error {
+	return r.Done(ctx, &Part{done: clearRanges(r.changedRanges(before))})
+}
+
+func clearRanges(ranges []kv.Range) func(kv.Tx) error {
+	return func(tx kv.Tx) error {
+		for _, rng := range ranges {
+			tx.ClearRange(rng)
+		}
+		return nil
+	}
+}
