@@ -41,6 +41,7 @@ func (b *batcher) execute(batch []segment) {
 			return
 		}
 	}
+	b.expect(len(out))
 	for _, p := range batch {
 		if err != nil {
 			for range p.tasks {

@@ -19,8 +19,12 @@
 //
 // # Batches
 //
-// A batch contains the commands that arrived while the previous batch was committing. There is no timer, so a single
-// caller is served immediately and concurrent callers share a commit.
+// A batch contains the commands that arrived while the previous batch was committing. A single caller is served
+// immediately, and concurrent callers share a commit.
+//
+// If the store is far away and a budget's callers send their next command as soon as they have a reply, a batch waits
+// up to one round trip for them (see gather.go). Such callers then wait for one batch instead of two. Callers that
+// arrive independently never cause this wait; they wait for half a batch on average, and then for their own.
 //
 // Each bucket has a queue, and a budget's batcher takes queues until the batch is large enough. Under light load, the
 // buckets share one transaction. Under heavy load or after a slow commit, several batches with disjoint buckets

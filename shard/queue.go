@@ -54,6 +54,7 @@ type batcher struct {
 	batches int      // running batches, each with its own goroutine
 	forming bool     // a running batch has not taken its queues yet
 	ended   bool
+	returns returns
 }
 
 func newBatcher(e *Executor, id ledger.BudgetID) *batcher {
@@ -74,6 +75,8 @@ func (e *Executor) lockBatcher(id ledger.BudgetID) *batcher {
 		b := e.batchers[id]
 		if b == nil {
 			b = newBatcher(e, id)
+			b.returns = e.returns[id]
+			delete(e.returns, id)
 			e.batchers[id] = b
 		}
 		e.mu.Unlock()
@@ -109,7 +112,9 @@ func (e *Executor) enqueue(c *chain) error {
 	}
 	c.markQueued()
 	q.chains = append(q.chains, c)
-	q.commands += len(c.ready())
+	n := len(c.ready())
+	q.commands += n
+	b.returns.arrive(n)
 	return nil
 }
 
@@ -138,6 +143,7 @@ func (b *batcher) run() {
 		// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. This is
 		// free if no other goroutine is runnable.
 		runtime.Gosched()
+		b.gather()
 		b.e.limiter.acquire(b.budget.Tenant)
 		batch, from := b.take()
 		began := time.Now()
@@ -226,6 +232,7 @@ func (b *batcher) release(from []*queue, slow bool) (more bool) {
 	defer b.e.mu.Unlock()
 	invariant.Check(b.batches == 0 && b.e.batchers[b.budget] == b, "batcher of budget %v is removed while another batch is running", b.budget)
 	delete(b.e.batchers, b.budget)
+	b.e.keepReturns(b.budget, b.returns)
 	return false
 }
 

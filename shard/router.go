@@ -84,23 +84,19 @@ func unrouted(at ledger.BucketID) bool { return at.Budget.IsZero() }
 
 // locate finds the buckets of reservations by reading their rows.
 func (r *router) locate(ctx context.Context, tasks []*task) error {
-	keys := make([]ledger.OrderKey, len(tasks))
+	cmds := make([]*ledger.Command, len(tasks))
 	for i, t := range tasks {
-		keys[i] = t.cmd.Key
+		cmds[i] = &t.cmd
 	}
-	rows, err := r.store.Locate(ctx, keys)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.Corrupt}) {
-		// One corrupt row must not fail the other commands. The store reads each row again and fails only the
-		// affected command.
-		rows, err = make([]*ledger.Reservation, len(tasks)), nil
-	}
-	if err != nil {
+	routes, err := r.store.Routes(ctx, cmds)
+	// One corrupt row must not fail the other commands. The store reads each row again and fails only the affected
+	// command.
+	if err != nil && !errors.Is(err, &ledger.Rejection{Code: ledger.Corrupt}) {
 		return err
 	}
 	for i, t := range tasks {
-		t.at = unroutedQueue(t.cmd.Key)
-		if a := rows[i].Attempt(t.cmd.Attempt); a != nil && a.State.HasLeg() {
-			t.at = a.Leg.Bucket
+		if t.at = routes[i]; t.at == (ledger.BucketID{}) {
+			t.at = unroutedQueue(t.cmd.Key)
 		}
 	}
 	return nil

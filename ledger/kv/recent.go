@@ -52,3 +52,14 @@ func (t validatedTx) Commit(ctx context.Context) (Stamp, error) {
 	t.AddWriteConflict(KeyRange(validationKey))
 	return t.Tx.Commit(ctx)
 }
+
+// ReadAt is like [Read] but its first attempt may read at version, unless that is 0. Nothing validates these reads, so
+// the result may lack later commits; stale reports whether that is the case.
+func ReadAt(ctx context.Context, s Store, opt Options, version Version, fn func(Reader) error) (stale bool, err error) {
+	opt.Recent, opt.unvalidated = version, true
+	_, err = Transact(ctx, s, opt, func(tx Tx, a Attempt) error {
+		stale = a.Stale
+		return fn(tx.Snapshot())
+	})
+	return stale, err
+}

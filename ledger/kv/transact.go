@@ -21,6 +21,8 @@ type Options struct {
 	// saves a round trip on a remote engine. The transaction remains strictly serializable: that attempt counts only
 	// if its commit proves that nothing it read, even through Snapshot, has changed since. Retries use a new version.
 	Recent Version
+
+	unvalidated bool // see ReadAt
 }
 
 // DefaultOptions returns the values used for zero Options fields.
@@ -68,7 +70,7 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 	defer cancel()
 	outcome := NotCommitted
 	for n := 1; ; n++ {
-		stamp, inCommit, err := attempt(ctx, s, opt.Recent, Attempt{Number: n, MayHaveCommitted: outcome == Unknown}, fn)
+		stamp, inCommit, err := attempt(ctx, s, opt, Attempt{Number: n, MayHaveCommitted: outcome == Unknown}, fn)
 		if err == nil {
 			return stamp, nil
 		}
@@ -97,17 +99,17 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 }
 
 // attempt runs fn once. inCommit reports whether the error came from the commit.
-func attempt(ctx context.Context, s Store, recent Version, a Attempt, fn func(Tx, Attempt) error) (stamp Stamp, inCommit bool, err error) {
+func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, Attempt) error) (stamp Stamp, inCommit bool, err error) {
 	if ctx.Err() != nil {
 		return Stamp{}, false, ContextError(ctx, "begin")
 	}
-	tx, stale, err := begin(ctx, s, recent)
+	tx, stale, err := begin(ctx, s, opt.Recent)
 	if err != nil {
 		return Stamp{}, false, err
 	}
 	defer tx.Cancel()
-	if stale {
-		tx, a.Stale = validatedTx{tx}, true
+	if a.Stale = stale; stale && !opt.unvalidated {
+		tx = validatedTx{tx}
 	}
 	if err := fn(tx, a); err != nil {
 		if ke := (*Error)(nil); stale && !errors.As(err, &ke) { // the cause is not wrapped, because it may be untrue

@@ -38,7 +38,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	var out []Applied
 	var marks []attemptMark
 	attempts := 0
-	err := s.db.Run(ctx, func(tx kv.Tx, a kv.Attempt) error {
+	err := s.transact(ctx, at, cmds, func(tx kv.Tx, a kv.Attempt) error {
 		attempts = a.Number
 		if a.Number > 1 {
 			s.retries.Add(1)
@@ -54,6 +54,7 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 			}
 		}
 		b := s.newBatch(tx, now)
+		b.stale = a.Stale
 		if err := b.load(at, cmds); err != nil {
 			return err
 		}
@@ -64,6 +65,11 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 			}
 		}
 		mark := b.flush()
+		if a.Stale && len(mark.rows) < len(cmds) {
+			// Another writer may have stored the same rows, and only this attempt's own commit validates the results
+			// of the commands that wrote none.
+			mark.rows = nil
+		}
 		mark.replies = out
 		marks = append(marks, mark)
 		return nil

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -44,6 +43,8 @@ type batch struct {
 	applying bool
 	// dryRun is set for previews, which write nothing and need no approval.
 	dryRun bool
+	// stale is set if the transaction started from a recent read version; see kv.Attempt.Stale.
+	stale bool
 }
 
 type budgetState struct {
@@ -110,20 +111,10 @@ func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 	}
 }
 
-// pendingRead is an issued read of either a reservation row or a receipt.
-type pendingRead struct {
-	key     schema.Key
-	stored  kv.Value
-	row     *rowState
-	receipt *receiptState
-	// unescaped is set if key is the legacy location of the receipt: release 0.1.0 did not escape idempotency keys.
-	unescaped bool
-}
-
 // load reads the rows that the batch is certain to need: the incarnation, the buckets and their budgets, and one row
-// per command. It issues all reads before waiting for any.
+// per command. It issues all reads, including the predicted ones of limits, before waiting for any.
 func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
-	incarnation := b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation))
+	began, incarnation := time.Now(), b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation))
 	var leader kv.Value
 	budgets := make(map[ledger.BudgetID]kv.Value, 1)
 	buckets := make([]kv.Value, len(at))
@@ -133,36 +124,14 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 		}
 		buckets[i] = b.tx.Get(b.s.keys.Bucket(id))
 	}
-	reads := make([]pendingRead, 0, len(cmds))
-	b.rows = make(map[ledger.OrderKey]*rowState, len(cmds))
-	b.receipts = map[receiptID]*receiptState{}
-	for _, c := range cmds {
-		if c.Term != 0 && leader == nil {
-			leader = b.tx.Get(b.s.keys.Leader())
-		}
-		if c.Approvable() {
-			b.prefetchApproval(c)
-		} else if target := resolveTarget(c); target != nil {
-			b.prefetchApproval(target)
-		}
-		if c.Op.OnBudget() {
-			reads = b.appendReceipt(reads, c)
-			continue
-		}
-		if b.rows[c.Key] != nil {
-			continue
-		}
-		r := &rowState{Reservation: ledger.Reservation{Key: c.Key}, key: b.s.keys.Reservation(c.Key)}
-		b.rows[c.Key] = r
-		reads = append(reads, pendingRead{key: r.key, row: r})
+	if slices.ContainsFunc(cmds, func(c *ledger.Command) bool { return c.Term != 0 }) {
+		leader = b.tx.Get(b.s.keys.Leader())
 	}
-	// The embedded engine reads and writes keys faster in sorted order.
-	slices.SortFunc(reads, func(a, b pendingRead) int { return bytes.Compare(a.key, b.key) })
-	b.read = reads
-	for i := range reads {
-		reads[i].stored = b.tx.Get(reads[i].key)
+	b.readRows(cmds)
+	for id := range budgets {
+		b.predictLimits(id, cmds)
 	}
-	if err := b.loadIncarnation(incarnation); err != nil {
+	if err := b.loadIncarnation(incarnation, began); err != nil {
 		return err
 	}
 	if leader != nil {
@@ -183,54 +152,10 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 		}
 		st.inBatch = true
 	}
-	if err := decodeRows(reads); err != nil {
+	if err := decodeRows(b.read); err != nil {
 		return err
 	}
 	return b.prefetchLimits(cmds)
-}
-
-// appendReceipt appends the reads of a budget command's receipt, unless they were already added.
-func (b *batch) appendReceipt(reads []pendingRead, c *ledger.Command) []pendingRead {
-	id := receiptID{c.Budget.Tenant, c.ID}
-	if c.Op == ledger.OpCreate || b.receipts[id] != nil {
-		return reads
-	}
-	r := &receiptState{id: id, key: b.s.keys.Receipt(id.tenant, id.command)}
-	b.receipts[id] = r
-	reads = append(reads, pendingRead{key: r.key, receipt: r})
-	if c.CallerKey != "" {
-		reads = append(reads, pendingRead{key: b.s.keys.Receipt(id.tenant, c.CallerKey), receipt: r, unescaped: true})
-	}
-	return reads
-}
-
-// decodeRows waits for the reads and decodes them into the batch's state.
-func decodeRows(reads []pendingRead) error {
-	for _, p := range reads {
-		v, ok, err := p.stored.Wait()
-		if err != nil {
-			return err
-		}
-		if !ok {
-			continue
-		}
-		if p.row != nil {
-			r, err := schema.DecodeReservation(p.row.Key, v)
-			if err != nil {
-				return schema.Corrupt("reservation "+p.row.Key.String(), err)
-			}
-			p.row.Reservation = *r
-			continue
-		}
-		receipt, err := schema.DecodeBudgetReceipt(p.receipt.id.tenant, v)
-		if err != nil {
-			return schema.Corrupt("budget receipt", err)
-		}
-		if !p.unescaped || receipt.FromFormat1() { // otherwise the receipt belongs to an internal command
-			p.receipt.receipt = receipt
-		}
-	}
-	return nil
 }
 
 func (b *batch) decodeBudget(id ledger.BudgetID, v kv.Value) (*budgetState, error) {
@@ -373,11 +298,15 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 	return b.runOrder(c, out)
 }
 
-// loadIncarnation decodes the store's incarnation and format from v.
-func (b *batch) loadIncarnation(v kv.Value) error {
+// loadIncarnation decodes the store's incarnation and format from v, the batch's first read, which was issued at
+// began.
+func (b *batch) loadIncarnation(v kv.Value, began time.Time) error {
 	raw, ok, err := v.Wait()
 	if err != nil {
 		return err
+	}
+	if b.stale { // the engine is remote, and the read did not wait for a read version
+		b.s.distance.observe(time.Since(began))
 	}
 	if !ok {
 		return schema.Corrupt("incarnation", schema.ErrNoLedger)

@@ -49,6 +49,26 @@ func getOrCreate[K comparable, V any](m *map[K]*V, k K, create func() *V) *V {
 	return v
 }
 
+// predictLimits issues the reads of a budget's limits and counters as its previous batch defined them, so that they
+// join the first round of reads. Decisions use only the definitions that this batch reads; if those differ,
+// prefetchLimits reads the right counters in a further round.
+func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
+	h := b.s.distance.hint(id)
+	if h.budget == nil {
+		return
+	}
+	for _, c := range cmds {
+		if !c.Op.Opens() || c.Budget != id {
+			continue
+		}
+		for _, l := range h.limits {
+			b.limit(id.Tenant, l.Name)
+		}
+		views, _ := ledger.ViewOf(h.limits, c.Attributes, b.now) // a rejected command has no views
+		b.prefetchCounters(h.budget, c, views)
+	}
+}
+
 // prefetchLimits issues the reads of the limits and counters that opening commands need. Limits are read first
 // because they determine the counters.
 func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
@@ -68,20 +88,48 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 		if b.rows[c.Key].Attempt(c.Attempt) != nil {
 			continue
 		}
-		views, r, err := b.viewOf(b.budgets[c.Budget].budget, c)
+		bg := b.budgets[c.Budget].budget
+		views, _, err := b.viewOf(bg, c) // a rejection is reported when the command runs
 		if err != nil {
 			return err
 		}
-		if r != nil {
-			continue // reported when the command runs
-		}
-		for i := range views {
-			if u := &views[i].Use; u.Of != 0 {
-				b.count(u, u.Subject(c.Attributes), c.Budget.Tenant).prefetch(b.tx, false)
-			}
+		b.prefetchCounters(bg, c, views)
+	}
+	b.rememberLimits()
+	return nil
+}
+
+// prefetchCounters issues the reads of the counters and shares that an opening command uses.
+func (b *batch) prefetchCounters(bg *ledger.Budget, c *ledger.Command, views []ledger.LimitView) {
+	for i := range views {
+		switch u := &views[i].Use; {
+		case u.Of != 0:
+			b.count(u, u.Subject(c.Attributes), bg.ID.Tenant).prefetch(b.tx, false)
+		case b.s.distance.remote():
+			b.share(b.pool(u, bg.ID.Tenant), schema.ShareOf(bg.Route(c.Key))).prefetch(b.tx)
 		}
 	}
-	return nil
+}
+
+// rememberLimits keeps the definitions that the batch has read for predictLimits.
+func (b *batch) rememberLimits() {
+	for id, st := range b.budgets {
+		b.s.distance.update(id, func(h *hint) {
+			if st.budget == nil || len(st.budget.Limits) == 0 {
+				h.budget, h.limits = nil, nil
+				return
+			}
+			defs := make([]*ledger.Limit, len(st.budget.Limits))
+			for i, name := range st.budget.Limits {
+				l := b.limits.defs[limitID{id.Tenant, name}]
+				if l == nil || l.limit == nil { // no command needed the limits
+					return
+				}
+				defs[i] = l.limit
+			}
+			h.budget, h.limits = st.budget, defs
+		})
+	}
 }
 
 // limit returns a limit's state, issuing the read on first use.

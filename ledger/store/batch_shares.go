@@ -29,7 +29,8 @@ type poolState struct {
 }
 
 type shareState struct {
-	key schema.Key
+	key    schema.Key
+	stored kv.Value // nil until the row is read with a read conflict
 	schema.Share
 	taken *countState // nil for the pool's total
 	// peeked is set if the row was read only at snapshot isolation, without a read conflict.
@@ -142,11 +143,22 @@ func (b *batch) share(p *poolState, i int) *shareState {
 	return p.shares[i]
 }
 
+// prefetch issues the reads of a share and its counter on first use, with read conflicts.
+func (st *shareState) prefetch(tx kv.Tx) {
+	if st.stored == nil {
+		st.stored = tx.Get(st.key)
+		st.taken.prefetch(tx, false)
+	}
+}
+
 // pin reads a share with a read conflict, or adds the conflict to an earlier snapshot read.
 func (st *shareState) pin(tx kv.Tx) (err error) {
 	switch {
 	case !st.read:
-		st.Share, err = schema.ShareIn(tx.Get(st.key))
+		if st.stored == nil {
+			st.stored = tx.Get(st.key)
+		}
+		st.Share, err = schema.ShareIn(st.stored)
 		st.read = err == nil
 	case st.peeked:
 		tx.AddReadConflict(kv.KeyRange(st.key))

@@ -24,6 +24,20 @@
 //	reconciler  comparison of orders with external records, and the resulting cases
 //	audit       verification of stored data and rebuilding of derived data
 //
+// # Round trips
+//
+// On a remote engine, a batch takes two round trips: one round of reads and the commit.
+//
+//   - The read version is that of the process's last commit. The commit validates every read, even if the batch
+//     only replays or rejects, so results are strictly serializable (see kv.Options.Recent). After a conflict, the
+//     budget's batches use fresh versions for a second.
+//   - Limit counters are read in the first round, under the keys that the budget's previous definitions imply. The
+//     current definitions are read in the same round, and only they decide.
+//   - A batch that keeps losing to another node's batches makes them conflict once, without storing anything.
+//
+// A batch does not read while its predecessor commits. FoundationDB gives one version to several commits, so values
+// carried over from the predecessor could miss a write with the same version.
+//
 // # Events
 //
 // Ledger blocks double as the outbox: entries contain all event data, and pointers list the blocks in commit order.

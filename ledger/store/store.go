@@ -67,10 +67,11 @@ type Store struct {
 	// Reconciler compares orders with external records.
 	Reconciler *reconciler.Reconciler
 
-	db      *db.DB
-	keys    *schema.Keys
-	writer  string
-	retries atomic.Uint64
+	db       *db.DB
+	keys     *schema.Keys
+	writer   string
+	retries  atomic.Uint64
+	distance distance
 	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
 	hook func(*ledger.Command)
 }

@@ -20,4 +20,5 @@ type DB struct {
 	MaxFormat uint64
 
 	format3 atomic.Bool // the store is known to have format 3
+	last    lastCommit
 }

@@ -54,7 +54,15 @@ func Wanted(v kv.Value, what string) ([]byte, error) {
 
 // Run runs an unfenced read-write transaction and returns the engine's error unconverted.
 func (s *DB) Run(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
-	_, err := kv.Transact(ctx, s.KV, s.Tx, fn)
+	return s.run(ctx, 0, fn)
+}
+
+// run runs a transaction that may start from the version recent, and records its commit.
+func (s *DB) run(ctx context.Context, recent kv.Version, fn func(kv.Tx, kv.Attempt) error) error {
+	opt := s.Tx
+	opt.Recent = recent
+	stamp, err := kv.Transact(ctx, s.KV, opt, fn)
+	s.last.observe(stamp.Version())
 	return err
 }
 

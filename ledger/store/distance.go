@@ -1,0 +1,149 @@
+package store
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
+
+const (
+	// maxHints is the maximum number of budgets with a hint. The table is cleared when it is full.
+	maxHints = 16384
+	// contentionPause is how long a budget's batches use fresh read versions after a conflict. While another node
+	// writes the same rows, a stale first attempt is wasted.
+	contentionPause = time.Second
+	// interruptEvery is the number of attempts from one interruption to the next; see [Store.interrupt].
+	interruptEvery = 3
+)
+
+// distance holds what a Store has learned to save round trips to a remote engine. Results never depend on it, and it
+// stays empty on an embedded engine.
+type distance struct {
+	roundTrip atomic.Int64 // nanoseconds; 0 until the engine has accepted a recent read version
+
+	mu    sync.Mutex
+	hints map[ledger.BudgetID]hint
+}
+
+// hint describes a budget's earlier batches.
+type hint struct {
+	// budget and limits are the definitions as last read. They are nil if the budget has no limits.
+	budget *ledger.Budget
+	limits []*ledger.Limit
+	// conflicted is the time of the last batch that was retried.
+	conflicted time.Time
+}
+
+// RoundTrip returns the estimated network round trip to the engine, or 0 if the engine is embedded or no batch has
+// run yet.
+func (s *Store) RoundTrip() time.Duration { return time.Duration(s.distance.roundTrip.Load()) }
+
+// observe updates the round trip with the duration of one read. The estimate falls at once and rises slowly, so that
+// it excludes most queuing.
+func (d *distance) observe(read time.Duration) {
+	sample := max(int64(read), 1)
+	if old := d.roundTrip.Load(); old != 0 {
+		sample = min(sample, old+(sample-old)/16)
+	}
+	d.roundTrip.Store(sample)
+}
+
+func (d *distance) remote() bool { return d.roundTrip.Load() != 0 }
+
+func (d *distance) hint(id ledger.BudgetID) hint {
+	if !d.remote() {
+		return hint{}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.hints[id]
+}
+
+func (d *distance) update(id ledger.BudgetID, change func(*hint)) {
+	if !d.remote() {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	h, known := d.hints[id]
+	if change(&h); h.budget == nil && h.conflicted.IsZero() {
+		delete(d.hints, id)
+		return
+	}
+	if d.hints == nil || !known && len(d.hints) >= maxHints {
+		d.hints = map[ledger.BudgetID]hint{}
+	}
+	d.hints[id] = h
+}
+
+// transact runs the transaction of a batch. It starts from a recent read version unless other nodes are likely to
+// have changed the batch's rows: after a conflict, and for orders that have no bucket.
+func (s *Store) transact(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command, fn func(kv.Tx, kv.Attempt) error) error {
+	run := s.db.RunRecent
+	if len(at) == 0 || slices.ContainsFunc(at, func(id ledger.BucketID) bool {
+		return time.Since(s.distance.hint(id.Budget).conflicted) < contentionPause
+	}) {
+		run = s.db.Run
+	}
+	return run(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		if a.Number > 1 {
+			for _, id := range at {
+				s.distance.update(id.Budget, func(h *hint) { h.conflicted = time.Now() })
+			}
+		}
+		if a.Number%interruptEvery == 0 && len(at) > 0 && !a.MayHaveCommitted && s.distance.remote() {
+			s.interrupt(ctx, at, cmds)
+		}
+		return fn(tx, a)
+	})
+}
+
+// interrupt makes the batches that other nodes have in flight on the same rows conflict. A node with a busy bucket
+// commits every two round trips, which leaves no gap for another node's transaction. The interrupted node has to
+// retry, and the caller, whose attempt has not read yet, commits first. Nothing is stored.
+func (s *Store) interrupt(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command) {
+	// The caller holds one of the engine's limited transactions, so it must not wait long for a second.
+	ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond+4*s.RoundTrip())
+	defer cancel()
+	_ = s.db.RunRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error { // if it fails, the caller only conflicts again
+		for _, id := range at {
+			tx.AddWriteConflict(kv.KeyRange(s.keys.Bucket(id)))
+		}
+		for _, c := range cmds {
+			if c.Op == ledger.OpMove {
+				tx.AddWriteConflict(kv.KeyRange(s.keys.Bucket(ledger.BucketID{Budget: c.Budget, Index: c.To})))
+			} else if c.Op.OnBudget() { // it reads all buckets, and their batches read the budget
+				tx.AddWriteConflict(kv.KeyRange(s.keys.Budget(c.Budget)))
+			}
+		}
+		return nil
+	})
+}
+
+// Routes returns the bucket of each command's reservation, or the zero ID if it has none. The result is a hint for
+// Apply, which validates it.
+func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.BucketID, error) {
+	keys, routes := make([]ledger.OrderKey, len(cmds)), make([]ledger.BucketID, len(cmds))
+	for i, c := range cmds {
+		keys[i] = c.Key
+	}
+	read := func(r kv.Reader) error {
+		rows, err := s.ReservationsIn(r, keys)
+		for i, row := range rows {
+			if a := row.Attempt(cmds[i].Attempt); a != nil && a.State.HasLeg() {
+				routes[i] = a.Leg.Bucket
+			}
+		}
+		return err
+	}
+	stale, err := s.db.Peek(ctx, read)
+	if stale && slices.Contains(routes, ledger.BucketID{}) { // another node may just have made the reservation
+		err = s.db.Read(ctx, read)
+	}
+	return routes, err
+}
