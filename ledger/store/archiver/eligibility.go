@@ -47,49 +47,55 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 	for i, k := range keys {
 		stored[i] = r.Get(a.keys.Reservation(k))
 	}
-	allocations := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() })
-	payments := db.Ranges(r, keys, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k ledger.OrderKey) kv.Range { return a.keys.PaymentsOf(k.Tenant, k.Order).All() })
-	facts := db.Ranges(r, keys, kv.RangeOptions{Limit: 2 * fact.MaxPerOrder}, func(k ledger.OrderKey) kv.Range { return a.keys.FactsOf(k.Tenant, k.Order).All() })
-	caseRows := db.Ranges(r, keys, kv.RangeOptions{}, func(k ledger.OrderKey) kv.Range { return a.keys.CasesOfOrder(k.Tenant, k.Order) })
+	tables, err := db.RangesOfTables(r, keys,
+		db.Lookup[ledger.OrderKey]{Range: func(k ledger.OrderKey) kv.Range { return a.keys.Allocations(k).All() }},
+		db.Lookup[ledger.OrderKey]{Limit: payment.MaxPerOrder, Range: func(k ledger.OrderKey) kv.Range { return a.keys.PaymentsOf(k.Tenant, k.Order).All() }},
+		db.Lookup[ledger.OrderKey]{Limit: 2 * fact.MaxPerOrder, Range: func(k ledger.OrderKey) kv.Range { return a.keys.FactsOf(k.Tenant, k.Order).All() }},
+		db.Lookup[ledger.OrderKey]{Range: func(k ledger.OrderKey) kv.Range { return a.keys.CasesOfOrder(k.Tenant, k.Order) }},
+	)
+	if err != nil {
+		return nil, err
+	}
+	allocations, payments, facts, caseRows := tables[0], tables[1], tables[2], tables[3]
 	orders, err := a.readPaid(r, keys, payments, facts, caseRows)
 	if err != nil {
 		return nil, err
 	}
 	out := make([]candidate, len(keys))
-	for i, k := range keys {
-		l := &out[i]
+	return out, db.Interleave(r, len(keys), func(r kv.Reader, i int) error {
+		l, k := &out[i], keys[i]
 		raw, ok, err := stored[i].Wait()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if !ok {
-			continue
+			return nil
 		}
 		res, err := schema.DecodeReservation(k, raw)
 		if err != nil {
-			continue // the audit reports it; keep it for inspection
+			return nil //nolint:nilerr // the audit reports it; keep it for inspection
 		}
 		l.Reservation, l.Order.Reservation = res, res
 		l.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: slices.Clone(raw)}
 		if l.eligibility = ledgerEligibility(f, res); l.eligibility != eligible {
-			continue
+			return nil
 		}
 		rows, _, err := allocations[i].Wait()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, row := range rows {
 			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
 		}
 		pending, err := a.hasPendingActivity(r, f, l, orders[i])
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if pending || f.queued[k] {
 			l.eligibility = deferred
 		}
-	}
-	return out, nil
+		return nil
+	})
 }
 
 // fileScope is a file with the last sequence number, per bucket, that it or an earlier file covers.
@@ -178,17 +184,20 @@ func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, l *candidate, f
 	if rows, _, err = from.cases.Wait(); err != nil {
 		return false, err
 	}
-	var closed []casefile.Case
-	for _, row := range rows {
+	caseRows, err := db.Gather(r, rows, func(r kv.Reader, row kv.KeyValue) (kv.KeyValue, error) {
 		k, err := a.keys.ReadCasePlace(row.Key)
 		if err != nil {
-			return false, schema.Corrupt("list of cases", err)
+			return row, schema.Corrupt("list of cases", err)
 		}
 		raw, err := db.Wanted(r.Get(k), "case")
-		if err != nil {
-			return false, err
-		}
-		c, err := a.keys.DecodeCaseFile(kv.KeyValue{Key: k, Value: raw})
+		return kv.KeyValue{Key: k, Value: raw}, err
+	})
+	if err != nil {
+		return false, err
+	}
+	var closed []casefile.Case
+	for _, row := range caseRows {
+		c, err := a.keys.DecodeCaseFile(row)
 		if err != nil || c.State == casefile.Open {
 			return true, nil //nolint:nilerr // an unreadable row needs manual review
 		}
@@ -238,14 +247,12 @@ func (a *Archiver) inSaga(r kv.Reader, res *ledger.Reservation) (bool, error) {
 		}
 	}
 	slices.Sort(ids)
-	for _, id := range slices.Compact(ids) {
+	running, err := db.Gather(r, slices.Compact(ids), func(r kv.Reader, id string) (bool, error) {
 		if id == "" {
-			continue
+			return false, nil
 		}
 		g, err := a.jobs.SagaIn(r, saga.Key{Tenant: res.Key.Tenant, ID: id})
-		if err != nil || g != nil && !g.Over() {
-			return true, err
-		}
-	}
-	return false, nil
+		return g != nil && !g.Over(), err
+	})
+	return slices.Contains(running, true), err
 }

@@ -68,12 +68,18 @@ type bucket struct {
 	ledger.Bucket
 	begin schema.Begin
 	to    uint64 // last entry to archive
+	steps []clockStep
+	cut   *archive.Cut // nil if no entry is archived
 }
+
+// clockStep holds the times of the blocks before and after a backward step of a bucket's clock.
+type clockStep struct{ before, after time.Time }
 
 // Plan returns a plan for archiving the budget's data written before the given time. It is read-only, and the plan
 // has no cuts if nothing qualifies. If trimmedOnly is true, blocks whose events are still in the outbox are excluded.
 func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Time, trimmedOnly bool) (p *Plan, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
+		buckets := r.Range(a.keys.BucketsOf(id), kv.RangeOptions{})
 		b, err := views.BudgetIn(r.Get(a.keys.Budget(id)), id)
 		if err != nil {
 			return err
@@ -83,7 +89,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 		if err != nil {
 			return err
 		}
-		view, err := a.View(b, r.Range(a.keys.BucketsOf(id), kv.RangeOptions{}))
+		view, err := a.View(b, buckets)
 		if err != nil {
 			return err
 		}
@@ -92,25 +98,34 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 		}
 		p = &Plan{}
 		p.Budget, p.Currency, p.Planned, p.Until = id, b.Currency, a.db.Now(), before.UTC().Truncate(time.Millisecond)
+		pending := r.Range(a.keys.LateOrders(id).All(), kv.RangeOptions{Limit: maxDeferred})
 		all := make([]bucket, len(view.Buckets))
-		for i := range all {
-			all[i].Bucket = view.Buckets[i]
-			if all[i].begin, err = a.Begin(r, all[i].ID); err != nil {
+		err = db.Interleave(r, len(all), func(r kv.Reader, i int) (err error) {
+			b := &all[i]
+			b.Bucket = view.Buckets[i]
+			db.Prefetch(r, a.keys.TrimmedBlock(b.ID))
+			if b.begin, err = a.Begin(r, b.ID); err != nil {
 				return err
 			}
-			if err := a.excludeUnread(r, &all[i], trimmedOnly, parked, p); err != nil {
-				return err
-			}
+			return db.Steps(r,
+				func(r kv.Reader) error { return a.excludeUnread(r, b, trimmedOnly, parked, p) },
+				func(r kv.Reader) error { return a.readClockSteps(r, b) })
+		})
+		if err != nil {
+			return err
 		}
 		if err := a.chooseCutoff(r, all, p); err != nil {
 			return err
 		}
+		if err := db.Interleave(r, len(all), func(r kv.Reader, i int) error { return a.readCut(r, &all[i]) }); err != nil {
+			return err
+		}
 		for i := range all {
-			if err := a.addCut(r, &all[i], p); err != nil {
-				return err
+			if cut := all[i].cut; cut != nil {
+				p.Cuts = append(p.Cuts, *cut)
 			}
 		}
-		late, _, err := r.Range(a.keys.LateOrders(id).All(), kv.RangeOptions{Limit: maxDeferred}).Wait()
+		late, _, err := pending.Wait()
 		for _, row := range late {
 			if len(row.Value) > 0 {
 				p.Refused++
@@ -148,8 +163,11 @@ func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parke
 			continue
 		}
 		rows, _, err := r.Range(a.keys.BlocksAfter(b.ID, stop.after), kv.RangeOptions{Limit: 1}).Wait()
-		if err != nil || len(rows) == 0 {
+		if err != nil {
 			return err
+		}
+		if len(rows) == 0 {
+			continue
 		}
 		h, err := schema.ReadHeader(rows[0].Value)
 		if err != nil {
@@ -166,71 +184,80 @@ func (a *Archiver) excludeUnread(r kv.Reader, b *bucket, trimmedOnly bool, parke
 // precede all newer ones.
 func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	for {
-		for moved := true; moved; {
-			moved = false
-			for i := range all {
-				clean, err := a.cleanCutoff(r, &all[i], p.Until)
-				if err != nil {
-					return err
-				}
-				if moved = moved || clean.Before(p.Until); clean.Before(p.Until) {
-					p.Until = clean
-				}
-			}
+		p.Until = cleanCutoff(all, p.Until)
+		err := db.Interleave(r, len(all), func(r kv.Reader, i int) error {
+			b := &all[i]
+			next, err := a.FirstSince(r, b.ID, b.Seq, p.Until.UnixMilli())
+			b.to = max(next-1, b.begin.Seq)
+			return err
+		})
+		if err != nil {
+			return err
 		}
 		entries, largest := uint64(0), &all[0]
 		for i := range all {
 			b := &all[i]
-			next, err := a.FirstSince(r, b.ID, b.Seq, p.Until.UnixMilli())
-			if err != nil {
-				return err
-			}
-			b.to = max(next-1, b.begin.Seq)
 			entries += b.to - b.begin.Seq
 			if b.to-b.begin.Seq > largest.to-largest.begin.Seq {
 				largest = b
 			}
 		}
-		if entries <= MaxEntries {
-			return nil
+		var halves []uint64 // the largest bucket's last entry after each halving that the file needs
+		for part := largest.to - largest.begin.Seq; entries > MaxEntries; entries /= 2 {
+			part = (part + 1) / 2
+			halves = append(halves, largest.begin.Seq+part)
 		}
-		at, err := a.timeOf(r, largest.ID, largest.begin.Seq+(largest.to-largest.begin.Seq+1)/2)
-		if err != nil || !at.Before(p.Until) || !at.After(largest.begin.Until) {
-			return err // the entries share a timestamp, so accept a larger file
+		times, err := db.Gather(r, halves, func(r kv.Reader, seq uint64) (time.Time, error) { return a.timeOf(r, largest.ID, seq) })
+		until := p.Until
+		for _, at := range times {
+			if at.Before(until) && at.After(largest.begin.Until) {
+				until = at
+			}
 		}
-		p.Until = at
+		if err != nil || until.Equal(p.Until) {
+			return err // the file is small enough, or its entries share a timestamp
+		}
+		p.Until = until
 	}
 }
 
-// cleanCutoff moves until back to the start of any run in which the bucket's clock stepped back across it.
-func (a *Archiver) cleanCutoff(r kv.Reader, b *bucket, until time.Time) (time.Time, error) {
-	marks, _, err := r.Range(kv.Range{Begin: kv.After(a.keys.Rewind(b.ID, b.begin.Seq)), End: kv.After(a.keys.Rewind(b.ID, b.Seq))}, kv.RangeOptions{}).Wait()
-	if err != nil {
-		return until, err
+// cleanCutoff moves until back to the start of any run in which a bucket's clock stepped back across it.
+func cleanCutoff(all []bucket, until time.Time) time.Time {
+	for moved := true; moved; {
+		moved = false
+		for i := range all {
+			for _, step := range all[i].steps {
+				if step.after.Before(until) && !step.before.Before(until) {
+					until, moved = step.after, true
+				}
+			}
+		}
 	}
-	for _, row := range marks {
+	return until
+}
+
+// readClockSteps reads the backward clock steps between a bucket's stored blocks.
+func (a *Archiver) readClockSteps(r kv.Reader, b *bucket) error {
+	if b.Seq <= b.begin.Seq {
+		return nil
+	}
+	marks, _, err := r.Range(kv.Range{Begin: kv.After(a.keys.Rewind(b.ID, b.begin.Seq+1)), End: kv.After(a.keys.Rewind(b.ID, b.Seq))}, kv.RangeOptions{}).Wait()
+	if err != nil {
+		return err
+	}
+	b.steps, err = db.Gather(r, marks, func(r kv.Reader, row kv.KeyValue) (step clockStep, err error) {
 		k := a.keys.Read(row.Key, schema.TableRewind)
 		k.Bucket()
 		first := k.Uint()
 		if k.End() != nil {
-			return until, schema.Corrupt("key of a bucket's time", schema.ErrKey)
+			return step, schema.Corrupt("key of a bucket's time", schema.ErrKey)
 		}
-		if first <= b.begin.Seq+1 {
-			continue
-		}
-		afterStep, err := a.timeOf(r, b.ID, first)
-		if err != nil {
-			return until, err
-		}
-		beforeStep, err := a.timeOf(r, b.ID, first-1)
-		if err != nil {
-			return until, err
-		}
-		if afterStep.Before(until) && !beforeStep.Before(until) {
-			until = afterStep
-		}
-	}
-	return until, nil
+		err = db.Steps(r,
+			func(r kv.Reader) (err error) { step.after, err = a.timeOf(r, b.ID, first); return err },
+			func(r kv.Reader) (err error) { step.before, err = a.timeOf(r, b.ID, first-1); return err })
+		return step, err
+	})
+	return err
 }
 
 // timeOf returns the time of the block that contains entry seq.
@@ -249,8 +276,8 @@ func (a *Archiver) timeOf(r kv.Reader, id ledger.BucketID, seq uint64) (time.Tim
 	return h.At(), nil
 }
 
-// addCut adds the bucket's range of archived entries to the plan.
-func (a *Archiver) addCut(r kv.Reader, b *bucket, p *Plan) error {
+// readCut sets the bucket's range of archived entries.
+func (a *Archiver) readCut(r kv.Reader, b *bucket) error {
 	if b.to == b.begin.Seq {
 		return nil
 	}
@@ -268,10 +295,10 @@ func (a *Archiver) addCut(r kv.Reader, b *bucket, p *Plan) error {
 	if err != nil {
 		return schema.Corrupt("ledger of "+b.ID.String(), err)
 	}
-	p.Cuts = append(p.Cuts, archive.Cut{
+	b.cut = &archive.Cut{
 		Bucket: b.ID.Index, From: b.begin.Seq + 1, To: b.to, Before: b.begin.Point,
 		After: archive.Point{Hash: last.Hash, Time: last.Time, Balances: last.Entries[len(last.Entries)-1].After},
-	})
+	}
 	return nil
 }
 

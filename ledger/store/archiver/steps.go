@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -172,13 +173,13 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 		if err != nil {
 			return err
 		}
-		for _, row := range buckets {
-			k := a.keys.Read(row.Key, schema.TableBucket)
+		return db.Interleave(tx, len(buckets), func(r kv.Reader, i int) error {
+			k := a.keys.Read(buckets[i].Key, schema.TableBucket)
 			id := k.Bucket()
 			if err := k.End(); err != nil {
 				return schema.Corrupt("bucket key", err)
 			}
-			begin, err := a.Begin(tx, id)
+			begin, err := a.Begin(r, id)
 			if err != nil {
 				return err
 			}
@@ -193,8 +194,8 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 				tx.Set(a.keys.ArchivedUpTo(id, c.To), schema.EncodeSeen(f.Number))
 			}
 			tx.Set(a.keys.Begin(id), schema.EncodeBegin(&begin))
-		}
-		return nil
+			return nil
+		})
 	})
 }
 
@@ -292,13 +293,17 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 				tx.Set(late, nil)
 			}
 		}
+		for id, sum := range archived {
+			if sum == (ledger.Balances{}) {
+				delete(archived, id)
+			} else {
+				db.Prefetch(tx, a.keys.Begin(id))
+			}
+		}
 		if err := a.deleteFacts(tx, all); err != nil {
 			return err
 		}
 		for id, sum := range archived {
-			if sum == (ledger.Balances{}) {
-				continue
-			}
 			begin, err := a.Begin(tx, id)
 			if err != nil {
 				return err
@@ -312,12 +317,20 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 
 // deleteFacts deletes the facts of fully archived orders.
 func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
+	benefits := make([]kv.Rows, len(all))
 	for i := range all {
 		l := &all[i]
 		if len(l.facts) == 0 || i > 0 && len(all[i-1].facts) > 0 && all[i-1].Reservation.Key.Order == l.Reservation.Key.Order {
 			continue // all benefits of an order share its facts
 		}
-		rows, _, err := tx.Range(a.keys.OrderPrefix(l.Reservation.Key.Tenant, l.Reservation.Key.Order).All(), kv.RangeOptions{}).Wait()
+		benefits[i] = tx.Range(a.keys.OrderPrefix(l.Reservation.Key.Tenant, l.Reservation.Key.Order).All(), kv.RangeOptions{})
+	}
+	for i := range all {
+		l := &all[i]
+		if benefits[i] == nil {
+			continue
+		}
+		rows, _, err := benefits[i].Wait()
 		if err != nil {
 			return err
 		}

@@ -32,31 +32,8 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		if scanned = len(rows); more {
 			next = kv.After(bytes.Clone(rows[len(rows)-1].Key))
 		}
-		var res ledger.Reservation
-		names, ends := schema.Names{}, map[ledger.BudgetID]time.Time{}
-		for _, row := range rows {
-			if a.keys.ReadReservation(row, names, &res) != nil {
-				continue // the audit reports it
-			}
-			id, last := rejectedBy(&res)
-			if id.IsZero() {
-				continue
-			}
-			if _, known := ends[id]; !known {
-				b, err := views.BudgetIn(r.Get(a.keys.Budget(id)), id)
-				if schema.IsCorrupt(err) { // the audit reports it
-					continue
-				}
-				if err != nil {
-					return err
-				}
-				ends[id] = before(b)
-			}
-			if last.Before(ends[id]) {
-				found = append(found, a.keys.LateOrder(id, res.Key))
-			}
-		}
-		return nil
+		found, err = a.oldRejections(r, rows, before)
+		return err
 	})
 	if err != nil || len(found) == 0 {
 		return next, scanned, err
@@ -75,6 +52,45 @@ func (a *Archiver) Sweep(ctx context.Context, from []byte, before func(*ledger.B
 		}
 		return nil
 	})
+}
+
+// oldRejections returns the marker key of each order in rows that was rejected earlier than before(budget).
+func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, before func(*ledger.Budget) time.Time) (found []schema.Key, err error) {
+	type rejection struct {
+		order  ledger.OrderKey
+		budget ledger.BudgetID
+		at     time.Time
+	}
+	var all []rejection
+	var res ledger.Reservation
+	names, budgets := schema.Names{}, map[ledger.BudgetID]kv.Value{}
+	for _, row := range rows {
+		if a.keys.ReadReservation(row, names, &res) != nil {
+			continue // the audit reports it
+		}
+		if id, at := rejectedBy(&res); !id.IsZero() {
+			if all = append(all, rejection{res.Key, id, at}); budgets[id] == nil {
+				budgets[id] = r.Get(a.keys.Budget(id))
+			}
+		}
+	}
+	ends := map[ledger.BudgetID]time.Time{}
+	for id, row := range budgets {
+		b, err := views.BudgetIn(row, id)
+		if schema.IsCorrupt(err) { // the audit reports it
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		ends[id] = before(b)
+	}
+	for _, o := range all {
+		if o.at.Before(ends[o.budget]) {
+			found = append(found, a.keys.LateOrder(o.budget, o.order))
+		}
+	}
+	return found, nil
 }
 
 // rejectedBy returns the budget that rejected an order and the time of the order's last receipt. The ID is zero if

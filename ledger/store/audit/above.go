@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -72,16 +73,13 @@ func (a *audit) receiptAbove(id ledger.BucketID, k *bucketAudit, order ledger.Or
 // row, the head never decreases, and the bucket is read after the reference. If the head still equals the cut, there
 // must be no references above it. Otherwise there is at most one pointer and one receipt per entry above the cut.
 func (a *audit) checkAbove(ctx context.Context) error {
-	for _, ab := range a.aboveList {
+	current, err := db.ReadEach(ctx, a.s.db, a.aboveList, bucketsPerTx, a.s.bucketNow)
+	if err != nil {
+		return err
+	}
+	for i, ab := range a.aboveList {
 		a.count(1, checkOutbox, checkTransition)
-		var now bucketNow
-		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			now, err = a.s.bucketNow(r, ab)
-			return err
-		})
-		if err != nil {
-			return err
-		}
+		now := current[i]
 		if now.unreadable {
 			if a.buckets[ab.bucket] != nil { // otherwise readSnapshot reported it
 				a.report(checkReadable, "bucket %s of tenant %s could be read, and no longer can", ab.bucket, ab.bucket.Budget.Tenant)

@@ -101,6 +101,9 @@ var checkTable = [checkCount]struct{ name, statement string }{
 	checkLimitCounts:    {"limit_counts", "limit counters match the usage of reservations, and the shares of each global limit add up to its allotted total"},
 }
 
+// rowsPerTx is the number of small rows that one transaction of the audit examines together.
+const rowsPerTx = 128
+
 // MaxExamples is the maximum number of problems described per check.
 const MaxExamples = 10
 

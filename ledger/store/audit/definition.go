@@ -16,9 +16,6 @@ type change struct {
 	key  string
 }
 
-// changesPerTx is the number of change receipts read per transaction.
-const changesPerTx = 256
-
 // checkDefinition replays a budget's definition from its stored Create command through the receipts of all later
 // changes, and compares the result with the budget's row. checkBudgets compares the changes and the bucket count with
 // the ledger.
@@ -64,7 +61,7 @@ func (a *audit) changesOf(ctx context.Context, b *ledger.Budget) (all []views.Ch
 	for key := b.Changed; key != "" && len(all) <= limit; key = all[len(all)-1].Previous {
 		var page []views.Changed
 		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			page, err = a.s.ChangedBy(r, b.ID.Tenant, key, changesPerTx)
+			page, err = a.s.ChangedBy(r, b.ID.Tenant, key, views.ChangesPerTx)
 			return err
 		})
 		if err != nil {

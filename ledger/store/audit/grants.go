@@ -80,6 +80,7 @@ func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 
 // checkGrants compares each wallet's grants with the amounts granted, spent, refunded and expired.
 func (a *audit) checkGrants(ctx context.Context) error {
+	var held []heldGrant
 	for _, k := range a.order {
 		for _, seq := range slices.Sorted(maps.Keys(k.overdrawn)) {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
@@ -107,33 +108,35 @@ func (a *audit) checkGrants(ctx context.Context) error {
 					seq, k.ID.Budget, k.ID.Budget.Tenant, remaining[seq], sum.remaining)
 			}
 		}
-		if err := a.checkTerms(ctx, k); err != nil {
-			return err
+		for i := range k.Grants {
+			held = append(held, heldGrant{k, &k.Grants[i]})
 		}
 	}
-	return nil
+	return a.checkTerms(ctx, held)
 }
 
-// checkTerms compares the terms of a wallet's grants with the commands that created them, and checks that their
-// expiries are indexed.
-func (a *audit) checkTerms(ctx context.Context, k *bucketAudit) error {
-	for _, g := range k.Grants {
-		var violation string
-		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			violation, err = a.validateTerms(r, k, &g)
-			return err
-		})
+// heldGrant is a grant in a wallet's snapshot.
+type heldGrant struct {
+	wallet *bucketAudit
+	*ledger.Grant
+}
+
+// checkTerms compares the terms of grants with the commands that created them, and checks that their expiries are
+// indexed.
+func (a *audit) checkTerms(ctx context.Context, grants []heldGrant) error {
+	violations, err := db.ReadEach(ctx, a.s.db, grants, rowsPerTx, func(r kv.Reader, g heldGrant) (string, error) {
+		violation, err := a.validateTerms(r, g.wallet, g.Grant)
 		if schema.IsCorrupt(err) {
-			violation, err = schema.Unwrapped(err).Error(), nil
+			return schema.Unwrapped(err).Error(), nil
 		}
-		if err != nil {
-			return err
-		}
-		if violation != "" {
-			a.report(checkGrants, "grant %d (%s) of wallet %s of tenant %s %s", g.Seq, g.Key, k.ID.Budget, k.ID.Budget.Tenant, violation)
+		return violation, err
+	})
+	for i, violation := range violations {
+		if g, id := grants[i], grants[i].wallet.ID.Budget; violation != "" {
+			a.report(checkGrants, "grant %d (%s) of wallet %s of tenant %s %s", g.Seq, g.Key, id, id.Tenant, violation)
 		}
 	}
-	return nil
+	return err
 }
 
 func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (string, error) {

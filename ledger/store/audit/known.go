@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -22,25 +23,26 @@ func (k *bucketAudit) isDamaged(seq uint64) bool {
 	return k != nil && slices.ContainsFunc(k.damaged, func(s span) bool { return s.first <= seq && seq <= s.last })
 }
 
-// reporterFor returns the function that reports problems in a bucket's ledger. If an operator acknowledged exactly
-// these problems, it adds a line to Report.Known and returns a no-op.
-func (a *audit) reporterFor(ctx context.Context, k *bucketAudit) (func(checkID, string, ...any), error) {
-	var closed []casefile.Case
-	err := a.s.db.Read(ctx, func(r kv.Reader) error {
-		closed = nil
-		for _, kind := range []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift} {
-			c, err := a.s.cases.Named(r, k.ID.Budget.Tenant, (&casefile.Case{Kind: kind, Subject: k.ID.String()}).ID())
-			if err != nil && !schema.IsCorrupt(err) {
-				return err
-			}
-			if c != nil && c.Dismissed {
-				closed = append(closed, *c)
-			}
+// dismissedCases returns the integrity cases of a bucket that an operator has closed.
+func (a *audit) dismissedCases(r kv.Reader, k *bucketAudit) ([]casefile.Case, error) {
+	found, err := db.Gather(r, []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift}, func(r kv.Reader, kind casefile.Kind) ([]casefile.Case, error) {
+		c, err := a.s.cases.Named(r, k.ID.Budget.Tenant, (&casefile.Case{Kind: kind, Subject: k.ID.String()}).ID())
+		switch {
+		case err != nil && !schema.IsCorrupt(err):
+			return nil, err
+		case c == nil || !c.Dismissed:
+			return nil, nil
 		}
-		return nil
+		return []casefile.Case{*c}, nil
 	})
-	if err != nil || len(closed) == 0 || a.exact {
-		return a.report, err
+	return slices.Concat(found...), err
+}
+
+// reporterFor returns the function that reports problems in a bucket's ledger. If one of the bucket's closed cases
+// acknowledges exactly these problems, it adds a line to Report.Known and returns a no-op.
+func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, closed []casefile.Case) (func(checkID, string, ...any), error) {
+	if len(closed) == 0 || a.exact {
+		return a.report, nil
 	}
 	var now BucketReplay
 	if err := a.s.replayBucket(ctx, &k.Bucket, k.budget.Policy.Floor(), 0, replayScope{}, &now); err != nil {

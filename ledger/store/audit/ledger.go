@@ -13,8 +13,8 @@ import (
 // readLedger replays every bucket up to its cut.
 func (a *audit) readLedger(ctx context.Context) error {
 	var entries, blocks uint64
-	for _, k := range a.order {
-		report, err := a.reporterFor(ctx, k)
+	err := a.eachLedger(ctx, func(k *bucketAudit, start *ledgerStart) error {
+		report, err := a.reporterFor(ctx, k, start.closed)
 		if err != nil {
 			return err
 		}
@@ -30,15 +30,16 @@ func (a *audit) readLedger(ctx context.Context) error {
 			k.blockTime = h.Time
 			a.visitBlock(k, first, h.Count)
 		}
-		if err := w.walk(ctx, k.Seq, func() { a.progress("ledger", entries+w.entries) }); err != nil {
+		if err := w.walkFrom(ctx, start, func() { a.progress("ledger", entries+w.entries) }); err != nil {
 			return err
 		}
 		w.finish(&k.Bucket)
-		if err := a.checkRewinds(ctx, w); err != nil {
-			return err
-		}
 		entries += w.entries
 		blocks += w.blocks
+		return a.checkRewinds(ctx, w)
+	})
+	if err != nil {
+		return err
 	}
 	a.progress("ledger", entries)
 	if a.exact {

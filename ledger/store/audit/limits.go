@@ -1,11 +1,13 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -141,59 +143,60 @@ func (a *audit) recountLimits(ctx context.Context) error {
 	return err
 }
 
-// readShares checks each period of each global limit in its own transaction.
-func (a *audit) readShares(ctx context.Context) error {
-	rest := a.s.keys.Table(schema.TableShare).All()
-	for {
-		var first []byte
-		err := a.s.db.Read(ctx, func(r kv.Reader) error {
-			rows, _, err := r.Range(rest, kv.RangeOptions{Limit: 1}).Wait()
-			if len(rows) > 0 {
-				first = append([]byte(nil), rows[0].Key...)
-			}
-			return err
-		})
-		if err != nil || first == nil {
-			return err
-		}
-		tenant, u, _, err := a.s.keys.ReadShare(first)
-		if err != nil {
-			return schema.Corrupt("share key", err)
-		}
-		all := a.s.keys.Shares(tenant, &u)
-		if err := a.checkShareTotal(ctx, tenant, &u, all); err != nil {
-			return err
-		}
-		rest.Begin, first = all.All().End, nil
-	}
+// period is one period of a global limit. key is the row of its total, and the prefix of its shares.
+type period struct {
+	tenant string
+	use    ledger.Use
+	key    schema.Key
 }
 
-func (a *audit) checkShareTotal(ctx context.Context, tenant string, u *ledger.Use, all schema.Key) error {
-	problem := ""
-	err := a.s.db.Read(ctx, func(r kv.Reader) error {
-		in, err := schema.ShareIn(r.Get(all))
-		if err != nil {
-			return err
-		}
-		rows, _, err := r.Range(all.All(), kv.RangeOptions{}).Wait()
-		if err != nil {
-			return err
-		}
-		sum := int64(0)
+// readShares checks that the shares of each period of each global limit add up to its total.
+func (a *audit) readShares(ctx context.Context) error {
+	var end []byte // of the last period seen
+	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableShare).All(), func(rows []kv.KeyValue) error {
+		var periods []period
 		for _, row := range rows {
-			s, err := schema.DecodeShare(row.Value)
-			if err != nil {
-				return err
+			if bytes.Compare(row.Key, end) < 0 {
+				continue
 			}
-			sum += s.Given
+			tenant, u, _, err := a.s.keys.ReadShare(row.Key)
+			if err != nil {
+				return schema.Corrupt("share key", err)
+			}
+			key := a.s.keys.Shares(tenant, &u)
+			periods, end = append(periods, period{tenant, u, key}), key.All().End
 		}
-		if problem = ""; sum != in.Given {
-			problem = fmt.Sprintf("limit %s of tenant %s has given %d since %s, its shares add up to %d", u.Limit, tenant, in.Given, u.Window, sum)
+		problems, err := db.ReadEach(ctx, a.s.db, periods, rowsPerTx, validateShareTotal)
+		for _, problem := range problems {
+			if problem != "" {
+				a.report(checkLimitCounts, "%s", problem)
+			}
 		}
-		return nil
+		return err
 	})
-	if err == nil && problem != "" {
-		a.report(checkLimitCounts, "%s", problem)
+}
+
+// validateShareTotal describes a difference between a period's total and its shares, or returns "".
+func validateShareTotal(r kv.Reader, p period) (string, error) {
+	shares := r.Range(p.key.All(), kv.RangeOptions{})
+	in, err := schema.ShareIn(r.Get(p.key))
+	if err != nil {
+		return "", err
 	}
-	return err
+	rows, _, err := shares.Wait()
+	if err != nil {
+		return "", err
+	}
+	sum := int64(0)
+	for _, row := range rows {
+		s, err := schema.DecodeShare(row.Value)
+		if err != nil {
+			return "", err
+		}
+		sum += s.Given
+	}
+	if sum == in.Given {
+		return "", nil
+	}
+	return fmt.Sprintf("limit %s of tenant %s has given %d since %s, its shares add up to %d", p.use.Limit, p.tenant, in.Given, p.use.Window, sum), nil
 }

@@ -7,44 +7,50 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// visitAllocations checks the amounts that a reservation's quoted attempts paid and refunded per line and funder.
-// Allocations change together with their reservation, so both are read in one transaction.
-func (a *audit) visitAllocations(ctx context.Context, res *ledger.Reservation) error {
-	quoted := false
+// hasQuote reports whether any attempt of a reservation has a quote, and thus an allocation.
+func hasQuote(res *ledger.Reservation) bool {
 	for i := range res.Attempts {
-		quoted = quoted || res.Attempts[i].Quoted()
+		if res.Attempts[i].Quoted() {
+			return true
+		}
 	}
-	if !quoted || a.exact {
-		return nil
-	}
-	a.count(1, checkLines)
-	var problem string
-	err := a.s.db.Read(ctx, func(r kv.Reader) error {
-		problem = ""
-		v, ok, err := r.Get(a.s.keys.Reservation(res.Key)).Wait()
-		if err != nil || !ok {
-			return err
+	return false
+}
+
+// checkAllocations checks the amounts that the quoted attempts of reservations paid and refunded per line and funder.
+func (a *audit) checkAllocations(ctx context.Context, keys []ledger.OrderKey) error {
+	a.count(uint64(len(keys)), checkLines)
+	problems, err := db.ReadEach(ctx, a.s.db, keys, rowsPerTx, a.validateAllocations)
+	for i, problem := range problems {
+		if problem != "" {
+			a.report(checkLines, "reservation %s of tenant %s: %s", keys[i], keys[i].Tenant, problem)
 		}
-		now, err := schema.DecodeReservation(res.Key, v)
-		if err != nil {
-			return nil //nolint:nilerr // reported as an audit problem
-		}
-		allocations, err := a.s.AllocationsOf(r, res.Key)
-		if schema.IsCorrupt(err) {
-			problem = schema.Unwrapped(err).Error()
-			return nil
-		}
-		problem = validateLines(now, allocations)
-		return err
-	})
-	if problem != "" {
-		a.report(checkLines, "reservation %s of tenant %s: %s", res.Key, res.Key.Tenant, problem)
 	}
 	return err
+}
+
+// validateAllocations describes the first mismatch between a reservation and its allocations. They change together, so
+// it reads the reservation again.
+func (a *audit) validateAllocations(r kv.Reader, k ledger.OrderKey) (string, error) {
+	row := r.Get(a.s.keys.Reservation(k))
+	allocations, allocationsErr := a.s.AllocationsOf(r, k)
+	v, ok, err := row.Wait()
+	if err != nil || !ok {
+		return "", err
+	}
+	now, err := schema.DecodeReservation(k, v)
+	switch {
+	case err != nil:
+		return "", nil //nolint:nilerr // reported as an audit problem
+	case schema.IsCorrupt(allocationsErr):
+		return schema.Unwrapped(allocationsErr).Error(), nil
+	}
+	return validateLines(now, allocations), allocationsErr
 }
 
 // validateLines compares a reservation with its allocations and describes the first mismatch. Each cell must equal
@@ -158,6 +164,8 @@ func validateShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*
 // readAllocations finds allocations whose reservation does not exist.
 func (a *audit) readAllocations(ctx context.Context) error {
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableAllocation).All(), func(rows []kv.KeyValue) error {
+		var owners []ledger.OrderKey
+		var attempts []uint32
 		for _, row := range rows {
 			a.count(1, checkReadable, checkBelongs)
 			k, attempt, refund, err := a.s.keys.AllocationOf(row.Key)
@@ -171,14 +179,17 @@ func (a *audit) readAllocations(ctx context.Context) error {
 			if _, err := schema.DecodeAllocation(row.Value); err != nil {
 				a.report(checkReadable, "allocation of %s, attempt %d, cannot be read: %v", k, attempt, err)
 			}
-			ok, err := a.exists(ctx, a.s.keys.Reservation(k))
-			if err != nil {
-				return err
-			}
+			owners, attempts = append(owners, k), append(attempts, attempt)
+		}
+		exist, err := db.ReadEach(ctx, a.s.db, owners, rowsPerTx, func(r kv.Reader, k ledger.OrderKey) (bool, error) {
+			_, ok, err := r.Get(a.s.keys.Reservation(k)).Wait()
+			return ok, err
+		})
+		for i, ok := range exist {
 			if !ok {
-				a.report(checkBelongs, "the allocation of %s of tenant %s, attempt %d, belongs to no reservation", k, k.Tenant, attempt)
+				a.report(checkBelongs, "the allocation of %s of tenant %s, attempt %d, belongs to no reservation", owners[i], owners[i].Tenant, attempts[i])
 			}
 		}
-		return nil
+		return err
 	})
 }

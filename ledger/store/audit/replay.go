@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -55,11 +58,18 @@ func (s *Auditor) replay(ctx context.Context, id ledger.BudgetID, scope replaySc
 	if cutoff.IsZero() {
 		rep.Cutoff = now
 	}
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(db.MaxParallel)
+	for i := range view.Buckets {
+		g.Go(func() error {
+			return s.replayBucket(ctx, &view.Buckets[i], view.Policy.Floor(), tails[i], scope, &rep.Buckets[i])
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
 	for i := range view.Buckets {
 		b, out := &view.Buckets[i], &rep.Buckets[i]
-		if err := s.replayBucket(ctx, b, view.Policy.Floor(), tails[i], scope, out); err != nil {
-			return nil, err
-		}
 		total, ok := rep.Total.Add(out.Replayed)
 		if !ok && out.Problem == "" {
 			out.addProblem(checkReplay, "the total of the budget overflows with bucket %s", b.ID)
@@ -130,7 +140,7 @@ func (s *Auditor) replayFrom(ctx context.Context, begin *schema.Begin, b *ledger
 			return err
 		}
 	}
-	if err := w.walk(ctx, head, nil); err != nil {
+	if err := w.walk(ctx, head); err != nil {
 		return err
 	}
 	out.Stored = w.after

@@ -14,6 +14,7 @@ import (
 func (a *audit) readReservations(ctx context.Context) error {
 	var n uint64
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
+		var quoted []ledger.OrderKey
 		for _, row := range rows {
 			n++
 			a.count(1, checkReadable, checkBelongs, checkState, checkHolder, checkUnique, checkLimits, checkEventSeq)
@@ -30,9 +31,12 @@ func (a *audit) readReservations(ctx context.Context) error {
 			if err := a.visitReservation(ctx, &a.row); err != nil {
 				return err
 			}
-			if err := a.visitAllocations(ctx, &a.row); err != nil {
-				return err
+			if !a.exact && hasQuote(&a.row) {
+				quoted = append(quoted, a.row.Key)
 			}
+		}
+		if err := a.checkAllocations(ctx, quoted); err != nil {
+			return err
 		}
 		a.progress("reservations", n)
 		return a.endHoldsPage(ctx, rows)

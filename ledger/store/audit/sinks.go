@@ -5,6 +5,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -65,13 +66,11 @@ func (a *audit) resolveTrimmed(ctx context.Context) error {
 func (a *audit) readSinks(ctx context.Context) error {
 	var marks [schema.Partitions]event.Position
 	a.count(schema.Partitions, checkSinks)
-	err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-		for p := range marks {
-			if marks[p], err = a.s.keys.PositionIn(r.Get(a.s.keys.Trimmed(uint64(p))), uint64(p)); err != nil {
-				return err
-			}
-		}
-		return nil
+	err := a.s.db.Read(ctx, func(r kv.Reader) error {
+		return db.Interleave(r, len(marks), func(r kv.Reader, p int) (err error) {
+			marks[p], err = a.s.keys.PositionIn(r.Get(a.s.keys.Trimmed(uint64(p))), uint64(p))
+			return err
+		})
 	})
 	if schema.IsCorrupt(err) {
 		a.report(checkReadable, "%v", schema.Unwrapped(err))

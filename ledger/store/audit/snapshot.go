@@ -1,11 +1,13 @@
 package audit
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -81,20 +83,17 @@ func (s *Auditor) readSnapshotPage(r kv.Reader, rng kv.Range) (p snapshotPage, e
 		if err != nil {
 			return p, err
 		}
-		buckets := s.bucketRows(rows, &p)
-		tails, err := s.tails(r, buckets)
-		if err != nil {
-			return p, err
-		}
+		p.buckets = append(p.buckets, s.bucketRows(rows, &p))
 		begin, err := s.decodeBegins(begins[i])
 		if schema.IsCorrupt(err) {
 			p.addProblem("%v: %v", err, schema.Unwrapped(err))
 		} else if err != nil {
 			return p, err
 		}
-		p.buckets, p.tails, p.begins = append(p.buckets, buckets), append(p.tails, tails), append(p.begins, begin)
+		p.begins = append(p.begins, begin)
 	}
-	return p, nil
+	p.tails, err = db.Gather(r, p.buckets, s.tails)
+	return p, err
 }
 
 func (p *snapshotPage) addProblem(format string, args ...any) {
@@ -216,27 +215,36 @@ func (a *audit) readOrphans(ctx context.Context) error {
 		return err
 	}
 	table := a.s.keys.Table(schema.TableBlock).All()
-	from := table.Begin
+	gaps := []kv.Range{table}
 	for _, k := range a.order {
 		own := a.s.keys.Table(schema.TableBlock).Bucket(k.ID).All()
-		if err := a.checkGap(ctx, kv.Range{Begin: from, End: own.Begin}); err != nil {
-			return err
-		}
-		from = own.End
+		gaps[len(gaps)-1].End = own.Begin
+		gaps = append(gaps, kv.Range{Begin: own.End, End: table.End})
 	}
-	return a.checkGap(ctx, kv.Range{Begin: from, End: table.End})
+	firsts, err := db.ReadEach(ctx, a.s.db, gaps, rowsPerTx, firstKey)
+	for i := 0; err == nil && i < len(gaps); i++ {
+		if firsts[i] != nil {
+			err = a.checkGap(ctx, gaps[i])
+		}
+	}
+	return err
+}
+
+// firstKey returns the first key in rng, or nil.
+func firstKey(r kv.Reader, rng kv.Range) ([]byte, error) {
+	rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
+	if len(rows) == 0 {
+		return nil, err
+	}
+	return bytes.Clone(rows[0].Key), err
 }
 
 // checkGap scans a range between known buckets, reading one block per bucket, and reports orphans.
 func (a *audit) checkGap(ctx context.Context, rng kv.Range) error {
 	for {
 		var first []byte
-		err := a.s.db.Read(ctx, func(r kv.Reader) error {
-			first = nil
-			rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-			if err == nil && len(rows) > 0 {
-				first = append([]byte(nil), rows[0].Key...)
-			}
+		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
+			first, err = firstKey(r, rng)
 			return err
 		})
 		if err != nil || first == nil {

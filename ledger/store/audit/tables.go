@@ -209,7 +209,7 @@ func (a *audit) controlEntries(ctx context.Context, id ledger.BudgetID) (map[str
 				out[key] = control{kind, c.weight + weight}
 			}
 		}
-		if err := w.walk(ctx, k.Seq, nil); err != nil {
+		if err := w.walk(ctx, k.Seq); err != nil {
 			return nil, err
 		}
 	}

@@ -52,16 +52,13 @@ func (s *Auditor) newWalker(b ledger.BucketID, report func(checkID, string, ...a
 }
 
 // walk replays the blocks that start at or before head.
-func (w *walker) walk(ctx context.Context, head uint64, page func()) error {
+func (w *walker) walk(ctx context.Context, head uint64) error {
 	if head == 0 {
 		return nil
 	}
 	return w.s.db.Scan(ctx, w.s.keys.BlocksUpTo(w.bucket, head), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			w.block(row.Key, row.Value)
-		}
-		if page != nil {
-			page()
 		}
 		return nil
 	})

@@ -1,11 +1,16 @@
 package db
 
 import (
+	"context"
 	"errors"
 	"iter"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
+
+// MaxParallel is the number of transactions that one call may run concurrently. A cluster's client allows 128 in all.
+const MaxParallel = 8
 
 // Interleave calls read for each i below n and overlaps the reads of all calls, so that together they take as many
 // round trips as the longest call alone. Use it where each item needs a chain of dependent reads.
@@ -77,6 +82,45 @@ func Gather[T, R any](r kv.Reader, items []T, read func(r kv.Reader, item T) (R,
 	}
 	return results, nil
 }
+
+// ReadEach is like [Gather] but runs its own read-only transactions, one for every perTx items.
+func ReadEach[T, R any](ctx context.Context, d *DB, items []T, perTx int, read func(r kv.Reader, item T) (R, error)) ([]R, error) {
+	all := make([]R, 0, len(items))
+	for part := range slices.Chunk(items, perTx) {
+		var results []R
+		err := d.Read(ctx, func(r kv.Reader) (err error) {
+			results, err = Gather(r, part, read)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, results...)
+	}
+	return all, nil
+}
+
+// Lookup describes the range read for each key in one table.
+type Lookup[K any] struct {
+	Limit int
+	Range func(K) kv.Range
+}
+
+// RangesOfTables returns the result of [Ranges] for each table. It probes all tables in one round.
+func RangesOfTables[K any](r kv.Reader, keys []K, tables ...Lookup[K]) ([][]kv.Rows, error) {
+	return Gather(r, tables, func(r kv.Reader, t Lookup[K]) ([]kv.Rows, error) {
+		return Ranges(r, keys, kv.RangeOptions{Limit: t.Limit}, t.Range), nil
+	})
+}
+
+// Steps runs independent steps and overlaps their reads as [Interleave] does.
+func Steps(r kv.Reader, steps ...func(r kv.Reader) error) error {
+	return Interleave(r, len(steps), func(r kv.Reader, i int) error { return steps[i](r) })
+}
+
+// Prefetch starts a read of key without waiting for it. A transaction caches what it has read, so a later read of the
+// key costs no further round trip, and still sees the transaction's own writes.
+func Prefetch(r kv.Reader, key []byte) { r.Get(key) }
 
 // errAbandoned ends the remaining calls of Interleave after one has failed.
 var errAbandoned = errors.New("read abandoned after another read failed")

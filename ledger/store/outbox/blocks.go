@@ -61,9 +61,12 @@ func (s *Outbox) ReadBlocks(ctx context.Context, after event.Position, limit int
 func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []*ledger.Block, err error) {
 	var rows []kv.Value
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
-		// Read ahead only as many blocks as have fit so far, so that few large blocks are fetched needlessly.
-		for _, p := range pointers[len(rows):min(len(pointers), i+min(i+1, BlocksAtOnce))] {
-			rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
+		if i == len(rows) {
+			// Read about as many blocks as will fit, judging by those so far, so that few large ones are fetched needlessly.
+			ahead := 1 + min(BlocksAtOnce*i, (limit-entries)*i/max(1, entries))
+			for _, p := range pointers[i:min(len(pointers), i+ahead)] {
+				rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))
+			}
 		}
 		b, err := s.blockIn(&pointers[i], rows[i])
 		switch {

@@ -17,8 +17,8 @@ import (
 const (
 	// MaxEventBlocks is the maximum number of blocks read for one page of events.
 	MaxEventBlocks = 64
-	// BlocksAtOnce is the number of blocks read concurrently. A page ends after such a read if it has at least
-	// EnoughEvents events.
+	// BlocksAtOnce is the number of blocks read concurrently, unless they are small. A page ends after such a read if
+	// it has at least EnoughEvents events.
 	BlocksAtOnce = 8
 	EnoughEvents = 1024
 	// maxIncarnations limits the incarnations that one read traverses.
@@ -221,12 +221,14 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 // resolve reads the blocks that may match f, in batches, and appends their events to page. It stops early after
 // EnoughEvents.
 func (s *Outbox) resolve(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
-	for len(pointers) > 0 {
-		n := min(len(pointers), BlocksAtOnce)
+	for read, entries := 0, 0; len(pointers) > 0; {
+		n := min(len(pointers), max(BlocksAtOnce, (EnoughEvents-len(page.Events))*read/max(1, entries)))
+		read += n
 		blocks := make([]kv.Value, n)
 		for i := range blocks {
 			if f.WantsBucket(pointers[i].bucket) {
 				blocks[i] = r.Get(s.keys.Block(pointers[i].bucket, pointers[i].first))
+				s.prefetchCurrency(r, pointers[i].bucket.Budget)
 			}
 		}
 		for i, v := range blocks {
@@ -237,6 +239,7 @@ func (s *Outbox) resolve(r kv.Reader, pointers []pointer, after event.Position, 
 			if err != nil {
 				return err
 			}
+			entries += len(events)
 			for _, e := range events {
 				if e.At.Stamp == after.Stamp && e.At.Incarnation == after.Incarnation && e.At.Index <= after.Index {
 					continue
@@ -285,11 +288,22 @@ type currencies struct {
 	byBudget map[ledger.BudgetID]string
 }
 
+func (c *currencies) get(id ledger.BudgetID) (string, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	currency, ok := c.byBudget[id]
+	return currency, ok
+}
+
+// prefetchCurrency starts the read that currencyOf will need, if any.
+func (s *Outbox) prefetchCurrency(r kv.Reader, id ledger.BudgetID) {
+	if _, ok := s.currencies.get(id); !ok {
+		db.Prefetch(r, s.keys.Budget(id))
+	}
+}
+
 func (s *Outbox) currencyOf(r kv.Reader, id ledger.BudgetID) (string, error) {
-	s.currencies.mu.Lock()
-	c, ok := s.currencies.byBudget[id]
-	s.currencies.mu.Unlock()
-	if ok {
+	if c, ok := s.currencies.get(id); ok {
 		return c, nil
 	}
 	raw, ok, err := r.Get(s.keys.Budget(id)).Wait()
@@ -326,6 +340,7 @@ func (s *Outbox) EndOfEvents(ctx context.Context, partition uint64) (end event.P
 
 // endOf returns the end of a partition in the current incarnation.
 func (s *Outbox) endOf(r kv.Reader, partition uint64) (event.Position, error) {
+	trimmed := r.Get(s.keys.Trimmed(partition))
 	raw, ok, err := r.Get(s.keys.Meta(schema.MetaIncarnation)).Wait()
 	if err != nil {
 		return event.Position{}, err
@@ -339,7 +354,7 @@ func (s *Outbox) endOf(r kv.Reader, partition uint64) (event.Position, error) {
 	}
 	rows, _, err := r.Range(s.keys.PointersOf(inc, partition).All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 	if err != nil || len(rows) == 0 {
-		mark, merr := s.keys.PositionIn(r.Get(s.keys.Trimmed(partition)), partition)
+		mark, merr := s.keys.PositionIn(trimmed, partition)
 		if err == nil && merr == nil && mark.Incarnation == inc {
 			return mark, nil
 		}

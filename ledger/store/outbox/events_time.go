@@ -9,68 +9,101 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
+// searchProbes is the number of blocks that one step of a search by time reads.
+const searchProbes = 8
+
 // EventsAt returns the cursor before the first event of a partition written at or after t, subject to clock skew
-// between nodes. It uses binary search over commit versions.
+// between nodes. It searches over commit versions. Pointers never change, so each step has its own transaction.
 func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (event.Position, error) {
 	var best event.Position
-	err := s.db.Read(ctx, func(r kv.Reader) error {
-		best = StartOfEvents(partition)
-		mark, err := s.keys.PositionIn(r.Get(s.keys.Trimmed(partition)), partition)
-		if err != nil {
+	for from := uint64(0); ; {
+		var inc uint64
+		var ok bool
+		err := s.db.Read(ctx, func(r kv.Reader) error {
+			trimmed := r.Get(s.keys.Trimmed(partition))
+			var err error
+			if inc, ok, err = s.nextIncarnation(r, from, partition); err != nil {
+				return err
+			}
+			mark, err := s.keys.PositionIn(trimmed, partition)
+			if from == 0 || best.Before(mark) {
+				best, best.Partition = mark, partition
+			}
 			return err
+		})
+		if err != nil || !ok {
+			return best, err
 		}
-		if !mark.IsZero() {
-			best = mark
+		p, found, err := s.lastBefore(ctx, event.Position{Incarnation: inc, Partition: partition}, t)
+		if err != nil || !found {
+			return best, err
 		}
-		for inc := uint64(0); ; {
-			next, ok, err := s.nextIncarnation(r, inc, partition)
-			if err != nil || !ok {
-				return err
-			}
-			p, found, err := s.lastBefore(r, event.Position{Incarnation: next, Partition: partition}, t)
-			if err != nil || !found {
-				return err
-			}
-			best, inc = p, next+1
-		}
-	})
-	return best, err
+		best, from = p, inc+1
+	}
+}
+
+// probe is the first readable pointer at or after a version.
+type probe struct {
+	at    event.Position
+	time  time.Time
+	found bool
 }
 
 // lastBefore returns the last pointer of one incarnation whose block was written before t.
-func (s *Outbox) lastBefore(r kv.Reader, start event.Position, t time.Time) (best event.Position, found bool, err error) {
-	low, high := uint64(0), uint64(math.MaxUint64)
+func (s *Outbox) lastBefore(ctx context.Context, start event.Position, t time.Time) (best event.Position, found bool, err error) {
+	last, ok, err := s.lastBelow(ctx, start, math.MaxUint64)
+	if err != nil || !ok {
+		return best, false, err
+	}
+	low, high := uint64(0), uint64(kv.Stamp(last.Stamp).Version())+1
 	for low < high {
-		mid := low + (high-low)/2
-		p, at, ok, err := s.firstFrom(r, start, mid)
+		versions := make([]uint64, min(searchProbes, high-low))
+		for i := range versions {
+			versions[i] = low + (high-low)/uint64(len(versions))*uint64(i)
+		}
+		probes, err := db.ReadEach(ctx, s.db, versions, len(versions), func(r kv.Reader, version uint64) (p probe, err error) {
+			p.at, p.time, p.found, err = s.firstFrom(r, start, version)
+			return p, err
+		})
 		if err != nil {
 			return best, false, err
 		}
-		if !ok || !at.Before(t) {
-			high = mid
-			continue
+		for i, p := range probes {
+			if !p.found || !p.time.Before(t) {
+				high = versions[i]
+				break
+			}
+			best, found, low = SameOrder(p.at), true, uint64(kv.Stamp(p.at.Stamp).Version())+1
 		}
-		best, found = SameOrder(p), true
-		low = uint64(kv.Stamp(p.Stamp).Version()) + 1
 	}
 	if !found {
 		return best, false, nil
 	}
-	// Several pointers may share a version; take the last.
-	rng := s.keys.PointersFrom(event.Position{Incarnation: start.Incarnation, Partition: start.Partition, Stamp: stampFrom(low)})
-	rng = kv.Range{Begin: s.keys.PointersOf(start.Incarnation, start.Partition), End: rng.Begin}
-	rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
-	if err != nil || len(rows) == 0 {
-		return best, found, err
+	if last, ok, err = s.lastBelow(ctx, start, low); ok { // several pointers may share a version
+		best = SameOrder(last)
 	}
-	at, err := s.keys.ReadPointer(rows[0].Key)
-	if err != nil {
-		return best, false, schema.Corrupt("outbox key", err)
-	}
-	return SameOrder(at), true, nil
+	return best, err == nil, err
+}
+
+// lastBelow returns the last pointer of one incarnation with a lower version than the given one.
+func (s *Outbox) lastBelow(ctx context.Context, start event.Position, version uint64) (at event.Position, ok bool, err error) {
+	start.Stamp = stampFrom(version)
+	rng := kv.Range{Begin: s.keys.PointersOf(start.Incarnation, start.Partition), End: s.keys.PointersFrom(start).Begin}
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
+		if ok = len(rows) > 0; !ok {
+			return err
+		}
+		if at, err = s.keys.ReadPointer(rows[0].Key); err != nil {
+			return schema.Corrupt("outbox key", err)
+		}
+		return nil
+	})
+	return at, ok, err
 }
 
 func stampFrom(version uint64) (st [event.StampSize]byte) {

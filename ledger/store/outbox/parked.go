@@ -84,7 +84,7 @@ func (s *Outbox) ParkedNames(ctx context.Context, id schema.SinkID, partition ui
 func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, name string, limit int) (k schema.ParkedKey, events []*event.Event, err error) {
 	limit = min(max(limit, 1), MaxParkedPage)
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		events = nil
+		retry, parked := r.Get(s.keys.Retry(id, partition, name)), r.Range(s.keys.ParkedEventsOf(id, partition, name).All(), kv.RangeOptions{Limit: limit})
 		var ok bool
 		if k, ok, err = s.parkedKeyIn(r.Get(s.keys.ParkedKeyRow(id, partition, name)), partition, name); err != nil {
 			return err
@@ -92,21 +92,14 @@ func (s *Outbox) ParkedEvents(ctx context.Context, id schema.SinkID, partition u
 		if !ok {
 			return errNotParked(name)
 		}
-		if _, k.Retrying, err = r.Get(s.keys.Retry(id, partition, name)).Wait(); err != nil {
+		if _, k.Retrying, err = retry.Wait(); err != nil {
 			return err
 		}
-		rows, _, err := r.Range(s.keys.ParkedEventsOf(id, partition, name).All(), kv.RangeOptions{Limit: limit}).Wait()
-		if err != nil {
-			return err
+		rows, _, err := parked.Wait()
+		if err == nil {
+			events, err = db.Gather(r, rows, s.parkedEvent)
 		}
-		for _, row := range rows {
-			e, err := s.parkedEvent(r, row)
-			if err != nil {
-				return err
-			}
-			events = append(events, e)
-		}
-		return nil
+		return err
 	})
 	return k, events, err
 }

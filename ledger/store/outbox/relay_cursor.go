@@ -56,11 +56,13 @@ type Advance struct {
 // relay's lease. It returns ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull or a store error.
 func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a Advance) (c schema.Cursor, err error) {
 	err = s.advanceTx(ctx, func(tx kv.Tx, at kv.Attempt) error {
+		cursor := tx.Get(s.keys.Cursor(id, f.Partition))
+		s.prefetchParked(tx, id, a.Park)
 		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
 		var ok bool
-		if c, ok, err = s.cursorIn(id, f.Partition, tx.Get(s.keys.Cursor(id, f.Partition))); err != nil {
+		if c, ok, err = s.cursorIn(id, f.Partition, cursor); err != nil {
 			return err
 		}
 		if !ok || c.Moves != a.From.Moves {
@@ -109,7 +111,16 @@ func (s *Outbox) advanceTx(ctx context.Context, fn func(kv.Tx, kv.Attempt) error
 	return nil
 }
 
-// park stores parked events in outbox order.
+// prefetchParked starts the reads that park will need.
+func (s *Outbox) prefetchParked(tx kv.Tx, id schema.SinkID, parks []Park) {
+	for i := range parks {
+		at, name := parks[i].Event.At, parks[i].Event.Key()
+		db.Prefetch(tx, s.keys.ParkedKeyRow(id, at.Partition, name))
+		db.Prefetch(tx, s.keys.ParkedEvent(id, name, at))
+	}
+}
+
+// park stores parked events in outbox order. Call prefetchParked first.
 func (s *Outbox) park(tx kv.Tx, id schema.SinkID, a *Advance, c *schema.Cursor) error {
 	if len(a.Park) == 0 {
 		return nil
@@ -223,6 +234,10 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 
 // unpark removes events from a parked key and returns how many existed.
 func (s *Outbox) unpark(tx kv.Tx, id schema.SinkID, k *schema.ParkedKey, events []event.Position) (n uint64, err error) {
+	db.Prefetch(tx, s.keys.Cursor(id, k.Partition)) // for putParked
+	for _, at := range events {
+		db.Prefetch(tx, s.keys.ParkedEvent(id, k.Key, at))
+	}
 	for _, at := range events {
 		row := s.keys.ParkedEvent(id, k.Key, at)
 		_, exists, err := tx.Get(row).Wait()

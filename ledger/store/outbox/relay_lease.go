@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -92,6 +94,7 @@ type RelayBeat struct {
 func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.RelayLease, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		held = nil
+		s.prefetchBeat(tx, &b)
 		if err := s.beatMember(tx, &b); err != nil {
 			return err
 		}
@@ -135,6 +138,19 @@ func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.Rela
 		return nil
 	})
 	return held, err
+}
+
+// prefetchBeat starts the reads of the leases and relays that b names.
+func (s *Outbox) prefetchBeat(tx kv.Tx, b *RelayBeat) {
+	for _, p := range slices.Concat(b.Drop, b.Keep) {
+		db.Prefetch(tx, s.keys.RelayLease(p))
+	}
+	for _, l := range b.Take {
+		db.Prefetch(tx, s.keys.RelayLease(l.Partition))
+	}
+	for _, m := range b.Forget {
+		db.Prefetch(tx, s.keys.RelayMember(m.Token))
+	}
 }
 
 // beatMember increments the relay's heartbeat counter and deregisters dead relays.

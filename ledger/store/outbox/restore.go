@@ -207,25 +207,29 @@ func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 	if err != nil {
 		return err
 	}
-	for _, row := range rows {
+	ids, parks, cursors := make([]schema.SinkID, len(rows)), make([][]Park, len(rows)), make([]kv.Value, len(rows))
+	for i, row := range rows {
 		sink, err := s.sinkRow(row)
 		if err != nil {
 			return err
 		}
-		id := sink.SinkID
-		c, ok, err := s.cursorIn(id, p.at.Partition, tx.Get(s.keys.Cursor(id, p.at.Partition)))
+		for _, e := range events {
+			if sink.Filter.Wants(e) {
+				parks[i] = append(parks[i], Park{Event: e, First: true, Reason: "the event was restored after the sink had passed it", Retry: true})
+			}
+		}
+		ids[i], cursors[i] = sink.SinkID, tx.Get(s.keys.Cursor(sink.SinkID, p.at.Partition))
+		s.prefetchParked(tx, ids[i], parks[i])
+	}
+	for i, id := range ids {
+		c, ok, err := s.cursorIn(id, p.at.Partition, cursors[i])
 		if err != nil {
 			return err
 		}
 		if !ok || !p.at.Before(c.At) {
 			continue // the sink will reach it normally
 		}
-		var late Advance
-		for _, e := range events {
-			if sink.Filter.Wants(e) {
-				late.Park = append(late.Park, Park{Event: e, First: true, Reason: "the event was restored after the sink had passed it", Retry: true})
-			}
-		}
+		late := Advance{Park: parks[i]}
 		if err := s.park(tx, id, &late, &c); errors.Is(err, ErrParkedFull) {
 			return &ledger.Rejection{Code: ledger.SinkLimit, Field: "sink", Value: id.Name, Limit: fmt.Sprintf("%d parked events", MaxParked), Message: "has no room for the events", Instead: "deliver or skip some of them first (coffer events parked)"}
 		} else if err != nil {

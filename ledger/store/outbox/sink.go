@@ -8,9 +8,12 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -71,10 +74,11 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 		if err != nil {
 			return err
 		}
-		for p := range uint64(schema.Partitions) {
-			if err := s.placeCursor(tx, in.SinkID, schema.Cursor{At: start[p], Moves: uint64(schema.DecodeCount(changes))}); err != nil {
-				return err
-			}
+		err = db.Interleave(tx, schema.Partitions, func(r kv.Reader, p int) error {
+			return s.placeCursor(tx, r, in.SinkID, schema.Cursor{At: start[p], Moves: uint64(schema.DecodeCount(changes))})
+		})
+		if err != nil {
+			return err
 		}
 		s.putSink(tx, &out)
 		return nil
@@ -130,18 +134,23 @@ func (s *Outbox) checkSinkLimits(tx kv.Tx, tenant string) error {
 
 // startOf resolves from to a position in each partition.
 func (s *Outbox) startOf(ctx context.Context, from From) (start [schema.Partitions]event.Position, err error) {
+	var g errgroup.Group
+	g.SetLimit(db.MaxParallel)
 	for p := range uint64(schema.Partitions) {
-		switch {
-		case from.Now:
-			start[p], err = s.EndOfEvents(ctx, p)
-		case !from.Time.IsZero():
-			start[p], err = s.EventsAt(ctx, p, from.Time)
-		default:
-			start[p] = StartOfEvents(p)
-		}
-		if err != nil {
-			return start, err
-		}
+		g.Go(func() (err error) {
+			switch {
+			case from.Now:
+				start[p], err = s.EndOfEvents(ctx, p)
+			case !from.Time.IsZero():
+				start[p], err = s.EventsAt(ctx, p, from.Time)
+			default:
+				start[p] = StartOfEvents(p)
+			}
+			return err
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return start, err
 	}
 	for _, c := range from.Cursors {
 		if c.Partition >= schema.Partitions {
@@ -153,8 +162,8 @@ func (s *Outbox) startOf(ctx context.Context, from From) (start [schema.Partitio
 }
 
 // placeCursor validates and writes a cursor chosen by an operator. The validation conflicts with a concurrent trim.
-func (s *Outbox) placeCursor(tx kv.Tx, id schema.SinkID, c schema.Cursor) error {
-	if _, _, err := s.checkCursor(tx, tx, c.At); err != nil {
+func (s *Outbox) placeCursor(tx kv.Tx, r kv.Reader, id schema.SinkID, c schema.Cursor) error {
+	if _, _, err := s.checkCursor(tx, r, c.At); err != nil {
 		return err
 	}
 	tx.Set(s.keys.Cursor(id, c.At.Partition), schema.EncodeCursor(&c))
@@ -300,11 +309,13 @@ func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from From) er
 		}
 	}
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		for p := range uint64(schema.Partitions) {
+		tx.Add(s.keys.SinkChanges(), schema.One)
+		return db.Interleave(tx, schema.Partitions, func(r kv.Reader, i int) error {
+			p := uint64(i)
 			if len(only) > 0 && !only[p] {
-				continue
+				return nil
 			}
-			c, ok, err := s.cursorIn(id, p, tx.Get(s.keys.Cursor(id, p)))
+			c, ok, err := s.cursorIn(id, p, r.Get(s.keys.Cursor(id, p)))
 			if err != nil {
 				return err
 			}
@@ -312,11 +323,7 @@ func (s *Outbox) RewindSink(ctx context.Context, id schema.SinkID, from From) er
 				return errSinkNotFound(id)
 			}
 			c.At, c.Moves = start[p], c.Moves+1
-			if err := s.placeCursor(tx, id, c); err != nil {
-				return err
-			}
-		}
-		tx.Add(s.keys.SinkChanges(), schema.One)
-		return nil
+			return s.placeCursor(tx, r, id, c)
+		})
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -93,6 +94,10 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Time, followers ...schema.Key) (trimmed int, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
+		for _, k := range followers {
+			db.Prefetch(tx, k)
+		}
+		db.Prefetch(tx.Snapshot(), s.keys.Meta(schema.MetaIncarnation))
 		slowest, ok, err := s.slowest(tx, partition)
 		if err != nil {
 			return err
@@ -115,14 +120,8 @@ func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Tim
 		if err != nil {
 			return err
 		}
-		n := sort.Search(len(pointers), func(i int) bool {
-			if err != nil || ok && slowest.Before(SameOrder(pointers[i].at)) {
-				return true
-			}
-			at, timeErr := s.blockTime(tx.Snapshot(), &pointers[i])
-			err = timeErr
-			return err != nil || !at.Before(before)
-		})
+		read := sort.Search(len(pointers), func(i int) bool { return ok && slowest.Before(SameOrder(pointers[i].at)) })
+		n, err := s.countBefore(tx.Snapshot(), pointers[:read], before)
 		if err != nil || n == 0 {
 			return err
 		}
@@ -131,6 +130,30 @@ func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Tim
 		return nil
 	})
 	return trimmed, err
+}
+
+// countBefore returns the number of leading pointers whose blocks were written before t.
+func (s *Outbox) countBefore(r kv.Reader, pointers []pointer, t time.Time) (int, error) {
+	low, high := 0, len(pointers)
+	for low < high {
+		probes := make([]int, min(searchProbes, high-low))
+		for i := range probes {
+			probes[i] = low + (high-low)*(i+1)/len(probes) - 1
+			db.Prefetch(r, s.keys.Block(pointers[probes[i]].bucket, pointers[probes[i]].first))
+		}
+		for _, i := range probes {
+			at, err := s.blockTime(r, &pointers[i])
+			if err != nil {
+				return 0, err
+			}
+			if !at.Before(t) {
+				high = i
+				break
+			}
+			low = i + 1
+		}
+	}
+	return low, nil
 }
 
 // ParkedBlocks returns, per bucket, the first block with an event that one of the tenant's sinks has parked.

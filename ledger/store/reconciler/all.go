@@ -9,6 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
+// slotGrowth is the factor by which each round of All reads more slots than the one before.
+const slotGrowth = 16
+
 // All lists, in no particular order, a tenant's orders that have a reservation, including archived ones.
 func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orders []Key, next string, err error) {
 	list := "reconcile/" + tenant
@@ -16,20 +19,26 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 	if err != nil {
 		return nil, "", err
 	}
+	var slots []kv.Range
+	for slot := range uint64(schema.OrderSlots) {
+		slots = appendFrom(slots, r.keys.OrdersIn(tenant, slot), from.Begin)
+	}
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		orders, next = nil, ""
-		for slot := range uint64(schema.OrderSlots) {
-			rng := r.keys.OrdersIn(tenant, slot)
-			if bytes.Compare(from.Begin, rng.End) >= 0 {
-				continue
+		var pending []kv.Rows
+		for i, ahead := 0, 1; i < len(slots); i++ {
+			room := size - len(orders)
+			if i == len(pending) { // one slot fills the page of a large tenant, and a small tenant needs them all
+				for _, rng := range slots[i:min(i+ahead, len(slots))] {
+					pending = append(pending, tx.Range(rng, kv.RangeOptions{Limit: room}))
+				}
+				ahead *= slotGrowth
 			}
-			if bytes.Compare(from.Begin, rng.Begin) > 0 {
-				rng.Begin = from.Begin
-			}
-			rows, more, err := tx.Range(rng, kv.RangeOptions{Limit: size - len(orders)}).Wait()
+			rows, _, err := pending[i].Wait()
 			if err != nil {
 				return err
 			}
+			rows = rows[:min(len(rows), room)]
 			for _, row := range rows {
 				k, err := r.keys.ReservationOf(row.Key, nil)
 				if err != nil {
@@ -39,7 +48,7 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 					orders = append(orders, Key{tenant, k.Order})
 				}
 			}
-			if more || len(orders) == size {
+			if len(rows) == room {
 				next = r.db.PageToken(list, r.keys.OrderPrefix(tenant, orders[len(orders)-1].Order).All().End)
 				return nil
 			}
@@ -47,4 +56,15 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 		return nil
 	})
 	return orders, next, err
+}
+
+// appendFrom appends the part of rng that starts at from or later, if there is one.
+func appendFrom(all []kv.Range, rng kv.Range, from []byte) []kv.Range {
+	if bytes.Compare(from, rng.End) >= 0 {
+		return all
+	}
+	if bytes.Compare(from, rng.Begin) > 0 {
+		rng.Begin = from
+	}
+	return append(all, rng)
 }

@@ -3,12 +3,14 @@ package reconciler
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
 // This file handles the integrity cases of buckets.
@@ -56,15 +58,13 @@ func (r *Reconciler) change(ctx context.Context, before, after []casefile.Case, 
 // BucketCases returns the open cases for balance drift and broken hash chains.
 func (r *Reconciler) BucketCases(ctx context.Context) (open []casefile.Case, err error) {
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
-		open = nil
-		for _, kind := range []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift} {
-			all, _, err := r.readOpenCases(tx, r.keys.OpenCases(kind), pageOrders)
-			if err != nil {
-				return err
-			}
-			open = append(open, all...)
-		}
-		return nil
+		kinds := []casefile.Kind{casefile.ChainBreak, casefile.BalanceDrift}
+		byKind, err := db.Gather(tx, kinds, func(tx kv.Reader, kind casefile.Kind) ([]casefile.Case, error) {
+			all, _, err := r.readOpenCases(tx, r.keys.OpenCases(kind))
+			return all, err
+		})
+		open = slices.Concat(byKind...)
+		return err
 	})
 	return open, err
 }

@@ -1,7 +1,6 @@
 package reconciler
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -111,19 +110,23 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 // checkSequence records each bucket's last seen entry and opens a case for every gap. If lost is true, it ignores the
 // earlier records.
 func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, lost bool) error {
-	last := map[ledger.BucketID]uint64{}
+	last, marks := map[ledger.BucketID]uint64{}, map[ledger.BucketID]kv.Value{}
+	for _, b := range blocks {
+		if marks[b.Bucket] == nil && !lost {
+			marks[b.Bucket] = tx.Get(r.keys.SeenEvents(b.Bucket))
+		}
+	}
+	var gaps []gap
 	for _, b := range blocks {
 		seen, known := last[b.Bucket]
 		if !known && !lost {
 			var err error
-			if seen, err = r.lastSeen(tx, b.Bucket); err != nil {
+			if seen, err = lastSeen(marks[b.Bucket]); err != nil {
 				return err
 			}
 		}
 		if seen > 0 && b.First > seen+1 {
-			if err := r.openGapCase(tx, b.Bucket, seen+1, b.First-1); err != nil {
-				return err
-			}
+			gaps = append(gaps, gap{b.Bucket, seen + 1, b.First - 1})
 		}
 		last[b.Bucket] = 0 // an unreadable block has an unknown number of entries
 		if n := len(b.Entries); n > 0 {
@@ -133,12 +136,20 @@ func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, lost bool) 
 	for id, seq := range last {
 		tx.Set(r.keys.SeenEvents(id), schema.EncodeSeen(seq))
 	}
-	return nil
+	found, err := db.Gather(tx.Snapshot(), gaps, r.gapCase)
+	if err != nil {
+		return err
+	}
+	opened := slices.Concat(found...)
+	if _, err := r.storedCases(tx, opened); err != nil {
+		return err
+	}
+	return r.cases.Change(tx, r.db.Now(), nil, opened, "")
 }
 
 // lastSeen returns the bucket's last entry whose event was seen, or 0 if unknown.
-func (r *Reconciler) lastSeen(tx kv.Reader, id ledger.BucketID) (uint64, error) {
-	raw, _, err := tx.Get(r.keys.SeenEvents(id)).Wait()
+func lastSeen(mark kv.Value) (uint64, error) {
+	raw, _, err := mark.Wait()
 	if err != nil {
 		return 0, err
 	}
@@ -149,20 +160,27 @@ func (r *Reconciler) lastSeen(tx kv.Reader, id ledger.BucketID) (uint64, error) 
 	return n, nil
 }
 
-// openGapCase opens a case for entries without events. The case's amount is the total that they moved.
-func (r *Reconciler) openGapCase(tx kv.Tx, id ledger.BucketID, from, to uint64) error {
+// gap is an inclusive range of a bucket's entries that have no events.
+type gap struct {
+	bucket   ledger.BucketID
+	from, to uint64
+}
+
+// gapCase returns the case for a gap, unless its budget is unreadable. The case's amount is the total that they moved.
+func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
+	id, from, to := g.bucket, g.from, g.to
 	def, ok, err := tx.Get(r.keys.Budget(id.Budget)).Wait()
 	if err != nil || !ok {
-		return err
+		return nil, err
 	}
 	budget, err := schema.DecodeBudget(id.Budget, def)
 	if err != nil {
-		return nil //nolint:nilerr // the audit reports it
+		return nil, nil //nolint:nilerr // the audit reports it
 	}
 	moved := int64(0)
-	rows, _, err := tx.Snapshot().Range(kv.Range{Begin: r.keys.Block(id, from), End: r.keys.Block(id, to+1)}, kv.RangeOptions{Limit: outbox.BlocksAtOnce}).Wait()
+	rows, _, err := tx.Range(kv.Range{Begin: r.keys.Block(id, from), End: r.keys.Block(id, to+1)}, kv.RangeOptions{Limit: outbox.BlocksAtOnce}).Wait()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, row := range rows {
 		if b, err := r.keys.ReadBlock(row.Key, row.Value); err == nil {
@@ -176,66 +194,51 @@ func (r *Reconciler) openGapCase(tx kv.Tx, id ledger.BucketID, from, to uint64) 
 		Tenant: id.Budget.Tenant, Kind: casefile.EventGap, Subject: fmt.Sprintf("%s/%d", id, from), Budget: id.Budget, Amount: moved, Currency: budget.Currency,
 		Evidence: fmt.Sprintf("entries %d to %d of bucket %s have no event: nobody was told of them", from, to, id),
 	}
-	return r.cases.Change(tx, r.db.Now(), nil, []casefile.Case{c}, "")
+	return []casefile.Case{c}, nil
 }
 
 // Open returns a page of orders with open cases, and the next cursor. The cursor is empty at the start and at the
 // end.
 func (r *Reconciler) Open(ctx context.Context, after []byte) (orders []Key, next []byte, err error) {
-	err = r.db.Read(ctx, func(tx kv.Reader) error {
-		orders, next = nil, nil
-		seen := map[Key]bool{}
-		for _, kind := range difference.Kinds {
-			rng := r.keys.OpenCases(kind)
-			if bytes.Compare(after, rng.End) >= 0 {
-				continue
-			}
-			if bytes.Compare(after, rng.Begin) > 0 {
-				rng.Begin = after
-			}
-			if len(seen) == pageOrders {
-				next = rng.Begin
-				return nil
-			}
-			var all []casefile.Case
-			if all, next, err = r.readOpenCases(tx, rng, pageOrders-len(seen)); err != nil {
-				return err
-			}
-			for _, c := range all {
-				if k := (Key{c.Tenant, c.Order}); !seen[k] {
-					seen[k] = true
-					orders = append(orders, k)
-				}
-			}
-			if next != nil {
-				return nil
-			}
-		}
-		return nil
+	var ranges []kv.Range
+	for _, kind := range difference.Kinds {
+		ranges = appendFrom(ranges, r.keys.OpenCases(kind), after)
+	}
+	var open []casefile.Case
+	err = r.db.Read(ctx, func(tx kv.Reader) (err error) {
+		open, next, err = r.readOpenCases(tx, ranges...)
+		return err
 	})
+	seen := map[Key]bool{}
+	for _, c := range open {
+		if k := (Key{c.Tenant, c.Order}); !seen[k] {
+			seen[k] = true
+			orders = append(orders, k)
+		}
+	}
 	return orders, next, err
 }
 
-// readOpenCases reads up to n cases from a range of the OpenCases index. next is the following cursor, or nil at the
-// end.
-func (r *Reconciler) readOpenCases(tx kv.Reader, rng kv.Range, n int) (open []casefile.Case, next []byte, err error) {
-	rows, more, err := tx.Range(rng, kv.RangeOptions{Limit: n}).Wait()
+// readOpenCases reads up to pageOrders cases from ascending ranges of the OpenCases index. next is the following
+// cursor, or nil at the end.
+func (r *Reconciler) readOpenCases(tx kv.Reader, ranges ...kv.Range) (open []casefile.Case, next []byte, err error) {
+	pages, err := db.Gather(tx, ranges, func(tx kv.Reader, rng kv.Range) ([]kv.KeyValue, error) {
+		rows, _, err := tx.Range(rng, kv.RangeOptions{Limit: pageOrders}).Wait()
+		return rows, err
+	})
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, row := range rows {
+	rows := slices.Concat(pages...)
+	if len(rows) >= pageOrders {
+		rows, next = rows[:pageOrders], kv.After(rows[pageOrders-1].Key)
+	}
+	open, err = db.Gather(tx, rows, func(tx kv.Reader, row kv.KeyValue) (casefile.Case, error) {
 		at, err := r.keys.OpenCaseFile(row.Key)
 		if err != nil {
-			return nil, nil, schema.Corrupt("list of cases", err)
+			return casefile.Case{}, schema.Corrupt("list of cases", err)
 		}
-		c, err := r.caseAt(tx, at)
-		if err != nil {
-			return nil, nil, err
-		}
-		open = append(open, c)
-	}
-	if more {
-		next = kv.After(bytes.Clone(rows[len(rows)-1].Key))
-	}
-	return open, next, nil
+		return r.caseAt(tx, at)
+	})
+	return open, next, err
 }

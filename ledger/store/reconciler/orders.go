@@ -3,15 +3,14 @@ package reconciler
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/difference"
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
@@ -83,18 +82,14 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 	}
 	err = r.db.Read(ctx, func(tx kv.Reader) error {
 		cutoff = r.db.Now()
-		read := r.startReads(tx, opts, orders...)
+		stored, err := r.readOrders(tx, opts, orders, results, archived)
+		if err != nil {
+			return err
+		}
 		for i, k := range orders {
-			results[i] = Result{Key: k}
-			o, err := r.awaitOrder(tx, k, read[i])
-			if err != nil && !schema.IsCorrupt(err) {
-				return err
-			}
-			if results[i].Err = err; err != nil {
+			o := stored[i]
+			if o == nil {
 				continue
-			}
-			if archived[i], err = r.archivedToCompare(tx, o, opts.Files[k] != nil); err != nil {
-				return err
 			}
 			v := o.judge(cutoff, opts, opts.Files[k])
 			results[i].Differences, results[i].Moving = v.found, v.moving
@@ -106,16 +101,20 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 	if err != nil {
 		return nil, cutoff, err
 	}
+	var g errgroup.Group
+	g.SetLimit(db.MaxParallel)
 	for i := range results {
 		if archived[i] != nil {
-			if err = r.compareArchived(ctx, archived[i], opts, &results[i]); err != nil {
-				return nil, cutoff, err
-			}
+			g.Go(func() error { return r.compareArchived(ctx, archived[i], opts, &results[i]) })
 		} else if changed[i] {
-			if results[i].Opened, err = r.changeCases(ctx, results[i].Key, opts); err != nil {
-				return nil, cutoff, err
-			}
+			g.Go(func() (err error) {
+				results[i].Opened, err = r.changeCases(ctx, results[i].Key, opts)
+				return err
+			})
 		}
+	}
+	if err := g.Wait(); err != nil {
+		return nil, cutoff, err
 	}
 	if !opts.Cutoff.IsZero() {
 		cutoff = opts.Cutoff
@@ -126,8 +125,15 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 // changeCases updates an order's cases in one transaction and returns those newly opened.
 func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened []casefile.Case, err error) {
 	err = r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		stored, err := r.awaitOrder(tx, k, r.startReads(tx, opts, k)[0])
+		read, err := r.startReads(tx, opts, k)
 		if err != nil {
+			return err
+		}
+		stored, err := r.awaitOrder(k, read[0])
+		if err != nil {
+			return err
+		}
+		if err := r.loadCases(tx, stored); err != nil {
 			return err
 		}
 		file, now := opts.Files[k], r.db.Now()
@@ -138,16 +144,13 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 		case file != nil:
 			tx.Set(r.keys.OrderFile(k.Tenant, k.Order), schema.EncodeOrderFile(file))
 		}
+		current, err := r.storedCases(tx, slices.Concat(v.cases, stored.open, stored.late))
+		if err != nil {
+			return err
+		}
 		opened = nil
-		for _, c := range v.cases {
-			if containsCase(stored.open, &c) {
-				continue
-			}
-			cur, err := r.cases.Named(tx, c.Tenant, c.ID())
-			if err != nil {
-				return err
-			}
-			if !c.Settled(cur) {
+		for i, c := range v.cases {
+			if !containsCase(stored.open, &c) && !c.Settled(current[i]) {
 				opened = append(opened, c)
 			}
 		}
@@ -166,6 +169,13 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 	return opened, err
 }
 
+// storedCases returns the stored version of each case, or nil. Changing the cases afterwards needs no further reads.
+func (r *Reconciler) storedCases(tx kv.Reader, all []casefile.Case) ([]*casefile.Case, error) {
+	return db.Gather(tx, all, func(tx kv.Reader, c casefile.Case) (*casefile.Case, error) {
+		return r.cases.Named(tx, c.Tenant, c.ID())
+	})
+}
+
 // order holds all stored records of an order.
 type order struct {
 	difference.Order
@@ -174,6 +184,8 @@ type order struct {
 	file *difference.Line
 	// late lists the order's LATE_COMMIT cases, open or closed.
 	late []casefile.Case
+	// caseIndex holds the index rows of the order's cases.
+	caseIndex []kv.KeyValue
 }
 
 // resolution returns the reason for closing c.
@@ -182,134 +194,6 @@ func (o *order) resolution(c *casefile.Case) string {
 		return refundedInFull
 	}
 	return c.Ending(o.Reservations)
-}
-
-// pendingOrder holds the in-flight reads of an order.
-type pendingOrder struct {
-	reservations, payments, facts, cases, carts kv.Rows
-	// registers reports whether the order file is also compared with the tenant's payments. It is nil without a file.
-	registers func() (bool, error)
-}
-
-// startReads issues the reads for orders.
-func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) []pendingOrder {
-	payments := db.Ranges(tx, orders, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k Key) kv.Range { return r.keys.PaymentsOf(k.Tenant, k.Order).All() })
-	carts := db.Ranges(tx, orders, kv.RangeOptions{Limit: payment.MaxPerOrder}, func(k Key) kv.Range { return r.keys.CartsOf(k.Tenant, k.Order).All() })
-	facts := db.Ranges(tx, orders, kv.RangeOptions{Limit: fact.MaxPerOrder}, func(k Key) kv.Range { return r.keys.FactsOf(k.Tenant, k.Order).All() })
-	opened := db.Ranges(tx, orders, kv.RangeOptions{}, func(k Key) kv.Range { return r.keys.CasesOfOrder(k.Tenant, k.Order) })
-	read, registers := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
-	for i, k := range orders {
-		reservations := tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1})
-		if opts.Files[k] != nil && registers[k.Tenant] == nil {
-			registers[k.Tenant] = r.registersPayments(tx, k.Tenant)
-		}
-		read[i] = pendingOrder{reservations, payments[i], facts[i], opened[i], carts[i], registers[k.Tenant]}
-	}
-	return read
-}
-
-// registersPayments starts the reads that determine whether a tenant has any payment. The result is false below
-// format 3, which cannot store the resulting kind of case.
-func (r *Reconciler) registersPayments(tx kv.Reader, tenant string) func() (bool, error) {
-	gate, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
-	return sync.OnceValues(func() (bool, error) {
-		rows, _, err := first.Wait()
-		if err != nil {
-			return false, err
-		}
-		supported, err := gate.Wait()
-		return supported && len(rows) > 0, err
-	})
-}
-
-func (r *Reconciler) awaitOrder(tx kv.Reader, k Key, from pendingOrder) (*order, error) {
-	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
-	err := forEachRow(from.reservations, func(row kv.KeyValue) error {
-		res, err := r.keys.DecodeReservationRow(row)
-		if err == nil {
-			o.Reservations = append(o.Reservations, *res)
-		}
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	err = forEachRow(from.payments, func(row kv.KeyValue) error {
-		p, err := r.keys.DecodePaymentRow(row)
-		o.Payments = append(o.Payments, p)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	err = forEachRow(from.facts, func(row kv.KeyValue) error {
-		f, err := r.keys.DecodeFactRow(row)
-		o.Facts = append(o.Facts, f)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	if o.Carts, err = r.keys.DecodeCartRows(from.carts); err != nil {
-		return nil, err
-	}
-	if from.registers != nil {
-		if o.RegistersPayments, err = from.registers(); err != nil {
-			return nil, err
-		}
-	}
-	return o, r.loadCases(tx, o, from.cases)
-}
-
-// loadCases adds an order's cases and the order file line on which they are based.
-func (r *Reconciler) loadCases(tx kv.Reader, o *order, caseKeys kv.Rows) error {
-	err := forEachRow(caseKeys, func(row kv.KeyValue) error {
-		at, err := r.keys.ReadCasePlace(row.Key)
-		if err != nil {
-			return schema.Corrupt("list of cases", err)
-		}
-		c, err := r.caseAt(tx, at)
-		switch {
-		case err != nil:
-		case c.Kind == casefile.LateCommit:
-			o.late = append(o.late, c)
-		case c.State == casefile.Open && slices.Contains(difference.Kinds, c.Kind):
-			o.open = append(o.open, c)
-			o.RegistersPayments = o.RegistersPayments || c.Kind == casefile.PaymentDiffers
-		}
-		return err
-	})
-	if err != nil || len(o.open) == 0 {
-		return err
-	}
-	raw, ok, err := tx.Get(r.keys.OrderFile(o.Tenant, o.ID)).Wait()
-	if err == nil && ok {
-		if o.file, err = schema.DecodeOrderFile(raw); err != nil {
-			err = schema.Corrupt("line of an order file", err)
-		}
-	}
-	return err
-}
-
-// caseAt reads the case at key k, which must exist.
-func (r *Reconciler) caseAt(tx kv.Reader, k schema.Key) (casefile.Case, error) {
-	raw, err := db.Wanted(tx.Get(k), "case")
-	if err != nil {
-		return casefile.Case{}, err
-	}
-	c, err := r.keys.DecodeCaseFile(kv.KeyValue{Key: k, Value: raw})
-	if err != nil {
-		return c, schema.Corrupt("case", err)
-	}
-	return c, nil
-}
-
-func forEachRow(rows kv.Rows, visit func(kv.KeyValue) error) error {
-	all, _, err := rows.Wait()
-	for i := 0; err == nil && i < len(all); i++ {
-		err = visit(all[i])
-	}
-	return err
 }
 
 // judgement is the result of evaluating an order.

@@ -6,6 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -17,34 +18,33 @@ import (
 // limitsOf returns this region's share of each global limit of b.
 func (s *Regions) limitsOf(r kv.Reader, b *ledger.Budget) (map[string]region.Share, error) {
 	all := map[string]region.Share{}
-	for _, name := range b.Limits {
+	return all, db.Interleave(r, len(b.Limits), func(r kv.Reader, i int) error {
+		name := b.Limits[i]
 		l, err := limits.Find(r.Get(s.keys.Limit(b.ID.Tenant, name)), b.ID.Tenant, name)
-		if err != nil {
-			return nil, err
+		if err != nil || len(l.By) > 0 { // per-customer limits are counted in the customer's home region
+			return err
 		}
-		if len(l.By) > 0 {
-			continue // per-customer limits are counted in the customer's home region
-		}
+		moved := r.Range(s.keys.LimitMoved(b.ID.Tenant, name).All(), kv.RangeOptions{})
 		taken, err := s.limits.TakenByAll(r, l, s.db.Now())
 		if err != nil {
-			return nil, err
+			return err
 		}
 		v := region.Share{Balances: ledger.Balances{Funded: l.Max, Available: l.Max - taken}, Sent: map[string]int64{}, Received: map[string]int64{}}
-		rows, _, err := r.Range(s.keys.LimitMoved(b.ID.Tenant, name).All(), kv.RangeOptions{}).Wait()
+		rows, _, err := moved.Wait()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for _, row := range rows {
 			other, m, err := s.keys.DecodeLimitMoved(row)
 			if err != nil {
-				return nil, schema.Corrupt("limit's part of a region", err)
+				return schema.Corrupt("limit's part of a region", err)
 			}
 			v.Sent[other], v.Received[other] = m.Given, m.Taken
 			v.Balances.Funded += m.Held // withheld, but not yet given
 		}
 		all[name] = v
-	}
-	return all, nil
+		return nil
+	})
 }
 
 // GiveLimit gives part of a global limit to another region. It uses two short transactions so as not to block orders.

@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -40,29 +41,26 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	if err != nil {
 		return v, err
 	}
-	all, err := s.readAll(r)
-	if err != nil {
-		return v, err
-	}
 	v = region.Share{
 		Region: b.Policy.Region, Currency: b.Currency, State: b.State, At: s.db.Now(), Balances: view.Total,
 		Sent: map[string]int64{}, Received: map[string]int64{},
 	}
-	last, err := s.lastReported(r, id, v.Region)
+	err = db.Steps(r,
+		func(r kv.Reader) error {
+			all, err := s.readAll(r)
+			for name, other := range all {
+				if other.Drained {
+					v.Drained = append(v.Drained, name)
+				}
+			}
+			slices.Sort(v.Drained)
+			return err
+		},
+		func(r kv.Reader) error { last, err := s.lastReported(r, id, v.Region); v.Rate = last.Rate; return err },
+		func(r kv.Reader) (err error) { v.Limits, err = s.limitsOf(r, b); return err },
+		func(r kv.Reader) (err error) { v.Settings, err = s.settingsOf(r, b); return err },
+	)
 	if err != nil {
-		return v, err
-	}
-	v.Rate = last.Rate
-	for name, other := range all {
-		if other.Drained {
-			v.Drained = append(v.Drained, name)
-		}
-	}
-	slices.Sort(v.Drained)
-	if v.Limits, err = s.limitsOf(r, b); err != nil {
-		return v, err
-	}
-	if v.Settings, err = s.settingsOf(r, b); err != nil {
 		return v, err
 	}
 	for _, row := range rows {

@@ -29,60 +29,59 @@ func (s *Views) budgetsOf(ctx context.Context, list, tenant string, kind ledger.
 	}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		views, next = nil, ""
-		rng := from
-		for scanned := 0; ; {
-			rows, more, err := r.Range(rng, kv.RangeOptions{Limit: size - len(views)}).Wait()
-			if err != nil {
-				return err
-			}
-			found, err := s.viewsOf(r, rows, kind)
-			if err != nil {
-				return err
-			}
-			views = append(views, found...)
-			if !more {
-				return nil
-			}
-			last := rows[len(rows)-1].Key
-			if scanned += len(rows); len(views) == size || scanned >= maxListScan {
-				next = s.db.PageToken(list, last)
-				return nil
-			}
-			rng.Begin = kv.After(last)
+		budgets, last, err := s.budgetsIn(r, from, kind, size)
+		if err != nil {
+			return err
 		}
+		if last != nil {
+			next = s.db.PageToken(list, last)
+		}
+		buckets := make([]kv.Rows, len(budgets))
+		for i, b := range budgets {
+			buckets[i] = r.Range(s.keys.BucketsOf(b.ID), kv.RangeOptions{})
+		}
+		for i, b := range budgets {
+			view, err := s.View(b, buckets[i])
+			if err != nil {
+				return err
+			}
+			view.excludeExpiredGrants(s.db.Now())
+			views = append(views, *view)
+		}
+		return nil
 	})
 	return views, next, err
 }
 
-// viewsOf decodes the budgets of the given kind in rows and reads their buckets.
-func (s *Views) viewsOf(r kv.Reader, rows []kv.KeyValue, kind ledger.BudgetKind) ([]Budget, error) {
-	type pending struct {
-		budget  *ledger.Budget
-		buckets kv.Rows
-	}
-	var wanted []pending
-	for _, row := range rows {
-		k := s.keys.Read(row.Key, schema.TableBudget)
-		id := k.Budget()
-		if err := k.End(); err != nil {
-			return nil, schema.Corrupt("budget key", err)
-		}
-		b, err := schema.DecodeBudget(id, row.Value)
+// budgetsIn returns up to size budgets of a kind, and the last key scanned, or nil at the end of rng. Budgets of the
+// other kind share the range, so its reads grow until they have found enough.
+func (s *Views) budgetsIn(r kv.Reader, rng kv.Range, kind ledger.BudgetKind, size int) (found []*ledger.Budget, last []byte, err error) {
+	const growth = 8
+	for scanned, limit := 0, size; scanned < maxListScan; limit = min(limit*growth, maxListScan-scanned) {
+		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: limit}).Wait()
 		if err != nil {
-			return nil, schema.Corrupt("budget "+id.String(), err)
+			return nil, nil, err
 		}
-		if b.Kind == kind {
-			wanted = append(wanted, pending{b, r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})})
+		for _, row := range rows {
+			k := s.keys.Read(row.Key, schema.TableBudget)
+			id := k.Budget()
+			if err := k.End(); err != nil {
+				return nil, nil, schema.Corrupt("budget key", err)
+			}
+			b, err := schema.DecodeBudget(id, row.Value)
+			if err != nil {
+				return nil, nil, schema.Corrupt("budget "+id.String(), err)
+			}
+			if last = row.Key; b.Kind == kind {
+				if found = append(found, b); len(found) == size {
+					return found, last, nil
+				}
+			}
 		}
+		if !more {
+			return found, nil, nil
+		}
+		scanned, rng.Begin = scanned+len(rows), kv.After(last)
 	}
-	var views []Budget
-	for _, p := range wanted {
-		view, err := s.View(p.budget, p.buckets)
-		if err != nil {
-			return nil, err
-		}
-		view.excludeExpiredGrants(s.db.Now())
-		views = append(views, *view)
-	}
-	return views, nil
+	return found, last, nil
 }

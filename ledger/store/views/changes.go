@@ -2,12 +2,20 @@ package views
 
 import (
 	"context"
-	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+const (
+	// ChangesPerTx is the number of change receipts read per transaction. Each names its predecessor, so each costs a
+	// round trip.
+	ChangesPerTx = 8
+	// changesTime is the time after which Changes ends a page early.
+	changesTime = 2 * time.Second
 )
 
 // Changed is the receipt of a command that changed a budget, and its idempotency key.
@@ -36,36 +44,44 @@ func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed
 }
 
 // Changes lists the changes to a budget's definition or state, newest first. Changes made by versions that predate
-// this history are missing.
+// this history are missing. A page from a distant store may be short.
 func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (changes []ledger.Change, next string, err error) {
 	list := "history/" + id.Tenant + "/" + id.String()
 	from, size, err := s.db.PageBefore(p, list, s.keys.Table(schema.TableReceipt).Str(id.Tenant).All())
 	if err != nil {
 		return nil, "", err
 	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		changes, next = nil, ""
-		b, err := BudgetIn(r.Get(s.keys.Budget(id)), id)
-		if err != nil {
+	b, err := s.Definition(ctx, id)
+	if err != nil {
+		return nil, "", err
+	}
+	key := b.Changed
+	if from != nil { // the token identifies the page's first change
+		k := s.keys.Read(from, schema.TableReceipt)
+		_, key = k.Str(), k.Str()
+	}
+	var receipts []Changed // they are immutable, so several transactions can read them
+	for start := time.Now(); key != "" && len(receipts) <= size; key = receipts[len(receipts)-1].Previous {
+		if len(receipts) > 1 && time.Since(start) > changesTime {
+			size = len(receipts) - 1
+			break
+		}
+		var page []Changed
+		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
+			page, err = s.ChangedBy(r, id.Tenant, key, min(ChangesPerTx, size+1-len(receipts)))
 			return err
-		}
-		key := b.Changed
-		if from != nil { // the token identifies the page's first change
-			k := s.keys.Read(from, schema.TableReceipt)
-			_, key = k.Str(), k.Str()
-		}
-		receipts, err := s.ChangedBy(r, id.Tenant, key, size+1)
+		})
 		if err != nil {
-			return err
+			return nil, "", err
 		}
-		if len(receipts) > size {
-			next = s.db.PageToken(list, s.keys.Receipt(id.Tenant, receipts[size].Key))
-		}
-		receipts = append(slices.Clip(receipts), Changed{})
-		for i := range min(size, len(receipts)-1) {
-			changes = append(changes, b.ChangeOf(receipts[i].Key, receipts[i].BudgetReceipt, receipts[i+1].BudgetReceipt))
-		}
-		return nil
-	})
-	return changes, next, err
+		receipts = append(receipts, page...)
+	}
+	if len(receipts) > size {
+		next = s.db.PageToken(list, s.keys.Receipt(id.Tenant, receipts[size].Key))
+	}
+	receipts = append(receipts, Changed{})
+	for i := range min(size, len(receipts)-1) {
+		changes = append(changes, b.ChangeOf(receipts[i].Key, receipts[i].BudgetReceipt, receipts[i+1].BudgetReceipt))
+	}
+	return changes, next, nil
 }

@@ -66,86 +66,8 @@ func (s *Views) checkCutoff(cutoff, final time.Time) *ledger.Rejection {
 	return r
 }
 
-// FirstSince returns the sequence number that follows the last block with a time before ms, or head+1 if that block
-// is the newest. Archived entries count as earlier than any time.
-//
-// It uses binary search within a run of blocks with nondecreasing times. A backward clock step starts a new run, and
-// blocks stamped too late still count as preceding their successors.
-func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms int64) (uint64, error) {
-	if head == 0 {
-		return 1, nil
-	}
-	runs := kv.Range{Begin: s.keys.Table(schema.TableRewind).Bucket(bucket).All().Begin, End: kv.After(s.keys.Rewind(bucket, head))}
-	marks, _, err := r.Range(runs, kv.RangeOptions{}).Wait()
-	if err != nil {
-		return 0, err
-	}
-	begin, err := s.Begin(r, bucket)
-	if err != nil {
-		return 0, err
-	}
-	lo, hi := begin.Seq+1, head+1
-	for i := len(marks) - 1; i >= 0 && lo == begin.Seq+1; i-- {
-		k := s.keys.Read(marks[i].Key, schema.TableRewind)
-		k.Bucket()
-		first := k.Uint()
-		if k.End() != nil {
-			return 0, schema.Corrupt("key of a bucket's time", schema.ErrKey)
-		}
-		b, err := s.headerWith(r, bucket, first)
-		if err != nil {
-			return 0, err
-		}
-		if b.Time < ms {
-			lo = first
-		} else {
-			hi = first
-		}
-	}
-	for lo < hi {
-		b, err := s.headerWith(r, bucket, lo+(hi-lo)/2)
-		if err != nil {
-			return 0, err
-		}
-		if b.Time >= ms {
-			hi = b.First
-		} else {
-			lo = b.First + b.Count
-		}
-	}
-	return lo, nil
-}
-
-// headerWith reads only the header of the block that contains entry seq, which is much cheaper than decoding the
-// block.
-func (s *Views) headerWith(r kv.Reader, bucket ledger.BucketID, seq uint64) (schema.BlockHeader, error) {
-	rows, _, err := s.LastBlock(r, bucket, seq).Wait()
-	if err != nil {
-		return schema.BlockHeader{}, err
-	}
-	var h schema.BlockHeader
-	if len(rows) > 0 {
-		if h, err = schema.ReadHeader(rows[0].Value); err != nil {
-			return h, schema.Corrupt("ledger block", err)
-		}
-	}
-	if seq-h.First >= h.Count {
-		return h, missingEntry(bucket, seq)
-	}
-	return h, nil
-}
-
 func missingEntry(bucket ledger.BucketID, seq uint64) error {
 	return schema.Corrupt("ledger of "+bucket.String(), fmt.Errorf("entry %d is missing", seq))
-}
-
-// blockWith reads the block that contains entry seq.
-func (s *Views) blockWith(r kv.Reader, bucket ledger.BucketID, seq uint64) (*ledger.Block, error) {
-	b, err := s.blockIn(s.LastBlock(r, bucket, seq), seq)
-	if err == nil && b == nil {
-		err = missingEntry(bucket, seq)
-	}
-	return b, err
 }
 
 // blockIn waits for the result of LastBlock and decodes it. It returns nil if no block contains entry seq.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -66,9 +68,9 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 		for j := range res.Attempts {
 			addReceiptEvents(ex, res, &res.Attempts[j])
 		}
-		if err := s.addLineDetails(ctx, ex, res); err != nil {
-			return nil, err
-		}
+	}
+	if err := s.addLineDetails(ctx, ex); err != nil {
+		return nil, err
 	}
 	addCallEvents(ex, calls)
 	addCaseEvents(ex, orderCases)
@@ -78,23 +80,17 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 
 // addRelatedEvents appends the events of an order's payments, approvals and sagas, unsorted.
 func (s *Views) addRelatedEvents(ctx context.Context, ex *Explanation, tenant string) error {
-	for _, source := range []func(r kv.Reader, tenant, order string) ([]TimelineEvent, error){
-		s.paymentEvents, s.approvalEvents,
-		func(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
-			return s.sagaEvents(r, tenant, order, ex.Reservations)
-		},
-	} {
-		var events []TimelineEvent
-		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-			events, err = source(r, tenant, ex.Order)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		ex.Timeline = append(ex.Timeline, events...)
-	}
-	return nil
+	type source = func(r kv.Reader, tenant, order string) ([]TimelineEvent, error)
+	sources := []source{s.paymentEvents, s.approvalEvents, func(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
+		return s.sagaEvents(r, tenant, order, ex.Reservations)
+	}}
+	var events [][]TimelineEvent
+	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
+		events, err = db.Gather(r, sources, func(r kv.Reader, read source) ([]TimelineEvent, error) { return read(r, tenant, ex.Order) })
+		return err
+	})
+	ex.Timeline = append(ex.Timeline, slices.Concat(events...)...)
+	return err
 }
 
 // Order returns the reservation of one benefit of an order, or of all benefits if benefit is empty.
@@ -172,12 +168,13 @@ func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader
 			want = append(want, events[i].Entry)
 		}
 	}
-	for len(want) > 0 {
-		n := min(len(want), EntriesPerTx)
-		if err := s.db.Read(ctx, func(r kv.Reader) error { return s.EntriesAt(r, want[:n]) }); err != nil {
-			return err
-		}
-		want = want[n:]
+	var g errgroup.Group
+	g.SetLimit(db.MaxParallel)
+	for part := range slices.Chunk(want, EntriesPerTx) {
+		g.Go(func() error { return s.db.Read(ctx, func(r kv.Reader) error { return s.EntriesAt(r, part) }) })
+	}
+	if err := g.Wait(); err != nil {
+		return err
 	}
 	for i := range events {
 		ev := &events[i]
@@ -199,28 +196,22 @@ func (s *Views) fetchEntries(ctx context.Context, events []TimelineEvent, reader
 // EntriesAt fills in entries from their bucket and sequence number, with one reverse read each. Archived entries keep
 // a zero Time.
 func (s *Views) EntriesAt(r kv.Reader, want []*Entry) error {
-	pending := make([]kv.Rows, len(want))
-	for i, en := range want {
-		pending[i] = s.LastBlock(r, en.Bucket, en.Seq)
-	}
-	for i, en := range want {
-		b, err := s.blockIn(pending[i], en.Seq)
+	return db.Interleave(r, len(want), func(r kv.Reader, i int) error {
+		en := want[i]
+		b, err := s.blockIn(s.LastBlock(r, en.Bucket, en.Seq), en.Seq)
 		if err != nil {
 			return err
 		}
-		if b == nil {
-			begin, err := s.Begin(r, en.Bucket)
-			if err != nil {
-				return err
-			}
-			if en.Seq <= begin.Seq {
-				continue
-			}
-			return schema.Corrupt("entry", fmt.Errorf("a receipt refers to entry %d of bucket %s, which is missing", en.Seq, en.Bucket))
+		if b != nil {
+			en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time
+			return nil
 		}
-		en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time
-	}
-	return nil
+		begin, err := s.Begin(r, en.Bucket)
+		if err != nil || en.Seq <= begin.Seq {
+			return err
+		}
+		return schema.Corrupt("entry", fmt.Errorf("a receipt refers to entry %d of bucket %s, which is missing", en.Seq, en.Bucket))
+	})
 }
 
 // describeReceipt returns the timeline text for a receipt.

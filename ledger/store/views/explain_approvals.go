@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -15,8 +16,7 @@ func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEve
 	if err != nil {
 		return nil, err
 	}
-	var out []TimelineEvent
-	for _, row := range rows {
+	requests, err := db.Gather(r, rows, func(r kv.Reader, row kv.KeyValue) (*approval.Request, error) {
 		_, id, _, err := s.keys.ReadApproval(row.Key)
 		if err != nil {
 			return nil, schema.Corrupt("approval key", err)
@@ -29,14 +29,18 @@ func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEve
 		if err != nil {
 			return nil, schema.Corrupt("approval request "+id, err)
 		}
+		return q, nil
+	})
+	var out []TimelineEvent
+	for _, q := range requests {
 		for i := range q.Story {
 			if q.Story[i].Act == approval.Performed {
 				continue // the command's receipt covers this
 			}
-			out = append(out, TimelineEvent{Time: q.Story[i].At, About: "approval", AboutID: id, Text: describeApproval(q, &q.Story[i])})
+			out = append(out, TimelineEvent{Time: q.Story[i].At, About: "approval", AboutID: q.ID, Text: describeApproval(q, &q.Story[i])})
 		}
 	}
-	return out, nil
+	return out, err
 }
 
 var actText = map[approval.Act]string{

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -56,21 +57,28 @@ func describeRejection(a *ledger.Attempt, rc *ledger.Receipt, from string) strin
 	return fmt.Sprintf("refused: %s, %s asked of %s %s", rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
 }
 
-// addLineDetails loads the allocations of res and appends quote and refund details to its events.
-func (s *Views) addLineDetails(ctx context.Context, ex *Explanation, res *ledger.Reservation) error {
-	quoted := slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return a.Quoted() })
-	if !quoted {
-		return nil
-	}
-	if res.Archive == 0 { // archived allocations are already loaded
-		views, err := s.Allocations(ctx, res.Key)
-		if err != nil {
-			return err
+// addLineDetails loads the allocations of quoted reservations and appends quote and refund details to their events.
+func (s *Views) addLineDetails(ctx context.Context, ex *Explanation) error {
+	var quoted []*ledger.Reservation
+	var stored []ledger.OrderKey
+	for i := range ex.Reservations {
+		if res := &ex.Reservations[i]; slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return a.Quoted() }) {
+			if quoted = append(quoted, res); res.Archive == 0 { // archived allocations are already loaded
+				stored = append(stored, res.Key)
+			}
 		}
-		ex.Allocations = append(ex.Allocations, views...)
 	}
-	addAllocationDetails(ex, res)
-	return nil
+	found, err := db.ReadEach(ctx, s.db, stored, EntriesPerTx, s.AllocationsOf)
+	for i := 0; err == nil && i < len(found); i++ {
+		if len(found[i]) == 0 { // archived since the reservation was read
+			found[i], err = s.Allocations(ctx, stored[i])
+		}
+		ex.Allocations = append(ex.Allocations, found[i]...)
+	}
+	for _, res := range quoted {
+		addAllocationDetails(ex, res)
+	}
+	return err
 }
 
 func addAllocationDetails(ex *Explanation, res *ledger.Reservation) {

@@ -2,11 +2,13 @@ package views
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/saga"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
 // maxSagas limits the candidate saga IDs looked up per order.
@@ -14,16 +16,14 @@ const maxSagas = 64
 
 // sagaEvents returns the events of the sagas that have the order's ID or that sent commands for its reservations.
 func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []ledger.Reservation) (out []TimelineEvent, err error) {
-	seen := map[string]bool{}
+	var keys []saga.Key
 	for _, id := range append([]string{order}, candidateSagaIDs(reservations)...) {
-		if id == "" || seen[id] || len(seen) == maxSagas {
-			continue
+		if k := (saga.Key{Tenant: tenant, ID: id}); id != "" && len(keys) < maxSagas && !slices.Contains(keys, k) {
+			keys = append(keys, k)
 		}
-		seen[id] = true
-		g, err := s.jobs.SagaIn(r, saga.Key{Tenant: tenant, ID: id})
-		if err != nil {
-			return nil, err
-		}
+	}
+	sagas, err := db.Gather(r, keys, s.jobs.SagaIn)
+	for _, g := range sagas {
 		if g == nil {
 			continue
 		}
@@ -32,7 +32,7 @@ func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []led
 			out = append(out, TimelineEvent{Time: l.At, Text: fmt.Sprintf("saga %s (%s): %s", g.ID, g.Definition.Name, l.Words()), About: "saga", AboutID: g.ID})
 		}
 	}
-	return out, nil
+	return out, err
 }
 
 // candidateSagaIDs returns the strings that may be saga IDs. A saga uses its ID as the correlation ID of its

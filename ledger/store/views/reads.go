@@ -1,9 +1,12 @@
 package views
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -209,31 +212,61 @@ func (s *Views) checkBucketExists(ctx context.Context, b *ledger.Budget, index u
 // entriesFrom returns up to size entries of the range, skipping those before start in the first block, and the next
 // page token.
 func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, list string) (entries []Entry, next string, err error) {
-	const blocks = 16
-	for {
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: blocks}).Wait()
+	for row, err := range blockRows(r, nil, from, size+1) {
 		if err != nil {
 			return nil, "", err
 		}
-		for _, row := range rows {
-			b, err := s.keys.DecodeBlock(row.Key, row.Value)
-			if err != nil {
-				return nil, "", schema.Corrupt("ledger block", err)
-			}
-			for _, en := range b.Entries {
-				if en.Seq < start {
-					continue
-				}
-				if len(entries) == size {
-					return entries, s.db.PageToken(list, s.keys.Block(b.Bucket, en.Seq)), nil
-				}
-				entries = append(entries, Entry{Entry: en, Bucket: b.Bucket, Time: b.Time})
-			}
-			start = 0
-			from.Begin = kv.After(row.Key)
+		b, err := s.keys.DecodeBlock(row.Key, row.Value)
+		if err != nil {
+			return nil, "", schema.Corrupt("ledger block", err)
 		}
-		if !more {
-			return entries, "", nil
+		for _, en := range b.Entries {
+			if en.Seq < start {
+				continue
+			}
+			if len(entries) == size {
+				return entries, s.db.PageToken(list, s.keys.Block(b.Bucket, en.Seq)), nil
+			}
+			entries = append(entries, Entry{Entry: en, Bucket: b.Bucket, Time: b.Time})
+		}
+		start = 0
+	}
+	return entries, "", nil
+}
+
+// blockRows iterates over the rows of first, if it is not nil, and then over the blocks in rng, for a caller that
+// wants about the given number of entries. A block has between one and hundreds of entries, so each read is sized by
+// the blocks before it.
+func blockRows(r kv.Reader, first kv.Rows, rng kv.Range, entries int) iter.Seq2[kv.KeyValue, error] {
+	const firstLimit, growth, maxLimit = 16, 8, 1024
+	return func(yield func(kv.KeyValue, error) bool) {
+		blocks, seen := 0, 0
+		for limit := min(entries, firstLimit); ; {
+			pending := r.Range(rng, kv.RangeOptions{Limit: limit})
+			var rows []kv.KeyValue
+			var err error
+			if first != nil && blocks == 0 {
+				rows, _, err = first.Wait()
+			}
+			page, more, pageErr := pending.Wait()
+			if err = cmp.Or(err, pageErr); err != nil {
+				yield(kv.KeyValue{}, err)
+				return
+			}
+			for _, row := range slices.Concat(rows, page) {
+				if !yield(row, nil) {
+					return
+				}
+				h, _ := schema.ReadHeader(row.Value) // the caller has decoded the block
+				blocks, seen = blocks+1, seen+max(1, int(h.Count))
+			}
+			if !more {
+				return
+			}
+			rng.Begin, limit = kv.After(page[len(page)-1].Key), min(limit*growth, maxLimit)
+			if seen < entries {
+				limit = min(limit, (entries-seen)*blocks/seen+firstLimit)
+			}
 		}
 	}
 }

@@ -16,14 +16,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// spendingReads is the number of buckets that Spending reads concurrently.
-const spendingReads = 8
+// spendingSearches is the number of searches up to which several buckets share a transaction.
+const spendingSearches = 100
 
-// Spending returns a budget's total balances at each of the given times, which must be ascending. Each bucket is read
-// in its own transaction, and values for the last second or two may still change.
+// Spending returns a budget's total balances at each of the given times, which must be ascending. The buckets are read
+// in several transactions, and values for the last second or two may still change.
 //
-// Each interval in which a bucket changed costs a binary search of its blocks; all other intervals share one read.
-// Older times are read from the archive, and an unreadable file yields GONE.
+// Each interval in which a bucket changed costs a search of its blocks. Older times are read from the archive, and an
+// unreadable file yields GONE.
 func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time) (*ledger.Budget, []ledger.Balances, error) {
 	view, err := s.Budget(ctx, id)
 	if err != nil {
@@ -31,23 +31,11 @@ func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time
 	}
 	parts := make([][]ledger.Balances, len(view.Buckets))
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(spendingReads)
-	for i := range view.Buckets {
-		g.Go(func() error {
-			var begin schema.Begin
-			err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-				parts[i] = make([]ledger.Balances, len(at))
-				if begin, err = s.Begin(r, view.Buckets[i].ID); err != nil {
-					return err
-				}
-				return s.bucketSpending(r, &view.Buckets[i], &begin, at, parts[i])
-			})
-			if err != nil || begin.Seq == 0 {
-				return err
-			}
-			archived, _ := slices.BinarySearchFunc(at, begin.Time, time.Time.Compare)
-			return s.archivedSpending(ctx, view.Buckets[i].ID, at[:archived], parts[i])
-		})
+	g.SetLimit(db.MaxParallel)
+	perTx := max(1, min(len(parts)/db.MaxParallel, spendingSearches/max(1, len(at))))
+	for from := 0; from < len(parts); from += perTx {
+		to := min(from+perTx, len(parts))
+		g.Go(func() error { return s.bucketsSpending(ctx, view.Buckets[from:to], at, parts[from:to]) })
 	}
 	if err := g.Wait(); err != nil {
 		return nil, nil, err
@@ -64,34 +52,46 @@ func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time
 	return &view.Budget, sum, nil
 }
 
-// bucketSpending fills in a bucket's balances at each time, newest first. It searches only if the bucket changed
-// between two times.
-func (s *Views) bucketSpending(r kv.Reader, b *ledger.Bucket, begin *schema.Begin, at []time.Time, out []ledger.Balances) error {
-	head, balances, since := b.Seq, b.Balances, time.Time{}
-	if head > begin.Seq {
-		last, err := s.headerWith(r, b.ID, head)
-		if err != nil {
+// bucketsSpending sets parts[i] to the balances of buckets[i] at each time.
+func (s *Views) bucketsSpending(ctx context.Context, buckets []ledger.Bucket, at []time.Time, parts [][]ledger.Balances) error {
+	begins := make([]schema.Begin, len(buckets))
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		return db.Interleave(r, len(buckets), func(r kv.Reader, i int) error {
+			search, err := s.newSearch(r, buckets[i].ID, buckets[i].Seq)
+			if err == nil {
+				begins[i] = search.begin
+				parts[i], err = search.spending(r, buckets[i].Balances, at)
+			}
 			return err
+		})
+	})
+	for i := 0; err == nil && i < len(buckets); i++ {
+		if begins[i].Seq > 0 {
+			archived, _ := slices.BinarySearchFunc(at, begins[i].Time, time.Time.Compare)
+			err = s.archivedSpending(ctx, buckets[i].ID, at[:archived], parts[i])
 		}
-		since = last.At()
 	}
-	for i := len(at) - 1; i >= 0; i-- {
-		if head > begin.Seq && at[i].Before(since) {
-			next, err := s.FirstSince(r, b.ID, head, at[i].UnixMilli()+1)
-			if err != nil {
-				return err
-			}
-			if head = next - 1; head > begin.Seq {
-				if balances, since, err = s.balancesAfter(r, b.ID, head); err != nil {
-					return err
-				}
-			} else {
-				balances = begin.Balances
-			}
+	return err
+}
+
+// spending returns the bucket's balances at each time. current holds those after its last entry.
+func (t *timeSearch) spending(r kv.Reader, current ledger.Balances, at []time.Time) ([]ledger.Balances, error) {
+	out := slices.Repeat([]ledger.Balances{current}, len(at))
+	if t.head <= t.begin.Seq {
+		return out, nil
+	}
+	last, err := t.header(r, t.head)
+	if err != nil {
+		return nil, err
+	}
+	earlier, _ := slices.BinarySearchFunc(at, last.At(), time.Time.Compare)
+	return out, db.Interleave(r, earlier, func(r kv.Reader, i int) error {
+		next, err := t.firstSince(r, at[i].UnixMilli()+1)
+		if err == nil {
+			out[i], err = t.balancesAfter(r, next-1)
 		}
-		out[i] = balances
-	}
-	return nil
+		return err
+	})
 }
 
 // archivedSpending fills in a bucket's balances at times before its last archived entry. It opens only the files that
@@ -172,18 +172,21 @@ func (s *Views) cutSpending(ctx context.Context, number uint64, cut *archive.Cut
 	return nil
 }
 
-// balancesAfter returns the balances after entry seq and the time of its block.
-func (s *Views) balancesAfter(r kv.Reader, bucket ledger.BucketID, seq uint64) (ledger.Balances, time.Time, error) {
-	h, err := s.headerWith(r, bucket, seq)
+// balancesAfter returns the balances after entry seq, or the starting balances if seq precedes the stored entries.
+func (t *timeSearch) balancesAfter(r kv.Reader, seq uint64) (ledger.Balances, error) {
+	if seq <= t.begin.Seq {
+		return t.begin.Balances, nil
+	}
+	h, err := t.header(r, seq)
 	if err != nil {
-		return ledger.Balances{}, time.Time{}, err
+		return ledger.Balances{}, err
 	}
 	var e schema.RawEntry
 	for range seq - h.First + 1 {
 		h.Entries.Entry(&e)
 	}
 	if h.Entries.Bad {
-		return e.After, h.At(), schema.Corrupt("ledger block", fmt.Errorf("entry %d of bucket %s cannot be read", seq, bucket))
+		return e.After, schema.Corrupt("ledger block", fmt.Errorf("entry %d of bucket %s cannot be read", seq, t.bucket))
 	}
-	return e.After, h.At(), nil
+	return e.After, nil
 }

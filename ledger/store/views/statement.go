@@ -113,45 +113,56 @@ func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (
 		return "", schema.Corrupt("bucket "+bucket.String(), err)
 	}
 	st.hasGrants = head.Grants != nil
-	begin, err := st.s.Begin(st.r, bucket)
+	search, err := st.s.newSearch(st.r, bucket, head.Seq)
 	if err != nil {
 		return "", err
 	}
-	if err := checkNotArchived(&begin, from, cutoff); err != nil {
+	first, err := st.findBounds(search, from, cutoff)
+	if err != nil {
 		return "", err
 	}
-	first := begin.Seq + 1
+	err = db.Steps(st.r,
+		func(r kv.Reader) (err error) { st.view.Opening, err = search.balancesAfter(r, first-1); return err },
+		func(r kv.Reader) (err error) { st.view.Closing, err = search.balancesAfter(r, st.last); return err },
+		func(r kv.Reader) (err error) { next, err = st.rows(r, bucket); return err },
+	)
+	return next, err
+}
+
+// findBounds returns the statement's first entry. On the first page it also sets next and last.
+func (st *statementReader) findBounds(search *timeSearch, from, cutoff time.Time) (first uint64, err error) {
+	begin := &search.begin
+	if err := checkNotArchived(begin, from, cutoff); err != nil {
+		return 0, err
+	}
 	if from.IsZero() && begin.Seq > 0 {
 		st.view.From = begin.Until.UTC() // earlier entries are in the archive
 	}
-	if !from.IsZero() {
-		if first, err = st.s.FirstSince(st.r, bucket, head.Seq, from.UnixMilli()); err != nil {
-			return "", err
+	first, end := begin.Seq+1, search.head+1
+	err = db.Steps(st.r, func(r kv.Reader) (err error) {
+		if !from.IsZero() {
+			first, err = search.firstSince(r, from.UnixMilli())
 		}
+		return err
+	}, func(r kv.Reader) (err error) {
+		if st.last == 0 && !cutoff.IsZero() {
+			end, err = search.firstSince(r, cutoff.UnixMilli()+1)
+		}
+		return err
+	})
+	if err != nil {
+		return 0, err
 	}
 	if st.last == 0 {
-		st.last, st.next = head.Seq, first
-		if !cutoff.IsZero() {
-			after, err := st.s.FirstSince(st.r, bucket, head.Seq, cutoff.UnixMilli()+1)
-			if err != nil {
-				return "", err
-			}
-			st.last = after - 1
-		}
+		st.next, st.last = first, end-1
 	}
 	if st.next <= begin.Seq {
-		return "", &ledger.Rejection{
+		return 0, &ledger.Rejection{
 			Code: ledger.Gone, Field: "page_token", Limit: "from " + begin.Until.Format(time.RFC3339Nano) + " on",
 			Message: "refers to entries that were archived after the previous page; start again from the first page",
 		}
 	}
-	if st.view.Opening, err = st.s.balancesAt(st.r, bucket, first-1, &begin); err != nil {
-		return "", err
-	}
-	if st.view.Closing, err = st.s.balancesAt(st.r, bucket, st.last, &begin); err != nil {
-		return "", err
-	}
-	return st.rows(bucket)
+	return first, nil
 }
 
 // checkNotArchived rejects a from or cutoff in the archived period. A zero from means the oldest entry in the store.
@@ -170,44 +181,42 @@ func checkNotArchived(b *schema.Begin, from, cutoff time.Time) error {
 	return nil
 }
 
-// balancesAt returns a bucket's balances after entry seq, or its starting balances if seq precedes the stored
-// entries.
-func (s *Views) balancesAt(r kv.Reader, bucket ledger.BucketID, seq uint64, begin *schema.Begin) (ledger.Balances, error) {
-	if seq <= begin.Seq {
-		return begin.Balances, nil
-	}
-	b, err := s.blockWith(r, bucket, seq)
-	if err != nil {
-		return ledger.Balances{}, err
-	}
-	return b.Entries[seq-b.First].After, nil
-}
-
 // rows reads the page's entries, omitting those that move no funds, such as extensions and freezes.
-func (st *statementReader) rows(bucket ledger.BucketID) (next string, err error) {
-	for scanned := 0; st.next <= st.last && st.next > 0; {
-		b, err := st.s.blockWith(st.r, bucket, st.next)
+func (st *statementReader) rows(r kv.Reader, bucket ledger.BucketID) (next string, err error) {
+	if st.next > st.last {
+		return "", nil
+	}
+	first := st.s.LastBlock(r, bucket, st.next)
+	rest := kv.Range{Begin: kv.After(st.s.keys.Block(bucket, st.next)), End: kv.After(st.s.keys.Block(bucket, st.last))}
+	scanned := 0
+	for row, err := range blockRows(r, first, rest, st.size+1) {
 		if err != nil {
 			return "", err
 		}
+		b, err := st.s.keys.ReadBlock(row.Key, row.Value)
+		if err != nil {
+			return "", schema.Corrupt("ledger block", err)
+		}
+		if st.next-b.First >= uint64(len(b.Entries)) {
+			break
+		}
 		for _, en := range b.Entries[st.next-b.First:] {
-			if en.Seq > st.last {
-				return "", nil
-			}
 			if en.Delta != (ledger.Balances{}) {
 				if len(st.view.Rows) == st.size {
 					return st.token(bucket), nil
 				}
 				st.view.Rows = append(st.view.Rows, Entry{Entry: en, Bucket: bucket, Time: b.Time})
 			}
-			st.next++
 			scanned++
+			if st.next++; st.next > st.last {
+				return "", nil
+			}
 		}
-		if scanned >= maxListScan && st.next <= st.last {
+		if scanned >= maxListScan {
 			return st.token(bucket), nil
 		}
 	}
-	return "", nil
+	return "", missingEntry(bucket, st.next)
 }
 
 func (st *statementReader) token(bucket ledger.BucketID) string {

@@ -1,0 +1,68 @@
+package testengine
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/distant"
+)
+
+// MaxRounds is the number of read rounds that any transaction in a test may take. A transaction that needs more
+// probably reads in a loop, which times out on a distant cluster once there are enough rows.
+const MaxRounds = 12
+
+// bounded marks an engine that Bounded has wrapped.
+type bounded struct{ *distant.Store }
+
+// Bounded wraps an engine so that the test fails if a transaction exceeds [MaxRounds]. It adds FoundationDB's rules
+// for reads and conflicts, but no delays, timeouts or limit on open transactions. Benchmarks get engine itself.
+func Bounded(t TB, engine kv.Store) kv.Store {
+	_, isBenchmark := t.(*testing.B)
+	if _, isBounded := engine.(bounded); isBounded || isBenchmark {
+		return engine
+	}
+	return bounded{distant.New(engine, distant.Options{Timeout: 1000 * time.Hour, MaxOpen: 1 << 30, IgnoreRecent: true, OnRound: boundRounds(t)})}
+}
+
+// Distant wraps an engine as a cluster at the given distance, with the bound of [Bounded]. Use it in a
+// testing/synctest bubble.
+func Distant(t TB, engine kv.Store, roundTrip time.Duration) *distant.Store {
+	return distant.New(engine, distant.Options{RoundTrip: roundTrip, OnRound: boundRounds(t)})
+}
+
+// boundRounds returns a distant.Options.OnRound hook. When the test ends, it reports each call site that exceeded the
+// bound.
+func boundRounds(t TB) func(int) {
+	var sites sync.Map
+	t.Cleanup(func() {
+		for site := range sites.Range {
+			t.Errorf("a transaction takes more than %d rounds of reads; issue all reads, then wait:%s", MaxRounds, site)
+		}
+	})
+	return func(n int) {
+		if n == MaxRounds+1 {
+			sites.Store(callSite(), nil)
+		}
+	}
+}
+
+// callSite formats the innermost callers outside the engine's packages, one on each line.
+func callSite() string {
+	const depth = 8
+	pcs := make([]uintptr, 32)
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
+	var b strings.Builder
+	for n, more := 0, true; more && n < depth; {
+		var f runtime.Frame
+		if f, more = frames.Next(); !strings.Contains(f.Function, "/ledger/kv") {
+			fmt.Fprintf(&b, "\n\t%s:%d", f.File, f.Line)
+			n++
+		}
+	}
+	return b.String()
+}

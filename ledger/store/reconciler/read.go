@@ -1,0 +1,185 @@
+package reconciler
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/difference"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// pendingOrder holds the in-flight reads of an order.
+type pendingOrder struct {
+	reservations, payments, facts, cases, carts kv.Rows
+	// registers reports whether the order file is also compared with the tenant's payments. It is nil without a file.
+	registers func() (bool, error)
+}
+
+// readOrders reads orders, and resets their results and archived, which gets those to compare with their archived
+// rows. An unreadable order is nil, and its result has the error.
+func (r *Reconciler) readOrders(tx kv.Reader, opts Look, keys []Key, results []Result, archived []*order) ([]*order, error) {
+	read, err := r.startReads(tx, opts, keys...)
+	if err != nil {
+		return nil, err
+	}
+	orders := make([]*order, len(keys))
+	var incomplete []int // the few orders that need further reads
+	for i, k := range keys {
+		o, err := r.awaitOrder(k, read[i])
+		if err != nil && !schema.IsCorrupt(err) {
+			return nil, err
+		}
+		orders[i], results[i], archived[i] = o, Result{Key: k, Err: err}, nil
+		if o != nil && len(o.caseIndex)+len(o.archiveFiles()) > 0 {
+			incomplete = append(incomplete, i)
+		}
+	}
+	return orders, db.Interleave(tx, len(incomplete), func(tx kv.Reader, n int) error {
+		i := incomplete[n]
+		err := r.loadCases(tx, orders[i])
+		if schema.IsCorrupt(err) {
+			orders[i], results[i].Err = nil, err
+			return nil
+		}
+		if err == nil {
+			archived[i], err = r.archivedToCompare(tx, orders[i], opts.Files[keys[i]] != nil)
+		}
+		return err
+	})
+}
+
+// startReads issues the reads for orders.
+func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendingOrder, error) {
+	tables, err := db.RangesOfTables(tx, orders,
+		db.Lookup[Key]{Limit: payment.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.PaymentsOf(k.Tenant, k.Order).All() }},
+		db.Lookup[Key]{Limit: payment.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.CartsOf(k.Tenant, k.Order).All() }},
+		db.Lookup[Key]{Limit: fact.MaxPerOrder, Range: func(k Key) kv.Range { return r.keys.FactsOf(k.Tenant, k.Order).All() }},
+		db.Lookup[Key]{Range: func(k Key) kv.Range { return r.keys.CasesOfOrder(k.Tenant, k.Order) }},
+	)
+	if err != nil {
+		return nil, err
+	}
+	payments, carts, facts, opened := tables[0], tables[1], tables[2], tables[3]
+	read, registers := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
+	for i, k := range orders {
+		reservations := tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1})
+		if opts.Files[k] != nil && registers[k.Tenant] == nil {
+			registers[k.Tenant] = r.registersPayments(tx, k.Tenant)
+		}
+		read[i] = pendingOrder{reservations, payments[i], facts[i], opened[i], carts[i], registers[k.Tenant]}
+	}
+	return read, nil
+}
+
+// registersPayments starts the reads that determine whether a tenant has any payment. The result is false below
+// format 3, which cannot store the resulting kind of case.
+func (r *Reconciler) registersPayments(tx kv.Reader, tenant string) func() (bool, error) {
+	gate, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
+	return sync.OnceValues(func() (bool, error) {
+		rows, _, err := first.Wait()
+		if err != nil {
+			return false, err
+		}
+		supported, err := gate.Wait()
+		return supported && len(rows) > 0, err
+	})
+}
+
+// awaitOrder returns an order without its cases, which loadCases adds.
+func (r *Reconciler) awaitOrder(k Key, from pendingOrder) (*order, error) {
+	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
+	err := forEachRow(from.reservations, func(row kv.KeyValue) error {
+		res, err := r.keys.DecodeReservationRow(row)
+		if err == nil {
+			o.Reservations = append(o.Reservations, *res)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = forEachRow(from.payments, func(row kv.KeyValue) error {
+		p, err := r.keys.DecodePaymentRow(row)
+		o.Payments = append(o.Payments, p)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = forEachRow(from.facts, func(row kv.KeyValue) error {
+		f, err := r.keys.DecodeFactRow(row)
+		o.Facts = append(o.Facts, f)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if o.Carts, err = r.keys.DecodeCartRows(from.carts); err != nil {
+		return nil, err
+	}
+	if from.registers != nil {
+		if o.RegistersPayments, err = from.registers(); err != nil {
+			return nil, err
+		}
+	}
+	if o.caseIndex, _, err = from.cases.Wait(); err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// loadCases adds an order's cases and the order file line on which they are based.
+func (r *Reconciler) loadCases(tx kv.Reader, o *order) error {
+	all, err := db.Gather(tx, o.caseIndex, func(tx kv.Reader, row kv.KeyValue) (casefile.Case, error) {
+		at, err := r.keys.ReadCasePlace(row.Key)
+		if err != nil {
+			return casefile.Case{}, schema.Corrupt("list of cases", err)
+		}
+		return r.caseAt(tx, at)
+	})
+	for _, c := range all {
+		switch {
+		case c.Kind == casefile.LateCommit:
+			o.late = append(o.late, c)
+		case c.State == casefile.Open && slices.Contains(difference.Kinds, c.Kind):
+			o.open = append(o.open, c)
+			o.RegistersPayments = o.RegistersPayments || c.Kind == casefile.PaymentDiffers
+		}
+	}
+	if err != nil || len(o.open) == 0 {
+		return err
+	}
+	raw, ok, err := tx.Get(r.keys.OrderFile(o.Tenant, o.ID)).Wait()
+	if err == nil && ok {
+		if o.file, err = schema.DecodeOrderFile(raw); err != nil {
+			err = schema.Corrupt("line of an order file", err)
+		}
+	}
+	return err
+}
+
+// caseAt reads the case at key k, which must exist.
+func (r *Reconciler) caseAt(tx kv.Reader, k schema.Key) (casefile.Case, error) {
+	raw, err := db.Wanted(tx.Get(k), "case")
+	if err != nil {
+		return casefile.Case{}, err
+	}
+	c, err := r.keys.DecodeCaseFile(kv.KeyValue{Key: k, Value: raw})
+	if err != nil {
+		return c, schema.Corrupt("case", err)
+	}
+	return c, nil
+}
+
+func forEachRow(rows kv.Rows, visit func(kv.KeyValue) error) error {
+	all, _, err := rows.Wait()
+	for i := 0; err == nil && i < len(all); i++ {
+		err = visit(all[i])
+	}
+	return err
+}

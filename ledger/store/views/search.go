@@ -1,0 +1,124 @@
+package views
+
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+const (
+	// searchParts is the number of parts into which each round of a search divides the remaining entries. Four takes
+	// half the round trips of a binary search for one and a half times its reads.
+	searchParts = 4
+	// runsPerRound is the number of runs whose first blocks are read together.
+	runsPerRound = 16
+)
+
+// FirstSince returns the sequence number that follows the last block with a time before ms, or head+1 if that block
+// is the newest. Archived entries count as earlier than any time.
+//
+// It searches within a run of blocks with nondecreasing times. A backward clock step starts a new run, and blocks
+// stamped too late still count as preceding their successors.
+func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms int64) (uint64, error) {
+	if head == 0 {
+		return 1, nil
+	}
+	search, err := s.newSearch(r, bucket, head)
+	if err != nil {
+		return 0, err
+	}
+	return search.firstSince(r, ms)
+}
+
+// timeSearch finds times in a bucket's ledger within one transaction. Its searches share their reads.
+type timeSearch struct {
+	views  *Views
+	bucket ledger.BucketID
+	head   uint64
+	begin  schema.Begin
+	runs   []uint64           // the first entry after each backward clock step, ascending
+	blocks map[uint64]kv.Rows // by the entry that they contain
+}
+
+func (s *Views) newSearch(r kv.Reader, bucket ledger.BucketID, head uint64) (t *timeSearch, err error) {
+	t = &timeSearch{views: s, bucket: bucket, head: head, blocks: map[uint64]kv.Rows{}}
+	marks := r.Range(kv.Range{Begin: s.keys.Table(schema.TableRewind).Bucket(bucket).All().Begin, End: kv.After(s.keys.Rewind(bucket, head))}, kv.RangeOptions{})
+	if t.begin, err = s.Begin(r, bucket); err != nil {
+		return nil, err
+	}
+	rows, _, err := marks.Wait()
+	for _, row := range rows {
+		k := s.keys.Read(row.Key, schema.TableRewind)
+		k.Bucket()
+		if t.runs = append(t.runs, k.Uint()); k.End() != nil {
+			return nil, schema.Corrupt("key of a bucket's time", schema.ErrKey)
+		}
+	}
+	return t, err
+}
+
+// firstSince implements [Views.FirstSince].
+func (t *timeSearch) firstSince(r kv.Reader, ms int64) (uint64, error) {
+	lo, hi := t.begin.Seq+1, t.head+1
+	for i := len(t.runs) - 1; i >= 0 && lo == t.begin.Seq+1; i-- {
+		for _, first := range t.runs[max(0, i+1-runsPerRound) : i+1] {
+			t.fetch(r, first)
+		}
+		b, err := t.header(r, t.runs[i])
+		if err != nil {
+			return 0, err
+		}
+		if b.Time < ms {
+			lo = t.runs[i]
+		} else {
+			hi = t.runs[i]
+		}
+	}
+	for lo < hi {
+		var probes [searchParts - 1]uint64
+		for i := range probes {
+			probes[i] = lo + (hi-lo)*uint64(i+1)/searchParts
+			t.fetch(r, probes[i])
+		}
+		for _, seq := range probes {
+			if seq < lo || seq >= hi {
+				continue
+			}
+			b, err := t.header(r, seq)
+			if err != nil {
+				return 0, err
+			}
+			if b.Time >= ms {
+				hi = b.First
+			} else {
+				lo = b.First + b.Count
+			}
+		}
+	}
+	return lo, nil
+}
+
+// fetch starts a read of the block that contains entry seq, unless one was started before.
+func (t *timeSearch) fetch(r kv.Reader, seq uint64) kv.Rows {
+	if t.blocks[seq] == nil {
+		t.blocks[seq] = t.views.LastBlock(r, t.bucket, seq)
+	}
+	return t.blocks[seq]
+}
+
+// header reads only the header of the block that contains entry seq, which is much cheaper than decoding the block.
+func (t *timeSearch) header(r kv.Reader, seq uint64) (h schema.BlockHeader, err error) {
+	rows, _, err := t.fetch(r, seq).Wait()
+	if err != nil {
+		return h, err
+	}
+	if len(rows) > 0 {
+		if h, err = schema.ReadHeader(rows[0].Value); err != nil {
+			return h, schema.Corrupt("ledger block", err)
+		}
+	}
+	if seq-h.First >= h.Count {
+		return h, missingEntry(t.bucket, seq)
+	}
+	return h, nil
+}
