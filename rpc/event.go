@@ -6,8 +6,11 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -120,19 +123,24 @@ type subscription struct {
 }
 
 // seek sets the start position in each partition.
-func (s *subscription) seek(ctx context.Context, from outbox.From) (err error) {
+func (s *subscription) seek(ctx context.Context, from outbox.From) error {
+	var g errgroup.Group
+	g.SetLimit(db.MaxParallel)
 	for p := range uint64(schema.Partitions) {
-		switch {
-		case !from.Time.IsZero():
-			s.at[p], err = s.service.events.EventsAt(ctx, p, from.Time)
-		case from.Now:
-			s.at[p], err = s.service.events.EndOfEvents(ctx, p)
-		default:
-			s.at[p] = outbox.StartOfEvents(p)
-		}
-		if err != nil {
+		g.Go(func() (err error) {
+			switch {
+			case !from.Time.IsZero():
+				s.at[p], err = s.service.events.EventsAt(ctx, p, from.Time)
+			case from.Now:
+				s.at[p], err = s.service.events.EndOfEvents(ctx, p)
+			default:
+				s.at[p] = outbox.StartOfEvents(p)
+			}
 			return err
-		}
+		})
+	}
+	if err := g.Wait(); err != nil {
+		return err
 	}
 	for _, c := range from.Cursors {
 		s.at[c.Partition] = c

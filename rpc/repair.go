@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
@@ -25,20 +27,18 @@ type repairGuard struct {
 
 // DoAll implements Executor.
 func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	var replies []ledger.Reply // nil until a repair is rejected
+	var repairs []int
 	for i := range cmds {
-		if !casefile.IsRepair(&cmds[i]) {
-			continue
-		}
-		if err := g.check(ctx, &cmds[i]); err != nil {
-			if replies == nil {
-				replies = make([]ledger.Reply, len(cmds))
-			}
-			replies[i].Err = err
+		if casefile.IsRepair(&cmds[i]) {
+			repairs = append(repairs, i)
 		}
 	}
-	if replies == nil {
+	if len(repairs) == 0 {
 		return g.Executor.DoAll(ctx, cmds)
+	}
+	replies := make([]ledger.Reply, len(cmds))
+	for part := range slices.Chunk(repairs, reconciler.MaxOrders) {
+		g.checkAll(ctx, cmds, part, replies)
 	}
 	var rest []ledger.Command
 	for i := range cmds {
@@ -58,13 +58,32 @@ func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.
 	return replies
 }
 
+// checkAll reconciles the orders of the given repairs together, and sets the replies of the repairs that must not run.
+func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repairs []int, replies []ledger.Reply) {
+	var orders []reconciler.Key
+	for _, i := range repairs {
+		if k := (reconciler.Key{Tenant: cmds[i].Key.Tenant, Order: cmds[i].Key.Order}); !slices.Contains(orders, k) {
+			orders = append(orders, k)
+		}
+	}
+	// An infinite grace period closes the cases whose cause is gone, and opens none.
+	_, _, err := g.orders.Orders(ctx, orders, reconciler.Look{Grace: math.MaxInt64})
+	var checks errgroup.Group
+	checks.SetLimit(db.MaxParallel)
+	for _, i := range repairs {
+		checks.Go(func() error {
+			if replies[i].Err = err; err == nil {
+				replies[i].Err = g.check(ctx, &cmds[i])
+			}
+			return nil
+		})
+	}
+	_ = checks.Wait() // the replies hold the errors
+}
+
 // check returns nil if an open case still calls for a repair, or if the repair has run before.
 func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
-	order := reconciler.Key{Tenant: c.Key.Tenant, Order: c.Key.Order}
-	// An infinite grace period closes the cases whose cause is gone, and opens none.
-	if _, _, err := g.orders.Orders(ctx, []reconciler.Key{order}, reconciler.Look{Grace: math.MaxInt64}); err != nil {
-		return err
-	}
+	order := c.Key
 	open, _, err := g.cases.List(ctx, cases.Query{Tenant: order.Tenant, Order: order.Order, State: casefile.Open}, db.Page{Size: db.MaxPageSize})
 	if err != nil {
 		return err

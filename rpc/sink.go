@@ -9,6 +9,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -162,21 +164,25 @@ func (s *sinkService) GetSink(ctx context.Context, m *cofferv1.GetSinkRequest) (
 	if err != nil {
 		return nil, err
 	}
-	res := &cofferv1.GetSinkResponse{Sink: out}
-	for i := range cursors {
-		c := &cursors[i]
-		lag, err := s.sinks.Lag(ctx, c.At, maxLagBlocks)
-		var r *ledger.Rejection
-		if errors.As(err, &r) && (r.Code == ledger.BadCursor || r.Code == ledger.EventsTrimmed) {
-			c.Trouble, err = cmp.Or(c.Trouble, r.Error()), nil // report it on this cursor and still return the others
-		}
-		if err != nil {
-			return nil, err
-		}
-		res.Cursors = append(res.Cursors, &cofferv1.SinkCursor{
-			Partition: uint32(c.At.Partition), Cursor: c.At.String(), Delivered: c.Delivered, Parked: c.Parked, Trouble: convert.Text(c.Trouble), TroubleTime: convert.Timestamp(c.Since),
-			BehindBlocks: uint32(lag.Blocks), OldestTime: convert.Timestamp(lag.Oldest),
+	res := &cofferv1.GetSinkResponse{Sink: out, Cursors: make([]*cofferv1.SinkCursor, len(cursors))}
+	var g errgroup.Group
+	g.SetLimit(db.MaxParallel)
+	for i, c := range cursors {
+		g.Go(func() error {
+			lag, err := s.sinks.Lag(ctx, c.At, maxLagBlocks)
+			var r *ledger.Rejection
+			if errors.As(err, &r) && (r.Code == ledger.BadCursor || r.Code == ledger.EventsTrimmed) {
+				c.Trouble, err = cmp.Or(c.Trouble, r.Error()), nil // report it on this cursor and still return the others
+			}
+			res.Cursors[i] = &cofferv1.SinkCursor{
+				Partition: uint32(c.At.Partition), Cursor: c.At.String(), Delivered: c.Delivered, Parked: c.Parked, Trouble: convert.Text(c.Trouble), TroubleTime: convert.Timestamp(c.Since),
+				BehindBlocks: uint32(lag.Blocks), OldestTime: convert.Timestamp(lag.Oldest),
+			}
+			return err
 		})
+	}
+	if err := g.Wait(); err != nil {
+		return nil, err
 	}
 	return res, nil
 }
