@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path/filepath"
 	"slices"
 )
 
@@ -19,6 +20,9 @@ type CompareConfig struct {
 	Sides []string
 	// Rounds is the number of runs per side.
 	Rounds int
+	// Against, if set, is another coffer binary. Each side then also runs with that binary instead of Base.Binary, and
+	// ratios compare each side with its counterpart.
+	Against string
 }
 
 // Comparison is the result of Compare.
@@ -65,7 +69,7 @@ const maxRounds = 1000
 
 // sides returns each side's configuration. A PostgreSQL side is repeated for each count in postgresCallers.
 func (c CompareConfig) sides() ([]Config, []Side, error) {
-	if len(c.Sides) < 2 {
+	if len(c.Sides) == 0 || len(c.Sides) == 1 && c.Against == "" {
 		return nil, nil, fmt.Errorf("there is %d side to compare (allowed: 2 or more; name them, or add --vs)", len(c.Sides))
 	}
 	if c.Rounds < 1 || c.Rounds > maxRounds {
@@ -80,6 +84,12 @@ func (c CompareConfig) sides() ([]Config, []Side, error) {
 		}
 		if slices.ContainsFunc(out, func(s Side) bool { return s.Name == name }) {
 			name = fmt.Sprintf("%s (%d)", name, i+1)
+		}
+		if c.Against != "" {
+			other := cfg
+			other.Binary = c.Against
+			cfgs, out = append(cfgs, cfg, other), append(out, Side{Name: name}, Side{Name: name + " of " + filepath.Base(c.Against)})
+			continue
 		}
 		if cfg.Target != "postgres" {
 			cfgs, out = append(cfgs, cfg), append(out, Side{Name: name})
@@ -101,6 +111,12 @@ func (c CompareConfig) sides() ([]Config, []Side, error) {
 	return cfgs, out, nil
 }
 
+// Distant reports whether a side has a distance, which requires Deps.Cluster.
+func (c CompareConfig) Distant() bool {
+	cfgs, _, _ := c.sides() // Validate reports the error
+	return slices.ContainsFunc(cfgs, func(cfg Config) bool { return cfg.Distance > 0 })
+}
+
 // Validate reports errors in the comparison and its sides.
 func (c CompareConfig) Validate() error {
 	cfgs, sides, err := c.sides()
@@ -116,13 +132,55 @@ func (c CompareConfig) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Compare opens all sides, runs them alternately (A B A B …) and audits each. It returns a *VoidError if any side
-// fails its checks or audit.
-func Compare(ctx context.Context, c CompareConfig, deps Deps) (out *Comparison, err error) {
+// Compare runs the sides alternately (A B A B …) and audits each. It returns a *VoidError if any side fails its checks
+// or audit.
+//
+// On a private cluster, each turn starts with an empty store and ends with its own audit, so that one side's
+// background work does not slow another. Otherwise all sides stay open and keep their data.
+func Compare(ctx context.Context, c CompareConfig, deps Deps) (*Comparison, error) {
 	cfgs, sides, err := c.sides()
 	if err != nil {
 		return nil, err
 	}
+	run := runTogether
+	if deps.Cluster != nil {
+		run = runIsolated
+	}
+	if err := run(ctx, c.Rounds, cfgs, sides, deps); err != nil {
+		return nil, err
+	}
+	for i := range sides {
+		sides[i].Median = median(sides[i].PerSecond)
+	}
+	out := &Comparison{Rounds: c.Rounds, Sides: sides}
+	if c.Against == "" {
+		out.Ratios = ratios(sides)
+		return out, nil
+	}
+	for pair := range slices.Chunk(sides, 2) {
+		out.Ratios = append(out.Ratios, ratios(pair)...)
+	}
+	return out, nil
+}
+
+// runIsolated opens, runs, audits and closes a side for each of its turns.
+func runIsolated(ctx context.Context, rounds int, cfgs []Config, sides []Side, deps Deps) error {
+	for range rounds {
+		for i := range sides {
+			b, err := Open(ctx, cfgs[i], deps)
+			if err == nil {
+				err = errors.Join(b.takeTurn(ctx, sides, i, true), b.Close())
+			}
+			if err != nil {
+				return fmt.Errorf("side %s: %w", sides[i].Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+// runTogether opens all sides, runs their turns and then audits them.
+func runTogether(ctx context.Context, rounds int, cfgs []Config, sides []Side, deps Deps) (err error) {
 	benches := make([]*Bench, len(sides))
 	defer func() {
 		for i, b := range benches {
@@ -133,41 +191,49 @@ func Compare(ctx context.Context, c CompareConfig, deps Deps) (out *Comparison, 
 	}()
 	for i := range cfgs {
 		if benches[i], err = openSide(ctx, &cfgs[i], cfgs[:i], benches[:i], deps); err != nil {
-			return nil, fmt.Errorf("side %s: %w", sides[i].Name, err)
+			return fmt.Errorf("side %s: %w", sides[i].Name, err)
 		}
 	}
-	for range c.Rounds {
+	for range rounds {
 		for i, b := range benches {
 			b.cfg.Callers = cfgs[i].Callers
-			if cfgs[i].Target == "raw" {
-				b.matchExecutor(sides)
+			_, resets := b.target.(resetter) // audit before the next round resets the data
+			if err := b.takeTurn(ctx, sides, i, resets); err != nil {
+				return fmt.Errorf("side %s: %w", sides[i].Name, err)
 			}
-			r, err := b.Drive(ctx)
-			if err != nil {
-				return nil, fmt.Errorf("side %s: %w", sides[i].Name, err)
-			}
-			if _, resets := b.target.(resetter); resets { // audit before the next round resets the data
-				if r.Audit, err = b.Audit(ctx); err != nil {
-					return nil, fmt.Errorf("side %s: %w", sides[i].Name, err)
-				}
-				sides[i].Audit = r.Audit
-			}
-			sides[i].Results = append(sides[i].Results, r)
-			sides[i].PerSecond = append(sides[i].PerSecond, r.CommandsPerSecond)
 		}
 	}
 	for i, b := range benches {
 		if sides[i].Audit == nil {
 			if sides[i].Audit, err = b.Audit(ctx); err != nil {
-				return nil, fmt.Errorf("side %s: %w", sides[i].Name, err)
+				return fmt.Errorf("side %s: %w", sides[i].Name, err)
 			}
 		}
 		for _, r := range sides[i].Results {
 			r.Audit = sides[i].Audit
 		}
-		sides[i].Median = median(sides[i].PerSecond)
 	}
-	return &Comparison{Rounds: c.Rounds, Sides: sides, Ratios: ratios(sides)}, nil
+	return nil
+}
+
+// takeTurn runs one round, optionally audits it, and adds the result to sides[i].
+func (b *Bench) takeTurn(ctx context.Context, sides []Side, i int, audit bool) error {
+	if b.cfg.Target == "raw" {
+		b.matchExecutor(sides)
+	}
+	r, err := b.Drive(ctx)
+	if err != nil {
+		return err
+	}
+	s := &sides[i]
+	if audit {
+		if r.Audit, err = b.Audit(ctx); err != nil {
+			return err
+		}
+		s.Audit = r.Audit
+	}
+	s.Results, s.PerSecond = append(s.Results, r), append(s.PerSecond, r.CommandsPerSecond)
+	return nil
 }
 
 // openSide opens a side. PostgreSQL sides that differ only in callers share one server.

@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bufio"
+	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -33,6 +34,12 @@ func conditions(cfg Config, deps Deps, t Target) Conditions {
 	c := Conditions{
 		CPU: cpuName(), Cores: runtime.NumCPU(), GoProcs: runtime.GOMAXPROCS(0), OS: runtime.GOOS + "/" + runtime.GOARCH, Go: runtime.Version(), Coffer: deps.Version,
 		Engine: t.Engine(), SameMachine: cfg.Target != "server" && cfg.DSN == "", Time: time.Now().UTC().Truncate(time.Second),
+	}
+	if cfg.Distance > 0 {
+		c.Engine += fmt.Sprintf(", %s added to each round trip to the store", cfg.Distance)
+	}
+	if cfg.Binary != "" {
+		c.Coffer = cfg.Binary
 	}
 	if c.SameMachine && cfg.Target != "noop" {
 		c.FsyncMicros = fsyncMicros(cfg)

@@ -68,6 +68,10 @@ type Config struct {
 	Protocol string `json:"protocol"`
 	// Unary disables client-side batching.
 	Unary bool `json:"unary,omitempty"`
+	// Distance is the time added to each round trip to FoundationDB during the load. It requires Deps.Cluster.
+	Distance time.Duration `json:"distance_ns,omitempty"`
+	// Binary, if set, is a coffer binary that runs the target "node" in a separate process.
+	Binary string `json:"binary,omitempty"`
 	// Dir is the directory for the target's store, or empty for a temporary one.
 	Dir string `json:"-"`
 	// DSN names a PostgreSQL server on which the user may create a schema. If empty, a private server is started.
@@ -87,6 +91,7 @@ const (
 	maxPreload  = 100_000_000
 	maxOrders   = 10_000_000
 	maxDuration = 24 * time.Hour
+	maxDistance = 500 * time.Millisecond // a transaction must end within four seconds
 )
 
 // DefaultConfig returns a short run of the hot workload at the rate "max".
@@ -120,6 +125,7 @@ func (c Config) Validate() error {
 		bounds.Check("duplicates", c.Duplicates, 0, 1),
 		bounds.Check("lost", c.Lost, 0, 1),
 		bounds.Must(c.Exponent > 1 && c.Exponent <= 10, "exponent", c.Exponent, "above 1, up to 10"),
+		bounds.Check("distance", c.Distance, 0, maxDistance),
 		bounds.Check("warmup", c.Warmup, 0, maxDuration),
 		bounds.Must(c.Duration > 0 && c.Duration <= maxDuration, "duration", c.Duration, "more than 0, up to "+maxDuration.String()),
 		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file with the workload file, and only there"),
@@ -127,8 +133,17 @@ func (c Config) Validate() error {
 	}, c.combinationErrors()...)...)
 }
 
+// storeTargets lists the targets that run on the engine of Deps.
+var storeTargets = []string{"node", "executor", "raw", "rmw"}
+
 // combinationErrors returns an error for each invalid combination of settings.
 func (c Config) combinationErrors() (errs []error) {
+	if c.Distance > 0 && !slices.Contains(storeTargets, c.Target) {
+		errs = append(errs, fmt.Errorf("target %s takes no distance (allowed: %s)", c.Target, strings.Join(storeTargets, ", ")))
+	}
+	if c.Binary != "" && c.Target != "node" {
+		errs = append(errs, fmt.Errorf("target %s cannot run in another binary (allowed: node)", c.Target))
+	}
 	if c.Target == "rmw" && c.Workload != "hot" && c.Workload != "zipf" {
 		errs = append(errs, fmt.Errorf("workload %s does not run on the target rmw (allowed: hot, zipf)", c.Workload))
 	}
@@ -239,10 +254,12 @@ func (c *Config) set(name, v string) (err error) {
 		*texts[name] = v
 	case name == "rate":
 		err = c.ParseRate(v)
+	case name == "distance":
+		c.Distance, err = time.ParseDuration(v)
 	case name == "exponent":
 		c.Exponent, err = strconv.ParseFloat(v, 64)
 	default:
-		return fmt.Errorf("setting %.40q is unknown (allowed: apart, batch, buckets, budgets, callers, exponent, file, orders, pipeline, preload, protocol, rate, target, unary, url, workload)", name)
+		return fmt.Errorf("setting %.40q is unknown (allowed: apart, batch, buckets, budgets, callers, distance, exponent, file, orders, pipeline, preload, protocol, rate, target, unary, url, workload)", name)
 	}
 	if err != nil {
 		return fmt.Errorf("setting %s is %.40q: %w", name, v, err)

@@ -30,11 +30,11 @@ type latencyRow struct {
 
 // page is the report template's data.
 type page struct {
-	R                            *Result
-	Workload, Target, Help, Rate string
-	Conditions, Contention       []tableRow
-	Latencies                    []latencyRow
-	Throughput, Latency, Batches *figure
+	R                             *Result
+	Workload, Target, Help, Rate  string
+	Conditions, Contention, Store []tableRow
+	Latencies                     []latencyRow
+	Throughput, Latency, Batches  *figure
 }
 
 var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
@@ -54,7 +54,7 @@ func WriteReport(w io.Writer, r *Result) error {
 	}
 	p := page{
 		R: r, Workload: r.Config.Workload, Target: r.Config.Target, Help: WorkloadHelp(r.Config.Workload) + "; " + TargetHelp(r.Config.Target),
-		Rate: r.Config.rateName(), Conditions: r.conditionRows(), Contention: r.contentionRows(),
+		Rate: r.Config.rateName(), Conditions: r.conditionRows(), Contention: r.contentionRows(), Store: r.Store.rows(),
 		Latencies:  []latencyRow{{"whole tasks", r.Latency}},
 		Throughput: throughputPlot(r), Latency: latencyPlot(r), Batches: batchPlot(r),
 	}
@@ -129,7 +129,7 @@ func (r *Result) Summary() [][2]string {
 	if r.StormRatio > 0 {
 		rows = append(rows, [2]string{"storm p99 ÷ quiet p99", strconv.FormatFloat(r.StormRatio, 'f', 2, 64)})
 	}
-	for _, n := range r.contentionRows() {
+	for _, n := range append(r.contentionRows(), r.Store.rows()...) {
 		rows = append(rows, [2]string{n.Name, n.Value})
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Outcomes)) {

@@ -50,6 +50,8 @@ type Result struct {
 	// ProcessorMicros is the CPU time per command in microseconds, including the load generator. It is 0 in the same
 	// cases.
 	ProcessorMicros float64 `json:"processor_micros_per_command,omitempty"`
+	// Store is the work done in FoundationDB. Run reports it on a private cluster.
+	Store *StoreCost `json:"store,omitempty"`
 	// ConflictRate is the number of transaction conflicts per batch, or negative if unknown.
 	ConflictRate float64 `json:"conflict_rate"`
 	// HotKeyShare is the busiest bucket's fraction of accepted commands, and HotKey is its name.

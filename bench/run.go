@@ -21,6 +21,8 @@ type Bench struct {
 	target Target
 	cond   Conditions
 	round  int
+	// metered makes Drive report the private cluster's work.
+	metered bool
 }
 
 // Run runs one round and audits it. It returns a *VoidError if a check or the audit fails.
@@ -30,17 +32,20 @@ func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, b.Close()) }()
-	if res, err = b.Drive(ctx); err != nil {
-		return nil, err
-	}
+	peak := 0.0
 	if cfg.PeakShare > 0 {
-		peak := res.TasksPerSecond
-		b.cfg.Rate, b.cfg.Callers = peak*cfg.PeakShare, max(cfg.Callers, PeakCallers)
 		if res, err = b.Drive(ctx); err != nil {
 			return nil, err
 		}
-		res.PeakTasksPerSecond = peak
+		peak = res.TasksPerSecond
+		b.cfg.Rate, b.cfg.Callers = peak*cfg.PeakShare, max(cfg.Callers, PeakCallers)
 	}
+	// The holds of expiry-storm expire on a schedule that starts with its preload.
+	b.metered = deps.Cluster != nil && cfg.Workload != "expiry-storm"
+	if res, err = b.Drive(ctx); err != nil {
+		return nil, err
+	}
+	res.PeakTasksPerSecond = peak
 	res.Audit, err = b.Audit(ctx)
 	if err != nil {
 		return nil, err
@@ -59,6 +64,9 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 		return nil, fmt.Errorf("invalid run:\n%w", err)
 	}
 	if _, err := newWorkload(cfg, 0); err != nil { // validate the workload before starting anything
+		return nil, err
+	}
+	if err := prepareCluster(ctx, cfg, deps); err != nil {
 		return nil, err
 	}
 	t, err := openTarget(ctx, cfg, deps)
@@ -95,6 +103,15 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	if err := b.prepare(ctx, w); err != nil {
 		return nil, err
 	}
+	return b.measure(ctx, w)
+}
+
+// measure runs a prepared workload and its checks.
+func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
+	storeCost, err := b.startMeter(ctx)
+	if err != nil {
+		return nil, err
+	}
 	before, err := b.target.Counters(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("counters of %s: %w", b.cfg.Target, err)
@@ -102,7 +119,9 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	r := newRunner(b.cfg, w, b.target)
 	stop := b.watch(ctx, r)
 	busy := processorTime()
+	b.setDistance(b.cfg.Distance)
 	rec, err := r.run(ctx)
+	b.setDistance(0)
 	busy = processorTime() - busy
 	stop()
 	if err != nil {
@@ -111,6 +130,10 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	now, err := b.target.Counters(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("counters of %s: %w", b.cfg.Target, err)
+	}
+	cost, err := storeCost(&rec.tally)
+	if err != nil {
+		return nil, err
 	}
 	checks, err := w.check(ctx, b.target, &rec.tally)
 	if err != nil {
@@ -123,8 +146,8 @@ func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	res.Checks, res.Conditions = checks, b.cond
-	if b.cond.SameMachine && !slices.Contains([]string{"postgres", "tigerbeetle"}, b.cfg.Target) { // these run in other processes
+	res.Checks, res.Conditions, res.Store = checks, b.cond, cost
+	if b.cond.SameMachine && b.cfg.Binary == "" && !slices.Contains([]string{"postgres", "tigerbeetle"}, b.cfg.Target) { // these run in other processes
 		res.ResidentBytes = residentBytes()
 		res.ProcessorMicros = float64(busy.Microseconds()) / float64(r.answered.Load())
 	}

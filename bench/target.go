@@ -82,6 +82,11 @@ type Deps struct {
 	// Shared names an external engine such as "FoundationDB", or is empty for the embedded one. If it is set,
 	// OpenEngine ignores dir, and a run removes its data on a best-effort basis.
 	Shared string
+	// Cluster, if not nil, controls the shared engine, which then belongs to the benchmark alone. Opening a target
+	// deletes all its data.
+	Cluster Cluster
+	// Store returns the --store argument for a node of Config.Binary that may keep its data in dir.
+	Store func(dir string) string
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
 	// StartNode runs a node on a free loopback port with its store in dir,
@@ -104,7 +109,7 @@ type Deps struct {
 
 // Progress is a progress update.
 type Progress struct {
-	// What is the current phase: "make budgets", "preload", "warm up", "run" or "audit".
+	// What is the current phase, such as "make budgets", "preload", "warm up", "run" or "audit".
 	What string
 	// Done is the completed amount, and Of the total, or 0 if unknown.
 	Done, Of uint64

@@ -68,14 +68,19 @@ func openServer(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 }
 
 func openNode(ctx context.Context, cfg Config, deps Deps) (Target, error) {
-	if deps.StartNode == nil {
+	start := deps.StartNode
+	if cfg.Binary != "" && deps.Store != nil {
+		start = func(ctx context.Context, dir string) (string, func() error, error) {
+			return startProcess(ctx, cfg.Binary, deps.Store(dir))
+		}
+	} else if cfg.Binary != "" || start == nil {
 		return nil, errors.New("there is no node to start")
 	}
 	dir, remove, err := tempDir(cfg)
 	if err != nil {
 		return nil, err
 	}
-	url, stop, err := deps.StartNode(ctx, dir)
+	url, stop, err := start(ctx, dir)
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}

@@ -15,7 +15,8 @@ const module = "github.com/coffer-ledger/coffer/"
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
 // everywhere. Only tests import ledger/kv/testengine and ledger/store/storetest.
 const layering = `
-bench: bench/pgserver ledger ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard
+bench: bench/fdbserver bench/pgserver ledger ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard
+bench/fdbserver:
 bench/pgserver:
 bench/tigerbeetle: bench ledger
 cmd: cmd/coffer/internal/app cmd/coffer/internal/heap
@@ -23,7 +24,7 @@ cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
 cmd/coffer/ingest: cmd/coffer/internal/table cmd/coffer/terminal ledger proto/gen
-cmd/coffer/internal: bench cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver shard
+cmd/coffer/internal: bench bench/fdbserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/event ledger/kv ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/participant rpc/receiver shard
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
 cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client

@@ -10,69 +10,16 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench"
+	"github.com/coffer-ledger/coffer/bench/fdbserver"
 )
-
-// latencyProxy simulates a network with the same delay in both directions.
-type latencyProxy struct{ oneWay atomic.Int64 }
-
-// forward proxies connections from the address clients to server until the test ends.
-func (d *latencyProxy) forward(t *testing.T, clients, server string) {
-	t.Helper()
-	ln, err := net.Listen("tcp", clients)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = ln.Close() })
-	go func() {
-		for {
-			client, err := ln.Accept()
-			if err != nil {
-				return
-			}
-			there, err := net.Dial("tcp", server)
-			if err != nil { // the server is not listening yet
-				_ = client.Close()
-				continue
-			}
-			go d.carry(there, client)
-			go d.carry(client, there)
-		}
-	}()
-}
-
-// carry copies data between connections, delaying each chunk equally.
-func (d *latencyProxy) carry(to, from net.Conn) {
-	type piece struct {
-		due  time.Time
-		data []byte
-	}
-	way := make(chan piece, 1024)
-	go func() {
-		defer close(way)
-		for {
-			data := make([]byte, 64<<10)
-			n, err := from.Read(data)
-			if err != nil {
-				return
-			}
-			way <- piece{time.Now().Add(time.Duration(d.oneWay.Load())), data[:n]}
-		}
-	}()
-	for p := range way {
-		time.Sleep(time.Until(p.due)) // the simulated latency
-		_, _ = to.Write(p.data)       // the reading side detects a closed connection
-	}
-	_ = to.Close()
-}
 
 // farCluster starts a single-process cluster behind a latency proxy. With places, it starts one process per place,
 // and all connections to the first process go through the proxy, including those from the other processes.
-func farCluster(t *testing.T, places ...string) (place string, d *latencyProxy) {
+func farCluster(t *testing.T, places ...string) (place string, d *fdbserver.Proxy) {
 	t.Helper()
 	dir := clusterFolder(t)
 	file, listen, list := filepath.Join(dir, "fdb.cluster"), filepath.Join(dir, "listen"), ""
@@ -86,8 +33,11 @@ func farCluster(t *testing.T, places ...string) (place string, d *latencyProxy) 
 		if i == 0 { // the first is the coordinator, so that the others connect to it rather than the reverse
 			with(t, file, "test:coffer@"+at+"\n")
 			with(t, listen, "127.0.0.2")
-			d = &latencyProxy{}
-			d.forward(t, at, "127.0.0.2:"+port)
+			var err error
+			if d, err = fdbserver.NewProxy(at, "127.0.0.2:"+port); err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(d.Close)
 		}
 		fdbScript(t, "again", dir, port)
 		if err := os.RemoveAll(listen); err != nil {
@@ -130,14 +80,14 @@ func TestModelAgainstCluster(t *testing.T) {
 
 // compareModel measures one hot bucket without delay and with each round-trip time, and compares the medians with the
 // model.
-func compareModel(t *testing.T, rounds int, place string, d *latencyProxy, far func(*bench.Figures, time.Duration), trips []time.Duration, load ...string) {
+func compareModel(t *testing.T, rounds int, place string, d *fdbserver.Proxy, far func(*bench.Figures, time.Duration), trips []time.Duration, load ...string) {
 	t.Helper()
 	trips = append([]time.Duration{0}, trips...)
 	measured := make([][]float64, len(trips))
 	var run bench.Result
 	for range rounds {
 		for i, trip := range trips {
-			d.oneWay.Store(int64(trip / 2))
+			d.SetDistance(trip)
 			args := []string{"bench", "--store", place, "--target", "executor", "--warmup", "500ms", "--duration", "2s", "--json"}
 			run = decode[bench.Result](t, must(t, append(args, load...)...))
 			measured[i] = append(measured[i], run.Latency.P50)

@@ -47,7 +47,8 @@ type benchLoad struct {
 	File       string        `help:"CSV input of the file workload, with columns order_id, benefit_key, amount_minor and optionally budget." placeholder:"FILE"`
 	Protocol   string        `help:"Protocol of the client: connect, grpc or grpcweb." default:"connect"`
 	Unary      bool          `help:"Send each command in its own call instead of batching concurrent commands."`
-	Store      string        `help:"Storage engine of in-process targets: embedded or fdb:FILE. On FoundationDB, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
+	Store      string        `help:"Storage engine of in-process targets: embedded, fdb for a private FoundationDB cluster, or fdb:FILE. On fdb:FILE, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
+	Distance   time.Duration `help:"Add this time to each round trip to the store, such as 10ms. Implies --store fdb."`
 	Dir        string        `help:"Put temporary stores here (default: the system's temporary directory)." placeholder:"DIR"`
 	PgDsn      string        `help:"Use this PostgreSQL server instead of starting one. The benchmark drops and recreates its own schema." placeholder:"DSN"`
 	Pipeline   bool          `help:"Run the commands of one call in a single PostgreSQL transaction."`
@@ -60,7 +61,7 @@ func (l *benchLoad) config(target string) (bench.Config, error) {
 		Workload: l.Workload, Target: target, Arrivals: bench.Arrivals(l.Arrivals), Callers: l.Callers, Warmup: l.Warmup,
 		Duration: l.Duration, Seed: l.Seed, Tasks: l.Tasks, Batch: l.Batch, Buckets: l.Buckets, Budgets: l.Budgets, Exponent: l.Exponent,
 		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, File: l.File,
-		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server,
+		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server, Distance: l.Distance,
 	}
 	if err := cfg.ParseRate(l.Rate); err != nil {
 		return cfg, cli.Usage(err)
@@ -87,16 +88,21 @@ func (benchRun) Help() string {
 scheduled, not from when it was sent. If the audit or a check fails, the command prints no
 results and exits with code 1.
 
+--store fdb and --distance start a private FoundationDB cluster from the installed fdbserver,
+behind a delaying proxy. The results then include FoundationDB's reads, writes and bytes per
+order. To include background work in them, the run takes 24 seconds longer.
+
 Examples:
   coffer bench --workload hot
   coffer bench --workload spread --rate 2000 --duration 30s --report spread.html
   coffer bench --workload spread --rate 50%
   coffer bench --workload exhaust
+  coffer bench --workload limits --distance 10ms
   coffer bench --target server --workload lifecycle --json`
 }
 
 // Run executes "coffer bench run".
-func (b *benchRun) Run(c *cli.Context) error {
+func (b *benchRun) Run(c *cli.Context) (err error) {
 	cfg, err := b.config(b.Target)
 	if err != nil {
 		return err
@@ -104,10 +110,11 @@ func (b *benchRun) Run(c *cli.Context) error {
 	if err := cfg.Validate(); err != nil {
 		return cli.Usagef("bench: %w", err)
 	}
-	deps, err := benchDeps(c, &b.benchLoad)
+	deps, stopStore, err := benchDeps(c, &b.benchLoad, cfg.Distance > 0)
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, stopStore()) }()
 	stop, err := profile(b.Profile)
 	if err != nil {
 		return err

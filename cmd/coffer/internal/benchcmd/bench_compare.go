@@ -1,8 +1,12 @@
 package benchcmd
 
 import (
+	"errors"
+	"os"
+	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/bench"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -13,6 +17,7 @@ type benchCompare struct {
 	Sides     []string `arg:"" optional:"" help:"Targets to compare, each with optional settings, such as executor or node,callers=128." placeholder:"SIDE"`
 	Vs        []string `help:"Additional baseline target." placeholder:"NAME"`
 	Rounds    int      `help:"Number of runs per side." default:"5"`
+	Against   string   `help:"Also run each side with this coffer binary, and compare the two versions." placeholder:"FILE"`
 	benchLoad `embed:""`
 }
 
@@ -23,14 +28,19 @@ side (default: node) divided by that of each other side, with the lowest and hig
 PostgreSQL runs with the same number of callers, and also with 4, 8, 16, 32 and 64 to find
 its best result. The raw engine uses the batch sizes of the first side.
 
-Settings of a side: apart, batch, buckets, budgets, callers, exponent, file, orders,
+With --against, each side runs with this binary and with the other, each as a separate
+process under the same load, and the ratios compare the two. On a private FoundationDB
+cluster (--store fdb, or a distance), every turn starts empty and has its own audit.
+
+Settings of a side: apart, batch, buckets, budgets, callers, distance, exponent, file, orders,
 pipeline, preload, protocol, rate, target, unary, url, workload.
 
 Examples:
   coffer bench compare --workload hot --vs postgres
   coffer bench compare node noop --workload hot --unary
   coffer bench compare executor raw --workload batch --callers 64
-  coffer bench compare executor,workload=grown,preload=1000000 executor,workload=spread`
+  coffer bench compare executor,workload=grown,preload=1000000 executor,workload=spread
+  coffer bench compare node,distance=10ms node --against ./coffer-0.2.0`
 }
 
 // all returns the sides to run, including the --vs baselines.
@@ -43,19 +53,25 @@ func (b *benchCompare) all() []string {
 }
 
 // Run executes "coffer bench compare".
-func (b *benchCompare) Run(c *cli.Context) error {
+func (b *benchCompare) Run(c *cli.Context) (err error) {
 	cfg, err := b.config("node")
 	if err != nil {
 		return err
 	}
-	cmp := bench.CompareConfig{Base: cfg, Sides: b.all(), Rounds: b.Rounds}
+	cmp := bench.CompareConfig{Base: cfg, Sides: b.all(), Rounds: b.Rounds, Against: b.Against}
+	if b.Against != "" {
+		if cmp.Base.Binary, err = b.ownBinary(); err != nil {
+			return err
+		}
+	}
 	if err := cmp.Validate(); err != nil {
 		return cli.Usagef("bench compare: %w", err)
 	}
-	deps, err := benchDeps(c, &b.benchLoad)
+	deps, stopStore, err := benchDeps(c, &b.benchLoad, cmp.Distant())
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, stopStore()) }()
 	res, err := bench.Compare(c.Ctx, cmp, deps)
 	benchDone(c)
 	if err != nil {
@@ -66,6 +82,17 @@ func (b *benchCompare) Run(c *cli.Context) error {
 	}
 	compareTables(c, res)
 	return nil
+}
+
+// ownBinary checks that --against can be used, and returns the path of this binary.
+func (b *benchCompare) ownBinary() (string, error) {
+	if strings.HasPrefix(b.Store, "fdb:") {
+		return "", cli.Usagef("--against requires a separate store for each version (allowed: --store embedded, or --store fdb)")
+	}
+	if _, err := exec.LookPath(b.Against); err != nil {
+		return "", cli.Usagef("--against must name a coffer binary: %w", err)
+	}
+	return os.Executable()
 }
 
 func compareTables(c *cli.Context, res *bench.Comparison) {

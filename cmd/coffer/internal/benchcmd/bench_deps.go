@@ -3,6 +3,7 @@ package benchcmd
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/bench"
+	"github.com/coffer-ledger/coffer/bench/fdbserver"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -19,29 +21,53 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// benchDeps returns the engine and node constructors for a benchmark. --store is either "embedded", which gives each
-// target its own directory, or a FoundationDB cluster.
-func benchDeps(c *cli.Context, l *benchLoad) (bench.Deps, error) {
-	where := l.Store
+// privateCluster is the value of --store that starts a FoundationDB cluster for the run.
+const privateCluster = "fdb"
+
+// sharedStore returns the FoundationDB cluster that the flags select, or nil if each target gets its own embedded
+// store. If the cluster is private, it also returns the running server.
+func sharedStore(c *cli.Context, l *benchLoad, distant bool) (*storage.Location, *fdbserver.Server, error) {
+	switch {
+	case distant || l.Store == privateCluster:
+		// Report a binary without FoundationDB before starting a server for it.
+		if _, err := (storage.Location{Kind: "fdb"}).Open(c.Ctx, true); storage.Problem(err) == "NOT_BUILT" {
+			return nil, nil, errors.Unwrap(err)
+		}
+		server, err := fdbserver.Start(c.Ctx, l.Dir)
+		if err != nil {
+			return nil, nil, err
+		}
+		return &storage.Location{Kind: "fdb", Path: server.ClusterFile()}, server, nil
+	case l.Store == "embedded":
+		return nil, nil, nil
+	}
+	loc, err := cli.ParseStore(l.Store)
+	if err == nil && loc.Kind != "fdb" {
+		err = cli.Usagef("--store is %.80q (allowed: embedded, fdb or fdb:FILE; --dir sets the directory of temporary stores)", l.Store)
+	}
+	return &loc, nil, err
+}
+
+// benchDeps returns the engine and node constructors for a benchmark. distant reports whether a run has a distance.
+// stop ends the private cluster, if one was started.
+func benchDeps(c *cli.Context, l *benchLoad, distant bool) (deps bench.Deps, stop func() error, err error) {
 	tlsConfig, err := l.CAFlag.TLSConfig(c, l.Server)
 	if err != nil {
-		return bench.Deps{}, err
+		return deps, nil, err
 	}
-	locationFor := func(dir string) storage.Location { return storage.Location{Kind: "embedded", Path: dir} }
-	shared := ""
-	if where != "embedded" {
-		loc, err := cli.ParseStore(where)
-		if err != nil {
-			return bench.Deps{}, err
+	shared, server, err := sharedStore(c, l, distant)
+	if err != nil {
+		return deps, nil, err
+	}
+	locationFor := func(dir string) storage.Location {
+		if shared != nil {
+			return *shared
 		}
-		if loc.Kind != "fdb" {
-			return bench.Deps{}, cli.Usagef("--store is %.80q (allowed: embedded, or fdb:FILE; --dir sets the directory of embedded stores)", where)
-		}
-		locationFor, shared = func(string) storage.Location { return loc }, "FoundationDB"
+		return storage.Location{Kind: "embedded", Path: dir}
 	}
 	log := zerolog.New(c.Err).Level(zerolog.WarnLevel).With().Timestamp().Logger()
-	return bench.Deps{
-		Shared:     shared,
+	deps = bench.Deps{
+		Store:      func(dir string) string { return locationFor(dir).String() },
 		OpenEngine: func(ctx context.Context, dir string) (kv.Store, error) { return locationFor(dir).Open(ctx, false) },
 		StartNode: func(ctx context.Context, dir string) (string, func() error, error) {
 			return benchNode(ctx, locationFor(dir), c.Version, log)
@@ -58,7 +84,15 @@ func benchDeps(c *cli.Context, l *benchLoad) (bench.Deps, error) {
 		},
 		Token: c.AccessToken, TLS: tlsConfig,
 		Version: c.Version, Progress: benchProgress(c),
-	}, nil
+	}
+	if shared != nil {
+		deps.Shared = "FoundationDB"
+	}
+	if server == nil {
+		return deps, func() error { return nil }, nil
+	}
+	deps.Shared, deps.Cluster = "FoundationDB (one private process behind a proxy)", server
+	return deps, server.Stop, nil
 }
 
 // benchNodeConfig returns the default configuration with a free loopback port. The node ID is unique because the

@@ -53,6 +53,9 @@ func (l *benchLoad) checkUnused(given map[string]bool, sides ...string) error {
 		}
 		cfgs = append(cfgs, cfg)
 	}
+	if given["store"] && l.Store != privateCluster && slices.ContainsFunc(cfgs, func(cfg bench.Config) bool { return cfg.Distance > 0 }) {
+		return cli.Usagef("a distance requires --store fdb, a private cluster: the clients of an existing cluster would bypass the proxy")
+	}
 	for _, f := range conditionalFlags {
 		if given[f.flag] && !slices.ContainsFunc(cfgs, func(cfg bench.Config) bool { return f.used(&cfg) }) {
 			return cli.UnusedFlagError(f.flag, f.where)

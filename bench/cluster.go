@@ -1,0 +1,116 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/coffer-ledger/coffer/bench/fdbserver"
+	"github.com/coffer-ledger/coffer/ledger/pause"
+)
+
+// Cluster is a FoundationDB cluster that only the benchmark uses, such as a *fdbserver.Server.
+type Cluster interface {
+	// SetDistance sets the time added to each round trip between the cluster and its clients.
+	SetDistance(roundTrip time.Duration)
+	// Usage returns the cluster's cumulative counters.
+	Usage(ctx context.Context) (fdbserver.Usage, error)
+	// Clear deletes all data.
+	Clear(ctx context.Context) error
+}
+
+// StoreCost is the work that a run caused in FoundationDB.
+type StoreCost struct {
+	// Orders is the number of accepted reserves, including those of the warm-up.
+	Orders uint64 `json:"orders"`
+	// PerOrder is the work beyond Idle, from the start of the load until every scanner has made another pass.
+	PerOrder fdbserver.Usage `json:"per_order"`
+	// Idle is the work per second before the load, including FoundationDB's own housekeeping.
+	Idle fdbserver.Usage `json:"idle_per_second"`
+}
+
+const (
+	// scannerPeriod is the longest default interval of the scanners that follow new entries.
+	scannerPeriod = 10 * time.Second
+	// settleTime allows for a scanner's pass and the age of the cluster's counters.
+	settleTime = 2 * time.Second
+)
+
+// reading is a cluster's counters at one time.
+type reading struct {
+	fdbserver.Usage
+	at time.Time
+}
+
+// readUsage reads the cluster's counters after a wait.
+func (b *Bench) readUsage(ctx context.Context, what string, wait time.Duration) (reading, error) {
+	b.deps.progress(Progress{What: what})
+	if !pause.For(ctx, wait) {
+		return reading{}, ctx.Err()
+	}
+	u, err := b.deps.Cluster.Usage(ctx)
+	return reading{u, time.Now()}, err
+}
+
+// startMeter measures the idle cluster. Call the returned function after the load, for its cost. That cost is nil if
+// the round is not metered or had no orders.
+func (b *Bench) startMeter(ctx context.Context) (func(*tally) (*StoreCost, error), error) {
+	if !b.metered {
+		return func(*tally) (*StoreCost, error) { return nil, nil }, nil
+	}
+	first, err := b.readUsage(ctx, "measure idle work", settleTime)
+	if err != nil {
+		return nil, err
+	}
+	start, err := b.readUsage(ctx, "measure idle work", scannerPeriod)
+	if err != nil {
+		return nil, err
+	}
+	cost := &StoreCost{Idle: start.Sub(first.Usage).Scale(1 / start.at.Sub(first.at).Seconds())}
+	return func(t *tally) (*StoreCost, error) {
+		for _, budget := range t.budgets {
+			cost.Orders += budget.taken
+		}
+		end, err := b.readUsage(ctx, "wait for background work", scannerPeriod+settleTime)
+		if err != nil || cost.Orders == 0 {
+			return nil, err
+		}
+		idle := cost.Idle.Scale(end.at.Sub(start.at).Seconds())
+		cost.PerOrder = end.Sub(start.Usage).Sub(idle).Scale(1 / float64(cost.Orders))
+		return cost, nil
+	}, nil
+}
+
+// setDistance sets the private cluster's distance, if there is one. Only the load runs at a distance; setup, checks
+// and the audit do not.
+func (b *Bench) setDistance(d time.Duration) {
+	if b.deps.Cluster != nil {
+		b.deps.Cluster.SetDistance(d)
+	}
+}
+
+// prepareCluster empties the private cluster for a new target.
+func prepareCluster(ctx context.Context, cfg Config, deps Deps) error {
+	switch {
+	case deps.Cluster != nil:
+		return deps.Cluster.Clear(ctx)
+	case cfg.Distance > 0:
+		return errors.New("a distance requires a private FoundationDB cluster")
+	}
+	return nil
+}
+
+// rows formats the cost for a table.
+func (c *StoreCost) rows() []tableRow {
+	if c == nil {
+		return nil
+	}
+	o, idle := c.PerOrder, c.Idle
+	return []tableRow{
+		{"FoundationDB reads per order", fmt.Sprintf("%.2f, returning %.2f keys and %.0f bytes", o.Reads, o.KeysRead, o.BytesRead)},
+		{"FoundationDB writes per order", fmt.Sprintf("%.2f, of %.0f bytes in all", o.Writes, o.BytesWritten)},
+		{"FoundationDB commits per order", fmt.Sprintf("%.3f, and %.3f read versions", o.Commits, o.ReadVersions)},
+		{"FoundationDB idle, per second", fmt.Sprintf("%.0f reads, %.0f writes, %.0f read versions", idle.Reads, idle.Writes, idle.ReadVersions)},
+	}
+}

@@ -1,0 +1,167 @@
+package bench
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/coffer-ledger/coffer/bench/fdbserver"
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// fakeCluster records how it is controlled. Its counters are the work added by a test, plus 7 reads per second.
+type fakeCluster struct {
+	mu    sync.Mutex
+	start time.Time
+	calls []string
+	work  fdbserver.Usage
+}
+
+func (c *fakeCluster) SetDistance(d time.Duration) { c.calls = append(c.calls, d.String()) }
+
+func (c *fakeCluster) Clear(context.Context) error {
+	c.calls = append(c.calls, "clear")
+	return nil
+}
+
+func (c *fakeCluster) Usage(context.Context) (fdbserver.Usage, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	u := c.work
+	u.Reads += 7 * time.Since(c.start).Seconds()
+	return u, nil
+}
+
+func (c *fakeCluster) add(reads, writes float64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.work.Reads += reads
+	c.work.Writes += writes
+}
+
+// The cost per order includes work that follows the load, and excludes the idle rate and earlier work.
+func TestStoreCost(t *testing.T) {
+	cfg := testConfig(t, "spread", "executor")
+	synctest.Test(t, func(t *testing.T) {
+		cluster := &fakeCluster{start: time.Now(), work: fdbserver.Usage{Writes: 1e6}}
+		target := &fake{do: func(cmds []ledger.Command) []Reply {
+			time.Sleep(time.Millisecond)
+			cluster.add(2, 3)
+			time.AfterFunc(scannerPeriod, func() { cluster.add(1, 0.5) })
+			return make([]Reply, len(cmds))
+		}}
+		b := &Bench{cfg: cfg, deps: Deps{Cluster: cluster}, target: target, metered: true}
+		w, err := newWorkload(cfg, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := b.measure(t.Context(), unchecked{w})
+		if err != nil {
+			t.Fatal(err)
+		}
+		near := func(a, b float64) bool { return math.Abs(a-b) < 1e-6 }
+		if c := r.Store; c.Orders != 200 || !near(c.PerOrder.Reads, 3) || !near(c.PerOrder.Writes, 3.5) || !near(c.Idle.Reads, 7) || c.Idle.Writes != 0 {
+			t.Errorf("cost %+v, want 200 orders of 3 reads and 3.5 writes, and 7 idle reads per second", c)
+		}
+		var report bytes.Buffer
+		r.Audit = &Audit{OK: true}
+		if err := WriteReport(&report, r); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{report.String(), fmt.Sprint(r.Summary())} {
+			if !strings.Contains(text, "FoundationDB writes per order") || !strings.Contains(text, "3.50, of 0 bytes") {
+				t.Errorf("the writes per order are missing from:\n%s", text)
+			}
+		}
+	})
+}
+
+// unchecked is a workload without checks, for targets that keep no balances.
+type unchecked struct{ workload }
+
+func (unchecked) check(context.Context, Target, *tally) ([]Check, error) { return nil, nil }
+
+// On a private cluster, every turn starts empty, runs only its load at a distance, and is audited.
+func TestCompareOnPrivateCluster(t *testing.T) {
+	cluster, deps := &fakeCluster{}, memDeps()
+	c := CompareConfig{Base: testConfig(t, "hot", "executor"), Sides: []string{"executor,distance=10ms", "executor"}, Rounds: 2}
+	if _, err := Compare(t.Context(), c, deps); !c.Distant() || err == nil || !strings.Contains(err.Error(), "requires a private FoundationDB cluster") {
+		t.Errorf("without a cluster: %v", err)
+	}
+	deps.Cluster = cluster
+	got, err := Compare(t.Context(), c, deps)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := slices.Repeat([]string{"clear", "10ms", "0s", "clear", "0s", "0s"}, 2); !slices.Equal(cluster.calls, want) {
+		t.Errorf("calls %v, want %v", cluster.calls, want)
+	}
+	for _, s := range got.Sides {
+		if len(s.Results) != 2 || s.Results[0].Audit == s.Results[1].Audit || s.Results[1].Audit.Reservations != 200 {
+			t.Errorf("side %s: %d results, last audit %+v; want 2 with separate audits of 200 reservations", s.Name, len(s.Results), s.Audit)
+		}
+	}
+}
+
+func TestParseUsage(t *testing.T) {
+	const status = `{"cluster": {"workload": {
+		"transactions": {"started": {"counter": 1, "hz": 0.5}, "committed": {"counter": 2}},
+		"operations": {"reads": {"counter": 3}, "writes": {"counter": 6}},
+		"keys": {"read": {"counter": 4}}, "bytes": {"read": {"counter": 5}, "written": {"counter": 7}}}}}`
+	want := fdbserver.Usage{ReadVersions: 1, Commits: 2, Reads: 3, KeysRead: 4, BytesRead: 5, Writes: 6, BytesWritten: 7}
+	if got, err := fdbserver.ParseUsage([]byte(status)); err != nil || got != want {
+		t.Errorf("usage %+v, %v; want %+v", got, err, want)
+	}
+	if _, err := fdbserver.ParseUsage([]byte(`{"cluster": {}}`)); err == nil || !strings.Contains(err.Error(), "no counter operations.reads") {
+		t.Errorf("status of an unavailable cluster: %v", err)
+	}
+}
+
+// The proxy keeps data in order, never answers before the distance has passed, and closes its connections.
+func TestProxy(t *testing.T) {
+	echo, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer echo.Close() //nolint:errcheck // a test's listener
+	go func() {
+		if c, err := echo.Accept(); err == nil {
+			_, _ = io.Copy(c, c)
+			_ = c.Close()
+		}
+	}()
+	p, err := fdbserver.NewProxy("127.0.0.1:0", echo.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	const distance = 20 * time.Millisecond
+	p.SetDistance(distance)
+	c, err := net.Dial("tcp", p.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close() //nolint:errcheck // a test's connection
+	var sent []byte
+	for i := range 50_000 {
+		sent = fmt.Appendln(sent, i)
+	}
+	start, got := time.Now(), make([]byte, len(sent))
+	go func() { _, _ = c.Write(sent) }()
+	if _, err := io.ReadFull(c, got); err != nil || !bytes.Equal(got, sent) || time.Since(start) < distance {
+		t.Errorf("echo after %s: equal %t, %v", time.Since(start), bytes.Equal(got, sent), err)
+	}
+	p.Close()
+	if n, err := c.Read(got); n != 0 || err == nil {
+		t.Errorf("read %d bytes, %v after the proxy closed", n, err)
+	}
+}

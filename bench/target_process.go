@@ -1,0 +1,78 @@
+package bench
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// processStartTimeout bounds the start of a node in another process.
+const processStartTimeout = time.Minute
+
+// startProcess runs "binary serve" on store with default settings, and returns the node's base URL once it serves.
+func startProcess(ctx context.Context, binary, store string) (url string, stop func() error, err error) {
+	// Only stop ends the node, so that it answers the calls in flight.
+	life, terminate := context.WithCancel(context.WithoutCancel(ctx))
+	cmd := exec.CommandContext(life, binary, "serve", "--listen", "127.0.0.1:0", "--store", store, "--node-id", "bench", "--log-format", "json")
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.WaitDelay = drainTimeout
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { // settings meant for the user's own nodes
+		return strings.HasPrefix(v, "COFFER_") && !strings.HasPrefix(v, "COFFER_TEST_")
+	})
+	log, err := cmd.StderrPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		terminate()
+		return "", nil, fmt.Errorf("start node: %w", err)
+	}
+	serving, lastLine := make(chan string, 1), make(chan string, 1)
+	go func() { lastLine <- followLog(log, serving) }()
+	stop = func() error {
+		terminate()
+		last := <-lastLine
+		if err := cmd.Wait(); !cmd.ProcessState.Success() {
+			return fmt.Errorf("%s: %w: %s", binary, err, last)
+		}
+		return nil
+	}
+	select {
+	case url, ok := <-serving:
+		if ok {
+			return url, stop, nil
+		}
+		err = fmt.Errorf("%s exited before serving", binary)
+	case <-time.After(processStartTimeout):
+		err = fmt.Errorf("%s is not serving after %s", binary, processStartTimeout)
+	case <-ctx.Done():
+		err = ctx.Err()
+	}
+	return "", nil, errors.Join(err, stop())
+}
+
+// followLog reads a node's log to its end and returns the last line. It sends the node's URL on serving, and closes
+// serving at the end.
+func followLog(log io.Reader, serving chan<- string) (last string) {
+	defer close(serving)
+	found := false
+	for lines := bufio.NewScanner(log); lines.Scan(); {
+		last = lines.Text()
+		var event struct{ Message, URL string }
+		if !found && json.Unmarshal(lines.Bytes(), &event) == nil && event.Message == "serving" {
+			found = true
+			serving <- event.URL
+		}
+	}
+	_, _ = io.Copy(io.Discard, log) // the rest after an overlong line
+	return last
+}

@@ -1,0 +1,44 @@
+//go:build fdb
+
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/bench"
+)
+
+func needFoundationDB(t *testing.T, what ...string) {
+	t.Helper()
+	if why := fdbScript(t, append([]string{"why"}, what...)...); why != "" {
+		t.Skip(strings.ReplaceAll(why, "\n", "; "))
+	}
+}
+
+// The load passes through the proxy, FoundationDB's counters cover it, and the private cluster is removed.
+func TestBenchAtADistance(t *testing.T) {
+	needFoundationDB(t)
+	dir := t.TempDir()
+	r := decode[bench.Result](t, must(t, "bench", "--distance", "50ms", "--dir", dir, "--tasks", "1000", "--warmup", "0s", "--duration", "1m", "--json"))
+	if r.Latency.P50 < 0.1 {
+		t.Errorf("a reserve took %.3f s, less than a read and a commit at that distance", r.Latency.P50)
+	}
+	// Each order reads and writes at least its reservation, but the idle rate is an estimate.
+	if c := r.Store; c == nil || c.Orders != 1000 || c.PerOrder.Reads < 0.5 || c.PerOrder.Writes < 0.5 || c.PerOrder.BytesWritten < 50 || c.Idle.Reads == 0 {
+		t.Errorf("cost %+v", c)
+	}
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+		t.Errorf("files left behind: %v, %v", left, err)
+	}
+}
+
+func TestBenchAgainstAnotherBinaryAtADistance(t *testing.T) {
+	needFoundationDB(t)
+	c := compareWithSelf(t, "node,distance=10ms")
+	if len(c.Sides) != 2 || len(c.Ratios) != 1 {
+		t.Fatalf("%d sides with the ratios %+v", len(c.Sides), c.Ratios)
+	}
+	contains(t, c.Sides[1].Results[0].Conditions.Engine, "FoundationDB", "10ms added")
+}
