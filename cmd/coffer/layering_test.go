@@ -57,7 +57,7 @@ ledger/region: ledger ledger/casefile ledger/money
 ledger/saga: ledger ledger/casefile ledger/work
 ledger/store: ledger ledger/approval ledger/archive ledger/casefile ledger/event ledger/fact ledger/kv ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/schema ledger/store/views ledger/work
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
-ledger/store/approvals: ledger ledger/approval ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
+ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
 ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/event ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work
 ledger/store/calls: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema

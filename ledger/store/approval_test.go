@@ -274,11 +274,11 @@ func TestApprovalCodec(t *testing.T) {
 func TestAuditOfApprovals(t *testing.T) {
 	t.Parallel()
 	for words, change := range map[string]func(q *approval.Request){
-		"not what people were shown":            func(q *approval.Request) { q.Command.Amount = 900 },
-		"is DONE, and the ledger has no":        func(q *approval.Request) { q.State = approval.Done },
-		"has approved their own request":        func(q *approval.Request) { q.Proposers = append(q.Proposers, "ben") },
-		"its id does not match its command":     func(q *approval.Request) { q.Command.ID = "other" },
-		"is REJECTED and has a stale index row": func(q *approval.Request) { q.State = approval.Rejected },
+		"not what people were shown":                         func(q *approval.Request) { q.Command.Amount = 900 },
+		"is DONE, and the ledger has no":                     func(q *approval.Request) { q.State = approval.Done },
+		"has approved their own request":                     func(q *approval.Request) { q.Proposers = append(q.Proposers, "ben") },
+		"its id does not match its command":                  func(q *approval.Request) { q.Command.ID = "other" },
+		"is REJECTED and has a stale row in the state index": func(q *approval.Request) { q.State = approval.Rejected },
 	} {
 		b := withRule(t)
 		refund := byPerson(on(ledger.OpReverse, "a", "r", 100), "ana")

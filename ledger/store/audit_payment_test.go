@@ -81,15 +81,15 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 		check, name, words string
 		plant              func(b *bench)
 	}{
-		{"payments", "a payment that would be new again", "payment paid of tenant t1 is missing from the id index", func(b *bench) { b.Drop(b.Keys.PaymentName("t1", "paid")) }},
-		{"payments", "a payment in no list", "payment open of tenant t1 is PROCESSING and not in that list", func(b *bench) { b.Drop(b.Keys.PaymentStatus(row(b, "open"))) }},
-		{"payments", "a payment that nobody asks about", "payment open of tenant t1 is open and missing from the due-index", func(b *bench) { b.Drop(b.Keys.PaymentDue(row(b, "open"))) }},
-		{"payments", "a payment without its past", "payment paid of tenant t1 is missing from its channel's history", func(b *bench) { b.Drop(b.Keys.PaymentPast(row(b, "paid"))) }},
-		{"payments", "a payment that statements would not miss", "payment paid of tenant t1 is missing in the list of its channel", func(b *bench) { b.Drop(b.Keys.PaymentVia(row(b, "paid"))) }},
+		{"payments", "a payment that would be new again", "payment paid of tenant t1 is REVOKED and missing from the id index", func(b *bench) { b.Drop(b.Keys.PaymentName("t1", "paid")) }},
+		{"payments", "a payment in no list", "payment open of tenant t1 is PROCESSING and missing from the status index", func(b *bench) { b.Drop(b.Keys.PaymentStatus(row(b, "open"))) }},
+		{"payments", "a payment that nobody asks about", "payment open of tenant t1 is PROCESSING and missing from the due-index", func(b *bench) { b.Drop(b.Keys.PaymentDue(row(b, "open"))) }},
+		{"payments", "a payment without its past", "payment paid of tenant t1 is REVOKED and missing from the channel history", func(b *bench) { b.Drop(b.Keys.PaymentPast(row(b, "paid"))) }},
+		{"payments", "a payment that statements would not miss", "payment paid of tenant t1 is REVOKED and missing from the channel index", func(b *bench) { b.Drop(b.Keys.PaymentVia(row(b, "paid"))) }},
 		{"cases_match", "a statement whose unknown bookings nobody hears of", "has no open case MISSING_HERE, though 2 of 3 bookings", func(b *bench) { b.Drop(b.Keys.CaseName("t1", "MISSING_HERE/acme/s-1")) }},
 		{"payments", "a refund that was not told", "payment paid of tenant t1 has reported REFUND_SUCCEEDED, and there is no such fact", func(b *bench) { b.Drop(b.Keys.Inbox(row(b, "paid").Facts()[0].ID)) }},
-		{"payments", "a payment that is gone", "an index row names payment open of tenant t1, which does not exist", func(b *bench) { b.Drop(b.Keys.Payment("t1", "o", "open")) }},
-		{"payments", "a payment that succeeded by itself", "payment open of tenant t1 is SUCCEEDED and has a stale index row", func(b *bench) {
+		{"payments", "a payment that is gone", "the status index names payment open of tenant t1, which does not exist", func(b *bench) { b.Drop(b.Keys.Payment("t1", "o", "open")) }},
+		{"payments", "a payment that succeeded by itself", "payment open of tenant t1 is SUCCEEDED and has a stale row in the status index", func(b *bench) {
 			edit(b, "open", func(p *payment.Payment) { p.State = payment.Succeeded })
 		}},
 		{"payments", "a settled payment that is due", "it is SUCCEEDED and was settled at 0001", func(b *bench) {
@@ -111,7 +111,7 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 		{"work_counters", "a payment that was counted twice", "of payments is 2, and there are 1", func(b *bench) {
 			b.Set(b.Keys.PaymentGauge(row(b, "open")), schema.Plus(2))
 		}},
-		{"rows_readable", "a payment of another form", "payment row", func(b *bench) { b.Set(b.Keys.Payment("t1", "o", "paid"), []byte{9}) }},
+		{"rows_readable", "a payment of another form", "payment paid of tenant t1 cannot be read", func(b *bench) { b.Set(b.Keys.Payment("t1", "o", "paid"), []byte{9}) }},
 	} {
 		t.Run(tc.check+"/"+tc.name, func(t *testing.T) {
 			t.Parallel()

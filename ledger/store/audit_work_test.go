@@ -116,14 +116,14 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		check, name, words string
 		plant              func(b *bench)
 	}{
-		{"queue_jobs", "a ready job without a place", `job mail/ready of tenant t1 is READY and missing from the index`, func(b *bench) { b.Drop(due(b, schema.LaneReady)) }},
-		{"queue_jobs", "a lease without a place", `job mail/held of tenant t1 is LEASED and missing from the index`, func(b *bench) { b.Drop(due(b, schema.LaneLeased)) }},
-		{"queue_jobs", "a dead letter in no list", `job mail/dead of tenant t1 is DEAD and missing from the index`, func(b *bench) { b.Drop(b.Rows(b.Keys.DeadOf(mail).All())[0].Key) }},
+		{"queue_jobs", "a ready job without a place", `job mail/ready of tenant t1 is READY and missing from the due-index`, func(b *bench) { b.Drop(due(b, schema.LaneReady)) }},
+		{"queue_jobs", "a lease without a place", `job mail/held of tenant t1 is LEASED and missing from the due-index`, func(b *bench) { b.Drop(due(b, schema.LaneLeased)) }},
+		{"queue_jobs", "a dead letter in no list", `job mail/dead of tenant t1 is DEAD and missing from the dead-letter index`, func(b *bench) { b.Drop(b.Rows(b.Keys.DeadOf(mail).All())[0].Key) }},
 		{"queue_jobs", "a job that is gone", `names job mail/ready of tenant t1, which does not exist`, func(b *bench) { b.Drop(b.Keys.Job(jobKey("ready"))) }},
-		{"queue_jobs", "a second place", `job mail/held of tenant t1 is LEASED and has a stale index row`, func(b *bench) {
+		{"queue_jobs", "a second place", `job mail/held of tenant t1 is LEASED and has a stale row in the due-index`, func(b *bench) {
 			b.Set(b.Keys.Due(schema.LaneReady, storetest.Start, jobKey("held")), nil)
 		}},
-		{"queue_jobs", "a dead letter twice", `job mail/dead of tenant t1 is DEAD and has a stale index row`, func(b *bench) {
+		{"queue_jobs", "a dead letter twice", `job mail/dead of tenant t1 is DEAD and has a stale row in the dead-letter index`, func(b *bench) {
 			b.Set(b.Keys.Dead(storetest.Start.Add(time.Hour), jobKey("dead")), nil)
 		}},
 		{"queue_jobs", "a lease that somebody holds of a ready job", `it is READY, with a lease "x"`, func(b *bench) {
@@ -150,22 +150,22 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"work_counters", "a gauge of facts", `2 facts are counted as PENDING, the lists have 1`, func(b *bench) {
 			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.FactGauge(fact.Pending), schema.One) })
 		}},
-		{"facts_kept", "a fact that was dropped", `the inbox has fact shop/wrong of tenant t1, which is not stored: it was dropped`, func(b *bench) {
+		{"facts_kept", "a fact that was dropped", `the inbox names fact shop/wrong of tenant t1, which does not exist`, func(b *bench) {
 			b.Drop(b.Keys.Fact("o", factID("wrong")))
 		}},
-		{"facts_kept", "a fact that would be new again", `fact shop/paid of tenant t1 of order o is not in the inbox`, func(b *bench) { b.Drop(b.Keys.Inbox(factID("paid"))) }},
-		{"facts_kept", "an inbox row of another order", `fact shop/paid of tenant t1 of order o is not in the inbox`, func(b *bench) {
+		{"facts_kept", "a fact that would be new again", `fact shop/paid of tenant t1 is APPLIED and missing from the inbox`, func(b *bench) { b.Drop(b.Keys.Inbox(factID("paid"))) }},
+		{"facts_kept", "an inbox row of another order", `fact shop/paid of tenant t1 is APPLIED and missing from the inbox`, func(b *bench) {
 			b.Set(b.Keys.Inbox(factID("paid")), schema.EncodeInbox("p"))
 		}},
-		{"facts_kept", "an exception that no list shows", `fact shop/wrong of tenant t1 is EXCEPTION and not in that list`, func(b *bench) {
+		{"facts_kept", "an exception that no list shows", `fact shop/wrong of tenant t1 is EXCEPTION and missing from the state index`, func(b *bench) {
 			b.Drop(b.Keys.FactState(row(b, "wrong")))
 		}},
-		{"facts_kept", "a fact in two lists", `fact shop/paid of tenant t1 is APPLIED and has a stale row in the list`, func(b *bench) {
+		{"facts_kept", "a fact in two lists", `fact shop/paid of tenant t1 is APPLIED and has a stale row in the state index`, func(b *bench) {
 			r := row(b, "paid")
 			r.State = fact.Pending
 			b.Set(b.Keys.FactState(r), nil)
 		}},
-		{"facts_kept", "a fact that nobody looks at again", `fact shop/waits of tenant t1 is pending and missing from the due-index`, func(b *bench) {
+		{"facts_kept", "a fact that nobody looks at again", `fact shop/waits of tenant t1 is PENDING and missing from the due-index`, func(b *bench) {
 			b.Drop(b.Keys.FactDue(row(b, "waits")))
 		}},
 		{"facts_kept", "a settled fact that is due", `fact shop/paid of tenant t1 is APPLIED and has a stale row in the due-index`, func(b *bench) {
@@ -182,7 +182,7 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"fact_effects", "a reservation that never was", `fact shop/paid of tenant t1 says that it did COMMIT of o/gift, attempt 1`, func(b *bench) {
 			edit(b, "paid", func(r *fact.Row) { r.Effects[0].Benefit = "gift" })
 		}},
-		{"rows_readable", "a fact of another form", `fact row`, func(b *bench) { b.Set(b.Keys.Fact("o", factID("paid")), []byte{9}) }},
+		{"rows_readable", "a fact of another form", `fact shop/paid of tenant t1 cannot be read`, func(b *bench) { b.Set(b.Keys.Fact("o", factID("paid")), []byte{9}) }},
 	} {
 		t.Run(tc.check+"/"+tc.name, func(t *testing.T) {
 			t.Parallel()

@@ -57,9 +57,9 @@ func TestSagaCodec(t *testing.T) {
 		want string
 	}{
 		"saga":   {k.Saga(s.Key), "636f66666572026700027431001402" + "6f2d3100"},
-		"status": {k.SagaStatus(s.Key, saga.Running, s.Created), "636f66666572026700027431001501" + "15011a019ca96db00002" + "6f2d3100"},
+		"status": {k.SagaStatus(s.Key, saga.Running, s.Created), "636f66666572026700027431001501" + "15011a019ca9450a0002" + "6f2d3100"},
 	} {
-		if got := hex.EncodeToString(tc.key); name == "saga" && got != tc.want {
+		if got := hex.EncodeToString(tc.key); got != tc.want {
 			t.Errorf("%s key is %s, want %s", name, got, tc.want)
 		}
 		if got, _, err := k.ReadSaga(tc.key); err != nil || got != s.Key {
@@ -77,9 +77,9 @@ func TestAuditOfSagas(t *testing.T) {
 	}{
 		"":                          {nil, ""},
 		"no place in the due-index": {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaDue(s.Key, s.Due) }, "missing from the due-index: it will not advance"},
-		"not in its list":           {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaStatus(s.Key, s.Status(), s.Created) }, "not in that list"},
+		"not in its list":           {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaStatus(s.Key, s.Status(), s.Created) }, "is RUNNING and missing from the status index"},
 		"counted wrong":             {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.SagaGauge(s.Status()) }, "0 sagas are counted as RUNNING, there are 1"},
-		"gone":                      {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.Saga(s.Key) }, "is not there"},
+		"gone":                      {func(k *schema.Keys, s *saga.Saga) schema.Key { return k.Saga(s.Key) }, "names saga o-1 of tenant t1, which does not exist"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)

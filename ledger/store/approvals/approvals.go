@@ -1,14 +1,13 @@
 package approvals
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -60,19 +59,7 @@ var noteTypes = map[approval.Act]string{
 // Put writes r, updates its indexes and case, and queues a note for its budget's ledger. old is the stored request,
 // or nil if r is new.
 func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error {
-	if old != nil {
-		for _, key := range s.keys.ApprovalPlaces(old) {
-			tx.Clear(key)
-		}
-		tx.Clear(s.keys.ApprovalDue(old))
-	}
-	for _, key := range s.keys.ApprovalPlaces(r) {
-		tx.Set(key, nil)
-	}
-	if r.State == approval.Open {
-		tx.Set(s.keys.ApprovalDue(r), nil)
-	}
-	tx.Set(s.keys.Approval(r.Tenant, r.ID), schema.EncodeApproval(r))
+	schema.Approvals.Put(s.keys, tx, old, r)
 	if !r.Budget.IsZero() {
 		last := r.Story[len(r.Story)-1]
 		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[last.Act], About: r.ID, At: last.At}), nil)
@@ -194,22 +181,17 @@ func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (lapsed int
 		if err != nil {
 			return err
 		}
-		for _, row := range rows {
-			id, err := s.keys.ReadApprovalDue(row.Key)
-			if err != nil {
-				return schema.Corrupt("due-index key", err)
-			}
-			request, err := s.find(tx, tenant, id)
-			if err != nil {
-				return err
-			}
+		requests, err := schema.Approvals.ResolveAll(s.keys, tx, rows)
+		if err != nil {
+			return err
+		}
+		var open []casefile.Case
+		for i, row := range rows {
 			tx.Clear(row.Key)
-			if err := s.cases.Change(tx, now, request.Cases(), nil, "the request has expired"); err != nil {
-				return err
-			}
+			open = append(open, requests[i].Cases()...)
 		}
 		lapsed = len(rows)
-		return nil
+		return s.cases.Change(tx, now, open, nil, "the request has expired")
 	})
 	return lapsed, err
 }
@@ -217,43 +199,13 @@ func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (lapsed int
 // List returns a page of a tenant's requests with status st, by expiry time. If st is zero, it lists all requests by
 // ID. Approved requests are listed with the open ones.
 func (s *Approvals) List(ctx context.Context, tenant string, st approval.State, page db.Page) (all []*approval.Request, next string, err error) {
-	rng, expiryRange := s.keys.Approvals(tenant).All(), kv.Range{}
+	l := db.List[approval.Request]{Name: "approvals/" + st.String() + "/" + tenant, Range: s.keys.Approvals(tenant).All(), Read: db.Rows(s.db, schema.Approvals, nil)}
 	switch st {
 	case 0:
 	case approval.Open, approval.Approved, approval.Expired:
-		rng, expiryRange = s.keys.ApprovalsIn(tenant, approval.Open).All(), s.keys.OpenApprovals(tenant, s.db.Now(), st == approval.Expired)
+		l.Range, l.Parts = s.keys.ApprovalsIn(tenant, approval.Open).All(), []kv.Range{s.keys.OpenApprovals(tenant, s.db.Now(), st == approval.Expired)}
 	default:
-		rng = s.keys.ApprovalsIn(tenant, st).All()
+		l.Range = s.keys.ApprovalsIn(tenant, st).All()
 	}
-	list := "approvals/" + st.String() + "/" + tenant
-	from, size, err := s.db.OpenPage(page, list, rng)
-	if err != nil {
-		return nil, "", err
-	}
-	if expiryRange.End != nil { // the previous page may have ended at a request that has since expired
-		from.Begin, from.End = slices.MaxFunc([][]byte{from.Begin, expiryRange.Begin}, bytes.Compare), expiryRange.End
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		all, next = nil, ""
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
-			_, id, _, err := s.keys.ReadApproval(row.Key)
-			if err != nil {
-				return schema.Corrupt("approval key", err)
-			}
-			request, err := s.find(r, tenant, id)
-			if err != nil {
-				return err
-			}
-			all = append(all, request)
-		}
-		if more {
-			next = s.db.PageToken(list, rows[len(rows)-1].Key)
-		}
-		return nil
-	})
-	return all, next, err
+	return db.Pointers(l.Page(ctx, s.db, page))
 }

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -13,62 +14,29 @@ import (
 // readApprovals checks that each request matches what its approvers saw, is indexed only under its state, and has
 // taken effect if it is DONE.
 func (a *audit) readApprovals(ctx context.Context) error {
-	return a.scanPages(ctx, "approvals", a.s.keys.Table(schema.TableApproval).All(), a.visitApprovals)
+	return tableAudit[approval.Request]{
+		Table: schema.Approvals, phase: "approvals", check: checkApprovals, valid: (*approval.Request).Check, related: a.visitApproval, other: a.visitPolicy,
+		state: func(q *approval.Request) fmt.Stringer { return q.State },
+	}.run(ctx, a)
 }
 
-func (a *audit) visitApprovals(r kv.Reader, rows []kv.KeyValue, f *findings) error {
-	for _, row := range rows {
-		f.checked(checkApprovals)
-		tenant, id, sub, err := a.s.keys.ReadApproval(row.Key)
-		if err != nil {
-			f.add(checkReadable, "approval key %x cannot be read", row.Key)
-			continue
+// visitPolicy checks that a policy, or the recent movements that a policy counts, can be read.
+func (a *audit) visitPolicy(_ kv.Reader, row kv.KeyValue, f *findings) (known bool, _ error) {
+	f.checked(checkApprovals)
+	tenant, id, sub, err := a.s.keys.ReadApproval(row.Key)
+	if known = err == nil && id == ""; known && sub == schema.ApprovalRecents {
+		if _, err := schema.DecodeRecent(row.Value); err != nil {
+			f.unreadable("recent movements of a user of tenant %s cannot be read: %v", tenant, err)
 		}
-		if sub == schema.ApprovalRecents {
-			if _, err := schema.DecodeRecent(row.Value); err != nil {
-				f.add(checkReadable, "recent movements of a user of tenant %s cannot be read: %v", tenant, err)
-			}
-			continue
-		}
-		if id == "" {
-			if _, err := schema.DecodeApprovalPolicy(tenant, row.Value); err != nil {
-				f.add(checkReadable, "approval policy of tenant %s cannot be read: %v", tenant, err)
-			}
-			continue
-		}
-		raw := row.Value
-		if sub != schema.ApprovalRows {
-			if raw, _, err = r.Get(a.s.keys.Approval(tenant, id)).Wait(); err != nil {
-				return err
-			}
-		}
-		q, err := schema.DecodeApproval(tenant, id, raw)
-		if err != nil {
-			f.add(checkApprovals, "request %s of tenant %s cannot be read, or is not there: %v", id, tenant, err)
-			continue
-		}
-		if sub == schema.ApprovalRows {
-			if err := a.visitApproval(r, q, f); err != nil {
-				return err
-			}
-		} else if !slices.ContainsFunc(a.s.keys.ApprovalPlaces(q), func(key schema.Key) bool { return string(key) == string(row.Key) }) {
-			f.add(checkApprovals, "request %s of tenant %s is %s and has a stale index row", id, tenant, q.State)
+	} else if known {
+		if _, err := schema.DecodeApprovalPolicy(tenant, row.Value); err != nil {
+			f.unreadable("approval policy of tenant %s cannot be read: %v", tenant, err)
 		}
 	}
-	return nil
+	return known, nil
 }
 
 func (a *audit) visitApproval(r kv.Reader, q *approval.Request, f *findings) error {
-	if err := q.Check(); err != nil {
-		f.add(checkApprovals, "request %s of tenant %s: %v", q.ID, q.Tenant, err)
-	}
-	for _, key := range a.s.keys.ApprovalPlaces(q) {
-		if _, ok, err := r.Get(key).Wait(); err != nil {
-			return err
-		} else if !ok {
-			f.add(checkApprovals, "request %s of tenant %s is %s and not in all lists that it belongs to", q.ID, q.Tenant, q.State)
-		}
-	}
 	if st := q.Status(a.s.db.Now()); st == approval.Open || st == approval.Approved {
 		if err := a.expectOpenCases(r, q.Cases(), f); err != nil {
 			return err

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -10,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
@@ -29,7 +31,11 @@ func (a *audit) expectCase(k ledger.OrderKey, attempt uint32) {
 // readCases checks cases against their subjects, and checks that each attempt flagged as having a case has one.
 // Reservations were read earlier, so their cases must exist by now.
 func (a *audit) readCases(ctx context.Context) error {
-	if err := a.scanPages(ctx, "cases", a.s.keys.Table(schema.TableCase).All(), a.visitCaseFiles); err != nil {
+	err := tableAudit[casefile.Case]{
+		Table: schema.Cases, phase: "cases", check: checkCases, valid: (*casefile.Case).Check, related: a.visitCase, other: a.visitLegacyCase,
+		state: func(c *casefile.Case) fmt.Stringer { return c.State },
+	}.run(ctx, a)
+	if err != nil {
 		return err
 	}
 	a.rep.Cases = a.checks[checkCases].Checked
@@ -41,43 +47,30 @@ func (a *audit) readCases(ctx context.Context) error {
 	return nil
 }
 
-// visitCaseFiles checks that each case is indexed and that the subject of each open case exists.
-func (a *audit) visitCaseFiles(r kv.Reader, rows []kv.KeyValue, f *findings) error {
-	for _, row := range rows {
+// visitLegacyCase records a late-commit case of an earlier release.
+func (a *audit) visitLegacyCase(_ kv.Reader, row kv.KeyValue, f *findings) (bool, error) {
+	f.checked(checkCases)
+	k, attempt, _, ok := a.s.keys.EarlierCase(row.Key)
+	if ok {
 		f.checked(checkReadable)
-		f.checked(checkCases)
-		if k, attempt, _, ok := a.s.keys.EarlierCase(row.Key); ok {
-			a.cases[caseID{k.Tenant, casefile.SubjectOf(k, attempt)}] = true
-			continue
-		}
-		c, err := a.s.keys.DecodeCaseFile(row)
-		if err != nil {
-			f.add(checkReadable, "case key %x cannot be read: %v", row.Key, err)
-			continue
-		}
-		if err := c.Check(); err != nil {
-			f.add(checkCases, "case %s of tenant %s: %v", c.ID(), c.Tenant, err)
-		}
-		if c.Kind == casefile.LateCommit || c.Kind == casefile.UnpaidWork {
-			a.cases[caseID{c.Tenant, c.Subject}] = true
-		}
-		for _, k := range a.s.keys.CasePlaces(&c) {
-			if _, ok, err := r.Get(k).Wait(); err != nil {
-				return err
-			} else if !ok {
-				f.add(checkCases, "case %s of tenant %s is missing in a list (a node that leads adds those of earlier versions)", c.ID(), c.Tenant)
-			}
-		}
-		if c.State != casefile.Open {
-			continue
-		}
-		if exists, err := a.subjectExists(r, &c); err != nil {
-			return err
-		} else if !exists {
-			f.add(checkCases, "case %s of tenant %s is open, and what it is about is gone", c.ID(), c.Tenant)
-		}
+		a.cases[caseID{k.Tenant, casefile.SubjectOf(k, attempt)}] = true
 	}
-	return nil
+	return ok, nil
+}
+
+// visitCase checks that the subject of an open case exists.
+func (a *audit) visitCase(r kv.Reader, c *casefile.Case, f *findings) error {
+	if c.Kind == casefile.LateCommit || c.Kind == casefile.UnpaidWork {
+		a.cases[caseID{c.Tenant, c.Subject}] = true
+	}
+	if c.State != casefile.Open {
+		return nil
+	}
+	exists, err := a.subjectExists(r, c)
+	if !exists {
+		f.add(checkCases, "%s is open, and what it is about is gone", describe(schema.Cases, c))
+	}
+	return err
 }
 
 // subjectExists reports whether the subject of a case still exists. It returns true for kinds that only
@@ -171,7 +164,8 @@ func (a *audit) statementCases(r kv.Reader, c *casefile.Case) (all []casefile.Ca
 
 // expectOpenCases checks that the given cases exist and are open or dismissed.
 func (a *audit) expectOpenCases(r kv.Reader, all []casefile.Case, f *findings) error {
-	for _, want := range all {
+	return db.Interleave(r, len(all), func(r kv.Reader, i int) error {
+		want := &all[i]
 		f.checked(checkCases)
 		c, err := a.s.cases.Named(r, want.Tenant, want.ID())
 		if err != nil && !schema.IsCorrupt(err) {
@@ -180,6 +174,6 @@ func (a *audit) expectOpenCases(r kv.Reader, all []casefile.Case, f *findings) e
 		if c == nil || c.State != casefile.Open && !c.Dismissed {
 			f.add(checkCases, "%s of tenant %s has no open case %s, though %s", want.Subject, want.Tenant, want.Kind, want.Evidence)
 		}
-	}
-	return nil
+		return nil
+	})
 }

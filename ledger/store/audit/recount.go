@@ -2,10 +2,9 @@ package audit
 
 import (
 	"context"
-	"fmt"
+	"maps"
 	"slices"
 
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -35,15 +34,15 @@ type recount struct {
 //
 // Unreadable rows are skipped, and the first such error is returned at the end.
 func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Recounted, error) {
-	r := recount{s: s, have: map[string]int64{}, want: map[string]int64{}}
+	r := newRecount(s)
 	for _, t := range []struct {
 		rows  kv.Range
 		count func(kv.KeyValue) error
 	}{
-		{s.keys.Table(schema.TableJob).All(), r.job},
-		{s.keys.Table(schema.TableFact).All(), r.fact},
-		{s.keys.Table(schema.TableSaga).All(), r.saga},
-		{s.keys.Table(schema.TablePayment).All(), r.payment},
+		{s.keys.Table(schema.TableJob).All(), counterOf(r, schema.Jobs)},
+		{s.keys.Table(schema.TableFact).All(), counterOf(r, schema.Facts)},
+		{s.keys.Table(schema.TableSaga).All(), counterOf(r, schema.Sagas)},
+		{s.keys.Table(schema.TablePayment).All(), counterOf(r, schema.Payments)},
 		{kv.KeyRange(s.keys.SinkChanges()), r.changes},
 		{s.keys.Table(schema.TableCursor).All(), r.cursor},
 	} {
@@ -68,87 +67,40 @@ func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Reco
 	return r.out, r.unreadable
 }
 
-// job counts a task or records a task counter.
-func (r *recount) job(row kv.KeyValue) error {
-	_, sub, err := r.s.keys.InJobTable(row.Key)
-	if err != nil {
-		return schema.Corrupt("job key", err)
-	}
-	if sub != schema.JobRows {
-		r.have[string(row.Key)] = schema.DecodeCount(row.Value)
-		return nil
-	}
-	k, err := r.s.keys.ReadJob(row.Key)
-	if err != nil {
-		return schema.Corrupt("job key", err)
-	}
-	j, err := schema.DecodeJob(k, row.Value)
-	if err != nil {
-		return schema.Corrupt("job "+k.String(), err)
-	}
-	r.out.Rows++
-	r.want[string(r.s.keys.JobCount(k.Place(), j.State))]++
-	if j.State.Open() {
-		r.want[string(r.s.keys.OpenJobs(k.Tenant))]++
-	}
-	return nil
+func newRecount(s *Auditor) *recount {
+	return &recount{s: s, have: map[string]int64{}, want: map[string]int64{}}
 }
 
-// fact counts a state index row or records a gauge.
-func (r *recount) fact(row kv.KeyValue) error {
-	tenant, sub, err := r.s.keys.InFactTable(row.Key)
-	switch {
-	case err != nil:
-		return schema.Corrupt("fact key", err)
-	case tenant == "":
-		r.have[string(row.Key)] = schema.DecodeCount(row.Value)
-	case sub == schema.FactByState:
-		st, ok := r.s.keys.ListState(row.Key)
-		if !ok {
-			return schema.Corrupt("fact key", fmt.Errorf("it is in no list of %s to %s", fact.Pending, fact.Resolved))
+// counterOf returns a function that counts a row of t, records a counter of t, and skips any other key.
+func counterOf[R any](r *recount, t *schema.Table[R]) func(kv.KeyValue) error {
+	return func(stored kv.KeyValue) error {
+		if schema.Match(r.s.keys, t.Counters, stored.Key) != nil {
+			r.have[string(stored.Key)] = schema.DecodeCount(stored.Value)
+			return nil
+		}
+		if _, err := t.Parse(r.s.keys, stored.Key); err != nil {
+			return nil //nolint:nilerr // not a row
+		}
+		row, err := t.Decode(r.s.keys, stored)
+		if err != nil {
+			return err
 		}
 		r.out.Rows++
-		r.want[string(r.s.keys.FactGauge(st))]++
+		for _, c := range t.Counters {
+			if k := c.Entry(r.s.keys, row); k != nil {
+				r.want[string(k)]++
+			}
+		}
+		return nil
 	}
-	return nil
 }
 
-// saga counts a saga or records a saga counter.
-func (r *recount) saga(row kv.KeyValue) error {
-	if r.s.keys.IsSagaGauge(row.Key) {
-		r.have[string(row.Key)] = schema.DecodeCount(row.Value)
-		return nil
+// counters returns the keys of all counters that are stored or have rows.
+func (r *recount) counters() []string {
+	for k := range r.have {
+		r.want[k] += 0
 	}
-	k, sub, err := r.s.keys.ReadSaga(row.Key)
-	if err != nil || sub != schema.SagaRows {
-		return err
-	}
-	s, err := schema.DecodeSaga(k, row.Value)
-	if err != nil {
-		return schema.Corrupt("saga "+k.ID, err)
-	}
-	r.out.Rows++
-	r.want[string(r.s.keys.SagaGauge(s.Status()))]++
-	return nil
-}
-
-// payment counts a payment or records a payment counter.
-func (r *recount) payment(row kv.KeyValue) error {
-	switch sub, err := r.s.keys.InPaymentTable(row.Key); {
-	case err != nil:
-		return schema.Corrupt("payment key", err)
-	case sub == schema.PaymentCounts:
-		r.have[string(row.Key)] = schema.DecodeCount(row.Value)
-		return nil
-	case sub != schema.PaymentRows:
-		return nil
-	}
-	p, err := r.s.keys.DecodePaymentRow(row)
-	if err == nil {
-		r.out.Rows++
-		r.want[string(r.s.keys.PaymentGauge(&p))]++
-	}
-	return err
+	return slices.Sorted(maps.Keys(r.want))
 }
 
 // changes records the sink change counter. Its true value cannot be derived; it only has to exceed every cursor's
@@ -176,15 +128,7 @@ func (r *recount) cursor(row kv.KeyValue) error {
 
 // correct overwrites the wrong counters.
 func (r *recount) correct(ctx context.Context) error {
-	var wrong []string
-	for k := range r.have {
-		r.want[k] += 0 // include counters that have no rows
-	}
-	for k, n := range r.want {
-		if r.have[k] != n {
-			wrong = append(wrong, k)
-		}
-	}
+	wrong := slices.DeleteFunc(r.counters(), func(k string) bool { return r.have[k] == r.want[k] })
 	r.out.Counters = uint64(len(r.want))
 	for part := range slices.Chunk(wrong, db.MaxClears) {
 		err := r.s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {

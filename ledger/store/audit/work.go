@@ -6,278 +6,93 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// Tasks and facts have no cut. Each page is read and checked in one transaction with its related rows, so concurrent
-// writes cause no false positives.
-
-const (
-	// maxPageRows is the maximum number of rows per page.
-	maxPageRows = 64
-	// maxCounted limits the rows counted in one transaction. Counters that cover more rows are not checked.
-	maxCounted = 10_000
-)
-
-// finding is a problem found within a transaction.
-type finding struct {
-	check checkID
-	text  string
-}
-
-type findings struct {
-	list []finding
-	n    map[checkID]uint64
-}
-
-func (f *findings) reset()            { f.list, f.n = f.list[:0], map[checkID]uint64{} }
-func (f *findings) checked(c checkID) { f.n[c]++ }
-
-func (f *findings) add(c checkID, format string, args ...any) {
-	f.list = append(f.list, finding{c, fmt.Sprintf(format, args...)})
-}
-
-// flush reports the findings of a completed transaction.
-func (a *audit) flush(f *findings) {
-	for c, n := range f.n {
-		a.count(n, c)
-	}
-	for _, it := range f.list {
-		a.report(it.check, "%s", it.text)
-	}
-}
-
-// scanPages reads a range page by page and calls visit within each page's transaction.
-func (a *audit) scanPages(ctx context.Context, phase string, rng kv.Range, visit func(r kv.Reader, rows []kv.KeyValue, f *findings) error) error {
-	var f findings
-	var done uint64
-	limit := maxPageRows / 4
-	for {
-		var last []byte
-		var more bool
-		n, size := 0, 0
-		err := a.s.db.Read(ctx, func(r kv.Reader) error {
-			f.reset()
-			last, n, size = nil, 0, 0
-			rows, m, err := r.Range(rng, kv.RangeOptions{Limit: limit}).Wait()
-			if err != nil || len(rows) == 0 {
-				return err
-			}
-			for i := range rows {
-				size += len(rows[i].Key) + len(rows[i].Value)
-			}
-			last, more, n = append(last, rows[len(rows)-1].Key...), m, len(rows)
-			return visit(r, rows, &f)
-		})
-		if err != nil {
-			return err
-		}
-		a.flush(&f)
-		if len(last) == 0 {
-			return nil
-		}
-		done += uint64(n)
-		a.progress(phase, done)
-		if !more {
-			return nil
-		}
-		rng.Begin = append(last, 0)
-		limit = min(max(limit*db.ScanBytes/max(size, 1), 1), 2*limit, maxPageRows)
-	}
-}
-
 // readJobs cross-checks tasks, their index rows and their counters.
 func (a *audit) readJobs(ctx context.Context) error {
-	if err := a.scanPages(ctx, "jobs", a.s.keys.Table(schema.TableJob).All(), a.visitJobs); err != nil {
+	err := tableAudit[work.Job]{
+		Table: schema.Jobs, phase: "jobs", check: checkJobs, valid: (*work.Job).Check, related: a.visitJob,
+		state: func(j *work.Job) fmt.Stringer { return j.State },
+	}.run(ctx, a)
+	if err != nil {
 		return err
 	}
-	for _, table := range []string{schema.TableDue, schema.TableDead} {
-		if err := a.scanPages(ctx, "queues", a.s.keys.Table(table).All(), a.visitQueueIndexes); err != nil {
-			return err
+	unknownLanes := kv.Range{Begin: a.s.keys.LaneOf(schema.LaneTransfer + 1), End: a.s.keys.Table(schema.TableDue).All().End}
+	err = a.scanPages(ctx, "queues", unknownLanes, func(_ kv.Reader, rows []kv.KeyValue, f *findings) error {
+		for _, row := range rows {
+			f.unreadable("due-index key %x cannot be read", row.Key)
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 	return a.countQueues(ctx)
 }
 
-// visitJobs validates each task and checks that it has the index row that its state requires.
-func (a *audit) visitJobs(r kv.Reader, rows []kv.KeyValue, f *findings) error {
-	type indexedJob struct {
-		job work.Job
-		key schema.Key
-		row kv.Value
-	}
-	var indexed []indexedJob
-	counters := map[string]kv.Value{}
-	for _, row := range rows {
-		_, sub, err := a.s.keys.InJobTable(row.Key)
-		if err == nil && sub != schema.JobRows {
-			continue // a counter
-		}
-		f.checked(checkReadable)
-		f.checked(checkJobs)
-		k, err := a.s.keys.ReadJob(row.Key)
-		if err != nil {
-			f.add(checkReadable, "job key %x cannot be read", row.Key)
-			continue
-		}
-		j, err := schema.DecodeJob(k, row.Value)
-		if err != nil {
-			f.add(checkReadable, "job %s of tenant %s cannot be read: %v", k, k.Tenant, err)
-			continue
-		}
-		if err := j.Check(); err != nil {
-			f.add(checkJobs, "job %s of tenant %s: %v", k, k.Tenant, err)
-		}
-		if generated, ok := fact.OfWork(&j); ok {
-			if _, ok, err := r.Get(a.s.keys.Inbox(generated.ID)).Wait(); err != nil {
-				return err
-			} else if !ok {
-				f.add(checkJobs, "job %s of tenant %s is %s, but no fact reports that to charge %s", k, k.Tenant, j.State, j.Charge.Job)
-			}
-		}
-		at := a.s.keys.Dead(j.Ended, k)
-		if l, ok := jobs.LaneFor(j.State); ok {
-			at = a.s.keys.Due(l, j.Due, k)
-		}
-		indexed = append(indexed, indexedJob{j, at, r.Get(at)})
-		if n := string(a.s.keys.JobCount(k.Place(), j.State)); counters[n] == nil {
-			counters[n] = r.Get([]byte(n))
-		}
-	}
-	for i := range indexed {
-		p := &indexed[i]
-		k := p.job.Key
-		if _, ok, err := p.row.Wait(); err != nil {
+// visitJob checks that a task is counted and that its end was reported to the wallet that paid for it.
+func (a *audit) visitJob(r kv.Reader, j *work.Job, f *findings) error {
+	if generated, ok := fact.OfWork(j); ok {
+		if _, ok, err := r.Get(a.s.keys.Inbox(generated.ID)).Wait(); err != nil {
 			return err
 		} else if !ok {
-			f.add(checkJobs, "job %s of tenant %s is %s and missing from the index", k, k.Tenant, p.job.State)
-		}
-		n := string(a.s.keys.JobCount(k.Place(), p.job.State))
-		if counters[n] == nil {
-			continue
-		}
-		v, _, err := counters[n].Wait()
-		if err != nil {
-			return err
-		}
-		if schema.DecodeCount(v) <= 0 {
-			f.add(checkCounters, "queue %s of tenant %s counts %d jobs that are %s and has at least one", k.Queue, k.Tenant, schema.DecodeCount(v), p.job.State)
-		}
-		delete(counters, n) // check each counter once per page
-	}
-	return nil
-}
-
-// visitQueueIndexes checks that each due index and dead-letter row matches its task, fact or payment.
-func (a *audit) visitQueueIndexes(r kv.Reader, rows []kv.KeyValue, f *findings) error {
-	var facts, payments []kv.KeyValue
-	var keys []work.Key
-	var jobs []kv.Value
-	var at []kv.KeyValue
-	for _, row := range rows {
-		k, lane, ok := a.s.parseJobIndexKey(row.Key)
-		switch lane {
-		case schema.LaneFact:
-			facts = append(facts, row)
-		case schema.LanePayment:
-			payments = append(payments, row)
-		}
-		if !ok {
-			f.checked(checkReadable)
-			f.add(checkReadable, "due-index key %x cannot be read", row.Key)
-		}
-		if !ok || k == (work.Key{}) {
-			continue
-		}
-		f.checked(checkJobs)
-		keys, jobs, at = append(keys, k), append(jobs, r.Get(a.s.keys.Job(k))), append(at, row)
-	}
-	for i, k := range keys {
-		j, err := a.s.jobs.JobIn(k, jobs[i])
-		switch {
-		case schema.IsCorrupt(err):
-			continue // reported by visitJobs
-		case err != nil:
-			return err
-		case j == nil:
-			f.add(checkJobs, "an index row names job %s of tenant %s, which does not exist", k, k.Tenant)
-		case !a.s.isIndexKeyOf(j, at[i].Key):
-			f.add(checkJobs, "job %s of tenant %s is %s and has a stale index row", k, k.Tenant, j.State)
+			f.add(checkJobs, "%s is %s, but no fact reports that to charge %s", describe(schema.Jobs, j), j.State, j.Charge.Job)
 		}
 	}
-	if err := a.visitDuePayments(r, payments, f); err != nil {
-		return err
+	counter := a.s.keys.JobCount(j.Key.Place(), j.State)
+	if !f.first(counter) {
+		return nil
 	}
-	return a.visitDueFacts(r, facts, f)
-}
-
-// parseJobIndexKey returns the task and lane of a due index or dead-letter key. The task is zero in lanes that hold
-// no tasks.
-func (s *Auditor) parseJobIndexKey(k []byte) (job work.Key, lane uint64, ok bool) {
-	if job, err := s.keys.ReadDead(k); err == nil {
-		return job, schema.LaneReady, true
+	v, _, err := r.Get(counter).Wait()
+	if n := schema.DecodeCount(v); err == nil && n <= 0 {
+		f.add(checkCounters, "queue %s of tenant %s counts %d jobs that are %s and has at least one", j.Key.Queue, j.Key.Tenant, n, j.State)
 	}
-	r := s.keys.Read(k, schema.TableDue)
-	switch lane = r.Uint(); lane {
-	case schema.LaneSignal, schema.LaneFact, schema.LanePayment, schema.LaneSaga, schema.LaneNote, schema.LaneAsked, schema.LaneTransfer:
-		return job, lane, r.Err == nil
-	default:
-		p, _, r := s.keys.ReadDue(lane, k)
-		job = work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: r.Str()}
-		return job, lane, r.End() == nil && lane <= schema.LaneKept
-	}
-}
-
-// isIndexKeyOf reports whether k is the index key of j.
-func (s *Auditor) isIndexKeyOf(j *work.Job, k []byte) bool {
-	at := s.keys.Dead(j.Ended, j.Key)
-	if l, ok := jobs.LaneFor(j.State); ok {
-		at = s.keys.Due(l, j.Due, j.Key)
-	}
-	return string(at) == string(k)
+	return err
 }
 
 // countQueues compares each queue's counters with its index, and each tenant's counter with those of its queues.
 func (a *audit) countQueues(ctx context.Context) error {
-	var f findings
-	next := a.s.keys.Table(schema.TableJob).All()
-	for {
-		var tenant string
-		err := a.s.db.Read(ctx, func(r kv.Reader) (err error) {
-			f.reset()
-			tenant, err = a.firstTenant(r, next)
-			if err != nil || tenant == "" {
-				return err
+	tenants, err := a.tenantsIn(ctx, schema.TableJob)
+	if err != nil {
+		return err
+	}
+	for _, tenant := range tenants {
+		if err := a.inspect(ctx, func(r kv.Reader, f *findings) error { return a.countTenant(r, tenant, f) }); err != nil {
+			return err
+		}
+		var last work.Place
+		err := a.s.db.Scan(ctx, a.s.keys.JobCountsOf(tenant).All(), func(rows []kv.KeyValue) error {
+			for _, row := range rows {
+				p, _, err := a.s.keys.ReadJobCount(row.Key)
+				if err != nil || p == last { // an unreadable key is already reported
+					continue
+				}
+				last = p
+				if err := a.inspect(ctx, func(r kv.Reader, f *findings) error { return a.countQueue(r, p, f) }); err != nil {
+					return err
+				}
 			}
-			return a.countTenant(r, tenant, &f)
+			return nil
 		})
 		if err != nil {
 			return err
 		}
-		a.flush(&f)
-		if tenant == "" {
-			return nil
-		}
-		if err := a.countTenantQueues(ctx, tenant); err != nil {
-			return err
-		}
-		next.Begin = a.s.keys.Table(schema.TableJob).Str(tenant).All().End
 	}
+	return nil
 }
 
-func (a *audit) firstTenant(r kv.Reader, rng kv.Range) (string, error) {
-	rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-	if err != nil || len(rows) == 0 {
-		return "", err
-	}
-	tenant, _, err := a.s.keys.InJobTable(rows[0].Key)
-	if err != nil {
-		return "", nil //nolint:nilerr // reported as an audit problem
-	}
-	return tenant, nil
+// tenantsIn returns the tenants that have keys in a table. It stops at an unreadable key, which tableAudit reports.
+func (a *audit) tenantsIn(ctx context.Context, table string) (tenants []string, err error) {
+	err = a.s.db.SkipScan(ctx, func(key []byte) (end []byte, _ error) {
+		k := a.s.keys.Read(key, table)
+		if tenant := k.Str(); k.Err == nil {
+			tenants, end = append(tenants, tenant), a.s.keys.Table(table).Str(tenant).All().End
+		}
+		return end, nil
+	}, a.s.keys.Table(table).All())
+	return tenants, err
 }
 
 // countTenant compares a tenant's open task counter with the sum over its queues.
@@ -303,38 +118,6 @@ func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 		f.add(checkCounters, "tenant %s counts %d open jobs, its queues %d", tenant, n, sum)
 	}
 	return nil
-}
-
-// countTenantQueues checks each of a tenant's queues that has counters.
-func (a *audit) countTenantQueues(ctx context.Context, tenant string) error {
-	var f findings
-	rng := a.s.keys.JobCountsOf(tenant).All()
-	for {
-		var found bool
-		var p work.Place
-		err := a.s.db.Read(ctx, func(r kv.Reader) error {
-			f.reset()
-			found = false
-			rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-			if err != nil || len(rows) == 0 {
-				return err
-			}
-			if p, _, err = a.s.keys.ReadJobCount(rows[0].Key); err != nil {
-				f.add(checkReadable, "counter key %x cannot be read", rows[0].Key)
-				return nil //nolint:nilerr // reported as an audit problem
-			}
-			found = true
-			return a.countQueue(r, p, &f)
-		})
-		if err != nil {
-			return err
-		}
-		a.flush(&f)
-		if !found {
-			return nil
-		}
-		rng.Begin = a.s.keys.JobCountsOf(tenant).Str(p.Queue).All().End
-	}
 }
 
 // countQueue compares a queue's counters with its index rows. Done and discarded tasks share a lane.

@@ -1,6 +1,7 @@
 package cases
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -23,6 +24,9 @@ func New(d *db.DB) *Cases { return &Cases{db: d, keys: &d.Keys} }
 // Change opens or updates the cases in after that are not in before, and closes those that are only in before, with
 // reason as their resolution. Only Change and Dismiss modify cases. If the lists are equal, Change reads nothing.
 func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, reason string) error {
+	if err := s.Prefetch(tx, before, after); err != nil {
+		return err
+	}
 	for i := range after {
 		if slices.Contains(before, after[i]) {
 			continue
@@ -32,7 +36,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, r
 			return err
 		}
 		if next, changed, opened := after[i].Find(now, cur); changed {
-			s.put(tx, cur, &next)
+			schema.Cases.Put(s.keys, tx, cur, &next)
 			if opened {
 				s.queueNote(tx, &next, casefile.NoteOpened, now)
 			}
@@ -51,7 +55,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, r
 			continue
 		}
 		next := cur.Close(now, reason)
-		s.put(tx, cur, &next)
+		schema.Cases.Put(s.keys, tx, cur, &next)
 		if cur.State == casefile.Open {
 			s.queueNote(tx, &next, casefile.NoteClosed, now)
 		}
@@ -59,27 +63,26 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, before, after []casefile.Case, r
 	return nil
 }
 
-// Relist rebuilds the index rows of the case that an earlier version stored under k.
-func (s *Cases) Relist(tx kv.Tx, k []byte) error {
-	c, err := s.readAt(tx, k)
-	if err == nil && c != nil {
-		s.put(tx, c, c)
+// Prefetch reads the cases that differ between before and after, all at once. The transaction caches them, so a
+// following Change of any of them takes no round trip.
+func (s *Cases) Prefetch(tx kv.Tx, before, after []casefile.Case) error {
+	changed := slices.DeleteFunc(slices.Concat(before, after), func(c casefile.Case) bool {
+		return slices.Contains(before, c) && slices.Contains(after, c)
+	})
+	if len(changed) < 2 {
+		return nil
 	}
+	_, err := db.Gather(tx, changed, func(r kv.Reader, c casefile.Case) (*casefile.Case, error) { return s.Named(r, c.Tenant, c.ID()) })
 	return err
 }
 
-// put writes a case and its index rows. cur is the case as read in this transaction, or nil if it is new.
-func (s *Cases) put(tx kv.Tx, cur, next *casefile.Case) {
-	if cur != nil {
-		for _, k := range s.keys.CasePlaces(cur) {
-			tx.Clear(k)
-		}
+// Relist rebuilds the index rows of the case that an earlier version stored under k.
+func (s *Cases) Relist(tx kv.Tx, k []byte) error {
+	c, err := schema.Cases.Get(s.keys, tx, k)
+	if c != nil {
+		schema.Cases.Put(s.keys, tx, nil, c)
 	}
-	for _, k := range s.keys.CasePlaces(next) {
-		tx.Set(k, nil)
-	}
-	tx.Set(s.keys.CaseName(next.Tenant, next.ID()), schema.EncodeOpened(next.Opened))
-	tx.Set(s.keys.CaseFile(next), schema.EncodeCaseFile(next))
+	return err
 }
 
 // queueNote queues a note about c for its budget's ledger. It skips approval cases, for which package approvals
@@ -92,26 +95,9 @@ func (s *Cases) queueNote(tx kv.Tx, c *casefile.Case, noteType string, now time.
 
 // Named returns the case with the given ID, or nil if there is none.
 func (s *Cases) Named(r kv.Reader, tenant, id string) (*casefile.Case, error) {
-	raw, ok, err := r.Get(s.keys.CaseName(tenant, id)).Wait()
-	if err != nil || !ok {
-		return nil, err
+	c, err := schema.Cases.Lookup(s.keys, r, s.keys.CaseName(tenant, id))
+	if errors.Is(err, schema.ErrDangling) {
+		return nil, nil
 	}
-	opened, err := schema.DecodeOpened(raw)
-	if err != nil {
-		return nil, schema.Corrupt("case ID index", err)
-	}
-	return s.readAt(r, s.keys.CaseFileAt(tenant, id, opened))
-}
-
-// readAt returns the case stored under k, or nil if there is none.
-func (s *Cases) readAt(r kv.Reader, k schema.Key) (*casefile.Case, error) {
-	raw, ok, err := r.Get(k).Wait()
-	if err != nil || !ok {
-		return nil, err
-	}
-	c, err := s.keys.DecodeCaseFile(kv.KeyValue{Key: k, Value: raw})
-	if err != nil {
-		return nil, schema.Corrupt("case", err)
-	}
-	return &c, nil
+	return c, err
 }

@@ -8,25 +8,17 @@ import (
 // maxCurrencyRows limits the reservations read to determine an order's currency.
 const maxCurrencyRows = 32
 
-// addCurrencies gives each FACT_EXCEPTION case that has an amount but no currency the currency of its order, if the
-// order has exactly one. It runs at read time because the order may be reserved after the case was opened.
-func (s *Cases) addCurrencies(r kv.Reader, all []casefile.Case) error {
-	pending := map[int]kv.Rows{}
-	for i := range all {
-		if c := &all[i]; c.Kind == casefile.FactException && c.Amount != 0 && c.Currency == "" && c.Order != "" {
-			pending[i] = r.Range(s.keys.OrderPrefix(c.Tenant, c.Order).All(), kv.RangeOptions{Limit: maxCurrencyRows})
-		}
+// addCurrency gives a FACT_EXCEPTION case that has an amount but no currency the currency of its order, if the order
+// has exactly one. It runs at read time because the order may be reserved after the case was opened.
+func (s *Cases) addCurrency(r kv.Reader, c *casefile.Case) error {
+	if c.Kind != casefile.FactException || c.Amount == 0 || c.Currency != "" || c.Order == "" {
+		return nil
 	}
-	for i, p := range pending {
-		rows, more, err := p.Wait()
-		if err != nil {
-			return err
-		}
-		if !more {
-			all[i].Currency = s.onlyCurrency(rows)
-		}
+	rows, more, err := r.Range(s.keys.OrderPrefix(c.Tenant, c.Order).All(), kv.RangeOptions{Limit: maxCurrencyRows}).Wait()
+	if err == nil && !more {
+		c.Currency = s.onlyCurrency(rows)
 	}
-	return nil
+	return err
 }
 
 // onlyCurrency returns the currency shared by all reservations, or "" if there is none.

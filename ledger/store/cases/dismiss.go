@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Dismiss closes a case on behalf of an operator, with the reason why no action is needed. digest identifies the
@@ -41,7 +42,7 @@ func (s *Cases) Dismiss(ctx context.Context, tenant, id, digest, reason string) 
 		}
 		c, wrote = cur.Close(now, reason), true
 		c.Dismissed = true
-		s.put(tx, cur, &c)
+		schema.Cases.Put(s.keys, tx, cur, &c)
 		s.queueNote(tx, &c, casefile.NoteClosed, now)
 		return nil
 	})

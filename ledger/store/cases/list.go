@@ -1,7 +1,6 @@
 package cases
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -16,9 +15,6 @@ import (
 )
 
 const (
-	// maxScan limits the cases scanned for one page of a filtered list. At the limit, a short page is returned with a
-	// token.
-	maxScan = 2000
 	// endingsSampleSize is the number of closed cases that Endings examines.
 	endingsSampleSize = 100
 	// MaxCounted caps the count of open cases per kind.
@@ -43,10 +39,11 @@ func (q *Query) matches(c *casefile.Case) bool {
 }
 
 // ranges returns the index ranges to scan for q, in list order.
-func (s *Cases) ranges(q *Query) (all []kv.Range) {
+func (s *Cases) ranges(q *Query) []kv.Range {
 	if q.Order != "" {
 		return []kv.Range{s.keys.CasesOfOrder(q.Tenant, q.Order)}
 	}
+	all := []kv.Range{}
 	for _, st := range []casefile.State{casefile.Open, casefile.Closed} {
 		for _, k := range casefile.Kinds {
 			if q.matches(&casefile.Case{State: st, Kind: k, Budget: q.Budget}) {
@@ -62,65 +59,17 @@ func (s *Cases) ranges(q *Query) (all []kv.Range) {
 func (s *Cases) List(ctx context.Context, q Query, p db.Page) (found []casefile.Case, next string, err error) {
 	tokenQuery := q
 	tokenQuery.Before = time.Time{} // exclude from the page token: a relative time differs on each request
-	list := fmt.Sprintf("cases/%q", []any{tokenQuery})
-	last, size, err := s.db.PageBefore(p, list, s.keys.CaseLists(q.Tenant))
-	if err != nil {
-		return nil, "", err
-	}
-	ranges := s.ranges(&q)
-	if last != nil {
-		idx := slices.IndexFunc(ranges, func(r kv.Range) bool { return bytes.Compare(r.Begin, last) <= 0 && bytes.Compare(last, r.End) < 0 })
-		if idx < 0 {
-			return nil, "", db.BadToken(p.Token)
-		}
-		ranges = ranges[idx:]
-		ranges[0].Begin = kv.After(last)
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		found, next = nil, ""
-		scanned := 0
-		for _, rng := range ranges {
-			for more := true; more; {
-				var rows []kv.KeyValue
-				if rows, more, err = r.Range(rng, kv.RangeOptions{Limit: size}).Wait(); err != nil {
-					return err
-				}
-				for _, row := range rows {
-					if len(found) == size || scanned == maxScan {
-						next = s.db.PageToken(list, last)
-						return s.addCurrencies(r, found)
-					}
-					scanned++
-					last = slices.Clone(row.Key)
-					c, err := s.readIndexed(r, row.Key)
-					if err != nil {
-						return err
-					}
-					if q.matches(c) {
-						found = append(found, *c)
-					}
-				}
-				if more {
-					rng.Begin = kv.After(last)
-				}
+	read := db.Rows(s.db, schema.Cases, q.matches)
+	return db.List[casefile.Case]{
+		Name: fmt.Sprintf("cases/%q", []any{tokenQuery}), Range: s.keys.CaseLists(q.Tenant), Parts: s.ranges(&q),
+		Read: func(r kv.Reader, row kv.KeyValue) (casefile.Case, bool, error) {
+			c, keep, err := read(r, row)
+			if keep {
+				err = s.addCurrency(r, &c)
 			}
-		}
-		return s.addCurrencies(r, found)
-	})
-	return found, next, err
-}
-
-// readIndexed returns the case that an index row points to.
-func (s *Cases) readIndexed(r kv.Reader, row []byte) (*casefile.Case, error) {
-	k, err := s.keys.ReadCasePlace(row)
-	if err != nil {
-		return nil, schema.Corrupt("case index", err)
-	}
-	c, err := s.readAt(r, k)
-	if err == nil && c == nil {
-		err = schema.Corrupt("case index", fmt.Errorf("points to missing case %q", k))
-	}
-	return c, err
+			return c, keep, err
+		},
+	}.Page(ctx, s.db, p)
 }
 
 // Case returns the case with the given ID.
@@ -131,9 +80,7 @@ func (s *Cases) Case(ctx context.Context, tenant, id string) (c *casefile.Case, 
 		} else if c == nil {
 			return caseNotFound(id)
 		}
-		one := []casefile.Case{*c}
-		c = &one[0]
-		return s.addCurrencies(r, one)
+		return s.addCurrency(r, c)
 	})
 	return c, err
 }
@@ -156,11 +103,11 @@ func (s *Cases) Endings(ctx context.Context, tenant string, k casefile.Kind) (en
 		if err != nil {
 			return err
 		}
-		for _, row := range rows {
-			c, err := s.readIndexed(r, row.Key)
-			if err != nil {
-				return err
-			}
+		closed, err := schema.Cases.ResolveAll(s.keys, r, rows)
+		if err != nil {
+			return err
+		}
+		for _, c := range closed {
 			idx := slices.IndexFunc(endings, func(e Ending) bool { return e.Resolution == c.Resolution })
 			if idx < 0 {
 				endings, idx = append(endings, Ending{Resolution: c.Resolution}), len(endings)

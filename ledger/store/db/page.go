@@ -24,13 +24,6 @@ const (
 	MaxPageSize     = 1000
 )
 
-const (
-	// MaxPageBytes limits the payload size of one page.
-	MaxPageBytes = 1 << 20
-	// MaxGaugeTenants limits the number of tenants that a gauge query checks.
-	MaxGaugeTenants = 256
-)
-
 // PageToken returns the token for the page after key k. It contains the key without the store prefix and a checksum
 // that binds it to list, so that malformed tokens and tokens from other lists or tenants are rejected. In any case, a
 // token cannot reach outside the list's key range.

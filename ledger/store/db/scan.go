@@ -97,3 +97,54 @@ func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, rangeOf func(K) k
 	}
 	return out
 }
+
+// Limits on SkipScan: the rows of its first and largest read, and the reads of one transaction.
+const (
+	skipFirstRows = 8
+	skipMaxRows   = 1024
+	skipRounds    = 8
+)
+
+// SkipScan calls visit with the first key of each group of adjacent keys in some ranges, such as the rows of each
+// tenant. visit returns the end of the key's group, or nil to stop. Small groups share a read, and a large group costs
+// one read whatever its size. The scan may take several transactions, but visits each group once.
+func (s *DB) SkipScan(ctx context.Context, visit func(key []byte) (end []byte, err error), ranges ...kv.Range) error {
+	ranges, limit := slices.Clone(ranges), skipFirstRows
+	step := func(r kv.Reader) error {
+		rng, groups := &ranges[0], 0
+		rows, more, err := r.Range(*rng, kv.RangeOptions{Limit: limit}).Wait()
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			if bytes.Compare(row.Key, rng.Begin) < 0 {
+				continue
+			}
+			end, err := visit(row.Key)
+			if err != nil || end == nil {
+				ranges = nil
+				return err
+			}
+			rng.Begin, groups = end, groups+1
+		}
+		if limit = min(4*limit, skipMaxRows); groups == 1 {
+			limit = 4 * skipFirstRows
+		}
+		if !more || bytes.Compare(rng.Begin, rng.End) >= 0 {
+			ranges = ranges[1:]
+		}
+		return nil
+	}
+	for len(ranges) > 0 {
+		err := s.Read(ctx, func(r kv.Reader) (err error) {
+			for i := 0; i < skipRounds && len(ranges) > 0 && err == nil; i++ {
+				err = step(r)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -45,19 +45,13 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Sch
 	written := map[fact.ID]bool{}
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		out = make([]Submitted, len(facts))
-		inboxRows := make([]kv.Value, len(facts))
-		for i := range facts {
-			inboxRows[i] = tx.Get(s.keys.Inbox(facts[i].ID))
+		stored, counts, err := s.readSubmitted(tx, facts)
+		if err != nil {
+			return err
 		}
-		seen, counts := map[fact.ID]*fact.Row{}, map[string]int{}
+		seen := map[fact.ID]*fact.Row{}
 		for i := range facts {
-			cur := seen[facts[i].ID]
-			if cur == nil {
-				var err error
-				if cur, err = s.factFromInbox(tx, facts[i].ID, inboxRows[i]); err != nil {
-					return err
-				}
-			}
+			cur := cmp.Or(seen[facts[i].ID], stored[i])
 			if err := s.submit(tx, now, cur, facts[i], sch, counts, &out[i]); err != nil {
 				return err
 			}
@@ -76,7 +70,29 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Sch
 	return out, err
 }
 
-// submit stores one fact. counts caches the number of facts per order.
+// readSubmitted returns the stored row of each fact, or nil, and the number of facts that each order has.
+func (s *Store) readSubmitted(tx kv.Tx, facts []fact.Fact) (stored []*fact.Row, counts map[string]int, err error) {
+	pending := map[string]kv.Rows{}
+	for i := range facts {
+		if f := &facts[i]; pending[f.Order] == nil {
+			pending[f.Order] = tx.Snapshot().Range(s.keys.FactsOf(f.Tenant, f.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
+		}
+	}
+	if stored, err = db.Gather(tx, facts, func(r kv.Reader, f fact.Fact) (*fact.Row, error) { return s.find(r, f.ID) }); err != nil {
+		return nil, nil, err
+	}
+	counts = map[string]int{}
+	for order, p := range pending {
+		rows, _, err := p.Wait()
+		if err != nil {
+			return nil, nil, err
+		}
+		counts[order] = len(rows)
+	}
+	return stored, counts, nil
+}
+
+// submit stores one fact. counts holds the number of facts per order.
 func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch fact.Schedule, counts map[string]int, out *Submitted) error {
 	row, replayed, rej := fact.Submit(now, cur, f, sch)
 	if rej != nil {
@@ -87,13 +103,6 @@ func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch 
 	if replayed {
 		return nil
 	}
-	if _, known := counts[f.Order]; !known {
-		rows, _, err := tx.Snapshot().Range(s.keys.FactsOf(f.Tenant, f.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}).Wait()
-		if err != nil {
-			return err
-		}
-		counts[f.Order] = len(rows)
-	}
 	if counts[f.Order] >= fact.MaxPerOrder {
 		*out = Submitted{Err: &ledger.Rejection{
 			Code: ledger.FactLimit, Field: "order_id", Value: fmt.Sprintf("%.40q", f.Order), Limit: fmt.Sprintf("%d facts per order", fact.MaxPerOrder),
@@ -102,54 +111,18 @@ func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch 
 		return nil
 	}
 	counts[f.Order]++
-	tx.Set(s.keys.Inbox(f.ID), schema.EncodeInbox(f.Order))
 	s.db.MarkChanged(tx, now, f.Tenant, f.Order)
 	return s.putFact(tx, nil, &row)
 }
 
-// factFromInbox reads the fact that an inbox row points to, or nil if the inbox row is absent.
-func (s *Store) factFromInbox(r kv.Reader, id fact.ID, inboxRow kv.Value) (*fact.Row, error) {
-	raw, ok, err := inboxRow.Wait()
-	if err != nil || !ok {
-		return nil, err
-	}
-	order, err := schema.DecodeInbox(raw)
-	if err != nil {
-		return nil, schema.Corrupt("inbox row", err)
-	}
-	v, ok, err := r.Get(s.keys.Fact(order, id)).Wait()
-	if err != nil {
-		return nil, err
-	}
-	if !ok {
-		return nil, schema.Corrupt("inbox row", fmt.Errorf("points to a missing fact of order %.40q", order))
-	}
-	row, err := schema.DecodeFact(order, id, v)
-	if err != nil {
-		return nil, schema.Corrupt("fact "+id.String(), err)
-	}
-	return &row, nil
+// find reads the fact with the given ID, or nil.
+func (s *Store) find(r kv.Reader, id fact.ID) (*fact.Row, error) {
+	return schema.Facts.Lookup(s.keys, r, s.keys.Inbox(id))
 }
 
-// putFact writes a fact and updates the state index, the due index, the gauges and its exception case.
+// putFact writes a fact and updates its exception case.
 func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
-	if old != nil {
-		tx.Clear(s.keys.FactState(old))
-		if !old.Due.IsZero() {
-			tx.Clear(s.keys.FactDue(old))
-		}
-	}
-	if old == nil || old.State != next.State {
-		tx.Add(s.keys.FactGauge(next.State), schema.Plus(1))
-		if old != nil {
-			tx.Add(s.keys.FactGauge(old.State), schema.Plus(-1))
-		}
-	}
-	tx.Set(s.keys.Fact(next.Order, next.ID), schema.EncodeFact(next))
-	tx.Set(s.keys.FactState(next), nil)
-	if !next.Due.IsZero() {
-		tx.Set(s.keys.FactDue(next), nil)
-	}
+	schema.Facts.Put(s.keys, tx, old, next)
 	var before []casefile.Case
 	if old != nil {
 		before = old.Cases()
@@ -159,12 +132,7 @@ func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 
 // ForgetFact deletes a settled fact of an archived order. If the fact is submitted again, it is treated as new and
 // rejected.
-func (s *Store) ForgetFact(tx kv.Tx, row *fact.Row) {
-	tx.Clear(s.keys.Fact(row.Order, row.ID))
-	tx.Clear(s.keys.FactState(row))
-	tx.Clear(s.keys.Inbox(row.ID))
-	tx.Add(s.keys.FactGauge(row.State), schema.Plus(-1))
-}
+func (s *Store) ForgetFact(tx kv.Tx, row *fact.Row) { schema.Facts.Put(s.keys, tx, row, nil) }
 
 // markBatchSize is the number of facts marked per transaction. It keeps the transaction small even with the largest
 // facts.
@@ -191,28 +159,31 @@ func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Ver
 		if a.MayHaveCommitted {
 			changed++ // the previous attempt may have changed rows
 		}
-		values := make([]kv.Value, len(verdicts))
-		for i := range verdicts {
-			values[i] = tx.Get(s.keys.Fact(order, verdicts[i].ID))
+		rows, err := db.Gather(tx, verdicts, func(r kv.Reader, v fact.Verdict) (*fact.Row, error) {
+			return schema.Facts.Get(s.keys, r, s.keys.Fact(order, v.ID))
+		})
+		if err != nil {
+			return err
 		}
-		for i := range verdicts {
-			raw, ok, err := values[i].Wait()
-			if err != nil {
-				return err
-			}
-			if !ok {
+		var marked [][2]*fact.Row
+		var before, after []casefile.Case
+		for i, old := range rows {
+			if old == nil {
 				return fact.Missing(verdicts[i].ID)
 			}
-			old, err := schema.DecodeFact(order, verdicts[i].ID, raw)
-			if err != nil {
-				return schema.Corrupt("fact "+verdicts[i].ID.String(), err)
+			if next, ok := fact.Mark(now, *old, &verdicts[i], sch); ok {
+				marked = append(marked, [2]*fact.Row{old, &next})
+				before, after = append(before, old.Cases()...), append(after, next.Cases()...)
 			}
-			if next, ok := fact.Mark(now, old, &verdicts[i], sch); ok {
-				if err := s.putFact(tx, &old, &next); err != nil {
-					return err
-				}
-				changed++
+		}
+		if err := s.cases.Prefetch(tx, before, after); err != nil {
+			return err
+		}
+		for _, m := range marked {
+			if err := s.putFact(tx, m[0], m[1]); err != nil {
+				return err
 			}
+			changed++
 		}
 		return nil
 	})
@@ -224,14 +195,14 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 	now := s.db.Now()
 	wrote := false
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		cur, err := s.factFromInbox(tx, id, tx.Get(s.keys.Inbox(id)))
+		cur, err := s.find(tx, id)
 		if err != nil {
 			return err
 		}
 		if cur == nil {
 			return fact.Missing(id)
 		}
-		// factFromInbox read the fact's row, so this transaction conflicts with a concurrent MarkFacts.
+		// find read the fact's row, so this transaction conflicts with a concurrent MarkFacts.
 		next, duplicate, rej := fact.Resolve(now, *cur, reason)
 		if rej != nil {
 			return rej
@@ -251,7 +222,6 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 func (s *Store) SubmitInternal(tx kv.Tx, now time.Time, f fact.Fact) error {
 	row, _, _ := fact.Submit(now, nil, f, fact.DefaultSchedule())
 	row.Due = now
-	tx.Set(s.keys.Inbox(f.ID), schema.EncodeInbox(f.Order))
 	return s.putFact(tx, nil, &row)
 }
 
@@ -274,20 +244,13 @@ func (s *Store) RecallFacts(ctx context.Context, until time.Time) error {
 func (s *Store) recallFact(ctx context.Context, order string, id fact.ID) error {
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		raw, ok, err := tx.Get(s.keys.Fact(order, id)).Wait()
-		if err != nil || !ok {
+		old, err := schema.Facts.Get(s.keys, tx, s.keys.Fact(order, id))
+		if old == nil || !old.Due.After(now) {
 			return err
 		}
-		old, err := schema.DecodeFact(order, id, raw)
-		if err != nil {
-			return schema.Corrupt("fact "+id.String(), err)
-		}
-		if old.Due.After(now) {
-			next := old
-			next.Due = now
-			next.Version++
-			return s.putFact(tx, &old, &next)
-		}
-		return nil
+		next := *old
+		next.Due = now
+		next.Version++
+		return s.putFact(tx, old, &next)
 	})
 }

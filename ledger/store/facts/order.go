@@ -17,7 +17,7 @@ func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.V
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		view := s.ReadOrder(r, tenant, order)
 		cartRows := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
-		payments, err := s.keys.ReadPayments(r, tenant, order)()
+		payments, err := schema.Payments.DecodeAll(s.keys, s.keys.OrderPayments(r, tenant, order))
 		if err != nil {
 			return err
 		}
@@ -66,19 +66,13 @@ func (s *Store) ReadOrder(r kv.Reader, tenant, order string) func() (*fact.View,
 	facts := r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder * 2})
 	reservations := r.Range(s.keys.OrderPrefix(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxLines + 1})
 	return func() (*fact.View, error) {
-		v := &fact.View{Now: now}
-		rows, _, err := facts.Wait()
+		all, err := schema.Facts.DecodeAll(s.keys, facts)
 		if err != nil {
 			return nil, err
 		}
-		for _, row := range rows {
-			f, err := s.keys.DecodeFactRow(row)
-			if err != nil {
-				return nil, err
-			}
-			v.Facts = append(v.Facts, f)
-		}
-		if rows, _, err = reservations.Wait(); err != nil {
+		v := &fact.View{Now: now, Facts: all}
+		rows, _, err := reservations.Wait()
+		if err != nil {
 			return nil, err
 		}
 		if len(rows) > fact.MaxLines {

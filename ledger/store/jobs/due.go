@@ -29,41 +29,48 @@ const (
 	LaneSagas Lane = schema.LaneSaga
 )
 
+// resumption records that a DueOwners call that started past after found nothing due up to last.
+type resumption struct{ after, last work.Place }
+
 // DueOwners returns up to limit queues (or tenants, in lanes without queues) that have due work in a lane. It starts
-// past after and wraps around. It reads one row per owner, so its cost does not depend on backlog size. In a standby
-// store, payments and sagas are never due.
+// past after and wraps around. It examines one row of each of at most 4*limit owners, whatever their backlog. If none
+// is due, the next call with the same after continues from there. In a standby store, payments and sagas are never due.
 func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit int) ([]Owner, error) {
-	now := s.db.Now()
+	now, start, scanned := s.db.Now(), after, 0
+	if r, ok := s.resume.LoadAndDelete(l); ok {
+		if r, _ := r.(resumption); r.after == after {
+			start = r.last
+		}
+	}
 	var out []Owner
-	err := s.db.Read(ctx, func(r kv.Reader) error {
-		out = nil
-		if l == LanePayments || l == LaneSagas {
-			if standby, err := s.db.Quiet(r); err != nil || standby {
-				return err
-			}
+	whole := s.keys.LaneOf(uint64(l)).All()
+	pivot := s.keys.LanePlace(uint64(l), start).All().End
+	err := s.db.SkipScan(ctx, func(key []byte) ([]byte, error) {
+		p, due, k := s.keys.ReadDue(uint64(l), key)
+		if k.Err != nil {
+			return nil, schema.Corrupt("due-index key", k.Err)
 		}
-		whole := s.keys.LaneOf(uint64(l)).All()
-		pivot := s.keys.LanePlace(uint64(l), after).All().End
-		for _, rng := range []kv.Range{{Begin: pivot, End: whole.End}, {Begin: whole.Begin, End: pivot}} {
-			for scanned := 0; len(out) < limit && scanned < 4*limit; scanned++ {
-				rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-				if err != nil {
-					return err
-				}
-				if len(rows) == 0 {
-					break
-				}
-				p, due, k := s.keys.ReadDue(uint64(l), rows[0].Key)
-				if k.Err != nil {
-					return schema.Corrupt("due-index key", k.Err)
-				}
-				if !due.After(now) {
-					out = append(out, Owner{Place: p, Due: due})
-				}
-				rng.Begin = s.keys.LanePlace(uint64(l), p).All().End
-			}
+		if !due.After(now) {
+			out = append(out, Owner{Place: p, Due: due})
 		}
-		return nil
+		if scanned++; scanned >= 4*limit && len(out) == 0 {
+			s.resume.Store(l, resumption{after, p})
+		}
+		if len(out) >= limit || scanned >= 4*limit {
+			return nil, nil
+		}
+		return s.keys.LanePlace(uint64(l), p).All().End, nil
+	}, kv.Range{Begin: pivot, End: whole.End}, kv.Range{Begin: whole.Begin, End: pivot})
+	if err != nil || len(out) == 0 || l != LanePayments && l != LaneSagas {
+		return out, err
+	}
+	var standby bool
+	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
+		standby, err = s.db.Quiet(r)
+		return err
 	})
-	return out, err
+	if err != nil || standby {
+		return nil, err
+	}
+	return out, nil
 }

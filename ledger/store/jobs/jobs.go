@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -25,8 +26,9 @@ type Jobs struct {
 	*sagaStore
 	Limits WorkLimits
 
-	db   *db.DB
-	keys *schema.Keys
+	db     *db.DB
+	keys   *schema.Keys
+	resume *sync.Map // of a Lane to its resumption
 }
 
 // These aliases give the embedded stores distinct field names.
@@ -58,7 +60,7 @@ type (
 
 // New returns a Jobs backed by d.
 func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits WorkLimits) *Jobs {
-	s := &Jobs{db: d, keys: &d.Keys, Limits: limits, factStore: facts.New(d, c)}
+	s := &Jobs{db: d, keys: &d.Keys, resume: new(sync.Map), Limits: limits, factStore: facts.New(d, c)}
 	s.queueStore = queues.New(d, c, s.factStore, &s.Limits)
 	s.paymentStore = payments.New(d, c, a, s.factStore, s.queueStore)
 	s.sagaStore = sagas.New(d, c, s.queueStore)
@@ -83,8 +85,8 @@ func (s *Jobs) Recall(ctx context.Context) error {
 // DefaultWorkLimits calls [queues.DefaultLimits].
 func DefaultWorkLimits() WorkLimits { return queues.DefaultLimits() }
 
-// LaneFor calls [queues.LaneFor].
-func LaneFor(st work.State) (uint64, bool) { return queues.LaneFor(st) }
+// LaneFor calls [schema.LaneFor].
+func LaneFor(st work.State) (uint64, bool) { return schema.LaneFor(st) }
 
 // Drive calls [sagas.Drive].
 func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) SagaChange {

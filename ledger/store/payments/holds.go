@@ -31,12 +31,12 @@ func (s *Store) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []A
 		}
 		payments, reservations := make([]kv.Rows, len(holds)), make([]kv.Value, len(holds))
 		for i, h := range holds {
-			payments[i] = r.Range(s.keys.PaymentsOf(h.Tenant, h.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
+			payments[i] = s.keys.OrderPayments(r, h.Tenant, h.Order)
 			reservations[i] = r.Get(s.keys.Reservation(h.OrderKey))
 		}
 		var v fact.View // only used to load budgets
 		for i, h := range holds {
-			p, err := s.firstOpen(payments[i])
+			all, err := schema.Payments.DecodeAll(s.keys, payments[i])
 			if err != nil {
 				return err
 			}
@@ -44,7 +44,8 @@ func (s *Store) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []A
 			if err != nil {
 				return err
 			}
-			if p == nil || !ok {
+			open := slices.IndexFunc(all, func(p payment.Payment) bool { return p.Holds() })
+			if open < 0 || !ok {
 				continue
 			}
 			res, err := schema.DecodeReservation(h.OrderKey, raw)
@@ -53,7 +54,7 @@ func (s *Store) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []A
 			}
 			if a := res.Attempt(h.Attempt); a != nil && a.State == ledger.StateReserved {
 				v.Reservations = append(v.Reservations, *res)
-				held = append(held, Asked{Key: res.Key, Attempt: *a, Payment: *p})
+				held = append(held, Asked{Key: res.Key, Attempt: *a, Payment: all[open]})
 			}
 		}
 		if err := s.facts.LoadBudgets(r, &v); err != nil {
@@ -65,22 +66,4 @@ func (s *Store) HoldsAsked(ctx context.Context, holds []schema.DueKey) (held []A
 		return nil
 	})
 	return held, err
-}
-
-// firstOpen returns a payment that may still succeed, or nil.
-func (s *Store) firstOpen(payments kv.Rows) (*payment.Payment, error) {
-	rows, _, err := payments.Wait()
-	if err != nil {
-		return nil, err
-	}
-	for _, row := range rows {
-		p, err := s.keys.DecodePaymentRow(row)
-		if err != nil {
-			return nil, err
-		}
-		if p.Holds() {
-			return &p, nil
-		}
-	}
-	return nil, nil
 }

@@ -214,7 +214,7 @@ func (s *Store) orderOf(r kv.Reader, k Key) (order string, known bool, err error
 
 // OrderPayments reads the payments of an order.
 func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Payment, error) {
-	return s.keys.ReadPayments(r, tenant, order)()
+	return schema.Payments.DecodeAll(s.keys, s.keys.OrderPayments(r, tenant, order))
 }
 
 // writePayment writes a payment and its index rows, submits its new facts, enqueues its status queries and updates
@@ -222,35 +222,11 @@ func (s *Store) OrderPayments(r kv.Reader, tenant, order string) ([]payment.Paym
 func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value []byte) error {
 	next, old := &c.Payment, b.Find(c.Payment.ID)
 	var oldFacts []fact.Fact
-	if old == nil || old.Status() != next.Status() {
-		tx.Add(s.keys.PaymentGauge(next), schema.Plus(1))
-		if old != nil {
-			tx.Add(s.keys.PaymentGauge(old), schema.Plus(-1))
-		}
-	}
 	if old != nil {
 		oldFacts = old.Facts()
-		tx.Clear(s.keys.PaymentStatus(old))
-		tx.Clear(s.keys.PaymentVia(old))
-		if !old.Due.IsZero() {
-			tx.Clear(s.keys.PaymentDue(old))
-		}
-		if _, ended := old.Past(); ended {
-			tx.Clear(s.keys.PaymentPast(old))
-		}
-	} else {
-		tx.Set(s.keys.PaymentName(next.Tenant, next.ID), schema.EncodeInbox(next.Order))
 	}
-	tx.Set(s.keys.Payment(next.Tenant, next.Order, next.ID), value)
-	tx.Set(s.keys.PaymentStatus(next), nil)
+	schema.Payments.Replace(s.keys, tx, schema.Payments.Footprint(s.keys, old), next, value)
 	s.db.MarkChanged(tx, b.Now, next.Tenant, next.Order)
-	tx.Set(s.keys.PaymentVia(next), nil)
-	if !next.Due.IsZero() {
-		tx.Set(s.keys.PaymentDue(next), nil)
-	}
-	if past, ended := next.Past(); ended {
-		tx.Set(s.keys.PaymentPast(next), schema.EncodePast(past))
-	}
 	for _, f := range next.Facts() {
 		if !slices.ContainsFunc(oldFacts, func(o fact.Fact) bool { return o.ID == f.ID }) {
 			if err := s.facts.SubmitInternal(tx, b.Now, f); err != nil {

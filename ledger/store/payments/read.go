@@ -29,17 +29,14 @@ type View struct {
 func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
 	var v *View
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		order, known, err := s.orderOf(r, k)
+		p, err := schema.Payments.Lookup(s.keys, r, s.keys.PaymentName(k.Tenant, k.ID))
 		if err != nil {
 			return err
 		}
-		if !known {
+		if p == nil {
 			return payment.NotFound(k.ID)
 		}
-		v = &View{Now: s.db.Now()}
-		if v.Payment, err = s.readPayment(r, k, order); err != nil {
-			return err
-		}
+		v = &View{Payment: *p, Now: s.db.Now()}
 		if v.Channel, err = s.readChannel(r, k.Tenant, v.Payment.Channel); err != nil || v.State != payment.Unknown {
 			return err
 		}
@@ -55,19 +52,6 @@ func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
 		return nil
 	})
 	return v, err
-}
-
-// readPayment reads a payment that must exist.
-func (s *Store) readPayment(r kv.Reader, k Key, order string) (payment.Payment, error) {
-	raw, err := db.Wanted(r.Get(s.keys.Payment(k.Tenant, order, k.ID)), "payment "+k.ID)
-	if err != nil {
-		return payment.Payment{}, err
-	}
-	p, err := schema.DecodePayment(k.Tenant, order, k.ID, raw)
-	if err != nil {
-		return p, schema.Corrupt("payment "+k.ID, err)
-	}
-	return p, nil
 }
 
 // readHistory returns the final outcomes of a channel's payments that were once unknown, oldest first.
@@ -104,69 +88,29 @@ func (s *Store) Payments(ctx context.Context, tenant string, q Query, page db.Pa
 	case q.Status != 0:
 		rng = s.keys.PaymentsIn(tenant, q.Status).All()
 	}
-	from, size, err := s.db.OpenPage(page, list, rng)
-	if err != nil {
-		return nil, "", err
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		all, next = nil, ""
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
-		if err != nil {
-			return err
-		}
-		pageBytes := 0
-		for i, row := range rows {
-			if q.Order == "" && q.Status != 0 {
-				tenant, order, id, err := s.keys.ReadPaymentStatus(row.Key)
-				if err != nil {
-					return schema.Corrupt("payment list key", err)
-				}
-				row.Key = s.keys.Payment(tenant, order, id)
-				if row.Value, err = db.Wanted(r.Get(row.Key), "payment "+id); err != nil {
-					return err
-				}
-			}
-			p, err := s.keys.DecodePaymentRow(row)
-			if err != nil {
-				return err
-			}
-			if q.Order == "" || q.Status == 0 || p.Status() == q.Status {
-				all = append(all, p)
-			}
-			if pageBytes += len(row.Value); pageBytes >= db.MaxPageBytes && i < len(rows)-1 || more && i == len(rows)-1 {
-				next = s.db.PageToken(list, rows[i].Key)
-				return nil
-			}
-		}
-		return nil
-	})
-	return all, next, err
+	return db.List[payment.Payment]{
+		Name: list, Range: rng, Weight: func(p *payment.Payment) int { return len(schema.EncodePayment(p)) },
+		Read: db.Rows(s.db, schema.Payments, func(p *payment.Payment) bool { return q.Order == "" || q.Status == 0 || p.Status() == q.Status }),
+	}.Page(ctx, s.db, page)
 }
 
 // DuePayments returns up to n of a tenant's payments that are due for a check, most overdue first.
 func (s *Store) DuePayments(ctx context.Context, tenant string, n int) (due []View, err error) {
 	now := s.db.Now()
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		due = nil
 		rows, _, err := r.Range(s.keys.DueBy(schema.LanePayment, schema.PaymentPlace(tenant), now), kv.RangeOptions{Limit: n}).Wait()
 		if err != nil {
 			return err
 		}
-		for _, row := range rows {
-			tenant, order, id, _, err := s.keys.ReadPaymentDue(row.Key)
+		due, err = db.Gather(r, rows, func(r kv.Reader, row kv.KeyValue) (View, error) {
+			p, err := schema.Payments.Resolve(s.keys, r, row)
 			if err != nil {
-				return schema.Corrupt("due-index key", err)
+				return View{}, err
 			}
-			v := View{Now: now}
-			if v.Payment, err = s.readPayment(r, Key{tenant, id}, order); err != nil {
-				return err
-			}
-			if v.Channel, err = s.readChannel(r, tenant, v.Payment.Channel); err != nil {
-				return err
-			}
-			due = append(due, v)
-		}
-		return nil
+			c, err := s.readChannel(r, tenant, p.Channel)
+			return View{Payment: *p, Now: now, Channel: c}, err
+		})
+		return err
 	})
 	return due, err
 }
@@ -214,32 +158,15 @@ func channelNotFound(name string) *ledger.Rejection {
 
 // Channels lists a tenant's channels by name.
 func (s *Store) Channels(ctx context.Context, tenant string, page db.Page) (all []payment.Channel, next string, err error) {
-	list := "channels/" + tenant
-	from, size, err := s.db.OpenPage(page, list, s.keys.Channels(tenant).All())
-	if err != nil {
-		return nil, "", err
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		all, next = nil, ""
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
+	return db.List[payment.Channel]{
+		Name: "channels/" + tenant, Range: s.keys.Channels(tenant).All(),
+		Read: func(_ kv.Reader, row kv.KeyValue) (payment.Channel, bool, error) {
 			k := s.keys.Read(row.Key, schema.TablePayment)
 			k.Str()  // tenant
 			k.Uint() // sub-table
 			name := k.Str()
 			c, err := schema.DecodeChannel(tenant, name, row.Value)
-			if err = errors.Join(k.End(), err); err != nil {
-				return schema.Corrupt("channel "+name, err)
-			}
-			all = append(all, c)
-		}
-		if more {
-			next = s.db.PageToken(list, rows[len(rows)-1].Key)
-		}
-		return nil
-	})
-	return all, next, err
+			return c, true, schema.CorruptIf("channel "+name, errors.Join(k.End(), err))
+		},
+	}.Page(ctx, s.db, page)
 }

@@ -119,82 +119,40 @@ func (s *Store) StatementNamed(r kv.Reader, tenant, channel, id string) (*paymen
 	return nil, nil
 }
 
-func (s *Store) channelStatements(ctx context.Context, tenant, channel string) (all []payment.Statement, err error) {
-	all, _, err = s.Statements(ctx, tenant, channel, db.Page{Size: maxStatements})
-	return all, err
-}
-
 // Statements lists a channel's statements, newest first.
 func (s *Store) Statements(ctx context.Context, tenant, channel string, page db.Page) (all []payment.Statement, next string, err error) {
-	list, rng := "statements/"+tenant+"\x00"+channel, s.keys.StatementsOf(tenant, channel).All()
-	last, size, err := s.db.PageBefore(page, list, rng)
-	if err != nil {
-		return nil, "", err
-	}
-	if last != nil {
-		rng.End = last
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		all, next = nil, ""
-		rows, more, err := r.Range(rng, kv.RangeOptions{Limit: size, Reverse: true}).Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
+	return db.List[payment.Statement]{
+		Name: "statements/" + tenant + "\x00" + channel, Range: s.keys.StatementsOf(tenant, channel).All(), Reverse: true,
+		Read: func(_ kv.Reader, row kv.KeyValue) (payment.Statement, bool, error) {
 			st, err := s.keys.DecodeStatement(row)
-			if err != nil {
-				return schema.Corrupt("statement", err)
-			}
-			all = append(all, st)
-		}
-		if more {
-			next = s.db.PageToken(list, rows[len(rows)-1].Key)
-		}
-		return nil
-	})
-	return all, next, err
+			return st, true, schema.CorruptIf("statement", err)
+		},
+	}.Page(ctx, s.db, page)
 }
 
 // MissingPayments returns the payments near st's date range that no statement has booked although statements cover
 // their whole booking window. next is the token of the next page, or empty after the last page.
 func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []Key, next string, err error) {
-	all, err := s.channelStatements(ctx, st.Tenant, st.Channel)
+	all, _, err := s.Statements(ctx, st.Tenant, st.Channel, db.Page{Size: maxStatements})
 	if err != nil {
 		return nil, "", err
 	}
-	list := "missing/" + st.Tenant + "\x00" + st.Channel + "\x00" + st.ID
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		missing, next = nil, ""
-		ch, err := s.readChannel(r, st.Tenant, st.Channel)
-		if err != nil {
-			return err
-		}
-		rng := s.keys.PaymentsVia(st.Tenant, st.Channel, st.From.Add(-ch.Within), st.To.Add(48*time.Hour))
-		from, _, err := s.db.OpenPage(db.Page{Token: token}, list, rng)
-		if err != nil {
-			return err
-		}
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: missingPageSize}).Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
-			tenant, order, id, err := s.keys.ReadPaymentVia(row.Key)
-			if err != nil {
-				return schema.Corrupt("payment channel index key", err)
-			}
-			p, err := s.readPayment(r, Key{tenant, id}, order)
-			if err != nil {
-				return err
-			}
-			if len(p.Booked) == 0 && !p.Absent && payment.Covered(all, p.Started, ch.Within) {
-				missing = append(missing, Key{tenant, id})
-			}
-		}
-		if more {
-			next = s.db.PageToken(list, rows[len(rows)-1].Key)
-		}
-		return nil
+	var ch payment.Channel
+	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
+		ch, err = s.readChannel(r, st.Tenant, st.Channel)
+		return err
 	})
+	if err != nil {
+		return nil, "", err
+	}
+	near, next, err := db.List[payment.Payment]{
+		Name: "missing/" + st.Tenant + "\x00" + st.Channel + "\x00" + st.ID, Read: db.Rows(s.db, schema.Payments, nil),
+		Range: s.keys.PaymentsVia(st.Tenant, st.Channel, st.From.Add(-ch.Within), st.To.Add(48*time.Hour)),
+	}.Page(ctx, s.db, db.Page{Size: missingPageSize, Token: token})
+	for i := range near {
+		if p := &near[i]; len(p.Booked) == 0 && !p.Absent && payment.Covered(all, p.Started, ch.Within) {
+			missing = append(missing, Key{p.Tenant, p.ID})
+		}
+	}
 	return missing, next, err
 }

@@ -1,7 +1,7 @@
 // Package queues stores tasks (called jobs in the API) with their leases and dead letters. The rules live in
 // ledger/work. It is not public API.
 //
-// Only PutJob writes a task. It updates the indexes, counters and wake-up signal in the same transaction.
+// Only put writes a task. It updates the indexes, counters and wake-up signal in the same transaction.
 //
 // The transaction that ends a task paid for by a wallet also writes a fact (notify.go). The intake applies that fact
 // to the wallet within a second, exactly once even across crashes. Writing the wallet entry in the same transaction

@@ -34,7 +34,10 @@ func (s *Store) Lease(ctx context.Context, p work.Place, n int, d time.Duration,
 				return err
 			}
 		}
-		return l.run(tx)
+		if err := l.run(tx); err != nil {
+			return err
+		}
+		return s.put(tx, l.changes...)
 	})
 	if err != nil {
 		return nil, err
@@ -60,38 +63,35 @@ func (g *leaseGates) forQueue(p work.Place) chan struct{} {
 
 // lease holds the state of one Lease call.
 type lease struct {
-	s      *Store
-	place  work.Place
-	n      int
-	d      time.Duration
-	worker string
-	token  string
-	now    time.Time
-	jobs   []work.Job
-	tried  []work.Key // leased by an earlier attempt
+	s       *Store
+	place   work.Place
+	n       int
+	d       time.Duration
+	worker  string
+	token   string
+	now     time.Time
+	jobs    []work.Job
+	changes []change
+	tried   []work.Key // leased by an earlier attempt
 }
 
 // committed reports whether an earlier attempt committed and, if so, stores its tasks in l.jobs.
 func (l *lease) committed(tx kv.Tx) (bool, error) {
+	jobs, err := db.Gather(tx, l.tried, l.s.Job)
 	var found []work.Job
-	for _, k := range l.tried {
-		j, err := l.s.JobIn(k, tx.Get(l.s.keys.Job(k)))
-		if err != nil {
-			return false, err
-		}
-		if j != nil && j.State == work.Leased && j.Token == l.token {
+	for _, j := range jobs {
+		if is(j, work.Leased) && j.Token == l.token {
 			found = append(found, *j)
 		}
 	}
-	if len(found) == 0 {
-		return false, nil
+	if len(found) > 0 {
+		l.jobs = found
 	}
-	l.jobs = found
-	return true, nil
+	return len(found) > 0, err
 }
 
 func (l *lease) run(tx kv.Tx) error {
-	l.jobs = nil
+	l.jobs, l.changes = nil, nil
 	leased, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, work.Leased))
 	if err != nil {
 		return err
@@ -103,9 +103,7 @@ func (l *lease) run(tx kv.Tx) error {
 	for i := range lapsed {
 		if next, ok := work.Lapse(l.now, lapsed[i]); ok {
 			leased--
-			if err := l.grant(tx, &lapsed[i], next); err != nil {
-				return err
-			}
+			l.grant(&lapsed[i], next)
 		}
 	}
 	if len(l.jobs) == l.n {
@@ -125,15 +123,13 @@ func (l *lease) run(tx kv.Tx) error {
 		}
 	}
 	for i := range ready {
-		if err := l.grant(tx, &ready[i], ready[i]); err != nil {
-			return err
-		}
+		l.grant(&ready[i], ready[i])
 	}
 	return nil
 }
 
-// grant leases j and writes it. If its expired lease made j a dead letter, grant writes it without leasing it.
-func (l *lease) grant(tx kv.Tx, old *work.Job, j work.Job) error {
+// grant leases j and records the change. If its expired lease made j a dead letter, j is recorded without a lease.
+func (l *lease) grant(old *work.Job, j work.Job) {
 	next, ok := work.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
 		l.jobs = append(l.jobs, next)
@@ -141,7 +137,7 @@ func (l *lease) grant(tx kv.Tx, old *work.Job, j work.Job) error {
 			l.tried = append(l.tried, next.Key)
 		}
 	}
-	return l.s.PutJob(tx, old, &next)
+	l.changes = append(l.changes, change{old, &next})
 }
 
 // dueJobs reads up to n due tasks of a lane. Only the task rows are in the conflict range, not the index, so the
@@ -151,28 +147,7 @@ func (s *Store) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n in
 	if err != nil {
 		return nil, err
 	}
-	keys := make([]work.Key, len(rows))
-	values := make([]kv.Value, len(rows))
-	for i, row := range rows {
-		_, _, r := s.keys.ReadDue(lane, row.Key)
-		keys[i] = work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: r.Str()}
-		if err := r.End(); err != nil {
-			return nil, schema.Corrupt("due-index key", err)
-		}
-		values[i] = tx.Get(s.keys.Job(keys[i]))
-	}
-	jobs := make([]work.Job, 0, len(rows))
-	for i := range rows {
-		j, err := s.JobIn(keys[i], values[i])
-		if err != nil {
-			return nil, err
-		}
-		if j == nil {
-			return nil, schema.Corrupt("due-index", fmt.Errorf("points to missing job %s", keys[i]))
-		}
-		jobs = append(jobs, *j)
-	}
-	return jobs, nil
+	return schema.Jobs.ResolveAll(s.keys, tx, rows)
 }
 
 // HeldJobs returns the tasks that are still leased with the given tokens.
@@ -230,25 +205,26 @@ func (s *Store) WaitDue(ctx context.Context, p work.Place, limit time.Duration) 
 
 // nextDue returns the earliest time at which a ready task becomes due or a lease expires.
 func (s *Store) nextDue(ctx context.Context, p work.Place) (next time.Time, ok bool, err error) {
+	var due []time.Time
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		ok = false
-		for _, lane := range []uint64{schema.LaneReady, schema.LaneLeased} {
-			rows, _, err := r.Range(s.keys.LanePlace(lane, p).All(), kv.RangeOptions{Limit: 1}).Wait()
-			if err != nil {
-				return err
-			}
-			if len(rows) == 0 {
-				continue
-			}
-			_, due, k := s.keys.ReadDue(lane, rows[0].Key)
-			if k.Err != nil {
-				return schema.Corrupt("due-index key", k.Err)
-			}
-			if !ok || due.Before(next) {
-				next, ok = due, true
-			}
-		}
-		return nil
+		due, err = db.Gather(r, []uint64{schema.LaneReady, schema.LaneLeased}, func(r kv.Reader, lane uint64) (time.Time, error) { return s.firstDue(r, lane, p) })
+		return err
 	})
-	return next, ok, err
+	if due = slices.DeleteFunc(due, time.Time.IsZero); err != nil || len(due) == 0 {
+		return next, false, err
+	}
+	return slices.MinFunc(due, time.Time.Compare), true, nil
+}
+
+// firstDue returns the earliest due time of a queue in a lane, or zero if it has no task there.
+func (s *Store) firstDue(r kv.Reader, lane uint64, p work.Place) (due time.Time, err error) {
+	rows, _, err := r.Range(s.keys.LanePlace(lane, p).All(), kv.RangeOptions{Limit: 1}).Wait()
+	if err != nil || len(rows) == 0 {
+		return due, err
+	}
+	_, due, k := s.keys.ReadDue(lane, rows[0].Key)
+	if k.Err != nil {
+		return due, schema.Corrupt("due-index key", k.Err)
+	}
+	return due, nil
 }

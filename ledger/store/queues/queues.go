@@ -1,6 +1,7 @@
 package queues
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -158,7 +159,7 @@ func (s *Store) changeJob(ctx context.Context, k work.Key, decide func(time.Time
 	var d work.Decision
 	wrote := false
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		j, err := s.JobIn(k, tx.Get(s.keys.Job(k)))
+		j, err := s.Job(tx, k)
 		if err != nil {
 			return err
 		}
@@ -181,6 +182,11 @@ func (s *Store) changeJob(ctx context.Context, k work.Key, decide func(time.Time
 	return d, err
 }
 
+// Job reads a task within a transaction. It returns nil if there is none.
+func (s *Store) Job(r kv.Reader, k work.Key) (*work.Job, error) {
+	return s.JobIn(k, r.Get(s.keys.Job(k)))
+}
+
 // JobIn waits for v and decodes it as a task. It returns nil if the row is absent.
 func (s *Store) JobIn(k work.Key, v kv.Value) (*work.Job, error) {
 	raw, ok, err := v.Wait()
@@ -194,75 +200,40 @@ func (s *Store) JobIn(k work.Key, v kv.Value) (*work.Job, error) {
 	return &j, nil
 }
 
-// LaneFor returns the due index lane for tasks in state st. It returns false for dead letters, which only an operator
-// can reschedule.
-func LaneFor(st work.State) (uint64, bool) {
-	switch st {
-	case work.Ready:
-		return schema.LaneReady, true
-	case work.Leased:
-		return schema.LaneLeased, true
-	case work.Done, work.Discarded:
-		return schema.LaneKept, true
-	case work.Dead:
-	}
-	return 0, false
-}
+// PutJob writes a task, and notifies the workers, wallet or saga that wait for it. old is the row as read in this
+// transaction, or nil for a new task. A nil next deletes the task.
+func (s *Store) PutJob(tx kv.Tx, old, next *work.Job) error { return s.put(tx, change{old, next}) }
 
-// PutJob writes a task, updates the due index, dead-letter index, counters and wake-up signal, and notifies the
-// wallet or saga that waits for the task to end. old is the row as read in this transaction, or nil for a new task. A
-// nil next deletes the task.
-func (s *Store) PutJob(tx kv.Tx, old, next *work.Job) error {
-	if err := s.submitChargeFact(tx, old, next); err != nil {
+// change holds the arguments of PutJob.
+type change struct{ old, next *work.Job }
+
+// put is PutJob for several tasks of one queue. Its reads do not grow with their number.
+func (s *Store) put(tx kv.Tx, changes ...change) error {
+	if err := s.submitChargeFacts(tx, changes); err != nil {
 		return err
 	}
-	s.scheduleSaga(tx, old, next)
-	var open int64
-	var place work.Place
-	if old != nil {
-		place = old.Key.Place()
-		if l, ok := LaneFor(old.State); ok {
-			tx.Clear(s.keys.Due(l, old.Due, old.Key))
+	var dead *work.Job // a task that became or ceased to be a dead letter
+	for _, c := range changes {
+		schema.Jobs.Put(s.keys, tx, c.old, c.next)
+		s.scheduleSaga(tx, c)
+		if is(c.next, work.Ready) {
+			tx.Add(s.keys.WorkSignal(c.next.Key.Place()), schema.One)
 		}
-		if old.State == work.Dead {
-			tx.Clear(s.keys.Dead(old.Ended, old.Key))
-		}
-		if next == nil || next.State != old.State {
-			tx.Add(s.keys.JobCount(place, old.State), schema.Plus(-1))
-		}
-		if old.State.Open() {
-			open--
+		if is(c.old, work.Dead) != is(c.next, work.Dead) {
+			dead = cmp.Or(c.old, c.next)
 		}
 	}
-	if next == nil {
-		tx.Clear(s.keys.Job(old.Key))
-	} else {
-		place = next.Key.Place()
-		tx.Set(s.keys.Job(next.Key), schema.EncodeJob(next))
-		if l, ok := LaneFor(next.State); ok {
-			tx.Set(s.keys.Due(l, next.Due, next.Key), nil)
-		}
-		if next.State == work.Dead {
-			tx.Set(s.keys.Dead(next.Ended, next.Key), nil)
-		}
-		if old == nil || next.State != old.State {
-			tx.Add(s.keys.JobCount(place, next.State), schema.Plus(1))
-		}
-		if next.State.Open() {
-			open++
-		}
-		if next.State == work.Ready {
-			tx.Add(s.keys.WorkSignal(place), schema.One)
-		}
-	}
-	if open != 0 {
-		tx.Add(s.keys.OpenJobs(place.Tenant), schema.Plus(open))
-	}
-	wasDead, isDead := old != nil && old.State == work.Dead, next != nil && next.State == work.Dead
-	if wasDead == isDead {
+	if dead == nil {
 		return nil
 	}
-	return s.SeeDead(tx, place)
+	return s.SeeDead(tx, dead.Key.Place())
+}
+
+func is(j *work.Job, st work.State) bool { return j != nil && j.State == st }
+
+// changesState reports whether c moves an existing task to another state.
+func (c change) changesState() bool {
+	return c.old != nil && c.next != nil && c.old.State != c.next.State
 }
 
 // SeeDead opens a queue's case if the queue has dead letters and closes the case otherwise. Call it after changing

@@ -13,44 +13,35 @@ import (
 
 // LapseJobs reclaims up to n expired leases of a queue.
 func (s *Store) LapseJobs(ctx context.Context, p work.Place, n int) (lapsed int, err error) {
-	now := s.db.Now()
-	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		lapsed = 0
-		jobs, err := s.dueJobs(tx, schema.LaneLeased, p, now, n)
-		if err != nil {
-			return err
-		}
-		for i := range jobs {
-			if next, ok := work.Lapse(now, jobs[i]); ok {
-				if err := s.PutJob(tx, &jobs[i], &next); err != nil {
-					return err
-				}
-				lapsed++
-			}
-		}
-		return nil
+	return s.sweep(ctx, schema.LaneLeased, p, n, func(now time.Time, j *work.Job) (*work.Job, bool) {
+		next, ok := work.Lapse(now, *j)
+		return &next, ok
 	})
-	return lapsed, err
 }
 
 // ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
 func (s *Store) ForgetJobs(ctx context.Context, p work.Place, n int) (removed int, err error) {
+	return s.sweep(ctx, schema.LaneKept, p, n, func(time.Time, *work.Job) (*work.Job, bool) { return nil, true })
+}
+
+// sweep applies decide to up to n due tasks of a lane and returns the number of tasks changed.
+func (s *Store) sweep(ctx context.Context, lane uint64, p work.Place, n int, decide func(time.Time, *work.Job) (next *work.Job, changed bool)) (int, error) {
 	now := s.db.Now()
-	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		removed = 0
-		jobs, err := s.dueJobs(tx, schema.LaneKept, p, now, n)
+	var changes []change
+	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		changes = nil
+		jobs, err := s.dueJobs(tx, lane, p, now, n)
 		if err != nil {
 			return err
 		}
 		for i := range jobs {
-			if err := s.PutJob(tx, &jobs[i], nil); err != nil {
-				return err
+			if next, changed := decide(now, &jobs[i]); changed {
+				changes = append(changes, change{&jobs[i], next})
 			}
 		}
-		removed = len(jobs)
-		return nil
+		return s.put(tx, changes...)
 	})
-	return removed, err
+	return len(changes), err
 }
 
 // RecallJobs reschedules, according to their policy, the tasks that are due after until.

@@ -25,18 +25,14 @@ func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*w
 	if err != nil || !hasUnfinished {
 		return err
 	}
-	return s.db.Scan(ctx, s.keys.Table(schema.TableJob).Str(tenant).Uint(schema.JobRows).All(), func(rows []kv.KeyValue) error {
+	return s.db.Scan(ctx, schema.Jobs.Prefix(s.keys, tenant).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
-			k, err := s.keys.ReadJob(row.Key)
+			j, err := schema.Jobs.Decode(s.keys, row)
 			if err != nil {
-				return schema.Corrupt("job key", err)
-			}
-			j, err := schema.DecodeJob(k, row.Value)
-			if err != nil {
-				return schema.Corrupt("job "+k.String(), err)
+				return err
 			}
 			if j.State.Open() || j.State == work.Dead {
-				visit(&j)
+				visit(j)
 			}
 		}
 		return nil

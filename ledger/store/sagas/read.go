@@ -26,19 +26,7 @@ func (s *Store) Saga(ctx context.Context, k saga.Key) (*saga.Saga, error) {
 
 // SagaIn reads a saga within a transaction. It returns nil if the saga does not exist.
 func (s *Store) SagaIn(r kv.Reader, k saga.Key) (*saga.Saga, error) {
-	raw, ok, err := r.Get(s.keys.Saga(k)).Wait()
-	if err != nil || !ok {
-		return nil, err
-	}
-	return decodeSaga(k, raw)
-}
-
-func decodeSaga(k saga.Key, raw []byte) (*saga.Saga, error) {
-	g, err := schema.DecodeSaga(k, raw)
-	if err != nil {
-		return nil, schema.Corrupt("saga "+k.ID, err)
-	}
-	return g, nil
+	return schema.Sagas.Get(s.keys, r, s.keys.Saga(k))
 }
 
 // Sagas lists a tenant's sagas with the given status, oldest first. If st is zero, it lists all sagas by ID.
@@ -47,43 +35,9 @@ func (s *Store) Sagas(ctx context.Context, tenant string, st saga.Status, page d
 	if st != 0 {
 		rng = s.keys.SagasIn(tenant, st).All()
 	}
-	from, size, err := s.db.OpenPage(page, list, rng)
-	if err != nil {
-		return nil, "", err
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		sagas, next = nil, ""
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
-		if err != nil {
-			return err
-		}
-		pageBytes := 0
-		for i, row := range rows {
-			k, sub, err := s.keys.ReadSaga(row.Key)
-			if err != nil {
-				return schema.Corrupt("saga key", err)
-			}
-			var g *saga.Saga
-			if sub == schema.SagaRows {
-				g, err = decodeSaga(k, row.Value)
-			} else {
-				g, err = s.SagaIn(r, k)
-			}
-			if err != nil {
-				return err
-			}
-			if g != nil {
-				sagas = append(sagas, g)
-				pageBytes += sagaWeight
-			}
-			if last := i == len(rows)-1; pageBytes >= db.MaxPageBytes && !last || more && last {
-				next = s.db.PageToken(list, row.Key)
-				return nil
-			}
-		}
-		return nil
-	})
-	return sagas, next, err
+	return db.Pointers(db.List[saga.Saga]{
+		Name: list, Range: rng, Read: db.Rows(s.db, schema.Sagas, nil), Weight: func(*saga.Saga) int { return sagaWeight },
+	}.Page(ctx, s.db, page))
 }
 
 // sagaWeight is the estimated size of a listed saga, in bytes.
@@ -121,60 +75,19 @@ type Gauges struct {
 	// Count is the number of sagas per status.
 	Count map[saga.Status]int64
 	// OldestStuck is the creation time of the oldest saga with a step that exhausted its retries, or zero if there is
-	// none. Only the first db.MaxGaugeTenants tenants are checked.
+	// none. Only the first 256 tenants are checked.
 	OldestStuck time.Time
 }
 
 // SagaGauges returns store-wide saga statistics.
 func (s *Store) SagaGauges(ctx context.Context) (g Gauges, err error) {
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		g = Gauges{Count: map[saga.Status]int64{}}
-		for st := saga.Running; st.Valid(); st++ {
-			v, _, err := r.Get(s.keys.SagaGauge(st)).Wait()
-			if err != nil {
-				return err
-			}
-			g.Count[st] = schema.DecodeCount(v)
-		}
-		if g.Count[saga.NeedsHelp] == 0 {
-			return nil
-		}
-		g.OldestStuck, err = s.oldestStuck(r)
-		return err
-	})
-	return g, err
-}
-
-// oldestStuck computes Gauges.OldestStuck from the first stuck saga of each tenant.
-func (s *Store) oldestStuck(r kv.Reader) (oldest time.Time, err error) {
-	rng := s.keys.Table(schema.TableSaga).All()
-	rng.Begin = s.keys.Table(schema.TableSaga).Str("").All().End
-	for range db.MaxGaugeTenants {
-		rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-		if err != nil || len(rows) == 0 {
-			return oldest, err
-		}
-		k, _, err := s.keys.ReadSaga(rows[0].Key)
-		if err != nil {
-			return oldest, schema.Corrupt("saga key", err)
-		}
-		first, _, err := r.Range(s.keys.SagasIn(k.Tenant, saga.NeedsHelp).All(), kv.RangeOptions{Limit: 1}).Wait()
-		if err != nil {
-			return oldest, err
-		}
-		if len(first) > 0 {
-			if k, _, err = s.keys.ReadSaga(first[0].Key); err != nil {
-				return oldest, schema.Corrupt("saga key", err)
-			}
-			g, err := s.SagaIn(r, k)
-			if err != nil {
-				return oldest, err
-			}
-			if g != nil && (oldest.IsZero() || g.Created.Before(oldest)) {
-				oldest = g.Created
-			}
-		}
-		rng.Begin = s.keys.Table(schema.TableSaga).Str(k.Tenant).All().End
+	if g.Count, err = db.Counts(ctx, s.db, s.keys.SagaGauge, saga.Running); err != nil || g.Count[saga.NeedsHelp] == 0 {
+		return g, err
 	}
-	return oldest, nil
+	tenants, err := s.db.Tenants(ctx, s.keys.Table(schema.TableSaga))
+	if err != nil {
+		return g, err
+	}
+	g.OldestStuck, err = db.Oldest(ctx, s.db, tenants, schema.SagasByStatus, uint64(saga.NeedsHelp), func(g *saga.Saga) time.Time { return g.Created })
+	return g, err
 }

@@ -65,7 +65,8 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 	now, k, found := s.db.Now(), d.Key, !d.Due.IsZero()
 	var wrote []byte
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		raw, exists, err := tx.Get(s.keys.Saga(k)).Wait()
+		key := s.keys.Saga(k)
+		raw, exists, err := tx.Get(key).Wait()
 		if err != nil {
 			return err
 		}
@@ -73,19 +74,19 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 			return nil // the previous attempt committed; keep its calls
 		}
 		var cur *saga.Saga
+		var before []casefile.Case
 		if exists {
-			if cur, err = decodeSaga(k, raw); err != nil {
+			if cur, err = schema.Sagas.Decode(s.keys, kv.KeyValue{Key: key, Value: raw}); err != nil {
 				return err
 			}
+			before = cur.Cases()
 		}
-		before := s.sagaIndexes(cur)
-		if found {
-			before.indexKeys = append(before.indexKeys, s.keys.SagaDue(k, d.Due))
-		}
+		old := schema.Sagas.Footprint(s.keys, cur) // change modifies cur
 		if found && (cur == nil || cur.Over() && !cur.Due.After(now)) {
 			next, calls = nil, nil
-			tx.Clear(s.keys.Saga(k))
-			return s.updateIndexes(tx, now, before, sagaIndexes{})
+			tx.Clear(s.keys.SagaDue(k, d.Due))
+			schema.Sagas.Replace(s.keys, tx, old, nil, nil)
+			return s.cases.Change(tx, now, before, nil, "")
 		}
 		var rej *ledger.Rejection
 		if next, rej = change(now, cur); rej != nil {
@@ -97,52 +98,16 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 		if wrote = schema.EncodeSaga(next); bytes.Equal(wrote, raw) && !found {
 			return nil
 		}
-		tx.Set(s.keys.Saga(k), wrote)
-		return s.updateIndexes(tx, now, before, s.sagaIndexes(next))
+		if found && d.Due.UnixMilli() != next.Due.UnixMilli() {
+			tx.Clear(s.keys.SagaDue(k, d.Due))
+		}
+		schema.Sagas.Replace(s.keys, tx, old, next, wrote)
+		return s.cases.Change(tx, now, before, next.Cases(), next.LastStep())
 	})
 	if err != nil { // calls must not be made unless they are known to be recorded
 		return nil, nil, err
 	}
 	return next, calls, nil
-}
-
-// sagaIndexes is the state derived from a saga: index rows, gauge status and cases.
-type sagaIndexes struct {
-	indexKeys []schema.Key
-	status    saga.Status
-	cases     []casefile.Case
-	lastEvent string // most recent step event
-}
-
-// sagaIndexes returns the derived state of g, which is empty if g is nil.
-func (s *Store) sagaIndexes(g *saga.Saga) (t sagaIndexes) {
-	if g == nil {
-		return t
-	}
-	t = sagaIndexes{[]schema.Key{s.keys.SagaStatus(g.Key, g.Status(), g.Created)}, g.Status(), g.Cases(), g.LastStep()}
-	if !g.Due.IsZero() {
-		t.indexKeys = append(t.indexKeys, s.keys.SagaDue(g.Key, g.Due))
-	}
-	return t
-}
-
-// updateIndexes replaces a saga's index rows and updates its gauges and cases.
-func (s *Store) updateIndexes(tx kv.Tx, now time.Time, before, after sagaIndexes) error {
-	for _, key := range before.indexKeys {
-		tx.Clear(key)
-	}
-	for _, key := range after.indexKeys {
-		tx.Set(key, nil)
-	}
-	if before.status != after.status {
-		if before.status != 0 {
-			tx.Add(s.keys.SagaGauge(before.status), schema.Plus(-1))
-		}
-		if after.status != 0 {
-			tx.Add(s.keys.SagaGauge(after.status), schema.Plus(1))
-		}
-	}
-	return s.cases.Change(tx, now, before.cases, after.cases, after.lastEvent)
 }
 
 // advance runs a saga as far as its pending tasks allow. In a standby store it only marks the saga as due, so the
@@ -171,11 +136,16 @@ func (s *Store) advance(tx kv.Tx, now time.Time, g *saga.Saga) (calls []saga.Cal
 // with.
 func (s *Store) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 	for i := range g.Steps {
+		if k, awaited := g.AwaitedJob(i); awaited {
+			tx.Get(s.keys.Job(k)) // start all reads; the transaction caches them
+		}
+	}
+	for i := range g.Steps {
 		k, awaited := g.AwaitedJob(i)
 		if !awaited {
 			continue
 		}
-		j, err := s.queues.JobIn(k, tx.Get(s.keys.Job(k)))
+		j, err := s.queues.Job(tx, k)
 		if err != nil {
 			return err
 		}
@@ -192,16 +162,20 @@ func (s *Store) observeJobs(tx kv.Tx, now time.Time, g *saga.Saga) error {
 // enqueueCalls enqueues the calls that target queues and returns the rest. A dead letter is replayed with its
 // attempts reset. done reports whether any of the tasks had already completed.
 func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others []saga.Call, done bool, err error) {
+	var requests []work.Request
 	for i := range calls {
 		if calls[i].Step.Queue == "" {
 			others = append(others, calls[i])
-			continue
+		} else {
+			requests = append(requests, calls[i].Job())
 		}
-		r := calls[i].Job()
-		cur, err := s.queues.JobIn(r.Key, tx.Get(s.keys.Job(r.Key)))
-		if err != nil {
-			return nil, false, err
-		}
+	}
+	stored, err := db.Gather(tx, requests, func(r kv.Reader, req work.Request) (*work.Job, error) { return s.queues.Job(r, req.Key) })
+	if err != nil {
+		return nil, false, err
+	}
+	for i, r := range requests {
+		cur := stored[i]
 		var d work.Decision
 		var rej *ledger.Rejection
 		switch {

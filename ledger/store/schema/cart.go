@@ -1,35 +1,27 @@
 package schema
 
 import (
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 )
 
-// PaymentCarts is the sub-table of the carts that payments cover (format 3):
-//
-//	m, tenant, 16, h(order), order, payment
-//
-// A cart is written once, when its payment starts. It has a separate row so that status reports do not rewrite it.
+// PaymentCarts is the sub-table of the carts that payments cover (format 3).
 const PaymentCarts = 16
+
+// Carts locates the carts of payments. A cart is written once, when its payment starts. It has a separate row so that
+// status reports do not rewrite it. It cannot be derived from the payment, so it is not among Payments.Indexes.
+var Carts = &Index[payment.Payment]{
+	Name: "cart table", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentCarts, paymentSlot, paymentOrder, paymentID),
+}
 
 // CartsOf returns the key prefix of the carts of an order's payments.
 func (s *Keys) CartsOf(tenant, order string) Key {
-	return s.payments(tenant, PaymentCarts).Uint(uint64(byte(ledger.Hash64(0, tenant, order)))).Str(order)
+	return Carts.Prefix(s, tenant, orderSlot(tenant, order), order)
 }
 
 // Cart returns the key of a payment's cart.
-func (s *Keys) Cart(tenant, order, payment string) Key { return s.CartsOf(tenant, order).Str(payment) }
-
-// ReadCart parses a key built by Cart.
-func (s *Keys) ReadCart(k []byte) (tenant, order, payment string, err error) {
-	r := s.Read(k, TablePayment)
-	tenant = r.Str()
-	r.expect(PaymentCarts)
-	r.Uint() // h(order)
-	order, payment = r.Str(), r.Str()
-	return tenant, order, payment, r.End()
-}
+func (s *Keys) Cart(tenant, order, id string) Key { return s.CartsOf(tenant, order).Str(id) }
 
 // EncodeCart encodes a cart.
 func EncodeCart(c fact.Cart) []byte {
@@ -54,12 +46,12 @@ func (s *Keys) DecodeCartRows(pending kv.Rows) (map[string]fact.Cart, error) {
 	}
 	carts := make(map[string]fact.Cart, len(rows))
 	for _, row := range rows {
-		_, _, id, err := s.ReadCart(row.Key)
+		p, err := Carts.Parse(s, row.Key)
 		if err == nil {
-			carts[id], err = DecodeCart(row.Value)
+			carts[p.ID], err = DecodeCart(row.Value)
 		}
 		if err != nil {
-			return nil, Corrupt("cart of payment "+id, err)
+			return nil, Corrupt("cart of payment "+p.ID, err)
 		}
 	}
 	return carts, nil

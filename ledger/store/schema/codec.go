@@ -251,6 +251,14 @@ func Corrupt(what string, err error) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.Corrupt, Message: "stored " + what + " cannot be read", Cause: err}
 }
 
+// CorruptIf returns Corrupt(what, err), or nil if err is nil.
+func CorruptIf(what string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return Corrupt(what, err)
+}
+
 // IsCorrupt reports whether err is caused by an invalid row rather than by damage to the storage engine.
 func IsCorrupt(err error) bool {
 	var r *ledger.Rejection

@@ -141,15 +141,7 @@ func (d *dec) effect(tenant string) fact.Effect {
 
 // DecodeFactRow decodes a fact from a row's key and value.
 func (s *Keys) DecodeFactRow(row kv.KeyValue) (fact.Row, error) {
-	order, id, err := s.readFactKey(row.Key)
-	if err != nil {
-		return fact.Row{}, Corrupt("fact key", err)
-	}
-	f, err := DecodeFact(order, id, row.Value)
-	if err != nil {
-		return f, Corrupt("fact "+id.String(), err)
-	}
-	return f, nil
+	return valueOf(Facts.Decode(s, row))
 }
 
 // DecodeInbox returns the order ID stored in an inbox row.

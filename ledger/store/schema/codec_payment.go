@@ -144,15 +144,7 @@ func DecodePayment(tenant, order, id string, v []byte) (payment.Payment, error) 
 
 // DecodePaymentRow decodes a payment from a row's key and value.
 func (s *Keys) DecodePaymentRow(row kv.KeyValue) (payment.Payment, error) {
-	tenant, order, id, err := s.readPayment(row.Key)
-	if err != nil {
-		return payment.Payment{}, Corrupt("payment key", err)
-	}
-	p, err := DecodePayment(tenant, order, id, row.Value)
-	if err != nil {
-		return p, Corrupt("payment "+id, err)
-	}
-	return p, nil
+	return valueOf(Payments.Decode(s, row))
 }
 
 // EncodeVerdict encodes an operator's verdict on a payment, for an approval request.

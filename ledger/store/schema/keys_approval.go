@@ -6,15 +6,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// TableApproval holds approval requests and policies:
+// TableApproval holds the table [Approvals] and:
 //
-//	v, tenant, 0, request                    request
-//	v, tenant, 1, state, expires, request    requests by stored state
 //	v, tenant, 2                             policy
-//	v, tenant, 3, order, request             requests for an order
 //	v, tenant, 4, op, funder, key, person    amounts that a user recently moved into or out of a budget
 const TableApproval = "v"
 
@@ -27,6 +23,39 @@ const (
 	ApprovalRecents = 4
 )
 
+// Approvals is the table of approval requests.
+var Approvals = &Table[approval.Request]{
+	Name: "request", Layout: layout[approval.Request](TableApproval, requestTenant, ApprovalRows, requestID),
+	Identify: func(r *approval.Request) (string, string) { return r.Tenant, r.ID },
+	Encode:   EncodeApproval,
+	decode: func(_ *Keys, r *approval.Request, row kv.KeyValue) (*approval.Request, error) {
+		return DecodeApproval(r.Tenant, r.ID, row.Value)
+	},
+}
+
+// Indexes of approval requests.
+var (
+	approvalsByState = Approvals.index(Index[approval.Request]{
+		Name: "state index", Layout: layout[approval.Request](TableApproval, requestTenant, approvalByState, requestState, requestExpires, requestID),
+	})
+	approvalsByOrder = Approvals.index(Index[approval.Request]{
+		Name: "order index", Layout: layout[approval.Request](TableApproval, requestTenant, approvalByOrder, requestOrder, requestID),
+		When: func(r *approval.Request) bool { return r.Command.Key.Order != "" },
+	})
+	// An expired request loses its entry but stays open.
+	approvalsDue = Approvals.index(Index[approval.Request]{
+		Name: dueIndex, MayLack: true, MayLinger: true,
+		Layout: lane[approval.Request](LaneAsked, requestTenant, "", requestExpires, requestID),
+		When:   func(r *approval.Request) bool { return r.State == approval.Open },
+	})
+)
+
+func requestTenant(r *approval.Request) *string     { return &r.Tenant }
+func requestID(r *approval.Request) *string         { return &r.ID }
+func requestOrder(r *approval.Request) *string      { return &r.Command.Key.Order }
+func requestExpires(r *approval.Request) *time.Time { return &r.Expires }
+func requestState(r *approval.Request) uint64       { return uint64(r.State) }
+
 func (s *Keys) approvals(tenant string, sub uint64) Key {
 	return s.Table(TableApproval).Str(tenant).Uint(sub)
 }
@@ -35,39 +64,33 @@ func (s *Keys) approvals(tenant string, sub uint64) Key {
 func (s *Keys) ApprovalPolicy(tenant string) Key { return s.approvals(tenant, approvalPolicy) }
 
 // Approvals returns the key prefix of a tenant's requests.
-func (s *Keys) Approvals(tenant string) Key { return s.approvals(tenant, ApprovalRows) }
+func (s *Keys) Approvals(tenant string) Key { return Approvals.Prefix(s, tenant) }
 
 // Approval returns the key of a request.
 func (s *Keys) Approval(tenant, id string) Key { return s.Approvals(tenant).Str(id) }
 
 // ApprovalsIn returns the key prefix of the requests in a state, sorted by expiry time.
 func (s *Keys) ApprovalsIn(tenant string, st approval.State) Key {
-	return s.approvals(tenant, approvalByState).Uint(uint64(st))
+	return approvalsByState.Prefix(s, tenant, uint64(st))
 }
 
 // ApprovalsOf returns the key prefix of the requests for an order.
 func (s *Keys) ApprovalsOf(tenant, order string) Key {
-	return s.approvals(tenant, approvalByOrder).Str(order)
+	return approvalsByOrder.Prefix(s, tenant, order)
 }
 
-// ApprovalPlaces returns a request's index keys.
+// ApprovalPlaces returns a request's keys in the indexes by state and order.
 func (s *Keys) ApprovalPlaces(r *approval.Request) []Key {
-	keys := []Key{s.ApprovalsIn(r.Tenant, r.State).Uint(ms(r.Expires)).Str(r.ID)}
-	if order := r.Command.Key.Order; order != "" {
-		keys = append(keys, s.ApprovalsOf(r.Tenant, order).Str(r.ID))
-	}
-	return keys
+	return entries(s, r, approvalsByState, approvalsByOrder)
 }
 
 // ApprovalDue returns the key of an open request in the due index.
-func (s *Keys) ApprovalDue(r *approval.Request) Key {
-	return s.LanePlace(LaneAsked, work.Place{Tenant: r.Tenant}).Uint(ms(r.Expires)).Str(r.ID)
-}
+func (s *Keys) ApprovalDue(r *approval.Request) Key { return approvalsDue.Key(s, r) }
 
 // ReadApprovalDue returns the request ID in a key built by ApprovalDue.
 func (s *Keys) ReadApprovalDue(k []byte) (id string, err error) {
-	_, _, r := s.ReadDue(LaneAsked, k)
-	return r.Str(), r.End()
+	r, err := approvalsDue.Parse(s, k)
+	return r.ID, err
 }
 
 // OpenApprovals returns the range of open requests that expire after now or, if expired is set, at or before now.

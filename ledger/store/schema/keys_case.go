@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -8,13 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// Case tables:
-//
-//	C, tenant, opened, "", case                   case
-//	a, tenant, case                               opening time, by case ID
-//	a, tenant, 0, state, kind, opened, case       cases by state and kind, oldest first
-//	a, tenant, 1, order, opened, case             cases of an order
-//	a, "", kind, opened, tenant, case             open cases of all tenants
+// TableCase holds the table [Cases], and tableCaseList its indexes.
 //
 // Earlier releases stored late-commit cases as a key without a value:
 //
@@ -29,16 +24,67 @@ const (
 	caseByOrder = 1
 )
 
+// Cases is the table of cases.
+var Cases = &Table[casefile.Case]{
+	Name: "case", Layout: layout[casefile.Case](TableCase, caseTenant, caseOpened, "", caseID),
+	Identify: func(c *casefile.Case) (string, string) { return c.Tenant, c.ID() },
+	Encode:   EncodeCaseFile,
+	decode: func(s *Keys, _ *casefile.Case, row kv.KeyValue) (*casefile.Case, error) {
+		return pointerTo(s.DecodeCaseFile(row))
+	},
+}
+
+// unadoptedCase explains a missing entry of a case.
+const unadoptedCase = "it is not listed (the leader indexes the cases of earlier versions)"
+
+// Indexes of cases. The audit reads them only from the side of the cases.
+var (
+	casesByID = Cases.index(Index[casefile.Case]{
+		Name: "id index", MayLinger: true, Layout: layout[casefile.Case](tableCaseList, caseTenant, caseID),
+		Value:      func(c *casefile.Case) []byte { return EncodeOpened(c.Opened) },
+		parseValue: func(v []byte, c *casefile.Case) (err error) { c.Opened, err = DecodeOpened(v); return err },
+	})
+	casesByKind = Cases.index(Index[casefile.Case]{
+		Name: "kind index", Effect: unadoptedCase, MayLinger: true,
+		Layout: layout[casefile.Case](tableCaseList, caseTenant, caseByKind, caseState, caseKind, caseOpened, caseID),
+	})
+	casesByOrder = Cases.index(Index[casefile.Case]{
+		Name: "order index", Effect: unadoptedCase, MayLinger: true,
+		Layout: layout[casefile.Case](tableCaseList, caseTenant, caseByOrder, caseOrder, caseOpened, caseID),
+		When:   func(c *casefile.Case) bool { return c.Order != "" },
+	})
+	openCases = Cases.index(Index[casefile.Case]{
+		Name: "index of open cases", Effect: unadoptedCase, MayLinger: true,
+		Layout: layout[casefile.Case](tableCaseList, "", caseKind, caseOpened, caseTenant, caseID),
+		When:   func(c *casefile.Case) bool { return c.State == casefile.Open },
+	})
+)
+
+func caseTenant(c *casefile.Case) *string    { return &c.Tenant }
+func caseOrder(c *casefile.Case) *string     { return &c.Order }
+func caseOpened(c *casefile.Case) *time.Time { return &c.Opened }
+func caseState(c *casefile.Case) uint64      { return uint64(c.State) }
+func caseKind(c *casefile.Case) uint64       { return uint64(c.Kind) }
+
+var caseID = element[casefile.Case]{
+	put: func(k Key, c *casefile.Case) Key { return k.Str(c.ID()) },
+	get: func(k *KeyReader, c *casefile.Case) {
+		kind, subject, _ := strings.Cut(k.Str(), "/")
+		c.Kind, c.Subject = casefile.KindOf(kind), subject
+		k.require(c.Kind.Valid())
+	},
+}
+
 // CaseFile returns the key of a case.
-func (s *Keys) CaseFile(c *casefile.Case) Key { return s.CaseFileAt(c.Tenant, c.ID(), c.Opened) }
+func (s *Keys) CaseFile(c *casefile.Case) Key { return Cases.Key(s, c) }
 
 // CaseFileAt returns the key of the case with the given ID and opening time.
 func (s *Keys) CaseFileAt(tenant, id string, opened time.Time) Key {
-	return s.Table(TableCase).Str(tenant).Uint(ms(opened)).Str("").Str(id)
+	return Cases.Prefix(s, tenant, opened, id)
 }
 
 // CaseName returns the key of a case in the ID index.
-func (s *Keys) CaseName(tenant, id string) Key { return s.Table(tableCaseList).Str(tenant).Str(id) }
+func (s *Keys) CaseName(tenant, id string) Key { return casesByID.Prefix(s, tenant, id) }
 
 // CaseLists returns the range of a tenant's case indexes by kind and by order.
 func (s *Keys) CaseLists(tenant string) kv.Range {
@@ -48,42 +94,29 @@ func (s *Keys) CaseLists(tenant string) kv.Range {
 
 // CasesOfKind returns the range of a tenant's cases of one state and kind, oldest first.
 func (s *Keys) CasesOfKind(tenant string, st casefile.State, k casefile.Kind) kv.Range {
-	return s.caseKind(tenant, st, k).All()
+	return casesByKind.Prefix(s, tenant, uint64(st), uint64(k)).All()
 }
 
 // CasesBefore is like CasesOfKind but, unless t is zero, covers only cases opened before t.
 func (s *Keys) CasesBefore(tenant string, st casefile.State, k casefile.Kind, t time.Time) kv.Range {
 	rng := s.CasesOfKind(tenant, st, k)
 	if !t.IsZero() {
-		rng.End = s.caseKind(tenant, st, k).Uint(ms(t))
+		rng.End = casesByKind.Prefix(s, tenant, uint64(st), uint64(k), t)
 	}
 	return rng
 }
 
-func (s *Keys) caseKind(tenant string, st casefile.State, k casefile.Kind) Key {
-	return s.Table(tableCaseList).Str(tenant).Uint(caseByKind).Uint(uint64(st)).Uint(uint64(k))
-}
-
 // CasesOfOrder returns the range of an order's cases, oldest first.
 func (s *Keys) CasesOfOrder(tenant, order string) kv.Range {
-	return s.Table(tableCaseList).Str(tenant).Uint(caseByOrder).Str(order).All()
+	return casesByOrder.Prefix(s, tenant, order).All()
 }
 
 // OpenCases returns the range of all tenants' open cases of a kind, oldest first.
-func (s *Keys) OpenCases(k casefile.Kind) kv.Range {
-	return s.Table(tableCaseList).Str("").Uint(uint64(k)).All()
-}
+func (s *Keys) OpenCases(k casefile.Kind) kv.Range { return openCases.Prefix(s, uint64(k)).All() }
 
-// CasePlaces returns a case's index keys.
+// CasePlaces returns a case's keys in the indexes that list cases.
 func (s *Keys) CasePlaces(c *casefile.Case) []Key {
-	keys := []Key{s.caseKind(c.Tenant, c.State, c.Kind).Uint(ms(c.Opened)).Str(c.ID())}
-	if c.Order != "" {
-		keys = append(keys, s.Table(tableCaseList).Str(c.Tenant).Uint(caseByOrder).Str(c.Order).Uint(ms(c.Opened)).Str(c.ID()))
-	}
-	if c.State == casefile.Open {
-		keys = append(keys, s.Table(tableCaseList).Str("").Uint(uint64(c.Kind)).Uint(ms(c.Opened)).Str(c.Tenant).Str(c.ID()))
-	}
-	return keys
+	return entries(s, c, casesByKind, casesByOrder, openCases)
 }
 
 // ReadCasePlace returns the key of the case that a key under CaseLists points to.
@@ -102,11 +135,8 @@ func (s *Keys) ReadCasePlace(k []byte) (Key, error) {
 
 // ReadOpenCase returns the opening time in a key under OpenCases.
 func (s *Keys) ReadOpenCase(k []byte) (opened time.Time, err error) {
-	r := s.Read(k, tableCaseList)
-	r.Str()
-	r.Uint()                                       // kind
-	opened = time.UnixMilli(int64(r.Uint())).UTC() //nolint:gosec // written by this package
-	return opened, r.Err
+	c, err := openCases.Parse(s, k)
+	return c.Opened, err
 }
 
 // EarlierCase parses the legacy key of a late-commit case. ok is false for any other key.

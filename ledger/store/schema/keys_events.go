@@ -54,12 +54,7 @@ func (r *KeyReader) stamp() (s [event.StampSize]byte) {
 	return s
 }
 
-// expect reads a sub-table number and fails unless it is n.
-func (r *KeyReader) expect(n uint64) {
-	if r.Uint() != n && r.Err == nil {
-		r.Err = ErrKey
-	}
-}
+func (r *KeyReader) expect(n uint64) { r.require(r.Uint() == n) }
 
 // PointersOf returns the key prefix of a partition's outbox pointers in one incarnation.
 func (s *Keys) PointersOf(incarnation, partition uint64) Key {

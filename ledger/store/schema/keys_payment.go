@@ -3,22 +3,15 @@ package schema
 import (
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// TablePayment holds payments, channels and statements:
+// TablePayment holds the table [Payments] and:
 //
-//	m, tenant, 0, h(order), order, payment               payment
-//	m, tenant, 1, payment                                the order of a payment
-//	m, tenant, 2, status, started, order, payment        payments by status
-//	m, tenant, 3, channel, settled, order, payment       final outcomes of payments that were once unknown
 //	m, tenant, 4, channel                                channel
-//	m, tenant, 5, channel, started, order, payment       payments by channel
 //	m, tenant, 6, channel, first day, statement          statement
-//	m, "", 7, tenant, channel, status                    payment count per channel and status
 //	m, tenant, 9, payment                                deferred notices (format 3)
 const TablePayment = "m"
 
@@ -35,6 +28,56 @@ const (
 	PaymentBacklogs = 9
 )
 
+// Payments is the table of payments.
+var Payments = &Table[payment.Payment]{
+	Name: "payment", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentRows, paymentSlot, paymentOrder, paymentID),
+	Identify: func(p *payment.Payment) (string, string) { return p.Tenant, p.ID },
+	Encode:   EncodePayment,
+	decode: func(_ *Keys, p *payment.Payment, row kv.KeyValue) (*payment.Payment, error) {
+		return pointerTo(DecodePayment(p.Tenant, p.Order, p.ID, row.Value))
+	},
+}
+
+// Indexes and counters of payments.
+var (
+	paymentsByID = Payments.index(Index[payment.Payment]{
+		Name: "id index", Effect: "it may be started again as a new one",
+		Layout:     layout[payment.Payment](TablePayment, paymentTenant, PaymentNames, paymentID),
+		Value:      func(p *payment.Payment) []byte { return EncodeInbox(p.Order) },
+		parseValue: func(v []byte, p *payment.Payment) (err error) { p.Order, err = DecodeInbox(v); return err },
+	})
+	PaymentsByStatus = Payments.index(Index[payment.Payment]{
+		Name: "status index", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentByStatus, paymentStatus, paymentStarted, paymentOrder, paymentID),
+	})
+	paymentsByChannel = Payments.index(Index[payment.Payment]{
+		Name: "channel index", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentByWay, paymentChannel, paymentStarted, paymentOrder, paymentID),
+	})
+	// paymentHistory holds the final outcomes of payments that were once unknown.
+	paymentHistory = Payments.index(Index[payment.Payment]{
+		Name: "channel history", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentPasts, paymentChannel, paymentSettled, paymentOrder, paymentID),
+		When:  func(p *payment.Payment) bool { _, ended := p.Past(); return ended },
+		Value: func(p *payment.Payment) []byte { past, _ := p.Past(); return EncodePast(past) },
+	})
+	paymentsDue = Payments.index(Index[payment.Payment]{
+		Name: dueIndex, Effect: "its outcome will not be queried",
+		Layout: lane[payment.Payment](LanePayment, paymentTenant, "", paymentDue, paymentOrder, paymentID),
+		When:   func(p *payment.Payment) bool { return !p.Due.IsZero() },
+	})
+	paymentCounts = Payments.counter(Index[payment.Payment]{
+		Layout: layout[payment.Payment](TablePayment, "", PaymentCounts, paymentTenant, paymentChannel, paymentStatus),
+	})
+)
+
+func paymentTenant(p *payment.Payment) *string     { return &p.Tenant }
+func paymentOrder(p *payment.Payment) *string      { return &p.Order }
+func paymentID(p *payment.Payment) *string         { return &p.ID }
+func paymentChannel(p *payment.Payment) *string    { return &p.Channel }
+func paymentStarted(p *payment.Payment) *time.Time { return &p.Started }
+func paymentSettled(p *payment.Payment) *time.Time { return &p.Settled }
+func paymentDue(p *payment.Payment) *time.Time     { return &p.Due }
+func paymentStatus(p *payment.Payment) uint64      { return uint64(p.Status()) }
+func paymentSlot(p *payment.Payment) uint64        { return orderSlot(p.Tenant, p.Order) }
+
 func (s *Keys) payments(tenant string, sub uint64) Key {
 	return s.Table(TablePayment).Str(tenant).Uint(sub)
 }
@@ -48,65 +91,44 @@ func (s *Keys) InPaymentTable(k []byte) (sub uint64, err error) {
 }
 
 // AllPayments returns the range of a tenant's payments.
-func (s *Keys) AllPayments(tenant string) kv.Range { return s.payments(tenant, PaymentRows).All() }
+func (s *Keys) AllPayments(tenant string) kv.Range { return Payments.Prefix(s, tenant).All() }
 
 // PaymentsOf returns the key prefix of an order's payments.
 func (s *Keys) PaymentsOf(tenant, order string) Key {
-	return s.payments(tenant, PaymentRows).Uint(uint64(byte(ledger.Hash64(0, tenant, order)))).Str(order)
+	return Payments.Prefix(s, tenant, orderSlot(tenant, order), order)
 }
 
 // Payment returns the key of a payment.
 func (s *Keys) Payment(tenant, order, id string) Key { return s.PaymentsOf(tenant, order).Str(id) }
 
-func (s *Keys) readPayment(k []byte) (tenant, order, id string, err error) {
-	r := s.Read(k, TablePayment)
-	tenant = r.Str()
-	r.expect(PaymentRows)
-	r.Uint() // h(order)
-	order, id = r.Str(), r.Str()
-	return tenant, order, id, r.End()
-}
-
 // PaymentName returns the key that maps a payment ID to its order.
-func (s *Keys) PaymentName(tenant, id string) Key { return s.payments(tenant, PaymentNames).Str(id) }
+func (s *Keys) PaymentName(tenant, id string) Key { return paymentsByID.Prefix(s, tenant, id) }
 
 // ReadPaymentName parses a key built by PaymentName.
 func (s *Keys) ReadPaymentName(k []byte) (tenant, id string, err error) {
-	r := s.Read(k, TablePayment)
-	tenant = r.Str()
-	r.expect(PaymentNames)
-	id = r.Str()
-	return tenant, id, r.End()
+	p, err := paymentsByID.Parse(s, k)
+	return p.Tenant, p.ID, err
 }
 
 // PaymentsIn returns the key prefix of the payments with a status, oldest first.
 func (s *Keys) PaymentsIn(tenant string, st payment.State) Key {
-	return s.payments(tenant, PaymentByStatus).Uint(uint64(st))
+	return PaymentsByStatus.Prefix(s, tenant, uint64(st))
 }
 
 // PaymentStatus returns the key of a payment in the status index.
-func (s *Keys) PaymentStatus(p *payment.Payment) Key {
-	return s.PaymentsIn(p.Tenant, p.Status()).Uint(ms(p.Started)).Str(p.Order).Str(p.ID)
-}
+func (s *Keys) PaymentStatus(p *payment.Payment) Key { return PaymentsByStatus.Key(s, p) }
 
 // ReadPaymentStatus parses a key built by PaymentStatus.
 func (s *Keys) ReadPaymentStatus(k []byte) (tenant, order, id string, err error) {
-	r := s.Read(k, TablePayment)
-	tenant = r.Str()
-	r.expect(PaymentByStatus)
-	r.Uint()
-	r.Uint()
-	order, id = r.Str(), r.Str()
-	return tenant, order, id, r.End()
+	p, err := PaymentsByStatus.Parse(s, k)
+	return p.Tenant, p.Order, p.ID, err
 }
 
 // PaymentGauges returns the key prefix of the payment counters.
-func (s *Keys) PaymentGauges() Key { return s.payments("", PaymentCounts) }
+func (s *Keys) PaymentGauges() Key { return paymentCounts.Prefix(s) }
 
 // PaymentGauge returns the key of the counter for p's channel and status.
-func (s *Keys) PaymentGauge(p *payment.Payment) Key {
-	return s.PaymentGauges().Str(p.Tenant).Str(p.Channel).Uint(uint64(p.Status()))
-}
+func (s *Keys) PaymentGauge(p *payment.Payment) Key { return paymentCounts.Key(s, p) }
 
 // ReadPaymentGauge parses a key built by PaymentGauge.
 func (s *Keys) ReadPaymentGauge(k []byte) (tenant, channel string, st payment.State, err error) {
@@ -119,23 +141,16 @@ func (s *Keys) ReadPaymentGauge(k []byte) (tenant, channel string, st payment.St
 
 // PaymentPastsOf returns the key prefix of a channel's outcome history, oldest first.
 func (s *Keys) PaymentPastsOf(tenant, channel string) Key {
-	return s.payments(tenant, PaymentPasts).Str(channel)
+	return paymentHistory.Prefix(s, tenant, channel)
 }
 
 // PaymentPast returns the key of a payment in its channel's outcome history.
-func (s *Keys) PaymentPast(p *payment.Payment) Key {
-	return s.PaymentPastsOf(p.Tenant, p.Channel).Uint(ms(p.Settled)).Str(p.Order).Str(p.ID)
-}
+func (s *Keys) PaymentPast(p *payment.Payment) Key { return paymentHistory.Key(s, p) }
 
 // ReadPaymentPast parses a key built by PaymentPast.
 func (s *Keys) ReadPaymentPast(k []byte) (tenant, order, id string, err error) {
-	r := s.Read(k, TablePayment)
-	tenant = r.Str()
-	r.expect(PaymentPasts)
-	r.Str()
-	r.Uint()
-	order, id = r.Str(), r.Str()
-	return tenant, order, id, r.End()
+	p, err := paymentHistory.Parse(s, k)
+	return p.Tenant, p.Order, p.ID, err
 }
 
 // Channels returns the key prefix of a tenant's channels.
@@ -145,25 +160,17 @@ func (s *Keys) Channels(tenant string) Key { return s.payments(tenant, channelRo
 func (s *Keys) Channel(tenant, name string) Key { return s.Channels(tenant).Str(name) }
 
 // PaymentVia returns the key of a payment in the channel index.
-func (s *Keys) PaymentVia(p *payment.Payment) Key {
-	return s.payments(p.Tenant, PaymentByWay).Str(p.Channel).Uint(ms(p.Started)).Str(p.Order).Str(p.ID)
-}
+func (s *Keys) PaymentVia(p *payment.Payment) Key { return paymentsByChannel.Key(s, p) }
 
 // PaymentsVia returns the range of a channel's payments that started in [from, to).
 func (s *Keys) PaymentsVia(tenant, channel string, from, to time.Time) kv.Range {
-	k := s.payments(tenant, PaymentByWay).Str(channel)
-	return kv.Range{Begin: append(append(Key(nil), k...), Key(nil).Uint(ms(from))...), End: append(append(Key(nil), k...), Key(nil).Uint(ms(to))...)}
+	return kv.Range{Begin: paymentsByChannel.Prefix(s, tenant, channel, from), End: paymentsByChannel.Prefix(s, tenant, channel, to)}
 }
 
 // ReadPaymentVia parses a key built by PaymentVia.
 func (s *Keys) ReadPaymentVia(k []byte) (tenant, order, id string, err error) {
-	r := s.Read(k, TablePayment)
-	tenant = r.Str()
-	r.expect(PaymentByWay)
-	r.Str()
-	r.Uint()
-	order, id = r.Str(), r.Str()
-	return tenant, order, id, r.End()
+	p, err := paymentsByChannel.Parse(s, k)
+	return p.Tenant, p.Order, p.ID, err
 }
 
 // StatementsOf returns the key prefix of a channel's statements, sorted by first day.
@@ -180,26 +187,15 @@ func (s *Keys) Statement(st *payment.Statement) Key {
 func PaymentPlace(tenant string) work.Place { return work.Place{Tenant: tenant} }
 
 // PaymentDue returns the key of an open payment in the due index.
-func (s *Keys) PaymentDue(p *payment.Payment) Key {
-	return s.LanePlace(LanePayment, PaymentPlace(p.Tenant)).Uint(ms(p.Due)).Str(p.Order).Str(p.ID)
-}
+func (s *Keys) PaymentDue(p *payment.Payment) Key { return paymentsDue.Key(s, p) }
 
 // ReadPaymentDue parses a key built by PaymentDue.
 func (s *Keys) ReadPaymentDue(k []byte) (tenant, order, id string, due time.Time, err error) {
-	p, due, r := s.ReadDue(LanePayment, k)
-	order, id = r.Str(), r.Str()
-	return p.Tenant, order, id, due, r.End()
+	p, err := paymentsDue.Parse(s, k)
+	return p.Tenant, p.Order, p.ID, p.Due, err
 }
 
-// ReadPayments starts reading the payments of an order and returns a function that waits for the result.
-func (s *Keys) ReadPayments(r kv.Reader, tenant, order string) func() ([]payment.Payment, error) {
-	pending := r.Range(s.PaymentsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
-	return func() ([]payment.Payment, error) {
-		rows, _, err := pending.Wait()
-		all := make([]payment.Payment, len(rows))
-		for i := 0; i < len(rows) && err == nil; i++ {
-			all[i], err = s.DecodePaymentRow(rows[i])
-		}
-		return all, err
-	}
+// OrderPayments starts reading the payments of an order, for Payments.DecodeAll.
+func (s *Keys) OrderPayments(r kv.Reader, tenant, order string) kv.Rows {
+	return r.Range(s.PaymentsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 }

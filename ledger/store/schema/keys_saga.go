@@ -3,18 +3,11 @@ package schema
 import (
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/saga"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-// TableSaga holds sagas, which also have a lane in the due index:
-//
-//	g, tenant, 0, saga                       saga
-//	g, tenant, 1, status, created, saga      sagas by status
-//	g, "", status                            store-wide counters
-//	W, 6, tenant, "", due, saga              sagas by next wake-up
-//
-// When an awaited task ends, the saga gets an extra due index row, which is cleared when the saga is woken.
+// TableSaga holds the table [Sagas].
 const TableSaga = "g"
 
 // Sub-tables of g.
@@ -23,26 +16,51 @@ const (
 	SagaByStatus = 1
 )
 
+// Sagas is the table of sagas.
+var Sagas = &Table[saga.Saga]{
+	Name: "saga", Layout: layout[saga.Saga](TableSaga, sagaTenant, SagaRows, sagaID),
+	Identify: func(g *saga.Saga) (string, string) { return g.Tenant, g.ID },
+	Encode:   EncodeSaga,
+	decode:   func(_ *Keys, g *saga.Saga, row kv.KeyValue) (*saga.Saga, error) { return DecodeSaga(g.Key, row.Value) },
+}
+
+// Indexes and counters of sagas.
+var (
+	SagasByStatus = Sagas.index(Index[saga.Saga]{
+		Name: "status index", Layout: layout[saga.Saga](TableSaga, sagaTenant, SagaByStatus, sagaStatus, sagaCreated, sagaID),
+	})
+	// When an awaited task ends, its saga gets an extra entry, which is cleared when the saga is woken.
+	sagasDue = Sagas.index(Index[saga.Saga]{
+		Name: dueIndex, Effect: "it will not advance", MayLinger: true,
+		Layout: lane[saga.Saga](LaneSaga, sagaTenant, "", sagaDue, sagaID),
+		When:   func(g *saga.Saga) bool { return !g.Due.IsZero() },
+	})
+	sagaCounts = Sagas.counter(Index[saga.Saga]{Layout: layout[saga.Saga](TableSaga, "", sagaStatus)})
+)
+
+func sagaTenant(g *saga.Saga) *string     { return &g.Tenant }
+func sagaID(g *saga.Saga) *string         { return &g.ID }
+func sagaCreated(g *saga.Saga) *time.Time { return &g.Created }
+func sagaDue(g *saga.Saga) *time.Time     { return &g.Due }
+func sagaStatus(g *saga.Saga) uint64      { return uint64(g.Status()) }
+
 // SagasOf returns the key prefix of a tenant's sagas.
-func (s *Keys) SagasOf(tenant string) Key { return s.Table(TableSaga).Str(tenant).Uint(SagaRows) }
+func (s *Keys) SagasOf(tenant string) Key { return Sagas.Prefix(s, tenant) }
 
 // Saga returns the key of a saga.
 func (s *Keys) Saga(k saga.Key) Key { return s.SagasOf(k.Tenant).Str(k.ID) }
 
 // ReadSaga parses a saga's key or status index key. sub is its sub-table.
 func (s *Keys) ReadSaga(b []byte) (k saga.Key, sub uint64, err error) {
-	r := s.Read(b, TableSaga)
-	k.Tenant, sub = r.Str(), r.Uint()
-	if sub == SagaByStatus {
-		r.Uint() // status
-		r.Uint() // created
+	if g, err := SagasByStatus.Parse(s, b); err == nil {
+		return g.Key, SagaByStatus, nil
 	}
-	k.ID = r.Str()
-	return k, sub, r.End()
+	g, err := Sagas.Parse(s, b)
+	return g.Key, SagaRows, err
 }
 
 // SagaGauge returns the key that counts sagas with a status.
-func (s *Keys) SagaGauge(st saga.Status) Key { return s.Table(TableSaga).Str("").Uint(uint64(st)) }
+func (s *Keys) SagaGauge(st saga.Status) Key { return sagaCounts.Prefix(s, uint64(st)) }
 
 // IsSagaGauge reports whether b is the key of a saga counter.
 func (s *Keys) IsSagaGauge(b []byte) bool {
@@ -52,22 +70,21 @@ func (s *Keys) IsSagaGauge(b []byte) bool {
 
 // SagasIn returns the key prefix of the sagas with a status, oldest first.
 func (s *Keys) SagasIn(tenant string, st saga.Status) Key {
-	return s.Table(TableSaga).Str(tenant).Uint(SagaByStatus).Uint(uint64(st))
+	return SagasByStatus.Prefix(s, tenant, uint64(st))
 }
 
 // SagaStatus returns the key of a saga in the status index.
 func (s *Keys) SagaStatus(k saga.Key, st saga.Status, created time.Time) Key {
-	return s.SagasIn(k.Tenant, st).Uint(ms(created)).Str(k.ID)
+	return SagasByStatus.Prefix(s, k.Tenant, uint64(st), created, k.ID)
 }
 
 // SagaDue returns the key of a saga in the due index.
 func (s *Keys) SagaDue(k saga.Key, due time.Time) Key {
-	return s.LanePlace(LaneSaga, work.Place{Tenant: k.Tenant}).Uint(ms(due)).Str(k.ID)
+	return sagasDue.Prefix(s, k.Tenant, due, k.ID)
 }
 
 // ReadSagaDue parses a key built by SagaDue.
 func (s *Keys) ReadSagaDue(b []byte) (saga.Key, time.Time, error) {
-	p, due, r := s.ReadDue(LaneSaga, b)
-	k := saga.Key{Tenant: p.Tenant, ID: r.Str()}
-	return k, due, r.End()
+	g, err := sagasDue.Parse(s, b)
+	return g.Key, g.Due, err
 }

@@ -1,0 +1,160 @@
+package db
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Limits on the work for one page. A page that reaches one is short and has a token.
+const (
+	maxPageBytes   = 1 << 20
+	maxPageScan    = 4 * MaxPageSize
+	maxPageBatches = 3
+	// probeRows is the number of rows read before their sizes are known.
+	probeRows = DefaultPageSize
+)
+
+// A List describes a paged list that has an item for each row of a range.
+type List[T any] struct {
+	// Name binds page tokens to the list.
+	Name  string
+	Range kv.Range
+	// Parts, if not nil, are the parts of Range to list, in order.
+	Parts   []kv.Range
+	Reverse bool
+	// Read returns the item for a row, or false to omit it. The reads of all calls overlap; see [Interleave].
+	Read func(r kv.Reader, row kv.KeyValue) (T, bool, error)
+	// Weight, if set, returns the size of an item in bytes, to limit the size of a page.
+	Weight func(*T) int
+}
+
+// Rows returns a Read function for the rows of t or the entries of one of its indexes. keep, if not nil, filters the
+// rows. An entry without a row is omitted, so that the rest stays readable; the audit reports it.
+func Rows[R any](s *DB, t *schema.Table[R], keep func(*R) bool) func(kv.Reader, kv.KeyValue) (R, bool, error) {
+	return func(r kv.Reader, row kv.KeyValue) (zero R, _ bool, _ error) {
+		found, err := t.Resolve(&s.Keys, r, row)
+		switch {
+		case errors.Is(err, schema.ErrDangling):
+			return zero, false, nil
+		case err != nil:
+			return zero, false, err
+		}
+		return *found, keep == nil || keep(found), nil
+	}
+}
+
+// Pointers returns pointers to the items of a page.
+func Pointers[T any](items []T, next string, err error) ([]*T, string, error) {
+	var all []*T
+	for i := range items {
+		all = append(all, &items[i])
+	}
+	return all, next, err
+}
+
+// Page reads one page in one transaction and returns the token of the next page, or "" after the last.
+func (l List[T]) Page(ctx context.Context, s *DB, p Page) (items []T, next string, err error) {
+	last, size, err := s.PageBefore(p, l.Name, l.Range)
+	if err != nil {
+		return nil, "", err
+	}
+	if l.Parts == nil {
+		l.Parts = []kv.Range{l.Range}
+	}
+	if last != nil && len(l.Parts) != 1 && l.partOf(last) < 0 {
+		return nil, "", BadToken(p.Token)
+	}
+	err = s.Read(ctx, func(r kv.Reader) error {
+		var end []byte
+		items, end, err = l.read(r, last, size)
+		if next = ""; end != nil {
+			next = s.PageToken(l.Name, end)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, "", err
+	}
+	return items, next, nil
+}
+
+// read returns up to size items that follow the key last and, if rows remain, the key of the last row that it used.
+func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte, err error) {
+	var scanned, scannedBytes, pageBytes int
+	for range maxPageBatches {
+		n := size - len(items)
+		if scanned > len(items) { // Read omits rows
+			n = min(max(n, 8*scanned, 256), maxPageScan-scanned)
+		}
+		if l.Weight != nil {
+			n = min(n, max(probeRows, maxPageBytes*scanned/(scannedBytes+1)))
+		}
+		rows, err := l.rowsAfter(r, last, n+1)
+		if err != nil {
+			return nil, nil, err
+		}
+		n = min(n, len(rows))
+		batch, keep := make([]T, n), make([]bool, n)
+		err = Interleave(r, n, func(r kv.Reader, i int) (err error) {
+			batch[i], keep[i], err = l.Read(r, rows[i])
+			return err
+		})
+		if err != nil {
+			return nil, nil, err
+		}
+		for i := range batch {
+			weight := 0
+			if l.Weight != nil {
+				weight = l.Weight(&batch[i])
+			}
+			last, scanned, scannedBytes = rows[i].Key, scanned+1, scannedBytes+weight
+			if keep[i] {
+				items, pageBytes = append(items, batch[i]), pageBytes+weight
+			}
+			if i+1 < len(rows) && (len(items) == size || pageBytes >= maxPageBytes || scanned == maxPageScan) {
+				return items, last, nil
+			}
+		}
+		if n == len(rows) {
+			return items, nil, nil
+		}
+	}
+	return items, last, nil
+}
+
+// rowsAfter reads, in one round, the first n rows that follow the key last, or all if last is nil.
+func (l List[T]) rowsAfter(r kv.Reader, last []byte, n int) (rows []kv.KeyValue, err error) {
+	parts := slices.Clone(l.Parts)
+	if last != nil {
+		// A single part that depends on the time may have moved past last.
+		if parts = parts[max(l.partOf(last), 0):]; l.Reverse {
+			parts[0].End = slices.MinFunc([][]byte{parts[0].End, last}, bytes.Compare)
+		} else {
+			parts[0].Begin = slices.MaxFunc([][]byte{parts[0].Begin, kv.After(last)}, bytes.Compare)
+		}
+	}
+	pending := make([]kv.Rows, 0, len(parts))
+	for _, p := range parts {
+		if bytes.Compare(p.Begin, p.End) < 0 {
+			pending = append(pending, r.Range(p, kv.RangeOptions{Limit: n, Reverse: l.Reverse}))
+		}
+	}
+	for _, p := range pending {
+		found, _, err := p.Wait()
+		if err != nil {
+			return nil, err
+		}
+		rows = append(rows, found[:min(len(found), n-len(rows))]...)
+	}
+	return rows, nil
+}
+
+// partOf returns the index of the part that contains key, or -1.
+func (l List[T]) partOf(key []byte) int {
+	return slices.IndexFunc(l.Parts, func(p kv.Range) bool { return bytes.Compare(p.Begin, key) <= 0 && bytes.Compare(key, p.End) < 0 })
+}
