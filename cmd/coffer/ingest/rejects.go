@@ -64,7 +64,11 @@ func NewRejects(path string, head []string) (*Rejects, error) {
 
 func (l *Rejects) add(r Reject) {
 	l.n++
-	l.bytes += len(r.raw) + len(r.Reason) + rejectOverhead
+	cells := 0
+	for _, cell := range r.record {
+		cells += len(cell)
+	}
+	l.bytes += max(len(r.raw), cells) + len(r.Reason) + rejectOverhead // raw is only the first line
 	key := [2]string{r.Code, r.Field}
 	f := l.byReason[key]
 	if f == nil {
