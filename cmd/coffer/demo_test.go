@@ -1,7 +1,10 @@
 package main
 
 import (
+	"slices"
+	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
@@ -9,6 +12,7 @@ import (
 
 // The demo succeeds and is deterministic for a given seed.
 func TestDemo(t *testing.T) {
+	t.Parallel()
 	text := must(t, "demo", "--orders", "300", "--seed", "3", "--json")
 	contains(t, text, `"audit":"ok"`)
 	a := decode[demo.Report](t, text)
@@ -20,21 +24,27 @@ func TestDemo(t *testing.T) {
 			t.Errorf("nothing happened of: %s", l.Text)
 		}
 	}
-	out := must(t, "demo", "--orders", "300", "--seed", "3")
+	out := must(t, "demo", "--orders", "300", "--seed", "3", "--verbose")
 	checkAudit(t, out)
+	contains(t, out, "chain_intact")
 	for _, b := range a.Budgets {
 		contains(t, out, terminal.Major(b.Committed, b.Currency), terminal.Major(b.Available, b.Currency))
 	}
 }
 
-// The demo can run repeatedly on a persistent store.
+// The demo can run repeatedly on a persistent store. Its output and the next prompt fit a terminal of 80 by 24.
 func TestDemoOnStore(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
-	for range 2 {
-		a := decode[demo.Report](t, must(t, "demo", "--orders", "200", "--store", dir, "--json"))
-		if !a.OK {
-			t.Errorf("demo: %+v", a)
-		}
+	if a := decode[demo.Report](t, must(t, "demo", "--orders", "200", "--store", dir, "--json")); !a.OK {
+		t.Errorf("demo: %+v", a)
+	}
+	code, out, errs := coffer(t, "demo", "--orders", "200", "--store", dir)
+	checkAudit(t, out)
+	lines := slices.Collect(strings.Lines(errs + out))
+	tooWide := slices.ContainsFunc(lines, func(l string) bool { return utf8.RuneCountInString(l) > 80 })
+	if code != exitOK || len(lines) > 23 || tooWide || strings.Contains(out, "chain_intact") || strings.Contains(out, " 0\n") {
+		t.Errorf("exit code %d, %d lines:\n%s%s", code, len(lines), errs, out)
 	}
 	checkAudit(t, must(t, "audit", "--store", dir))
 	fails(t, exitFailed, noEngine, "demo", "--orders", "200", "--store", "fdb:x")

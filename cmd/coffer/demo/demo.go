@@ -142,7 +142,7 @@ type Check struct {
 
 // play sends the demo traffic and builds the report.
 func (d *runner) play(ctx context.Context) (*Report, error) {
-	d.logf("%d nodes serve; %d orders, seed %d\n", nodeCount, d.opt.Orders, d.opt.Seed)
+	d.logf("sending %d orders to %d nodes, seed %d\n", d.opt.Orders, nodeCount, d.opt.Seed)
 	if d.opt.Kept {
 		var err error
 		if d.baseline, err = d.client.Audit(ctx, nil); err != nil {

@@ -21,6 +21,7 @@ import (
 // If the original response is lost, every retry gets a replay. That is not a failure, because the ledger has the
 // command once.
 func TestDuplicatesOfLostAnswer(t *testing.T) {
+	t.Parallel()
 	d := started(t)
 	if err := d.setUp(t.Context()); err != nil {
 		t.Fatal(err)
@@ -59,6 +60,7 @@ func TestDuplicatesOfLostAnswer(t *testing.T) {
 // An unrelated failure does not cut the wait for expiry short, and the report counts the holds that the scanner
 // expired.
 func TestWaitsInSpiteOfFault(t *testing.T) {
+	t.Parallel()
 	d := started(t)
 	d.tally.fail("a fault of an order")
 	r, err := d.play(t.Context())
@@ -83,6 +85,7 @@ func TestWaitsInSpiteOfFault(t *testing.T) {
 
 // With Visit set, every console page has data, and the nodes run until the context is cancelled.
 func TestVisit(t *testing.T) {
+	t.Parallel()
 	ctx, leave := context.WithCancel(t.Context())
 	var out bytes.Buffer
 	r, err := Run(ctx, Options{
@@ -117,6 +120,7 @@ func TestVisit(t *testing.T) {
 
 // The channel's statement settles the unknown payment and reveals the one that was wrongly declined.
 func TestStatementOfTheNextMorning(t *testing.T) {
+	t.Parallel()
 	d := started(t)
 	for _, do := range []func(context.Context) error{d.setUp, d.payOnline, d.sendStatement} {
 		if err := do(t.Context()); err != nil {

@@ -67,7 +67,7 @@ func (d *runner) injectFaults(ctx context.Context) (*Trouble, error) {
 
 // pauseLeader pauses n until another node is the leader, and for at least minPause.
 func (d *runner) pauseLeader(ctx context.Context, st *store.Store, n *member, term uint64) (next schema.Leader, took time.Duration, err error) {
-	d.logf("pausing node %s, which leads in term %d\n", n.id, term)
+	d.logf("pausing node %s, the leader in term %d\n", n.id, term)
 	start := time.Now()
 	n.pause()
 	d.nodes.link(n, false)
@@ -77,7 +77,7 @@ func (d *runner) pauseLeader(ctx context.Context, st *store.Store, n *member, te
 		return next, 0, err
 	}
 	took = time.Since(start)
-	d.logf("node %s leads in term %d, %.1fs later\n", next.Node, next.Term, took.Seconds())
+	d.logf("node %s is the leader in term %d, %.1fs later\n", next.Node, next.Term, took.Seconds())
 	pause.For(ctx, minPause-took)
 	return next, took, ctx.Err()
 }

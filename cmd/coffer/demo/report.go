@@ -27,7 +27,7 @@ func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration,
 			Funded: m.GetFundedMinor(), Available: m.GetAvailableMinor(), Reserved: m.GetReservedMinor(),
 			Committed: m.GetCommittedMinor(), Reversed: m.GetReversedMinor(),
 		}
-		r.check("balances of "+name+"", balanceText(*t.budgets[name]), balanceText(got))
+		r.check("balances of "+name, balanceText(*t.budgets[name]), balanceText(got))
 		r.Server = append(r.Server, res.GetBudget())
 		r.Budgets = append(r.Budgets, Budget{name, currency, got.Funded, got.Available, got.Reserved, got.Committed, got.Reversed})
 	}
@@ -94,6 +94,21 @@ var summaryLines = []struct{ key, text string }{
 	{"metered", "AI requests held against team, user and key, settled at their cost"},
 }
 
+// briefLines groups the counters for the short report.
+var briefLines = []struct {
+	text string
+	keys []string
+}{
+	{"concurrent duplicates that got the original response", []string{"duplicates_answered"}},
+	{"lost calls that were retried or resolved", []string{"lost_then_sent_again", "lost_then_resolved_applied", "lost_then_resolved_void"}},
+	{"orders cancelled before or after the reserve", []string{"cancelled_before_reserve", "cancelled_after_reserve"}},
+	{"holds returned by the expiry scanner", []string{"expired"}},
+	{"late commits that were reclaimed or opened a case", []string{"late_commit_reclaimed", "late_commit_case"}},
+	{"refunds", []string{"refunds"}},
+	{"sagas committed or rolled back", []string{"saga_good", "saga_refused"}},
+	{"benefits rejected by the exhausted budget", []string{"dry_budget_refused"}},
+}
+
 // Line is the description and count of one kind of event.
 type Line struct {
 	Text  string
@@ -105,6 +120,18 @@ func (r *Report) Lines() []Line {
 	out := make([]Line, len(summaryLines))
 	for i, l := range summaryLines {
 		out[i] = Line{l.text, r.Happened[l.key]}
+	}
+	return out
+}
+
+// Summary returns the main event counts in a few lines.
+func (r *Report) Summary() []Line {
+	out := make([]Line, len(briefLines))
+	for i, l := range briefLines {
+		out[i].Text = l.text
+		for _, key := range l.keys {
+			out[i].Count += r.Happened[key]
+		}
 	}
 	return out
 }

@@ -11,6 +11,7 @@ import (
 
 // Messages printed during a progress bar get their own lines, and the bar leaves nothing behind.
 func TestLinesAboveProgress(t *testing.T) {
+	t.Parallel()
 	got := terminaltest.Run(t, func(tty *os.File) {
 		d := &runner{opt: Options{Callers: 1, Screen: &terminal.Screen{Err: tty}}, tally: newTally()}
 		d.logf("3 nodes serve\n")

@@ -19,7 +19,7 @@ type Demo struct {
 	Callers int    `help:"Concurrent orders, 1 to 1024." default:"64" range:"1 to 1024"`
 	Store   string `help:"Use this store instead of a temporary one. The demo's orders remain in it." placeholder:"STORE" empty:"name a directory, or leave the flag out to use a temporary store"`
 	Console bool   `help:"Keep the nodes running until Ctrl-C, to explore the web console."`
-	Verbose bool   `help:"Print the invariant of each audit check."`
+	Verbose bool   `help:"Print all counts, balances and checks, as a failed run does."`
 }
 
 // Help returns the extended help text.
@@ -74,8 +74,35 @@ func (d *Demo) print(c *cli.Context, r *demo.Report) error {
 	if c.JSON {
 		return c.PrintJSON(r)
 	}
-	d.tables(c, r)
+	if d.Verbose || !r.OK {
+		d.tables(c, r)
+	} else {
+		printSummary(c, r)
+	}
 	return nil
+}
+
+// printSummary prints a successful run. With the progress messages before it, it fits a terminal of 80 by 24.
+func printSummary(c *cli.Context, r *demo.Report) {
+	c.Printf("\n")
+	printCounts(c, r.Summary())
+	var funded, spent, available int64
+	for _, b := range r.Budgets {
+		funded, spent, available = funded+b.Funded, spent+b.Committed-b.Reversed, available+b.Available
+	}
+	cur := r.Budgets[0].Currency
+	c.Printf("\n%d orders and %d commands in %.1fs: %.0f commands/s, each synced to disk\n", r.Orders, r.Commands, r.Seconds, r.CmdsSec)
+	c.Printf("%s funded, %s spent, %s available\n", terminal.Money(funded, cur), terminal.Major(spent, cur), terminal.Major(available, cur))
+	c.Printf("%d checks match the callers' own count; %d invariants hold (see --verbose)\n", len(r.Checks), len(r.Proof.GetChecks()))
+	c.Verdict("audit", r.Proof.GetOk())
+}
+
+func printCounts(c *cli.Context, lines []demo.Line) {
+	t := c.Table([]string{"what happened", "count"}, "count")
+	for _, l := range lines {
+		t.Row(l.Text, l.Count)
+	}
+	t.Print()
 }
 
 // location returns the store's location and a function that removes the store if it is temporary.
@@ -92,16 +119,12 @@ func (d *Demo) location() (loc storage.Location, remove func(), err error) {
 }
 
 func (d *Demo) tables(c *cli.Context, r *demo.Report) {
-	t := c.Table([]string{"what happened", "count"}, "count")
-	for _, l := range r.Lines() {
-		t.Row(l.Text, l.Count)
-	}
-	t.Print()
+	printCounts(c, r.Lines())
 	c.Printf("\n")
 	display.BudgetTable(c, r.Server)
 	c.Printf("\n%d orders, %d commands and %d ledger entries over %d HTTP calls in %s: %.0f orders/s, %.0f commands/s, every response after its fsync\n\n",
 		r.Orders, r.Commands, r.Entries, r.Calls, terminal.Rounded(time.Duration(r.Seconds*float64(time.Second))), r.PerSec, r.CmdsSec)
-	c.Printf("%d nodes: %s led and was paused; %s led %.1fs later, in term %d; %s was killed\n\n",
+	c.Printf("%d nodes: leader %s was paused; %s took over %.1fs later, in term %d; %s was killed\n\n",
 		r.Cluster.Nodes, r.Cluster.Paused, r.Cluster.Next, r.Cluster.Without, r.Cluster.Term, r.Cluster.Killed)
 	k := c.Table([]string{"expected by the callers", "ok", "value"})
 	for _, ch := range r.Checks {
