@@ -9,6 +9,7 @@ import (
 
 // A proposer requests a refund and an approver approves it, both through the CLI.
 func TestApprovals(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	assistant := newToken(t, file, "assistant", "shop", "proposer")
 	ana := newToken(t, file, "ana-laptop", "shop", "operator", "--person", "ana")
@@ -50,6 +51,7 @@ func TestApprovals(t *testing.T) {
 // S34: a refund requires approval whether it is entered by hand or imported from a statement. "coffer import" only
 // reserves and commits.
 func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
+	t.Parallel()
 	tokens, statement := filepath.Join(t.TempDir(), "tokens.yaml"), filepath.Join(t.TempDir(), "march.csv")
 	ana := newToken(t, tokens, "ana", "shop", "operator")
 	newToken(t, tokens, "ben", "shop", "approver")
@@ -67,7 +69,7 @@ func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
 	run("payment start p-1 --order o-1 --amount 500.00 --currency BRL --channel bank")
 	run("payment report p-1 --result succeeded")
 	run("payment refund p-1 --refund r-2 --amount 400.00 --line coupon=20000")
-	if err := os.WriteFile(statement, []byte("P,R,A,C,D\np-1,r-2,-400.00,BRL,2026-03-02\n"), 0o600); err != nil {
+	if err := os.WriteFile(statement, []byte(recent("P,R,A,C,D\np-1,r-2,-400.00,BRL,2026-03-02\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	run("statement import --channel bank --column payment=P --column refund=R --column amount=A --column currency=C --column date=D", statement)

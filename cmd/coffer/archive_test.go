@@ -15,6 +15,7 @@ import (
 
 // Archive files can be listed, verified and read without a server, and a modified file is reported.
 func TestArchiveCommands(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	in, err := files.New(dir, nil)
 	if err != nil {
@@ -62,6 +63,7 @@ func TestArchiveCommands(t *testing.T) {
 
 // A node uses the archive location from its configuration.
 func TestServeWithArchive(t *testing.T) {
+	t.Parallel()
 	s := serveEnv(t, filepath.Join(t.TempDir(), "store"), []string{"COFFER_ARCHIVE_FILES=" + t.TempDir()})
 	if out := s.cli(t, "archive", "plan"); strings.Contains(out, "is not set") {
 		t.Error(out)

@@ -18,6 +18,7 @@ import (
 var quick = []string{"--tasks", "200", "--warmup", "0s", "--duration", "1m", "--callers", "16"}
 
 func TestBench(t *testing.T) {
+	t.Parallel()
 	page := filepath.Join(t.TempDir(), "report.html")
 	out := must(t, append([]string{"bench", "--workload", "lifecycle", "--report", page}, quick...)...)
 	contains(t, out, "lifecycle on node", "commands/s", "whole tasks", "p99.9", "hot-key share", "audit: ok", "report: "+page)
@@ -34,12 +35,14 @@ func TestBench(t *testing.T) {
 }
 
 func TestBenchExhaust(t *testing.T) {
+	t.Parallel()
 	out := must(t, "bench", "--workload", "exhaust", "--orders", "400", "--duration", "1m")
 	contains(t, out, "ok: EXACT: less than the smallest order is left", "ok: EXACT: no order was refused while the budget had its amount",
 		"ok: STRICT: never oversold", "audit: ok")
 }
 
 func TestBenchCompare(t *testing.T) {
+	t.Parallel()
 	args := append([]string{"bench", "compare", "executor", "raw", "--workload", "batch"}, quick...)
 	out := must(t, append(args, "--rounds", "2")...)
 	contains(t, out, "divided by", "executor", "raw", "lowest", "executor: embedded (Pebble)", "medians of 2 rounds", "audit: ok")
@@ -50,6 +53,7 @@ func TestBenchCompare(t *testing.T) {
 }
 
 func TestBenchList(t *testing.T) {
+	t.Parallel()
 	out := must(t, "bench", "list")
 	contains(t, out, append(bench.Workloads(), bench.Targets()...)...)
 	l := decode[map[string][]map[string]string](t, must(t, "bench", "list", "--json"))
@@ -59,6 +63,7 @@ func TestBenchList(t *testing.T) {
 }
 
 func TestBenchModel(t *testing.T) {
+	t.Parallel()
 	args := []string{"bench", "model", "--local", "1ms", "--satellite", "10ms", "--between", "100ms", "--store", "7ms", "--command", "0s", "--rate", "0"}
 	contains(t, strings.Join(strings.Fields(must(t, args...)), " "), "2 one cluster 30 130 50 % 17000 17000", "would wait 230 ms",
 		"3 shares 10 110 0 % 51000 150000 6.2 s")
@@ -81,6 +86,7 @@ func TestBenchModel(t *testing.T) {
 }
 
 func TestBenchFaults(t *testing.T) {
+	t.Parallel()
 	for words, args := range map[string]string{
 		`workload is "none"`:                "--workload none",
 		"rate is \"fast\"":                  "--rate fast",
@@ -94,11 +100,12 @@ func TestBenchFaults(t *testing.T) {
 	} {
 		fails(t, exitUsage, words, append([]string{"bench"}, strings.Fields(args)...)...)
 	}
-	fails(t, exitFailed, "does not answer", "bench", "--target", "server", "--server", "http://127.0.0.1:1")
+	fails(t, exitFailed, "does not answer", "bench", "--target", "server", "--server", "http://"+nowhere())
 }
 
 // An invalid run prints the reason and no results.
 func TestBenchVoid(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	c := &cli.Context{Screen: terminal.Screen{Out: &out, Err: &out}}
 	void := &bench.VoidError{Workload: "hot", Target: "node", Faults: []string{"chain_intact: 1 problems"}, Audit: &bench.Audit{}}

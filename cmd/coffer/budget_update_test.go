@@ -60,12 +60,12 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"job reclaim charged":                             "delivered",
 		"job hold new --wallet acme --amount 5":           "held",
 		"job settle held --amount 7":                      "7",
-		"job release held":                                "then",
+		"job release held":                                "after",
 		"budget fund SPRING --amount 11":                  "111.00",
 		"budget defund SPRING --amount 11":                "89.00",
 		"budget freeze SPRING":                            "FROZEN",
 		"budget close SPRING":                             "CLOSED",
-		"budget reshard SPRING 4":                         "then",
+		"budget reshard SPRING 4":                         "after",
 		"budget update SPRING --late-commit case":         "late commit CASE",
 	} {
 		tried[strings.Join(strings.Fields(args)[:2], " ")] = true

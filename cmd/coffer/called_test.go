@@ -9,6 +9,7 @@ import (
 )
 
 func TestProgramName(t *testing.T) {
+	t.Parallel()
 	for called, want := range map[string]string{
 		"coffer": "coffer", "./coffer": "./coffer", "../bin/coffer": "../bin/coffer", "/tmp/go-build17/b001/exe/coffer": "coffer",
 	} {
@@ -19,6 +20,7 @@ func TestProgramName(t *testing.T) {
 }
 
 func TestPlain(t *testing.T) {
+	t.Parallel()
 	for env, want := range map[string]bool{"NO_COLOR=1": true, "NO_COLOR=": false, "TERM=dumb": true, "TERM=xterm": false} {
 		if got := (&cli.Context{Env: []string{env}}).NoColor(); got != want {
 			t.Errorf("%s: plain is %t, want %t", env, got, want)
@@ -31,7 +33,7 @@ func TestProposalsNameTheProgram(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, tc := range []struct{ args, want []string }{
-		{[]string{"budget", "list", "--server", s.url}, []string{"make one with: ./coffer budget create NAME"}},
+		{[]string{"budget", "list", "--server", s.url}, []string{"create one with: ./coffer budget create NAME"}},
 		{[]string{"order", "cancel", "o", "b"}, []string{"coffer: cancel is not a command of ./coffer order; did you mean ./coffer order release?\ntry: ./coffer order release o b\n"}},
 		{[]string{"fact", "list", "--server", s.url}, []string{"pending facts: ./coffer fact list --state pending"}},
 		{[]string{"events", "sinks", "rewind", "--help"}, []string{"Usage: ./coffer events sinks rewind <sink>", "\n    ./coffer events sinks rewind shop --since 2h\n"}},

@@ -10,6 +10,7 @@ import (
 )
 
 func TestUsage(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ args, words string }{
 		{"nonsense", `nonsense is not a command of coffer`},
 		{"budget", "coffer budget needs a command (allowed: create, fund, "},
@@ -65,6 +66,7 @@ var stamp = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3} UTC`)
 
 // "help" is equivalent to --help.
 func TestHelp(t *testing.T) {
+	t.Parallel()
 	for _, command := range []string{"", "budget", "order reserve"} {
 		words := strings.Fields(command)
 		if must(t, append([]string{"help"}, words...)...) != must(t, append(words, "--help")...) {
@@ -74,6 +76,7 @@ func TestHelp(t *testing.T) {
 }
 
 func TestVersion(t *testing.T) {
+	t.Parallel()
 	contains(t, must(t, "version"), "coffer ", "go1.")
 	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] == "" || v["go"] == "" {
 		t.Errorf("version --json: %v", v)
@@ -81,17 +84,19 @@ func TestVersion(t *testing.T) {
 }
 
 func TestNoServer(t *testing.T) {
-	code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=http://127.0.0.1:1"}, "budget", "list", "--timeout", "1m")
+	t.Parallel()
+	code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=http://" + nowhere()}, "budget", "list", "--timeout", "1m")
 	if code != exitFailed {
 		t.Errorf("exit code %d", code)
 	}
-	contains(t, errs, "no server answers at http://127.0.0.1:1", `start one with "coffer dev"`, "--server")
-	fails(t, exitFailed, "coffer: no server answers at", strings.Fields("budget fund B --amount 1 --timeout 1m --server http://127.0.0.1:1")...)
+	contains(t, errs, "no server answers at http://"+nowhere(), `start one with "coffer dev"`, "--server")
+	fails(t, exitFailed, "coffer: no server answers at", strings.Fields("budget fund B --amount 1 --timeout 1m --server http://"+nowhere())...)
 }
 
 // If the server dies with a command in flight, the error must report an unknown outcome, not just a failed
 // connection.
 func TestServerThatDiesWithACommand(t *testing.T) {
+	t.Parallel()
 	for _, asJSON := range []bool{false, true} {
 		server := httptest.NewUnstartedServer(nil)
 		server.Config.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
@@ -115,7 +120,7 @@ func TestServerThatDiesWithACommand(t *testing.T) {
 			}
 		}
 	}
-	_, out, _ := coffer(t, strings.Fields("order commit o b --minor 100 --json --server http://127.0.0.1:1")...)
+	_, out, _ := coffer(t, strings.Fields("order commit o b --minor 100 --json --server http://"+nowhere())...)
 	if e := decode[map[string]map[string]any](t, out)["error"]; e["outcome_unknown"] != false || e["code"] != "unavailable" {
 		t.Errorf("JSON of a command that never left is %s", out)
 	}
@@ -130,6 +135,7 @@ func TestNoTLS(t *testing.T) {
 // If a preliminary lookup times out, the error says that the command was not sent. If the command itself times out,
 // its outcome is unknown.
 func TestServerThatDoesNotAnswer(t *testing.T) {
+	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0") // like a stopped process: the kernel still accepts connections
 	if err != nil {
 		t.Fatal(err)
@@ -247,7 +253,7 @@ func TestExtendNeverShortens(t *testing.T) {
 	}
 	contains(t, must(t, "order", "extend", "--help"), "counts from now", "it is unchanged")
 	out := stamp.ReplaceAllString(s.cli(t, "order", "explain", "o"), "TIME")
-	contains(t, out, "extended (operation e-1) by nothing: held until TIME as before", "extended (operation e-2), now held until TIME")
+	contains(t, out, "extension (operation e-1) had no effect: already held until TIME", "extended (operation e-2), now held until TIME")
 }
 
 // A budget can be resharded while it has an open order.
@@ -267,7 +273,7 @@ func TestReshard(t *testing.T) {
 	contains(t, s.cli(t, "order", "commit", "o-1", "b"), "COMMITTED", "0/")
 	s.cli(t, "budget", "reshard", "SPRING", "2")
 	out := s.cli(t, "budget", "buckets", "SPRING")
-	contains(t, out, "routing epoch 3, 2 buckets in use, skew 0.00 of an equal share", "living", "retired", "792.00", "50.0 %")
+	contains(t, out, "routing epoch 3, 2 buckets in use, skew 0.00 of an equal share", "active", "retired", "792.00", "50.0 %")
 	if n := strings.Count(out, "retired"); n != 14 {
 		t.Errorf("%d buckets are retired, want 14:\n%s", n, out)
 	}
@@ -285,7 +291,7 @@ func TestReshard(t *testing.T) {
 	}
 	contains(t, s.cli(t, "ledger", "entries", "SPRING"), "RESHARD", "reshard:up")
 	contains(t, s.cli(t, "ledger", "entries", "SPRING", "--bucket", "15"), "MOVE") // retired
-	fails(t, exitFailed, "bucket 99 is no bucket of SPRING, which has 2 (allowed: 0 to 1)", "ledger", "entries", "SPRING", "--bucket", "99", "--server", s.url)
+	fails(t, exitFailed, "bucket 99 is not a bucket of SPRING, which has 2 (allowed: 0 to 1)", "ledger", "entries", "SPRING", "--bucket", "99", "--server", s.url)
 	contains(t, s.cli(t, "ledger", "replay", "SPRING"), "replay: ok", "1,600.00")
 	checkAudit(t, s.cli(t, "audit"))
 }

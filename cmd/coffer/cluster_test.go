@@ -10,6 +10,7 @@ import (
 )
 
 func TestClusterCommands(t *testing.T) {
+	t.Parallel()
 	testengine.OnlyEmbedded(t, "it opens a directory")
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_CLUSTER_ADVERTISE=auto", "COFFER_CLUSTER_HEARTBEAT=20ms"}, "--node-id", "n1")
 	until(t, "the node to be there and lead", func() bool {

@@ -25,6 +25,7 @@ func installed(t *testing.T) (dir string) {
 
 // The completion script works in Bash, which splits words at colons and equals signs.
 func TestBashCompletion(t *testing.T) {
+	t.Parallel()
 	bash, err := exec.LookPath("bash")
 	if err != nil {
 		t.Skip("there is no bash here")
@@ -55,6 +56,7 @@ func TestBashCompletion(t *testing.T) {
 }
 
 func TestCompletionLines(t *testing.T) {
+	t.Parallel()
 	for shell, want := range map[string]string{
 		"bash": "release\n", "zsh": "release:Release a hold.\n", "fish": "release\tRelease a hold.\n",
 	} {

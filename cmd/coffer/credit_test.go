@@ -8,6 +8,7 @@ import (
 )
 
 func TestWalletsAndJobs(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "5.00", "--over-percent", "10")
 	contains(t, s.cli(t, "wallet", "create", "w", "--currency", "BRL", "--overdraft", "1.00", "--debt-cap", "5.00", "--over-percent", "10"), "already done")
@@ -44,6 +45,7 @@ func TestWalletsAndJobs(t *testing.T) {
 
 // "job explain" shows why a charge was rejected, even though no job was recorded.
 func TestRefusedJob(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
 	fails(t, exitFailed, "BUDGET_NOT_FOUND", "job", "charge", "j", "--wallet", "w", "--minor", "1", "--currency", "BRL", "--server", s.url)
@@ -55,6 +57,7 @@ func TestRefusedJob(t *testing.T) {
 }
 
 func TestGrantsOfAWallet(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "wallet", "create", "acme", "--currency", "CREDIT", "--refund-grace", "72h")
 	contains(t, s.cli(t, "wallet", "grants", "acme"), "wallet acme has no grants; its 0 CREDIT are its own")
@@ -76,6 +79,7 @@ func TestGrantsOfAWallet(t *testing.T) {
 }
 
 func TestRefundByLine(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "B", "--amount", "100.00")

@@ -104,7 +104,7 @@ func TestDeployQueries(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true"})
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
 	s.cli(t, "payment", "start", "p-1", "--order", "o-1", "--amount", "1.00", "--currency", "BRL", "--channel", "acme")
-	s.cli(t, "events", "sinks", "create", "shop", "--webhook", "http://127.0.0.1:1/")
+	s.cli(t, "events", "sinks", "create", "shop", "--webhook", "http://"+nowhere()+"/")
 	var metrics map[string]map[string]bool
 	until(t, "the node tells of its sink", func() bool {
 		metrics = exposed(t, s.url)
@@ -173,6 +173,7 @@ func TestDeployAlertsAreExplained(t *testing.T) {
 
 // promtool accepts the rules and the dashboard's queries.
 func TestDeployRulesWithPromtool(t *testing.T) {
+	t.Parallel()
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip("promtool is not on this machine (Debian: prometheus)")

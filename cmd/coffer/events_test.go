@@ -30,6 +30,7 @@ type cliEvent struct {
 
 // TestEventCommands runs the lifecycle of a sink and a parked event through the CLI.
 func TestEventCommands(t *testing.T) {
+	t.Parallel()
 	var refuse atomic.Bool
 	refuse.Store(true)
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -102,6 +103,7 @@ func TestEventCommands(t *testing.T) {
 // A webhook secret is shown once, with its key ID. An existing sink must be updated, because its secret cannot be
 // resent.
 func TestWebhookSecret(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	shown := regexp.MustCompile(`key id 1, secret (whsec_[A-Za-z0-9+/=]+): the receiver needs both`)
 	secret := func(private bool, args ...string) string {
@@ -113,7 +115,7 @@ func TestWebhookSecret(t *testing.T) {
 		}
 		return m[1]
 	}
-	const hook = "http://127.0.0.1:1/hook"
+	hook := "http://" + nowhere() + "/hook"
 	first := secret(true, "events", "sinks", "create", "shop", "--webhook", hook)
 	again := []string{"events", "sinks", "create", "shop", "--webhook", hook, "--server", s.url}
 	fails(t, exitFailed, `IDEMPOTENCY_CONFLICT: sink shop exists; "coffer events sinks update shop --webhook `+hook+`" gives it this URL and a new secret`, again...)
@@ -152,6 +154,7 @@ func TestWebhookSecret(t *testing.T) {
 
 // After a receiver recovers, one command redelivers all parked events.
 func TestRetryAllThatIsParked(t *testing.T) {
+	t.Parallel()
 	var refuse atomic.Bool
 	refuse.Store(true)
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -187,6 +190,7 @@ func TestRetryAllThatIsParked(t *testing.T) {
 
 // "events tail" resumes after a node restart and exits cleanly when interrupted.
 func TestEventsTailGoesOn(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
 	var target atomic.Pointer[url.URL] // the node's URL, which changes on restart
@@ -242,6 +246,7 @@ func waitFor(t *testing.T, ok func() bool) {
 
 // Each delivery error of a sink is shown once, in full.
 func TestSinkTroubles(t *testing.T) {
+	t.Parallel()
 	at := func(s int64) *timestamppb.Timestamp { return timestamppb.New(time.Unix(s, 0)) }
 	down := "webhook: " + strings.Repeat("long ", 20) + "connection refused"
 	got := eventcmd.DeliveryErrors([]*cofferv1.SinkCursor{
@@ -261,6 +266,7 @@ func TestSinkTroubles(t *testing.T) {
 
 // A stream that ends mid-message is treated like any other disconnect.
 func TestTailOfACutStream(t *testing.T) {
+	t.Parallel()
 	cut := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/connect+proto")
 		_, _ = w.Write([]byte{0, 0, 0}) // part of the five-byte message prefix

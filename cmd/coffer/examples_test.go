@@ -17,7 +17,7 @@ var (
 	continued   = regexp.MustCompile(`\\\n\s+`)
 	redirection = regexp.MustCompile(`\s>\S+`)
 	// demoLine matches a row of the demo's table.
-	demoLine = regexp.MustCompile(`(?m)^ {5}(\S.*?) +\d+$`)
+	demoLine = regexp.MustCompile(`(?m)^ (?: {4})?(\S.*?) +\d+$`)
 )
 
 // words splits a command line like a shell, supporting only the syntax that the docs use.
@@ -74,6 +74,7 @@ func TestHelpExamples(t *testing.T) {
 
 // The schema's README lists every proto file.
 func TestProtoPageNamesItsFiles(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile(filepath.Join("..", "..", "proto", "README.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -89,8 +90,9 @@ func TestProtoPageNamesItsFiles(t *testing.T) {
 
 // The demo output in the README matches what the demo prints.
 func TestReadmeDemo(t *testing.T) {
+	t.Parallel()
 	printed := map[string]bool{}
-	for _, l := range new(demo.Report).Lines() {
+	for _, l := range new(demo.Report).Summary() {
 		printed[l.Text] = true
 	}
 	sample := demoLine.FindAllStringSubmatch(readFile(t, filepath.Join("..", "..", "README.md")), -1)
@@ -106,6 +108,7 @@ func TestReadmeDemo(t *testing.T) {
 
 // Errors that newcomers commonly hit suggest a next step.
 func TestFirstFaultsSayWhatNext(t *testing.T) {
+	t.Parallel()
 	fails(t, exitUsage, "no such file or directory; coffer serve --print-config prints one", "serve", "--config", filepath.Join(t.TempDir(), "coffer.yaml"))
 	s := serve(t, t.TempDir())
 	fails(t, exitFailed, "404 Not Found; check that --server is the base URL of an up-to-date Coffer server, such as http://127.0.0.1:7420", "budget", "list", "--server", s.url+"/coffer")

@@ -30,6 +30,7 @@ func loseIndex(t *testing.T, dir string) {
 
 // The audit detects a lost expiry index and suggests the repair. After the rebuild, all holds expire.
 func TestLostExpiryIndex(t *testing.T) {
+	t.Parallel()
 	for _, live := range []bool{true, false} {
 		dir := t.TempDir()
 		s := serveEnv(t, dir, []string{"COFFER_EXPIRY_INTERVAL=1h", "COFFER_EXPIRY_STALL_AFTER=2h"})

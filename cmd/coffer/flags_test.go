@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"net"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 // An empty flag value, such as from an unset shell variable, never selects the default.
 func TestEmptyFlags(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		words string
 		args  []string
@@ -41,12 +43,15 @@ func TestEmptyFlags(t *testing.T) {
 		fails(t, exitUsage, tc.words, tc.args...)
 	}
 	// An empty environment variable counts as unset.
-	code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=", "COFFER_TENANT="}, "budget", "list", "--timeout", "100ms")
-	if code == exitUsage {
-		t.Errorf("empty variables: %s", errs)
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel() // so that the default server is not called
+	var said strings.Builder
+	code := run(cancelled, []string{"coffer", "budget", "list"}, &said, &said, []string{"COFFER_SERVER=", "COFFER_TENANT="})
+	if code != exitFailed || !strings.Contains(said.String(), "http://"+node.DefaultListen) {
+		t.Errorf("empty variables: exit code %d, %s", code, &said)
 	}
 	// COFFER_CONFIG does not apply to a sink's --config.
-	if _, _, errs = cofferEnv(t, []string{"COFFER_CONFIG=coffer.yaml", "COFFER_SERVER=http://127.0.0.1:1"}, "events", "sinks", "create", "s", "--webhook", "https://example.com", "--timeout", "100ms"); !strings.Contains(errs, "no server answers") {
+	if _, _, errs := cofferEnv(t, []string{"COFFER_CONFIG=coffer.yaml", "COFFER_SERVER=http://" + nowhere()}, "events", "sinks", "create", "s", "--webhook", "https://example.com", "--timeout", "100ms"); !strings.Contains(errs, "no server answers") {
 		t.Errorf("a sink where COFFER_CONFIG is set: %s", errs)
 	}
 }
@@ -87,6 +92,7 @@ func TestUnknownCommands(t *testing.T) {
 
 // With --json, every usage error is also written to stdout.
 func TestUsageInJSON(t *testing.T) {
+	t.Parallel()
 	for args, words := range map[string]string{
 		"budget get --json":                              "missing arguments: <budget>",
 		"--json budget get":                              "missing arguments: <budget>",
@@ -183,6 +189,7 @@ func TestHelpShowsDefaults(t *testing.T) {
 
 // Commands have no flags that they would ignore.
 func TestNoIgnoredFlags(t *testing.T) {
+	t.Parallel()
 	for command, flags := range map[string][]string{
 		"demo": {"--server", "--tenant", "--timeout"}, "version": {"--server", "--tenant", "--timeout"},
 		"serve": {"--server", "--tenant", "--timeout"}, "dev": {"--server", "--tenant", "--timeout"},
@@ -201,6 +208,7 @@ func TestNoIgnoredFlags(t *testing.T) {
 
 // A flag that other flags make ineffective is rejected, but its environment variable is tolerated.
 func TestFlagsThatOthersMakeIdle(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ args, words string }{
 		{"bench run --duration 2s --server http://x", "--server would do nothing (allowed: with the target server)"},
 		{"bench --server http://x", "--server would do nothing"},
@@ -229,6 +237,7 @@ func TestFlagsThatOthersMakeIdle(t *testing.T) {
 }
 
 func TestPrintConfig(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "coffer.yaml")
 	if err := os.WriteFile(file, []byte(must(t, "serve", "--print-config")), 0o600); err != nil {
 		t.Fatal(err)
@@ -242,6 +251,7 @@ func TestPrintConfig(t *testing.T) {
 
 // A store error is reported before a listen address error.
 func TestServeChecksStoreFirst(t *testing.T) {
+	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

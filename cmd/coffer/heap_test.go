@@ -8,6 +8,7 @@ import (
 )
 
 func TestGoMemory(t *testing.T) {
+	t.Parallel()
 	const mib = 1 << 20
 	for all, want := range map[uint64]int64{256 * mib: 128 * mib, 1024 * mib: 512 * mib, 4096 * mib: 3584 * mib, math.MaxUint64: math.MaxInt64} {
 		if got := heap.GoMemory(all); got != want {

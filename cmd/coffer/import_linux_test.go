@@ -12,6 +12,7 @@ import (
 
 // An error is not printed on the same line as a progress bar.
 func TestErrorAfterProgress(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "f.csv")
 	with(t, file, "order,benefit\n"+strings.Repeat("o-1,b\n", 20_000))
 	got := terminaltest.Run(t, func(tty *os.File) {

@@ -22,6 +22,7 @@ func readFile(t *testing.T, path string) string {
 
 // The rejects file keeps all columns, so that it can be corrected and reimported.
 func TestImportRejectsAgain(t *testing.T) {
+	t.Parallel()
 	s := importServer(t)
 	file := csvFile(t, "note,Order_ID,benefit_key,amount_minor,currency\n"+
 		"\"one, 1\",o1,b,500,BRL\n"+
@@ -76,6 +77,7 @@ func TestImportNextAttempt(t *testing.T) {
 // All rejected rows are counted although only the first few are shown. Each reason shows its first row, regardless of
 // response order.
 func TestImportCountsReasons(t *testing.T) {
+	t.Parallel()
 	s := importServer(t)
 	var b strings.Builder
 	b.WriteString("order_id,benefit_key,amount_minor,currency\n")

@@ -46,6 +46,7 @@ func (s *served) entries(t *testing.T) (entries, events string) {
 }
 
 func TestImportTwice(t *testing.T) {
+	t.Parallel()
 	s := importServer(t)
 	var b strings.Builder
 	b.WriteString("\ufeffnote,currency,order_id,amount_minor,benefit_key\r\n")
@@ -82,6 +83,7 @@ func TestImportTwice(t *testing.T) {
 // If a key appears twice in a file, the first row wins. An identical row is a replay and a different one is a
 // conflict, wherever the rows are.
 func TestImportRepeatedKeys(t *testing.T) {
+	t.Parallel()
 	s := importServer(t)
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\n"+
 		"o1,b,500,BRL\n"+ // 2
@@ -111,6 +113,7 @@ func TestImportRepeatedKeys(t *testing.T) {
 
 // A conflict must not commit what another file reserved under the key.
 func TestImportConflictCommitsNothing(t *testing.T) {
+	t.Parallel()
 	s := importServer(t)
 	s.cli(t, "order", "reserve", "o1", "b", "--budget", "B", "--amount", "9.00", "--ttl", "15m")
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\no1,b,500,BRL\n")
@@ -120,6 +123,7 @@ func TestImportConflictCommitsNothing(t *testing.T) {
 }
 
 func TestImportFaults(t *testing.T) {
+	t.Parallel()
 	s := importServer(t)
 	before, _ := s.entries(t)
 	const header = "order_id,benefit_key,amount_minor,currency\n"
@@ -135,7 +139,7 @@ func TestImportFaults(t *testing.T) {
 	fails(t, exitFailed, "BUDGET_NOT_FOUND", "import", good, "--budget", "B", "--tenant", "other", "--server", s.url)
 	fails(t, exitFailed, "no such file", "import", "nowhere.csv", "--budget", "B", "--server", s.url)
 	fails(t, exitFailed, "is a directory", "import", t.TempDir(), "--budget", "B", "--server", s.url)
-	fails(t, exitFailed, "no server answers", "import", good, "--budget", "B", "--server", "http://127.0.0.1:1", "--timeout", "1m")
+	fails(t, exitFailed, "no server answers", "import", good, "--budget", "B", "--server", "http://"+nowhere(), "--timeout", "1m")
 	if after, _ := s.entries(t); after != before {
 		t.Errorf("a refused file was written: %s entries became %s", before, after)
 	}
@@ -143,6 +147,7 @@ func TestImportFaults(t *testing.T) {
 
 // Broken rows are reported and do not stop the rest.
 func TestImportBrokenRows(t *testing.T) {
+	t.Parallel()
 	s := importServer(t)
 	long := strings.Repeat("x", 129)
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\n"+
@@ -178,6 +183,7 @@ func TestImportBrokenRows(t *testing.T) {
 
 // If the server stops midway, the import explains how to continue, and rerunning the command finishes the work.
 func TestImportInterrupted(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
 	s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "4")

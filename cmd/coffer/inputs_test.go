@@ -1,7 +1,10 @@
 package main
 
 import (
+	"archive/zip"
+	"errors"
 	"fmt"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -36,7 +39,7 @@ var inputCases = map[string]string{
 	"07": inputTwo + inputImport + " --from YESTERDAY => \"settled\":2, & \"recognized_layout\":\"stripe\"\n" +
 		inputImport + " --ignore payment => \"unclear_entries\":1,\npayment get p-2 => PAYMENT_STATE_SUCCEEDED",
 	"08": strings.ReplaceAll(inputPaid+inputImport+` => "unknown_payment":1,`+inputWhole, "p-1", "17"),
-	"09": inputPaid + inputImport + " --layout adyen\nstatement import testdata/inputs/09-adyen-second-refund-b.csv --channel psp\npayment get p-1 => \"rest_minor\":\"3000\"",
+	"09": inputPaid + inputImport + " --layout adyen\nstatement import SECOND --channel psp\npayment get p-1 => \"rest_minor\":\"3000\"",
 	"10": inputTwo + inputImport + " => \"partial\":true\npayment get p-2 => PAYMENT_STATE_UNKNOWN\nstatement list psp => \"statements\":[]",
 	"11": inputCommitted + `import FILE --budget B --commit => "committed":0,"replayed":1,`,
 	"13": inputBudget + "import FILE --budget B => \"reserved\":0, & \"rejected\":2, & --keep-ids\nimport FILE --budget B --keep-ids => \"reserved\":1,",
@@ -66,6 +69,30 @@ var inputCases = map[string]string{
 	"43": inputColumns + ` => currency "EURO"`,
 }
 
+// recent moves the dates in text from March and April 2026 to three and two months ago, because a booking that is
+// over a year older than its payment opens a case.
+var recent = func() func(text string) string {
+	year, month, _ := time.Now().UTC().Date()
+	march := time.Date(year, month-3, 1, 0, 0, 0, 0, time.UTC)
+	return strings.NewReplacer("2026-03-", march.Format("2006-01-"), ".03.2026", march.Format(".01.2006"),
+		"2026-04-", march.AddDate(0, 1, 0).Format("2006-01-")).Replace
+}()
+
+// zipped returns a ZIP archive with text as its only file.
+func zipped(t *testing.T, text string) string {
+	t.Helper()
+	var out strings.Builder
+	archive := zip.NewWriter(&out)
+	file, err := archive.Create("s.xml")
+	if err == nil {
+		_, err = io.WriteString(file, text)
+	}
+	if err := errors.Join(err, archive.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
 func TestOrdinaryInputs(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
@@ -74,8 +101,14 @@ func TestOrdinaryInputs(t *testing.T) {
 	for number, script := range inputCases {
 		t.Run(number, func(t *testing.T) {
 			files, _ := filepath.Glob("testdata/inputs/" + number + "-*")
-			file := csvFile(t, strings.NewReplacer("@TODAY@", today, "@YESTERDAY@", yesterday).Replace(readFile(t, files[0])))
-			s.script(t, "c"+number, strings.NewReplacer("FILE", file, "OUT", file+".out", "YESTERDAY", yesterday).Replace(script))
+			for i, name := range files {
+				text := strings.NewReplacer("@TODAY@", today, "@YESTERDAY@", yesterday).Replace(recent(readFile(t, name)))
+				if strings.Contains(name, "-in-zip") {
+					text = zipped(t, text)
+				}
+				files[i] = csvFile(t, text)
+			}
+			s.script(t, "c"+number, strings.NewReplacer("FILE", files[0], "SECOND", files[len(files)-1], "OUT", files[0]+".out", "YESTERDAY", yesterday).Replace(recent(script)))
 		})
 	}
 }
@@ -141,7 +174,7 @@ func TestImportProposesItsFlags(t *testing.T) {
 // A transfer whose end-to-end ID was chosen by the payer is matched by its creditor reference.
 func TestStatementSecondReference(t *testing.T) {
 	t.Parallel()
-	file := csvFile(t, strings.Replace(readFile(t, "testdata/inputs/26-camt-creditor-reference.xml"), "NOTPROVIDED", "payer-7", 1))
+	file := csvFile(t, strings.Replace(recent(readFile(t, "testdata/inputs/26-camt-creditor-reference.xml")), "NOTPROVIDED", "payer-7", 1))
 	load := strings.Replace(inputImport, "FILE", file, 1)
 	serve(t, t.TempDir()).script(t, "shop", inputUnknown+load+inputSettled+"\n"+load+` => "taken_before":1,`)
 }

@@ -57,6 +57,7 @@ const killsEnv = "COFFER_TEST_KILLS"
 // A server is killed repeatedly at random moments under load. After each kill, the store must be intact and contain
 // every acknowledged command exactly once.
 func TestKill(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("kills processes for some seconds")
 	}
@@ -132,6 +133,7 @@ func prepare(t *testing.T, c *client.Client, round int) {
 
 // SIGTERM drains a real process, which then exits successfully.
 func TestTerminate(t *testing.T) {
+	t.Parallel()
 	cmd, url := child(t, t.TempDir())
 	c := client.New(url)
 	defer c.Close()
@@ -147,6 +149,7 @@ func TestTerminate(t *testing.T) {
 
 // A draining server responds to every command that it accepted, so a command without a response has not taken effect.
 func TestDrain(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
 	// An abandoned attempt could still take effect.

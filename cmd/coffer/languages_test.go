@@ -48,6 +48,7 @@ func foreign(t *testing.T, language string, command ...string) string {
 // The same example shop in four languages agrees with the ledger despite injected faults, a reserve that never
 // arrives, and refund responses that are always lost.
 func TestShops(t *testing.T) {
+	t.Parallel()
 	through := lossy(t, dev(t, io.Discard, "--temp", "--faults", "7").url)
 	var all sync.WaitGroup
 	for language, command := range map[string][]string{

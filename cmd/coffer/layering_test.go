@@ -141,6 +141,7 @@ func allows(folders []string, to string) bool {
 }
 
 func TestLayering(t *testing.T) {
+	t.Parallel()
 	root := filepath.Join("..", "..")
 	seen := map[string]bool{}
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {

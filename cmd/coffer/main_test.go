@@ -4,15 +4,18 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"flag"
 	"io"
 	"maps"
 	"net/http"
 	"os"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -41,6 +44,8 @@ func TestMain(m *testing.M) {
 		_ = os.Unsetenv(childEnv)
 		main()
 	}
+	// Most of these tests wait for disks, timers and other processes. An explicit -parallel overrides this default.
+	_ = flag.Set("test.parallel", strconv.Itoa(max(6, runtime.GOMAXPROCS(0))))
 	testengine.Main(m)
 }
 
@@ -236,6 +241,23 @@ func metricValue(t *testing.T, url, name string) float64 {
 	}
 	return v
 }
+
+// nowhere returns a loopback address that refuses connections. Its port is bound but never listened on, so no other
+// process can take it.
+var nowhere = sync.OnceValue(func() string {
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	if err == nil {
+		err = syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})
+	}
+	if err != nil {
+		panic(err)
+	}
+	bound, err := syscall.Getsockname(fd)
+	if err != nil {
+		panic(err)
+	}
+	return "127.0.0.1:" + strconv.Itoa(bound.(*syscall.SockaddrInet4).Port)
+})
 
 // get returns the body of url.
 func get(t *testing.T, url string) string {

@@ -131,6 +131,7 @@ func TestReverseAll(t *testing.T) {
 
 // A check's invariant is printed if the check failed or --verbose is set.
 func TestAuditTable(t *testing.T) {
+	t.Parallel()
 	r := &cofferv1.AuditReport{Checks: []*cofferv1.AuditCheck{
 		{Name: "good", Statement: "all is well", Checked: 3}, {Name: "bad", Statement: "nothing is lost", Checked: 2, Problems: 1, Examples: []string{"row 7"}},
 	}}
@@ -146,7 +147,7 @@ func TestAuditTable(t *testing.T) {
 	serve(t, dir).end(t)
 	out := must(t, "audit", "--store", dir)
 	tidy(t, out)
-	if verbose := must(t, "audit", "--verbose", "--store", dir); strings.Contains(out, "what must hold") || !strings.Contains(verbose, "what must hold") {
+	if verbose := must(t, "audit", "--verbose", "--store", dir); strings.Contains(out, "invariant") || !strings.Contains(verbose, "invariant") {
 		t.Errorf("audit:\n%s\naudit --verbose:\n%s", out, verbose)
 	}
 }

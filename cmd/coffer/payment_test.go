@@ -4,12 +4,13 @@ import "testing"
 
 // TestPaymentsByCommand follows a payment with a lost response through the CLI.
 func TestPaymentsByCommand(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
 	s.cli(t, "order", "reserve", "o-1", "coupon", "--budget", "SPRING", "--amount", "10.00")
-	contains(t, s.cli(t, "payment", "channel", "set", "acme", "--idempotent", "--url", "http://127.0.0.1:1/ask", "--ladder", "1h,2h", "--not-paid-after", "1s"), "secret whsec_", "1h, 2h", "repeat")
-	contains(t, s.cli(t, "payment", "channel", "list"), "http://127.0.0.1:1/ask")
+	contains(t, s.cli(t, "payment", "channel", "set", "acme", "--idempotent", "--url", "http://"+nowhere()+"/ask", "--ladder", "1h,2h", "--not-paid-after", "1s"), "secret whsec_", "1h, 2h", "idempotent")
+	contains(t, s.cli(t, "payment", "channel", "list"), "http://"+nowhere()+"/ask")
 	start := []string{"payment", "start", "p-1", "--order", "o-1", "--amount", "99.90", "--currency", "BRL", "--channel", "acme"}
 	contains(t, s.cli(t, start...), "PROCESSING", "99.90")
 	contains(t, s.cli(t, start...), "already done")
@@ -31,4 +32,16 @@ func TestPaymentsByCommand(t *testing.T) {
 	contains(t, s.cli(t, "payment", "channel", "get", "acme"), "too few of its unknown payments")
 	contains(t, s.cli(t, "payment", "channel", "delete", "acme"), "channel acme is deleted")
 	checkAudit(t, s.cli(t, "audit"))
+}
+
+// A chargeback can arrive before its payment, whose currency --amount needs.
+func TestEarlyChargeback(t *testing.T) {
+	t.Parallel()
+	const chargeback = "payment refund p-1 --chargeback --refund "
+	serve(t, t.TempDir()).script(t, "shop", chargeback+"d-1 --amount 10.00 => PAYMENT_NOT_FOUND & give --minor, or --amount with --currency\n"+
+		chargeback+"d-1 --currency EUR => --currency would do nothing\n"+
+		chargeback+"d-1 --amount 10.00 --currency EUR => \"deferred\":true\n"+
+		chargeback+"d-2 --minor 500 => \"deferred\":true\n"+inputPaid+
+		"payment get p-1 => \"rest_minor\":\"3500\"\n"+
+		chargeback+"d-3 --amount 1 --currency JPY => --currency is \"JPY\" (allowed: EUR,")
 }

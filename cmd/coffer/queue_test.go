@@ -152,6 +152,7 @@ func TestFactCommands(t *testing.T) {
 }
 
 func TestShownText(t *testing.T) {
+	t.Parallel()
 	for in, want := range map[string]string{
 		`{"to":"ü"}`: `{"to":"ü"}`, "a\n\tb": "a\n\tb", "": "", "\x1b[2J": `"\x1b[2J"`, "a\rb": `"a\rb"`, "\xff": `"\xff"`, "\u202e": `"\u202e"`,
 	} {

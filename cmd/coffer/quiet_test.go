@@ -48,6 +48,7 @@ func (o *outside) all(t *testing.T) {
 
 // S43: a copy of the live store sends no webhooks, payment queries or saga steps until an operator promotes it.
 func TestRestoredCopyIsQuiet(t *testing.T) {
+	t.Parallel()
 	if runtime.GOOS != "linux" {
 		t.Skip("copies are not told from stores here")
 	}
@@ -79,14 +80,14 @@ func TestRestoredCopyIsQuiet(t *testing.T) {
 	o.take()
 
 	s = serveEnv(t, copied, env)
-	contains(t, s.log.String(), "the store is a copy, and quiet")
+	contains(t, s.log.String(), "the store is a restored copy in standby (quiet)")
 	contains(t, s.cli(t, "cluster", "status"), "quiet", "coffer cluster live")
 	until(t, "40 looks at what is due", func() bool { return metricValue(t, s.url, "coffer_work_passes_total") >= 40 })
 	if came := o.take(); len(came) > 0 {
 		t.Errorf("a copy has sent %v", came)
 	}
 	contains(t, get(t, strings.Replace(s.url, "127.0.0.1", "localhost", 1)+"/cluster"), "Make it the live one…")
-	contains(t, get(t, s.url+"/readyz"), "ok\nwarning: the store is a copy, and quiet")
+	contains(t, get(t, s.url+"/readyz"), "ok\nwarning: the store is a restored copy in standby (quiet)")
 	contains(t, s.cli(t, "cluster", "live"), "the store is now live")
 	contains(t, s.cli(t, "cluster", "live"), "is already live")
 	o.all(t)

@@ -20,6 +20,7 @@ import (
 // An out-of-range number or duration, in any notation, is rejected before anything is sent. The error names the flag,
 // the value and the range.
 func TestRanges(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct{ args, words string }{
 		{"ledger entries B --bucket -1", "--bucket is -1 (allowed: 0 to 256)"},
 		{"ledger entries B --bucket=-1", "--bucket is -1 (allowed: 0 to 256)"},

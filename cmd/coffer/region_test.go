@@ -51,6 +51,7 @@ func (a *regionProcess) cli(args ...string) string {
 // Three region processes spend one budget. One is killed while funds are in transit to and from it, and returns at a
 // new address. No money may be lost or spent twice.
 func TestRegions(t *testing.T) {
+	t.Parallel()
 	const funds = 3000
 	secrets := t.TempDir()
 	if err := os.Mkdir(filepath.Join(secrets, "regions"), 0o700); err != nil {
@@ -131,9 +132,9 @@ func TestRegions(t *testing.T) {
 	if held > funds || held < spent.Load() || held > spent.Load()+5 { // the killed region's last order may have had no response
 		t.Errorf("%d are held of %d, and %d were acknowledged", held, funds, spent.Load())
 	}
-	contains(t, all["eu"].cli("region", "status"), "funded with 30.00 BRL in all regions", "here")
+	contains(t, all["eu"].cli("region", "status"), "funded with 30.00 BRL in all regions", "local")
 	until(t, "region us to answer", func() bool {
-		return strings.Contains(strings.Join(strings.Fields(all["eu"].cli("region", "list")), " "), "us answers")
+		return strings.Contains(strings.Join(strings.Fields(all["eu"].cli("region", "list")), " "), "us reachable")
 	})
 	fails(t, exitFailed, "no such region is known here", "order", "reserve", "o", "b", "--budget", "SPRING", "--minor", "1", "--attribute", "home=mars", "--server", us.url, "--token-file", filepath.Join(secrets, "ops.token"))
 }

@@ -92,6 +92,7 @@ func reserve(t *testing.T, c *client.Client, prefix string, n int) (orders []str
 // After a restore from an older copy, a subscriber that had read past the copy misses no new events, and no event ID
 // is reused.
 func TestRestoredCopyGivesEventsNewIDs(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "store")
 	backup := filepath.Join(t.TempDir(), "backup")
 	f := &follower{at: map[uint64]string{}, events: map[string]string{}}

@@ -12,6 +12,7 @@ import (
 
 // A saga starts from YAML, runs to completion and shows its history. The test also verifies a participant.
 func TestSagaCommands(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "f")
@@ -39,16 +40,16 @@ steps:
 	contains(t, s.cli(t, "saga", "stop", "o-17", "--reason", "moving"), "STOPPED", "the saga was stopped: moving")
 	contains(t, s.cli(t, "saga", "list", "--state", "stopped"), "o-17")
 	contains(t, s.cli(t, "saga", "resume", "o-17"), "RUNNING")
-	contains(t, s.cli(t, "saga", "compensate", "o-17", "--reason", "he left"), "the way back begins: he left", "no worker had begun it by then")
+	contains(t, s.cli(t, "saga", "compensate", "o-17", "--reason", "he left"), "compensation begins: he left", "no worker had begun it by then")
 	until(t, "the end", func() bool { return strings.Contains(s.cli(t, "saga", "get", "o-17"), "all is undone") })
-	contains(t, s.cli(t, "order", "explain", "o-17"), "saga o-17 (checkout): the way back begins: he left", "reserved 12.50 BRL")
+	contains(t, s.cli(t, "order", "explain", "o-17"), "saga o-17 (checkout): compensation begins: he left", "reserved 12.50 BRL")
 	contains(t, s.cli(t, "budget", "get", "SPRING"), "100.00")
 	contains(t, must(t, "saga", "schema"), `"steps"`)
 
 	secret := file("saga.secret", participanttest.Secret+"\n")
 	srv := httptest.NewServer(&participanttest.Service{})
 	defer srv.Close()
-	contains(t, must(t, "saga", "verify", srv.URL, "--confirm", "--key-id", "k1", "--secret-file", secret), "ok    a cancel is taken although there was no try")
+	contains(t, must(t, "saga", "verify", srv.URL, "--confirm", "--key-id", "k1", "--secret-file", secret), "ok    a cancel without a try is accepted")
 	fails(t, exitFailed, "", "saga", "verify", srv.URL, "--secret-file", secret) // the service has no key 1
 	fails(t, exitUsage, "--secret-file is missing", "saga", "verify", srv.URL)
 }

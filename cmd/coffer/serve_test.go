@@ -17,6 +17,7 @@ import (
 )
 
 func TestServeConfig(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "coffer.yaml")
 	write := func(text string) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -55,6 +56,7 @@ func TestServeConfig(t *testing.T) {
 
 // Later sources win: file, then environment, then flags.
 func TestServeSources(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "coffer.yaml")
 	if err := os.WriteFile(file, []byte("node_id: from-file\nlisten: 127.0.0.1:1\nstore: from-file\nexpiry: {interval: 7s}\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -73,6 +75,7 @@ func TestServeSources(t *testing.T) {
 }
 
 func TestServeFaults(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
 	addr := strings.TrimPrefix(s.url, "http://")
@@ -81,7 +84,7 @@ func TestServeFaults(t *testing.T) {
 	locked := "open in another process"
 	fails(t, exitFailed, locked, "serve", "--listen", "127.0.0.1:0", "--store", dir, "--log-format", "json")
 	fails(t, exitFailed, locked, "audit", "--store", dir)
-	fails(t, exitFailed, "a node that runs takes coffer audit and coffer expiry rebuild without --store", "audit", "--store", dir)
+	fails(t, exitFailed, "while a node is running, use coffer audit and coffer expiry rebuild without --store", "audit", "--store", dir)
 	fails(t, exitFailed, locked, "expiry", "rebuild", "--store", dir)
 	fails(t, exitFailed, noEngine, "serve", "--listen", "127.0.0.1:0", "--store", "fdb:x")
 
@@ -99,6 +102,7 @@ func TestServeFaults(t *testing.T) {
 
 // A store written by a newer version is rejected and left unmodified.
 func TestServeNewerStore(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	serve(t, dir).end(t)
 	if err := os.WriteFile(filepath.Join(dir, "STORE"), []byte("coffer store\nformat 99\n"), 0o600); err != nil {
@@ -109,6 +113,7 @@ func TestServeNewerStore(t *testing.T) {
 }
 
 func TestServeReadOnlyStore(t *testing.T) {
+	t.Parallel()
 	if os.Geteuid() == 0 {
 		t.Skip("root may write anywhere; the engine's own tests cover it")
 	}
@@ -138,6 +143,7 @@ func dev(t *testing.T, out io.Writer, args ...string) *served {
 
 // The commands that "coffer dev" suggests work, including JSON over plain HTTP.
 func TestDevWelcome(t *testing.T) {
+	t.Parallel()
 	s := dev(t, io.Discard, "--dir", t.TempDir())
 	text := s.log.String()
 	contains(t, text, "coffer listens at http://127.0.0.1:", "Ctrl-C ends it", "budget create SPRING --currency BRL", "curl -s -H 'Content-Type: application/json'")
@@ -160,6 +166,7 @@ func TestDevWelcome(t *testing.T) {
 // CLI commands succeed despite --faults, and the faults are reported. A seed produces the same faults in every
 // version.
 func TestDevFaults(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	s := dev(t, &out, "--temp", "--faults", "7", "--json")
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
@@ -173,6 +180,7 @@ func TestDevFaults(t *testing.T) {
 }
 
 func TestDevPortTaken(t *testing.T) {
+	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -183,6 +191,7 @@ func TestDevPortTaken(t *testing.T) {
 
 // The health check queries the configured node, even if its certificate names another address.
 func TestHealth(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "coffer.yaml")
 	configure := func(text string) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {

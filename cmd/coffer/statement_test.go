@@ -19,7 +19,7 @@ func TestStatementImport(t *testing.T) {
 	s.cli(t, "payment", "report", "p-3", "--result", "failed")
 	file := filepath.Join(t.TempDir(), "march.csv")
 	write := func(content string) {
-		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(recent(content)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -54,14 +54,14 @@ func TestStatementImport(t *testing.T) {
 	if got, want := run(), (result{Bookings: 7, Agree: 1, Settled: 2, Differ: 3, Unknownpayment: 1}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	contains(t, s.cli(t, "payment", "get", "p-1"), "SUCCEEDED", "booked on 2026-03-01")
+	contains(t, s.cli(t, "payment", "get", "p-1"), "SUCCEEDED", recent("booked on 2026-03-01"))
 	contains(t, s.cli(t, "payment", "get", "p-2"), "69.90", "chargeback")
 	contains(t, s.cli(t, "case", "list"), "BOOKED_TWICE", "PAID_AFTER_ALL", "AMOUNT_DIFFERS", "MISSING_HERE")
 	if got, want := run(), (result{Bookings: 7, Takenbefore: 6, Unknownpayment: 1}); !reflect.DeepEqual(got, want) {
 		t.Errorf("again: %+v, want %+v", got, want)
 	}
 	list := s.cli(t, "statement", "list", "bank")
-	contains(t, list, "2026-03-01", "2026-03-02", "march.csv")
+	contains(t, list, recent("2026-03-01"), recent("2026-03-02"), "march.csv")
 	id := decode[struct {
 		Statements []struct{ Statementid string }
 	}](t, s.cli(t, "statement", "list", "bank", "--json")).Statements[0].Statementid
@@ -91,7 +91,7 @@ func TestDaysWithoutAStatement(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	dir := t.TempDir()
-	for i, day := range []string{"2026-03-06", "2026-03-09", "2026-03-10"} {
+	for i, day := range []string{recent("2026-03-06"), recent("2026-03-09"), recent("2026-03-10")} {
 		id := "p-" + day
 		s.cli(t, "payment", "start", id, "--order", id, "--amount", "1.00", "--currency", "BRL", "--channel", "acme")
 		file := filepath.Join(dir, day+".csv")
@@ -106,13 +106,13 @@ func TestDaysWithoutAStatement(t *testing.T) {
 			}
 			continue
 		}
-		contains(t, out, "no statement covers the days from 2026-03-07 on up to this one; if nothing was booked on them, import it again with --from 2026-03-07")
-		if out = s.cli(t, append(load, "--from", "2026-03-07")...); strings.Contains(out, "no statement covers") {
+		contains(t, out, recent("no statement covers the days from 2026-03-07 on up to this one; if nothing was booked on them, import it again with --from 2026-03-07"))
+		if out = s.cli(t, append(load, "--from", recent("2026-03-07"))...); strings.Contains(out, "no statement covers") {
 			t.Errorf("%s", out)
 		}
 	}
 	list := s.cli(t, "statement", "list", "acme")
-	if contains(t, list, "2026-03-07"); strings.Count(list, ".csv") != 3 {
+	if contains(t, list, recent("2026-03-07")); strings.Count(list, ".csv") != 3 {
 		t.Errorf("%s", list)
 	}
 }

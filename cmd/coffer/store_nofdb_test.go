@@ -9,6 +9,7 @@ const noEngine = "no FoundationDB engine"
 
 // In a build without FoundationDB, every command that takes a store fails immediately and explains how to enable it.
 func TestWithoutFoundationDB(t *testing.T) {
+	t.Parallel()
 	const place = "fdb:/etc/foundationdb/fdb.cluster?prefix=x"
 	for _, args := range [][]string{
 		{"serve", "--listen", "127.0.0.1:0", "--store", place},

@@ -11,6 +11,7 @@ import (
 
 // The audit detects wrong counters and suggests the command that repairs them.
 func TestStoreRecount(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
 	for i := range 3 {

@@ -69,6 +69,7 @@ func (l *load) more(t *testing.T, n int) (all []string) {
 // A snapshot taken under load contains every acknowledged command and passes the audit. A subscriber that resumes on
 // the restored store misses no events and receives none again under a new ID.
 func TestSnapshotOfAServer(t *testing.T) {
+	t.Parallel()
 	top := t.TempDir()
 	s := serve(t, filepath.Join(top, "store"))
 	c := client.New(s.url)
@@ -99,7 +100,7 @@ func TestSnapshotOfAServer(t *testing.T) {
 func (f *follower) resumeOn(t *testing.T, restored string, before []string) {
 	t.Helper()
 	s := serve(t, restored)
-	contains(t, s.log.String(), "the store is a copy, and quiet")
+	contains(t, s.log.String(), "the store is a restored copy in standby (quiet)")
 	checkAudit(t, s.cli(t, "audit"))
 	c := client.New(s.url)
 	defer c.Close()
@@ -117,6 +118,7 @@ func (f *follower) resumeOn(t *testing.T, restored string, before []string) {
 
 // S42: a snapshot with a missing file is unusable. The list names the file, and a restore writes nothing.
 func TestSnapshotWithoutAFile(t *testing.T) {
+	t.Parallel()
 	dir := newLedger(t)
 	backups := t.TempDir()
 	first := strings.TrimSpace(strings.SplitN(must(t, "store", "snapshot", "--store", dir, "--to", backups), "\n", 2)[0])

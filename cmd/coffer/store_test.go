@@ -72,6 +72,7 @@ func damage(t *testing.T, dir string, num, den int64) string {
 
 // Every command that reads a damaged file names the file and suggests a fix.
 func TestDamagedStore(t *testing.T) {
+	t.Parallel()
 	dir := newLedger(t)
 	table := damage(t, dir, 1, 10)
 	for _, args := range [][]string{
@@ -106,6 +107,7 @@ func TestDamagedStore(t *testing.T) {
 
 // A check also detects damage in parts of a file that hold no rows.
 func TestStoreCheckReadsAll(t *testing.T) {
+	t.Parallel()
 	for _, at := range []int64{0, 30, 50, 70, 90, 99} {
 		dir := newLedger(t)
 		table := damage(t, dir, at, 100)
@@ -114,6 +116,7 @@ func TestStoreCheckReadsAll(t *testing.T) {
 }
 
 func TestStoreCheck(t *testing.T) {
+	t.Parallel()
 	dir := newLedger(t)
 	contains(t, must(t, "store", "check", "--store", dir, "--timeout", patience.String()), "embedded", "format       3\n", "incarnation  1\n", "checksums    valid for all ", " ms\n", "\nstore: ok\n")
 	got := decode[checked](t, must(t, "store", "check", "--store", "embedded:"+dir, "--json", "--timeout", patience.String()))
@@ -146,6 +149,7 @@ func put(t *testing.T, dir string, rows map[string]string) {
 
 // Each kind of store problem is diagnosed promptly, in both text and JSON.
 func TestStoreCheckExplains(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		problem string
 		words   string
@@ -236,6 +240,7 @@ func with(t *testing.T, file, content string) string {
 
 // A check never creates a store or a ledger.
 func TestStoreCheckMakesNothing(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "none")
 	for _, args := range [][]string{{"check"}, {"incarnation"}, {"incarnation", "--set", "2"}} {
 		fails(t, exitFailed, "not a store", append(append([]string{"store"}, args...), "--store", dir)...)
@@ -247,6 +252,7 @@ func TestStoreCheckMakesNothing(t *testing.T) {
 
 // A step that hangs is abandoned and named in the error.
 func TestStoreCheckNeverHangs(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		stuck, left := make(chan struct{}), make(chan struct{})
 		s := auditcmd.StoreFlags{Store: "embedded:x", Timeout: time.Second}
@@ -270,6 +276,7 @@ func TestStoreCheckNeverHangs(t *testing.T) {
 
 // Raising the incarnation offline after a restore changes nothing else.
 func TestStoreIncarnation(t *testing.T) {
+	t.Parallel()
 	dir := newLedger(t)
 	at := []string{"store", "incarnation", "--store", dir}
 	contains(t, must(t, at...), "incarnation is 1\n")
@@ -293,6 +300,7 @@ func TestStoreIncarnation(t *testing.T) {
 // A log truncated after a clean shutdown has lost acknowledged commands. No command may treat that as a torn write,
 // and restoring the full log fixes the store.
 func TestCutLog(t *testing.T) {
+	t.Parallel()
 	dir := newLedger(t)
 	logs, err := filepath.Glob(filepath.Join(dir, "data", "*.log"))
 	if err != nil || len(logs) == 0 {

@@ -12,6 +12,7 @@ import (
 
 // Tables fit an 80-column terminal without losing data.
 func TestTablesAt80Columns(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, name := range []string{"SPRING", "SUMMER"} {
 		s.cli(t, "budget", "create", name, "--currency", "BRL")

@@ -45,6 +45,7 @@ func (s *served) mayNot(t *testing.T, token, words string, args ...string) {
 // Tenant isolation and roles are enforced from the CLI to the ledger. Removing a token from the file revokes it
 // without a restart.
 func TestTokensEndToEnd(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	ops := newToken(t, file, "ops", "*", "operator")
 	checkout := newToken(t, file, "checkout", "shop", "service", "--expires", "90d", "--comment", "the shop's checkout")
@@ -114,6 +115,7 @@ func TestTokensEndToEnd(t *testing.T) {
 
 // A new token is shown once, and its entry is either printed or added to the file.
 func TestTokenNew(t *testing.T) {
+	t.Parallel()
 	code, out, errs := coffer(t, "token", "new", "--id", "checkout", "--tenant", "shop", "--role", "service,monitor", "--expires", "12h")
 	if code != exitOK || access.IDOf(strings.TrimSpace(out)) != "checkout" || strings.Count(out, "\n") != 1 {
 		t.Fatalf("exit code %d\n%s%s", code, out, errs)
@@ -144,20 +146,20 @@ func TestTokenNew(t *testing.T) {
 	if left, err := os.ReadDir(filepath.Dir(file)); err != nil || len(left) != 1 {
 		t.Errorf("%v, %v", left, err)
 	}
-	contains(t, must(t, "token", "list", "--file", file), "checkout", "shop", "service, monitor", "good", "operator")
+	contains(t, must(t, "token", "list", "--file", file), "checkout", "shop", "service, monitor", "valid", "operator")
 	contains(t, must(t, "token", "list", "--file", file, "--json"), `{"tokens":[{"expired":false,"id":"checkout"`, `"tenant":"*"`)
-	fails(t, exitFailed, `id "b" is that of line`, "token", "new", "--id", "b", "--tenant", "x", "--role", "operator", "--file", file)
+	fails(t, exitFailed, `id "b" is already used on line`, "token", "new", "--id", "b", "--tenant", "x", "--role", "operator", "--file", file)
 	if again, err := os.ReadFile(file); err != nil || string(again) != string(raw) {
 		t.Errorf("a refused token changed the file: %v\n%s", err, again)
 	}
 	fails(t, exitFailed, "no such file", "token", "list", "--file", file+"x")
 	for _, c := range []struct{ words, args string }{
-		{"--id is \"A\" (allowed: 1 to 64 small letters, digits and hyphens)", "--id A --tenant x --role service"},
+		{"--id is \"A\" (allowed: 1 to 64 lowercase letters, digits and hyphens)", "--id A --tenant x --role service"},
 		{"--role is \"boss\" (allowed: service, operator, auditor, monitor, approver, proposer, region)", "--id a --tenant x --role boss"},
 		{`--expires is "1y" (allowed: 1s or more, in numbers with units`, "--id a --tenant x --role service --expires 1y"},
 		{"--expires is 0s (allowed: 1s or more)", "--id a --tenant x --role service --expires 0d"},
 		{"missing flags: --id=ID", "--tenant x --role service"},
-		{"tenant is a text of 129 bytes (allowed: ", "--id a --role service --tenant " + strings.Repeat("t", 129)},
+		{"tenant is a string of 129 bytes (allowed: ", "--id a --role service --tenant " + strings.Repeat("t", 129)},
 	} {
 		fails(t, exitUsage, c.words, append([]string{"token", "new"}, strings.Fields(c.args)...)...)
 	}
@@ -165,6 +167,7 @@ func TestTokenNew(t *testing.T) {
 
 // A token is never sent to another host in plain text, and a malformed token is rejected without being echoed.
 func TestTokenOfCaller(t *testing.T) {
+	t.Parallel()
 	token, _, err := access.New("a")
 	if err != nil {
 		t.Fatal(err)
@@ -208,6 +211,7 @@ func TestTokenOfCaller(t *testing.T) {
 // An invalid token file prevents startup, and all of its errors are listed. Nodes without certificates cannot use
 // tokens.
 func TestServeRefusesBadTokens(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	if err := os.WriteFile(file, []byte("tokens:\n  - {id: a, tenant: shop, roles: [boss], sha256: x}\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -216,7 +220,7 @@ func TestServeRefusesBadTokens(t *testing.T) {
 	fails(t, exitFailed, "line 2: role is \"boss\"", start...)
 	fails(t, exitFailed, "line 2: sha256 has 1 characters", start...)
 	code, _, errs := cofferEnv(t, []string{"COFFER_CLUSTER_ADVERTISE=auto"}, start...)
-	if code != exitUsage || !strings.Contains(errs, "cluster.ca_file is \"\" (allowed: the authority of the nodes") {
+	if code != exitUsage || !strings.Contains(errs, "cluster.ca_file is \"\" (allowed: the nodes' CA") {
 		t.Errorf("exit code %d: %s", code, errs)
 	}
 }

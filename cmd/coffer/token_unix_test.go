@@ -16,6 +16,7 @@ import (
 
 // The token file keeps its owner when another user adds a token, so that the node can still read it.
 func TestTokenFileKeepsItsOwner(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	newToken(t, file, "a", "shop", "service")
 	_ = os.Chown(file, 7420, 7421) // without permission, the current user stays the owner
@@ -39,6 +40,7 @@ func TestTokenFileKeepsItsOwner(t *testing.T) {
 
 // A path that is not a regular file is never replaced.
 func TestTokenGoesIntoNoPipe(t *testing.T) {
+	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
@@ -52,6 +54,7 @@ func TestTokenGoesIntoNoPipe(t *testing.T) {
 // Concurrent additions to one token file, through any path, lose no tokens and leave no temporary files. A stale lock
 // file blocks nobody.
 func TestTokensAtOnce(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file, link := filepath.Join(dir, "tokens.yaml"), filepath.Join(t.TempDir(), "link.yaml")
 	if err := errors.Join(os.Symlink(file, link), os.WriteFile(file+".lock", nil, 0o600)); err != nil {

@@ -55,6 +55,7 @@ func authority(t *testing.T) []byte {
 
 // A private CA works through the flag, through the environment variable and in benchmarks.
 func TestCA(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
 	base, ca := behindTLS(t, s)
@@ -73,6 +74,7 @@ func TestCA(t *testing.T) {
 }
 
 func TestServerNotBelieved(t *testing.T) {
+	t.Parallel()
 	base, ca := behindTLS(t, serve(t, t.TempDir()))
 	other := pemFile(t, "CERTIFICATE", authority(t))
 	create := func(more ...string) []string {
@@ -90,6 +92,7 @@ func TestServerNotBelieved(t *testing.T) {
 }
 
 func TestBadCA(t *testing.T) {
+	t.Parallel()
 	empty := filepath.Join(t.TempDir(), "empty.pem")
 	if err := os.WriteFile(empty, []byte("certificate\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -101,7 +104,7 @@ func TestBadCA(t *testing.T) {
 		pemFile(t, "EC PRIVATE KEY", []byte{1}): `holds a block "EC PRIVATE KEY" (allowed: certificates)`,
 		pemFile(t, "CERTIFICATE", []byte("broken")): "certificate 1 of ",
 	} {
-		fails(t, exitUsage, words, "budget", "list", "--server", "https://127.0.0.1:1", "--ca", path)
+		fails(t, exitUsage, words, "budget", "list", "--server", "https://"+nowhere(), "--ca", path)
 	}
 	// A truncated certificate, at the end or in the middle of the file, is not skipped silently.
 	good := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority(t)})
@@ -111,7 +114,7 @@ func TestBadCA(t *testing.T) {
 		if err := os.WriteFile(file, bytes.Join(parts, nil), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		fails(t, exitUsage, "holds 2 certificates, of which 1 can be read", "budget", "list", "--server", "https://127.0.0.1:1", "--ca", file)
+		fails(t, exitUsage, "holds 2 certificates, of which 1 can be read", "budget", "list", "--server", "https://"+nowhere(), "--ca", file)
 	}
 	fails(t, exitUsage, "--ca is empty; name a file, or leave the flag out", "budget", "list", "--ca", "")
 }

@@ -18,6 +18,7 @@ import (
 // Output is refreshed until the command is interrupted. Only an error in the first round ends it, because the server
 // may recover.
 func TestWatch(t *testing.T) {
+	t.Parallel()
 	gone := errors.New("gone")
 	for _, tc := range []struct {
 		json bool
@@ -66,6 +67,7 @@ func (w *endAfter) Write(p []byte) (int, error) {
 }
 
 func TestWatchServer(t *testing.T) {
+	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

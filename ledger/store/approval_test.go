@@ -218,7 +218,7 @@ func TestApprovalsAreTold(t *testing.T) {
 			story = append(story, e.Text)
 		}
 	}
-	if got, want := strings.Join(story, "\n"), strings.ReplaceAll(`ana asked for the approval of refund r of 1.00 BRL (request ID)
+	if got, want := strings.Join(story, "\n"), strings.ReplaceAll(`ana requested approval of refund r of 1.00 BRL (request ID)
 ben approved refund r of 1.00 BRL (request ID)`, "ID", approval.IDOf(&refund)); got != want {
 		t.Errorf("the order's story has\n%s\nwant\n%s", got, want)
 	}

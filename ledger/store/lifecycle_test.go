@@ -103,8 +103,8 @@ func TestExplainTellsEverything(t *testing.T) {
 		{"late", []string{"reserved 0.60 BRL", "expired: 0.60 BRL returned to the budget", "committed 0.60 BRL (payment p9) after expiry: a late commit, taken from available again"}},
 		{"gone", []string{"reserved 0.70 BRL", "released 0.70 BRL back to the budget", "reclaimed 0.70 BRL from available: the order was paid after all"}},
 		{"never", []string{"cancelled before any reserve arrived", "reserved 0.25 BRL"}},
-		{"lost", []string{"RESERVE settled as never happening"}},
-		{"big", []string{"refused: INSUFFICIENT_BUDGET, 1000.00 BRL asked of budget spring, "}},
+		{"lost", []string{"RESERVE voided after a caller lost the response"}},
+		{"big", []string{"refused: INSUFFICIENT_BUDGET, 1000.00 BRL requested from budget spring, "}},
 		{"sunk", []string{
 			"reserved 3.00 BRL of budget closing", "committed 3.00 BRL", "refunded 1.20 BRL (refund r1) to bucket sink#",
 			"refunded 0.30 BRL (refund r2) to bucket sink#", "refund (refund r2) undone: 0.30 BRL taken from bucket sink#",

@@ -99,14 +99,14 @@ func TestStoryOfPayments(t *testing.T) {
 	}
 	want := []string{
 		"payment p of 100.00 BRL was sent to acme, for part card of 4",
-		"payment p got no answer: nobody knows what became of it, as the shop was told (TIMEOUT)",
-		"payment p failed, as the shop was told (TIMEOUT)",
-		"payment p succeeded, as the channel said when it was asked (ch-1); it contradicts what is known, and changes nothing",
+		"payment p has an unknown outcome, reported by the caller (TIMEOUT)",
+		"payment p failed, reported by the caller (TIMEOUT)",
+		"payment p succeeded, according to a channel query (ch-1); not applied: it contradicts the known state",
 		`case PAID_AFTER_ALL/p was opened: channel "acme" said at 2026-03-01 12:00:03 UTC that it succeeded, and it was FAILED`,
-		"payment p succeeded, as somebody found out (seen in the bank)",
+		"payment p succeeded, settled manually (seen in the bank)",
 		"case PAID_AFTER_ALL/p was closed: seen in the bank",
 		"refund r of 30.00 BRL was sent to acme, for payment p",
-		"acme took 20.00 BRL of payment p back (d)",
+		"acme charged back 20.00 BRL of payment p (d)",
 	}
 	for i, e := range ex.Timeline {
 		about := "payment p"

@@ -163,7 +163,7 @@ func TestActions(t *testing.T) {
 		{"refund?id=o-1&benefit=coupon&attempt=1", []string{"amount", "1.00", "reason", "one came back"}, []string{"The refund was made.", "Refunded 1.00 BRL", "one came back (operator, "}},
 		{"refund?id=o-6&benefit=gift&attempt=1", []string{"units0", "2", "reason", "two shirts"}, []string{"The refund was made.", "Refunded 4.00 BRL", "line shirt ×2"}},
 		{"release?id=o-3&benefit=coupon&attempt=1", []string{"reason", "he gave up"}, []string{"The hold was given back.", "Released 12.50 BRL", "he gave up (operator, "}},
-		{"resolve?id=o-4&benefit=coupon&attempt=1", []string{"command", "commit"}, []string{"The command is settled", "COMMIT settled as never happening"}},
+		{"resolve?id=o-4&benefit=coupon&attempt=1", []string{"command", "commit"}, []string{"The command is settled", "COMMIT voided after a caller lost the response"}},
 		{"settle-payment?id=p-1", []string{"result", "succeeded", "reason", "the bank says so"}, []string{"The payment is settled.", "the bank says so", "The customer is told", "paid"}},
 		{"repair-case?id=ORPHAN_HOLD%2Fo-4%2Fcoupon", nil, []string{"The entry is written.", "Released 12.50 BRL", "case:ORPHAN_HOLD/o-4/coupon"}},
 		{"close-case?id=HELD_TWICE%2Fo-3%2Fcoupon", []string{"reason", "one is a gift"}, []string{"The case is closed.", "one is a gift", "A person said so.", "One is a gift <span"}},

@@ -13,7 +13,7 @@ var stateColours = map[string]text.Color{
 	"COMMITTED": text.FgGreen, "CHARGED": text.FgGreen, "DELIVERED": text.FgGreen, "APPLIED": text.FgGreen, "DONE": text.FgGreen, "ok": text.FgGreen, "complete": text.FgGreen,
 	"RESERVED": text.FgYellow, "HELD": text.FgYellow, "PENDING": text.FgYellow, "LEASED": text.FgYellow,
 	"FROZEN": text.FgYellow, "PAUSED": text.FgYellow, "draining": text.FgYellow,
-	"REJECTED": text.FgRed, "DEAD": text.FgRed, "EXCEPTION": text.FgRed, "FAILED": text.FgRed, "WRONG": text.FgRed, "silent": text.FgRed, "expired": text.FgRed, "unusable": text.FgRed,
+	"REJECTED": text.FgRed, "DEAD": text.FgRed, "EXCEPTION": text.FgRed, "FAILED": text.FgRed, "WRONG": text.FgRed, "unreachable": text.FgRed, "expired": text.FgRed, "unusable": text.FgRed,
 }
 
 // Toned colours a state or verdict according to its first word if Out supports colours. Otherwise it returns state

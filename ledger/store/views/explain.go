@@ -217,10 +217,10 @@ func (s *Views) EntriesAt(r kv.Reader, want []*Entry) error {
 // describeReceipt returns the timeline text for a receipt.
 func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 	if rc.IsWithdrawal() {
-		return "taken out of the cart after its hold had ended"
+		return "withdrawn after its hold had ended"
 	}
 	if rc.Void {
-		return fmt.Sprintf("%s%s settled as never happening, after a caller had lost its answer", rc.Op, WithID(rc))
+		return fmt.Sprintf("%s%s voided after a caller lost the response", rc.Op, WithID(rc))
 	}
 	if words := describeCharge(a, rc); words != "" {
 		return words + describeGrants(rc, a.Leg.Currency)
@@ -236,7 +236,7 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 		return describeExtend(a, rc)
 	case ledger.OpRelease:
 		if o.State == ledger.StateCancelled {
-			return fmt.Sprintf("cancelled%s before any reserve arrived; a reserve of this attempt is refused from now on", WithID(rc))
+			return fmt.Sprintf("cancelled%s before any reserve arrived; a later reserve of this attempt is rejected", WithID(rc))
 		}
 		return fmt.Sprintf("released %s%s back to the budget%s", amount, WithID(rc), committedSuffix(o, cur))
 	case ledger.OpExpire:
@@ -269,7 +269,7 @@ func describeExtend(a *ledger.Attempt, rc *ledger.Receipt) string {
 			break
 		}
 		if earlier.Outcome.State == ledger.StateReserved && earlier.Outcome.Expires.Equal(o.Expires) {
-			return fmt.Sprintf("extended%s by nothing: held until %s as before", WithID(rc), Until(o))
+			return fmt.Sprintf("extension%s had no effect: already held until %s", WithID(rc), Until(o))
 		}
 	}
 	return fmt.Sprintf("extended%s, now held until %s", WithID(rc), Until(o))

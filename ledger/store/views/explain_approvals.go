@@ -44,13 +44,13 @@ func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEve
 }
 
 var actText = map[approval.Act]string{
-	approval.Asked: "asked for the approval of", approval.Changed: "changed", approval.Agreed: "approved", approval.Refused: "rejected",
+	approval.Asked: "requested approval of", approval.Changed: "changed", approval.Agreed: "approved", approval.Refused: "rejected",
 }
 
 // describeApproval returns text such as "ben approved refund r-1 of 40.00 BRL (request 0196…): the photo shows it".
 func describeApproval(q *approval.Request, l *approval.Line) string {
 	command := describeCommand(&schema.Calls{CallKey: schema.CallKey{Op: q.Command.Op, ID: q.Command.ID}})
-	actor := cmp.Or(l.Person, "somebody unknown")
+	actor := cmp.Or(l.Person, "an unknown user")
 	if l.Person == "" && l.Act == approval.Refused {
 		actor = "the ledger"
 	}

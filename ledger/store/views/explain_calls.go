@@ -43,7 +43,7 @@ func describeCalls(c *schema.Calls) string {
 	case "":
 		text = fmt.Sprintf("%s sent again%s; answered with the first answer", describeCommand(c), repeats)
 	case ledger.OutcomeUnknown:
-		text = fmt.Sprintf("%s sent%s, and the caller was not told whether it took effect: %s, %s", describeCommand(c), repeats, c.Reason, c.Detail)
+		text = fmt.Sprintf("%s sent%s, outcome unknown to the caller: %s, %s", describeCommand(c), repeats, c.Reason, c.Detail)
 	default:
 		text = fmt.Sprintf("%s refused%s: %s, %s", describeCommand(c), repeats, c.Reason, c.Detail)
 	}

@@ -32,7 +32,7 @@ func TestCallsInWords(t *testing.T) {
 		},
 		{
 			schema.Calls{CallKey: schema.CallKey{Op: ledger.OpCommit, Reason: ledger.OutcomeUnknown}, Count: 1, Last: last, Detail: "the store did not say"},
-			"commit sent, and the caller was not told whether it took effect: OUTCOME_UNKNOWN, the store did not say",
+			"commit sent, outcome unknown to the caller: OUTCOME_UNKNOWN, the store did not say",
 		},
 	} {
 		if got := describeCalls(&tc.c); got != tc.want {

@@ -31,15 +31,15 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 		}
 		return fmt.Sprintf("held %s of wallet %s for %s, until %s", amount, o.Bucket.Budget, formatDuration(o.Expires.Sub(a.Created)), Until(o))
 	case ledger.OpRefund:
-		return fmt.Sprintf("failed: refunded %s, what was charged", amount)
+		return fmt.Sprintf("failed: refunded %s, the amount charged", amount)
 	case ledger.OpReclaimCharge:
 		switch {
 		case o.Seq == 0:
-			return "delivered: the charge stands, nothing moved; a failure that is signalled later refunds nothing"
+			return "delivered: the charge stands, nothing moved; a later failure report refunds nothing"
 		case o.Reversed == 0 && schema.ReceiptOf(a, ledger.OpRefund, "") != nil:
-			return fmt.Sprintf("delivered after all: took the refund of %s back", amount)
+			return fmt.Sprintf("delivered late: reversed the refund of %s", amount)
 		default:
-			return fmt.Sprintf("delivered after all: took %s, which had been held, from available", amount)
+			return fmt.Sprintf("delivered late: charged the previously held %s from available", amount)
 		}
 	case ledger.OpSettle:
 		return strings.Replace(describeCommit(a, rc), "committed", "settled", 1)
@@ -52,9 +52,9 @@ func describeCharge(a *ledger.Attempt, rc *ledger.Receipt) string {
 func describeRejection(a *ledger.Attempt, rc *ledger.Receipt, from string) string {
 	o, cur := &rc.Outcome, a.Leg.Currency
 	if rc.Rejection == ledger.InsufficientBudget {
-		return fmt.Sprintf("refused: %s, %s asked of %s %s, %s available", rc.Rejection, formatMoney(rc.Requested, cur), from, o.Bucket.Budget, formatMoney(rc.Available, cur))
+		return fmt.Sprintf("refused: %s, %s requested from %s %s, %s available", rc.Rejection, formatMoney(rc.Requested, cur), from, o.Bucket.Budget, formatMoney(rc.Available, cur))
 	}
-	return fmt.Sprintf("refused: %s, %s asked of %s %s", rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
+	return fmt.Sprintf("refused: %s, %s requested from %s %s", rc.Rejection, formatMoney(a.Leg.Amount, cur), from, o.Bucket.Budget)
 }
 
 // addLineDetails loads the allocations of quoted reservations and appends quote and refund details to their events.

@@ -25,20 +25,20 @@ func (s *Views) paymentEvents(r kv.Reader, tenant, order string) ([]TimelineEven
 func eventsOfPayment(p *payment.Payment) []TimelineEvent {
 	startText := fmt.Sprintf("payment %s of %s was sent to %s", p.ID, formatMoney(p.Amount, p.Currency), p.Channel)
 	if p.State == payment.Created {
-		startText = fmt.Sprintf("payment %s of %s waits for its customer", p.ID, formatMoney(p.Amount, p.Currency))
+		startText = fmt.Sprintf("payment %s of %s is waiting for the customer", p.ID, formatMoney(p.Amount, p.Currency))
 	}
 	if p.Parts > 1 {
 		startText += fmt.Sprintf(", for part %s of %d", p.Part, p.Parts)
 	}
 	if p.Supersedes != "" {
-		startText += ", in place of payment " + p.Supersedes
+		startText += ", replacing payment " + p.Supersedes
 	}
 	out := []TimelineEvent{{Time: p.Started, Text: startText}}
 	for i := range p.Refunds {
 		f := &p.Refunds[i]
 		text := fmt.Sprintf("refund %s of %s was sent to %s, for payment %s", f.ID, formatMoney(f.Amount, p.Currency), p.Channel, p.ID)
 		if f.Taken {
-			text = fmt.Sprintf("%s took %s of payment %s back (%s)", p.Channel, formatMoney(f.Amount, p.Currency), p.ID, f.ID)
+			text = fmt.Sprintf("%s charged back %s of payment %s (%s)", p.Channel, formatMoney(f.Amount, p.Currency), p.ID, f.ID)
 		}
 		out = append(out, TimelineEvent{Time: f.Started, Text: text})
 	}
@@ -53,15 +53,15 @@ func eventsOfPayment(p *payment.Payment) []TimelineEvent {
 
 var (
 	resultText = map[payment.Result]string{
-		payment.SaysAccepted: "is on its way", payment.SaysSucceeded: "succeeded", payment.SaysFailed: "failed", payment.SaysUnknown: "got no answer: nobody knows what became of it",
-		payment.SaysNotFound: "is not known to the channel", payment.SaysNothing: "got an answer that says nothing about the money", payment.SaysClosed: "was given up",
+		payment.SaysAccepted: "is processing", payment.SaysSucceeded: "succeeded", payment.SaysFailed: "failed", payment.SaysUnknown: "has an unknown outcome",
+		payment.SaysNotFound: "was not found", payment.SaysNothing: "got an inconclusive response", payment.SaysClosed: "was closed",
 	}
 	sourceText = map[payment.Source]string{
-		payment.ByCaller: "as the shop was told", payment.ByQuery: "as the channel said when it was asked", payment.ByStatement: "by the channel's statement",
-		payment.BySilence: "and nobody has said anything since", payment.ByPerson: "as somebody found out",
+		payment.ByCaller: "reported by the caller", payment.ByQuery: "according to a channel query", payment.ByStatement: "according to the channel's statement",
+		payment.BySilence: "with no report since", payment.ByPerson: "settled manually",
 	}
 	standingText = map[payment.Standing]string{
-		payment.Late: "it came too late to change anything", payment.Contrary: "it contradicts what is known, and changes nothing",
+		payment.Late: "not applied: out of date", payment.Contrary: "not applied: it contradicts the known state",
 	}
 )
 

@@ -93,7 +93,7 @@ func (b *benchModel) Run(c *cli.Context) error {
 }
 
 func modelTable(c *cli.Context, all []bench.Forecast) {
-	numbers := []string{"regions", "home ms", "away ms", "remote callers", "bucket/s", "budget/s", "refill time", "buffer orders"}
+	numbers := []string{"regions", "home ms", "remote ms", "remote callers", "bucket/s", "budget/s", "refill time", "buffer orders"}
 	t := c.Table(slices.Insert(slices.Clone(numbers), 1, "way"), numbers...)
 	for i := range all {
 		w := &all[i]
@@ -119,7 +119,7 @@ func modelNotes(c *cli.Context, f *bench.Figures, all []bench.Forecast) {
 		load = fmt.Sprintf("at %g per second, spread evenly across regions", f.Rate)
 	}
 	c.Printf("\nTimes are median reserve latencies, %s. Tail latency is not modeled.\n", load)
-	c.Printf("A single cluster runs all commands in its home region. Callers in other regions (away) call it remotely.\n")
+	c.Printf("A single cluster runs all commands in its home region. Callers in other regions call it remotely.\n")
 	if far := all[0].FarNode; far > 0 {
 		c.Printf("Through a node in their own region they would wait %s ms.\n", twoDigits(far*1000))
 	}

@@ -122,5 +122,5 @@ func bucketState(b *cofferv1.BucketBalances) string {
 	case b.GetRetired():
 		return "retired"
 	}
-	return "living"
+	return "active"
 }

@@ -161,7 +161,7 @@ func (b *budgetHistory) Run(c *cli.Context) error {
 			return nil
 		}
 		cur := s.CurrencyOf(ctx, b.Budget)
-		t := c.Table([]string{"time", "version", "what", "field", "from", "to", "key"}, "version")
+		t := c.Table([]string{"time", "version", "change", "field", "from", "to", "key"}, "version")
 		for _, ch := range res.GetChanges() {
 			fields := ch.GetFields()
 			if len(fields) == 0 {

@@ -274,8 +274,8 @@ func (l *limitGet) Run(c *cli.Context) error {
 			return c.PrintMessage(res)
 		}
 		u := res.GetUsage()
-		t := c.Table([]string{"limit", "of", "taken", "left", "maximum", "resets at"}, "taken", "left", "maximum")
-		t.Row(u.GetLimit(), cmp.Or(display.AttributesText(u.GetAttributes()), "everybody"), display.LimitAmount(u.GetMax()-u.GetLeft(), u.GetCurrency()),
+		t := c.Table([]string{"limit", "subject", "used", "left", "maximum", "resets at"}, "used", "left", "maximum")
+		t.Row(u.GetLimit(), cmp.Or(display.AttributesText(u.GetAttributes()), "all"), display.LimitAmount(u.GetMax()-u.GetLeft(), u.GetCurrency()),
 			display.LimitAmount(u.GetLeft(), u.GetCurrency()), display.LimitAmount(u.GetMax(), u.GetCurrency()), cmp.Or(terminal.Clock(u.GetRenewTime()), "never"))
 		t.Print()
 		return nil
@@ -293,7 +293,7 @@ func showLimit(c *cli.Context, resp proto.Message, l *cofferv1.Limit) error {
 func limitTable(c *cli.Context, all []*cofferv1.Limit) {
 	t := c.Table([]string{"limit", "by", "maximum", "per", "time zone", "state"}, "maximum")
 	for _, l := range all {
-		state := "counts"
+		state := "active"
 		if l.GetPaused() {
 			state = "paused"
 		}
@@ -301,7 +301,7 @@ func limitTable(c *cli.Context, all []*cofferv1.Limit) {
 		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {
 			per = "ever"
 		}
-		t.Row(l.GetLimit(), cmp.Or(strings.Join(l.GetBy(), ", "), "everybody"), display.LimitAmount(l.GetMax(), l.GetCurrency()), per, cmp.Or(l.GetTimeZone(), "UTC"), state)
+		t.Row(l.GetLimit(), cmp.Or(strings.Join(l.GetBy(), ", "), "all"), display.LimitAmount(l.GetMax(), l.GetCurrency()), per, cmp.Or(l.GetTimeZone(), "UTC"), state)
 		for _, e := range l.GetExceptions() {
 			t.Row("", display.AttributesText(e.GetAttributes()), display.LimitAmount(e.GetMax(), l.GetCurrency()), "", "", "")
 		}

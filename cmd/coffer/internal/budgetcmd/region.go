@@ -74,7 +74,7 @@ func (regionList) Run(c *cli.Context) error {
 		c.Sayf("no other region is registered; add one with: coffer region add NAME --address URL\n")
 		return nil
 	}
-	t := c.Table([]string{"region", "state", "last seen", "address", "why"})
+	t := c.Table([]string{"region", "state", "last seen", "address", "error"})
 	for _, r := range res.GetRegions() {
 		t.Row(r.GetRegion(), regionState(r), terminal.Clock(r.GetSeenTime()), r.GetAddress(), r.GetError())
 	}
@@ -86,15 +86,15 @@ func (regionList) Run(c *cli.Context) error {
 func regionState(r *cofferv1.Region) string {
 	switch {
 	case r.GetError() != "" && r.GetDrained():
-		return "away, drained"
+		return "unreachable, drained"
 	case r.GetError() != "":
-		return "away"
+		return "unreachable"
 	case r.GetDrained():
 		return "drained"
 	case r.GetSeenTime() == nil:
 		return "not polled yet"
 	}
-	return "answers"
+	return "reachable"
 }
 
 type regionStatus struct {
@@ -104,9 +104,9 @@ type regionStatus struct {
 
 // Help returns the extended help text.
 func (regionStatus) Help() string {
-	return `HEARD is the time of the last contact with a region. The region keeps the share it had then,
+	return `LAST SEEN is the time of the last contact with a region. The region keeps the share it had then,
 even while it is unreachable. The shares of all regions plus the funds in transit equal the
-budget's total funding. PACE PER HOUR extrapolates a region's spending over the last few
+budget's total funding. RATE PER HOUR extrapolates a region's spending over the last few
 minutes.
 
 Examples:
@@ -168,15 +168,15 @@ func sharedBudgets(ctx context.Context, s *cli.Server, only string) (names []str
 func printShares(c *cli.Context, name string, res *cofferv1.GetSharesResponse) {
 	cur := res.GetCurrency()
 	c.Printf("budget %s, funded with %s in all regions\n\n", name, terminal.Money(res.GetFundedMinor(), cur))
-	columns := []string{"share", "available", "held", "spent", "pace per hour"}
-	t := c.Table(append(append([]string{"region", "state"}, columns...), "heard"), columns...)
+	columns := []string{"share", "available", "held", "spent", "rate per hour"}
+	t := c.Table(append(append([]string{"region", "state"}, columns...), "last seen"), columns...)
 	for _, s := range res.GetShares() {
-		m, heard := s.GetBalances(), terminal.Clock(s.GetTime())
+		m, seen := s.GetBalances(), terminal.Clock(s.GetTime())
 		if s.GetRegion() == res.GetRegion() {
-			heard = "here"
+			seen = "local"
 		}
 		t.Row(s.GetRegion(), terminal.Enum(s.GetState(), "BUDGET_STATE_"), terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur),
-			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor()-m.GetReversedMinor(), cur), terminal.Major(s.GetSpentPerHourMinor(), cur), heard)
+			terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor()-m.GetReversedMinor(), cur), terminal.Major(s.GetSpentPerHourMinor(), cur), seen)
 	}
 	t.Print()
 	for _, w := range res.GetInTransit() {
@@ -248,7 +248,7 @@ func (r *regionDrain) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if r.Undo {
-		c.Printf("region %s may have a part of shared budgets again\n", r.Region)
+		c.Printf("region %s can hold shares of budgets again\n", r.Region)
 	} else {
 		c.Sayf("region %s gets no more money; see what it has left with \"coffer region status\", undo it with --undo\n", r.Region)
 	}

@@ -160,7 +160,7 @@ func (w *walletList) Run(c *cli.Context) error {
 		return c.PrintMessage(res)
 	}
 	if len(res.Wallets) == 0 && res.NextPageToken == "" {
-		c.Sayf("%s has no wallets; make one with: coffer wallet create NAME --currency CREDIT\n", c.TenantName())
+		c.Sayf("%s has no wallets; create one with: coffer wallet create NAME --currency CREDIT\n", c.TenantName())
 		return nil
 	}
 	walletTable(c, res.Wallets...)

@@ -7,8 +7,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 )
 
@@ -42,17 +40,9 @@ func (t *CAFlag) TLSConfig(c *Context, url string) (*tls.Config, error) {
 // loadCertPool reads a PEM file of certificates. It fails if the file is empty or contains a malformed certificate or
 // another kind of block.
 func loadCertPool(path string) (*x509.CertPool, error) {
-	f, err := os.Open(path)
+	rest, err := ReadBounded(path, maxAuthorityBytes)
 	if err != nil {
 		return nil, err
-	}
-	defer f.Close() //nolint:errcheck // read only
-	rest, err := io.ReadAll(io.LimitReader(f, maxAuthorityBytes+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(rest) > maxAuthorityBytes {
-		return nil, fmt.Errorf("%s is larger than %d bytes", path, maxAuthorityBytes)
 	}
 	pool, numBlocks := x509.NewCertPool(), bytes.Count(rest, []byte("-----BEGIN "))
 	for n := 0; ; n++ {

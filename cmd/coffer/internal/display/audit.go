@@ -8,7 +8,7 @@ import (
 
 // AuditTable prints a report. It includes the invariant of each failed check, or of every check if verbose is set.
 func AuditTable(c *cli.Context, r *cofferv1.AuditReport, verbose bool) {
-	t := c.Table([]string{"check", "checked", "problems", "what must hold"}, "checked", "problems")
+	t := c.Table([]string{"check", "checked", "problems", "invariant"}, "checked", "problems")
 	for _, k := range r.Checks {
 		statement := ""
 		if verbose || k.Problems > 0 {

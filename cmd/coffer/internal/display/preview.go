@@ -57,7 +57,7 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 		"buckets", "funded", "available", "reserved", "committed", "reversed")
 	for i, b := range []*cofferv1.Budget{res.GetBefore(), res.GetAfter()} {
 		m, cur := b.GetBalances(), b.GetCurrency()
-		t.Row(b.GetBudget(), []string{"now", "then"}[i], terminal.Enum(b.GetState(), "BUDGET_STATE_"), b.GetBuckets(), terminal.Major(m.GetFundedMinor(), cur),
+		t.Row(b.GetBudget(), []string{"before", "after"}[i], terminal.Enum(b.GetState(), "BUDGET_STATE_"), b.GetBuckets(), terminal.Major(m.GetFundedMinor(), cur),
 			terminal.Major(m.GetAvailableMinor(), cur), terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor(), cur),
 			terminal.Major(m.GetReversedMinor(), cur), cur)
 	}
@@ -76,10 +76,10 @@ func previewLimits(c *cli.Context, changes []*cofferv1.LimitChange) {
 		return
 	}
 	c.Printf("\n")
-	t := c.Table([]string{"limit", "of", "left now", "left then", "maximum"}, "left now", "left then", "maximum")
+	t := c.Table([]string{"limit", "subject", "left before", "left after", "maximum"}, "left before", "left after", "maximum")
 	for _, l := range changes {
 		before, cur := l.GetBefore(), l.GetBefore().GetCurrency()
-		t.Row(before.GetLimit(), cmp.Or(AttributesText(before.GetAttributes()), "everybody"),
+		t.Row(before.GetLimit(), cmp.Or(AttributesText(before.GetAttributes()), "all"),
 			LimitAmount(before.GetLeft(), cur), LimitAmount(l.GetAfter().GetLeft(), cur), LimitAmount(before.GetMax(), cur))
 	}
 	t.Print()

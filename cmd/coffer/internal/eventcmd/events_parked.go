@@ -55,7 +55,7 @@ func (p *parkedList) Run(c *cli.Context) error {
 }
 
 func parkedTable(c *cli.Context, keys []*cofferv1.ParkedKey) {
-	t := c.Table([]string{"key", "events", "tries", "since", "reason", "to be retried"}, "events", "tries")
+	t := c.Table([]string{"key", "events", "attempts", "since", "reason", "to be retried"}, "events", "attempts")
 	for _, k := range keys {
 		retrying := ""
 		if k.GetRetrying() {

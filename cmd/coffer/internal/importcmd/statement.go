@@ -46,7 +46,7 @@ func (p *statementList) Run(c *cli.Context) error {
 }
 
 func statementTable(c *cli.Context, all []*cofferv1.Statement) {
-	t := c.Table([]string{"from", "to", "statement", "file", "bookings", "no payment", "of", "currency", "taken", "resolved"}, "bookings", "no payment", "of")
+	t := c.Table([]string{"from", "to", "statement", "file", "bookings", "unmatched", "unmatched amount", "currency", "imported", "resolved"}, "bookings", "unmatched", "unmatched amount")
 	for _, s := range all {
 		unmatched := ""
 		if s.GetUnknown() > 0 {

@@ -53,12 +53,12 @@ func (clusterStatus) Run(c *cli.Context) error {
 		c.Printf("quiet    the store is a copy in standby: it sends no events, payment queries or saga steps.\n" +
 			"         To promote it: coffer cluster live\n")
 	}
-	c.Printf("leader   %s\noverdue  %s\nformat   %s\nasked    %s\n\n", leader, seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
+	c.Printf("leader   %s\noverdue  %s\nformat   %s\nvia      %s\n\n", leader, seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
 	if len(res.GetNodes()) == 0 {
 		c.Printf("this node shares no buckets with others; set cluster.advertise\n")
 		return nil
 	}
-	t := c.Table([]string{"node", "state", "leads", "buckets", "seen", "address", "format"}, "buckets", "seen")
+	t := c.Table([]string{"node", "state", "leader", "buckets", "last seen", "address", "format"}, "buckets", "last seen")
 	for _, n := range res.GetNodes() {
 		t.Row(n.GetNodeId(), nodeState(n), leads(n), n.GetBuckets(), seconds(n.GetLastSeenSeconds()), n.GetAddress(), formatNumber(n.GetFormat()))
 	}
@@ -84,7 +84,7 @@ func formatNumber(format uint32) string {
 func nodeState(n *cofferv1.ClusterNode) string {
 	switch {
 	case !n.GetLive():
-		return "silent"
+		return "unreachable"
 	case n.GetDraining():
 		return "draining"
 	}

@@ -159,10 +159,10 @@ func (t *tokenList) Run(c *cli.Context) error {
 		return c.PrintJSON(map[string]any{"tokens": out})
 	}
 	if len(entries) == 0 {
-		c.Printf("%s has no tokens: nobody may call\n", t.File)
+		c.Printf("%s has no tokens: all calls are rejected\n", t.File)
 		return nil
 	}
-	w := c.Table([]string{"id", "person", "tenant", "roles", "state", "until", "comment"})
+	w := c.Table([]string{"id", "person", "tenant", "roles", "state", "expires", "comment"})
 	for i := range entries {
 		e := &entries[i]
 		until := ""
@@ -179,7 +179,7 @@ func stateOf(e *access.Entry, now time.Time) string {
 	if e.Expired(now) {
 		return "expired"
 	}
-	return "good"
+	return "valid"
 }
 
 // tokenJSON returns the JSON output for a token entry.

@@ -151,6 +151,7 @@ type paymentRefund struct {
 	Refund          string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
 	cli.AmountFlags `embed:""`
 	Line            []string `help:"Benefit to refund with the payment, as BENEFIT=AMOUNT (3.00, or 300 in minor units); repeatable. By default no benefit is refunded." sep:"none" placeholder:"BENEFIT=AMOUNT"`
+	Currency        string   `help:"Currency of --amount. Required only if the payment is not registered yet." placeholder:"BRL"`
 	Chargeback      bool     `help:"The channel has already taken the money back."`
 }
 
@@ -165,22 +166,44 @@ Examples:
   coffer payment refund p-1 --refund dispute-9 --amount 30.00 --chargeback`
 }
 
+// Check rejects a currency without an amount.
+func (paymentRefund) Check(given map[string]bool) error {
+	if given["currency"] && !given["amount"] && !given["minor"] {
+		return cli.UnusedFlagError("currency", "with --amount or --minor")
+	}
+	return nil
+}
+
+// currency returns the payment's currency, or --currency if the payment is not registered yet.
+func (p *paymentRefund) currency(ctx context.Context, s *cli.Server) (string, error) {
+	res, err := s.GetPayment(ctx, p.Payment)
+	actual, unregistered := res.GetPayment().GetCurrency(), client.ReasonOf(err) == ledger.PaymentNotFound
+	switch {
+	case unregistered && p.Minor != nil, unregistered && p.Currency != "":
+		return p.Currency, nil
+	case unregistered:
+		return "", cli.Reworded(err, fmt.Sprintf("%s: payment %s is not registered, so its currency is unknown; "+
+			"to store the refund until it is, give --minor, or --amount with --currency", ledger.PaymentNotFound, p.Payment))
+	case err != nil:
+		return "", s.ExplainUnsent("payment "+p.Payment, err)
+	case p.Currency != "" && p.Currency != actual:
+		return "", cli.Usagef("--currency is %.20q (allowed: %s, the currency of payment %s)", p.Currency, actual, p.Payment)
+	}
+	return actual, nil
+}
+
 // Run executes "coffer payment refund".
 func (p *paymentRefund) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.RefundPaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Chargeback: p.Chargeback}
 		if p.Given() || len(p.Line) > 0 {
-			current, err := s.GetPayment(ctx, p.Payment)
-			switch unregistered := client.ReasonOf(err) == ledger.PaymentNotFound; {
-			case unregistered && p.Minor == nil:
-				return fmt.Errorf("%w; to store the refund until the payment is registered, give its amount with --minor", s.ExplainUnsent("payment "+p.Payment, err))
-			case err != nil && !unregistered:
-				return s.ExplainUnsent("payment "+p.Payment, err)
-			}
-			if req.AmountMinor, err = p.MinorUnits(current.GetPayment().GetCurrency()); err != nil {
+			var err error
+			if s.KnownCurrency, err = p.currency(ctx, s); err != nil {
 				return err
 			}
-			s.KnownCurrency = current.GetPayment().GetCurrency()
+			if req.AmountMinor, err = p.MinorUnits(s.KnownCurrency); err != nil {
+				return err
+			}
 			if req.Lines, err = parseLines(c, p.Line, s.KnownCurrency); err != nil {
 				return err
 			}

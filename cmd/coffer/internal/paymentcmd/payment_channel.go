@@ -37,9 +37,9 @@ type channelSet struct {
 	Within         time.Duration   `help:"Maximum time from the start of a payment until it appears in the channel's statements." default:"168h" range:"1m to 9600h"`
 	TakeLate       bool            `help:"Accept a success reported after a failure, instead of opening a case."`
 	Paused         bool            `help:"Suspend queries, for example during channel maintenance."`
-	URL            string          `help:"Endpoint that receives payment queries." name:"url" xor:"asked" placeholder:"URL"`
+	URL            string          `help:"Endpoint that receives payment queries." name:"url" xor:"target" placeholder:"URL"`
 	NewSecret      bool            `help:"Sign queries with a new secret."`
-	Queue          string          `help:"Queue that receives payment queries as tasks." xor:"asked" placeholder:"QUEUE"`
+	Queue          string          `help:"Queue that receives payment queries as tasks." xor:"target" placeholder:"QUEUE"`
 	Rate           uint32          `help:"Maximum queries per second." default:"10" range:"1 to 1000"`
 }
 
@@ -94,18 +94,18 @@ func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, 
 	if err != nil || c.JSON {
 		return cli.OrPrint(c, resp, err)
 	}
-	t := c.Table([]string{"channel", "queried via", "at", "not found is final after", "not paid after", "late success", "can", "state"})
+	t := c.Table([]string{"channel", "queried via", "schedule", "not found is final after", "not paid after", "late success", "features", "state"})
 	for _, m := range all {
 		var ladder, features []string
 		for _, d := range m.GetLadder() {
 			ladder = append(ladder, terminal.Span(d.AsDuration()))
 		}
-		for name, enabled := range map[string]bool{"repeat": m.GetIdempotent(), "statements": m.GetStatements()} {
+		for name, enabled := range map[string]bool{"idempotent": m.GetIdempotent(), "statements": m.GetStatements()} {
 			if enabled {
 				features = append(features, name)
 			}
 		}
-		target, late, state := "nobody", "a case", "asked"
+		target, late, state := "none", "opens a case", "active"
 		switch {
 		case m.GetUrl() != "":
 			target = m.GetUrl()
@@ -113,7 +113,7 @@ func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, 
 			target = "queue " + m.GetQueue()
 		}
 		if m.GetTakeLateSuccess() {
-			late = "counts"
+			late = "accepted"
 		}
 		if m.GetPaused() {
 			state = "paused"

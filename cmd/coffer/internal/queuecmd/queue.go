@@ -3,9 +3,8 @@ package queuecmd
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strconv"
 	"time"
 	"unicode"
@@ -100,21 +99,12 @@ func (q *queueEnqueue) payload() ([]byte, error) {
 	if q.File == "" {
 		return []byte(q.Payload), nil
 	}
-	in := os.Stdin
-	if q.File != "-" {
-		f, err := os.Open(q.File)
-		if err != nil {
-			return nil, fmt.Errorf("read payload: %w", err)
-		}
-		defer f.Close() //nolint:errcheck // read only
-		in = f
-	}
-	b, err := io.ReadAll(io.LimitReader(in, work.MaxPayload+1))
-	if err != nil {
+	b, err := cli.ReadBounded(q.File, work.MaxPayload)
+	switch {
+	case errors.Is(err, cli.ErrTooLarge):
+		return nil, fmt.Errorf("the payload in %w; store it elsewhere and enqueue a reference", err)
+	case err != nil:
 		return nil, fmt.Errorf("read payload: %w", err)
-	}
-	if len(b) > work.MaxPayload {
-		return nil, fmt.Errorf("the payload in %s is larger than %d bytes; store it elsewhere and enqueue a reference", q.File, work.MaxPayload)
 	}
 	return b, nil
 }
@@ -134,7 +124,7 @@ func printTask(c *cli.Context, resp proto.Message, j *cofferv1.QueueJob, replaye
 func taskState(s cofferv1.QueueJobState) string { return terminal.Enum(s, "QUEUE_JOB_STATE_") }
 
 func taskTable(c *cli.Context, jobs []*cofferv1.QueueJob) {
-	t := c.Table([]string{"queue", "job", "state", "attempts", "of", "due", "worker", "token", "last error", "reason", "paid by", "bytes"}, "attempts", "of", "bytes")
+	t := c.Table([]string{"queue", "job", "state", "attempts", "max", "due", "worker", "token", "last error", "reason", "paid by", "bytes"}, "attempts", "max", "bytes")
 	for _, j := range jobs {
 		due := terminal.Clock(j.GetDueTime())
 		if s := j.GetState(); s != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY && s != cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED {

@@ -103,7 +103,7 @@ func showSaga(c *cli.Context, resp proto.Message, s *cofferv1.Saga) error {
 	}
 	sagaTable(c, []*cofferv1.Saga{s})
 	c.Printf("\n")
-	t := c.Table([]string{"step", "state", "tries", "error", "result"}, "tries")
+	t := c.Table([]string{"step", "state", "attempts", "error", "result"}, "attempts")
 	for _, p := range s.GetSteps() {
 		t.Row(p.GetStep(), terminal.Enum(p.GetState(), "SAGA_STEP_STATE_"), p.GetTries(), cli.TruncateLine(p.GetError()), cli.TruncateLine(p.GetResult()))
 	}

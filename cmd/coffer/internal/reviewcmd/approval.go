@@ -170,7 +170,7 @@ func showApproval(c *cli.Context, resp proto.Message, r *cofferv1.Approval) erro
 
 // approvalSeen holds the version of the request that the user reviewed.
 type approvalSeen struct {
-	Seen uint64 `help:"Version of the request that you reviewed (see: coffer approval get)." required:"" placeholder:"VERSION" range:"1 or more"`
+	Seen uint64 `help:"Version of the request that you reviewed, as shown by \"coffer approval get\"." required:"" placeholder:"VERSION" range:"1 or more"`
 }
 
 type approvalApprove struct {

@@ -74,7 +74,7 @@ func (l *caseList) Run(c *cli.Context) error {
 		c.Printf("no cases\n")
 		return nil
 	}
-	t := c.Table([]string{"case", "severity", "at stake", "currency", "opened", "closed", "why"}, "at stake")
+	t := c.Table([]string{"case", "severity", "at stake", "currency", "opened", "closed", "reason"}, "at stake")
 	for _, k := range res.GetCases() {
 		why := k.GetEvidence()
 		if k.GetCloseTime() != nil {
