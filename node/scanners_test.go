@@ -3,13 +3,21 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/rs/zerolog"
 
+	"github.com/coffer-ledger/coffer/ledger/archive"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/work"
 	"github.com/coffer-ledger/coffer/node/scan"
 )
@@ -71,4 +79,67 @@ func TestFailingScannerShowsInReadinessAndMetrics(t *testing.T) {
 			}
 		})
 	}
+}
+
+// slowStore times out every transaction with a priority below a threshold.
+type slowStore struct {
+	kv.Store
+	// from is the first priority that times out.
+	from atomic.Int64
+}
+
+func (s *slowStore) Begin(ctx context.Context) (kv.Tx, error) {
+	if int64(kv.PriorityOf(ctx)) >= s.from.Load() {
+		return nil, kv.ErrTimedOut
+	}
+	return s.Store.Begin(ctx)
+}
+
+// Only work that can wait has batch priority. Every scanner that keeps failing shrinks its batch and fails readiness.
+func TestEveryScannerReactsToTimeouts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const none = 2
+		engine := &slowStore{Store: testengine.Embedded(t, vfs.NewMem(), nil)}
+		engine.from.Store(none)
+		cfg, deps := DefaultConfig(), testDeps(t, nil)
+		cfg.Archive.Files, cfg.Scanners.FailAfter = "files", 90*time.Second
+		deps.OpenArchive = func(context.Context, string) (archive.Files, error) { return &storetest.Files{}, nil }
+		n, err := New(cfg, deps)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := n.assemble(t.Context(), engine)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer p.exec.Drain(context.Background())
+		go p.lead(t.Context(), zerolog.Nop())
+		synctest.Wait()
+		for _, step := range []struct {
+			from    int64
+			failing string
+		}{
+			{int64(kv.PriorityBatch), "[integrity reconcile lists archive]"},
+			{int64(kv.PriorityDefault), "[expiry work payments transfers shares rebalance integrity reconcile lists spending archive]"},
+			{none, "[]"},
+		} {
+			engine.from.Store(step.from)
+			time.Sleep(200 * time.Second)
+			failing := []string{}
+			for _, s := range p.scanners() {
+				s := s.Progress()
+				if err := s.Err(cfg.Scanners.FailAfter); err != nil {
+					failing = append(failing, s.Name)
+					if s.Halvings == 0 || !strings.HasSuffix(err.Error(), "transaction timed out (1031)") {
+						t.Errorf("%v; %+v", err, s)
+					}
+				}
+			}
+			err := n.ready(t.Context(), p)
+			if fmt.Sprint(failing) != step.failing || (err == nil) != (len(failing) == 0) || err != nil && !strings.Contains(err.Error(), failing[0]+" scanner") {
+				t.Errorf("%v fail, want %s; readiness: %v", failing, step.failing, err)
+			}
+		}
+	})
 }

@@ -153,11 +153,6 @@ func Summary(err error) string {
 	return strings.Join(parts, ", after: ")
 }
 
-// Overloaded reports whether e asks the client to reduce its load.
-func (e *Error) Overloaded() bool {
-	return e.Code == CodeThrottled || e.Code == CodeProcessBehind || e.Code == CodeFutureVersion
-}
-
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 

@@ -3,7 +3,6 @@ package kv
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/pause"
@@ -16,6 +15,7 @@ type Options struct {
 	// Retries is the maximum number of retries. The default is 32.
 	Retries int
 	// MaxBackoff caps the exponential backoff, which starts at 1 ms and uses full jitter. The default is 100 ms.
+	// An overloaded engine gets longer pauses.
 	MaxBackoff time.Duration
 	// Recent, if not 0, is the version of a recent commit. The first attempt may use it as its read version, which
 	// saves a round trip on a remote engine. The transaction remains strictly serializable: that attempt counts only
@@ -64,7 +64,20 @@ type Attempt struct {
 //
 // All other errors are a *TxError. With outcome Unknown, an attempt may have committed or may still commit after
 // Transact returns.
+//
+// If the engine throttles a transaction with PriorityBatch, Transact waits and starts over with a new Options.Timeout,
+// for up to about a minute.
 func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) error) (Stamp, error) {
+	for n := 0; ; n++ {
+		stamp, err := transact(ctx, s, opt, fn)
+		if n == maxYields || !mustYield(ctx, err) || !pause.For(ctx, pause.Backoff(firstYieldDelay, maxYieldDelay, n)) {
+			return stamp, err
+		}
+	}
+}
+
+// transact makes the attempts that fit Options.Timeout.
+func transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) error) (Stamp, error) {
 	opt = opt.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, opt.Timeout)
 	defer cancel()
@@ -85,15 +98,14 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 		if inCommit && ke.CommitOutcome() == Unknown {
 			outcome = Unknown
 		}
-		if !ke.Retryable() || ctx.Err() != nil {
+		if !ke.Retryable() || ctx.Err() != nil || mustYield(ctx, err) {
 			return Stamp{}, &TxError{Outcome: outcome, Attempts: n, Cause: err}
 		}
 		if n > opt.Retries {
 			return Stamp{}, &TxError{Outcome: outcome, Attempts: n, Cause: &Error{Code: CodeRetriesExhausted, Op: "transact", Cause: err}}
 		}
-		// Full jitter separates conflicting transactions best.
-		if !pause.For(ctx, rand.N(pause.Ceiling(time.Millisecond, opt.MaxBackoff, n-1)+1)) {
-			return Stamp{}, &TxError{Outcome: outcome, Attempts: n, Cause: ContextError(ctx, "retry")}
+		if err := backOff(ctx, opt, n, ke); err != nil {
+			return Stamp{}, &TxError{Outcome: outcome, Attempts: n, Cause: err}
 		}
 	}
 }

@@ -18,7 +18,7 @@ const MaxClears = 1000
 func Rejection(err error) *ledger.Rejection {
 	var r *ledger.Rejection
 	if kv.OutcomeOf(err) == kv.Unknown {
-		return &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the store did not confirm whether the command took effect", Cause: err, RetryAfter: 50 * time.Millisecond}
+		return transient(ledger.OutcomeUnknown, "the store did not confirm whether the command took effect", err)
 	}
 	if errors.As(err, &r) {
 		return r
@@ -29,7 +29,19 @@ func Rejection(err error) *ledger.Rejection {
 	if errors.Is(err, kv.ErrDamaged) {
 		return &ledger.Rejection{Code: ledger.Corrupt, Message: "the store is damaged, and nothing was done", Cause: err}
 	}
-	return &ledger.Rejection{Code: ledger.Unavailable, Message: "the store did not accept the command", Cause: err, RetryAfter: 50 * time.Millisecond}
+	return transient(ledger.Unavailable, "the store did not accept the command", err)
+}
+
+// transient returns a retryable rejection that names the engine's error. Callers of an overloaded engine wait longer.
+func transient(code ledger.Code, message string, err error) *ledger.Rejection {
+	r := &ledger.Rejection{Code: code, Message: message, Cause: err, RetryAfter: 50 * time.Millisecond}
+	if summary := kv.Summary(err); summary != "" {
+		r.Message += ": " + summary
+	}
+	if errors.Is(err, kv.ErrThrottled) || errors.Is(err, &kv.Error{Code: kv.CodeProcessBehind}) {
+		r.RetryAfter = time.Second
+	}
+	return r
 }
 
 // Read runs a read-only transaction.

@@ -1,0 +1,41 @@
+package kv
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/pause"
+)
+
+const (
+	// An overloaded engine gets longer pauses than a conflict, so that retries do not add to its load.
+	firstOverloadDelay, maxOverloadDelay = 20 * time.Millisecond, time.Second
+	// A throttled transaction with batch priority starts over maxYields times, within about a minute.
+	firstYieldDelay, maxYieldDelay = 250 * time.Millisecond, 30 * time.Second
+	maxYields                      = 8
+)
+
+// backOff pauses after attempt n failed with last. It returns an error if ctx ends first.
+func backOff(ctx context.Context, opt Options, n int, last *Error) error {
+	if last.Code == CodeThrottled || last.Code == CodeProcessBehind {
+		if pause.For(ctx, pause.Backoff(firstOverloadDelay, max(maxOverloadDelay, opt.MaxBackoff), n-1)) {
+			return nil
+		}
+		err := ContextError(ctx, "retry")
+		err.Cause = fmt.Errorf("%w, after: %w", err.Cause, last)
+		return err
+	}
+	// Full jitter separates conflicting transactions best.
+	if pause.For(ctx, rand.N(pause.Ceiling(time.Millisecond, opt.MaxBackoff, n-1)+1)) {
+		return nil
+	}
+	return ContextError(ctx, "retry")
+}
+
+// mustYield reports whether err tells a transaction with batch priority to wait for other work.
+func mustYield(ctx context.Context, err error) bool {
+	return err != nil && PriorityOf(ctx) == PriorityBatch && errors.Is(err, ErrThrottled) && OutcomeOf(err) == NotCommitted
+}
