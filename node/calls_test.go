@@ -35,6 +35,7 @@ func timelineOf(t *testing.T, c *client.Client, order string) (calls []*cofferv1
 // One order id resolves a "charged twice" complaint: the timeline shows applied, duplicate and rejected commands,
 // even after a restart.
 func TestRepeatedAndRefusedCommandsAreTold(t *testing.T) {
+	t.Parallel()
 	deps := testDeps(t, nil)
 	serve := func() (*running, *client.Client) {
 		n, err := New(testConfig(), deps)

@@ -194,6 +194,7 @@ func TestServes(t *testing.T) {
 
 // A stuck scanner raises the oldest-overdue metric and fails readiness, but not liveness.
 func TestScannerStops(t *testing.T) {
+	t.Parallel()
 	cfg := testConfig()
 	cfg.Expiry.StallAfter = 200 * time.Millisecond
 	n, err := New(cfg, testDeps(t, nil))

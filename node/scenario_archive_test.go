@@ -214,6 +214,7 @@ func TestYearsOfOrders(t *testing.T) {
 // S44: each archiver commit in turn has an unknown outcome, applied or not, and the node dies before its next write.
 // The next node finishes with one file and one CHECKPOINT, and no order loses its history or is applied again.
 func TestScenarioKilledWhileArchiving(t *testing.T) {
+	t.Parallel()
 	for name, fate := range map[string]embedded.FaultKind{"lost": embedded.FaultUnknownLost, "landed": embedded.FaultUnknownLanded} {
 		commits := int64(0)
 		for killed := true; killed; {

@@ -153,6 +153,7 @@ func (m *repairer) acknowledge(c *cofferv1.Case) {
 // Tampered ledgers are acknowledged instead, which the audit recognizes. COFFER_TEST_PLANTED sets the number of
 // discrepancies; there are a hundred times as many orders.
 func TestPlantedDifferencesAreMended(t *testing.T) {
+	t.Parallel()
 	t.Run(testengine.Name(), func(t *testing.T) {
 		differences := 36
 		if n, err := strconv.Atoi(os.Getenv("COFFER_TEST_PLANTED")); err == nil && n > 0 {

@@ -290,6 +290,7 @@ func TestRollingRestart(t *testing.T) {
 
 // A node dies under load. The others keep serving and take over its buckets.
 func TestNodeDies(t *testing.T) {
+	t.Parallel()
 	w := startTrio(t, func(c *Config) { c.Cluster.DeadAfter, c.Cluster.ForwardTimeout = time.Second, 500*time.Millisecond })
 	fund(t, w.nodes[0].client, 16)
 	l := w.load(6)

@@ -248,9 +248,9 @@ func TestOrderIsKeptOverAReshard(t *testing.T) {
 		var cmds []ledger.Command
 		for i := range 40 {
 			id := 1 + round*100 + i
-			doWithRetry := reserve(b, id, 10)
-			doWithRetry.Attempt = 2
-			cmds = append(cmds, reserve(b, id, 10), ledger.Command{Op: ledger.OpRelease, Key: orderKey(id), Budget: b}, doWithRetry,
+			second := reserve(b, id, 10)
+			second.Attempt = 2
+			cmds = append(cmds, reserve(b, id, 10), ledger.Command{Op: ledger.OpRelease, Key: orderKey(id), Budget: b}, second,
 				ledger.Command{Op: ledger.OpCommit, Key: orderKey(id), Budget: b, Attempt: 2}, ledger.Command{Op: ledger.OpReverse, Key: orderKey(id), Budget: b, Attempt: 2, ID: "r", Amount: 4})
 		}
 		want := []ledger.State{ledger.StateReserved, ledger.StateReleased, ledger.StateReserved, ledger.StateCommitted, ledger.StatePartlyReversed}

@@ -41,6 +41,7 @@ func TestParsePeers(t *testing.T) {
 
 // With real storage and networking, votes survive a restart, so each start leads in a later term.
 func TestRaftOnDisk(t *testing.T) {
+	t.Parallel()
 	engine, prefix := testengine.Open(t)
 	st := storetest.Open(t, engine, store.Options{Prefix: prefix})
 	cfg := Config{Node: "n1", Peers: []Peer{{"n1", "127.0.0.1:0"}}, Dir: t.TempDir(), ElectionTimeout: 50 * time.Millisecond}

@@ -146,6 +146,7 @@ func TestPartition(t *testing.T) {
 
 // Ten minutes of clock skew shift when a hold expires, but it still expires only once.
 func TestClocksOff(t *testing.T) {
+	t.Parallel()
 	off := []time.Duration{0, 10 * time.Minute, -10 * time.Minute}
 	cluster(t, 20*time.Second, off, func(s *sim) {
 		s.fund(s.leader(nil))

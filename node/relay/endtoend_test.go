@@ -190,6 +190,7 @@ func (w *world) create(c sink.Config) schema.SinkID {
 // A webhook, NATS JetStream and Kafka each get every event in order, with one effect after deduplication. Meanwhile
 // orders run, the relay is killed twenty times, receivers go down and responses are lost.
 func TestEndToEnd(t *testing.T) {
+	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	rnd := rand.New(rand.NewPCG(seed, 1))

@@ -132,9 +132,11 @@ func (h *harness) inject(f kvtest.Fault) (land func() error) {
 }
 
 func TestConformanceInMemory(t *testing.T) {
+	t.Parallel()
 	kvtest.Run(t, func(t *testing.T) kvtest.Harness { return openHarness(t, vfs.NewCrashableMem()) })
 }
 
 func TestConformanceOnDisk(t *testing.T) {
+	t.Parallel()
 	kvtest.Run(t, func(t *testing.T) kvtest.Harness { return openHarness(t, nil) })
 }

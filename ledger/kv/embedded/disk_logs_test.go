@@ -35,6 +35,7 @@ func runsAlone(t *testing.T) bool {
 
 // TestFaultWhereALogBegins fails each disk operation of a WAL rotation in turn.
 func TestFaultWhereALogBegins(t *testing.T) {
+	t.Parallel()
 	if !runsAlone(t) {
 		return
 	}

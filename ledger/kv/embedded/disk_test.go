@@ -63,6 +63,7 @@ func TestNoRoomForTables(t *testing.T) {
 // TestFaultWhileOpening fails each disk operation of Open in turn, once or persistently. Open must return an error
 // without crashing, and a later Open must find all acknowledged data.
 func TestFaultWhileOpening(t *testing.T) {
+	t.Parallel()
 	if !runsAlone(t) {
 		return
 	}

@@ -83,6 +83,7 @@ func consume(t *testing.T, c *kfake.Cluster, n int) *inbox {
 }
 
 func TestKafka(t *testing.T) {
+	t.Parallel()
 	c := kafkaCluster(t)
 	s := openKafka(t, c, nil)
 	if err := s.Ping(t.Context()); err != nil {
@@ -103,6 +104,7 @@ func TestKafka(t *testing.T) {
 }
 
 func TestKafkaRefuses(t *testing.T) {
+	t.Parallel()
 	c := kafkaCluster(t)
 	s := openKafka(t, c, nil)
 	refusing := c.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.MessageTooLarge, Count: -1})
@@ -134,6 +136,7 @@ func TestKafkaBatchTooLarge(t *testing.T) {
 
 // During a broker outage a key's later events are held back. Afterwards all arrive once, in order.
 func TestKafkaDown(t *testing.T) {
+	t.Parallel()
 	c := kafkaCluster(t)
 	// Use a long timeout: on a slow machine, a timeout after the outage would cause a duplicate.
 	s := openKafka(t, c, func(k *Kafka) { k.Timeout = Duration(5 * time.Second) })
@@ -149,13 +152,14 @@ func TestKafkaDown(t *testing.T) {
 }
 
 func TestKafkaTopicAndLogin(t *testing.T) {
+	t.Parallel()
 	c := kafkaCluster(t, kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-256", "coffer", "pass"))
 	login := func(k *Kafka) { k.Mechanism, k.User, k.Password = "SCRAM-SHA-256", "coffer", "pass" }
 	if err := openKafka(t, c, login).Ping(t.Context()); err != nil {
 		t.Error(err)
 	}
-	slowContext := openKafka(t, c, func(k *Kafka) { login(k); k.Topic = "another" })
-	if err := slowContext.Ping(t.Context()); err == nil || !strings.Contains(err.Error(), "topic another: UNKNOWN_TOPIC_OR_PARTITION") {
+	elsewhere := openKafka(t, c, func(k *Kafka) { login(k); k.Topic = "another" })
+	if err := elsewhere.Ping(t.Context()); err == nil || !strings.Contains(err.Error(), "topic another: UNKNOWN_TOPIC_OR_PARTITION") {
 		t.Error(err)
 	}
 	other := openKafka(t, c, func(k *Kafka) { login(k); k.Topic = "another"; k.Timeout = Duration(time.Second) })
