@@ -119,10 +119,10 @@ func TestIdleConnectionsMakeRoom(t *testing.T) {
 	}
 	waitClosed(t, dial(t, url)) // all other connections have requests in flight
 	want := `
-# HELP coffer_connections_closed_total Connections closed since there were too many.
+# HELP coffer_connections_closed_total Connections closed because the limit was reached.
 # TYPE coffer_connections_closed_total counter
 coffer_connections_closed_total{address="listen"} 9
-# HELP coffer_connections_limit Connections that may be open.
+# HELP coffer_connections_limit Maximum open connections.
 # TYPE coffer_connections_limit gauge
 coffer_connections_limit{address="listen"} 3
 # HELP coffer_connections_open Connections open now.

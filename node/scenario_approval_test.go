@@ -313,7 +313,7 @@ func TestScenarioAssistantProposes(t *testing.T) {
 		r = o.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId())
 		o.ok(o.client.Reserve(ctx, reserve("spring", "o-3", 1000)))
 		_, err = o.approve("ben", r)
-		if d := o.refused(err, ledger.InsufficientBudget); !strings.Contains(d.GetNext(), "your approval stays") {
+		if d := o.refused(err, ledger.InsufficientBudget); !strings.Contains(d.GetNext(), "your approval remains valid") {
 			t.Errorf("%v", d)
 		}
 		o.ok(o.client.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "o-3", BenefitKey: "coupon:A"}))

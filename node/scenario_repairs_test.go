@@ -24,7 +24,7 @@ var endings = map[casefile.Kind]string{
 	casefile.PaidNotCommitted: "settled by a COMMIT", casefile.CommittedNotPaid: "settled by a REVERSE", casefile.HeldTwice: "settled by a REVERSE",
 	casefile.OrphanHold: "settled by a RELEASE", casefile.RefundNotReversed: "settled by a REVERSE", casefile.ReversedNotRefunded: "settled by a REINSTATE",
 	casefile.PaidAfterAll: "seen in the bank", casefile.StateDiffers: "seen in the bank", casefile.MissingThere: "seen in the bank",
-	casefile.EventGap: "its events were made again", casefile.ChainBreak: "a disk was restored", casefile.BalanceDrift: "a disk was restored",
+	casefile.EventGap: "its events were restored", casefile.ChainBreak: "a disk was restored", casefile.BalanceDrift: "a disk was restored",
 }
 
 // repairer fixes injected discrepancies through the API. Ana or the assistant requests each repair, and ben approves

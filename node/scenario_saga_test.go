@@ -402,7 +402,7 @@ func TestOrderTellsOfItsSagas(t *testing.T) {
 			timelineOf[e.GetText()] = e.GetAbout() + " " + e.GetAboutId()
 		}
 		for text, about := range map[string]string{
-			"saga g-1 (checkout): benefit is done": "saga g-1", "saga g-2 (checkout): spend is undone": "saga g-2", "saga g-2 (checkout): the way back begins: step benefit failed": "saga g-2",
+			"saga g-1 (checkout): benefit is done": "saga g-1", "saga g-2 (checkout): spend is undone": "saga g-2", "saga g-2 (checkout): compensation begins: step benefit failed": "saga g-2",
 		} {
 			if timelineOf[text] != about {
 				t.Errorf("%q is about %q, want %q:\n%v", text, timelineOf[text], about, ex.GetTimeline())
