@@ -23,7 +23,7 @@ type View struct {
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
 	Payments []Payment
-	// Budgets holds the budgets of the reservations.
+	// Budgets holds at least the budgets of the attempts that have returned money.
 	Budgets map[ledger.BudgetID]*ledger.Budget
 	// Refused holds the rejections of commands from earlier plans in the same pass.
 	Refused map[CommandKey]*ledger.Rejection

@@ -31,6 +31,11 @@ type Store interface {
 	ResolveFact(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 
+// orderMarker is an optional interface of a Store that saves round trips. It is implemented by *jobs.Jobs.
+type orderMarker interface {
+	MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, sch fact.Schedule) (settled *fact.View, err error)
+}
+
 // Config configures an Intake.
 type Config struct {
 	// Deadline is how long a fact may wait for its prerequisites before it becomes an exception.
@@ -180,7 +185,7 @@ func (in *Intake) Settle(ctx context.Context, tenant, id string) error {
 // settle implements Settle and returns the last view of the order that it read.
 func (in *Intake) settle(ctx context.Context, o order) (view *fact.View, err error) {
 	rejected := map[fact.CommandKey]*ledger.Rejection{}
-	for range maxRounds {
+	for round := range maxRounds {
 		if view, err = in.store.OrderFacts(ctx, o.tenant, o.id); err != nil {
 			return view, err
 		}
@@ -191,6 +196,16 @@ func (in *Intake) settle(ctx context.Context, o order) (view *fact.View, err err
 			in.send(ctx, cmds, rejected)
 			if ctx.Err() != nil {
 				return view, context.Cause(ctx)
+			}
+			if marker, ok := in.store.(orderMarker); ok && round == 0 { // most orders need one round of commands
+				settled, err := marker.MarkOrder(ctx, o.tenant, o.id, rejected, in.cfg.schedule())
+				if err != nil {
+					return view, err
+				}
+				if settled != nil {
+					in.updateWatch(o, settled.Facts)
+					return settled, nil
+				}
 			}
 			continue
 		}

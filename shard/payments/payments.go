@@ -23,6 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -102,6 +103,7 @@ func (p *Payments) Start(ctx context.Context, r payment.Request) (payment.Change
 
 // Report records a status report for a payment or one of its refunds.
 func (p *Payments) Report(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error) {
+	ctx = db.WithFollowUp(ctx)
 	return p.settleAfter(ctx)(p.store.ReportPayment(ctx, k, r))
 }
 
@@ -118,6 +120,7 @@ func (p *Payments) Redo(ctx context.Context, r *approval.Request) error {
 
 // Refund records a chargeback, or a refund before it is sent to the channel.
 func (p *Payments) Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error) {
+	ctx = db.WithFollowUp(ctx)
 	return p.settleAfter(ctx)(p.store.RefundPayment(ctx, k, r))
 }
 

@@ -3,6 +3,7 @@ package db
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -43,7 +44,8 @@ func (l *lastCommit) recent() kv.Version {
 // RunRecent is like Run but may start from the version of this process's latest commit, which saves a round trip; see
 // kv.Options.Recent. Use it for transactions that usually write, and whose rows other nodes rarely change.
 func (s *DB) RunRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
-	return s.run(ctx, s.last.recent(), fn)
+	_, err := s.run(ctx, s.last.recent(), fn)
+	return err
 }
 
 // Peek is like Read but may miss what other processes committed in the last few seconds. It saves a round trip for
@@ -53,4 +55,41 @@ func (s *DB) Peek(ctx context.Context, fn func(kv.Reader) error) (stale bool, er
 		return false, Rejection(err)
 	}
 	return stale, nil
+}
+
+// TransactRecent is like Transact but starts like RunRecent. If ctx comes from [WithFollowUp], it records its commit
+// there.
+func (s *DB) TransactRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
+	committed, err := s.run(ctx, s.last.recent(), s.fence(ctx, fn))
+	followUpOf(ctx).Store(uint64(committed))
+	if err != nil {
+		return Rejection(err)
+	}
+	return nil
+}
+
+type followUpKey struct{}
+
+// WithFollowUp returns a context for one sequence of steps, in which [DB.ReadFollowUp] continues from the preceding
+// [DB.TransactRecent].
+func WithFollowUp(ctx context.Context) context.Context {
+	return context.WithValue(ctx, followUpKey{}, new(atomic.Uint64))
+}
+
+// followUpOf returns the commit version that ctx carries, or an unshared zero.
+func followUpOf(ctx context.Context) *atomic.Uint64 {
+	if v, ok := ctx.Value(followUpKey{}).(*atomic.Uint64); ok {
+		return v
+	}
+	return new(atomic.Uint64)
+}
+
+// ReadFollowUp is like Read. If it is the first such read after a TransactRecent that committed with the same
+// [WithFollowUp] context, it may read at that commit's version. This saves a round trip, and is equivalent to reading
+// at the instant of the commit.
+func (s *DB) ReadFollowUp(ctx context.Context, fn func(kv.Reader) error) error {
+	if _, err := kv.ReadAt(ctx, s.KV, s.Tx, kv.Version(followUpOf(ctx).Swap(0)), fn); err != nil {
+		return Rejection(err)
+	}
+	return nil
 }

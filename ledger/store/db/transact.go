@@ -66,16 +66,18 @@ func Wanted(v kv.Value, what string) ([]byte, error) {
 
 // Run runs an unfenced read-write transaction and returns the engine's error unconverted.
 func (s *DB) Run(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
-	return s.run(ctx, 0, fn)
+	_, err := s.run(ctx, 0, fn)
+	return err
 }
 
-// run runs a transaction that may start from the version recent, and records its commit.
-func (s *DB) run(ctx context.Context, recent kv.Version, fn func(kv.Tx, kv.Attempt) error) error {
+// run runs a transaction that may start from the version recent, and records its commit. It returns the commit
+// version, or 0 if the last attempt committed nothing.
+func (s *DB) run(ctx context.Context, recent kv.Version, fn func(kv.Tx, kv.Attempt) error) (kv.Version, error) {
 	opt := s.Tx
 	opt.Recent = recent
 	stamp, err := kv.Transact(ctx, s.KV, opt, fn)
 	s.last.observe(stamp.Version())
-	return err
+	return stamp.Version(), err
 }
 
 // Transact runs a read-write transaction, fenced by the term of ctx if it has one. The error is a *ledger.Rejection.

@@ -12,29 +12,36 @@ import (
 )
 
 // OrderFacts reads the input of an order's plan in one transaction: its facts, reservations and
-// payments, and the budgets of the reservations.
+// payments, and the budgets that the plan needs.
 func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.View, err error) {
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		view := s.ReadOrder(r, tenant, order)
-		cartRows := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
-		payments, err := schema.Payments.DecodeAll(s.keys, s.keys.OrderPayments(r, tenant, order))
-		if err != nil {
-			return err
-		}
-		carts, err := s.keys.DecodeCartRows(cartRows)
-		if err != nil {
-			return err
-		}
-		if v, err = view(); err != nil {
-			return err
-		}
-		v.Payments = payment.Summaries(payments, carts)
-		return s.LoadBudgets(r, v)
+	err = s.db.ReadFollowUp(ctx, func(r kv.Reader) (err error) {
+		v, err = s.orderFactsIn(r, tenant, order)
+		return err
 	})
 	if err == nil {
 		s.readArchived(ctx, v)
 	}
 	return v, err
+}
+
+func (s *Store) orderFactsIn(r kv.Reader, tenant, order string) (*fact.View, error) {
+	view := s.ReadOrder(r, tenant, order)
+	cartRows := r.Range(s.keys.CartsOf(tenant, order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
+	payments, err := schema.Payments.DecodeAll(s.keys, s.keys.OrderPayments(r, tenant, order))
+	if err != nil {
+		return nil, err
+	}
+	carts, err := s.keys.DecodeCartRows(cartRows)
+	if err != nil {
+		return nil, err
+	}
+	v, err := view()
+	if err != nil {
+		return nil, err
+	}
+	v.Payments = payment.Summaries(payments, carts)
+	// A plan needs a budget only for its late_commit policy, so the usual order takes no further round of reads.
+	return v, s.loadBudgets(r, v, func(a *ledger.Attempt) bool { return a.State == ledger.StateReleased || a.Returned() > 0 })
 }
 
 // Archive reads reservations, including archived ones. *views.Views implements it.
@@ -91,11 +98,17 @@ func (s *Store) ReadOrder(r kv.Reader, tenant, order string) func() (*fact.View,
 
 // LoadBudgets fills v.Budgets with the budgets of v's reservations.
 func (s *Store) LoadBudgets(r kv.Reader, v *fact.View) error {
+	return s.loadBudgets(r, v, func(*ledger.Attempt) bool { return true })
+}
+
+// loadBudgets fills v.Budgets with the budgets of the attempts for which wanted is true.
+func (s *Store) loadBudgets(r kv.Reader, v *fact.View, wanted func(*ledger.Attempt) bool) error {
 	v.Budgets = map[ledger.BudgetID]*ledger.Budget{}
 	values := map[ledger.BudgetID]kv.Value{}
 	for i := range v.Reservations {
 		for j := range v.Reservations[i].Attempts {
-			if id := v.Reservations[i].Attempts[j].Leg.Bucket.Budget; !id.IsZero() && values[id] == nil {
+			a := &v.Reservations[i].Attempts[j]
+			if id := a.Leg.Bucket.Budget; !id.IsZero() && values[id] == nil && wanted(a) {
 				values[id] = r.Get(s.keys.Budget(id))
 			}
 		}

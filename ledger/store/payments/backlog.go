@@ -12,7 +12,19 @@ import (
 // notifyPayment applies a notice, or stores it in the payment's backlog if it arrived too early.
 func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, decide paymentDecision) (payment.Change, error) {
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), notice: n, decide: decide}
-	return d.run(ctx)
+	remote := false
+	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		if remote = remote || a.Stale; remote {
+			for _, name := range s.channels.of(k.Tenant) {
+				tx.Get(s.keys.Channel(k.Tenant, name)) // a remote engine serves the second read of a key from memory
+			}
+		}
+		return d.apply(tx, a)
+	})
+	if remote {
+		s.channels.add(k.Tenant, d.result.Payment.Channel)
+	}
+	return d.result, err
 }
 
 // readBacklog starts reading a payment's deferred notices and returns a function that waits for the result.

@@ -32,6 +32,7 @@ type Store struct {
 	approvals *approvals.Approvals
 	facts     *facts.Store
 	queues    *queues.Store
+	channels  recentChannels
 }
 
 // New returns a Store backed by d.
@@ -82,18 +83,17 @@ func (s *Store) changePayment(ctx context.Context, k Key, decide paymentDecision
 // create it.
 func (s *Store) decidePayment(ctx context.Context, k Key, start *payment.Request, decide paymentDecision) (payment.Change, error) {
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), start: start, decide: decide}
-	return d.run(ctx)
+	err := s.db.Transact(ctx, d.apply)
+	return d.result, err
 }
 
-func (d *paymentTxn) run(ctx context.Context) (payment.Change, error) {
-	err := d.store.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		_, write, err := d.try(tx, a)
-		if err != nil || write == nil {
-			return err
-		}
-		return write()
-	})
-	return d.result, err
+// apply runs the decision in one transaction attempt and writes the change.
+func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
+	_, write, err := d.try(tx, a)
+	if err != nil || write == nil {
+		return err
+	}
+	return write()
 }
 
 // SettlePayment applies an operator's verdict on a payment or one of its refunds. It may require approval.
