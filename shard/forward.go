@@ -45,6 +45,9 @@ type peerQueue struct {
 	running      bool
 	backoffUntil time.Time // forwarding is suspended until this time
 	failures     int       // consecutive failures
+	returns      returns
+
+	requests int // used only by the running goroutine
 }
 
 // dispatch queues a chain either for the preferred peer of its next command or for the local bucket. It returns an
@@ -108,6 +111,7 @@ func (p *peerQueue) add(c *chain) error {
 		}
 	}
 	c.markQueued()
+	p.returns.arrive(len(c.ready()))
 	if !p.running {
 		p.running = true
 		go p.run()
@@ -133,6 +137,9 @@ func (p *peerQueue) run() {
 func (p *peerQueue) next() (batch []segment, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.chains.Len() > 0 && p.chains.Len() < ForwardLimit && p.returns.pending() {
+		p.returns.wait(&p.mu)
+	}
 	for room := ForwardLimit; room > 0; more = true {
 		c, ok := p.chains.Take()
 		if !ok {
@@ -159,7 +166,7 @@ func (p *peerQueue) send(batch []segment) {
 		}
 	}
 	e.count.forwards.Add(1)
-	replies, err := e.peers.Forward(context.Background(), p.node, cmds)
+	replies, err := p.forward(cmds)
 	if err == nil && len(replies) != len(cmds) {
 		err = fmt.Errorf("%d commands got %d replies", len(cmds), len(replies))
 	}

@@ -1,6 +1,8 @@
 package shard
 
 import (
+	"context"
+	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -15,11 +17,14 @@ const (
 	minReturnRate = 0.75
 	// returnRateWeight is the weight of the latest window in the moving average of that fraction.
 	returnRateWeight = 0.25
+	// measureEvery is the number of requests to a peer for each measurement of the round trip to the store.
+	measureEvery = 16
 )
 
-// returns tracks whether the callers of a budget send their next command as soon as they have a reply, as a pool of
-// workers does. If the next batch started at once, such callers would miss it, and wait for it as well as for their
-// own. A window opens when a batch ends and lasts one round trip.
+// returns tracks whether the callers of a budget, or those forwarded to a peer, send their next command as soon as
+// they have a reply, as a pool of workers does. If the next batch started at once, such callers would miss it, and wait
+// for it as well as for their own. A window opens when a batch ends and lasts one round trip. It is guarded by its
+// owner's mutex.
 type returns struct {
 	until             time.Time // end of the window
 	expected, arrived int       // replies and new commands in the window
@@ -28,15 +33,12 @@ type returns struct {
 	complete chan struct{}
 }
 
-// expect records that a batch is about to send n replies.
-func (b *batcher) expect(n int) {
-	trip := b.e.store.RoundTrip()
+// expect records that a batch is about to send n replies. trip is the round trip to the store.
+func (r *returns) expect(n int, trip time.Duration) {
 	if trip < minGatherTrip {
 		return
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	r, now := &b.returns, time.Now()
+	now := time.Now()
 	if now.Before(r.until) {
 		r.expected += n
 		return
@@ -47,7 +49,7 @@ func (b *batcher) expect(n int) {
 	r.until, r.expected, r.arrived = now.Add(trip), n, 0
 }
 
-// arrive records n new commands. The caller must hold the batcher's mutex.
+// arrive records n new commands.
 func (r *returns) arrive(n int) {
 	if r.arrived == r.expected || time.Now().After(r.until) {
 		return
@@ -59,23 +61,55 @@ func (r *returns) arrive(n int) {
 	}
 }
 
-// gather waits until the callers of the last batch have returned or the window ends. It does not wait if callers have
-// not been returning, or if a full batch is ready.
-func (b *batcher) gather() {
-	b.mu.Lock()
-	r := &b.returns
-	if r.rate < minReturnRate || r.arrived == r.expected || !time.Now().Before(r.until) || b.readyCommands() >= b.e.cfg.BatchLimit {
-		b.mu.Unlock()
-		return
-	}
+// pending reports whether callers are likely to return before the window ends.
+func (r *returns) pending() bool {
+	return r.rate >= minReturnRate && r.arrived < r.expected && time.Now().Before(r.until)
+}
+
+// wait blocks until the expected commands have arrived or the window ends. It releases the owner's mutex meanwhile.
+func (r *returns) wait(mu *sync.Mutex) {
 	complete, timeout := make(chan struct{}), time.NewTimer(time.Until(r.until))
 	defer timeout.Stop()
 	r.complete = complete
-	b.mu.Unlock()
+	mu.Unlock()
+	defer mu.Lock()
 	select {
 	case <-complete:
 	case <-timeout.C:
 	}
+}
+
+// expect records that a batch is about to send n replies.
+func (b *batcher) expect(n int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.returns.expect(n, b.e.store.RoundTrip())
+}
+
+// gather waits for the callers of the last batch, unless a full batch is ready.
+func (b *batcher) gather() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.returns.pending() && b.readyCommands() < b.e.cfg.BatchLimit {
+		b.returns.wait(&b.mu)
+	}
+}
+
+// forward sends commands to the peer and records that their replies are about to be delivered. A node that only
+// forwards runs no batches, so it measures the round trip to the store alongside some of its requests.
+func (p *peerQueue) forward(cmds []ledger.Command) ([]ledger.Reply, error) {
+	if p.requests++; p.requests%measureEvery == 0 {
+		var measuring sync.WaitGroup
+		ctx, cancel := context.WithCancel(context.Background())
+		measuring.Go(func() { p.e.store.MeasureRoundTrip(ctx) })
+		defer measuring.Wait()
+		defer cancel()
+	}
+	replies, err := p.e.peers.Forward(context.Background(), p.node, cmds)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.returns.expect(len(replies), p.e.store.RoundTrip())
+	return replies, err
 }
 
 // readyCommands returns the number of commands in ready queues. The caller must hold mu.

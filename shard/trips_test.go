@@ -119,20 +119,21 @@ func TestTripsOfOneCaller(t *testing.T) {
 	})
 }
 
-// pool runs callers that each send a number of reserves in sequence, and returns the longest time that one took after
-// the warm-up. Caller i spends i steps between a reply and its next command, like a client that decodes replies in
-// turn.
-func pool(n farNode, id ledger.BudgetID, callers, each int, step time.Duration) (longest float64) {
-	const warmUp = 6
+// pool runs callers that send reserves in sequence. It returns the number of reserves, and the most round trips that
+// one took among those that began in the ten trips after the warm-up. Caller i spends i steps between a reply and its
+// next command, like a client that decodes replies in turn.
+func pool(nodes []farNode, id ledger.BudgetID, callers int, warmUp, step time.Duration) (reserves int, longest float64) {
+	from, to := time.Now().Add(warmUp), time.Now().Add(warmUp+10*trip)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for caller := range callers {
 		wg.Go(func() {
-			for i := range each {
+			for i := 0; time.Now().Before(to.Add(trip)); i++ {
 				time.Sleep(time.Duration(caller) * step)
-				order := caller*each + i
-				took := trips(func() { n.must(reserveFor(id, order, order)) })
-				if mu.Lock(); i >= warmUp && i < each-2 { // the last batches wait for callers that have finished
+				began, order := time.Now(), i*callers+caller
+				took := trips(func() { nodes[caller%len(nodes)].must(reserveFor(id, order, order)) })
+				mu.Lock()
+				if reserves++; began.After(from) && began.Before(to) {
 					longest = max(longest, took)
 				}
 				mu.Unlock()
@@ -140,19 +141,37 @@ func pool(n farNode, id ledger.BudgetID, callers, each int, step time.Duration) 
 		})
 	}
 	wg.Wait()
-	return longest
+	return reserves, longest
 }
 
 // The first of 64 callers to return waits half a trip for the last, and then two for their common batch.
 func TestTripsOnAHotBudget(t *testing.T) {
 	withAndWithoutLimits(t, func(t *testing.T, n farNode, id ledger.BudgetID) {
-		if longest := pool(n, id, 64, 12, trip/128); longest != 2+63.0/128 {
+		reserves, longest := pool([]farNode{n}, id, 64, 20*trip, trip/128)
+		if longest != 2+63.0/128 {
 			t.Errorf("a caller waited %v round trips, want 2 and 63/128", longest)
 		}
-		if got := n.totals(id).Reserved; got != 64*12 {
-			t.Errorf("%d held, want %d", got, 64*12)
+		if got := n.totals(id).Reserved; got != int64(reserves) {
+			t.Errorf("%d held, want %d", got, reserves)
 		}
 		n.store.Audit()
+	})
+}
+
+// Callers of a node that forwards to the bucket's node share the same batches.
+func TestTripsThroughAPeer(t *testing.T) {
+	farTest(t, func(t *testing.T, a, b farNode) {
+		id := a.limited("hot", 1, 1<<30)
+		// In place of a heartbeat, a commit gives b a recent version.
+		if _, _, err := b.store.Limits.Create(t.Context(), &threeLimits()[0], ledger.Caller{}); err != nil {
+			t.Fatal(err)
+		}
+		b.SetPeers(&peers{node: "a", answer: func(_ int, cmds []ledger.Command) ([]ledger.Reply, error) {
+			return a.Here().DoAll(context.Background(), cmds), nil
+		}})
+		if _, longest := pool([]farNode{a, b}, id, 16, 80*trip, trip/32); longest != 2+15.0/32 {
+			t.Errorf("a caller waited %v round trips, want 2 and 15/32", longest)
+		}
 	})
 }
 

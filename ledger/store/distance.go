@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 const (
@@ -42,6 +43,21 @@ type hint struct {
 // RoundTrip returns the estimated network round trip to the engine, or 0 if the engine is embedded or no batch has
 // run yet.
 func (s *Store) RoundTrip() time.Duration { return time.Duration(s.distance.roundTrip.Load()) }
+
+// MeasureRoundTrip times one read to update [Store.RoundTrip], for a process that runs few batches. If the read fails
+// or needs a read version, the estimate stays as it is.
+func (s *Store) MeasureRoundTrip(ctx context.Context) {
+	var took time.Duration
+	stale, _ := s.db.Peek(ctx, func(r kv.Reader) error {
+		began := time.Now()
+		_, _, err := r.Get(s.keys.Meta(schema.MetaIncarnation)).Wait()
+		took = time.Since(began)
+		return err
+	})
+	if stale {
+		s.distance.observe(took)
+	}
+}
 
 // observe updates the round trip with the duration of one read. The estimate falls at once and rises slowly, so that
 // it excludes most queuing.
