@@ -30,7 +30,7 @@ func clusterFolder(t *testing.T) string {
 	return dir
 }
 
-// This test follows deploy/OPERATING-FDB.md: FoundationDB's tools back up a cluster under load and restore it into
+// This test follows docs/operate/backup.md: FoundationDB's tools back up a cluster under load and restore it into
 // another. The restored ledger must pass the audit, and subscribers must be able to resume.
 func TestBackupOfACluster(t *testing.T) {
 	if why := fdbScript(t, "why", "backup"); why != "" {

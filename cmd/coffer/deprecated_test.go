@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -19,24 +18,28 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/node"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc"
+)
+
+var (
+	// indentedCommand matches a command in the 0.1.0 README, including its continuation lines.
+	indentedCommand = regexp.MustCompile(`(?m)^ {4}(?:\$ )?((?:(?:\./)?coffer|curl) .*(?:\n {8}.*)*)\n`)
+	// needsOwnServer matches commands that start a server, open a store directly or need a second node.
+	needsOwnServer = regexp.MustCompile(`coffer (dev|serve|cluster drain)\b|--store `)
 )
 
 // The commands and curl calls in the 0.1.0 README work and print the documented output, apart from the replacements
 // below.
 func TestReleasedReadme(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip(err)
-	}
+	t.Parallel()
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(receiver.Close)
-	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true"})
+	session := newShellSession(t)
 	readme := readFile(t, "testdata/released/readme-0.1.0.txt")
 	for _, r := range [][2]string{
-		// Use the test's addresses and bound the endless command. Events of different partitions are unordered.
-		{"http://" + node.DefaultListen, s.url},
+		// Use the test's paths and addresses, and bound the endless command. Events of different partitions are unordered.
+		{"cmd/coffer/testdata/", "testdata/"},
 		{"https://example.com/coffer", receiver.URL},
 		{` +# until Ctrl-C\n.*\n.*`, " --limit 2"},
 		// Layout, timing and wording of human-readable output.
@@ -57,16 +60,22 @@ func TestReleasedReadme(t *testing.T) {
 		}
 		readme = pattern.ReplaceAllString(readme, r[1])
 	}
-	for _, m := range guideCommand.FindAllStringSubmatch(readme, -1) { // includes the commands that follow skips
-		if line, _, _ := strings.Cut(m[1], " # "); !strings.HasPrefix(line, "curl") {
+	steps := transcript(indentedCommand, readme)
+	for _, step := range steps {
+		if line, _, _ := strings.Cut(step.command, " # "); !strings.HasPrefix(line, "curl") {
 			if err := parses(line); err != nil {
 				t.Errorf("%s: %v", line, err)
 			}
 		}
+		if needsOwnServer.MatchString(step.command) {
+			continue
+		}
+		if output, ok := session.follow(t, step); !ok {
+			t.Errorf("%s\nprints\n%s\nbut the README has\n%s", step.command, output, step.output)
+		}
 	}
-	inClone(t)
-	if n := s.follow(t, readme); n < 60 {
-		t.Errorf("only %d commands", n)
+	if len(steps) < 60 {
+		t.Errorf("only %d commands", len(steps))
 	}
 }
 

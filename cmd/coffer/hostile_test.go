@@ -35,7 +35,7 @@ import (
 // the last CPU, which the node may also use; the baseline is measured with a busy loop on that CPU.
 const hostileEnv = "COFFER_TEST_HOSTILE"
 
-// nodeMemory is the memory per node that deploy/README.md recommends.
+// nodeMemory is the memory per node that docs/operate/node.md recommends.
 const nodeMemory = 1 << 30
 
 // Neither unauthenticated callers nor a greedy tenant can exhaust a node's memory or starve other tenants.

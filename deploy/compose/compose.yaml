@@ -22,7 +22,7 @@ x-coffer: &coffer
     dockerfile: deploy/fdb/Dockerfile
     args:
       FDB_VERSION: ${FDB_VERSION:-7.3.79}
-      FDB_SHA256: ${FDB_SHA256:?the checksum of the client package, see deploy/README.md}
+      FDB_SHA256: ${FDB_SHA256:?the checksum of the client package, see docs/operate/foundationdb.md}
   restart: unless-stopped
   stop_grace_period: 30s
   depends_on:

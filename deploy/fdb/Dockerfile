@@ -12,7 +12,7 @@ FROM debian:${DEBIAN}-slim AS fdb
 ARG FDB_VERSION=7.3.79
 ARG FDB_SHA256
 ADD https://github.com/apple/foundationdb/releases/download/${FDB_VERSION}/foundationdb-clients_${FDB_VERSION}-1_amd64.deb /clients.deb
-RUN test -n "${FDB_SHA256}" || { echo "give --build-arg FDB_SHA256=…, the checksum of the client package; see deploy/README.md" >&2; exit 1; }
+RUN test -n "${FDB_SHA256}" || { echo "give --build-arg FDB_SHA256=…, the checksum of the client package; see docs/operate/foundationdb.md" >&2; exit 1; }
 RUN echo "${FDB_SHA256}  /clients.deb" | sha256sum --check --strict && dpkg-deb --extract /clients.deb /client
 
 FROM golang:${GO_VERSION}-${DEBIAN} AS build

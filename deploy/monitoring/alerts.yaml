@@ -1,5 +1,5 @@
-# Alert rules for Prometheus (rule_files). deploy/README.md has a paragraph for each: what
-# it means, and what to do. "page" is for a person now, "ticket" for a person today.
+# Alert rules for Prometheus (rule_files). docs/operate/alerts.md has a runbook entry for each.
+# Severity "page" needs attention now, and "ticket" within the day.
 groups:
   - name: coffer
     rules:

@@ -7,7 +7,7 @@ operator_listen: 10.0.0.21:7419
 tls:
   cert_file: /etc/coffer/tls/cert.pem
   key_file: /etc/coffer/tls/key.pem
-# Those who may call; deploy/README.md says how to make the file. Without it
+# The token file; see docs/operate/access.md. Without it
 # everybody may who reaches the address.
 # tokens: /etc/coffer/tokens.yaml
 store: fdb:/var/lib/coffer/fdb.cluster

@@ -20,7 +20,7 @@ type line struct {
 	stored
 }
 
-// columns holds the public columns, documented in README.md.
+// columns holds the public columns, documented in docs/operate/archive.md.
 type columns struct {
 	Record     string `parquet:"record,dict"`
 	Tenant     string `parquet:"tenant,dict"`

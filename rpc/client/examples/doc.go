@@ -2,5 +2,5 @@
 // separate module so that Coffer does not depend on either engine.
 //
 // [Discount] holds the ledger operations, which DBOS uses directly as steps. [Activities] wraps them as Temporal
-// activities. README.md explains what to copy and why.
+// activities. docs/integrate.md explains the rules that they follow.
 package examples

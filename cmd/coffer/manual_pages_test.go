@@ -1,0 +1,245 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/alecthomas/kong"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/node"
+)
+
+const repoRoot = "../.."
+
+var (
+	fencedBlock = regexp.MustCompile("(?ms)^```([a-z]+)\n(.*?)^```")
+	shellLine   = regexp.MustCompile(`(?m)^(coffer [^|&#\n]+)`)
+	pageLink    = regexp.MustCompile(`\]\(([^)#:]*)(#[^):]*)?\)`)
+	codeFlag    = regexp.MustCompile("`(--[a-z][a-z-]*)")
+	codeSetting = regexp.MustCompile("`([a-z]+)\\.([a-z_]+)[`:]")
+	codeName    = regexp.MustCompile("`([A-Z][A-Za-z_]+)`")
+)
+
+// markdownPages returns the text of every Markdown file, by its path from the repository's root.
+func markdownPages(t *testing.T) map[string]string {
+	t.Helper()
+	pages := map[string]string{}
+	err := fs.WalkDir(os.DirFS(repoRoot), ".", func(path string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (d.Name() == "node_modules" || path != "." && d.Name()[0] == '.'):
+			return fs.SkipDir
+		case filepath.Ext(path) == ".md":
+			pages[path] = readPage(t, path)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pages
+}
+
+func readPage(t *testing.T, path string) string {
+	t.Helper()
+	return readFile(t, filepath.Join(repoRoot, path))
+}
+
+// codeBlocks returns the contents of a page's fenced blocks in one language.
+func codeBlocks(page, language string) (blocks []string) {
+	for _, m := range fencedBlock.FindAllStringSubmatch(page, -1) {
+		if m[1] == language {
+			blocks = append(blocks, m[2])
+		}
+	}
+	return blocks
+}
+
+// Every command line and flag that a page mentions exists. The generated reference is exempt.
+func TestManualNamesExistingCommands(t *testing.T) {
+	flags := map[string]bool{}
+	for _, n := range commandLine().Parser.Model.Leaves(false) {
+		for _, f := range slices.Concat(n.AllFlags(false)...) {
+			flags["--"+f.Name] = true
+		}
+	}
+	commands := 0
+	for path, page := range markdownPages(t) {
+		if strings.HasPrefix(path, "docs/reference/") {
+			continue
+		}
+		check := func(found [][]string, valid func(string) error) {
+			for _, m := range found {
+				commands++
+				if err := valid(m[1]); err != nil {
+					t.Errorf("%s: %q: %v", path, m[1], err)
+				}
+			}
+		}
+		check(shellLine.FindAllStringSubmatch(strings.Join(codeBlocks(page, "sh"), ""), -1), parses)
+		check(codeCommand.FindAllStringSubmatch(page, -1), named)
+		for _, m := range codeFlag.FindAllStringSubmatch(page, -1) {
+			if !flags[m[1]] && strings.HasPrefix(path, "docs/") {
+				t.Errorf("%s: no command has the flag %s", path, m[1])
+			}
+		}
+	}
+	if commands < 100 {
+		t.Errorf("only %d commands", commands)
+	}
+}
+
+// Every relative link leads to an existing file and heading, and the README links to every page of the manual.
+func TestManualLinks(t *testing.T) {
+	t.Parallel()
+	pages, links := markdownPages(t), 0
+	for path, page := range pages {
+		for _, m := range pageLink.FindAllStringSubmatch(page, -1) {
+			links++
+			to := path
+			if m[1] != "" {
+				to = filepath.Join(filepath.Dir(path), m[1])
+			}
+			if _, err := os.Stat(filepath.Join(repoRoot, to)); err != nil || m[2] != "" && !slices.Contains(anchors(pages[to]), m[2]) {
+				t.Errorf("%s has a broken link to %s%s", path, m[1], m[2])
+			}
+		}
+		if strings.HasPrefix(path, "docs/") && !strings.Contains(pages["README.md"], "("+path+")") {
+			t.Errorf("README.md does not link to %s", path)
+		}
+	}
+	if links < 100 {
+		t.Errorf("only %d links", links)
+	}
+}
+
+// Every setting that the manual mentions exists.
+func TestManualNamesExistingSettings(t *testing.T) {
+	t.Parallel()
+	config := must(t, "serve", "--print-config")
+	// These are fields of the API.
+	others := []string{"regions.unconfirmed"}
+	for path, page := range markdownPages(t) {
+		for _, m := range codeSetting.FindAllStringSubmatch(page, -1) {
+			name := m[1] + "." + m[2]
+			if !strings.Contains(config, "\n"+m[1]+":\n") || slices.Contains(others, name) || strings.HasPrefix(path, "docs/reference/") {
+				continue
+			}
+			if !strings.Contains(config, "env COFFER_"+strings.ToUpper(m[1]+"_"+m[2])+"\n") {
+				t.Errorf("%s names the unknown setting %s", path, name)
+			}
+		}
+	}
+}
+
+// named checks that the commands and flags in line exist. Required arguments may be omitted.
+func named(line string) error {
+	n := commandLine().Parser.Model.Node
+	for _, word := range strings.Fields(line)[1:] {
+		child := slices.IndexFunc(n.Children, func(c *kong.Node) bool { return c.Name == word || slices.Contains(c.Aliases, word) })
+		flag, _, _ := strings.Cut(word, "=")
+		switch {
+		case child >= 0:
+			n = n.Children[child]
+		case strings.HasPrefix(flag, "--"):
+			if n.DefaultCmd != nil {
+				n = n.DefaultCmd
+			}
+			if !slices.ContainsFunc(slices.Concat(n.AllFlags(true)...), func(f *kong.Flag) bool { return "--"+f.Name == flag }) {
+				return fmt.Errorf("%s has no flag %s", n.FullPath(), flag)
+			}
+		case len(n.Children) > 0:
+			return fmt.Errorf("%s has no command %s", n.FullPath(), word)
+		}
+	}
+	return nil
+}
+
+// anchors returns the link anchors of a page's headings.
+func anchors(page string) (all []string) {
+	for _, m := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
+		name := regexp.MustCompile(`[^\w -]`).ReplaceAllString(strings.ToLower(m[1]), "")
+		all = append(all, "#"+strings.ReplaceAll(name, " ", "-"))
+	}
+	return all
+}
+
+// The manual's Go example makes a reservation.
+func TestManualGoExample(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "budget", "fund", "SPRING", "--amount", "100")
+	examples := codeBlocks(readPage(t, "docs/integrate.md"), "go")
+	if len(examples) != 1 {
+		t.Fatalf("%d Go examples, want 1", len(examples))
+	}
+	file := filepath.Join(t.TempDir(), "main.go")
+	program := goPrelude + strings.ReplaceAll(examples[0], "http://"+node.DefaultListen, s.url) + "}\n"
+	if err := os.WriteFile(file, []byte(program), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	contains(t, foreign(t, "Go", "go", "run", file), "1250")
+}
+
+// goPrelude is the boilerplate that the manual omits from its Go example.
+const goPrelude = `package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+func main() {
+	ctx := context.Background()
+`
+
+// The API guide mentions only existing services, calls, messages and error reasons.
+func TestManualNamesExistingCalls(t *testing.T) {
+	t.Parallel()
+	known := map[string]bool{}
+	for _, c := range ledger.Codes() {
+		known[string(c.Code)] = true
+	}
+	protoregistry.GlobalFiles.RangeFilesByPackage("coffer.v1", func(f protoreflect.FileDescriptor) bool {
+		for i := range f.Services().Len() {
+			s := f.Services().Get(i)
+			known[string(s.Name())] = true
+			for m := range s.Methods().Len() {
+				known[string(s.Methods().Get(m).Name())] = true
+			}
+		}
+		for i := range f.Messages().Len() {
+			known[string(f.Messages().Get(i).Name())] = true
+		}
+		for i := range f.Enums().Len() {
+			for v := range f.Enums().Get(i).Values().Len() {
+				known[string(f.Enums().Get(i).Values().Get(v).Name())] = true
+			}
+		}
+		return true
+	})
+	for _, m := range codeName.FindAllStringSubmatch(readPage(t, "docs/integrate.md"), -1) {
+		if !known[m[1]] {
+			t.Errorf("docs/integrate.md names the unknown call or reason %s", m[1])
+		}
+	}
+}
