@@ -205,7 +205,7 @@ func TestDeployImages(t *testing.T) {
 
 // All docs and deployment files use the same path for the embedded store.
 func TestDeployPlace(t *testing.T) {
-	place := regexp.MustCompile(`(?:store[":,]* "?|embedded:)(/var/lib/[^\s"]*)`)
+	place := regexp.MustCompile(`(?:store[":,]* "?|embedded:)(/var/lib/[\w/.-]*)`)
 	for _, name := range []string{"../docs/operate/node.md", "../docs/operate/backup.md", "container.yaml", "kubernetes/base/coffer.yaml"} {
 		found := place.FindAllStringSubmatch(readDeploy(t, name), -1)
 		for _, m := range found {

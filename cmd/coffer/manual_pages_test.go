@@ -127,8 +127,7 @@ func TestManualLinks(t *testing.T) {
 func TestManualNamesExistingSettings(t *testing.T) {
 	t.Parallel()
 	config := must(t, "serve", "--print-config")
-	// These are fields of the API.
-	others := []string{"regions.unconfirmed"}
+	others := []string{"regions.unconfirmed", "events.subscribe"} // a response field and a client method
 	for path, page := range markdownPages(t) {
 		for _, m := range codeSetting.FindAllStringSubmatch(page, -1) {
 			name := m[1] + "." + m[2]
@@ -174,22 +173,37 @@ func anchors(page string) (all []string) {
 	return all
 }
 
-// The manual's Go example makes a reservation.
-func TestManualGoExample(t *testing.T) {
+// The documented example of each client makes a reservation.
+func TestManualClientExamples(t *testing.T) {
 	t.Parallel()
-	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100")
-	examples := codeBlocks(readPage(t, "docs/integrate.md"), "go")
-	if len(examples) != 1 {
-		t.Fatalf("%d Go examples, want 1", len(examples))
+	for _, c := range []struct {
+		language, page, fence string
+		command               []string // the example is the last argument
+	}{
+		{"Go", "docs/integrate.md", "go", []string{"go", "run"}},
+		{"TypeScript", "rpc/typescript/README.md", "ts", []string{"sh", "-c", `cd typescript && node --input-type=module --eval "$0"`}},
+		{"Python", "rpc/python/README.md", "python", []string{"env", "PYTHONPATH=python", "python3", "-c"}},
+	} {
+		t.Run(c.language, func(t *testing.T) {
+			t.Parallel()
+			examples := codeBlocks(readPage(t, c.page), c.fence)
+			if len(examples) != 1 {
+				t.Fatalf("%s has %d examples, want 1", c.page, len(examples))
+			}
+			s := serve(t, t.TempDir())
+			example := strings.ReplaceAll(examples[0], "http://"+node.DefaultListen, s.url)
+			if c.language == "Go" {
+				s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
+				s.cli(t, "budget", "fund", "SPRING", "--amount", "100")
+				file := filepath.Join(t.TempDir(), "main.go")
+				if err := os.WriteFile(file, []byte(goPrelude+example+"}\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+				example = file
+			}
+			contains(t, foreign(t, c.language, append(c.command, example)...), "1250")
+		})
 	}
-	file := filepath.Join(t.TempDir(), "main.go")
-	program := goPrelude + strings.ReplaceAll(examples[0], "http://"+node.DefaultListen, s.url) + "}\n"
-	if err := os.WriteFile(file, []byte(program), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	contains(t, foreign(t, "Go", "go", "run", file), "1250")
 }
 
 // goPrelude is the boilerplate that the manual omits from its Go example.

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"io"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -11,7 +13,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/node"
-	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 )
 
 // updateDocsEnv makes TestManualCommands replace outdated output in the pages instead of failing.
@@ -69,7 +70,9 @@ func newShellSession(t *testing.T) *shellSession {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip(err)
 	}
-	service := httptest.NewServer(&participanttest.Service{})
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"ref": "ch_17"}`) // like the stand-in of the saga recipe
+	}))
 	t.Cleanup(service.Close)
 	return &shellSession{dir: t.TempDir(), service: service.URL}
 }
