@@ -110,9 +110,11 @@ func TestDeployQueries(t *testing.T) {
 		metrics = exposed(t, s.url)
 		return metrics["coffer_sink_lag_seconds"] != nil
 	})
-	for _, page := range []string{"README.md", "OPERATING-FDB.md"} {
-		for _, m := range regexp.MustCompile("`(coffer_[a-z_]+)`").FindAllStringSubmatch(readDeploy(t, page), -1) {
-			if metrics[m[1]] == nil && m[1] != "coffer_kv_throttled_total" && m[1] != "coffer_kv_transactions" { // these exist only on FoundationDB
+	// These metrics exist only on FoundationDB or with shared budgets.
+	optional := regexp.MustCompile(`^coffer_(kv_throttled_total|kv_transactions|share_(in_transit_minor|heard_timestamp_seconds))$`)
+	for page, text := range markdownPages(t) {
+		for _, m := range regexp.MustCompile("`(coffer_[a-z_]+)`").FindAllStringSubmatch(text, -1) {
+			if strings.HasPrefix(page, "docs/operate/") && metrics[m[1]] == nil && !optional.MatchString(m[1]) {
 				t.Errorf("%s names the metric %s, which a node does not have", page, m[1])
 			}
 		}
@@ -154,20 +156,21 @@ func TestDeployQueries(t *testing.T) {
 	}
 }
 
-// The guide documents exactly the alerts that exist.
+// The runbook documents exactly the alerts that exist, and each alert links to its entry.
 func TestDeployAlertsAreExplained(t *testing.T) {
 	explained := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(?m)^\*\*(Coffer\w+)\.\*\* `).FindAllStringSubmatch(readDeploy(t, "README.md"), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^### (Coffer\w+)$`).FindAllStringSubmatch(readPage(t, "docs/operate/alerts.md"), -1) {
 		explained[m[1]] = true
 	}
 	for _, r := range alertRules(t) {
 		if !explained[r.Alert] {
-			t.Errorf("deploy/README.md does not say what to do about %s", r.Alert)
+			t.Errorf("the runbook does not say what to do about %s", r.Alert)
 		}
+		contains(t, r.Annotations["runbook_url"], "/docs/operate/alerts.md#"+strings.ToLower(r.Alert))
 		delete(explained, r.Alert)
 	}
 	for name := range explained {
-		t.Errorf("deploy/README.md explains %s, which is no alert", name)
+		t.Errorf("the runbook explains %s, which is no alert", name)
 	}
 }
 

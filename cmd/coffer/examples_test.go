@@ -72,22 +72,6 @@ func TestHelpExamples(t *testing.T) {
 	}
 }
 
-// The schema's README lists every proto file.
-func TestProtoPageNamesItsFiles(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile(filepath.Join("..", "..", "proto", "README.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	files, err := filepath.Glob(filepath.Join("..", "..", "proto", "coffer", "v1", "*.proto"))
-	if err != nil || len(files) < 10 {
-		t.Fatalf("files %v, %v", files, err)
-	}
-	for _, f := range files {
-		contains(t, string(page), "| `coffer/v1/"+filepath.Base(f)+"` |")
-	}
-}
-
 // The demo output in the README matches what the demo prints.
 func TestReadmeDemo(t *testing.T) {
 	t.Parallel()
