@@ -56,9 +56,6 @@ type batcher struct {
 	waiting  int // commands in the queue
 	batches  int // in flight for less than slowAfter, or about to be sent
 	inFlight int // commands in these batches
-	// expired is closed at the deadline shared by the calls that start before lastStart.
-	expired   chan struct{}
-	lastStart time.Time
 }
 
 // sharedCall is a call that shares a batch with other calls.
@@ -109,8 +106,13 @@ func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResul
 	b.queue = append(b.queue, c)
 	b.waiting += c.commands
 	b.start()
-	expired := b.deadline()
 	b.mu.Unlock()
+	var expired <-chan time.Time
+	if b.timeout > 0 {
+		timer := time.NewTimer(b.timeout)
+		defer timer.Stop()
+		expired = timer.C
+	}
 	var err error
 	select {
 	case <-c.done:
@@ -127,17 +129,6 @@ func (b *batcher) send(ctx context.Context, p *packed) ([]*cofferv1.CommandResul
 		return nil, err
 	}
 	return c.results, c.err
-}
-
-// deadline returns a channel that is closed when a call starting now times out. Calls that start within 1% of the
-// timeout share a timer. The caller must hold mu.
-func (b *batcher) deadline() <-chan struct{} {
-	if now := time.Now(); b.timeout > 0 && now.After(b.lastStart) {
-		expired := make(chan struct{})
-		b.expired, b.lastStart = expired, now.Add(b.timeout/100)
-		time.AfterFunc(b.lastStart.Add(b.timeout).Sub(now), func() { close(expired) })
-	}
-	return b.expired
 }
 
 // sendOne is like send for a single command. It returns a rejection as an error, as an unbatched request would.

@@ -2,12 +2,10 @@ package client
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -26,30 +24,18 @@ type packed struct {
 // pack encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
 // invalid UTF-8), because that command would fail the whole batch.
 func pack(msgs ...*cofferv1.Command) *packed {
-	p := &packed{}
+	wire, err := proto.Marshal(&cofferv1.ExecuteRequest{Commands: msgs})
+	if err != nil {
+		return nil
+	}
+	p := &packed{wire: wire, commands: len(msgs)}
 	for _, m := range msgs {
-		if req := requestOf(m); req == nil || !p.add(req) {
+		if m.GetCommand() == nil {
 			return nil
 		}
+		p.benefits = append(p.benefits, benefitOf(m))
 	}
 	return p
-}
-
-// add appends a command's request and reports whether it could be encoded. It writes the two enclosing messages by
-// hand, which halves the encoding time.
-func (p *packed) add(req proto.Message) bool {
-	kind, size := commandFieldByType[req.ProtoReflect().Descriptor()], proto.Size(req)
-	command := protowire.SizeTag(kind) + protowire.SizeBytes(size)
-	wire := slices.Grow(p.wire, protowire.SizeTag(commandsField)+protowire.SizeBytes(command))
-	wire = appendHeader(appendHeader(wire, commandsField, command), kind, size)
-	wire, err := proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(wire, req)
-	p.wire, p.commands, p.benefits = wire, p.commands+1, append(p.benefits, benefitOfRequest(req))
-	return err == nil
-}
-
-// appendHeader appends the tag and length of a message field.
-func appendHeader(wire []byte, field protowire.Number, size int) []byte {
-	return protowire.AppendVarint(protowire.AppendTag(wire, field, protowire.BytesType), uint64(size)) //nolint:gosec // a size
 }
 
 // mergeCalls combines packed calls into one request. Concatenated protobuf messages decode as one message with the
@@ -71,35 +57,25 @@ func mergeCalls(calls []*sharedCall) *cofferv1.ExecuteRequest {
 // commandKind is the oneof of all commands.
 var commandKind = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs().ByName("command")
 
-// commandsField is the field number of ExecuteRequest.commands.
-var commandsField = (*cofferv1.ExecuteRequest)(nil).ProtoReflect().Descriptor().Fields().ByName("commands").Number()
-
-// commandFieldByType maps each request type to its field number in Command.
-var commandFieldByType = func() map[protoreflect.MessageDescriptor]protowire.Number {
-	kinds := map[protoreflect.MessageDescriptor]protowire.Number{}
+// commandOf wraps a request in a Command. The Command is empty if req is nil.
+func commandOf(req proto.Message) *cofferv1.Command {
+	m, request := &cofferv1.Command{}, req.ProtoReflect()
 	for i := range commandKind.Fields().Len() {
-		field := commandKind.Fields().Get(i)
-		kinds[field.Message()] = field.Number()
+		if field := commandKind.Fields().Get(i); field.Message() == request.Descriptor() && request.IsValid() {
+			m.ProtoReflect().Set(field, protoreflect.ValueOfMessage(request))
+		}
 	}
-	return kinds
-}()
-
-// requestOf returns the request in m, or nil if m is empty.
-func requestOf(m *cofferv1.Command) proto.Message {
-	kind := m.ProtoReflect().WhichOneof(commandKind)
-	if kind == nil {
-		return nil
-	}
-	return m.ProtoReflect().Get(kind).Message().Interface()
+	return m
 }
 
 // benefitOf returns the key, without tenant, of the benefit or charge that m affects. It returns the zero key if m is
 // empty.
-func benefitOf(m *cofferv1.Command) ledger.OrderKey { return benefitOfRequest(requestOf(m)) }
-
-// benefitOfRequest is like benefitOf but takes the command's request.
-func benefitOfRequest(req proto.Message) ledger.OrderKey {
-	switch c := req.(type) {
+func benefitOf(m *cofferv1.Command) ledger.OrderKey {
+	kind := m.ProtoReflect().WhichOneof(commandKind)
+	if kind == nil {
+		return ledger.OrderKey{}
+	}
+	switch c := m.ProtoReflect().Get(kind).Message().Interface().(type) {
 	case interface {
 		GetOrderId() string
 		GetBenefitKey() string
@@ -151,9 +127,11 @@ func (c *Client) canBatch(ctx context.Context) bool {
 func command[Req proto.Message, Res interface{ GetOutcome() *cofferv1.Outcome }](
 	ctx context.Context, c *Client, unary func(context.Context, Req) (Res, error), req Req,
 ) (*cofferv1.Outcome, error) {
-	if p := new(packed); c.canBatch(ctx) && p.add(req) {
-		res, _, err := callWithAttempts(ctx, c, kindCommand, c.batcher.sendOne, p, new(int))
-		return outcome(res, err)
+	if c.canBatch(ctx) {
+		if p := pack(commandOf(req)); p != nil {
+			res, _, err := callWithAttempts(ctx, c, kindCommand, c.batcher.sendOne, p, new(int))
+			return outcome(res, err)
+		}
 	}
 	send := func(ctx context.Context, req Req) (*Res, error) {
 		res, err := unary(ctx, req)

@@ -12,11 +12,10 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Hand-packed commands match the library's encoding, for every command kind and for length prefixes of one to three
-// bytes.
+// Commands of every kind can be built from their requests, and are packed as an ExecuteRequest with their benefits.
 func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
 	if all, kinds := new(cofferv1.Command).ProtoReflect().Descriptor().Fields().Len(), commandKind.Fields().Len(); all != kinds {
-		t.Errorf("a command has %d fields beside its request, which pack leaves out", all-kinds)
+		t.Errorf("a command has %d fields beside its request, which commandOf leaves out", all-kinds)
 	}
 	sizes := []int{0, 5, 121, 122, 123, 124, 125, 126, 127, 128, 20_000}
 	var all []*cofferv1.Command
@@ -26,6 +25,9 @@ func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
 			req := c.ProtoReflect().Mutable(commandKind.Fields().Get(i)).Message()
 			name := cmp.Or(req.Descriptor().Fields().ByName("order_id"), req.Descriptor().Fields().ByName("job_id"))
 			req.Set(name, protoreflect.ValueOfString(strings.Repeat("x", size)))
+			if got := commandOf(req.Interface()); !proto.Equal(got, c) {
+				t.Errorf("the command of a %s is %.80v", req.Descriptor().Name(), got)
+			}
 			all = append(all, c)
 		}
 	}
@@ -42,7 +44,7 @@ func TestPackedCommandsAreAnExecuteRequest(t *testing.T) {
 			t.Errorf("command %d works on an order of %d bytes, want %d", i, got, want)
 		}
 	}
-	if p := pack(all[0], &cofferv1.Command{}); p != nil {
+	if p := pack(all[0], commandOf((*cofferv1.ReserveRequest)(nil))); p != nil {
 		t.Errorf("a command without a request is shared, as %x", p.wire)
 	}
 }

@@ -162,7 +162,7 @@ func TestNamesThatLookLikePlacesStay(t *testing.T) {
 	wg.Wait()
 }
 
-// Calls share timers, yet each gets its full timeout and at most 1% more.
+// Each call gets exactly its timeout.
 func TestEachCallHasItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &batcher{limit: testBatchLimit, batches: testBatchLimit, timeout: time.Second}
@@ -171,7 +171,7 @@ func TestEachCallHasItsTime(t *testing.T) {
 			callers.Go(func() {
 				start := time.Now()
 				_, err := one(t.Context(), g, orderCommandNamed("a"))
-				if took := time.Since(start); !errors.Is(err, context.DeadlineExceeded) || took < time.Second || took > 1010*time.Millisecond {
+				if took := time.Since(start); !errors.Is(err, context.DeadlineExceeded) || took != time.Second {
 					t.Errorf("a call ends after %s with %v", took, err)
 				}
 			})
