@@ -77,10 +77,6 @@ func (c Config) Validate() error {
 
 // These checks use the domain's validation, so reads reject names exactly as commands do.
 
-func checkTenant(tenant string) *ledger.Rejection {
-	return checkBudget(ledger.BudgetID{Tenant: tenant, Key: "-"})
-}
-
 func checkBudget(id ledger.BudgetID) *ledger.Rejection {
 	c := ledger.Command{Op: ledger.OpFreeze, Budget: id, ID: "-"}
 	return c.Validate()

@@ -75,8 +75,7 @@ func tenantFrom(values []string, fallback string) (string, *ledger.Rejection) {
 			Limit: "one tenant", Message: "is given more than once",
 		}
 	case len(values) == 1:
-		if r := checkTenant(values[0]); r != nil {
-			r.Field = client.TenantHeader
+		if r := ledger.CheckID(client.TenantHeader, values[0]); r != nil {
 			return "", r
 		}
 		return values[0], nil

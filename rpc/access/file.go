@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/paste"
 )
 
@@ -141,8 +142,8 @@ func (r *reader) entry(n *yaml.Node) (e Entry, ok bool) {
 		},
 		"tenant": func(v *yaml.Node) {
 			e.Tenant = r.scalar(v, "tenant")
-			if err := checkTenant(e.Tenant); err != nil {
-				r.errorf(v, "%w", err)
+			if bad := ledger.CheckID("tenant", e.Tenant); bad != nil { // EveryTenant is a valid ID
+				r.errorf(v, "tenant is %s (allowed: %s, or \"*\" for every tenant)", redacted(e.Tenant), bad.Limit)
 			}
 		},
 		"roles": func(v *yaml.Node) { e.Roles = r.roles(v) },

@@ -141,18 +141,6 @@ func validName(name, punctuation string) bool {
 	return true
 }
 
-// checkTenant validates a tenant name or EveryTenant.
-func checkTenant(tenant string) error {
-	if tenant == EveryTenant {
-		return nil
-	}
-	c := ledger.Command{Op: ledger.OpFreeze, Budget: ledger.BudgetID{Tenant: tenant, Key: "-"}, ID: "-"}
-	if r := c.Validate(); r != nil {
-		return fmt.Errorf("tenant is %s (allowed: %s, or \"*\" for every tenant)", redacted(tenant), r.Limit)
-	}
-	return nil
-}
-
 // redacted formats a value for an error message, hiding it if it may contain a secret.
 func redacted(v string) string {
 	if len(v) >= secretLen || strings.Contains(v, Prefix) {
