@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -51,13 +52,52 @@ func Example() {
 		req := httptest.NewRequest(http.MethodPost, "/coffer", bytes.NewReader(body))
 		req.Header.Set("Content-Type", event.ContentType)
 		key.Sign(req.Header, e.ID(), time.Now(), body)
-		answer := httptest.NewRecorder()
-		hook.ServeHTTP(answer, req)
-		fmt.Println(answer.Code)
+		res := httptest.NewRecorder()
+		hook.ServeHTTP(res, req)
+		fmt.Println(res.Code)
 	}
 	// Output:
 	// coffer.reservation.committed.v1: order o-7, 5 BRL
 	// 204
 	// 204
 	// 425
+}
+
+// During a key rotation, requests carry a signature for each key, so a receiver with either key accepts them.
+func ExampleVerifier_Verify() {
+	old, _ := receiver.ParseKey("1", receiver.NewSecret())
+	next, _ := receiver.ParseKey("2", receiver.NewSecret())
+	header, body := http.Header{}, []byte(`{"type":"coffer.reservation.committed.v1"}`)
+	old.Sign(header, "event-1", time.Now(), body) // Coffer signs
+	next.Cosign(header, body)
+
+	verifier, err := receiver.NewVerifier(receiver.DefaultTolerance, next)
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println(verifier.Verify(header, body, time.Now()))
+	_, err = verifier.Verify(header, []byte("modified"), time.Now())
+	fmt.Println(errors.Is(err, receiver.ErrSignature))
+	// Output:
+	// event-1 <nil>
+	// true
+}
+
+// A handler rejects an event permanently by wrapping ErrRefused. The sender then parks the event's key for review.
+func ExampleNew() {
+	key, _ := receiver.ParseKey("1", receiver.NewSecret())
+	hook, err := receiver.New(receiver.Config{Keys: []receiver.Key{key}, Handle: func(_ context.Context, e *event.Event) error {
+		return fmt.Errorf("%w: unknown order %s", receiver.ErrRefused, e.Data().OrderID)
+	}})
+	if err != nil {
+		panic(err)
+	}
+	e := committed(7, 1)
+	body, _ := e.MarshalJSON()
+	req, res := httptest.NewRequest(http.MethodPost, "/coffer", bytes.NewReader(body)), httptest.NewRecorder()
+	req.Header.Set("Content-Type", event.ContentType)
+	key.Sign(req.Header, e.ID(), time.Now(), body)
+	hook.ServeHTTP(res, req)
+	fmt.Println(res.Code)
+	// Output: 422
 }
