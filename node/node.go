@@ -51,6 +51,8 @@ type Deps struct {
 	OpenArchive func(ctx context.Context, place string) (archive.Files, error)
 	// Collector, if set, returns the engine's metrics collector.
 	Collector func(kv.Store) prometheus.Collector
+	// OnMetrics, if set, is called with the node's registry before the node serves.
+	OnMetrics func(*prometheus.Registry)
 	// Raft, if set, supplies Raft's transport and storage instead of the configured addresses and directory. It is
 	// used only with cluster.peers.
 	Raft func() (election.Parts, error)
@@ -279,6 +281,9 @@ func (n *Node) registry(p *components, m *meteredExecutor) *prometheus.Registry 
 		if c := n.deps.Collector(p.engine); c != nil {
 			reg.MustRegister(c)
 		}
+	}
+	if n.deps.OnMetrics != nil {
+		n.deps.OnMetrics(reg)
 	}
 	return reg
 }

@@ -1,5 +1,5 @@
-# The events that Coffer sends. Tests in ledger/event and node/relay/sink hold
-# this file to the code: every type, field and header.
+# The events that Coffer sends. Tests in ledger/event and node/relay/sink check
+# every type, field and header in this file against the code.
 asyncapi: 3.0.0
 info:
   title: Coffer events
@@ -7,45 +7,44 @@ info:
   license:
     name: Apache-2.0
   description: |
-    Every entry of the ledger is one event, a CloudEvent 1.0, delivered at least
-    once. An event exists if and only if its transition committed; a command that
-    is sent again emits nothing.
+    Every ledger entry is one event in the CloudEvents 1.0 format, delivered at least
+    once. An event exists if and only if its transaction committed. A duplicate
+    command emits no event.
 
-    **Identity.** `id` is the same on every delivery and never given twice. Make
-    an effect idempotent by it.
+    **Identity.** `id` is unique and is the same on every delivery. Use it to
+    deduplicate.
 
-    **Order.** Events of one `partitionkey` come in order, one after the other.
-    `data.sequence` rises with them; where `data.next_sequence` is there, it is
-    the sequence of the key's next event, and anything above it shows that one is
-    missing. Numbers begin anew when the first part of `id`, the store's
-    incarnation, changes: the store was restored from a copy.
+    **Order.** Events with the same `partitionkey` are delivered one at a time, in
+    order of `data.sequence`. If `data.next_sequence` is set, it is the sequence of
+    the key's next event, and a higher one indicates a gap. When a store is restored
+    from a copy, the first part of `id` (the store's incarnation) changes, and
+    sequences may repeat.
 
-    **Versions.** A field may be added to a version of a type. A field that goes,
-    or changes its meaning, makes a new version, with another `type`. Acknowledge
-    types you do not know.
+    **Versions.** Fields may be added to a type. Removing a field or changing its
+    meaning creates a new version, with a new `type`. Acknowledge unknown types.
 
-    **Amounts** are whole minor units of `currency`, as texts: many languages would
-    round a number of 64 bits. Sequences are texts, too.
+    **Amounts** are integers in minor units of `currency`. Amounts and sequences are
+    strings, because many languages round 64-bit numbers.
 
-    **Proof.** `data.digest` is the fingerprint of the ledger's entry. The API gives
-    it with each entry, so that what a consumer stored can be held against the ledger.
+    **Verification.** `data.digest` is the hash of the ledger entry. The API returns
+    it with each entry, so a consumer can compare its records with the ledger.
 defaultContentType: application/json
 
 channels:
   webhook:
     title: A signed POST for each event
     description: |
-      JSON format, structured mode. Any 2xx acknowledges the event. 4xx refuses it
-      for good, but for 401, 403, 404, 405, 407, 408, 421, 425, 426 and 429,
-      which, like everything else, mean: again later. Retry-After is honoured,
-      redirects are not followed.
+      Events are sent as JSON in structured mode. Any 2xx status acknowledges the event.
+      A 4xx status rejects it, except for 401, 403, 404, 405, 407, 408, 421, 425, 426
+      and 429, which are retried like all other failures. Retry-After is honored.
+      Redirects are not followed.
     address: null
     messages:
       event:
         $ref: '#/components/messages/Webhook'
   nats:
     title: A JetStream subject for each tenant and type
-    description: The template is configured with the sink; this is the default. Characters that a token cannot have are percent-encoded.
+    description: The template is configured with the sink; this is the default. Characters that are not valid in a token are percent-encoded.
     address: coffer.{tenant}.{type}
     parameters:
       tenant:
@@ -96,13 +95,13 @@ components:
             description: The event's id.
             type: string
           webhook-timestamp:
-            description: When this request was made, in seconds since 1970. Refuse what is minutes away.
+            description: The time of this request, in seconds since 1970. Reject requests that are more than a few minutes off.
             type: string
           webhook-signature:
             description: '"v1," and the base64 of HMAC-SHA256(secret, id "." timestamp "." body), once for each key of the sink, separated by spaces.'
             type: string
           webhook-key-id:
-            description: The key of the first signature.
+            description: The id of the first signature's key.
             type: string
       payload:
         $ref: '#/components/schemas/Event'
@@ -115,7 +114,7 @@ components:
         required: [Nats-Msg-Id, ce-specversion, ce-id, ce-source, ce-type, ce-subject, ce-time, ce-datacontenttype, ce-partitionkey, ce-sequence]
         properties:
           Nats-Msg-Id:
-            description: The id by which the server drops repeats. It differs between installations, between sinks and after a rewind. The event's id is in ce-id.
+            description: The id by which the server deduplicates messages. It differs between installations, between sinks and after a rewind. The event's id is in ce-id.
             type: string
           ce-specversion: {$ref: '#/components/schemas/Event/properties/specversion'}
           ce-id: {$ref: '#/components/schemas/Event/properties/id'}
@@ -153,39 +152,39 @@ components:
 
   schemas:
     Type:
-      description: SUBJECT.WHAT.VERSION below "coffer.". Those below "coffer.internal." go to sinks that ask for them.
+      description: Types have the form coffer.SUBJECT.ACTION.VERSION. Internal types are sent only to sinks that request them.
       type: string
       oneOf:
-        - {const: coffer.budget.archived.v1, description: Older entries of the budget have left for the archive; data.correlation_id is the name of their file.}
-        - {const: coffer.budget.breakage.v1, description: A grant of the wallet expired with what it had left. A positive amount restores expired credits that pay for a late success.}
-        - {const: coffer.budget.closed.v1, description: The budget takes no more reservations.}
-        - {const: coffer.budget.created.v1, description: The budget is there.}
-        - {const: coffer.budget.defunded.v1, description: Money left the bucket; one event for each bucket.}
-        - {const: coffer.budget.frozen.v1, description: The budget takes no reservations for now.}
-        - {const: coffer.budget.funded.v1, description: Money came to the bucket; one event for each bucket.}
-        - {const: coffer.budget.noted.v1, description: 'Something happened that concerns the budget and moves no money, such as a case that was opened: data.note says what, data.correlation_id to what.'}
-        - {const: coffer.budget.resharded.v1, description: The budget has another number of buckets for new reservations.}
-        - {const: coffer.budget.threshold_reached.v1, description: 'So much of the budget is spent, or it runs dry so soon, as data.threshold says and its alerts ask for.'}
-        - {const: coffer.budget.unfrozen.v1, description: The budget takes reservations again.}
-        - {const: coffer.budget.updated.v1, description: The budget has another policy, name or time; ListBudgetChanges tells what changed.}
-        - {const: coffer.internal.moved_in.v1, description: Money came from the peer.}
-        - {const: coffer.internal.moved_out.v1, description: Money went to the peer.}
-        - {const: coffer.job.charged.v1, description: The job was paid from its wallet.}
-        - {const: coffer.job.expired.v1, description: The hold ran out and returned.}
-        - {const: coffer.job.extended.v1, description: The hold lasts longer.}
-        - {const: coffer.job.held.v1, description: An estimate is held for the job.}
-        - {const: coffer.job.reclaimed.v1, description: The job's work was delivered after all, and is paid again.}
-        - {const: coffer.job.refunded.v1, description: The job failed, and its charge returned.}
-        - {const: coffer.job.released.v1, description: The hold was given up.}
-        - {const: coffer.job.settled.v1, description: What the job really cost was paid of its hold.}
-        - {const: coffer.reservation.committed.v1, description: The benefit was paid, in whole or in part.}
-        - {const: coffer.reservation.expired.v1, description: The hold ran out and returned.}
-        - {const: coffer.reservation.extended.v1, description: The hold lasts longer.}
-        - {const: coffer.reservation.reclaimed.v1, description: The order was paid after its hold had returned.}
-        - {const: coffer.reservation.reinstated.v1, description: A refund was cancelled, and its reversal undone.}
-        - {const: coffer.reservation.released.v1, description: The hold was given up.}
-        - {const: coffer.reservation.reserved.v1, description: Money is held for the benefit.}
-        - {const: coffer.reservation.reversed.v1, description: A refund returned money.}
+        - {const: coffer.budget.archived.v1, description: "Older entries of the budget were moved to the archive. data.correlation_id is the name of their file."}
+        - {const: coffer.budget.breakage.v1, description: "A wallet grant expired with unspent credits. A positive amount restores expired credits to pay for a late success."}
+        - {const: coffer.budget.closed.v1, description: "The budget was closed and accepts no more reservations."}
+        - {const: coffer.budget.created.v1, description: "The budget was created."}
+        - {const: coffer.budget.defunded.v1, description: "Funds were withdrawn. There is one event per bucket."}
+        - {const: coffer.budget.frozen.v1, description: "The budget was frozen and accepts no reservations until it is unfrozen."}
+        - {const: coffer.budget.funded.v1, description: "Funds were added. There is one event per bucket."}
+        - {const: coffer.budget.noted.v1, description: "An event that moves no money was recorded, such as the opening of a case. data.note is its kind, and data.correlation_id its subject."}
+        - {const: coffer.budget.resharded.v1, description: "The number of buckets for new reservations changed."}
+        - {const: coffer.budget.threshold_reached.v1, description: "The budget reached the alert threshold in data.threshold."}
+        - {const: coffer.budget.unfrozen.v1, description: "The budget was unfrozen and accepts reservations again."}
+        - {const: coffer.budget.updated.v1, description: "The budget's policy, name or period changed. ListBudgetChanges returns the details."}
+        - {const: coffer.internal.moved_in.v1, description: "Funds arrived from the bucket in data.peer."}
+        - {const: coffer.internal.moved_out.v1, description: "Funds were moved to the bucket in data.peer."}
+        - {const: coffer.job.charged.v1, description: "The job was charged to its wallet."}
+        - {const: coffer.job.expired.v1, description: "The hold expired and returned to the wallet."}
+        - {const: coffer.job.extended.v1, description: "The hold was extended."}
+        - {const: coffer.job.held.v1, description: "An estimated amount was held for the job."}
+        - {const: coffer.job.reclaimed.v1, description: "The job's work was delivered after its money had been returned, and was charged again."}
+        - {const: coffer.job.refunded.v1, description: "The job's charge was refunded."}
+        - {const: coffer.job.released.v1, description: "The hold was released."}
+        - {const: coffer.job.settled.v1, description: "The job's actual cost was paid from its hold."}
+        - {const: coffer.reservation.committed.v1, description: "The benefit was committed, in whole or in part."}
+        - {const: coffer.reservation.expired.v1, description: "The hold expired and returned to the budget."}
+        - {const: coffer.reservation.extended.v1, description: "The hold was extended."}
+        - {const: coffer.reservation.reclaimed.v1, description: "The benefit was committed after its hold had ended."}
+        - {const: coffer.reservation.reinstated.v1, description: "A refund was undone."}
+        - {const: coffer.reservation.released.v1, description: "The hold was released."}
+        - {const: coffer.reservation.reserved.v1, description: "An amount was held for the benefit."}
+        - {const: coffer.reservation.reversed.v1, description: "All or part of the committed amount was refunded."}
 
     Event:
       description: A CloudEvent in the JSON format.
@@ -193,57 +192,61 @@ components:
       required: [specversion, id, source, type, subject, time, datacontenttype, partitionkey, sequence, data]
       properties:
         specversion:
+          description: The CloudEvents version, 1.0.
           type: string
           const: '1.0'
         id:
-          description: Where the event stands in the outbox, which is also the cursor to go on from - incarnation, partition, stamp, index.
+          description: The event's position in the outbox (incarnation, partition, stamp and index). It is also the cursor from which a subscription resumes.
           type: string
           examples: [1-03-000000000000000700000002-4]
         source:
-          description: >-
-            The installation, a slash and the tenant, percent-encoded. The installation is the setting events.source, /coffer unless its
-            operators say otherwise; ids are unique within one installation, so a consumer of several goes by source and id.
+          description: The setting events.source, a slash and the percent-encoded tenant. Ids are unique within one installation, so a consumer of several should deduplicate by source and id.
           type: string
           format: uri-reference
           examples: [/coffer/shop, 'https://ledger.example.com/eu/shop']
         type:
+          description: The event's type.
           $ref: '#/components/schemas/Type'
         subject:
           description: reservations/ORDER/BENEFIT, jobs/JOB or budgets/[FUNDER/]KEY/BUCKET; each part is percent-encoded.
           type: string
         time:
+          description: The time of the ledger entry, in RFC 3339 format.
           type: string
           format: date-time
         datacontenttype:
+          description: Always application/json.
           type: string
           const: application/json
         partitionkey:
-          description: What events are ordered by, tenant and subject.
+          description: The ordering key, which consists of the tenant and the subject.
           type: string
         sequence:
-          description: data.sequence in 20 digits.
+          description: data.sequence, padded to 20 digits.
           type: string
         correlationid:
-          description: The tracing id that the command came with.
+          description: The command's correlation id.
           type: string
         traceparent:
-          description: The same, where it is the traceparent of a W3C Trace Context.
+          description: The command's correlation id, if it is a W3C Trace Context traceparent.
           type: string
         data:
+          description: The ledger entry.
           $ref: '#/components/schemas/Data'
 
     Data:
-      description: The entry.
+      description: The ledger entry.
       type: object
       required: [tenant, budget, bucket, currency, sequence, entry_seq, delta, after, digest]
       properties:
         tenant:
+          description: The tenant.
           type: string
         budget:
-          description: KEY or FUNDER/KEY.
+          description: The budget or wallet, as KEY or FUNDER/KEY.
           type: string
         bucket:
-          description: The slice of the budget that the entry is of; 256 takes reversals of a closed budget.
+          description: The budget's bucket. Bucket 256 receives the refunds of a closed budget.
           type: integer
         currency:
           description: An ISO 4217 code, or a unit of 4 to 12 characters.
@@ -258,60 +261,63 @@ components:
           description: The job; absent for reservations and budgets.
           type: string
         attempt:
+          description: The attempt number of the reservation or job.
           type: integer
         sequence:
-          description: Rises with the events of one partitionkey.
+          description: A number that increases with the events of one partitionkey.
           type: string
         next_sequence:
-          description: What the key's next event will have; absent where that cannot be said.
+          description: The sequence of the key's next event; absent if it is not known.
           type: string
         entry_seq:
-          description: Counts the bucket's entries from 1.
+          description: The entry's number in its bucket, starting at 1.
           type: string
         event_seq:
-          description: Counts the entries of the reservation or job from 1.
+          description: The entry's number in its reservation or job, starting at 1.
           type: integer
         delta:
-          description: The whole change of the bucket.
+          description: The change in the bucket's balances.
           $ref: '#/components/schemas/Balances'
         after:
-          description: The bucket's balances once it was made.
+          description: The bucket's balances after the entry.
           $ref: '#/components/schemas/Balances'
         refers_to:
-          description: The entry_seq of the entry that this one undoes; of a grant's money, that of the entry that gave it.
+          description: The entry_seq of the entry that this one undoes or, for a grant's credits, of the entry that granted them.
           type: string
         cause:
-          description: The payment, refund or idempotency key that the command came with, or why an internal one was made.
+          description: The command's payment id, refund id or idempotency key, or the reason for an internal command.
           type: string
         correlation_id:
+          description: The command's correlation id.
           type: string
         peer:
-          description: The other bucket of a move between two; of a reshard, the last bucket that is used from now on.
+          description: The other bucket of a move or, for a reshard, the last active bucket.
           $ref: '#/components/schemas/Peer'
         threshold:
-          description: What a budget has reached, "spent:80" (percent of its funds) or "dry:2h0m0s" (the time until it runs dry, as fast as it was spent then).
+          description: The threshold that was reached, such as "spent:80" (percent of the funds) or "dry:2h0m0s" (the time until the budget is exhausted at its current rate).
           type: string
         note:
-          description: What happened, such as "case.opened"; correlation_id says to what.
+          description: The kind of note, such as "case.opened". correlation_id identifies its subject.
           type: string
         digest:
-          description: The entry's fingerprint, SHA-256 in hex.
+          description: The entry's SHA-256 hash, in hex.
           type: string
 
     Balances:
-      description: In minor units. available + reserved + committed - reversed = funded.
+      description: Amounts in minor units. available + reserved + committed - reversed = funded.
       type: object
       required: [funded_minor, available_minor, reserved_minor, committed_minor, reversed_minor]
       properties:
-        funded_minor: {type: string, pattern: '^-?[0-9]+$'}
-        available_minor: {type: string, pattern: '^-?[0-9]+$'}
-        reserved_minor: {type: string, pattern: '^-?[0-9]+$'}
-        committed_minor: {type: string, pattern: '^-?[0-9]+$'}
-        reversed_minor: {type: string, pattern: '^-?[0-9]+$'}
+        funded_minor: {type: string, pattern: '^-?[0-9]+$', description: "The funds added, less those withdrawn."}
+        available_minor: {type: string, pattern: '^-?[0-9]+$', description: "The amount that can be reserved."}
+        reserved_minor: {type: string, pattern: '^-?[0-9]+$', description: "The amount currently held."}
+        committed_minor: {type: string, pattern: '^-?[0-9]+$', description: "The amount committed, before refunds."}
+        reversed_minor: {type: string, pattern: '^-?[0-9]+$', description: "The amount refunded."}
 
     Peer:
+      description: Another bucket that the entry refers to.
       type: object
       required: [budget, bucket]
       properties:
-        budget: {type: string}
-        bucket: {type: integer}
+        budget: {type: string, description: "The other bucket's budget."}
+        bucket: {type: integer, description: "The other bucket's number."}

@@ -187,6 +187,16 @@ var permissions = map[string]permission{
 	cofferv1connect.OperatorServiceDrainRegionProcedure:   {operatorOnly, true},
 }
 
+// PermittedRoles returns the roles that may call a procedure, and whether the call requires a token for all tenants.
+// It returns no roles for an unknown procedure.
+func PermittedRoles(procedure string) (roles access.Roles, allTenants bool) {
+	p, ok := permissions[procedure]
+	if !ok {
+		return 0, false
+	}
+	return p.roles | access.Operator, p.allTenants
+}
+
 // metricsPermission guards the metrics and profiling endpoints.
 var metricsPermission = permission{monitorRoles, true}
 

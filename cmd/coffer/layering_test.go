@@ -29,6 +29,7 @@ cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/i
 cmd/coffer/internal/cli: cmd/coffer/commandline cmd/coffer/internal/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
+cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli cmd/coffer/internal/table cmd/coffer/storage ledger ledger/approval ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
 cmd/coffer/internal/table: ledger ledger/money
 cmd/coffer/storage: ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/store ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client

@@ -1,0 +1,75 @@
+package reference
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// schema is the part of a JSON Schema that the page shows. Properties is a node, which keeps their order.
+type schema struct {
+	Ref                      string `yaml:"$ref"`
+	Type, Const, Description string
+	Required                 []string
+	OneOf                    []schema `yaml:"oneOf"`
+	Properties               yaml.Node
+}
+
+// asyncAPI is the description of the events. Tests in ledger/event check it against the code.
+type asyncAPI struct {
+	Info       struct{ Description string }
+	Channels   struct{ Webhook struct{ Description string } }
+	Components struct {
+		Messages map[string]struct{ Headers schema }
+		Schemas  map[string]schema
+	}
+}
+
+func writeEvents(p *page, root string) {
+	var doc asyncAPI
+	raw, err := os.ReadFile(filepath.Join(root, "proto", "events.asyncapi.yaml"))
+	if err == nil {
+		err = yaml.Unmarshal(raw, &doc)
+	}
+	if err != nil {
+		p.fail(err)
+		return
+	}
+	schemas := doc.Components.Schemas
+	p.paragraph("# Events")
+	p.paragraph(doc.Info.Description)
+	p.paragraph("[events.asyncapi.yaml](../../proto/events.asyncapi.yaml) is the machine-readable form. It also has the headers of NATS and Kafka messages.")
+	p.paragraph("## Types")
+	p.paragraph(schemas["Type"].Description)
+	p.table("Type", "Meaning")
+	for _, t := range schemas["Type"].OneOf {
+		p.row(code(t.Const), p.describe(t.Const, t.Description))
+	}
+	for _, name := range []string{"Event", "Data", "Balances", "Peer"} {
+		p.paragraph("## " + name)
+		p.paragraph(schemas[name].Description)
+		writeFields(p, schemas[name])
+	}
+	p.paragraph("## Webhook headers")
+	p.paragraph(doc.Channels.Webhook.Description)
+	writeFields(p, doc.Components.Messages["Webhook"].Headers)
+}
+
+func writeFields(p *page, s schema) {
+	p.table("Name", "Type", "Description")
+	for pair := range slices.Chunk(s.Properties.Content, 2) {
+		var field schema
+		p.fail(pair[1].Decode(&field))
+		name, kind := pair[0].Value, field.Type
+		if field.Ref != "" {
+			kind = path.Base(field.Ref)
+		}
+		if !slices.Contains(s.Required, name) {
+			kind += ", optional"
+		}
+		p.row(code(name), kind, p.describe("the field "+name, field.Description))
+	}
+}

@@ -1,0 +1,163 @@
+package reference
+
+import (
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/table"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/outbox"
+	storeschema "github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/node"
+	"github.com/coffer-ledger/coffer/node/election"
+	"github.com/coffer-ledger/coffer/node/relay/sink"
+	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/receiver"
+)
+
+// limit is one row of the page: what is limited, and its formatted maximum.
+type limit struct{ what, maximum string }
+
+// limitGroup is one section of the page.
+type limitGroup struct {
+	title  string
+	limits []limit
+}
+
+func writeLimits(p *page, root string) {
+	p.paragraph("# Size limits")
+	p.paragraph("These limits are fixed unless a row names a setting. A request that exceeds one is rejected with an error that states the limit.\n" +
+		"Limits on load, such as concurrent calls and open tasks, are [settings](settings.md). Lengths are in bytes of UTF-8.")
+	src := source{p, root}
+	for _, groups := range [][]limitGroup{ledgerLimits(src), workflowLimits(src), operationLimits(src)} {
+		for _, g := range groups {
+			p.paragraph("## " + g.title)
+			p.table("Limit", "Maximum")
+			for _, l := range g.limits {
+				p.row(l.what, l.maximum)
+			}
+		}
+	}
+	writeFieldLimits(p)
+}
+
+func ledgerLimits(src source) []limitGroup {
+	return []limitGroup{{"Requests", []limit{
+		{"Commands in a batch (`Execute`)", count(client.MaxBatch)},
+		{"Size of a request after decompression (the default of `api.max_message_bytes`)", size(int64(node.DefaultConfig().API.MaxMessageBytes))},
+		{"Size of a request's headers", size(src.constant("node", "maxHeaderBytes"))},
+		{"Nested messages in a request", count(src.constant("rpc/codec", "maxMessages"))},
+		{"Rows in a page of a list", count(db.MaxPageSize)},
+		{"Length of an id, such as a tenant, order, benefit or idempotency key", size(ledger.MaxIDBytes)},
+	}}, {"Budgets and reservations", []limit{
+		{"Buckets of a budget", count(ledger.MaxBuckets)},
+		{"Each balance of a bucket, in minor units", count(ledger.MaxSum)},
+		{"Lifetime of a hold (the largest `max_lifetime`)", duration(ledger.MaxLifetimeLimit)},
+		{"Retention period of a budget", duration(ledger.MaxRetention)},
+		{"Attempts for one benefit of an order", count(ledger.MaxAttempts)},
+		{"Operations on an attempt before extensions, partial commits and partial reclaims are rejected", count(ledger.MaxRepeats)},
+		{"Operations on an attempt before only those that settle it are accepted", count(ledger.MaxReceipts)},
+		{"Operations on all attempts of a benefit", count(ledger.MaxRowReceipts)},
+		{"Lines of a quote", count(ledger.MaxQuoteLines)},
+		{"Funders of a quote", count(ledger.MaxFunders)},
+		{"Quantity of a quote line", count(ledger.MaxQuantity)},
+		{"Weight of a funder", count(ledger.MaxWeight)},
+		{"Quote lines in one refund", count(ledger.MaxRefundLines)},
+	}}, {"Usage limits", []limit{
+		{"Usage limits of a budget or wallet", count(ledger.MaxLimits)},
+		{"Attributes of a command", count(ledger.MaxAttributes)},
+		{"Length of an attribute's name", size(ledger.MaxAttributeName)},
+		{"Length of an attribute's value", size(ledger.MaxIDBytes)},
+		{"Exceptions of a usage limit", count(ledger.MaxExceptions)},
+		{"Total size of the exceptions' attributes", size(ledger.MaxExceptionBytes)},
+	}}, {"Wallets", []limit{
+		{"Unspent grants of a wallet", count(ledger.MaxGrants)},
+		{"Lifetime of a grant", duration(ledger.MaxGrantLife)},
+		{"Priority of a grant", count(ledger.MaxPriority)},
+		{"Kinds of a grant", count(ledger.MaxKinds)},
+		{"Length of a kind", size(ledger.MaxKindBytes)},
+	}}}
+}
+
+func workflowLimits(src source) []limitGroup {
+	return []limitGroup{{"Payments", []limit{
+		{"Payments of an order", count(payment.MaxPerOrder)},
+		{"Parts of a split payment", count(payment.MaxParts)},
+		{"Refunds of a payment, excluding chargebacks", count(payment.MaxRefunds)},
+		{"Benefits in a refund or chargeback", count(payment.MaxRefundLines)},
+		{"Distinct reports that a payment keeps", count(payment.MaxReports)},
+		{"Statement bookings of a payment", count(payment.MaxBooked)},
+		{"Days that a statement covers", count(payment.MaxDays)},
+		{"Status queries in a channel's schedule", count(payment.MaxRungs)},
+		{"Status queries per second to a channel", count(payment.MaxRate)},
+		{"Each duration of a channel", duration(payment.MaxWait)},
+	}}, {"Sagas", []limit{
+		{"Steps of a saga", count(saga.MaxSteps)},
+		{"Length of a saga's id", size(saga.MaxID)},
+		{"Size of a definition", size(saga.MaxDefinition)},
+		{"Size of the input", size(saga.MaxInput)},
+		{"Size of a step's `with` after substitution", size(saga.MaxWith)},
+		{"Size of a response that is kept for later steps", size(saga.MaxResult)},
+		{"History lines that a saga keeps", count(saga.MaxStory)},
+		{"Timeout of a step", duration(src.duration("ledger/saga", "maxTimeout"))},
+		{"Timeout of a queue step", duration(src.duration("ledger/saga", "maxQueueTimeout"))},
+	}}, {"Queues", []limit{
+		{"Size of a task's payload", size(work.MaxPayload)},
+		{"Tasks enqueued or leased in one call", count(work.MaxBatch)},
+		{"Total payload enqueued in one call", size(work.MaxBatchBytes)},
+		{"Attempts of a task", count(work.LimitMaxAttempts)},
+		{"Delay of a task", duration(work.LimitDelay)},
+		{"Backoff between attempts", duration(work.LimitBackoff)},
+		{"Duration of a lease", duration(work.LimitLease)},
+		{"Retention of a finished task", duration(work.LimitKeep)},
+		{"Length of a stored error; longer ones are truncated", size(work.MaxError)},
+	}}, {"Facts", []limit{
+		{"Facts in one call", count(fact.MaxBatch)},
+		{"Facts of an order", count(fact.MaxPerOrder)},
+		{"Lines of a fact", count(fact.MaxLines)},
+	}}, {"Approvals", []limit{
+		{"Rules of a policy", count(approval.MaxRules)},
+		{"Approvals that a rule requires", count(approval.MaxPeople)},
+		{"People who create or change one request", count(approval.MaxProposers)},
+		{"Validity of a request", duration(approval.MaxValid)},
+		{"Length of the reason for an approval or rejection", size(approval.MaxReason)},
+	}}}
+}
+
+func operationLimits(src source) []limitGroup {
+	return []limitGroup{{"Events", []limit{
+		{"Sinks of a tenant", count(outbox.MaxSinks)},
+		{"Sinks of a store", count(outbox.MaxAllSinks)},
+		{"Size of a sink's configuration", size(outbox.MaxSinkConfig)},
+		{"Budgets in a filter", count(event.MaxFilterBudgets)},
+		{"Event types in a filter", count(event.MaxFilterTypes)},
+		{"Servers of a NATS or Kafka sink", count(sink.MaxServers)},
+		{"Concurrent requests of a webhook", count(sink.MaxConcurrency)},
+		{"Timeout of a delivery", duration(sink.MaxTimeout)},
+		{"Active signing keys", count(receiver.MaxKeys)},
+		{"Length of a decoded signing secret", size(receiver.MaxSecret)},
+		{"Size of a request that `rpc/receiver` accepts", size(receiver.MaxBody)},
+	}}, {"Files", []limit{
+		{"Length of a line or record", size(table.MaxLineBytes)},
+		{"Lines of one quoted record", count(src.constant("cmd/coffer/internal/table", "maxRecordLines"))},
+		{"Size of a zip archive", size(src.constant("cmd/coffer/internal/table", "maxZipBytes"))},
+		{"Size of the temporary copy of piped input", size(src.constant("cmd/coffer/internal/table", "maxSpoolBytes"))},
+		{"Lines of a statement or order file", count(src.constant("cmd/coffer/ingest", "maxLines"))},
+		{"Benefits of an order in an order file", count(src.constant("cmd/coffer/ingest", "maxBenefits"))},
+		{"Size of a layout file", size(src.constant("cmd/coffer/ingest", "maxLayoutBytes"))},
+		{"Size of a configuration file", size(src.constant("node", "maxConfigBytes"))},
+		{"Size of a tokens file", size(access.MaxFileBytes)},
+		{"Tokens in a tokens file", count(src.constant("rpc/access", "maxTokens"))},
+	}}, {"Clusters and regions", []limit{
+		{"Nodes of a store", count(storeschema.MaxMembers)},
+		{"Voting nodes in `cluster.peers`", count(election.MaxPeers)},
+		{"Registered regions", count(region.MaxRegions)},
+		{"Length of a region's name", size(ledger.MaxRegionBytes)},
+	}}}
+}

@@ -1,0 +1,47 @@
+package reference
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/access"
+)
+
+var rolePurposes = map[string]string{
+	"service":  "Applications that process orders, charges, payments, tasks and sagas. They spend from budgets but cannot change them.",
+	"operator": "Administrators of one tenant or of all tenants. They may make every call.",
+	"auditor":  "Reads everything and changes nothing.",
+	"monitor":  "Reads node status and metrics, but no tenant data.",
+	"approver": "Approves or rejects other people's requests, and reads the data required to do so.",
+	"proposer": "Requests repairs and budget changes, which always require another person's approval.",
+	"region":   "The nodes of another region, which deliver transfers of shared budgets.",
+}
+
+func writeRoles(p *page) {
+	p.paragraph("# Roles")
+	p.paragraph("If a server has a tokens file, each call requires a token with one of the call's roles. `coffer token new` creates a token.")
+	p.table("Role", "Purpose")
+	for _, name := range access.Any.Names() {
+		p.row(code(name), p.describe("the role "+name, rolePurposes[name]))
+	}
+	all, service := methods(), ""
+	for _, path := range slices.Sorted(maps.Keys(all)) {
+		if name := string(all[path].Parent().Name()); name != service {
+			service = name
+			p.paragraph("## " + service)
+			p.table("Call", "Roles")
+		}
+		roles, allTenants := rpc.PermittedRoles(path)
+		if roles == 0 {
+			p.fail(fmt.Errorf("%s has no permission", path))
+		}
+		text := strings.Join(roles.Names(), ", ")
+		if allTenants {
+			text += "; the token must be for all tenants"
+		}
+		p.row(code(string(all[path].Name())), text)
+	}
+}
