@@ -17,7 +17,7 @@ var settingDocs = map[string]string{
 	"listen":          "Address to serve on, host:port. A non-loopback address requires tls or insecure.",
 	"operator_listen": "Second address for health checks, metrics and operators, host:port. It has a separate connection limit, so it stays reachable when listen is saturated. Empty: none.",
 	"insecure":        "Allow a non-loopback address without TLS. Use only if the network is already encrypted.",
-	"store":           "Data location: embedded:DIR, DIR, or fdb:FILE.",
+	"store":           "Data location: embedded:DIR, DIR, or fdb:FILE. FoundationDB takes options: fdb:FILE?prefix=NAME&datacenter=ID&threads=N, where N is the number of client threads (default 1).",
 	"snapshots":       "Directory for snapshots of an embedded store (coffer store snapshot). Empty: the store's directory with the suffix -snapshots.",
 	"tokens":          "Tokens file (coffer token new), reloaded when it changes. Empty: no authentication; anyone can act for any tenant.",
 

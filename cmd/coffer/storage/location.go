@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -21,6 +22,8 @@ type Location struct {
 	Prefix string // empty selects the default prefix
 	// Datacenter is the optional id of this process's datacenter. It applies only to FoundationDB.
 	Datacenter string
+	// Threads is the number of FoundationDB client threads; 0 selects the default.
+	Threads int
 }
 
 const locationSyntax = "embedded:DIR, DIR, fdb:FILE or fdb:FILE?prefix=NAME"
@@ -49,7 +52,7 @@ func Parse(s string) (Location, error) {
 	return l, nil
 }
 
-// parseOptions parses FILE?prefix=NAME&datacenter=ID from l.Path. s is the full location, for errors.
+// parseOptions parses FILE?prefix=NAME&datacenter=ID&threads=N from l.Path. s is the full location, for errors.
 func (l *Location) parseOptions(s string) error {
 	path, query, found := strings.Cut(l.Path, "?")
 	if !found {
@@ -63,8 +66,13 @@ func (l *Location) parseOptions(s string) error {
 			l.Prefix = value
 		case "datacenter":
 			l.Datacenter = value
+		case "threads":
+			var err error
+			if l.Threads, err = strconv.Atoi(value); err != nil || l.Threads < 1 || l.Threads > fdbkv.MaxThreads {
+				return fmt.Errorf("store %q has %q threads (allowed: 1 to %d)", s, value, fdbkv.MaxThreads)
+			}
 		default:
-			return fmt.Errorf("store %q has the option %q (allowed: prefix, datacenter)", s, name)
+			return fmt.Errorf("store %q has the option %q (allowed: prefix, datacenter, threads)", s, name)
 		}
 		if !namePattern.MatchString(value) {
 			return fmt.Errorf("store %q has the %s %q (allowed: 1 to 64 of letters, digits, and . _ / -)", s, name, value)
@@ -74,7 +82,7 @@ func (l *Location) parseOptions(s string) error {
 }
 
 func (l Location) fdbOptions() fdbkv.Options {
-	return fdbkv.Options{ClusterFile: l.Path, Datacenter: l.Datacenter}
+	return fdbkv.Options{ClusterFile: l.Path, Datacenter: l.Datacenter, Threads: l.Threads}
 }
 
 func (l Location) ledgerOptions(writer string) store.Options {
@@ -98,6 +106,9 @@ func (l Location) String() string {
 	}
 	if l.Datacenter != "" {
 		query = append(query, "datacenter="+l.Datacenter)
+	}
+	if l.Threads != 0 {
+		query = append(query, "threads="+strconv.Itoa(l.Threads))
 	}
 	if len(query) > 0 {
 		s += "?" + strings.Join(query, "&")

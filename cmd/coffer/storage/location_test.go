@@ -8,6 +8,7 @@ func TestParse(t *testing.T) {
 		"embedded:a?prefix=b":              {Kind: "embedded", Path: "a?prefix=b"},
 		"fdb:/etc/f.cluster":               {Kind: "fdb", Path: "/etc/f.cluster"},
 		"fdb:f?prefix=stage-2":             {Kind: "fdb", Path: "f", Prefix: "stage-2"},
+		"fdb:f?threads=4":                  {Kind: "fdb", Path: "f", Threads: 4},
 		"fdb:f?prefix=stage&datacenter=w1": {Kind: "fdb", Path: "f", Prefix: "stage", Datacenter: "w1"},
 		"C:\\data":                         {Kind: "embedded", Path: "C:\\data"},
 	} {
