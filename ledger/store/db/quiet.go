@@ -24,3 +24,16 @@ func (s *DB) Quiet(r kv.Reader) (bool, error) {
 	current, err := schema.MetaNumber(schema.MetaIncarnation, raw)
 	return current != liveIncarnation, err
 }
+
+// Incarnation reads the store's incarnation.
+func (s *DB) Incarnation(r kv.Reader) (uint64, error) {
+	raw, ok, err := r.Get(s.Keys.Meta(schema.MetaIncarnation)).Wait()
+	if err != nil {
+		return 0, err
+	}
+	if !ok {
+		return 0, schema.Corrupt("incarnation", schema.ErrNoLedger)
+	}
+	n, err := schema.MetaNumber(schema.MetaIncarnation, raw)
+	return n, schema.CorruptIf("incarnation", err)
+}

@@ -34,9 +34,11 @@ type Lists struct {
 	calls  *calls.Calls
 }
 
-// New returns the order index of a store.
+// New returns the order index of a store, and registers it with o.
 func New(d *db.DB, v *views.Views, o *outbox.Outbox, c *calls.Calls) *Lists {
-	return &Lists{db: d, keys: &d.Keys, views: v, outbox: o, calls: c}
+	x := &Lists{db: d, keys: &d.Keys, views: v, outbox: o, calls: c}
+	o.UseIndexer(x)
+	return x
 }
 
 // errCursorMoved means that another process advanced the index concurrently.
@@ -213,4 +215,15 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		return 0, false, err
 	}
 	return entries, more, nil
+}
+
+// Reindex indexes one block. Without an index it does nothing, because a new index is backfilled.
+func (x *Lists) Reindex(ctx context.Context, b *ledger.Block) error {
+	return x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		_, exists, err := tx.Get(x.keys.IndexCursor(0)).Wait()
+		if err == nil && exists {
+			_, err = x.indexBlocks(tx, tx, []*ledger.Block{b}, []bool{false})
+		}
+		return err
+	})
 }

@@ -116,7 +116,9 @@ func TestRestoredEventsAreIndexed(t *testing.T) {
 	if _, err := s.Outbox.Restore(t.Context(), bucket, first); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	follow(s)
+	if n, more, err := s.Lists.Follow(t.Context()); n != 0 || more || err != nil {
+		t.Errorf("the restore leaves %d entries to index again, more: %v (%v)", n, more, err)
+	}
 	want(t, "committed", list(s, lists.Query{State: ledger.StateCommitted}, 0), "paid")
 	if rows := s.Rows(s.Keys.InState(bucket.Budget, ledger.StateReserved).All()); len(rows) != 1 {
 		t.Errorf("%d rows for one hold", len(rows))

@@ -35,6 +35,7 @@ type Outbox struct {
 	// source is the Source field of all events.
 	source     string
 	currencies currencies
+	indexer    Indexer
 }
 
 // New returns the outbox of a store. Events carry the given source, or event.DefaultSource if it is empty.
@@ -90,16 +91,9 @@ func badCursor(p event.Position, msg string) *ledger.Rejection {
 // checkCursor rejects a cursor from another history or before the trim point. It returns the store's incarnation and
 // the position to read from, which for the start cursor is the trim point.
 func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current uint64, from event.Position, err error) {
-	inc, mark := r.Get(s.keys.Meta(schema.MetaIncarnation)), r.Get(s.keys.Trimmed(p.Partition))
-	raw, ok, err := inc.Wait()
-	if err != nil {
+	mark := r.Get(s.keys.Trimmed(p.Partition))
+	if current, err = s.db.Incarnation(r); err != nil {
 		return 0, p, err
-	}
-	if !ok {
-		return 0, p, schema.Corrupt("incarnation", schema.ErrNoLedger)
-	}
-	if current, err = schema.MetaNumber(schema.MetaIncarnation, raw); err != nil {
-		return 0, p, schema.Corrupt("incarnation", err)
 	}
 	if p.Incarnation > current {
 		return 0, p, badCursor(p, fmt.Sprintf("is from incarnation %d; the store has %d", p.Incarnation, current))
@@ -341,16 +335,9 @@ func (s *Outbox) EndOfEvents(ctx context.Context, partition uint64) (end event.P
 // endOf returns the end of a partition in the current incarnation.
 func (s *Outbox) endOf(r kv.Reader, partition uint64) (event.Position, error) {
 	trimmed := r.Get(s.keys.Trimmed(partition))
-	raw, ok, err := r.Get(s.keys.Meta(schema.MetaIncarnation)).Wait()
+	inc, err := s.db.Incarnation(r)
 	if err != nil {
 		return event.Position{}, err
-	}
-	if !ok {
-		return event.Position{}, schema.Corrupt("incarnation", schema.ErrNoLedger)
-	}
-	inc, err := schema.MetaNumber(schema.MetaIncarnation, raw)
-	if err != nil {
-		return event.Position{}, schema.Corrupt("incarnation", err)
 	}
 	rows, _, err := r.Range(s.keys.PointersOf(inc, partition).All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 	if err != nil || len(rows) == 0 {

@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -31,6 +30,9 @@ func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (
 		after, exists, err := s.findPointer(ctx, before)
 		if err == nil && !exists {
 			err = schema.Corrupt("outbox", fmt.Errorf("block %d of bucket %s has no event either", before.First, id))
+		}
+		if err == nil && s.indexer != nil { // first, so that a restore that is interrupted here is repeated
+			err = s.indexer.Reindex(ctx, b)
 		}
 		if err != nil {
 			return events, err
@@ -168,23 +170,19 @@ func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Posit
 				s.db.MarkChanged(tx, s.db.Now(), tenant, order)
 			}
 		}
-		if err := s.scheduleReindex(tx, b); err != nil {
-			return err
-		}
 		return s.parkForPassedSinks(tx, tenant, &pointer{at: free, bucket: b.Bucket, first: b.First})
 	})
 	return created, err
 }
 
-// scheduleReindex makes the order index backfill from b, because its cursor may have passed the restored position.
-func (s *Outbox) scheduleReindex(tx kv.Tx, b *ledger.Block) error {
-	block := s.keys.Relative(s.keys.Block(b.Bucket, b.First))
-	next, backfilling, err := tx.Get(s.keys.IndexBackfill()).Wait()
-	if err == nil && (!backfilling || bytes.Compare(block, next) < 0) {
-		tx.Set(s.keys.IndexBackfill(), block)
-	}
-	return err
+// Indexer follows the outbox. *lists.Lists implements it.
+type Indexer interface {
+	// Reindex indexes a block whose position the follower may have passed. It must be idempotent.
+	Reindex(ctx context.Context, b *ledger.Block) error
 }
+
+// UseIndexer makes Restore index the blocks that it restores. Call it before any other method.
+func (s *Outbox) UseIndexer(x Indexer) { s.indexer = x }
 
 // nextPosition returns the position immediately after p.
 func nextPosition(p event.Position) event.Position {
