@@ -278,14 +278,14 @@ func (a *Allocation) byLines(lines []RefundLine, price unitPrice) (*Split, *Reje
 		field := fmt.Sprintf("lines[%d]", i)
 		at := slices.IndexFunc(a.Quote.Lines, func(q QuoteLine) bool { return q.ID == l.ID })
 		if at < 0 {
-			return nil, &Rejection{Code: QuoteLineNotFound, Field: field + ".line_id", Value: clip(l.ID), Message: "is not a line of the quote"}
+			return nil, &Rejection{Code: QuoteLineNotFound, Field: field + ".line_id", Value: Excerpt(l.ID), Message: "is not a line of the quote"}
 		}
 		line := &a.Lines[at]
 		units := a.Quote.Lines[at].Quantity - line.Returned
 		if l.Quantity > units {
 			return nil, &Rejection{
 				Code: RefundExceedsCommit, Field: field + ".quantity", Value: itoa(l.Quantity), Limit: itoa(units),
-				Message: fmt.Sprintf("exceeds the unrefunded quantity of line %s", clip(l.ID)),
+				Message: fmt.Sprintf("exceeds the unrefunded quantity of line %s", Excerpt(l.ID)),
 			}
 		}
 		s.Lines = append(s.Lines, SplitLine{Index: at, Quantity: l.Quantity, Amounts: Apportion(price(a, at, l.Quantity), line.refundable())})

@@ -36,7 +36,7 @@ func archivedAdvice(job bool) string {
 // Archived returns the rejection for any command on an archived reservation, which is immutable.
 func (r *Reservation) Archived() *Rejection {
 	return &Rejection{
-		Code: Gone, Field: r.Key.field(), Value: clip(r.Key.Order),
+		Code: Gone, Field: r.Key.field(), Value: Excerpt(r.Key.Order),
 		Message: fmt.Sprintf("was settled long ago, and is in file %d of the archive", r.Archive),
 		Instead: archivedAdvice(r.Key.IsJob()),
 	}

@@ -67,9 +67,9 @@ func (c *Command) checkSubject() *Rejection {
 		return nil
 	}
 	if job {
-		return invalid("benefit_key", clip(c.Key.Benefit), JobBenefit, fmt.Sprintf("is not that of a job, which %s works on", c.Op))
+		return Invalid("benefit_key", Excerpt(c.Key.Benefit), JobBenefit, fmt.Sprintf("is not that of a job, which %s works on", c.Op))
 	}
-	return invalid("benefit_key", clip(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, on which %s does not work", c.Op))
+	return Invalid("benefit_key", Excerpt(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, on which %s does not work", c.Op))
 }
 
 // checkKind requires a wallet for charges and a promotion budget for orders.

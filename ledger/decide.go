@@ -107,7 +107,7 @@ func Decide(v *View, c *Command) Decision {
 		return release(v, c)
 	case OpCommit, OpExtend, OpExpire, OpReclaim, OpReverse, OpReinstate, OpSettle, OpRefund, OpReclaimCharge:
 	default:
-		return reject(invalid("operation", c.Op.String(), "a command on an order", "does not work on an order"))
+		return reject(Invalid("operation", c.Op.String(), "a command on an order", "does not work on an order"))
 	}
 	a, done := findAttempt(v, c)
 	if done != nil {
@@ -143,8 +143,8 @@ func findAttempt(v *View, c *Command) (*Attempt, *Decision) {
 	}
 	if a == nil || a.State == StateNone || a.State == StateVoid {
 		r := &Rejection{
-			Code: ReservationNotFound, Field: v.Row.Key.field(), Value: clip(v.Row.Key.Order),
-			Message: fmt.Sprintf("has no reservation of benefit %s, attempt %d", clip(v.Row.Key.Benefit), c.Attempt),
+			Code: ReservationNotFound, Field: v.Row.Key.field(), Value: Excerpt(v.Row.Key.Order),
+			Message: fmt.Sprintf("has no reservation of benefit %s, attempt %d", Excerpt(v.Row.Key.Benefit), c.Attempt),
 		}
 		if v.Row.Key.IsJob() {
 			r.Message = fmt.Sprintf("has no charge and no hold in attempt %d", c.Attempt)

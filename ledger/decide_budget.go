@@ -117,14 +117,14 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	case OpBreakage:
 		return breakage(v, c)
 	default:
-		return BudgetDecision{Rejection: invalid("operation", c.Op.String(), "a command on a budget", "does not work on a budget")}
+		return BudgetDecision{Rejection: Invalid("operation", c.Op.String(), "a command on a budget", "does not work on a budget")}
 	}
 }
 
 func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil {
 		return BudgetDecision{Rejection: &Rejection{
-			Code: IdempotencyConflict, Field: "idempotency_key", Value: clip(c.ID), Fields: fields,
+			Code: IdempotencyConflict, Field: "idempotency_key", Value: Excerpt(c.ID), Fields: fields,
 			Message: fmt.Sprintf("was first used for %s of budget %s with other values of %s%s", rc.Op, rc.Budget,
 				strings.Join(fields, ", "), describeValues(rc.Op, rc.Request, fields)),
 		}}
@@ -183,11 +183,11 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 func checkLimitList(names []string, limits []*Limit, currency string) *Rejection {
 	for i, l := range limits {
 		if l == nil {
-			return &Rejection{Code: LimitNotFound, Field: "limits", Value: clip(names[i]), Message: "does not exist"}
+			return &Rejection{Code: LimitNotFound, Field: "limits", Value: Excerpt(names[i]), Message: "does not exist"}
 		}
 		if l.Currency != "" && l.Currency != currency {
 			return &Rejection{
-				Code: CurrencyMismatch, Field: "limits", Value: clip(l.Name), Limit: currency, Message: "counts " + l.Currency,
+				Code: CurrencyMismatch, Field: "limits", Value: Excerpt(l.Name), Limit: currency, Message: "counts " + l.Currency,
 			}
 		}
 	}

@@ -14,20 +14,20 @@ func (c *Command) hasGrantTerms() bool { return c.TTL != 0 || c.Priority != 0 ||
 // checkTerms validates the terms of a grant.
 func (c *Command) checkTerms() *Rejection {
 	if (c.TTL != 0 && c.TTL < time.Millisecond) || c.TTL > MaxGrantLife {
-		return invalid("expires_in", c.TTL.String(), "1ms to "+MaxGrantLife.String()+", or unset for no expiry", "is out of range")
+		return Invalid("expires_in", c.TTL.String(), "1ms to "+MaxGrantLife.String()+", or unset for no expiry", "is out of range")
 	}
 	if c.Priority > MaxPriority {
-		return invalid("priority", fmt.Sprint(c.Priority), fmt.Sprintf("0 to %d", MaxPriority), "is out of range")
+		return Invalid("priority", fmt.Sprint(c.Priority), fmt.Sprintf("0 to %d", MaxPriority), "is out of range")
 	}
 	if len(c.Kinds) > MaxKinds {
-		return invalid("kinds", fmt.Sprint(len(c.Kinds)), fmt.Sprintf("up to %d", MaxKinds), "are too many")
+		return Invalid("kinds", fmt.Sprint(len(c.Kinds)), fmt.Sprintf("up to %d", MaxKinds), "are too many")
 	}
 	for i, k := range c.Kinds {
 		if r := checkID("kinds", k); r != nil {
 			return r
 		}
 		if len(k) > MaxKindBytes || strings.Contains(k, ",") || (i > 0 && c.Kinds[i-1] >= k) {
-			return invalid("kinds", clip(k), fmt.Sprintf("kinds of up to %d bytes without commas, each once", MaxKindBytes), "is not a valid kind, or is repeated")
+			return Invalid("kinds", Excerpt(k), fmt.Sprintf("kinds of up to %d bytes without commas, each once", MaxKindBytes), "is not a valid kind, or is repeated")
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 	if !a.Quoted() {
 		if len(c.Lines) > 0 {
 			return reject(&Rejection{
-				Code: QuoteMissing, Field: "lines", Value: clip(c.Lines[0].ID), State: a.State.String(), Attempt: a.Number,
+				Code: QuoteMissing, Field: "lines", Value: Excerpt(c.Lines[0].ID), State: a.State.String(), Attempt: a.Number,
 				Message: fmt.Sprintf("are not known: attempt %d was reserved without a quote", a.Number),
 			})
 		}
@@ -73,7 +73,7 @@ func reinstate(v *View, c *Command, a *Attempt) Decision {
 	rc := a.receipt(OpReverse, c.ID)
 	if rc == nil || rc.Void {
 		return reject(&Rejection{
-			Code: RefundNotFound, Field: "refund_id", Value: clip(c.ID), State: a.State.String(), Attempt: a.Number,
+			Code: RefundNotFound, Field: "refund_id", Value: Excerpt(c.ID), State: a.State.String(), Attempt: a.Number,
 			Message: fmt.Sprintf("is not a refund of attempt %d", a.Number),
 		})
 	}
@@ -116,7 +116,7 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 	if amount > v.Sink.Available {
 		has := max(v.Sink.Available, v.TotalAvailable)
 		return reject(&Rejection{
-			Code: InsufficientBudget, Field: "refund_id", Value: clip(c.ID), Limit: itoa(has),
+			Code: InsufficientBudget, Field: "refund_id", Value: Excerpt(c.ID), Limit: itoa(has),
 			Requested: amount, Available: has,
 			Message: fmt.Sprintf("gave %d minor units to budget %s, which has less available now", amount, v.Sink.ID.Budget),
 		})

@@ -61,7 +61,7 @@ func moveBetween(v *BudgetView, c *Command) BudgetDecision {
 	case b.State == BudgetClosed:
 		return illegalBudgetState(b, c, "OPEN or FROZEN")
 	case from == nil:
-		return BudgetDecision{Rejection: invalid("from", itoa(int64(c.From)), "a bucket of the budget", "does not exist")}
+		return BudgetDecision{Rejection: Invalid("from", itoa(int64(c.From)), "a bucket of the budget", "does not exist")}
 	case to == nil || int(c.To) >= b.Buckets():
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetIllegalState, State: b.State.String(), Field: "to", Value: itoa(int64(c.To)),

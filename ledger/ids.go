@@ -99,7 +99,7 @@ const EveryTenant = "*"
 // CheckTenant validates the name of a new tenant.
 func CheckTenant(field, s string) *Rejection {
 	if s == EveryTenant {
-		return invalid(field, `"*"`, "the name of one tenant", "stands for every tenant")
+		return Invalid(field, `"*"`, "the name of one tenant", "stands for every tenant")
 	}
 	return checkID(field, s)
 }
@@ -114,15 +114,15 @@ func CheckOptionalID(field, s string) *Rejection { return checkOptionalID(field,
 func checkID(field, s string) *Rejection {
 	switch {
 	case s == "":
-		return invalid(field, s, "1 to 128 bytes", "must not be empty")
+		return Invalid(field, s, "1 to 128 bytes", "must not be empty")
 	case len(s) > MaxIDBytes:
-		return invalid(field, fmt.Sprintf("%.32q… (%d bytes)", s, len(s)), "128 bytes", "is too long")
+		return Invalid(field, fmt.Sprintf("%.32q… (%d bytes)", s, len(s)), "128 bytes", "is too long")
 	case !utf8.ValidString(s):
-		return invalid(field, fmt.Sprintf("%q", s), "UTF-8", "is not valid UTF-8")
+		return Invalid(field, fmt.Sprintf("%q", s), "UTF-8", "is not valid UTF-8")
 	}
 	for _, r := range s {
 		if (r < ' ' || r > '~') && isControl(r) { // printable ASCII skips the table lookup
-			return invalid(field, fmt.Sprintf("%q", s), "no control characters", "holds a control character")
+			return Invalid(field, fmt.Sprintf("%q", s), "no control characters", "holds a control character")
 		}
 	}
 	return nil
@@ -152,7 +152,7 @@ func (b BudgetID) check(field string) *Rejection {
 		return r
 	}
 	if strings.Contains(b.Funder, "/") || strings.Contains(b.Key, "/") {
-		return invalid(field, b.String(), "at most one slash, between funder and key", "holds a slash inside a part")
+		return Invalid(field, b.String(), "at most one slash, between funder and key", "holds a slash inside a part")
 	}
 	return nil
 }

@@ -121,7 +121,7 @@ func ViewOf(limits []*Limit, attributes []Attribute, now time.Time) ([]LimitView
 		for _, name := range l.By {
 			at := slices.IndexFunc(attributes, func(a Attribute) bool { return a.Name == name })
 			if at < 0 {
-				return nil, invalid("attributes."+name, "", fmt.Sprintf("an identifier of 1 to %d bytes", MaxIDBytes), "is missing: limit "+l.Name+" counts by it")
+				return nil, Invalid("attributes."+name, "", fmt.Sprintf("an identifier of 1 to %d bytes", MaxIDBytes), "is missing: limit "+l.Name+" counts by it")
 			}
 			u.Of |= 1 << at
 		}
@@ -208,14 +208,14 @@ func limitRejection(reached []LimitReached) *Rejection {
 // CheckAttributes validates a command's attributes, which must be sorted by name.
 func CheckAttributes(attributes []Attribute) *Rejection {
 	if len(attributes) > MaxAttributes {
-		return invalid("attributes", fmt.Sprint(len(attributes)), fmt.Sprint(MaxAttributes), "are too many")
+		return Invalid("attributes", fmt.Sprint(len(attributes)), fmt.Sprint(MaxAttributes), "are too many")
 	}
 	for i, a := range attributes {
 		if r := checkAttributeName("attributes", a.Name); r != nil {
 			return r
 		}
 		if i > 0 && attributes[i-1].Name >= a.Name {
-			return invalid("attributes."+a.Name, clip(a.Value), "one value per name", "comes twice")
+			return Invalid("attributes."+a.Name, Excerpt(a.Value), "one value per name", "comes twice")
 		}
 		if r := checkID(a.Name, a.Value); r != nil {
 			r.Field = "attributes." + r.Field
@@ -231,7 +231,7 @@ func checkAttributeName(field, name string) *Rejection {
 		return nil
 	}
 	allowed := fmt.Sprintf("a name of 1 to %d of the characters a-z, 0-9, _ and -", MaxAttributeName)
-	return invalid(field, clip(name), allowed, "is not a valid attribute name")
+	return Invalid(field, Excerpt(name), allowed, "is not a valid attribute name")
 }
 
 // Check validates the limit's definition.
@@ -240,7 +240,7 @@ func (l *Limit) Check() *Rejection {
 		return r
 	}
 	if strings.Contains(l.Name, ",") { // commas separate the names in a budget's list of limits
-		return invalid("limit", clip(l.Name), "a name without commas", "holds a comma")
+		return Invalid("limit", Excerpt(l.Name), "a name without commas", "holds a comma")
 	}
 	if l.Currency != "" {
 		if r := CheckUnit("currency", l.Currency); r != nil {
@@ -248,30 +248,30 @@ func (l *Limit) Check() *Rejection {
 		}
 	}
 	if len(l.By) > MaxAttributes {
-		return invalid("by", fmt.Sprint(len(l.By)), fmt.Sprint(MaxAttributes), "are too many")
+		return Invalid("by", fmt.Sprint(len(l.By)), fmt.Sprint(MaxAttributes), "are too many")
 	}
 	for i, name := range l.By {
 		if r := checkAttributeName("by", name); r != nil {
 			return r
 		}
 		if i > 0 && l.By[i-1] >= name {
-			return invalid("by", clip(name), "each attribute once, sorted", "is repeated or out of order")
+			return Invalid("by", Excerpt(name), "each attribute once, sorted", "is repeated or out of order")
 		}
 	}
 	if l.Max < 0 || l.Max > MaxSum {
-		return invalid("max", itoa(l.Max), fmt.Sprintf("0 to %d", int64(MaxSum)), "is out of range")
+		return Invalid("max", itoa(l.Max), fmt.Sprintf("0 to %d", int64(MaxSum)), "is out of range")
 	}
 	if r := l.checkExceptions(); r != nil {
 		return r
 	}
 	if !l.Per.Valid() {
-		return invalid("per", l.Per.String(), "HOUR, DAY, WEEK, MONTH, YEAR, or unset to never reset", "is not a valid period")
+		return Invalid("per", l.Per.String(), "HOUR, DAY, WEEK, MONTH, YEAR, or unset to never reset", "is not a valid period")
 	}
 	if _, err := zone(l.Zone); err != nil {
-		return invalid("time_zone", clip(l.Zone), "a name of the time zone database, such as America/Sao_Paulo", "is unknown")
+		return Invalid("time_zone", Excerpt(l.Zone), "a name of the time zone database, such as America/Sao_Paulo", "is unknown")
 	}
 	if !l.Ends.IsZero() && !l.Ends.After(l.Starts) {
-		return invalid("ends", l.Ends.UTC().Format(time.RFC3339), "after it starts, "+l.Starts.UTC().Format(time.RFC3339), "is too early")
+		return Invalid("ends", l.Ends.UTC().Format(time.RFC3339), "after it starts, "+l.Starts.UTC().Format(time.RFC3339), "is too early")
 	}
 	return nil
 }
@@ -279,14 +279,14 @@ func (l *Limit) Check() *Rejection {
 // CheckSubject checks that subject has exactly the attributes in l.By, with valid values.
 func (l *Limit) CheckSubject(subject []Attribute) *Rejection {
 	if len(l.By) == 0 || !slices.EqualFunc(subject, l.By, func(a Attribute, name string) bool { return a.Name == name }) {
-		return invalid("exceptions", clip(canonicalAttributes(subject)), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is not a subject of limit "+l.Name)
+		return Invalid("exceptions", Excerpt(canonicalAttributes(subject)), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is not a subject of limit "+l.Name)
 	}
 	return CheckAttributes(subject)
 }
 
 func (l *Limit) checkExceptions() *Rejection {
 	if len(l.Exceptions) > MaxExceptions {
-		return invalid("exceptions", fmt.Sprint(len(l.Exceptions)), fmt.Sprint(MaxExceptions), "are too many")
+		return Invalid("exceptions", fmt.Sprint(len(l.Exceptions)), fmt.Sprint(MaxExceptions), "are too many")
 	}
 	size, seen := 0, map[string]bool{}
 	for _, e := range l.Exceptions {
@@ -294,15 +294,15 @@ func (l *Limit) checkExceptions() *Rejection {
 			return r
 		}
 		if e.Max < 0 || e.Max > MaxSum {
-			return invalid("exceptions", itoa(e.Max), fmt.Sprintf("0 to %d", int64(MaxSum)), "is out of range")
+			return Invalid("exceptions", itoa(e.Max), fmt.Sprintf("0 to %d", int64(MaxSum)), "is out of range")
 		}
 		subject := canonicalAttributes(e.Subject)
 		if seen[subject] {
-			return invalid("exceptions", clip(subject), "one maximum for each subject", "comes twice")
+			return Invalid("exceptions", Excerpt(subject), "one maximum for each subject", "comes twice")
 		}
 		seen[subject] = true
 		if size += len(subject); size > MaxExceptionBytes {
-			return invalid("exceptions", fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes of attributes in all", MaxExceptionBytes), "are too long")
+			return Invalid("exceptions", fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes of attributes in all", MaxExceptionBytes), "are too long")
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ func add(a, b int64) (int64, bool) {
 // checkAmount rejects amounts that are not positive.
 func checkAmount(field string, v int64) *Rejection {
 	if v <= 0 {
-		return invalid(field, itoa(v), "1 to 9223372036854775807 minor units", "must be positive")
+		return Invalid(field, itoa(v), "1 to 9223372036854775807 minor units", "must be positive")
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func checkInUse(field, c string) *Rejection {
 }
 
 func unknownCurrency(field, c string) *Rejection {
-	return invalid(field, clip(c), "an ISO 4217 code in use, such as BRL, or a custom unit of 4 to 12 characters A-Z, 0-9, _", "is not a known currency")
+	return Invalid(field, Excerpt(c), "an ISO 4217 code in use, such as BRL, or a custom unit of 4 to 12 characters A-Z, 0-9, _", "is not a known currency")
 }
 
 // Digits returns the number of decimal places of a currency under ISO 4217: 2 for BRL, 0 for JPY. It returns 0 for

@@ -53,10 +53,10 @@ func isOwnKey(key string) bool {
 func CheckCallersKey(key string) *Rejection {
 	switch {
 	case hasAnyPrefix(key, reservedPrefixes):
-		return invalid("idempotency_key", clip(key), "a key that does not begin with "+strings.Join(reservedPrefixes, ", "),
+		return Invalid("idempotency_key", Excerpt(key), "a key that does not begin with "+strings.Join(reservedPrefixes, ", "),
 			"begins like a key of the node's own commands")
 	case isOwnKey(key):
-		return invalid("idempotency_key", clip(key), "another key", "has the form of a key of the node's own commands")
+		return Invalid("idempotency_key", Excerpt(key), "another key", "has the form of a key of the node's own commands")
 	}
 	return nil
 }

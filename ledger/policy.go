@@ -188,7 +188,7 @@ func (p *Policy) checkTimes() *Rejection {
 	if p.Starts.IsZero() || p.Ends.IsZero() || p.Starts.Before(p.Ends) {
 		return nil
 	}
-	return invalid("end_time", formatTime(p.Ends), "after "+formatTime(p.Starts), "is not after the start")
+	return Invalid("end_time", formatTime(p.Ends), "after "+formatTime(p.Starts), "is not after the start")
 }
 
 // checkSink rejects a reversal sink that cannot receive b's money. sink is nil if it does not exist.
@@ -218,5 +218,5 @@ func checkSink(b, sink *Budget) *Rejection {
 }
 
 func walletSinkRejection(id BudgetID) *Rejection {
-	return invalid("policy.reversal_sink", id.String(), "empty", "is not supported for a wallet, which keeps its own refunds")
+	return Invalid("policy.reversal_sink", id.String(), "empty", "is not supported for a wallet, which keeps its own refunds")
 }

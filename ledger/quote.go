@@ -71,11 +71,11 @@ func (q *Quote) validate(amount int64) *Rejection {
 	}
 	switch {
 	case q.Rounding > RoundUp:
-		return invalid("quote.rounding", fmt.Sprint(uint8(q.Rounding)), "HALF_UP, HALF_EVEN, DOWN or UP", "is unknown")
+		return Invalid("quote.rounding", fmt.Sprint(uint8(q.Rounding)), "HALF_UP, HALF_EVEN, DOWN or UP", "is unknown")
 	case len(q.Lines) == 0 || len(q.Lines) > MaxQuoteLines:
-		return invalid("quote.lines", fmt.Sprint(len(q.Lines)), fmt.Sprintf("1 to %d lines", MaxQuoteLines), "is not a valid number of lines")
+		return Invalid("quote.lines", fmt.Sprint(len(q.Lines)), fmt.Sprintf("1 to %d lines", MaxQuoteLines), "is not a valid number of lines")
 	case len(q.Funders) > MaxFunders:
-		return invalid("quote.funders", fmt.Sprint(len(q.Funders)), fmt.Sprintf("up to %d funders", MaxFunders), "are too many")
+		return Invalid("quote.funders", fmt.Sprint(len(q.Funders)), fmt.Sprintf("up to %d funders", MaxFunders), "are too many")
 	}
 	sum := int64(0)
 	ids := map[string]bool{}
@@ -86,18 +86,18 @@ func (q *Quote) validate(amount int64) *Rejection {
 			return r
 		}
 		if l.Quantity < 1 || l.Quantity > MaxQuantity {
-			return invalid(field+".quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
+			return Invalid(field+".quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
 		}
 		if l.Amount < 0 {
-			return invalid(field+".amount_minor", itoa(l.Amount), "0 or more minor units", "is negative")
+			return Invalid(field+".amount_minor", itoa(l.Amount), "0 or more minor units", "is negative")
 		}
 		var ok bool
 		if sum, ok = add(sum, l.Amount); !ok {
-			return invalid(field+".amount_minor", itoa(l.Amount), itoa(amount)+" in all", "makes the sum of the lines overflow")
+			return Invalid(field+".amount_minor", itoa(l.Amount), itoa(amount)+" in all", "makes the sum of the lines overflow")
 		}
 	}
 	if sum != amount {
-		return invalid("quote.lines", itoa(sum), itoa(amount), "is the sum of the lines, which is not amount_minor")
+		return Invalid("quote.lines", itoa(sum), itoa(amount), "is the sum of the lines, which is not amount_minor")
 	}
 	ids = map[string]bool{}
 	for i := range q.Funders {
@@ -107,7 +107,7 @@ func (q *Quote) validate(amount int64) *Rejection {
 			return r
 		}
 		if f.Weight < 1 || f.Weight > MaxWeight {
-			return invalid(field+".weight", itoa(f.Weight), fmt.Sprintf("1 to %d", MaxWeight), "is out of range")
+			return Invalid(field+".weight", itoa(f.Weight), fmt.Sprintf("1 to %d", MaxWeight), "is out of range")
 		}
 	}
 	return nil
@@ -118,7 +118,7 @@ func checkUniqueID(field, id string, seen map[string]bool) *Rejection {
 		return r
 	}
 	if seen[id] {
-		return invalid(field, clip(id), "each id once", "is repeated")
+		return Invalid(field, Excerpt(id), "each id once", "is repeated")
 	}
 	seen[id] = true
 	return nil
@@ -138,7 +138,7 @@ func (c *Command) validateCommitQuote() *Rejection {
 	case c.Quote == nil:
 		return nil
 	case c.By.Proposes: // a request for approval stores no quote
-		return invalid("quote", "given", "none in a proposal", "cannot be proposed")
+		return Invalid("quote", "given", "none in a proposal", "cannot be proposed")
 	}
 	return c.Quote.validate(c.Quote.total())
 }
@@ -156,7 +156,7 @@ func requote(c *Command, d Decision) Decision {
 		})
 	}
 	if sum := c.Quote.total(); sum != a.Leg.Committed {
-		return reject(invalid("quote.lines", itoa(sum), itoa(a.Leg.Committed), "is the sum of the lines, which must equal the total committed, this commit included"))
+		return reject(Invalid("quote.lines", itoa(sum), itoa(a.Leg.Committed), "is the sum of the lines, which must equal the total committed, this commit included"))
 	}
 	d.Allocation = allocate(c.Quote, a.Leg.Committed)
 	return d
@@ -168,10 +168,10 @@ func (c *Command) validateReverse() *Rejection {
 		return checkAmount("amount_minor", c.Amount)
 	}
 	if c.Amount != 0 {
-		return invalid("amount_minor", itoa(c.Amount), "0", "cannot be combined with lines, whose amounts come from the quote")
+		return Invalid("amount_minor", itoa(c.Amount), "0", "cannot be combined with lines, whose amounts come from the quote")
 	}
 	if len(c.Lines) > MaxRefundLines {
-		return invalid("lines", fmt.Sprint(len(c.Lines)), fmt.Sprintf("up to %d lines", MaxRefundLines), "are too many")
+		return Invalid("lines", fmt.Sprint(len(c.Lines)), fmt.Sprintf("up to %d lines", MaxRefundLines), "are too many")
 	}
 	ids := map[string]bool{}
 	for i := range c.Lines {
@@ -181,7 +181,7 @@ func (c *Command) validateReverse() *Rejection {
 			return r
 		}
 		if l.Quantity < 1 || l.Quantity > MaxQuantity {
-			return invalid(field+".quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
+			return Invalid(field+".quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
 		}
 	}
 	return nil

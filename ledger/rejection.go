@@ -350,17 +350,28 @@ func (r *Rejection) Is(target error) bool {
 	return ok && t.Code == r.Code
 }
 
-func invalid(field, value, limit, msg string) *Rejection {
+// Invalid returns an INVALID_ARGUMENT rejection. limit describes the allowed values.
+func Invalid(field, value, limit, msg string) *Rejection {
 	if value == "" {
 		value = `""`
 	}
 	return &Rejection{Code: InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
 }
 
+// Diff collects the names of the fields in which two requests differ.
+type Diff []string
+
+// Add adds a field unless its values are the same.
+func (d *Diff) Add(field string, same bool) {
+	if !same {
+		*d = append(*d, field)
+	}
+}
+
 func itoa(v int64) string { return strconv.FormatInt(v, 10) }
 
-// clip quotes and truncates a value for an error message.
-func clip(s string) string { return fmt.Sprintf("%.40q", s) }
+// Excerpt quotes and truncates a value for an error message.
+func Excerpt(s string) string { return fmt.Sprintf("%.40q", s) }
 
 // Cut makes s valid UTF-8 and truncates it to at most limit bytes, at a character boundary.
 func Cut(s string, limit int) string {

@@ -23,7 +23,7 @@ func CheckRegion(field, name string) *Rejection {
 	if ok {
 		return nil
 	}
-	return invalid(field, clip(name), fmt.Sprintf("1 to %d lower-case letters, digits and hyphens, such as eu-west", MaxRegionBytes), "is not a valid region name")
+	return Invalid(field, Excerpt(name), fmt.Sprintf("1 to %d lower-case letters, digits and hyphens, such as eu-west", MaxRegionBytes), "is not a valid region name")
 }
 
 // Transfer identifies a movement of a shared budget's funds between regions: a DEFUND in the source and a FUND in the
@@ -76,9 +76,9 @@ func (t Transfer) Check() *Rejection {
 	case r != nil:
 		return r
 	case t.From == t.To:
-		return invalid("to_region", t.To, "another region", "is the source region")
+		return Invalid("to_region", t.To, "another region", "is the source region")
 	case len(t.ID) > maxTransferID:
-		return invalid("idempotency_key", clip(t.ID), fmt.Sprintf("1 to %d bytes", maxTransferID), "is too long for a transfer")
+		return Invalid("idempotency_key", Excerpt(t.ID), fmt.Sprintf("1 to %d bytes", maxTransferID), "is too long for a transfer")
 	}
 	return checkID("idempotency_key", t.ID)
 }
@@ -126,7 +126,7 @@ func (b *Budget) checkTransfer(c *Command) *Rejection {
 	if region == b.Policy.Region {
 		return t.Check()
 	}
-	r := &Rejection{Code: WrongRegion, Field: field, Value: clip(region), Limit: b.Policy.Region, Message: "has another share of " + b.label()}
+	r := &Rejection{Code: WrongRegion, Field: field, Value: Excerpt(region), Limit: b.Policy.Region, Message: "has another share of " + b.label()}
 	if b.Policy.Region == "" {
 		r.Message = "has no part in " + b.label() + ", which is of one region"
 		r.Instead = "say which region's share the budget is here (coffer budget update --region)"
@@ -151,7 +151,7 @@ func (b *Budget) checkHome(attributes []Attribute) *Rejection {
 			}
 		}
 	}
-	r := invalid("attributes."+HomeAttribute, "", "the name of a region", "is missing: several regions share "+b.label())
+	r := Invalid("attributes."+HomeAttribute, "", "the name of a region", "is missing: several regions share "+b.label())
 	r.Instead = "send the attribute home with the name of the customer's region, and the same one with each retry; this region is " + b.Policy.Region
 	return r
 }
@@ -161,9 +161,9 @@ func (b *Budget) checkHome(attributes []Attribute) *Rejection {
 func (b *Budget) checkRegionChange(prev string) *Rejection {
 	switch {
 	case b.Kind == KindWallet && b.Policy.Region != "":
-		return invalid("policy.region", b.Policy.Region, "none", "is not supported for a wallet, which belongs to a single region")
+		return Invalid("policy.region", b.Policy.Region, "none", "is not supported for a wallet, which belongs to a single region")
 	case prev != "" && b.Policy.Region != prev:
-		return invalid("policy.region", clip(b.Policy.Region), prev, "cannot be changed, because other regions identify the share by it")
+		return Invalid("policy.region", Excerpt(b.Policy.Region), prev, "cannot be changed, because other regions identify the share by it")
 	}
 	return nil
 }

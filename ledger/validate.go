@@ -10,7 +10,7 @@ import (
 // command must be normalized.
 func (c *Command) Validate() *Rejection {
 	if !c.Op.Valid() {
-		return invalid("operation", fmt.Sprint(uint8(c.Op)), "a known operation", "is unknown")
+		return Invalid("operation", fmt.Sprint(uint8(c.Op)), "a known operation", "is unknown")
 	}
 	if r := checkOptionalID("correlation_id", c.Correlation); r != nil {
 		return r
@@ -28,7 +28,7 @@ func (c *Command) Validate() *Rejection {
 		return r
 	}
 	if c.Attempt > MaxAttempts {
-		return invalid("attempt", fmt.Sprint(c.Attempt), fmt.Sprintf("1 to %d", MaxAttempts), "is out of range")
+		return Invalid("attempt", fmt.Sprint(c.Attempt), fmt.Sprintf("1 to %d", MaxAttempts), "is out of range")
 	}
 	if !c.Budget.IsZero() || c.Op.Opens() {
 		field := "budget"
@@ -76,15 +76,15 @@ func (c *Command) validateOrder() *Rejection {
 		return checkTTL(c.TTL)
 	case OpCommit:
 		if c.Amount < 0 {
-			return invalid("amount_minor", itoa(c.Amount), "0 (all that is held) to 9223372036854775807 minor units", "is negative")
+			return Invalid("amount_minor", itoa(c.Amount), "0 (all that is held) to 9223372036854775807 minor units", "is negative")
 		}
 		if c.Partial && c.Amount == 0 {
-			return invalid("amount_minor", "0", "1 to 9223372036854775807 minor units", "must be positive for a partial commit")
+			return Invalid("amount_minor", "0", "1 to 9223372036854775807 minor units", "must be positive for a partial commit")
 		}
 		return c.validateCommitQuote()
 	case OpReclaim:
 		if c.Amount < 0 {
-			return invalid("amount_minor", itoa(c.Amount), "0 (all that was released or has expired) to 9223372036854775807 minor units", "is negative")
+			return Invalid("amount_minor", itoa(c.Amount), "0 (all that was released or has expired) to 9223372036854775807 minor units", "is negative")
 		}
 	case OpReverse:
 		return c.validateReverse()
@@ -121,7 +121,7 @@ func (c *Command) checkNoID(op Op) *Rejection {
 	if c.ID == "" {
 		return nil
 	}
-	return invalid("id", clip(c.ID), "empty for "+op.String(), "does not belong to a "+strings.ToLower(op.String()))
+	return Invalid("id", Excerpt(c.ID), "empty for "+op.String(), "does not belong to a "+strings.ToLower(op.String()))
 }
 
 func (c *Command) validateResolve() *Rejection {
@@ -132,7 +132,7 @@ func (c *Command) validateResolve() *Rejection {
 	}
 	job, both := c.Target.appliesToJobs()
 	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || (!both && job != c.Key.IsJob()) {
-		return invalid("operation", c.Target.String(), limit, "cannot be resolved")
+		return Invalid("operation", c.Target.String(), limit, "cannot be resolved")
 	}
 	switch c.Target {
 	case OpReverse, OpReinstate:
@@ -170,7 +170,7 @@ func (c *Command) validateBudget() *Rejection {
 		return c.validateMove()
 	case OpUpdate:
 		if c.Changes == 0 || c.Changes >= 1<<len(budgetFields) {
-			return invalid("update", "nothing", "one or more of "+strings.Join(budgetFieldNames(), ", "), "changes no field")
+			return Invalid("update", "nothing", "one or more of "+strings.Join(budgetFieldNames(), ", "), "changes no field")
 		}
 		return c.validatePolicy(c.Changes)
 	}
@@ -180,14 +180,14 @@ func (c *Command) validateBudget() *Rejection {
 // checkLimitNames checks the names of limits that a budget lists.
 func checkLimitNames(names []string) *Rejection {
 	if len(names) > MaxLimits {
-		return invalid("limits", fmt.Sprint(len(names)), fmt.Sprint(MaxLimits), "are too many")
+		return Invalid("limits", fmt.Sprint(len(names)), fmt.Sprint(MaxLimits), "are too many")
 	}
 	for i, name := range names {
 		if r := checkID("limits", name); r != nil {
 			return r
 		}
 		if i > 0 && names[i-1] >= name {
-			return invalid("limits", clip(name), "each limit once, sorted", "is repeated or out of order")
+			return Invalid("limits", Excerpt(name), "each limit once, sorted", "is repeated or out of order")
 		}
 	}
 	return nil
@@ -195,7 +195,7 @@ func checkLimitNames(names []string) *Rejection {
 
 func checkBuckets(n int) *Rejection {
 	if n < 1 || n > MaxBuckets {
-		return invalid("buckets", itoa(int64(n)), "1 to 256", "is out of range")
+		return Invalid("buckets", itoa(int64(n)), "1 to 256", "is out of range")
 	}
 	return nil
 }
@@ -203,11 +203,11 @@ func checkBuckets(n int) *Rejection {
 func (c *Command) validateMove() *Rejection {
 	switch {
 	case c.From > Unallocated:
-		return invalid("from", itoa(int64(c.From)), "0 to 256", "is out of range")
+		return Invalid("from", itoa(int64(c.From)), "0 to 256", "is out of range")
 	case c.To >= MaxBuckets:
-		return invalid("to", itoa(int64(c.To)), "0 to 255", "is out of range")
+		return Invalid("to", itoa(int64(c.To)), "0 to 255", "is out of range")
 	case c.From == c.To:
-		return invalid("to", itoa(int64(c.To)), "a bucket other than from", "is the same bucket")
+		return Invalid("to", itoa(int64(c.To)), "a bucket other than from", "is the same bucket")
 	}
 	return checkAmount("amount_minor", c.Amount)
 }
@@ -235,7 +235,7 @@ func (c *Command) validatePolicy(given Changes) *Rejection {
 	}
 	p := &c.Policy
 	if p.LateCommit > LateCase || p.Exhaustion > Strict || p.OnUnavailable > SkipBenefit || p.Risk > RiskStrict {
-		return invalid("policy", fmt.Sprintf("%d/%d/%d/%d", p.LateCommit, p.Exhaustion, p.OnUnavailable, p.Risk), "a known policy", "is unknown")
+		return Invalid("policy", fmt.Sprintf("%d/%d/%d/%d", p.LateCommit, p.Exhaustion, p.OnUnavailable, p.Risk), "a known policy", "is unknown")
 	}
 	if p.Region != "" {
 		if r := CheckRegion("policy.region", p.Region); r != nil {
@@ -243,12 +243,12 @@ func (c *Command) validatePolicy(given Changes) *Rejection {
 		}
 	}
 	if o := p.OverCommit; o.Percent < 0 || o.Percent > 1000 {
-		return invalid("policy.over_commit.percent", itoa(int64(o.Percent)), "0 to 1000", "is out of range")
+		return Invalid("policy.over_commit.percent", itoa(int64(o.Percent)), "0 to 1000", "is out of range")
 	} else if o.Amount < 0 {
-		return invalid("policy.over_commit.amount_minor", itoa(o.Amount), "0 or more", "is negative")
+		return Invalid("policy.over_commit.amount_minor", itoa(o.Amount), "0 or more", "is negative")
 	}
 	if d := p.MaxLifetime; given&ChangeMaxLifetime != 0 && (d < time.Second || d > MaxLifetimeLimit) {
-		return invalid("policy.max_lifetime", d.String(), "1s to "+MaxLifetimeLimit.String(), "is out of range")
+		return Invalid("policy.max_lifetime", d.String(), "1s to "+MaxLifetimeLimit.String(), "is out of range")
 	}
 	if p.ReversalSink != (BudgetID{}) {
 		if r := p.ReversalSink.check("policy.reversal_sink"); r != nil {
@@ -258,20 +258,20 @@ func (c *Command) validatePolicy(given Changes) *Rejection {
 			return BudgetMissing(p.ReversalSink)
 		}
 		if p.ReversalSink == c.Budget {
-			return invalid("policy.reversal_sink", p.ReversalSink.String(), "another budget, or empty for the unallocated bucket", "is the budget itself")
+			return Invalid("policy.reversal_sink", p.ReversalSink.String(), "another budget, or empty for the unallocated bucket", "is the budget itself")
 		}
 	}
 	if r := checkOptionalID("display_name", p.DisplayName); r != nil {
 		return r
 	}
 	if p.AlertSpent < 0 || p.AlertSpent > 100 {
-		return invalid("alert_spent_percent", itoa(int64(p.AlertSpent)), "1 to 100, 0 for none", "is out of range")
+		return Invalid("alert_spent_percent", itoa(int64(p.AlertSpent)), "1 to 100, 0 for none", "is out of range")
 	}
 	if p.AlertDry < 0 || p.AlertDry > MaxLifetimeLimit {
-		return invalid("alert_dry_within", p.AlertDry.String(), "up to "+MaxLifetimeLimit.String()+", 0s for none", "is out of range")
+		return Invalid("alert_dry_within", p.AlertDry.String(), "up to "+MaxLifetimeLimit.String()+", 0s for none", "is out of range")
 	}
 	if p.Retention != 0 && (p.Retention < MinRetention || p.Retention > MaxRetention) {
-		return invalid("policy.retention", p.Retention.String(), MinRetention.String()+" to "+MaxRetention.String()+", 0s for the server's", "is out of range")
+		return Invalid("policy.retention", p.Retention.String(), MinRetention.String()+" to "+MaxRetention.String()+", 0s for the server's", "is out of range")
 	}
 	return p.checkTimes()
 }
@@ -281,13 +281,13 @@ func (c *Command) validateKind() *Rejection {
 	p := &c.Policy
 	switch {
 	case c.Kind > KindWallet:
-		return invalid("kind", fmt.Sprint(uint8(c.Kind)), "PROMOTION or WALLET", "is unknown")
+		return Invalid("kind", fmt.Sprint(uint8(c.Kind)), "PROMOTION or WALLET", "is unknown")
 	case c.Kind == KindWallet && c.Buckets != 1:
-		return invalid("buckets", itoa(int64(c.Buckets)), "1", "is not valid for a wallet")
+		return Invalid("buckets", itoa(int64(c.Buckets)), "1", "is not valid for a wallet")
 	case c.Kind != KindWallet && p.RefundGrace != 0:
-		return invalid("policy.refund_grace", p.RefundGrace.String(), "0s", "is for wallets only")
+		return Invalid("policy.refund_grace", p.RefundGrace.String(), "0s", "is for wallets only")
 	case p.RefundGrace < 0 || p.RefundGrace > MaxLifetimeLimit:
-		return invalid("policy.refund_grace", p.RefundGrace.String(), "0s to "+MaxLifetimeLimit.String(), "is out of range")
+		return Invalid("policy.refund_grace", p.RefundGrace.String(), "0s to "+MaxLifetimeLimit.String(), "is out of range")
 	case c.Kind == KindWallet && p.ReversalSink != (BudgetID{}):
 		return walletSinkRejection(p.ReversalSink)
 	}
@@ -296,10 +296,10 @@ func (c *Command) validateKind() *Rejection {
 		v    int64
 	}{{"policy.overdraft_minor", p.Overdraft}, {"policy.debt_cap_minor", p.DebtCap}} {
 		if c.Kind != KindWallet && f.v != 0 {
-			return invalid(f.name, itoa(f.v), "0", "is for wallets only")
+			return Invalid(f.name, itoa(f.v), "0", "is for wallets only")
 		}
 		if f.v < 0 || f.v > MaxSum {
-			return invalid(f.name, itoa(f.v), fmt.Sprintf("0 to %d minor units", int64(MaxSum)), "is out of range")
+			return Invalid(f.name, itoa(f.v), fmt.Sprintf("0 to %d minor units", int64(MaxSum)), "is out of range")
 		}
 	}
 	return nil
@@ -308,7 +308,7 @@ func (c *Command) validateKind() *Rejection {
 // checkTTL rejects a TTL that would truncate to zero milliseconds. The budget sets the upper bound.
 func checkTTL(d time.Duration) *Rejection {
 	if d < time.Millisecond {
-		return invalid("ttl", d.String(), "1ms up to the budget's maximum lifetime", "must be positive")
+		return Invalid("ttl", d.String(), "1ms up to the budget's maximum lifetime", "must be positive")
 	}
 	return nil
 }

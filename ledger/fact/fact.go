@@ -290,26 +290,16 @@ func attemptRange(field string, v uint32) *ledger.Rejection {
 	return invalid(field, fmt.Sprint(v), fmt.Sprintf("1 to %d", ledger.MaxAttempts), "is out of range")
 }
 
-func invalid(field, value, limit, msg string) *ledger.Rejection {
-	if value == "" {
-		value = `""`
-	}
-	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
-}
+var invalid, clip = ledger.Invalid, ledger.Excerpt
 
 // Differing returns the names of the fields in which two facts with the same ID differ.
 func Differing(a, b *Fact) []string {
-	var out []string
-	add := func(name string, same bool) {
-		if !same {
-			out = append(out, name)
-		}
-	}
-	add("kind", a.Kind == b.Kind)
-	add("order_id", a.Order == b.Order)
-	add("reference_id", a.Ref == b.Ref)
-	add("attempt", a.Attempt == b.Attempt)
-	add("currency", a.Currency == b.Currency)
+	var d ledger.Diff
+	d.Add("kind", a.Kind == b.Kind)
+	d.Add("order_id", a.Order == b.Order)
+	d.Add("reference_id", a.Ref == b.Ref)
+	d.Add("attempt", a.Attempt == b.Attempt)
+	d.Add("currency", a.Currency == b.Currency)
 	at := make(map[Line]int, len(a.Lines))
 	for i, l := range a.Lines {
 		at[Line{Benefit: l.Benefit, Attempt: l.Attempt}] = i
@@ -318,9 +308,9 @@ func Differing(a, b *Fact) []string {
 	for _, l := range b.Lines { // in any order
 		i, ok := at[Line{Benefit: l.Benefit, Attempt: l.Attempt}]
 		if same = same && ok; ok {
-			add(fmt.Sprintf("lines[%d].amount_minor", i), a.Lines[i].Amount == l.Amount)
+			d.Add(fmt.Sprintf("lines[%d].amount_minor", i), a.Lines[i].Amount == l.Amount)
 		}
 	}
-	add("lines", same)
-	return out
+	d.Add("lines", same)
+	return d
 }

@@ -129,5 +129,3 @@ func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection)
 func Missing(id ID) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.FactNotFound, Field: "event_id", Value: clip(id.Event), Message: "never came from source " + clip(id.Source)}
 }
-
-func clip(s string) string { return fmt.Sprintf("%.40q", s) }

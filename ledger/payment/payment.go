@@ -315,11 +315,7 @@ func (p *Payment) Check() error {
 	return nil
 }
 
-func invalid(field, value, limit, msg string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
-}
-
-func clip(s string) string { return fmt.Sprintf("%.40q", s) }
+var invalid, clip = ledger.Invalid, ledger.Excerpt
 
 // NotFound returns the rejection for a payment that does not exist or belongs to another tenant.
 func NotFound(id string) *ledger.Rejection {

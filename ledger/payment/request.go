@@ -37,26 +37,17 @@ func (r *Request) Validate() *ledger.Rejection {
 
 // diffFields returns the names of the fields in which two requests differ.
 func diffFields(a, b *Request) []string {
-	var out []string
-	for _, f := range []struct {
-		name string
-		same bool
-	}{
-		{"order_id", a.Order == b.Order},
-		{"attempt", a.Attempt == b.Attempt},
-		{"part", a.Part == b.Part},
-		{"parts", a.Parts == b.Parts},
-		{"amount_minor", a.Amount == b.Amount},
-		{"currency", a.Currency == b.Currency},
-		{"channel", a.Channel == b.Channel},
-		{"supersedes", a.Supersedes == b.Supersedes},
-		{"not_sent", a.Waits == b.Waits},
-	} {
-		if !f.same {
-			out = append(out, f.name)
-		}
-	}
-	return out
+	var d ledger.Diff
+	d.Add("order_id", a.Order == b.Order)
+	d.Add("attempt", a.Attempt == b.Attempt)
+	d.Add("part", a.Part == b.Part)
+	d.Add("parts", a.Parts == b.Parts)
+	d.Add("amount_minor", a.Amount == b.Amount)
+	d.Add("currency", a.Currency == b.Currency)
+	d.Add("channel", a.Channel == b.Channel)
+	d.Add("supersedes", a.Supersedes == b.Supersedes)
+	d.Add("not_sent", a.Waits == b.Waits)
+	return d
 }
 
 // Conflict returns the rejection for an ID that was first used with different values.

@@ -141,9 +141,7 @@ func (d *Definition) checkWith(s *Step) *ledger.Rejection {
 	return nil
 }
 
-func invalid(field, value, limit, msg string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
-}
+var invalid = ledger.Invalid
 
 func tooLarge(field string, size, limit int) *ledger.Rejection {
 	return invalid(field, fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes", limit), "is too large")

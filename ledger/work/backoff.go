@@ -1,9 +1,10 @@
 package work
 
 import (
-	"hash/fnv"
+	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
@@ -12,24 +13,9 @@ import (
 func Backoff(base, limit time.Duration, n uint32, name ...string) time.Duration {
 	c := pause.Ceiling(base, limit, int(min(n, 64))) // more doublings change nothing
 	half := c / 2
-	d := half + time.Duration(jitterHash(n, name)%uint64(c-half+1))
+	jitter := ledger.Hash64(0, append(slices.Clip(name), string([]byte{byte(n), byte(n >> 8), byte(n >> 16)}))...)
+	d := half + time.Duration(jitter%uint64(c-half+1))
 	return max(d.Truncate(time.Millisecond), time.Millisecond)
-}
-
-// jitterHash hashes a name and an attempt number with FNV-1a and the MurmurHash3 finalizer.
-func jitterHash(n uint32, name []string) uint64 {
-	f := fnv.New64a()
-	for _, s := range name {
-		_, _ = f.Write([]byte(s))
-		_, _ = f.Write([]byte{0})
-	}
-	_, _ = f.Write([]byte{byte(n), byte(n >> 8), byte(n >> 16), byte(n >> 24)})
-	h := f.Sum64()
-	h ^= h >> 33
-	h *= 0xff51afd7ed558ccd
-	h ^= h >> 33
-	h *= 0xc4ceb9fe1a85ec53
-	return h ^ h>>33
 }
 
 // Share divides n among owners with the given demands by max-min fairness: equal parts, with unused capacity

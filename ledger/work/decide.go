@@ -36,25 +36,16 @@ func Enqueue(now time.Time, cur *Job, r Request) (Decision, *ledger.Rejection) {
 
 // diffFields returns the names of the fields in which two requests differ.
 func diffFields(a, b *Request) []string {
-	var out []string
-	for _, f := range []struct {
-		name string
-		same bool
-	}{
-		{"payload", bytes.Equal(a.Payload, b.Payload)},
-		{"policy.max_attempts", a.Policy.MaxAttempts == b.Policy.MaxAttempts},
-		{"policy.backoff_base", a.Policy.Base == b.Policy.Base},
-		{"policy.backoff_max", a.Policy.Max == b.Policy.Max},
-		{"policy.keep", a.Policy.Keep == b.Policy.Keep},
-		{"delay", a.Delay == b.Delay},
-		{"charge_job_id", a.Charge.Job == b.Charge.Job},
-		{"charge_attempt", a.Charge.Attempt == b.Charge.Attempt},
-	} {
-		if !f.same {
-			out = append(out, f.name)
-		}
-	}
-	return out
+	var d ledger.Diff
+	d.Add("payload", bytes.Equal(a.Payload, b.Payload))
+	d.Add("policy.max_attempts", a.Policy.MaxAttempts == b.Policy.MaxAttempts)
+	d.Add("policy.backoff_base", a.Policy.Base == b.Policy.Base)
+	d.Add("policy.backoff_max", a.Policy.Max == b.Policy.Max)
+	d.Add("policy.keep", a.Policy.Keep == b.Policy.Keep)
+	d.Add("delay", a.Delay == b.Delay)
+	d.Add("charge_job_id", a.Charge.Job == b.Charge.Job)
+	d.Add("charge_attempt", a.Charge.Attempt == b.Charge.Attempt)
+	return d
 }
 
 // Grant leases a task. It returns false if the task is not ready or not due. A token must never be reused for the
@@ -218,5 +209,3 @@ func illegalState(j *Job, what string) *ledger.Rejection {
 func Missing(k Key) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.JobNotFound, Field: "job_id", Value: clip(k.ID), Message: "is not in queue " + clip(k.Queue)}
 }
-
-func clip(s string) string { return fmt.Sprintf("%.40q", s) }

@@ -280,9 +280,7 @@ func (j *Job) Check() error {
 	return nil
 }
 
-func invalid(field, value, limit, msg string) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
-}
+var invalid, clip = ledger.Invalid, ledger.Excerpt
 
 func outOfRange(field string, d, low, high time.Duration) *ledger.Rejection {
 	return invalid(field, d.String(), low.String()+" to "+high.String(), "is out of range")

@@ -2,15 +2,14 @@ package election
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
 	"github.com/rs/zerolog"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -54,7 +53,7 @@ const (
 )
 
 // Fenced reports whether err means that another term is current.
-func Fenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
+func Fenced(err error) bool { return db.Fenced(err) }
 
 // status holds an elector's Status behind a mutex.
 type status struct {

@@ -16,8 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// isFenced reports whether err means that a newer leader term has superseded this one.
-func isFenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
+var isFenced = db.Fenced
 
 const (
 	// noStall is the stall timeout of scanners whose passes may take any time. Only their failures affect readiness.

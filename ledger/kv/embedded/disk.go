@@ -89,7 +89,7 @@ func (fs engineFS) List(dir string) ([]string, error) {
 }
 
 func (fs engineFS) Remove(name string) error {
-	if strings.HasSuffix(name, ".log") && fs.s.oldLogs.keep(name) {
+	if isLogFile(name) && fs.s.oldLogs.keep(name) {
 		return nil
 	}
 	return fs.handleErr(fs.FS.Remove(name))
@@ -109,7 +109,7 @@ func (fs engineFS) handleErr(err error) error {
 
 // wrapFile adds fault handling to the result of creating a file.
 func (fs engineFS) wrapFile(name string, f vfs.File, err error) (vfs.File, error) {
-	isLog := strings.HasSuffix(name, ".log")
+	isLog := isLogFile(name)
 	switch {
 	case !fs.inDataDir(name):
 		return f, err
@@ -199,3 +199,6 @@ func (readOnlyFS) OpenReadWrite(name string, _ vfs.DiskWriteCategory, _ ...vfs.O
 func (readOnlyFS) ReuseForWrite(name, _ string, _ vfs.DiskWriteCategory) (vfs.File, error) {
 	return nil, refuse("open", name)
 }
+
+// isLogFile reports whether name is that of a write-ahead log.
+func isLogFile(name string) bool { return strings.HasSuffix(name, ".log") }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -215,7 +214,7 @@ func requireLog(fs vfs.FS, data string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(names, func(n string) bool { return strings.HasSuffix(n, ".log") }) {
+	if !slices.ContainsFunc(names, isLogFile) {
 		return fmt.Errorf("%w: %s has no file *.log", ErrDataMissing, data)
 	}
 	return nil

@@ -97,7 +97,7 @@ func emptyLogs(fs vfs.FS, data string) error {
 		return err
 	}
 	for _, n := range names {
-		if !strings.HasSuffix(n, ".log") {
+		if !isLogFile(n) {
 			continue
 		}
 		f, err := fs.Create(fs.PathJoin(data, n), vfs.WriteCategoryUnspecified)

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -122,7 +121,7 @@ func newestLog(fs vfs.FS, data string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	names = slices.DeleteFunc(names, func(n string) bool { return !strings.HasSuffix(n, ".log") })
+	names = slices.DeleteFunc(names, func(n string) bool { return !isLogFile(n) })
 	return fs.PathJoin(data, slices.Max(names)), nil // requireLog has checked that one exists
 }
 

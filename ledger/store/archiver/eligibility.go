@@ -157,54 +157,33 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 // file's cutoff.
 func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, l *candidate, from pendingOrder) (bool, error) {
 	order := &difference.Order{Tenant: l.Reservation.Key.Tenant, ID: l.Reservation.Key.Order}
-	rows, _, err := from.payments.Wait()
+	var cases []casefile.Case
+	caseIndex, _, err := from.cases.Wait()
+	if err == nil {
+		err = a.keys.DecodeOrder(order, from.OrderRows)
+	}
+	if err == nil {
+		cases, err = schema.Cases.ResolveAll(a.keys, r, caseIndex)
+	}
+	if schema.IsCorrupt(err) {
+		return true, nil // an unreadable row needs manual review
+	} else if err != nil {
+		return false, err
+	}
+	if slices.ContainsFunc(order.Payments, func(p payment.Payment) bool { return !settledBefore(&p, f.Until) }) ||
+		slices.ContainsFunc(order.Facts, func(m fact.Row) bool { return m.State.Open() || !m.Settled.Before(f.Until) }) ||
+		slices.ContainsFunc(cases, func(c casefile.Case) bool { return c.State == casefile.Open }) || unreconciled(order, cases) {
+		return true, nil
+	}
+	rows, _, err := from.Facts.Wait()
 	if err != nil {
 		return false, err
 	}
-	for _, row := range rows {
-		p, err := a.keys.DecodePaymentRow(row)
-		if err != nil || !settledBefore(&p, f.Until) {
-			return true, nil //nolint:nilerr // an unreadable row needs manual review
-		}
-		order.Payments = append(order.Payments, p)
-	}
-	if rows, _, err = from.facts.Wait(); err != nil {
-		return false, err
-	}
-	for _, row := range rows {
-		m, err := a.keys.DecodeFactRow(row)
-		if err != nil || m.State.Open() || !m.Settled.Before(f.Until) {
-			return true, nil //nolint:nilerr // an unreadable row needs manual review
-		}
-		if order.Facts = append(order.Facts, m); m.Source != fact.SourceWork && m.Source != fact.SourcePayment { // those stay with their task or payment
+	for i, m := range order.Facts {
+		if m.Source != fact.SourceWork && m.Source != fact.SourcePayment { // those stay with their task or payment
 			l.facts = append(l.facts, m)
-			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
+			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(rows[i].Key)), Value: slices.Clone(rows[i].Value)})
 		}
-	}
-	if rows, _, err = from.cases.Wait(); err != nil {
-		return false, err
-	}
-	caseRows, err := db.Gather(r, rows, func(r kv.Reader, row kv.KeyValue) (kv.KeyValue, error) {
-		k, err := a.keys.ReadCasePlace(row.Key)
-		if err != nil {
-			return row, schema.Corrupt("list of cases", err)
-		}
-		raw, err := db.Wanted(r.Get(k), "case")
-		return kv.KeyValue{Key: k, Value: raw}, err
-	})
-	if err != nil {
-		return false, err
-	}
-	var closed []casefile.Case
-	for _, row := range caseRows {
-		c, err := a.keys.DecodeCaseFile(row)
-		if err != nil || c.State == casefile.Open {
-			return true, nil //nolint:nilerr // an unreadable row needs manual review
-		}
-		closed = append(closed, c)
-	}
-	if differs, err := a.unreconciled(order, from, closed); differs || err != nil {
-		return differs, err
 	}
 	return a.inSaga(r, l.Reservation)
 }

@@ -330,25 +330,13 @@ func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, e
 		if f.Number, err = a.nextNumber(tx, p.Budget); err != nil {
 			return err
 		}
-		if f.Incarnation, err = a.incarnation(tx); err != nil {
+		if f.Incarnation, err = a.db.Incarnation(tx); err != nil {
 			return err
 		}
 		tx.Set(a.keys.ArchiveFile(f.Number), schema.EncodeArchiveFile(f))
 		return nil
 	})
 	return f, err
-}
-
-func (a *Archiver) incarnation(r kv.Reader) (uint64, error) {
-	raw, err := db.Wanted(r.Get(a.keys.Meta(schema.MetaIncarnation)), "incarnation")
-	if err != nil {
-		return 0, err
-	}
-	n, err := schema.MetaNumber(schema.MetaIncarnation, raw)
-	if err != nil {
-		return 0, schema.Corrupt("incarnation", err)
-	}
-	return n, nil
 }
 
 // newest returns the file with the highest number, or nil.

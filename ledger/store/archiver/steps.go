@@ -37,7 +37,7 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 	}
 	next := *f
 	err = a.db.Read(ctx, func(r kv.Reader) (err error) {
-		next.Incarnation, err = a.incarnation(r)
+		next.Incarnation, err = a.db.Incarnation(r)
 		return err
 	})
 	if err == nil && next.Incarnation != f.Incarnation {

@@ -12,51 +12,34 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// pendingOrder holds the in-flight reads of an order's rows. reservations and carts are nil for an order without
+// pendingOrder holds the in-flight reads of an order's rows. Reservations and Carts are nil for an order without
 // payments.
 type pendingOrder struct {
-	payments, facts, cases, reservations, carts kv.Rows
+	schema.OrderRows
+	cases kv.Rows
 }
 
 // readPaid starts the additional reads for orders that have payments.
 func (a *Archiver) readPaid(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]pendingOrder, error) {
 	orders := make([]pendingOrder, len(keys))
 	for i, k := range keys {
-		orders[i] = pendingOrder{payments: payments[i], facts: facts[i], cases: cases[i]}
+		orders[i] = pendingOrder{schema.OrderRows{Payments: payments[i], Facts: facts[i]}, cases[i]}
 		rows, _, err := payments[i].Wait()
 		if err != nil {
 			return nil, err
 		}
 		if len(rows) > 0 {
-			orders[i].reservations = r.Range(a.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: fact.MaxLines})
-			orders[i].carts = r.Range(a.keys.CartsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
+			orders[i].Reservations = r.Range(a.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: fact.MaxLines})
+			orders[i].Carts = r.Range(a.keys.CartsOf(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: payment.MaxPerOrder})
 		}
 	}
 	return orders, nil
 }
 
 // unreconciled reports whether an order disagrees with its payments in a way that no operator has accepted. The
-// reconciler may lag behind the archiver, and an archived order cannot be repaired. o must hold the order's payments
-// and facts.
-func (a *Archiver) unreconciled(o *difference.Order, from pendingOrder, closed []casefile.Case) (bool, error) {
-	if from.reservations == nil {
-		return false, nil
-	}
-	rows, _, err := from.reservations.Wait()
-	if err != nil {
-		return false, err
-	}
-	for _, row := range rows {
-		res, err := a.keys.DecodeReservationRow(row)
-		if err != nil {
-			return true, nil //nolint:nilerr // the audit reports it, and the order stays
-		}
-		o.Reservations = append(o.Reservations, *res)
-	}
-	if o.Carts, err = a.keys.DecodeCartRows(from.carts); schema.IsCorrupt(err) {
-		return true, nil
-	}
-	return slices.ContainsFunc(difference.Of(o), func(c casefile.Case) bool {
+// reconciler may lag behind the archiver, and an archived order cannot be repaired.
+func unreconciled(o *difference.Order, closed []casefile.Case) bool {
+	return len(o.Payments) > 0 && slices.ContainsFunc(difference.Of(o), func(c casefile.Case) bool {
 		return !c.Budget.IsZero() && !slices.ContainsFunc(closed, func(prev casefile.Case) bool { return prev.ID() == c.ID() && c.Settled(&prev) })
-	}), err
+	})
 }

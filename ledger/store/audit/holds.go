@@ -166,13 +166,7 @@ func (a *audit) checkHold(ctx context.Context, k ledger.OrderKey, number uint32)
 
 // isIndexed reports whether a hold is in the expiry index under any valid due time.
 func (s *Auditor) isIndexed(r kv.Reader, k ledger.OrderKey, at *ledger.Attempt) (bool, error) {
-	due, last := schema.DueSecond(at.Expires), int64(0)
-	for _, granularity := range [...]int64{1, 5, 60} { // the granularities of schema.DueAt
-		sec := (due + granularity - 1) / granularity * granularity
-		if sec == last {
-			continue
-		}
-		last = sec
+	for _, sec := range schema.DueSeconds(at.Expires) {
 		indexed, err := s.hasDueItem(r, at.Leg.Bucket, sec, schema.DueItem{Order: k.Order, Benefit: k.Benefit, Attempt: at.Number})
 		if err != nil || indexed {
 			return indexed, err

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -111,32 +112,14 @@ func (s *Cluster) Members(ctx context.Context) (members []schema.Member, drain m
 		members, drain = nil, map[string]bool{}
 		rows := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{Limit: schema.MaxMembers})
 		marks := r.Range(s.keys.MembersOf(schema.MemberDrain).All(), kv.RangeOptions{Limit: schema.MaxMembers})
-		kvs, _, err := rows.Wait()
-		if err != nil {
+		if members, err = db.MemberRows(s.db, rows, schema.DecodeMember); err != nil {
 			return err
 		}
-		for _, row := range kvs {
-			node, err := s.keys.ReadMember(row.Key)
-			if err != nil {
-				return schema.Corrupt("member key", err)
-			}
-			m, err := schema.DecodeMember(node, row.Value)
-			if err != nil {
-				return schema.Corrupt("member "+node, err)
-			}
-			members = append(members, m)
-		}
-		if kvs, _, err = marks.Wait(); err != nil {
-			return err
-		}
-		for _, row := range kvs {
-			node, err := s.keys.ReadMember(row.Key)
-			if err != nil {
-				return schema.Corrupt("member key", err)
-			}
+		draining, err := db.MemberRows(s.db, marks, func(node string, _ []byte) (string, error) { return node, nil })
+		for _, node := range draining {
 			drain[node] = true
 		}
-		return nil
+		return err
 	})
 	return members, drain, err
 }

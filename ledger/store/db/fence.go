@@ -2,7 +2,9 @@ package db
 
 import (
 	"context"
+	"errors"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -39,6 +41,9 @@ func (s *DB) fence(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) func(k
 		return fn(tx, a)
 	}
 }
+
+// Fenced reports whether err means that a newer leader term has superseded the caller's.
+func Fenced(err error) bool { return errors.Is(err, &ledger.Rejection{Code: ledger.Fenced}) }
 
 // LeaderIn waits for a read of the leader row and decodes it. The term is 0 if the row is absent.
 func LeaderIn(v kv.Value) (schema.Leader, error) {

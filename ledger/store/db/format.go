@@ -2,6 +2,7 @@ package db
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -126,11 +127,11 @@ func (s *DB) AllowedFormat() uint64 {
 func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
 	heartbeats := r.Range(s.Keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
 	formats := r.Range(s.Keys.MembersOf(schema.MemberFormat).All(), kv.RangeOptions{})
-	advertised, err := memberRows(s, formats, schema.DecodeNodeFormat)
+	advertised, err := MemberRows(s, formats, schema.DecodeNodeFormat)
 	if err != nil {
 		return nil, err
 	}
-	members, err := memberRows(s, heartbeats, schema.DecodeMember)
+	members, err := MemberRows(s, heartbeats, schema.DecodeMember)
 	if err != nil {
 		return nil, err
 	}
@@ -146,13 +147,13 @@ func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
 	return nodes, nil
 }
 
-// memberRows decodes a sub-table that has one row for each node.
-func memberRows[T any](s *DB, pending kv.Rows, decode func(node string, v []byte) (T, error)) ([]T, error) {
+// MemberRows decodes a sub-table that has one row for each node.
+func MemberRows[T any](s *DB, pending kv.Rows, decode func(node string, v []byte) (T, error)) ([]T, error) {
 	rows, _, err := pending.Wait()
 	if err != nil {
 		return nil, err
 	}
-	out := make([]T, len(rows))
+	out := slices.Grow([]T(nil), len(rows))[:len(rows)]
 	for i, row := range rows {
 		node, err := s.Keys.ReadMember(row.Key)
 		if err != nil {

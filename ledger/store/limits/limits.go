@@ -269,32 +269,15 @@ func (s *Limits) Get(ctx context.Context, tenant, name string) (l *ledger.Limit,
 
 // List returns one page of a tenant's limits, ordered by name.
 func (s *Limits) List(ctx context.Context, tenant string, p db.Page) (all []*ledger.Limit, next string, err error) {
-	list := "limits/" + tenant
-	from, size, err := s.db.OpenPage(p, list, s.keys.Limits(tenant).All())
-	if err != nil {
-		return nil, "", err
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		all, next = nil, ""
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
+	return db.List[*ledger.Limit]{
+		Name: "limits/" + tenant, Range: s.keys.Limits(tenant).All(),
+		Read: func(_ kv.Reader, row kv.KeyValue) (*ledger.Limit, bool, error) {
 			k := s.keys.Read(row.Key, schema.TableLimit)
 			k.Str() // the tenant
 			l, err := schema.DecodeLimit(tenant, k.Str(), row.Value)
-			if err != nil {
-				return err
-			}
-			all = append(all, l)
-		}
-		if more {
-			next = s.db.PageToken(list, rows[len(rows)-1].Key)
-		}
-		return nil
-	})
-	return all, next, err
+			return l, true, err
+		},
+	}.Page(ctx, s.db, p)
 }
 
 // Usage is a subject's usage of a limit in one period.

@@ -20,43 +20,23 @@ func errNotParked(k string) *ledger.Rejection {
 
 // ParkedKeys lists a sink's parked keys, ordered by partition.
 func (s *Outbox) ParkedKeys(ctx context.Context, id schema.SinkID, p db.Page) (keys []schema.ParkedKey, next string, err error) {
-	list := "parked/" + id.Tenant + "\x00" + id.Name
-	from, size, err := s.db.OpenPage(p, list, s.keys.ParkedOf(id).Uint(schema.ParkedKeys).All())
-	if err != nil {
-		return nil, "", err
-	}
-	if _, err := s.Sink(ctx, id); err != nil {
-		return nil, "", err
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		keys, next = nil, ""
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
-		if err != nil {
-			return err
-		}
-		marks := make([]kv.Value, len(rows))
-		for i, row := range rows {
+	keys, next, err = db.List[schema.ParkedKey]{
+		Name: "parked/" + id.Tenant + "\x00" + id.Name, Range: s.keys.ParkedOf(id).Uint(schema.ParkedKeys).All(),
+		Read: func(r kv.Reader, row kv.KeyValue) (k schema.ParkedKey, _ bool, _ error) {
 			partition, name, err := s.keys.ReadParked(row.Key)
+			if err == nil {
+				k, err = schema.DecodeParkedKey(partition, name, row.Value)
+			}
 			if err != nil {
-				return schema.Corrupt("parked key", err)
+				return k, false, schema.Corrupt("parked key", err)
 			}
-			k, err := schema.DecodeParkedKey(partition, name, row.Value)
-			if err != nil {
-				return schema.Corrupt("parked key", err)
-			}
-			marks[i] = r.Get(s.keys.Retry(id, partition, name))
-			keys = append(keys, k)
-		}
-		for i := range marks {
-			if _, keys[i].Retrying, err = marks[i].Wait(); err != nil {
-				return err
-			}
-		}
-		if more {
-			next = s.db.PageToken(list, rows[len(rows)-1].Key)
-		}
-		return nil
-	})
+			_, k.Retrying, err = r.Get(s.keys.Retry(id, partition, name)).Wait()
+			return k, true, err
+		},
+	}.Page(ctx, s.db, p)
+	if err == nil {
+		_, err = s.Sink(ctx, id)
+	}
 	return keys, next, err
 }
 
@@ -297,32 +277,14 @@ func (s *Outbox) haveSkipped(tx kv.Tx, id schema.SinkID, name string, events []e
 
 // Skipped lists a sink's skipped events.
 func (s *Outbox) Skipped(ctx context.Context, id schema.SinkID, p db.Page) (out []schema.SkippedEvent, next string, err error) {
-	list := "skipped/" + id.Tenant + "\x00" + id.Name
-	from, size, err := s.db.OpenPage(p, list, s.keys.SkipsOf(id).All())
-	if err != nil {
-		return nil, "", err
-	}
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		out, next = nil, ""
-		rows, more, err := r.Range(from, kv.RangeOptions{Limit: size}).Wait()
-		if err != nil {
-			return err
-		}
-		for _, row := range rows {
+	return db.List[schema.SkippedEvent]{
+		Name: "skipped/" + id.Tenant + "\x00" + id.Name, Range: s.keys.SkipsOf(id).All(),
+		Read: func(_ kv.Reader, row kv.KeyValue) (sk schema.SkippedEvent, _ bool, _ error) {
 			at, err := s.keys.ReadSkip(row.Key)
-			if err != nil {
-				return schema.Corrupt("skipped event key", err)
+			if err == nil {
+				sk, err = schema.DecodeSkip(at, row.Value)
 			}
-			sk, err := schema.DecodeSkip(at, row.Value)
-			if err != nil {
-				return schema.Corrupt("skipped event", err)
-			}
-			out = append(out, sk)
-		}
-		if more {
-			next = s.db.PageToken(list, rows[len(rows)-1].Key)
-		}
-		return nil
-	})
-	return out, next, err
+			return sk, true, schema.CorruptIf("skipped event", err)
+		},
+	}.Page(ctx, s.db, p)
 }

@@ -3,7 +3,6 @@ package outbox
 import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -11,7 +10,6 @@ import (
 // one round of reads, so an idle partition needs no transaction of its own.
 func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	r := tx.Snapshot()
-	incarnation := r.Get(s.keys.Meta(schema.MetaIncarnation))
 	marks, pointers := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
 	for i, at := range cursors {
 		rng := s.keys.PointersFrom(at)
@@ -20,13 +18,9 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 		}
 		marks[i], pointers[i] = r.Get(s.keys.Trimmed(at.Partition)), r.Range(rng, kv.RangeOptions{Limit: 1})
 	}
-	raw, err := db.Wanted(incarnation, "incarnation")
+	current, err := s.db.Incarnation(r)
 	if err != nil {
 		return nil, err
-	}
-	current, err := schema.MetaNumber(schema.MetaIncarnation, raw)
-	if err != nil {
-		return nil, schema.Corrupt("incarnation", err)
 	}
 	version, err := tx.ReadVersion()
 	if err != nil {

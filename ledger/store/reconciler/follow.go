@@ -233,12 +233,6 @@ func (r *Reconciler) readOpenCases(tx kv.Reader, ranges ...kv.Range) (open []cas
 	if len(rows) >= pageOrders {
 		rows, next = rows[:pageOrders], kv.After(rows[pageOrders-1].Key)
 	}
-	open, err = db.Gather(tx, rows, func(tx kv.Reader, row kv.KeyValue) (casefile.Case, error) {
-		at, err := r.keys.OpenCaseFile(row.Key)
-		if err != nil {
-			return casefile.Case{}, schema.Corrupt("list of cases", err)
-		}
-		return r.caseAt(tx, at)
-	})
+	open, err = schema.Cases.ResolveAll(r.keys, tx, rows)
 	return open, next, err
 }

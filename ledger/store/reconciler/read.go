@@ -15,7 +15,8 @@ import (
 
 // pendingOrder holds the in-flight reads of an order.
 type pendingOrder struct {
-	reservations, payments, facts, cases, carts kv.Rows
+	schema.OrderRows
+	cases kv.Rows
 	// registers reports whether the order file is also compared with the tenant's payments. It is nil without a file.
 	registers func() (bool, error)
 }
@@ -71,7 +72,7 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 		if opts.Files[k] != nil && registers[k.Tenant] == nil {
 			registers[k.Tenant] = r.registersPayments(tx, k.Tenant)
 		}
-		read[i] = pendingOrder{reservations, payments[i], facts[i], opened[i], carts[i], registers[k.Tenant]}
+		read[i] = pendingOrder{schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i]}, opened[i], registers[k.Tenant]}
 	}
 	return read, nil
 }
@@ -93,33 +94,8 @@ func (r *Reconciler) registersPayments(tx kv.Reader, tenant string) func() (bool
 // awaitOrder returns an order without its cases, which loadCases adds.
 func (r *Reconciler) awaitOrder(k Key, from pendingOrder) (*order, error) {
 	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
-	err := forEachRow(from.reservations, func(row kv.KeyValue) error {
-		res, err := r.keys.DecodeReservationRow(row)
-		if err == nil {
-			o.Reservations = append(o.Reservations, *res)
-		}
-		return err
-	})
+	err := r.keys.DecodeOrder(&o.Order, from.OrderRows)
 	if err != nil {
-		return nil, err
-	}
-	err = forEachRow(from.payments, func(row kv.KeyValue) error {
-		p, err := r.keys.DecodePaymentRow(row)
-		o.Payments = append(o.Payments, p)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	err = forEachRow(from.facts, func(row kv.KeyValue) error {
-		f, err := r.keys.DecodeFactRow(row)
-		o.Facts = append(o.Facts, f)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	if o.Carts, err = r.keys.DecodeCartRows(from.carts); err != nil {
 		return nil, err
 	}
 	if from.registers != nil {
@@ -135,13 +111,7 @@ func (r *Reconciler) awaitOrder(k Key, from pendingOrder) (*order, error) {
 
 // loadCases adds an order's cases and the order file line on which they are based.
 func (r *Reconciler) loadCases(tx kv.Reader, o *order) error {
-	all, err := db.Gather(tx, o.caseIndex, func(tx kv.Reader, row kv.KeyValue) (casefile.Case, error) {
-		at, err := r.keys.ReadCasePlace(row.Key)
-		if err != nil {
-			return casefile.Case{}, schema.Corrupt("list of cases", err)
-		}
-		return r.caseAt(tx, at)
-	})
+	all, err := schema.Cases.ResolveAll(r.keys, tx, o.caseIndex)
 	for _, c := range all {
 		switch {
 		case c.Kind == casefile.LateCommit:
@@ -159,27 +129,6 @@ func (r *Reconciler) loadCases(tx kv.Reader, o *order) error {
 		if o.file, err = schema.DecodeOrderFile(raw); err != nil {
 			err = schema.Corrupt("line of an order file", err)
 		}
-	}
-	return err
-}
-
-// caseAt reads the case at key k, which must exist.
-func (r *Reconciler) caseAt(tx kv.Reader, k schema.Key) (casefile.Case, error) {
-	raw, err := db.Wanted(tx.Get(k), "case")
-	if err != nil {
-		return casefile.Case{}, err
-	}
-	c, err := r.keys.DecodeCaseFile(kv.KeyValue{Key: k, Value: raw})
-	if err != nil {
-		return c, schema.Corrupt("case", err)
-	}
-	return c, nil
-}
-
-func forEachRow(rows kv.Rows, visit func(kv.KeyValue) error) error {
-	all, _, err := rows.Wait()
-	for i := 0; err == nil && i < len(all); i++ {
-		err = visit(all[i])
 	}
 	return err
 }

@@ -34,7 +34,7 @@ func EncodeCart(c fact.Cart) []byte {
 // DecodeCart decodes a cart.
 func DecodeCart(v []byte) (fact.Cart, error) {
 	d := newDec(v)
-	c := d.lines()
+	c := d.lines(fact.MaxLines)
 	return c, d.end()
 }
 

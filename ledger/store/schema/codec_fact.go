@@ -63,8 +63,8 @@ func (e *enc) lines(lines []fact.Line) {
 	}
 }
 
-func (d *dec) lines() (lines []fact.Line) {
-	for range d.bounded(fact.MaxLines) {
+func (d *dec) lines(limit uint64) (lines []fact.Line) {
+	for range d.bounded(limit) {
 		if lines = append(lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.i()}); d.err != nil {
 			break
 		}
@@ -105,7 +105,7 @@ func DecodeFact(order string, id fact.ID, v []byte) (fact.Row, error) {
 	r.Ref = d.str()
 	r.Attempt = uint32(d.bounded(1<<32 - 1))
 	r.Currency, r.Correlation = d.str(), d.str()
-	r.Lines = d.lines()
+	r.Lines = d.lines(fact.MaxLines)
 	r.Reason, r.Code = d.str(), ledger.Code(d.str())
 	r.Received, r.Settled, r.Deadline, r.Due = d.time(), d.time(), d.time(), d.time()
 	r.Tries = uint32(d.bounded(1<<32 - 1))

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
@@ -64,12 +63,7 @@ func EncodePayment(p *payment.Payment) []byte {
 		e.flag(r.Taken)
 		e.flag(r.Undone)
 		e.flag(r.Booked)
-		e.u(uint64(len(r.Lines)))
-		for _, l := range r.Lines {
-			e.str(l.Benefit)
-			e.u(uint64(l.Attempt))
-			e.i(l.Amount)
-		}
+		e.lines(r.Lines)
 	}
 	e.u(uint64(len(p.Reports)))
 	for i := range p.Reports {
@@ -113,9 +107,7 @@ func DecodePayment(tenant, order, id string, v []byte) (payment.Payment, error) 
 	p.Since, p.Due, p.Rung, p.Stuck, p.Dropped = d.time(), d.time(), d.u32(), d.flag(), d.u32()
 	for range d.bounded(payment.MaxRefunds + payment.MaxBooked) {
 		r := payment.Refund{Transfer: d.transfer(), ID: d.str(), Amount: d.i(), Taken: d.flag(), Undone: d.flag(), Booked: d.flag()}
-		for range d.bounded(payment.MaxRefundLines) {
-			r.Lines = append(r.Lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.i()})
-		}
+		r.Lines = d.lines(payment.MaxRefundLines)
 		if p.Refunds = append(p.Refunds, r); d.err != nil {
 			break
 		}

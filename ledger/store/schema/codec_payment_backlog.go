@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 )
@@ -40,12 +39,7 @@ func EncodeBacklog(l *payment.Backlog) []byte {
 		e.str(n.Return.ID)
 		e.i(n.Return.Amount)
 		e.flag(n.Return.Taken)
-		e.u(uint64(len(n.Return.Lines)))
-		for _, line := range n.Return.Lines {
-			e.str(line.Benefit)
-			e.u(uint64(line.Attempt))
-			e.i(line.Amount)
-		}
+		e.lines(n.Return.Lines)
 	}
 	return e
 }
@@ -73,9 +67,7 @@ func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 			continue
 		}
 		r := payment.Return{ID: d.str(), Amount: d.i(), Taken: d.flag()}
-		for range d.bounded(payment.MaxRefundLines) {
-			r.Lines = append(r.Lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.i()})
-		}
+		r.Lines = d.lines(payment.MaxRefundLines)
 		l.Notices = append(l.Notices, payment.Notice{Return: &r})
 	}
 	if err := d.end(); err != nil {

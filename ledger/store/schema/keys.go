@@ -236,14 +236,26 @@ func (s *Keys) ExpiryDue(slot uint64, now time.Time) kv.Range {
 // DueAt returns the Unix second under which an expiry is indexed. It rounds up to a granularity that grows with the
 // TTL, so a batch needs few expiry rows. The delay is at most one second or 1% of the TTL, whichever is longer.
 func DueAt(now, expires time.Time) int64 {
-	granularity := int64(60)
-	switch ttl := expires.Sub(now); {
-	case ttl < 500*time.Second:
-		granularity = 1
-	case ttl < 6000*time.Second:
-		granularity = 5
+	granularity := dueGranularities[0]
+	for _, g := range dueGranularities {
+		if expires.Sub(now) >= 100*time.Duration(g)*time.Second {
+			granularity = g
+		}
 	}
-	return (DueSecond(expires) + granularity - 1) / granularity * granularity
+	return roundUp(DueSecond(expires), granularity)
+}
+
+// dueGranularities lists the granularities of DueAt, in seconds.
+var dueGranularities = [...]int64{1, 5, 60}
+
+func roundUp(n, unit int64) int64 { return (n + unit - 1) / unit * unit }
+
+// DueSeconds returns every second that DueAt may return for an expiry, earliest first.
+func DueSeconds(expires time.Time) (seconds []int64) {
+	for _, g := range dueGranularities {
+		seconds = append(seconds, roundUp(DueSecond(expires), g))
+	}
+	return slices.Compact(seconds)
 }
 
 // DueSecond returns the first whole Unix second at or after t.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -16,23 +15,10 @@ func (s *Views) approvalEvents(r kv.Reader, tenant, order string) ([]TimelineEve
 	if err != nil {
 		return nil, err
 	}
-	requests, err := db.Gather(r, rows, func(r kv.Reader, row kv.KeyValue) (*approval.Request, error) {
-		_, id, _, err := s.keys.ReadApproval(row.Key)
-		if err != nil {
-			return nil, schema.Corrupt("approval key", err)
-		}
-		raw, _, err := r.Get(s.keys.Approval(tenant, id)).Wait()
-		if err != nil {
-			return nil, err
-		}
-		q, err := schema.DecodeApproval(tenant, id, raw)
-		if err != nil {
-			return nil, schema.Corrupt("approval request "+id, err)
-		}
-		return q, nil
-	})
+	requests, err := schema.Approvals.ResolveAll(s.keys, r, rows)
 	var out []TimelineEvent
-	for _, q := range requests {
+	for n := range requests {
+		q := &requests[n]
 		for i := range q.Story {
 			if q.Story[i].Act == approval.Performed {
 				continue // the command's receipt covers this
