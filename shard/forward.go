@@ -137,7 +137,7 @@ func (p *peerQueue) run() {
 func (p *peerQueue) next() (batch []segment, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.chains.Len() > 0 && p.chains.Len() < ForwardLimit && p.returns.pending() {
+	if n := p.chains.Len(); n > 0 && n < ForwardLimit {
 		p.returns.wait(&p.mu)
 	}
 	for room := ForwardLimit; room > 0; more = true {

@@ -17,6 +17,8 @@ const (
 	minReturnRate = 0.75
 	// returnRateWeight is the weight of the latest window in the moving average of that fraction.
 	returnRateWeight = 0.25
+	// pausesPerTrip divides the round trip to give the pause in arrivals that ends a wait early.
+	pausesPerTrip = 8
 	// measureEvery is the number of requests to a peer for each measurement of the round trip to the store.
 	measureEvery = 16
 )
@@ -26,11 +28,12 @@ const (
 // for it as well as for their own. A window opens when a batch ends and lasts one round trip. It is guarded by its
 // owner's mutex.
 type returns struct {
-	until             time.Time // end of the window
-	expected, arrived int       // replies and new commands in the window
-	rate              float64   // moving average of arrived / expected over earlier windows
-	// complete, if not nil, is closed when all expected commands have arrived.
-	complete chan struct{}
+	trip              time.Duration // length of the window
+	until             time.Time     // end of the window
+	expected, arrived int           // replies and new commands in the window
+	rate              float64       // moving average of arrived / expected over earlier windows
+	lastArrival       time.Time
+	timer             *time.Timer // non-nil while a batch waits
 }
 
 // expect records that a batch is about to send n replies. trip is the round trip to the store.
@@ -46,37 +49,49 @@ func (r *returns) expect(n int, trip time.Duration) {
 	if r.expected > 0 {
 		r.rate += returnRateWeight * (float64(r.arrived)/float64(r.expected) - r.rate)
 	}
-	r.until, r.expected, r.arrived = now.Add(trip), n, 0
+	r.trip, r.until, r.expected, r.arrived = trip, now.Add(trip), n, 0
 }
 
 // arrive records n new commands.
 func (r *returns) arrive(n int) {
-	if r.arrived == r.expected || time.Now().After(r.until) {
+	if r.arrived == r.expected {
 		return
 	}
-	r.arrived = min(r.arrived+n, r.expected)
-	if r.arrived == r.expected && r.complete != nil {
-		close(r.complete)
-		r.complete = nil
+	now := time.Now()
+	if now.After(r.until) {
+		return
+	}
+	r.arrived, r.lastArrival = min(r.arrived+n, r.expected), now
+	if r.timer != nil {
+		r.timer.Reset(r.remaining())
 	}
 }
 
-// pending reports whether callers are likely to return before the window ends.
-func (r *returns) pending() bool {
-	return r.rate >= minReturnRate && r.arrived < r.expected && time.Now().Before(r.until)
+// remaining returns how much longer it pays to wait. Once most commands have arrived, a pause means that the rest will
+// not: their callers have finished, or a client holds them for its next request.
+func (r *returns) remaining() time.Duration {
+	switch {
+	case r.rate < minReturnRate || r.arrived == r.expected:
+		return 0
+	case float64(r.arrived) >= minReturnRate*float64(r.expected):
+		return min(time.Until(r.until), time.Until(r.lastArrival.Add(r.trip/pausesPerTrip)))
+	}
+	return time.Until(r.until)
 }
 
-// wait blocks until the expected commands have arrived or the window ends. It releases the owner's mutex meanwhile.
+// wait blocks until no time remains. It releases the owner's mutex meanwhile.
 func (r *returns) wait(mu *sync.Mutex) {
-	complete, timeout := make(chan struct{}), time.NewTimer(time.Until(r.until))
-	defer timeout.Stop()
-	r.complete = complete
-	mu.Unlock()
-	defer mu.Lock()
-	select {
-	case <-complete:
-	case <-timeout.C:
+	d := r.remaining()
+	if d <= 0 {
+		return
 	}
+	timer := time.NewTimer(d)
+	r.timer = timer
+	mu.Unlock()
+	<-timer.C
+	mu.Lock()
+	r.timer = nil
+	timer.Stop()
 }
 
 // expect records that a batch is about to send n replies.
@@ -90,7 +105,7 @@ func (b *batcher) expect(n int) {
 func (b *batcher) gather() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.returns.pending() && b.readyCommands() < b.e.cfg.BatchLimit {
+	if b.returns.remaining() > 0 && b.readyCommands() < b.e.cfg.BatchLimit {
 		b.returns.wait(&b.mu)
 	}
 }

@@ -158,6 +158,30 @@ func TestTripsOnAHotBudget(t *testing.T) {
 	})
 }
 
+// A batch waits an eighth of a trip if a few callers stay away, and one trip if most do.
+func TestTripsWhenCallersStayAway(t *testing.T) {
+	farTest(t, func(t *testing.T, n, _ farNode) {
+		id, order := n.limited("hot", 1, 1<<30), 0
+		call := func(commands int) float64 {
+			cmds := make([]ledger.Command, commands)
+			for i := range cmds {
+				order++
+				cmds[i] = reserve(id, order, 1)
+			}
+			return trips(func() { n.DoAll(t.Context(), cmds) })
+		}
+		for range 10 {
+			call(16)
+		}
+		if got := [...]float64{call(16), call(14), call(2), call(2)}; got != [...]float64{2, 2.125, 3, 2} {
+			t.Errorf("calls took %v round trips, want 2, 2.125, 3 and 2", got)
+		}
+		if got := n.totals(id).Reserved; got != int64(order) {
+			t.Errorf("%d reserved, want %d", got, order)
+		}
+	})
+}
+
 // Callers of a node that forwards to the bucket's node share the same batches.
 func TestTripsThroughAPeer(t *testing.T) {
 	farTest(t, func(t *testing.T, a, b farNode) {
