@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -242,6 +243,9 @@ func TestCreateAgainAfterReshard(t *testing.T) {
 
 // Resharding from 1 to 256 buckets and back fits in one transaction each, and every cutoff in between balances.
 func TestReshardToTheMostBuckets(t *testing.T) {
+	if testing.Short() {
+		t.Skip("replays 256 buckets five times")
+	}
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1_000_003))
@@ -312,7 +316,7 @@ func TestAuditUnderReshards(t *testing.T) {
 			t.Errorf("%s: %s", c.Op, storetest.Causes(got.Err))
 		}
 	}
-	b.auditsWhile(20, func(w, i int) {
+	b.auditsWhile(testengine.Size(20, 3), func(w, i int) {
 		if w == 0 {
 			may(reserve("spring", fmt.Sprint("o", i), 5))
 			may(on(ledger.OpCommit, fmt.Sprint("o", i), "", 0))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -17,14 +18,15 @@ func TestEveryOrderOfSignals(t *testing.T) {
 	b := newAcme(t)
 	b.Must(onBudget(ledger.OpFund, "acme", "more", 900))
 	id := ledger.BucketID{Budget: budgetID("acme")}
-	seen := map[int]int{} // number of charges by entry count
-	for mask := range 1 << 10 {
-		if bits.OnesCount(uint(mask)) != 5 {
+	seen := map[int]int{}                                        // number of charges by entry count
+	n, orders := testengine.Size(10, 4), testengine.Size(252, 6) // n choose n/2
+	for mask := range 1 << n {
+		if bits.OnesCount(uint(mask)) != n/2 {
 			continue
 		}
 		name := fmt.Sprint("j", mask)
 		cmds := []ledger.Command{job(ledger.OpCharge, name, 3).Normalize()}
-		for i := range 10 {
+		for i := range n {
 			op := ledger.OpRefund
 			if mask>>i&1 == 1 {
 				op = ledger.OpReclaimCharge
@@ -68,7 +70,7 @@ func TestEveryOrderOfSignals(t *testing.T) {
 			entries++
 		}
 	}
-	if seen[1] != 126 || seen[3] != 126 || entries != 126*1+126*3 {
+	if seen[1] != orders/2 || seen[3] != orders/2 || entries != orders/2*1+orders/2*3 {
 		t.Errorf("jobs by rows: %v, %d rows in all", seen, entries)
 	}
 	b.Audit()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -33,12 +34,13 @@ func TestCutoffIsFinal(t *testing.T) {
 		other := b.newPeer(-behind)
 		b.Must(create("spring", 4, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 		b.Clock.Advance(time.Minute)
-		for i := range 20 {
+		cutoffs := testengine.Size(20, 4)
+		for i := range cutoffs {
 			b.Clock.Advance(time.Second)
 			cutoff := b.Now()
 			first := b.replay(budgetID("spring"), cutoff)
 			other.Must(reserve("spring", fmt.Sprint("o", i), 1))
-			if i == 10 {
+			if i == cutoffs/2 {
 				other.Must(reshard("spring", "r", 8)) // new buckets have no timestamp yet
 			}
 			if again := b.replay(budgetID("spring"), cutoff); again.Total != first.Total || !again.OK() {

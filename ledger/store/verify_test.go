@@ -12,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -178,7 +179,7 @@ func TestVerifyUnderTraffic(t *testing.T) {
 			}
 		}
 	})
-	for i := range 300 {
+	for i := range testengine.Size(300, 30) {
 		id := ledger.BucketID{Budget: budgetID("spring"), Index: uint16(i % 2)}
 		for _, r := range []schema.Round{schema.RoundNew, schema.RoundAll} {
 			if v, err := b.Auditor().VerifyNext(ctx, id, 0, r, 0); err != nil || v.Problem != "" {

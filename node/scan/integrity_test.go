@@ -253,13 +253,13 @@ func TestIntegrityLeavesHealthyBudgetsAlone(t *testing.T) {
 				ledger.Command{Op: ledger.OpReverse, Key: ledger.OrderKey{Tenant: "t", Order: fmt.Sprint("o", i), Benefit: "b"}, ID: "r", Amount: 7},
 				ledger.Command{Op: ledger.OpFund, Budget: hot, Amount: 100, Currency: "BRL", ID: fmt.Sprint("more", i)},
 				ledger.Command{Op: ledger.OpReshard, Budget: hot, Buckets: 1 + (i+1)%6, ID: fmt.Sprint("reshard", i)})
-			if i == 40 { // the test only needs some concurrent activity
+			if i == testengine.Size(40, 5) { // the test only needs some concurrent activity
 				return
 			}
 		}
 	})
 	loops := []*Integrity{b.integrity(unhurried(), nil), b.integrity(unhurried(), nil)}
-	for range 20 {
+	for range testengine.Size(20, 4) {
 		var both sync.WaitGroup
 		for _, g := range loops {
 			both.Go(func() {

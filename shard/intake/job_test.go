@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
 // For every ordering of five failures and five successes, the net charge equals the cost. It takes one entry if a
@@ -20,14 +21,15 @@ func TestEveryOrderOfResults(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, DefaultConfig())
 	b.wallet(10_000, 0)
-	jobs := map[int]int{} // keyed by entry count
-	for mask := range 1 << 10 {
-		if bits.OnesCount(uint(mask)) != 5 {
+	jobs := map[int]int{}                                        // keyed by entry count
+	n, orders := testengine.Size(10, 4), testengine.Size(252, 6) // n choose n/2
+	for mask := range 1 << n {
+		if bits.OnesCount(uint(mask)) != n/2 {
 			continue
 		}
 		id := fmt.Sprint("j", mask)
 		b.must(job(ledger.OpCharge, id, 3))
-		for i := range 10 {
+		for i := range n {
 			k := fact.JobFailed
 			if mask>>i&1 == 1 {
 				k = fact.JobSucceeded
@@ -46,7 +48,7 @@ func TestEveryOrderOfResults(t *testing.T) {
 		jobs[want]++
 		b.credits(10_000, int64(3*(jobs[1]+jobs[3])))
 	}
-	if jobs[1] != 126 || jobs[3] != 126 {
+	if jobs[1] != orders/2 || jobs[3] != orders/2 {
 		t.Errorf("jobs by rows: %v", jobs)
 	}
 	b.st.Audit()

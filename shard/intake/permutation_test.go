@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
 // permutations calls each with every permutation of n elements.
@@ -85,6 +86,9 @@ func TestEveryPermutation(t *testing.T) {
 		}, job(ledger.OpHold, "job", 100), ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 10},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
+			if len(tc.facts) > testengine.Size(4, 3) {
+				t.Skip("has 120 permutations")
+			}
 			clean := 0
 			permutations(len(tc.facts)+1, func(p []int) {
 				b := newBench(t, cfg)

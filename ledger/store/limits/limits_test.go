@@ -152,29 +152,30 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 
 // A global limit shared by many buckets and two budgets accepts exactly its maximum.
 func TestEverybodysLimitIsExact(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "first", Max: 1000})
+	most := testengine.Size(1000, 100)
+	w := open(t, ledger.Limit{Name: "first", Max: int64(most)})
 	w.budget("spring", 16, "first")
 	w.budget("summer", 3, "first")
 	accepted := 0
-	for i := range 1500 {
+	for i := range most * 3 / 2 {
 		budget := []string{"spring", "summer"}[i%2]
 		r := w.Do(reserve(budget, fmt.Sprint("o", i), "", 1))
 		if r.Err == nil {
 			accepted++
 		}
-		if (r.Err == nil) != (i < 1000) {
+		if (r.Err == nil) != (i < most) {
 			t.Fatalf("order %d: %v; %d taken", i, r.Err, w.taken("first", ""))
 		}
-		if i == 400 { // a released use becomes available to any bucket
+		if i == most*2/5 { // a released use becomes available to any bucket
 			w.Must(storetest.On(ledger.OpRelease, "o7", "", 0), storetest.On(ledger.OpCommit, "o8", "", 0))
 			w.Must(reserve("summer", "instead", "", 1))
 		}
 	}
-	if n := w.taken("first", ""); accepted != 1000 || n != 1000 {
+	if n := w.taken("first", ""); accepted != most || n != int64(most) {
 		t.Errorf("%d accepted, %d taken", accepted, n)
 	}
 	// A higher maximum applies immediately. A lower one rejects new orders but releases nothing.
-	up, down := int64(1002), int64(500)
+	up, down := int64(most+2), int64(most/2)
 	if _, err := w.Limits.Update(t.Context(), "t1", "first", limits.Change{Max: &up}, ledger.Caller{}); err != nil {
 		t.Fatal(err)
 	}
@@ -184,12 +185,12 @@ func TestEverybodysLimitIsExact(t *testing.T) {
 		t.Fatal(err)
 	}
 	released := 0
-	for i := 0; released < 503; i++ { // 499 are left
+	for i := 0; released < most/2+3; i++ { // one fewer than the maximum is left
 		if i != 7 && i != 8 {
 			w.Must(storetest.On(ledger.OpRelease, fmt.Sprint("o", i), "", 0))
 			released++
 		}
-		if released == 502 {
+		if released == most/2+2 {
 			w.Refused(ledger.LimitReachedCode, reserve("summer", "d", "", 1))
 		}
 	}

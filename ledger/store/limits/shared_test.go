@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -73,8 +74,9 @@ func TestDeliveredWorkAboveTheLimit(t *testing.T) {
 
 // A global limit has a bounded number of shares for any number of wallets, and its last use is still available.
 func TestManyWalletsShareALimit(t *testing.T) {
-	w := open(t, ledger.Limit{Name: "all", Max: 400})
-	for i := range 400 {
+	wallets := testengine.Size(400, 50)
+	w := open(t, ledger.Limit{Name: "all", Max: int64(wallets)})
+	for i := range wallets {
 		key := fmt.Sprint("w", i)
 		w.wallet(key, "all")
 		w.Must(job(ledger.OpCharge, key, "j-"+key, 1))
