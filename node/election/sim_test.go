@@ -120,10 +120,11 @@ type leaderSpan struct {
 	from, to time.Time // to is zero while ongoing
 }
 
-// sim is a cluster of nodes over one store, in fake time.
+// sim is a cluster of nodes over one store.
 type sim struct {
 	*testing.T
 	engine  kv.Store
+	prefix  []byte
 	members []*member
 	timeout time.Duration
 
@@ -141,16 +142,21 @@ func faultyCluster(t *testing.T, timeout time.Duration, offsets []time.Duration,
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
 		s := &sim{T: t, engine: testengine.Embedded(t, vfs.NewMem(), faults), timeout: timeout}
-		for i, off := range offsets {
-			s.members = append(s.members, s.member(fmt.Sprint("n", i+1), len(offsets), off))
-		}
-		s.heal()
-		for _, m := range s.members {
-			s.start(m)
-		}
-		defer s.end()
-		test(s)
+		s.run(offsets, test)
 	})
+}
+
+// run starts a node for each clock offset, runs the test and stops the nodes.
+func (s *sim) run(offsets []time.Duration, test func(s *sim)) {
+	for i, off := range offsets {
+		s.members = append(s.members, s.member(fmt.Sprint("n", i+1), len(offsets), off))
+	}
+	s.heal()
+	for _, m := range s.members {
+		s.start(m)
+	}
+	defer s.end()
+	test(s)
 }
 
 func (s *sim) member(id string, n int, off time.Duration) *member {
@@ -158,7 +164,7 @@ func (s *sim) member(id string, n int, off time.Duration) *member {
 	_, m.trans = raft.NewInmemTransportWithTimeout(raft.ServerAddress(id+":1"), 100*time.Millisecond)
 	var err error
 	m.store, err = store.Open(s.Context(), m.gate, store.Options{
-		Writer: id, Now: func() time.Time { return time.Now().Add(off) }, Tx: kv.Options{Timeout: time.Minute},
+		Writer: id, Prefix: s.prefix, Now: func() time.Time { return time.Now().Add(off) }, Tx: kv.Options{Timeout: time.Minute},
 	})
 	if err != nil {
 		s.Fatal(err)
@@ -221,7 +227,9 @@ func (s *sim) end() {
 			s.Error(err)
 		}
 	}
-	time.Sleep(time.Minute) // let Raft's pending calls time out
+	if testengine.Cluster() == "" { // in real time, the leak check waits for them
+		time.Sleep(time.Minute) // let Raft's pending calls time out
+	}
 }
 
 // cut isolates a member from its peers but not from the store.

@@ -61,18 +61,18 @@ func TestIDInUse(t *testing.T) {
 
 // Exactly one concurrent claim succeeds, both with no heartbeat and with that of a killed process.
 func TestIDClaimedAtOnce(t *testing.T) {
-	testengine.OnlyEmbedded(t, "it runs in fake time")
+	t.Parallel()
 	for name, old := range map[string]schema.Member{"new": {}, "killed": {Node: "n1", Run: 4, Beat: 7}} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				engine := testengine.Embedded(t, vfs.NewMem(), nil)
-				st := storetest.Open(t, engine, store.Options{Writer: "n9"})
+			testengine.OnEitherClock(t, func(t *testing.T) {
+				engine, prefix := testengine.Open(t)
+				st := storetest.Open(t, engine, store.Options{Writer: "n9", Prefix: prefix})
 				if old.Node != "" {
 					if _, err := st.Cluster.Heartbeat(t.Context(), old, schema.Member{}); err != nil {
 						t.Fatal(err)
 					}
 				}
-				all := []*node{join(t, engine, "n1"), join(t, engine, "n1"), join(t, engine, "n1")}
+				all := []*node{joinAt(t, engine, prefix, "n1"), joinAt(t, engine, prefix, "n1"), joinAt(t, engine, prefix, "n1")}
 				time.Sleep(15 * time.Second)
 				rows, _, err := st.Cluster.Members(t.Context())
 				if err != nil || len(rows) != 1 || rows[0].Address != "http://n1" {
@@ -182,10 +182,10 @@ func (s *stopped) Heartbeat(ctx context.Context, m, dead schema.Member) (schema.
 
 // A suspended process whose node was restarted in the meantime exits when it resumes, and the new process continues.
 func TestIDTaken(t *testing.T) {
-	testengine.OnlyEmbedded(t, "it runs in fake time")
-	synctest.Test(t, func(t *testing.T) {
-		engine := testengine.Embedded(t, vfs.NewMem(), nil)
-		st := storetest.Open(t, engine, store.Options{Writer: "n1"})
+	t.Parallel()
+	testengine.OnEitherClock(t, func(t *testing.T) {
+		engine, prefix := testengine.Open(t)
+		st := storetest.Open(t, engine, store.Options{Writer: "n1", Prefix: prefix})
 		table := &stopped{Table: st.Cluster}
 		old, err := New(DefaultConfig(), "n1", table, nil, func() (int, uint64) { return 0, 0 }, zerolog.Nop())
 		if err != nil {
@@ -196,7 +196,7 @@ func TestIDTaken(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		gate := make(chan struct{})
 		table.gate.Store(&gate)
-		next := join(t, engine, "n1")
+		next := joinAt(t, engine, prefix, "n1")
 		time.Sleep(10 * time.Second)
 		close(gate)
 		var e *InUseError

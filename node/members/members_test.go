@@ -48,8 +48,14 @@ func (n *node) call(_ context.Context, to schema.Member, cmds []ledger.Command) 
 // join starts a member on engine. Clocks are deliberately hours apart.
 func join(t *testing.T, engine kv.Store, id string) *node {
 	t.Helper()
+	return joinAt(t, engine, nil, id)
+}
+
+// joinAt is like join for the ledger with the given key prefix.
+func joinAt(t *testing.T, engine kv.Store, prefix []byte, id string) *node {
+	t.Helper()
 	st := storetest.Open(t, engine, store.Options{
-		Writer: id, Now: func() time.Time { return time.Now().Add(time.Duration(id[1]-'2') * time.Hour) },
+		Writer: id, Prefix: prefix, Now: func() time.Time { return time.Now().Add(time.Duration(id[1]-'2') * time.Hour) },
 	})
 	n := &node{got: map[string]int{}, done: make(chan error, 1)}
 	var err error

@@ -11,6 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -23,7 +24,7 @@ const poison = "t1/reservations/poison-0/coupon"
 // order on release.
 func TestPoisonParksItsKeyAlone(t *testing.T) {
 	t.Parallel()
-	inBubble(t, func(t *testing.T) {
+	testengine.OnEitherClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
@@ -148,7 +149,7 @@ func TestFailingKeyIsTriedAgain(t *testing.T) {
 // A skipped event is not delivered, but the events behind it are.
 func TestSkippedEvent(t *testing.T) {
 	t.Parallel()
-	inBubble(t, func(t *testing.T) {
+	testengine.OnEitherClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {

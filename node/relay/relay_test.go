@@ -29,7 +29,7 @@ func inBubble(t *testing.T, test func(t *testing.T)) {
 
 func TestDeliversToEachSink(t *testing.T) {
 	t.Parallel()
-	inBubble(t, func(t *testing.T) {
+	testengine.OnEitherClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.orders("early", 200)
 		second := schema.SinkID{Tenant: "t1", Name: "second"}
@@ -229,7 +229,7 @@ func TestSinkInTrouble(t *testing.T) {
 // A driver that panics loses nothing.
 func TestBadDriver(t *testing.T) {
 	t.Parallel()
-	inBubble(t, func(t *testing.T) {
+	testengine.OnEitherClock(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.add(hook)
 		n := 0
