@@ -33,9 +33,7 @@ func clusterFolder(t *testing.T) string {
 // This test follows docs/operate/backup.md: FoundationDB's tools back up a cluster under load and restore it into
 // another. The restored ledger must pass the audit, and subscribers must be able to resume.
 func TestBackupOfACluster(t *testing.T) {
-	if why := fdbScript(t, "why", "backup"); why != "" {
-		t.Skip(strings.ReplaceAll(why, "\n", "; "))
-	}
+	needFoundationDB(t, "backup")
 	backup, lost, next := t.TempDir(), clusterFolder(t), clusterFolder(t)
 	s := serve(t, "fdb:"+fdbScript(t, "start", lost))
 	c := client.New(s.url, client.WithAttemptTimeout(patience))
@@ -52,9 +50,43 @@ func TestBackupOfACluster(t *testing.T) {
 	fdbScript(t, "stop", lost)
 
 	restored := "fdb:" + fdbScript(t, "start", next)
+	checkNeighbor := fundLedger(t, restored+"?prefix=coffer-2") // the destination holds a second ledger
 	fdbScript(t, "restore", next, backup)
+	checkNeighbor()
 	contains(t, must(t, "store", "incarnation", "--store", restored, "--next"), "raised from 1 to ")
 	checkAudit(t, must(t, "audit", "--store", restored))
 	contains(t, must(t, "store", "check", "--store", restored), "store: ok\n")
 	f.resumeOn(t, restored, before)
+}
+
+// fundLedger creates a ledger with one funded budget. The returned function checks that it is unchanged.
+func fundLedger(t *testing.T, place string) (check func()) {
+	t.Helper()
+	s := serve(t, place)
+	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "budget", "fund", "B", "--amount", "123.45", "--key", "k")
+	s.end(t)
+	return func() {
+		t.Helper()
+		s := serve(t, place)
+		contains(t, s.cli(t, "budget", "get", "B"), "123.45")
+		checkAudit(t, s.cli(t, "audit"))
+		s.end(t)
+	}
+}
+
+// The key range that a restore clears and fills holds all of one ledger, and nothing of one with a similar prefix.
+func TestRestoreRangeIsOneLedger(t *testing.T) {
+	needFoundationDB(t)
+	dir := clusterFolder(t)
+	file := fdbScript(t, "start", dir)
+	checkNeighbor := fundLedger(t, "fdb:"+file+"?prefix=coffer-2")
+	fundLedger(t, "fdb:"+file)
+	fdbScript(t, "clear", dir)
+	checkNeighbor()
+	fdbScript(t, "clear", dir, "coffer-2")
+	out, err := exec.Command("fdbcli", "-C", file, "--exec", `getrangekeys "" \xff`).CombinedOutput()
+	if err != nil || strings.Contains(string(out), "coffer") {
+		t.Errorf("keys outside the two ranges: %v\n%s", err, out)
+	}
 }

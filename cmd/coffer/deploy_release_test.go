@@ -10,22 +10,50 @@ import (
 	"testing"
 )
 
-// A release contains a binary and a checksum for each platform. The test uses a fake compiler that records its
-// arguments.
-func TestDeployRelease(t *testing.T) {
-	bin, out := t.TempDir(), t.TempDir()
-	const compiler = `#!/bin/sh
-for last; do [ "$was" = -o ] && to=$last; was=$last; done
-echo "$GOOS/$GOARCH cgo=$CGO_ENABLED $*" >"$to"
-`
-	if err := os.WriteFile(filepath.Join(bin, "go"), []byte(compiler), 0o755); err != nil { //nolint:gosec // a program
-		t.Fatal(err)
+// fakeRelease runs deploy/release on a pretended linux/amd64 machine whose C compiler is cc. A fake go command records
+// its arguments in each binary. It returns the release's directory and the script's output.
+func fakeRelease(t *testing.T, cc string, platforms ...string) (dir, output string) {
+	t.Helper()
+	bin, dir := t.TempDir(), t.TempDir()
+	const findOutput = "#!/bin/sh\nfor last; do [ \"$was\" = -o ] && to=$last; was=$last; done\n"
+	for name, script := range map[string]string{
+		"go": `case "$*" in "env GOHOSTOS") echo linux ;; "env GOHOSTARCH") echo amd64 ;; "env CC") echo ` + cc + ` ;; env*) ;;
+			*) echo "$GOOS/$GOARCH cgo=$CGO_ENABLED $*" >"$to" ;; esac`,
+		"cc-with-fdb": `echo '#!/bin/sh' >"$to" && chmod +x "$to"`,
+	} {
+		if err := os.WriteFile(filepath.Join(bin, name), []byte(findOutput+script), 0o755); err != nil { //nolint:gosec // a program
+			t.Fatal(err)
+		}
 	}
-	release := exec.CommandContext(t.Context(), filepath.Join(deployDir, "release"), out)
+	release := exec.CommandContext(t.Context(), filepath.Join(deployDir, "release"), append([]string{dir}, platforms...)...)
 	release.Env = append(os.Environ(), "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
-	if said, err := release.CombinedOutput(); err != nil {
+	said, err := release.CombinedOutput()
+	if err != nil {
 		t.Fatalf("%v\n%s", err, said)
 	}
+	return dir, string(said)
+}
+
+// The binary with FoundationDB is built where its client is installed. Otherwise the script gives the reason.
+func TestDeployReleaseWithFoundationDB(t *testing.T) {
+	name := "coffer-" + release + "-linux-amd64-fdb"
+	dir, _ := fakeRelease(t, "cc-with-fdb", "linux/amd64")
+	for file, want := range map[string]string{name: "linux/amd64 cgo=1 build -trimpath -buildvcs=false -tags fdb ", "SHA256SUMS": name} {
+		got, err := os.ReadFile(filepath.Join(dir, file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		contains(t, string(got), want)
+	}
+	_, output := fakeRelease(t, "false", "linux/amd64")
+	contains(t, output, "no binary with FoundationDB: the client headers of FoundationDB 7.3 were not found")
+	_, output = fakeRelease(t, "cc-with-fdb", "linux/arm64")
+	contains(t, output, "no binary with FoundationDB: it is built only on Linux, for the machine's own platform")
+}
+
+// A release contains a binary and a checksum for each platform.
+func TestDeployRelease(t *testing.T) {
+	out, _ := fakeRelease(t, "false")
 	sums, err := os.ReadFile(filepath.Join(out, "SHA256SUMS"))
 	if err != nil {
 		t.Fatal(err)
