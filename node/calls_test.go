@@ -94,7 +94,7 @@ func TestRepeatedAndRefusedCommandsAreTold(t *testing.T) {
 		}
 	}
 	if e := calls[0]; e.GetCount() != duplicates || e.GetReason() != "" || e.GetOperation() != cofferv1.Operation_OPERATION_COMMIT ||
-		!strings.HasPrefix(e.GetText(), "commit (payment p-1) sent again 1000 times until ") || !strings.HasSuffix(e.GetText(), "; answered with the first answer") {
+		!strings.HasPrefix(e.GetText(), "commit (payment p-1) sent again 1000 times until ") || !strings.HasSuffix(e.GetText(), "; got the original response") {
 		t.Errorf("the duplicates are told as %v", e)
 	}
 	const want = "refund r-1 refused: REFUND_EXCEEDS_COMMITTED, amount 1.01 BRL "

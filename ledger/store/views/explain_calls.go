@@ -41,7 +41,7 @@ func describeCalls(c *schema.Calls) string {
 	var text string
 	switch c.Reason {
 	case "":
-		text = fmt.Sprintf("%s sent again%s; answered with the first answer", describeCommand(c), repeats)
+		text = fmt.Sprintf("%s sent again%s; got the original response", describeCommand(c), repeats)
 	case ledger.OutcomeUnknown:
 		text = fmt.Sprintf("%s sent%s, outcome unknown to the caller: %s, %s", describeCommand(c), repeats, c.Reason, c.Detail)
 	default:

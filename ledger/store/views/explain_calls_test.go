@@ -16,11 +16,11 @@ func TestCallsInWords(t *testing.T) {
 	}{
 		{
 			schema.Calls{CallKey: schema.CallKey{Op: ledger.OpCommit, ID: "p-1"}, Count: 3, Last: last},
-			"commit (payment p-1) sent again 3 times until 2026-03-01 12:03:04.000 UTC; answered with the first answer",
+			"commit (payment p-1) sent again 3 times until 2026-03-01 12:03:04.000 UTC; got the original response",
 		},
 		{
 			schema.Calls{CallKey: schema.CallKey{Op: ledger.OpCharge}, Count: 1, Last: last, Correlations: []string{"c-2", "c-1"}},
-			"charge sent again; answered with the first answer; correlation id c-2, c-1",
+			"charge sent again; got the original response; correlation id c-2, c-1",
 		},
 		{
 			schema.Calls{CallKey: schema.CallKey{Op: ledger.OpReverse, ID: "r-1", Reason: ledger.RefundExceedsCommit}, Count: 2, Last: last, Detail: "amount_minor 9 is too much"},

@@ -257,7 +257,7 @@ func (benchList) Run(c *cli.Context) error {
 		if list.title == "target" {
 			c.Printf("\n")
 		}
-		t := c.Table([]string{list.title, "what"})
+		t := c.Table([]string{list.title, "description"})
 		for _, i := range list.items {
 			t.Row(i.Name, i.Help)
 		}
