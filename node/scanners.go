@@ -65,10 +65,12 @@ type Scanners struct {
 	FailAfter time.Duration `yaml:"fail_after"`
 }
 
-// scannerErr returns an error for the first scanner that has stalled, or has failed for longer than failAfter.
+// scannerErr returns an error for the first scanner that has stalled, or has failed for longer than failAfter. With
+// zero, it also returns the failures that are only warnings.
 func (p *components) scannerErr(failAfter time.Duration) error {
 	for _, s := range p.scanners() {
-		if err := s.Progress().Err(failAfter); err != nil {
+		progress := s.Progress()
+		if err := progress.Err(failAfter); err != nil && (!progress.WarnOnly || failAfter == 0) {
 			return err
 		}
 	}

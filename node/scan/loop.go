@@ -203,8 +203,11 @@ func publicReason(err error) string {
 	if r := (*ledger.Rejection)(nil); errors.As(err, &r) {
 		return string(r.Code)
 	}
-	return "see the log"
+	return otherReason
 }
+
+// otherReason is the public reason for an error that is neither the store's nor a rejection.
+const otherReason = "see the log"
 
 func (l *loop) status() loopStatus {
 	l.mu.Lock()

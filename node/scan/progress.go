@@ -26,6 +26,8 @@ type Progress struct {
 	// data.
 	Failing time.Duration
 	Reason  string
+	// WarnOnly is set if the failure lies outside the node and its store, and so does not affect readiness.
+	WarnOnly bool
 	// Stalled is not nil if a scanner with a stall_after setting has exceeded it.
 	Stalled error
 	// Halvings is the number of times that the scanner's batch is currently halved.
@@ -63,8 +65,12 @@ func (x *Lists) Progress() Progress { return x.loop.progress() }
 // Progress implements Scanner.
 func (s *Spending) Progress() Progress { return s.loop.progress() }
 
-// Progress implements Scanner.
-func (a *Archive) Progress() Progress { return a.loop.progress() }
+// Progress implements Scanner. An outage of the archive's storage must not stop sales, so it is only a warning.
+func (a *Archive) Progress() Progress {
+	p := a.loop.progress()
+	p.WarnOnly = p.Reason == otherReason
+	return p
+}
 
 // Progress implements Scanner.
 func (s *Shares) Progress() Progress { return s.loop.progress() }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // A payment channel or region that is slow must not take the leader out of service.
@@ -32,4 +34,15 @@ func TestExternalLoopStallsOnlyByFailing(t *testing.T) {
 		cancel()
 		close(results)
 	})
+}
+
+// Only the store's own failures in the archive scanner affect readiness.
+func TestArchiveOutageOnlyWarns(t *testing.T) {
+	t.Parallel()
+	for err, want := range map[error]bool{errors.New("bucket: connection refused"): true, &kv.Error{Code: kv.CodeTimedOut}: false} {
+		a := &Archive{loop: loop{running: true, reason: publicReason(err), stallAfter: noStall, lastFailure: time.Time{}.Add(time.Hour)}}
+		if p := a.Progress(); p.WarnOnly != want || p.Err(time.Minute) == nil {
+			t.Errorf("%v: %+v, want WarnOnly %v", err, p, want)
+		}
+	}
 }
