@@ -30,6 +30,8 @@ type batch struct {
 	due      []dueGroup
 	// rerouted maps each rerouted benefit to its first rerouted command. It is allocated on first use.
 	rerouted map[ledger.OrderKey]*Applied
+	// unfetched holds the commands whose cases prefetchCases has not read yet.
+	unfetched []*ledger.Command
 	// approvals caches reads of approval rows by key. It is allocated on first use.
 	approvals map[string]kv.Value
 	// incarnation is the store's incarnation. Every transaction reads it, so a change takes effect from the next
@@ -128,6 +130,7 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 		leader = b.tx.Get(b.s.keys.Leader())
 	}
 	b.readRows(cmds)
+	b.unfetched = cmds
 	for id := range budgets {
 		b.predictLimits(id, cmds)
 	}

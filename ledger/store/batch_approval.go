@@ -83,6 +83,9 @@ func (b *batch) request(c *ledger.Command) (*approval.Request, error) {
 }
 
 func (b *batch) putRequest(cur, next *approval.Request) error {
+	if err := b.prefetchCases(); err != nil {
+		return err
+	}
 	b.applying = true
 	err := b.s.Approvals.Put(b.tx, b.now, cur, next)
 	b.applying = false

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -199,16 +199,6 @@ func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 	return b.bucket(v.Budget.SinkBucket(sink, v.Row.Key))
 }
 
-// changeCases opens a case when a rightful claim to funds is rejected, and closes the case once the funds have been
-// taken.
-func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
-	if d.Attempt == nil || !d.Attempt.CaseOpened {
-		return nil
-	}
-	before, after := casefile.OfAttempt(row.Key, row.Attempt(d.Attempt.Number)), casefile.OfAttempt(row.Key, d.Attempt)
-	return b.s.Cases.Change(b.tx, b.now, before, after, "the money was taken after all")
-}
-
 // write applies a decision to the overlay.
 func (b *batch) write(c *ledger.Command, row *rowState, bucket, sink *bucketState, d *ledger.Decision, out *Applied) {
 	if d.Entry != nil {
@@ -378,6 +368,9 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 
 // addBuckets creates the empty buckets added by a reshard, starting at index existing.
 func (b *batch) addBuckets(bg *ledger.Budget, existing int) error {
+	for i := existing; i < bg.Made(); i++ {
+		db.Prefetch(b.tx, b.s.keys.Bucket(ledger.BucketID{Budget: bg.ID, Index: uint16(i)}))
+	}
 	for i := existing; i < bg.Made(); i++ {
 		st, err := b.bucket(ledger.BucketID{Budget: bg.ID, Index: uint16(i)})
 		if err != nil {

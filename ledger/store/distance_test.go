@@ -1,12 +1,14 @@
 package store_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv/distant"
@@ -177,4 +179,40 @@ func TestArchiveKeepsParkedEventsOfATrimmedBucket(t *testing.T) {
 	if err != nil || !plan.Until.Equal(parked[0].Time) || !strings.Contains(plan.Waits, "parked events") {
 		t.Errorf("plan %+v, %v; want it to end at %s because of parked events", plan, err, parked[0].Time)
 	}
+}
+
+// A batch takes no round trip for each case that it opens or each bucket that it creates.
+func TestRoundTripsOfUnusualBatches(t *testing.T) {
+	t.Parallel()
+	b := newFarBench(t)
+	const n = 30
+	at := ledger.BucketID{Budget: budgetID("spring")}
+	b.Must(create("spring", 1, ledger.Policy{LateCommit: ledger.LateCase}), onBudget(ledger.OpFund, "spring", "f", 1000))
+	each := func(command func(order string) ledger.Command, want ledger.Code) (matching int, _ error) {
+		cmds := make([]ledger.Command, n)
+		for i := range cmds {
+			cmds[i] = command(fmt.Sprint("o-", i))
+		}
+		for _, got := range b.Batch(at, cmds...) {
+			if got.Err == nil && want == "" || errors.Is(got.Err, &ledger.Rejection{Code: want}) {
+				matching++
+			}
+		}
+		return matching, nil
+	}
+	each(func(order string) ledger.Command { return reserve("spring", order, 1) }, "")
+	b.Clock.Advance(time.Hour)
+	each(func(order string) ledger.Command { return withAttempt(on(ledger.OpExpire, order, "", 0), 1) }, "")
+	b.costs("late commits", 4, n, func() (int, error) {
+		return each(func(order string) ledger.Command { return on(ledger.OpCommit, order, "", 0) }, ledger.LateCommitCase)
+	})
+	if _, err := b.Approvals.SetPolicy(t.Context(), approval.Policy{Tenant: "t1", Rules: []approval.Rule{{Op: ledger.OpReclaim}}}, ledger.Caller{Person: "ana"}); err != nil {
+		t.Fatal(err)
+	}
+	b.costs("approval requests", 6, n, func() (int, error) {
+		return each(func(order string) ledger.Command { return on(ledger.OpReclaim, order, "", 0) }, ledger.ApprovalRequired)
+	})
+	b.costs("reshard", 7, 0, func() (int, error) {
+		return 0, b.Do(ledger.Command{Op: ledger.OpReshard, Budget: at.Budget, ID: "r", Buckets: ledger.MaxBuckets}).Err
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/distant"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -19,14 +20,11 @@ func (s *shop) occupied(ranges ...kv.Range) (n int) {
 	s.Helper()
 	err := kv.Read(s.ctx, s.Engine, kv.Options{Timeout: time.Minute}, func(r kv.Reader) error {
 		n = 0
-		for _, rng := range ranges {
-			rows, _, err := r.Range(rng, kv.RangeOptions{Limit: 1}).Wait()
-			if err != nil {
-				return err
-			}
+		return db.Interleave(r, len(ranges), func(r kv.Reader, i int) error {
+			rows, _, err := r.Range(ranges[i], kv.RangeOptions{Limit: 1}).Wait()
 			n += len(rows)
-		}
-		return nil
+			return err
+		})
 	})
 	if err != nil {
 		s.Fatal(err)

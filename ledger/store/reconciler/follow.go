@@ -140,11 +140,7 @@ func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, lost bool) 
 	if err != nil {
 		return err
 	}
-	opened := slices.Concat(found...)
-	if _, err := r.storedCases(tx, opened); err != nil {
-		return err
-	}
-	return r.cases.Change(tx, r.db.Now(), nil, opened, "")
+	return r.cases.Change(tx, r.db.Now(), nil, slices.Concat(found...), "")
 }
 
 // lastSeen returns the bucket's last entry whose event was seen, or 0 if unknown.

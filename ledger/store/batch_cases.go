@@ -1,0 +1,47 @@
+package store
+
+import (
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// changeCases opens a case when a rightful claim to funds is rejected, and closes the case once the funds have been
+// taken.
+func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
+	if d.Attempt == nil || !d.Attempt.CaseOpened {
+		return nil
+	}
+	if err := b.prefetchCases(); err != nil {
+		return err
+	}
+	before, after := casefile.OfAttempt(row.Key, row.Attempt(d.Attempt.Number)), casefile.OfAttempt(row.Key, d.Attempt)
+	return b.s.Cases.Change(b.tx, b.now, before, after, "the money was taken after all")
+}
+
+// prefetchCases reads all cases that the batch's commands may change, when the first of them changes one. Cases are
+// rare, but come in bursts, such as the late payments after an outage.
+func (b *batch) prefetchCases() error {
+	var all []casefile.Case
+	for _, c := range b.unfetched {
+		if target := resolveTarget(c); target != nil {
+			c = target
+		}
+		if c.Approvable() {
+			all = append(all, casefile.Case{Tenant: tenantOf(c), Kind: casefile.ApprovalAsked, Subject: approval.IDOf(c)})
+		}
+		row := b.rows[c.Key]
+		for i := 0; row != nil && i < len(row.Attempts); i++ {
+			attempt := row.Attempts[i]
+			attempt.CaseOpened = true
+			attempt.Leg.Lapsed++ // the case's ID does not depend on its amount, which must not be zero
+			all = append(all, casefile.OfAttempt(row.Key, &attempt)...)
+		}
+	}
+	b.unfetched = nil
+	if err := b.s.Cases.Prefetch(b.tx, nil, all); !schema.IsCorrupt(err) {
+		return err
+	}
+	return nil // only a command that needs the corrupt case fails
+}
