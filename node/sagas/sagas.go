@@ -17,6 +17,8 @@ import (
 )
 
 // Types of shard/sagas.
+//
+//nolint:revive // documented there
 type (
 	Runner   = sagas.Runner
 	Message  = sagas.Message

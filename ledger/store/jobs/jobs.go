@@ -40,6 +40,8 @@ type (
 )
 
 // Types that the methods of Jobs take and return.
+//
+//nolint:revive // documented in their own packages
 type (
 	WorkLimits    = queues.Limits
 	Enqueued      = queues.Enqueued
