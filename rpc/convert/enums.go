@@ -11,14 +11,14 @@ import (
 
 // enumMap maps wire values to domain values and back. Unlisted values map to zero.
 type enumMap[W, D comparable] []struct {
-	wire   W
-	domain D
+	wire W
+	own  D // the domain value; the name is part of the released API
 }
 
 func (p enumMap[W, D]) From(w W) (d D) {
 	for _, e := range p {
 		if e.wire == w {
-			return e.domain
+			return e.own
 		}
 	}
 	return d
@@ -26,7 +26,7 @@ func (p enumMap[W, D]) From(w W) (d D) {
 
 func (p enumMap[W, D]) To(d D) (w W) {
 	for _, e := range p {
-		if e.domain == d {
+		if e.own == d {
 			return e.wire
 		}
 	}
