@@ -105,7 +105,7 @@ func (b *batch) prefetchCounters(bg *ledger.Budget, c *ledger.Command, views []l
 		switch u := &views[i].Use; {
 		case u.Of != 0:
 			b.count(u, u.Subject(c.Attributes), bg.ID.Tenant).prefetch(b.tx, false)
-		case b.s.distance.remote():
+		case b.s.distance.remote() || len(b.buckets) > 1:
 			b.share(b.pool(u, bg.ID.Tenant), schema.ShareOf(bg.Route(c.Key))).prefetch(b.tx)
 		}
 	}
