@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
@@ -25,12 +24,9 @@ func (a *agent) inspect() {
 		if !report.GetOk() {
 			a.fail("audit", "it fails in %s", s.name)
 		}
-		jar, _ := cookiejar.New(nil)
-		browser := &http.Client{Transport: s.http.Transport, Jar: jar}
+		browser := a.login()
 		a.page(browser, "/metrics", nil)
 		a.page(browser, "/readyz", nil)
-		form := loginForm.FindStringSubmatch(a.page(browser, "/login", nil))
-		a.page(browser, "/login", url.Values{"form": form[1:], "token": {a.keys.tokens[roleOperator]}, "to": {"cases"}})
 		for _, acc := range a.accounts {
 			if acc.site == s && len(acc.received) > 0 && !strings.Contains(a.page(browser, "/order?id="+acc.id, nil), acc.id) {
 				a.fail(acc.id, "its console page does not name it")
@@ -41,6 +37,15 @@ func (a *agent) inspect() {
 
 var loginForm = regexp.MustCompile(`name="form" value="([^"]+)"`)
 
+// login returns a browser in which the operator is logged in to the console.
+func (a *agent) login() *http.Client {
+	jar, _ := cookiejar.New(nil)
+	browser := &http.Client{Transport: a.site.http.Transport, Jar: jar}
+	form := loginForm.FindStringSubmatch(a.page(browser, "/login", nil))
+	a.page(browser, "/login", url.Values{"form": form[1:], "token": {a.keys.tokens[roleOperator]}, "to": {"cases"}})
+	return browser
+}
+
 // page gets a page, or posts a form to it, and fails the seed unless the status is 200.
 func (a *agent) page(browser *http.Client, path string, form url.Values) string {
 	request, _ := http.NewRequest(http.MethodGet, a.site.url()+path, nil)
@@ -48,21 +53,12 @@ func (a *agent) page(browser *http.Client, path string, form url.Values) string 
 		request, _ = http.NewRequest(http.MethodPost, a.site.url()+path, strings.NewReader(form.Encode()))
 		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
-	request.Header.Set("Authorization", "Bearer "+a.keys.tokens[roleOperator])
-	var response *http.Response
-	var body []byte
-	var err error
-	a.wait(func() {
-		if response, err = browser.Do(request); err == nil {
-			defer response.Body.Close()
-			body, err = io.ReadAll(response.Body)
-		}
-	})
+	status, body, err := a.fetch(browser, request)
 	if err != nil {
 		a.abort("%s failed: %v", path, err)
 	}
-	if response.StatusCode != http.StatusOK {
-		a.abort("%s answers %s: %.300s", path, response.Status, body)
+	if status != http.StatusOK {
+		a.abort("%s answers %d: %.300s", path, status, body)
 	}
 	return string(body)
 }

@@ -37,6 +37,8 @@ const (
 	seedsEnv = "COFFER_TEST_SEEDS"
 	// withoutEnv switches features off, to narrow a failure down: "restarts,lost answers".
 	withoutEnv = "COFFER_TEST_WITHOUT"
+	// distanceEnv puts the stores of all seeds at the given round trip time: "30ms".
+	distanceEnv = "COFFER_TEST_DISTANCE"
 	// The number of seeds where seedsEnv is not set.
 	defaultSeeds, raceSeeds = 40, 4
 

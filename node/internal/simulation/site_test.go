@@ -17,7 +17,9 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/distant"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node"
@@ -79,6 +81,7 @@ type site struct {
 	*world
 	name, address string
 	engine        *embedded.Store
+	distance      time.Duration // the round trip between its nodes and its store
 	files         storetest.Files
 	http          *http.Client
 	clients       map[string]*api
@@ -91,6 +94,7 @@ type site struct {
 func (w *world) addSite(name string) *site {
 	s := &site{world: w, name: name, address: fmt.Sprint("127.0.0.1:", 2+len(w.sites)), clients: map[string]*api{}}
 	w.sites = append(w.sites, s)
+	s.distance = s.chooseDistance()
 	var err error
 	s.engine, err = embedded.Open(embedded.Options{
 		Dir: "store", FS: vfs.NewMem(), CacheBytes: 1 << 20, MemTableBytes: 4 << 20, Faults: &embedded.Faults{OnCommit: s.commitFaults()},
@@ -104,6 +108,22 @@ func (w *world) addSite(name string) *site {
 	}
 	s.boot()
 	return s
+}
+
+// chooseDistance returns the forced round trip time or, in some seeds, one of up to 30 ms.
+func (s *site) chooseDistance() time.Duration {
+	if value := os.Getenv(distanceEnv); value != "" {
+		d, err := time.ParseDuration(value)
+		if err != nil || d < 0 {
+			s.t.Errorf("%s is %q (allowed: a duration such as 30ms)", distanceEnv, value)
+		}
+		return d
+	}
+	if !s.has("distant store", 20) {
+		return 0
+	}
+	s.counts["distant stores"]++
+	return time.Duration(1+s.random("distance of "+s.name).IntN(30)) * time.Millisecond
 }
 
 func (s *site) url() string { return "http://" + s.address }
@@ -150,7 +170,7 @@ func (s *site) config() node.Config {
 
 // process is one run of a node. As a kv.Store it is that node's access to the engine, which a crash ends.
 type process struct {
-	kv.Store
+	*distant.Store
 	stop     context.CancelFunc
 	done     chan struct{}
 	crashed  atomic.Bool
@@ -178,7 +198,7 @@ func (p *process) crash() {
 // boot starts a node, which takes over leadership and new connections.
 func (s *site) boot() {
 	ctx, stop := context.WithCancel(context.Background())
-	p := &process{Store: s.engine, stop: stop, done: make(chan struct{})}
+	p := &process{Store: testengine.Distant(s.t, s.engine, s.distance), stop: stop, done: make(chan struct{})}
 	n, err := node.New(s.config(), node.Deps{
 		StoreKind: "embedded", Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
