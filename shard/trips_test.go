@@ -276,6 +276,8 @@ func TestBusyNodeDoesNotStarveOthers(t *testing.T) {
 		b.must(reserve(id, 0, 1))
 		var stop atomic.Bool
 		var wg sync.WaitGroup
+		defer wg.Wait()
+		defer stop.Store(true) // also after a failure
 		wg.Go(func() {
 			for i := 100; !stop.Load(); i++ {
 				a.must(reserve(id, i, 1))
