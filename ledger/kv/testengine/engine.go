@@ -47,13 +47,14 @@ func Name() string {
 }
 
 // Open returns an empty store and the prefix that all the test's keys must use. The store is closed when the test
-// ends, but may be closed earlier.
+// ends, but may be closed earlier. Its transactions are [Bounded].
 func Open(t TB) (s kv.Store, prefix []byte) {
 	t.Helper()
 	if Cluster() != "" {
-		return openCluster(t)
+		s, prefix = openCluster(t)
+		return Bounded(t, s), prefix
 	}
-	return Embedded(t, vfs.NewMem(), nil), []byte("coffer")
+	return Bounded(t, Embedded(t, vfs.NewMem(), nil)), []byte("coffer")
 }
 
 // slowdown is the factor by which the engine's clock runs slower than real time.

@@ -105,6 +105,7 @@ func (s *Store) open(t testengine.TB, engine kv.Store, clock *Clock, opt store.O
 	if opt.Tx.Timeout == 0 {
 		opt.Tx.Timeout = time.Minute // tolerate a busy machine
 	}
+	engine = testengine.Bounded(t, engine)
 	st, err := store.Open(context.Background(), engine, opt)
 	if err != nil {
 		t.Fatal(err)
