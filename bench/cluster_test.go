@@ -121,6 +121,9 @@ func TestParseUsage(t *testing.T) {
 	if got, err := fdbserver.ParseUsage([]byte(status)); err != nil || got != want {
 		t.Errorf("usage %+v, %v; want %+v", got, err, want)
 	}
+	if got := want.Sub(want.Scale(2)); got != (fdbserver.Usage{}) {
+		t.Errorf("subtracting too much leaves %+v, want zeros", got)
+	}
 	if _, err := fdbserver.ParseUsage([]byte(`{"cluster": {}}`)); err == nil || !strings.Contains(err.Error(), "no counter operations.reads") {
 		t.Errorf("status of an unavailable cluster: %v", err)
 	}

@@ -164,11 +164,12 @@ func ParseUsage(status []byte) (Usage, error) {
 	return u, errors.Join(errs...)
 }
 
-// Sub returns u minus v.
+// Sub returns u minus v. No field falls below zero, which it could if v is an estimate.
 func (u Usage) Sub(v Usage) Usage {
+	sub := func(a, b float64) float64 { return max(0, a-b) }
 	return Usage{
-		u.ReadVersions - v.ReadVersions, u.Commits - v.Commits, u.Reads - v.Reads, u.KeysRead - v.KeysRead,
-		u.BytesRead - v.BytesRead, u.Writes - v.Writes, u.BytesWritten - v.BytesWritten,
+		sub(u.ReadVersions, v.ReadVersions), sub(u.Commits, v.Commits), sub(u.Reads, v.Reads), sub(u.KeysRead, v.KeysRead),
+		sub(u.BytesRead, v.BytesRead), sub(u.Writes, v.Writes), sub(u.BytesWritten, v.BytesWritten),
 	}
 }
 
