@@ -11,6 +11,8 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
@@ -231,17 +233,19 @@ func (w *Work) settleFacts(ctx context.Context, tenant string, n int) (done int,
 	if err != nil {
 		return 0, err
 	}
-	var errs []error
-	for _, o := range orders {
-		err := w.settler.Settle(ctx, tenant, o)
-		if ctx.Err() != nil {
-			return done, ctx.Err()
-		}
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		done++
+	errs := make([]error, len(orders))
+	var g errgroup.Group
+	g.SetLimit(db.MaxParallel) // each order takes several round trips
+	for i, o := range orders {
+		g.Go(func() error {
+			errs[i] = w.settler.Settle(ctx, tenant, o)
+			return nil
+		})
+	}
+	_ = g.Wait() // errs holds the results
+	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+	if done = len(orders) - len(errs); ctx.Err() != nil {
+		return done, ctx.Err()
 	}
 	w.add(func(c *WorkCounters) { c.Settled += uint64(done); c.Deferred += uint64(len(errs)) })
 	if len(errs) > 0 {

@@ -107,7 +107,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"ListChannels", ``, few},
 		{"ListStatements", `"channel":"c-0"`, few},
 		{"ListFacts", `"state":"FACT_STATE_PENDING"`, n},
-		{"ListSagas", ``, n},
+		{"ListSagas", ``, min(n, 128)},
 		{"ListQueues", ``, few + 2},
 		{"ListJobs", `"queue":"steps"`, n},
 		{"ListDeadLetters", `"queue":"mail"`, n},
