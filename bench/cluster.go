@@ -12,7 +12,7 @@ import (
 
 // Cluster is a FoundationDB cluster that only the benchmark uses, such as a *fdbserver.Server.
 type Cluster interface {
-	// SetDistance sets the time added to each round trip between the cluster and its clients.
+	// SetDistance sets the simulated network latency added to each round trip between the cluster and its clients.
 	SetDistance(roundTrip time.Duration)
 	// Usage returns the cluster's cumulative counters.
 	Usage(ctx context.Context) (fdbserver.Usage, error)
@@ -24,7 +24,8 @@ type Cluster interface {
 type StoreCost struct {
 	// Orders is the number of accepted reserves, including those of the warm-up.
 	Orders uint64 `json:"orders"`
-	// PerOrder is the work beyond Idle, from the start of the load until every scanner has made another pass.
+	// PerOrder is the work per order, excluding idle work. It is measured from the start of the load until every
+	// background scanner has made another pass.
 	PerOrder fdbserver.Usage `json:"per_order"`
 	// Idle is the work per second before the load, including FoundationDB's own housekeeping.
 	Idle fdbserver.Usage `json:"idle_per_second"`
@@ -33,28 +34,28 @@ type StoreCost struct {
 const (
 	// scannerPeriod is the longest default interval of the scanners that follow new entries.
 	scannerPeriod = 10 * time.Second
-	// settleTime allows for a scanner's pass and the age of the cluster's counters.
+	// settleTime covers one scanner pass and the delay in the cluster's counters.
 	settleTime = 2 * time.Second
 )
 
-// reading is a cluster's counters at one time.
-type reading struct {
+// usageSample holds a cluster's counters at one point in time.
+type usageSample struct {
 	fdbserver.Usage
 	at time.Time
 }
 
 // readUsage reads the cluster's counters after a wait.
-func (b *Bench) readUsage(ctx context.Context, what string, wait time.Duration) (reading, error) {
+func (b *Bench) readUsage(ctx context.Context, what string, wait time.Duration) (usageSample, error) {
 	b.deps.progress(Progress{What: what})
 	if !pause.For(ctx, wait) {
-		return reading{}, ctx.Err()
+		return usageSample{}, ctx.Err()
 	}
 	u, err := b.deps.Cluster.Usage(ctx)
-	return reading{u, time.Now()}, err
+	return usageSample{u, time.Now()}, err
 }
 
-// startMeter measures the idle cluster. Call the returned function after the load, for its cost. That cost is nil if
-// the round is not metered or had no orders.
+// startMeter measures the idle cluster and returns a function to call after the load. That function returns the
+// load's cost, or nil if the round is not metered or had no orders.
 func (b *Bench) startMeter(ctx context.Context) (func(*tally) (*StoreCost, error), error) {
 	if !b.metered {
 		return func(*tally) (*StoreCost, error) { return nil, nil }, nil
@@ -82,8 +83,8 @@ func (b *Bench) startMeter(ctx context.Context) (func(*tally) (*StoreCost, error
 	}, nil
 }
 
-// setDistance sets the private cluster's distance, if there is one. Only the load runs at a distance; setup, checks
-// and the audit do not.
+// setDistance sets the simulated latency of the private cluster, if there is one. The latency applies only during the
+// load, not during setup, checks or the audit.
 func (b *Bench) setDistance(d time.Duration) {
 	if b.deps.Cluster != nil {
 		b.deps.Cluster.SetDistance(d)

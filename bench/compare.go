@@ -41,7 +41,8 @@ type Side struct {
 	Results   []*Result `json:"results"`
 	Audit     *Audit    `json:"audit"`
 
-	// group names the set of sides of which the best is reported, or is empty.
+	// group is shared by sides that differ only in their number of callers, so that the best can be reported. It is
+	// empty for other sides.
 	group string
 }
 
@@ -70,7 +71,7 @@ const maxRounds = 1000
 // sides returns each side's configuration. A PostgreSQL side is repeated for each count in postgresCallers.
 func (c CompareConfig) sides() ([]Config, []Side, error) {
 	if len(c.Sides) == 0 || len(c.Sides) == 1 && c.Against == "" {
-		return nil, nil, fmt.Errorf("there is %d side to compare (allowed: 2 or more; name them, or add --vs)", len(c.Sides))
+		return nil, nil, fmt.Errorf("only %d side to compare (allowed: 2 or more; name more sides, or add --vs)", len(c.Sides))
 	}
 	if c.Rounds < 1 || c.Rounds > maxRounds {
 		return nil, nil, fmt.Errorf("rounds is %d (allowed: 1 to %d)", c.Rounds, maxRounds)
@@ -111,7 +112,7 @@ func (c CompareConfig) sides() ([]Config, []Side, error) {
 	return cfgs, out, nil
 }
 
-// Distant reports whether a side has a distance, which requires Deps.Cluster.
+// Distant reports whether any side simulates network latency (Config.Distance), which requires Deps.Cluster.
 func (c CompareConfig) Distant() bool {
 	cfgs, _, _ := c.sides() // Validate reports the error
 	return slices.ContainsFunc(cfgs, func(cfg Config) bool { return cfg.Distance > 0 })
@@ -132,10 +133,10 @@ func (c CompareConfig) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Compare runs the sides alternately (A B A B …) and audits each. It returns a *VoidError if any side fails its checks
-// or audit.
+// Compare runs the sides alternately (A B A B …) and audits each. It returns a *VoidError if any side fails its
+// checks or audit.
 //
-// On a private cluster, each turn starts with an empty store and ends with its own audit, so that one side's
+// On a private cluster, each run starts with an empty store and ends with its own audit, so that one side's
 // background work does not slow another. Otherwise all sides stay open and keep their data.
 func Compare(ctx context.Context, c CompareConfig, deps Deps) (*Comparison, error) {
 	cfgs, sides, err := c.sides()
@@ -163,13 +164,13 @@ func Compare(ctx context.Context, c CompareConfig, deps Deps) (*Comparison, erro
 	return out, nil
 }
 
-// runIsolated opens, runs, audits and closes a side for each of its turns.
+// runIsolated opens, runs, audits and closes each side in every round.
 func runIsolated(ctx context.Context, rounds int, cfgs []Config, sides []Side, deps Deps) error {
 	for range rounds {
 		for i := range sides {
 			b, err := Open(ctx, cfgs[i], deps)
 			if err == nil {
-				err = errors.Join(b.takeTurn(ctx, sides, i, true), b.Close())
+				err = errors.Join(b.runSide(ctx, sides, i, true), b.Close())
 			}
 			if err != nil {
 				return fmt.Errorf("side %s: %w", sides[i].Name, err)
@@ -179,7 +180,7 @@ func runIsolated(ctx context.Context, rounds int, cfgs []Config, sides []Side, d
 	return nil
 }
 
-// runTogether opens all sides, runs their turns and then audits them.
+// runTogether opens all sides, runs all rounds and then audits each side.
 func runTogether(ctx context.Context, rounds int, cfgs []Config, sides []Side, deps Deps) (err error) {
 	benches := make([]*Bench, len(sides))
 	defer func() {
@@ -198,7 +199,7 @@ func runTogether(ctx context.Context, rounds int, cfgs []Config, sides []Side, d
 		for i, b := range benches {
 			b.cfg.Callers = cfgs[i].Callers
 			_, resets := b.target.(resetter) // audit before the next round resets the data
-			if err := b.takeTurn(ctx, sides, i, resets); err != nil {
+			if err := b.runSide(ctx, sides, i, resets); err != nil {
 				return fmt.Errorf("side %s: %w", sides[i].Name, err)
 			}
 		}
@@ -216,8 +217,8 @@ func runTogether(ctx context.Context, rounds int, cfgs []Config, sides []Side, d
 	return nil
 }
 
-// takeTurn runs one round, optionally audits it, and adds the result to sides[i].
-func (b *Bench) takeTurn(ctx context.Context, sides []Side, i int, audit bool) error {
+// runSide runs one round, optionally audits it, and adds the result to sides[i].
+func (b *Bench) runSide(ctx context.Context, sides []Side, i int, audit bool) error {
 	if b.cfg.Target == "raw" {
 		b.matchExecutor(sides)
 	}
@@ -256,7 +257,8 @@ func openSide(ctx context.Context, cfg *Config, before []Config, open []*Bench, 
 	return b, err
 }
 
-// matchExecutor gives the raw engine the first side's mean batch size for this round, and one caller per bucket.
+// matchExecutor configures the raw target with the first side's mean batch size in this round, and one caller per
+// bucket.
 func (b *Bench) matchExecutor(sides []Side) {
 	if rs := sides[0].Results; len(rs) > 0 && rs[len(rs)-1].Batches != nil {
 		b.cfg.Batch = min(max(1, int(math.Round(rs[len(rs)-1].Batches.Mean))), maxBatch)

@@ -110,8 +110,8 @@ func residentBytes() uint64 {
 	return pages * uint64(os.Getpagesize())
 }
 
-// processorTime returns this process's CPU time, or 0 if unknown.
-func processorTime() time.Duration {
+// cpuTimeUsed returns this process's CPU time, or 0 if unknown.
+func cpuTimeUsed() time.Duration {
 	b, err := os.ReadFile("/proc/self/stat")
 	if err != nil {
 		return 0

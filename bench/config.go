@@ -27,8 +27,8 @@ type Config struct {
 	Target   string `json:"target"`
 	// Rate is in tasks per second. Zero means "max": each caller sends again as soon as it has a response.
 	Rate float64 `json:"rate_per_second"`
-	// PeakShare, if not 0, runs one round at "max" and a second at this fraction of that throughput, with
-	// PeakCallers.
+	// PeakShare, if not 0, runs one round at "max" and then a second round at this fraction of the measured
+	// throughput, with PeakCallers callers.
 	PeakShare float64  `json:"peak_share,omitempty"`
 	Arrivals  Arrivals `json:"arrivals"`
 	// Callers is the number of callers at the rate "max", and otherwise the maximum number of concurrent tasks. An
@@ -68,7 +68,8 @@ type Config struct {
 	Protocol string `json:"protocol"`
 	// Unary disables client-side batching.
 	Unary bool `json:"unary,omitempty"`
-	// Distance is the time added to each round trip to FoundationDB during the load. It requires Deps.Cluster.
+	// Distance is the simulated network latency added to each round trip to FoundationDB during the load. It requires
+	// Deps.Cluster.
 	Distance time.Duration `json:"distance_ns,omitempty"`
 	// Binary, if set, is a coffer binary that runs the target "node" in a separate process.
 	Binary string `json:"binary,omitempty"`
@@ -133,7 +134,7 @@ func (c Config) Validate() error {
 	}, c.combinationErrors()...)...)
 }
 
-// storeTargets lists the targets that run on the engine of Deps.
+// storeTargets lists the targets that use the storage engine supplied by Deps.
 var storeTargets = []string{"node", "executor", "raw", "rmw"}
 
 // combinationErrors returns an error for each invalid combination of settings.
@@ -152,7 +153,7 @@ func (c Config) combinationErrors() (errs []error) {
 			errs = append(errs, fmt.Errorf("workload %s does not run on the raw engine (allowed: hot, spread, batch, zipf): it has no ledger logic", c.Workload))
 		}
 		if c.Rate != 0 || c.PeakShare != 0 {
-			errs = append(errs, errors.New("the raw engine runs at --rate max only: it is the ceiling of the executor at its best"))
+			errs = append(errs, errors.New("the raw engine runs at --rate max only, because it measures peak throughput"))
 		}
 	}
 	if simple := []string{"hot", "spread", "batch", "zipf"}; (c.Target == "noop" || c.Target == "tigerbeetle") && !slices.Contains(simple, c.Workload) {
@@ -162,7 +163,7 @@ func (c Config) combinationErrors() (errs []error) {
 		errs = append(errs, errors.New("workload expiry-storm does not run on postgres: its schema has no scanner"))
 	}
 	if c.Workload == "limits" && c.Target == "postgres" {
-		errs = append(errs, errors.New("workload limits does not run on postgres: its schema has none"))
+		errs = append(errs, errors.New("workload limits does not run on postgres: its schema has no limits"))
 	}
 	if c.PeakShare > 0 && (c.Workload == "exhaust" || c.Workload == "expiry-storm") {
 		errs = append(errs, fmt.Errorf("workload %s takes no share of the peak as its rate (allowed: max, or a number)", c.Workload))
@@ -188,11 +189,11 @@ func (c Config) clientName() string {
 		if c.Unary {
 			return c.Protocol + ", one call per command"
 		}
-		return c.Protocol + ", concurrent commands gathered into batches"
+		return c.Protocol + ", concurrent commands are batched"
 	case "postgres":
 		return "pgx, prepared"
 	case "tigerbeetle":
-		return "tigerbeetle-go, one client for all callers, which gathers their transfers"
+		return "tigerbeetle-go, one shared client that batches transfers"
 	}
 	return "in process"
 }

@@ -27,8 +27,8 @@ type Figures struct {
 	Conflicts float64 `json:"conflict_rate"`
 	// Rate is the number of commands per second, spread evenly over the regions. Zero means one sequential caller.
 	Rate float64 `json:"rate_per_second"`
-	// Buckets is the budget's number of buckets. A node runs batches for four at a time, so more buckets need more
-	// nodes.
+	// Buckets is the budget's number of buckets. A node processes four buckets concurrently, so more buckets need
+	// more nodes.
 	Buckets int `json:"buckets"`
 	// Transfer is the maximum delay before a transfer to another region starts.
 	Transfer time.Duration `json:"transfer_ns"`
@@ -50,7 +50,8 @@ func (f *Figures) Validate() error {
 	)
 }
 
-// Deployment modes for a multi-region budget.
+// Deployment modes for a multi-region budget: one cluster that spans the regions, or one cluster per region with a
+// share of the budget.
 const (
 	OneCluster = "one cluster"
 	Shares     = "shares"
@@ -63,15 +64,17 @@ type Forecast struct {
 	Way     string `json:"way"`
 	// Overloaded reports that the rate exceeds the buckets' capacity, so there are no latencies.
 	Overloaded bool `json:"overloaded,omitempty"`
-	// Home is the latency for a caller in the region that runs the command. Away is for a caller in another region
-	// who calls that region. FarNode is for such a caller who uses a local node of the remote cluster.
+	// Home is the latency for a caller in the region that runs the command. Away is the latency for a caller in
+	// another region who calls the home region directly. FarNode is the latency if that caller uses a node in their
+	// own region.
 	Home    float64 `json:"home_p50_seconds,omitempty"`
 	Away    float64 `json:"away_p50_seconds,omitempty"`
 	FarNode float64 `json:"far_node_p50_seconds,omitempty"`
-	// Elsewhere is the fraction of callers in other regions, assuming an even spread. It is 0 with shares, where a
-	// command runs in its customer's region.
+	// Elsewhere is the fraction of callers outside the home region, assuming an even spread. It is 0 in the Shares
+	// mode, where a command runs in its customer's region.
 	Elsewhere float64 `json:"elsewhere_share"`
-	// Bucket and Budget are upper bounds on commands per second, set by round trips. CPU limits may lower them.
+	// Bucket and Budget are the maximum commands per second for one bucket and for the whole budget, as limited by
+	// round trips. CPU limits may lower them.
 	Bucket float64 `json:"bucket_commands_per_second"`
 	Budget float64 `json:"budget_commands_per_second"`
 	// Arrival is the maximum time for money to reach a region that is running low, while all regions are reachable.
@@ -110,7 +113,8 @@ func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 	rate := f.Rate / float64(regions)
 	shares.Home, shares.Bucket = f.bucket(near, rate)
 	shares.Budget = shares.Bucket * float64(f.Buckets*regions)
-	// The sender's poll and the transfer take one round trip each, and the transfer's two commands one batch each.
+	// The sender's poll and the transfer each take one round trip. Each of the transfer's two commands takes one
+	// batch.
 	if !math.IsInf(shares.Home, 1) {
 		shares.Arrival = (f.Transfer + far).Seconds() + 2*shares.Home
 		shares.Keep = int(math.Ceil(rate * shares.Arrival))
@@ -145,7 +149,7 @@ func (f *Figures) bucket(trips time.Duration, rate float64) (median, capacity fl
 // Fit estimates Store from a single-datacenter run of the hot workload, with one caller or at a fixed rate.
 func (f *Figures) Fit(r *Result) error {
 	if r.Config.Workload != "hot" || r.Config.Buckets > 1 || r.Config.Rate == 0 && r.Config.Callers != 1 {
-		return fmt.Errorf("the run is of the workload %.40q with %d callers at the rate %s (allowed: hot with one bucket, and with 1 caller or a --rate)",
+		return fmt.Errorf("cannot fit a run of workload %.40q with %d callers at rate %s (allowed: hot with one bucket, and with 1 caller or a --rate)",
 			r.Config.Workload, r.Config.Callers, r.Config.rateName())
 	}
 	at := *f

@@ -167,12 +167,12 @@ func throughputPlot(r *Result) *figure {
 		f.curve("refused or failed", plotRed, bad...)
 	}
 	if w := r.Config.Warmup.Seconds(); w > 0 {
-		f.curve("counted from here", plotInk, xy{w, 0}, xy{w, f.y.high})
+		f.curve("end of warm-up", plotInk, xy{w, 0}, xy{w, f.y.high})
 	}
 	return f
 }
 
-// latencyPlot plots latency by percentile from the median up, with one more nine per unit.
+// latencyPlot plots latency by percentile from the median up. The x axis is logarithmic: 90, 99, 99.9, 99.99.
 func latencyPlot(r *Result) *figure {
 	x := axis{title: "percentile", low: math.Log10(2), high: 4}
 	x.ticks = []axisTick{{x.low, "50"}, {1, "90"}, {2, "99"}, {3, "99.9"}, {4, "99.99"}}
@@ -192,13 +192,13 @@ func batchPlot(r *Result) *figure {
 	if r.Batches == nil {
 		return nil
 	}
-	x := axis{title: "commands in a batch, up to", low: -0.5, high: float64(len(r.Batches.Sizes)) - 0.5}
-	most := 0.0
+	x := axis{title: "batch size (upper bound)", low: -0.5, high: float64(len(r.Batches.Sizes)) - 0.5}
+	maxCount := 0.0
 	for i, s := range r.Batches.Sizes {
 		x.ticks = append(x.ticks, axisTick{float64(i), strconv.Itoa(s.UpTo)})
-		most = max(most, float64(s.Count))
+		maxCount = max(maxCount, float64(s.Count))
 	}
-	f := newFigure(x, linearAxis("batches", most))
+	f := newFigure(x, linearAxis("batches", maxCount))
 	for i, s := range r.Batches.Sizes { // a bar is a wide line
 		f.path(plotBlue, 20, f.place(xy{float64(i), 0}), f.place(xy{float64(i), float64(s.Count)}))
 	}

@@ -16,7 +16,7 @@ const (
 	histDigits  = 3
 )
 
-// recorders is the number of recorders that callers share, to reduce lock contention.
+// recorders is the number of recorders. Callers are spread across them to reduce lock contention.
 const recorders = 16
 
 func newHist() *hdr.Histogram { return hdr.New(histLowest, histHighest, histDigits) }
@@ -39,12 +39,12 @@ type recorder struct {
 	late                            uint64 // arrivals that found no free caller
 	ticks                           []tick
 	tally                           tally
-	keys                            map[hotKey]uint64
+	keys                            map[bucketKey]uint64
 	problems                        []string
 }
 
-// hotKey is a bucket, the unit of contention.
-type hotKey struct {
+// bucketKey identifies a bucket, the unit of contention.
+type bucketKey struct {
 	budget string
 	bucket uint16
 }
@@ -57,7 +57,8 @@ type tally struct {
 	budgets map[ledger.BudgetID]*budgetTally
 }
 
-// budgetTally sums the reserve responses for one budget. Amounts are in minor units.
+// budgetTally sums the reserve responses for one budget. taken and refused count orders; accepted and minRejected are
+// amounts in minor units.
 type budgetTally struct {
 	taken, refused        uint64
 	accepted, minRejected int64
@@ -111,7 +112,7 @@ func (t *tally) merge(o *tally) {
 }
 
 func newRecorder() *recorder {
-	return &recorder{hists: map[string]*hdr.Histogram{}, all: newHist(), counts: map[string]uint64{}, keys: map[hotKey]uint64{}}
+	return &recorder{hists: map[string]*hdr.Histogram{}, all: newHist(), counts: map[string]uint64{}, keys: map[bucketKey]uint64{}}
 }
 
 func (r *recorder) hist(name string) *hdr.Histogram {

@@ -72,7 +72,7 @@ func WriteReport(w io.Writer, r *Result) error {
 
 func (r *Result) conditionRows() []tableRow {
 	c := &r.Conditions
-	fsync := "not measured: the store is elsewhere, or there is none"
+	fsync := "not measured: the store is remote or absent"
 	if c.FsyncMicros > 0 {
 		fsync = (time.Duration(c.FsyncMicros) * time.Microsecond).String() + " at the median for 4 KiB"
 	}
@@ -84,7 +84,7 @@ func (r *Result) conditionRows() []tableRow {
 		{"CPU", c.CPU},
 		{"cores", strconv.Itoa(c.Cores)},
 		{"GOMAXPROCS", strconv.Itoa(c.GoProcs)},
-		{"cores are", where},
+		{"core sharing", where},
 		{"system", c.OS},
 		{"Go", c.Go},
 		{"Coffer", c.Coffer},

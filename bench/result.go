@@ -18,8 +18,8 @@ type Result struct {
 	Conditions Conditions `json:"conditions"`
 	// Seconds is the length of the measured window.
 	Seconds float64 `json:"seconds"`
-	// Tasks counts finished arrivals, and Calls the calls sent for them. Commands counts the commands completed
-	// within the window.
+	// Tasks counts the finished tasks, and Calls counts the calls that they sent. Commands counts the commands
+	// completed within the measured window.
 	Tasks             uint64  `json:"tasks"`
 	Calls             uint64  `json:"calls"`
 	Commands          uint64  `json:"commands"`
@@ -40,15 +40,15 @@ type Result struct {
 	Phases     map[string]Percentiles `json:"phases,omitempty"`
 	// Batches describes the target's batches, or is nil if it reports none.
 	Batches *Batches `json:"batches,omitempty"`
-	// TailRatio is p99 ÷ p50 of whole tasks. StormRatio is the storm phase's p99 ÷ the quiet phase's, or 0 without
-	// those phases.
+	// TailRatio is the p99 task latency divided by the p50. StormRatio is the p99 during the expiry storm divided by
+	// the p99 before it, or 0 for other workloads.
 	TailRatio  float64 `json:"p99_to_p50"`
 	StormRatio float64 `json:"storm_p99_to_quiet_p99,omitempty"`
 	// ResidentBytes is the process's memory at the end, including the load generator. It is 0 if unknown or if the
 	// target is another process.
 	ResidentBytes uint64 `json:"resident_bytes,omitempty"`
-	// ProcessorMicros is the CPU time per command in microseconds, including the load generator. It is 0 in the same
-	// cases.
+	// ProcessorMicros is the CPU time per command in microseconds, including the load generator. It is 0 if unknown
+	// or if the target is another process.
 	ProcessorMicros float64 `json:"processor_micros_per_command,omitempty"`
 	// Store is the work done in FoundationDB. Run reports it on a private cluster.
 	Store *StoreCost `json:"store,omitempty"`
@@ -75,7 +75,7 @@ type Point struct {
 	Failed   uint64  `json:"failed,omitempty"`
 }
 
-// Check is the result of one of a workload's correctness checks.
+// Check is the result of one of a workload's correctness checks. Says describes the observed values.
 type Check struct {
 	Name string `json:"name"`
 	OK   bool   `json:"ok"`
@@ -93,7 +93,7 @@ type Counters struct {
 	Batches   map[int]uint64
 	Commands  uint64
 	Conflicts uint64
-	// NoConflicts is set if the target does not count conflicts.
+	// NoConflicts is set if the target does not count conflicts, in which case Conflicts is meaningless.
 	NoConflicts bool
 }
 
@@ -198,7 +198,7 @@ func (r *recorder) hottest() (name string, share float64) {
 	for _, n := range r.keys {
 		all += n
 	}
-	hot := slices.MaxFunc(slices.Collect(maps.Keys(r.keys)), func(a, b hotKey) int {
+	hot := slices.MaxFunc(slices.Collect(maps.Keys(r.keys)), func(a, b bucketKey) int {
 		return cmp.Or(cmp.Compare(r.keys[a], r.keys[b]), cmp.Compare(b.budget, a.budget), cmp.Compare(b.bucket, a.bucket))
 	})
 	return fmt.Sprintf("%s#%d", hot.budget, hot.bucket), float64(r.keys[hot]) / float64(all)

@@ -40,7 +40,7 @@ func Run(ctx context.Context, cfg Config, deps Deps) (res *Result, err error) {
 		peak = res.TasksPerSecond
 		b.cfg.Rate, b.cfg.Callers = peak*cfg.PeakShare, max(cfg.Callers, PeakCallers)
 	}
-	// The holds of expiry-storm expire on a schedule that starts with its preload.
+	// Metering adds waits, so skip it for expiry-storm, whose holds expire at a time fixed during the preload.
 	b.metered = deps.Cluster != nil && cfg.Workload != "expiry-storm"
 	if res, err = b.Drive(ctx); err != nil {
 		return nil, err
@@ -84,8 +84,8 @@ func (b *Bench) Close() error {
 	return nil
 }
 
-// Drive creates the next round's budgets, runs its load and runs the workload's checks. The result is valid only if a
-// later Audit passes.
+// Drive runs the next round: it creates the budgets, generates the load and runs the workload's checks. The result is
+// valid only if a later Audit passes.
 func (b *Bench) Drive(ctx context.Context) (*Result, error) {
 	if d, ok := b.target.(driver); ok {
 		return d.drive(ctx, b.cfg)
@@ -118,11 +118,11 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	}
 	r := newRunner(b.cfg, w, b.target)
 	stop := b.watch(ctx, r)
-	busy := processorTime()
+	cpuTime := cpuTimeUsed()
 	b.setDistance(b.cfg.Distance)
 	rec, err := r.run(ctx)
 	b.setDistance(0)
-	busy = processorTime() - busy
+	cpuTime = cpuTimeUsed() - cpuTime
 	stop()
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 	res.Checks, res.Conditions, res.Store = checks, b.cond, cost
 	if b.cond.SameMachine && b.cfg.Binary == "" && !slices.Contains([]string{"postgres", "tigerbeetle"}, b.cfg.Target) { // these run in other processes
 		res.ResidentBytes = residentBytes()
-		res.ProcessorMicros = float64(busy.Microseconds()) / float64(r.answered.Load())
+		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(r.answered.Load())
 	}
 	return res, nil
 }

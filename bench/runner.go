@@ -51,7 +51,7 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 	if p, ok := r.w.(phased); ok {
 		r.end = p.until()
 	}
-	r.tick = tickOf(r.end.Sub(r.start))
+	r.tick = timelineInterval(r.end.Sub(r.start))
 	s := newSchedule(r.cfg, r.start, r.end, limit)
 	ctx, cancel := context.WithDeadline(ctx, r.end.Add(drainTimeout))
 	defer cancel()
@@ -79,8 +79,8 @@ func (r *runner) run(ctx context.Context) (*recorder, error) {
 	return sum, nil
 }
 
-// tickOf returns a timeline interval that divides d into at most about 120 points.
-func tickOf(d time.Duration) time.Duration {
+// timelineInterval returns a timeline interval that divides d into at most about 120 points.
+func timelineInterval(d time.Duration) time.Duration {
 	for _, t := range []time.Duration{50 * time.Millisecond, 100 * time.Millisecond, 250 * time.Millisecond, time.Second, 10 * time.Second} {
 		if d/t <= 120 {
 			return t
@@ -100,7 +100,7 @@ func (r *runner) caller(ctx context.Context, s *schedule, rec *recorder) {
 	}
 }
 
-// sleeperFactory is replaced in tests, because the poller ignores their fake clock.
+// sleeperFactory is replaced in tests, because newSleeper's timer ignores their fake clock.
 var sleeperFactory = newSleeper
 
 // maxSleep bounds how late a cancellation is noticed.
@@ -200,19 +200,19 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	}
 }
 
-// inWindow reports whether a time is within the measured window.
+// counts reports whether a completion at the given time is counted, that is, within the measured window.
 func (r *runner) counts(at time.Time) bool { return !at.Before(r.begin) && at.Before(r.end) }
 
-// send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses, with the one
-// that the caller acts on last.
+// send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses; the caller
+// acts on the last one.
 func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
 	if s.duplicate {
-		var twin []Reply
+		var duplicate []Reply
 		var wg sync.WaitGroup
-		wg.Go(func() { twin = r.target.Do(ctx, s.commands) })
+		wg.Go(func() { duplicate = r.target.Do(ctx, s.commands) })
 		responses = append(responses, r.target.Do(ctx, s.commands))
 		wg.Wait()
-		responses = append(responses, twin)
+		responses = append(responses, duplicate)
 	} else {
 		responses = append(responses, r.target.Do(ctx, s.commands))
 	}
@@ -272,7 +272,7 @@ func (r *runner) recordReply(rec *recorder, s *step, c *ledger.Command, a *Reply
 			rec.commandsInWindow++
 		}
 		if a.Code == "" { // rejections have no bucket
-			rec.keys[hotKey{c.Budget.Key, a.Bucket}]++
+			rec.keys[bucketKey{c.Budget.Key, a.Bucket}]++
 		}
 	}
 	switch {

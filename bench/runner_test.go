@@ -144,7 +144,7 @@ func TestVoidRuns(t *testing.T) {
 	}{
 		"audit":   {"hot", ok, Audit{Problems: []string{"chain_intact: 1 problems"}}},
 		"silent":  {"hot", ok, Audit{}},
-		"refusal": {"hot", func(c []ledger.Command) []Reply { return failed(len(c), ledger.IllegalState, errors.New("no")) }, Audit{OK: true}},
+		"refusal": {"hot", func(c []ledger.Command) []Reply { return failedReplies(len(c), ledger.IllegalState, errors.New("no")) }, Audit{OK: true}},
 		"twice":   {"lifecycle", ok, Audit{OK: true}},
 		"answers": {"hot", func([]ledger.Command) []Reply { return nil }, Audit{OK: true}},
 	} {
@@ -165,7 +165,7 @@ func TestOverloadIsCounted(t *testing.T) {
 	cfg.Callers = 1
 	r, err := drive(t, cfg, &fake{audit: Audit{OK: true}, do: func(c []ledger.Command) []Reply {
 		if n++; n%2 == 0 {
-			return failed(len(c), ledger.Overloaded, errors.New("busy"))
+			return failedReplies(len(c), ledger.Overloaded, errors.New("busy"))
 		}
 		return make([]Reply, len(c))
 	}})
@@ -176,7 +176,7 @@ func TestOverloadIsCounted(t *testing.T) {
 		t.Errorf("%d commands, outcomes %v", r.Commands, r.Outcomes)
 	}
 	if _, err := drive(t, cfg, &fake{do: func(c []ledger.Command) []Reply {
-		return failed(len(c), ledger.Unavailable, errors.New("down"))
+		return failedReplies(len(c), ledger.Unavailable, errors.New("down"))
 	}}); !errors.Is(err, errNoResults) {
 		t.Errorf("a target that is down: %v", err)
 	}
@@ -194,7 +194,7 @@ func TestRecordersMerge(t *testing.T) {
 			record(r.all, d)
 			record(r.hist("reserve"), d)
 			r.counts["accepted"]++
-			r.keys[hotKey{"b", uint16(i % 2)}]++
+			r.keys[bucketKey{"b", uint16(i % 2)}]++
 			r.tasks++
 			r.commandsInWindow += 2
 			r.tally.add(&ledger.Command{Op: ledger.OpReserve, Amount: int64(i) + 1}, &Reply{})
@@ -209,7 +209,7 @@ func TestRecordersMerge(t *testing.T) {
 	if got, want := percentiles(sum.hist("reserve")), percentiles(one.hist("reserve")); got != want {
 		t.Errorf("merged %+v, want %+v", got, want)
 	}
-	if sum.tasks != 1000 || sum.commandsInWindow != 2000 || sum.counts["accepted"] != 1000 || sum.keys[hotKey{"b", 1}] != 500 {
+	if sum.tasks != 1000 || sum.commandsInWindow != 2000 || sum.counts["accepted"] != 1000 || sum.keys[bucketKey{"b", 1}] != 500 {
 		t.Errorf("merged counts: %+v", sum)
 	}
 	if got := sum.tally.budget(ledger.BudgetID{}); got.taken != 1000 || got.accepted != 500_500 {
@@ -245,7 +245,7 @@ func TestPreloadSettles(t *testing.T) {
 	if !maps.Equal(sent, want) {
 		t.Errorf("sent %v, want %v", sent, want)
 	}
-	down := &fake{do: func(c []ledger.Command) []Reply { return failed(len(c), ledger.Unavailable, errors.New("down")) }}
+	down := &fake{do: func(c []ledger.Command) []Reply { return failedReplies(len(c), ledger.Unavailable, errors.New("down")) }}
 	if err := fill(t.Context(), down, 1, command, func(int, int) {}); err == nil || !strings.Contains(err.Error(), "down") {
 		t.Errorf("a target that is down: %v", err)
 	}

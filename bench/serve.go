@@ -68,15 +68,15 @@ type externalTarget struct {
 	expected map[ledger.BudgetID]*expectedBalances
 }
 
-// expectedBalances tracks a budget according to the responses: the funded and reserved amounts in minor units, and
-// the accepted reserves and commits.
+// expectedBalances holds a budget's state as implied by the responses. funded and taken (reserved or committed) are
+// in minor units; reserves and commits count accepted commands.
 type expectedBalances struct {
 	funded, taken     int64
 	reserves, commits uint64
 }
 
 // matches reports whether b agrees with the responses. Commits carry no amount, so the held amount is checked only if
-// all or none were committed.
+// all reserves were committed or none were.
 func (t *expectedBalances) matches(b *ledger.Balances) bool {
 	return b.Funded == t.funded && b.Available == t.funded-t.taken && b.Reserved+b.Committed == t.taken &&
 		(t.commits != t.reserves || b.Reserved == 0) && (t.commits != 0 || b.Committed == 0)

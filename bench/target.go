@@ -24,7 +24,7 @@ type Reply struct {
 	Bucket   uint16
 	// Amount is the amount moved, in minor units.
 	Amount int64
-	// Requested and Available are in minor units (INSUFFICIENT_BUDGET).
+	// Requested and Available are set for INSUFFICIENT_BUDGET, in minor units.
 	Requested, Available int64
 	// Err is the error, if any.
 	Err error
@@ -79,13 +79,13 @@ type Audit struct {
 
 // Deps supplies the engines and nodes that this package may not import.
 type Deps struct {
-	// Shared names an external engine such as "FoundationDB", or is empty for the embedded one. If it is set,
+	// Shared names an external engine such as "FoundationDB", or is empty for the embedded engine. If it is set,
 	// OpenEngine ignores dir, and a run removes its data on a best-effort basis.
 	Shared string
 	// Cluster, if not nil, controls the shared engine, which then belongs to the benchmark alone. Opening a target
 	// deletes all its data.
 	Cluster Cluster
-	// Store returns the --store argument for a node of Config.Binary that may keep its data in dir.
+	// Store returns the --store argument for a node started from Config.Binary. An embedded store is placed in dir.
 	Store func(dir string) string
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
@@ -138,7 +138,7 @@ var openers = []struct {
 	{"node", "a node in this process, over loopback", openNode},
 	{"server", "a running server (--server)", openServer},
 	{"executor", "the executor in this process, without RPC", openExecutor},
-	{"raw", "the engine in the ledger's block layout, with no ledger logic: the ceiling", openRaw},
+	{"raw", "the engine with the ledger's block layout and no ledger logic: an upper bound", openRaw},
 	{"rmw", "the engine alone, reading and writing one hot key per call", openRmw},
 	{"noop", "a node's server with an executor that does nothing", openNoop},
 	{"tigerbeetle", "TigerBeetle with one transfer per command, through its own client (run in the source directory, with tigerbeetle on PATH)", openTigerbeetle},
@@ -211,13 +211,13 @@ func auditOf(r *audit.Report, took time.Duration) *Audit {
 	a := &Audit{OK: r.OK(), Entries: r.Entries, Reservations: r.Reservations, Seconds: took.Seconds()}
 	for _, c := range r.Checks {
 		if c.Problems > 0 {
-			a.Problems = append(a.Problems, problem(c.Name, c.Problems, c.Examples))
+			a.Problems = append(a.Problems, formatProblem(c.Name, c.Problems, c.Examples))
 		}
 	}
 	return a
 }
 
-func problem(name string, n uint64, examples []string) string {
+func formatProblem(name string, n uint64, examples []string) string {
 	s := fmt.Sprintf("%s: %d problems", name, n)
 	if len(examples) > 0 {
 		s += ", such as: " + examples[0]

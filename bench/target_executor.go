@@ -44,7 +44,7 @@ func tempDir(cfg Config) (dir string, remove func() error, err error) {
 
 func openExecutor(ctx context.Context, cfg Config, deps Deps) (_ Target, err error) {
 	if deps.OpenEngine == nil {
-		return nil, errors.New("there is no engine to open")
+		return nil, errors.New("Deps.OpenEngine is not set")
 	}
 	dir, remove, err := tempDir(cfg)
 	if err != nil {

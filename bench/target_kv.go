@@ -13,9 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// kvOnly benchmarks a storage engine through the kv interface, with no ledger logic. As the raw target, it writes
-// what raw writes to Pebble. As the rmw target, every call reads and writes its budget's one hot key, the usual way
-// to keep a balance in such a store.
+// kvOnly benchmarks a storage engine through the kv interface, with no ledger logic. For the "raw" target, it writes
+// the same rows that type raw writes to Pebble. For the "rmw" (read-modify-write) target, every call updates one key
+// per budget, which is the conventional way to store a balance.
 type kvOnly struct {
 	engine kv.Store
 	rmw    bool
@@ -37,7 +37,7 @@ func openRmw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 
 func openKV(ctx context.Context, cfg Config, deps Deps, rmw bool) (Target, error) {
 	if deps.OpenEngine == nil {
-		return nil, errors.New("there is no engine to open")
+		return nil, errors.New("Deps.OpenEngine is not set")
 	}
 	dir, remove, err := tempDir(cfg)
 	if err != nil {
@@ -58,7 +58,7 @@ func (k *kvOnly) Make(_ context.Context, b budgetSpec) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.buckets+b.buckets > maxRawBuckets {
-		return fmt.Errorf("the raw engine takes up to %d buckets", maxRawBuckets)
+		return fmt.Errorf("the raw engine supports at most %d buckets", maxRawBuckets)
 	}
 	for i := range b.buckets {
 		k.free <- &rawBucket{name: fmt.Sprintf("%s/%d", b.id, i)}
@@ -82,7 +82,7 @@ func (k *kvOnly) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 		}
 	}
 	if err != nil {
-		return failed(len(cmds), ledger.Unavailable, err)
+		return failedReplies(len(cmds), ledger.Unavailable, err)
 	}
 	k.commands.Add(uint64(len(cmds)))
 	k.batches.Add(1)
@@ -139,7 +139,7 @@ func (k *kvOnly) commit(ctx context.Context, b *rawBucket, cmds []ledger.Command
 		block := make([]byte, len(cmds)*rawEntry)
 		sum := sha256.Sum256(block)
 		tx.Set(fmt.Appendf(nil, "%sled/%s/%016x", k.prefix, b.name, b.seq), block[:min(len(block), kv.MaxValueBytes)])
-		tx.Set(fmt.Appendf(nil, "%sexp/%s/%016x", k.prefix, b.name, b.seq), block[:len(cmds)*rawDue])
+		tx.Set(fmt.Appendf(nil, "%sexp/%s/%016x", k.prefix, b.name, b.seq), block[:len(cmds)*rawExpiryLine])
 		tx.Set(fmt.Appendf(nil, "%sout/%s/%016x", k.prefix, b.name, b.seq), sum[:])
 		tx.Set(hot, row[:rawBalance])
 		return nil

@@ -22,7 +22,7 @@ type noop struct{}
 // openNoop serves the API over loopback as a node does.
 func openNoop(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	if deps.ServeAPI == nil {
-		return nil, errors.New("there is no server to start")
+		return nil, errors.New("Deps.ServeAPI is not set")
 	}
 	api, err := rpc.NewServer(rpc.DefaultConfig(), rpc.Deps{
 		Executor: noop{}, Reader: noop{}, Lists: noop{}, Previewer: struct{ rpc.Previewer }{}, Maintainer: struct{ rpc.Maintainer }{}, Log: zerolog.Nop(),
@@ -38,7 +38,7 @@ func openNoop(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 		return nil, err
 	}
 	r := newRemote(url, cfg, nil, "")
-	r.engine, r.stop, r.hasLedger = "none: every command is accepted and forgotten", stop, false
+	r.engine, r.stop, r.hasLedger = "none: every command is accepted and discarded", stop, false
 	return r, nil
 }
 
@@ -67,7 +67,7 @@ func (noop) DoAll(_ context.Context, cs []ledger.Command) []ledger.Reply {
 	return out
 }
 
-// errNoReads is returned by reads, which no load uses.
+// errNoReads is returned by the read methods of targets that store no ledger.
 var errNoReads = errors.New("this target stores no data")
 
 // Budget implements rpc.Reader.

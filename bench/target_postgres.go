@@ -50,8 +50,8 @@ const (
 	pgExpire  = "SELECT coffer_bench.lapse(1000)"
 )
 
-// pgSpare is the number of connections in addition to the callers'.
-const pgSpare = 4
+// pgSpareConns is the number of connections in addition to the callers'.
+const pgSpareConns = 4
 
 // startPostgres starts a private server in a new directory. stop stops it and removes the directory.
 func startPostgres(ctx context.Context, cfg Config) (dsn string, stop func() error, err error) {
@@ -83,7 +83,7 @@ func openPostgres(ctx context.Context, cfg Config, _ Deps) (_ Target, err error)
 	if err != nil {
 		return nil, fmt.Errorf("--pg-dsn: %w", err)
 	}
-	pc.MaxConns = int32(min(cfg.Callers, maxPgCallers) + pgSpare)
+	pc.MaxConns = int32(min(cfg.Callers, maxPgCallers) + pgSpareConns)
 	pc.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheStatement
 	if p.pool, err = pgxpool.NewWithConfig(ctx, pc); err != nil {
 		return nil, err
@@ -145,8 +145,8 @@ func (p *postgres) stopExpiry() error {
 
 // Make implements Target.
 func (p *postgres) Make(ctx context.Context, b budgetSpec) error {
-	if b.policy.Exhaustion == ledger.Exact && b.funded < plenty/2048 {
-		return errors.New("this schema has no EXACT budgets: a bucket spends its own money only")
+	if b.policy.Exhaustion == ledger.Exact && b.funded < ampleFunds/2048 {
+		return errors.New("the PostgreSQL schema does not support EXACT budgets: buckets cannot borrow from each other")
 	}
 	p.mu.Lock()
 	n := pgBudget{number: len(p.budgets) + 1, route: ledger.Budget{ID: b.id, Epoch: ledger.Epoch{Buckets: uint16(b.buckets)}}}
@@ -162,7 +162,7 @@ func (p *postgres) Make(ctx context.Context, b budgetSpec) error {
 // separate transactions, so that each can fail independently.
 func (p *postgres) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	if len(cmds) == 2 && cmds[0].Op == ledger.OpReserve && cmds[1].Op == ledger.OpCommit && cmds[0].Key == cmds[1].Key {
-		r := p.one(ctx, &cmds[0], pgBuy)
+		r := p.single(ctx, &cmds[0], pgBuy)
 		return []Reply{r, r}
 	}
 	if p.pipeline && len(cmds) > 1 {
@@ -170,12 +170,12 @@ func (p *postgres) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	}
 	out := make([]Reply, len(cmds))
 	for i := range cmds {
-		out[i] = p.one(ctx, &cmds[i], pgReserve)
+		out[i] = p.single(ctx, &cmds[i], pgReserve)
 	}
 	return out
 }
 
-func (p *postgres) one(ctx context.Context, c *ledger.Command, reserve string) Reply {
+func (p *postgres) single(ctx context.Context, c *ledger.Command, reserve string) Reply {
 	sql, args, bucket := p.query(c, reserve)
 	var outcome string
 	err := p.pool.QueryRow(ctx, sql, args...).Scan(&outcome)
@@ -196,7 +196,7 @@ func (p *postgres) doPipelined(ctx context.Context, cmds []ledger.Command) []Rep
 		})
 	}
 	if err := p.pool.SendBatch(ctx, b).Close(); err != nil {
-		return failed(len(cmds), ledger.Unavailable, err)
+		return failedReplies(len(cmds), ledger.Unavailable, err)
 	}
 	return out
 }

@@ -20,12 +20,12 @@ const processStartTimeout = time.Minute
 
 // startProcess runs "binary serve" on store with default settings, and returns the node's base URL once it serves.
 func startProcess(ctx context.Context, binary, store string) (url string, stop func() error, err error) {
-	// Only stop ends the node, so that it answers the calls in flight.
-	life, terminate := context.WithCancel(context.WithoutCancel(ctx))
-	cmd := exec.CommandContext(life, binary, "serve", "--listen", "127.0.0.1:0", "--store", store, "--node-id", "bench", "--log-format", "json")
+	// Ignore cancellation of ctx so that in-flight calls complete. Only stop ends the node.
+	processCtx, terminate := context.WithCancel(context.WithoutCancel(ctx))
+	cmd := exec.CommandContext(processCtx, binary, "serve", "--listen", "127.0.0.1:0", "--store", store, "--node-id", "bench", "--log-format", "json")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = drainTimeout
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { // settings meant for the user's own nodes
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { // drop settings meant for the user's own nodes
 		return strings.HasPrefix(v, "COFFER_") && !strings.HasPrefix(v, "COFFER_TEST_")
 	})
 	log, err := cmd.StderrPipe()
@@ -73,6 +73,6 @@ func followLog(log io.Reader, serving chan<- string) (last string) {
 			serving <- event.URL
 		}
 	}
-	_, _ = io.Copy(io.Discard, log) // the rest after an overlong line
+	_, _ = io.Copy(io.Discard, log) // drain the log if an overlong line stopped the scanner
 	return last
 }

@@ -20,11 +20,11 @@ import (
 
 // Row sizes of the raw engine, in bytes. They approximate the ledger's rows for a reserve.
 const (
-	rawRow     = 250 // a reservation
-	rawEntry   = 180 // one entry of a block
-	rawDue     = 30  // one line of an expiry row
-	rawBalance = 80
-	rawPointer = 32
+	rawRow        = 250 // a reservation
+	rawEntry      = 180 // one entry of a block
+	rawExpiryLine = 30  // one line of an expiry row
+	rawBalance    = 80
+	rawPointer    = 32
 )
 
 // raw is Pebble with the ledger's block layout and no ledger logic. It is the upper bound for the executor's
@@ -64,7 +64,7 @@ func openRaw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	defer cache.Unref()
 	opt := &pebble.Options{
 		Cache: cache, FormatMajorVersion: pebble.FormatValueSeparation, MemTableSize: 64 << 20,
-		MemTableStopWritesThreshold: 4, L0CompactionThreshold: 4, Logger: silent{},
+		MemTableStopWritesThreshold: 4, L0CompactionThreshold: 4, Logger: nopLogger{},
 	}
 	opt.EnsureDefaults()
 	for i := range opt.Levels {
@@ -84,19 +84,19 @@ func openRaw(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	return r, nil
 }
 
-// silent discards Pebble's log. Errors are also returned to the caller.
-type silent struct{}
+// nopLogger discards Pebble's log. Errors are also returned to the caller.
+type nopLogger struct{}
 
-func (silent) Infof(string, ...any)           {}
-func (silent) Errorf(string, ...any)          {}
-func (silent) Fatalf(format string, a ...any) { panic(fmt.Sprintf(format, a...)) }
+func (nopLogger) Infof(string, ...any)           {}
+func (nopLogger) Errorf(string, ...any)          {}
+func (nopLogger) Fatalf(format string, a ...any) { panic(fmt.Sprintf(format, a...)) }
 
 // Make implements Target.
 func (r *raw) Make(_ context.Context, b budgetSpec) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.buckets+b.buckets > maxRawBuckets {
-		return fmt.Errorf("the raw engine takes up to %d buckets", maxRawBuckets)
+		return fmt.Errorf("the raw engine supports at most %d buckets", maxRawBuckets)
 	}
 	if r.buckets > 0 && r.commands.Load() > 0 { // a new round: drop the previous round's buckets
 		for range r.buckets {
@@ -117,11 +117,11 @@ func (r *raw) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	select {
 	case b = <-r.free:
 	case <-ctx.Done():
-		return failed(len(cmds), ledger.Unavailable, ctx.Err())
+		return failedReplies(len(cmds), ledger.Unavailable, ctx.Err())
 	}
 	defer func() { r.free <- b }()
 	if err := r.commit(b, cmds); err != nil {
-		return failed(len(cmds), ledger.Unavailable, err)
+		return failedReplies(len(cmds), ledger.Unavailable, err)
 	}
 	r.mu.Lock()
 	r.sizes[len(cmds)]++
@@ -130,7 +130,7 @@ func (r *raw) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	return make([]Reply, len(cmds))
 }
 
-func failed(n int, code ledger.Code, err error) []Reply {
+func failedReplies(n int, code ledger.Code, err error) []Reply {
 	out := make([]Reply, n)
 	for i := range out {
 		out[i] = Reply{Code: code, Err: err}
@@ -159,7 +159,7 @@ func (r *raw) commit(b *rawBucket, cmds []ledger.Command) error {
 		table string
 		value []byte
 	}{
-		{"led", block}, {"exp", r.filler[:n*rawDue]}, {"out", sum[:rawPointer]},
+		{"led", block}, {"exp", r.filler[:n*rawExpiryLine]}, {"out", sum[:rawPointer]},
 	} {
 		if err := batch.Set(fmt.Appendf(nil, "%s/%s/%016x", row.table, b.name, b.seq), row.value, nil); err != nil {
 			return err
@@ -219,7 +219,7 @@ func (r *raw) Audit(ctx context.Context, _ func(string, uint64)) (*Audit, error)
 		return nil, err
 	}
 	if a.OK = a.Reservations == r.commands.Load(); !a.OK {
-		a.Problems = []string{fmt.Sprintf("%d rows are stored of %d written", a.Reservations, r.commands.Load())}
+		a.Problems = []string{fmt.Sprintf("found %d rows, but %d were written", a.Reservations, r.commands.Load())}
 	}
 	return a, nil
 }

@@ -22,12 +22,12 @@ import (
 // remote is a server, called through the Go client.
 type remote struct {
 	client *client.Client
-	// web fetches the server's metrics.
-	web    *http.Client
-	url    string
-	engine string
-	token  string       // empty for none
-	stop   func() error // stops anything started for this target
+	// metricsClient fetches the server's metrics.
+	metricsClient *http.Client
+	url           string
+	engine        string
+	token         string       // empty for none
+	stop          func() error // stops anything started for this target
 	// hasLedger is set if the server has a ledger to audit.
 	hasLedger bool
 }
@@ -45,7 +45,7 @@ func newRemote(url string, cfg Config, tlsConfig *tls.Config, token string) *rem
 	}
 	return &remote{
 		client: client.New(url, opts...), url: url, token: token, hasLedger: true, stop: func() error { return nil },
-		web: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig.Clone(), ForceAttemptHTTP2: true}},
+		metricsClient: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsConfig.Clone(), ForceAttemptHTTP2: true}},
 	}
 }
 
@@ -74,7 +74,7 @@ func openNode(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 			return startProcess(ctx, cfg.Binary, deps.Store(dir))
 		}
 	} else if cfg.Binary != "" || start == nil {
-		return nil, errors.New("there is no node to start")
+		return nil, errors.New("cannot start a node: Deps.StartNode or Deps.Store is not set")
 	}
 	dir, remove, err := tempDir(cfg)
 	if err != nil {
@@ -117,7 +117,7 @@ func (r *remote) Make(ctx context.Context, b budgetSpec) error {
 // Do implements Target. It uses a unary call for one command and Execute for more.
 func (r *remote) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	if len(cmds) == 1 {
-		return []Reply{r.one(ctx, &cmds[0])}
+		return []Reply{r.single(ctx, &cmds[0])}
 	}
 	msgs := make([]*cofferv1.Command, len(cmds))
 	for i := range cmds {
@@ -138,7 +138,7 @@ func (r *remote) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	return out
 }
 
-func (r *remote) one(ctx context.Context, c *ledger.Command) Reply {
+func (r *remote) single(ctx context.Context, c *ledger.Command) Reply {
 	var o *cofferv1.Outcome
 	var err error
 	switch m := convert.MessageOf(c).GetCommand().(type) {
@@ -210,7 +210,7 @@ func (r *remote) Audit(ctx context.Context, progress func(string, uint64)) (*Aud
 	a := &Audit{OK: rep.GetOk(), Entries: rep.GetEntries(), Reservations: rep.GetReservations(), Seconds: time.Since(start).Seconds()}
 	for _, c := range rep.GetChecks() {
 		if c.GetProblems() > 0 {
-			a.Problems = append(a.Problems, problem(c.GetName(), c.GetProblems(), c.GetExamples()))
+			a.Problems = append(a.Problems, formatProblem(c.GetName(), c.GetProblems(), c.GetExamples()))
 		}
 	}
 	return a, nil
@@ -226,12 +226,12 @@ func (r *remote) Counters(ctx context.Context) (Counters, error) {
 	if err != nil {
 		return Counters{}, err
 	}
-	web := *r.web
+	httpClient := *r.metricsClient
 	if r.token != "" {
 		req.Header.Set("Authorization", "Bearer "+r.token)
-		web.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		httpClient.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	}
-	res, err := web.Do(req)
+	res, err := httpClient.Do(req)
 	if err != nil {
 		return Counters{}, err
 	}
@@ -275,6 +275,6 @@ func (r *remote) Engine() string { return r.engine }
 // Close implements Target.
 func (r *remote) Close() error {
 	r.client.Close()
-	r.web.CloseIdleConnections()
+	r.metricsClient.CloseIdleConnections()
 	return r.stop()
 }

@@ -24,7 +24,7 @@ type driver interface {
 // tigerbeetle runs the TigerBeetle driver as a subprocess. The driver uses Serve, so it is measured like every other
 // target.
 type tigerbeetle struct {
-	Target  // nil: only the methods below are called on a driver
+	Target  // nil; a driver needs only the methods defined below
 	program *exec.Cmd
 	configs io.WriteCloser
 	rounds  *json.Decoder
@@ -35,10 +35,10 @@ type tigerbeetle struct {
 
 func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
 	if _, err := exec.LookPath("tigerbeetle"); err != nil {
-		return nil, fmt.Errorf("get its program from github.com/tigerbeetle/tigerbeetle, in the version of the client in %s/go.mod: %w", tigerbeetleModule, err)
+		return nil, fmt.Errorf("install the tigerbeetle binary from github.com/tigerbeetle/tigerbeetle, in the version that %s/go.mod requires: %w", tigerbeetleModule, err)
 	}
 	if _, err := os.Stat(filepath.Join(tigerbeetleModule, "go.mod")); err != nil {
-		return nil, fmt.Errorf("run this in the folder of Coffer's source, which has the program for TigerBeetle: %w", err)
+		return nil, fmt.Errorf("run this in Coffer's source directory, which contains the TigerBeetle driver: %w", err)
 	}
 	dir, remove, err := tempDir(cfg)
 	if err != nil {
@@ -46,7 +46,7 @@ func openTigerbeetle(ctx context.Context, cfg Config, _ Deps) (Target, error) {
 	}
 	t := &tigerbeetle{remove: remove}
 	t.program = exec.CommandContext(ctx, "go", "run", "-C", tigerbeetleModule, ".", dir) //nolint:gosec // our own folder
-	// The driver measures the disk of TMPDIR. Forcing cgo makes Go report a missing C compiler.
+	// The driver measures fsync time in TMPDIR. Forcing cgo makes Go report a missing C compiler.
 	t.program.Env = append(os.Environ(), "TMPDIR="+dir, "CGO_ENABLED=1")
 	t.program.Stderr = &t.log
 	var out io.Reader
@@ -70,7 +70,7 @@ func (t *tigerbeetle) drive(ctx context.Context, cfg Config) (*Result, error) {
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("the program for TigerBeetle has ended: %w", errors.Join(ctx.Err(), err, t.end()))
+		return nil, fmt.Errorf("the TigerBeetle driver exited: %w", errors.Join(ctx.Err(), err, t.end()))
 	case r.Void != nil:
 		return nil, r.Void
 	case r.Error != "":
@@ -91,7 +91,7 @@ func (t *tigerbeetle) Engine() string { return "TigerBeetle" }
 // Close implements Target.
 func (t *tigerbeetle) Close() error { return errors.Join(t.end(), t.remove()) }
 
-// stop stops the driver and TigerBeetle. An error includes the driver's output.
+// end stops the driver and TigerBeetle. An error includes the driver's output.
 func (t *tigerbeetle) end() error {
 	if t.program == nil {
 		return nil

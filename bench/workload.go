@@ -20,8 +20,8 @@ const currency = "BRL"
 // holdTTL is the TTL of holds that should not expire.
 const holdTTL = time.Hour
 
-// plenty is an amount that no run can exhaust, in minor units.
-const plenty = int64(1) << 50
+// ampleFunds is an amount that no run can exhaust, in minor units.
+const ampleFunds = int64(1) << 50
 
 // budgetSpec describes a budget to create before the load.
 type budgetSpec struct {
@@ -76,14 +76,14 @@ var workloadTable = []struct {
 	make       func(Config, int) (workload, error)
 }{
 	{"hot", "one budget, one bucket: reserves", newHot},
-	{"limits", "as hot, with three limits: for each customer, for each customer and code, and for everybody", newLimited},
+	{"limits", "like hot, with three limits: per customer, per customer and code, and global", newLimited},
 	{"spread", "one budget of 16 buckets: reserve and commit", newSpread},
 	{"zipf", "many budgets, few of them popular: reserves", newZipf},
 	{"lifecycle", "reserve, then commit, release or expiry, then refunds; with duplicates and lost responses", newLifecycle},
 	{"batch", "16 buckets: many reserves in one call", newBatch},
 	{"exhaust", "the last 1 % of a budget, EXACT and STRICT", newExhaust},
 	{"expiry-storm", "reserves while many holds expire at once", newStorm},
-	{"grown", "as spread, on a store with many reservations in it", newGrown},
+	{"grown", "like spread, on a store preloaded with many reservations", newGrown},
 	{"file", "the orders of a CSV file: reserve and commit", newFile},
 }
 
@@ -126,7 +126,7 @@ func newBaseWorkload(cfg Config, round, buckets int, policy ledger.Policy) baseW
 	if cfg.Buckets > 0 {
 		buckets = cfg.Buckets
 	}
-	return baseWorkload{cfg: cfg, names: n, specs: []budgetSpec{{id: n.budget("main"), buckets: buckets, funded: plenty, policy: policy}}}
+	return baseWorkload{cfg: cfg, names: n, specs: []budgetSpec{{id: n.budget("main"), buckets: buckets, funded: ampleFunds, policy: policy}}}
 }
 
 func (p *baseWorkload) budgets() []budgetSpec     { return p.specs }

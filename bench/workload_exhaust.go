@@ -15,11 +15,12 @@ const (
 	exhaustMax    = 45
 	exhaustDemand = 2 // approximate ratio of demand to balance
 	sweepShare    = 4 // the last 1/sweepShare of the orders use the smallest amount
-	// holdsPerBucket is the number of holds that spend a bucket's first 99%.
+	// holdsPerBucket is the number of preloaded holds that use up the first 99% of a bucket.
 	holdsPerBucket = 200
 )
 
-// exhaust spends the last 1% of an EXACT and a STRICT budget, alternately. PostgreSQL has only the STRICT one.
+// exhaust spends the last 1% of two budgets, one EXACT and one STRICT, alternating between them. The PostgreSQL
+// target supports only the STRICT budget.
 type exhaust struct {
 	baseWorkload
 	left int64 // balance of each budget when the load starts, in minor units
@@ -105,7 +106,7 @@ func (e *exhaust) check(ctx context.Context, t Target, tally *tally) ([]Check, e
 		out = append(out,
 			checkf(name+": less than the smallest order is left", b.Available < exhaustMin, "%d left, the smallest order is %d", b.Available, exhaustMin),
 			checkf(name+": no order was refused while the budget had its amount", g.spurious == 0 && (g.refused == 0 || g.minRejected > b.Available),
-				"%d refusals name an amount that was there; the least amount refused is %d, %d are left", g.spurious, g.minRejected, b.Available))
+				"%d rejections reported enough funds; the smallest rejected amount is %d, %d are left", g.spurious, g.minRejected, b.Available))
 	}
 	return out, nil
 }
@@ -125,19 +126,19 @@ func newStorm(cfg Config, round int) (workload, error) {
 	return s, nil
 }
 
-func (s *storm) task(i uint64) task { return s.one(i) }
+func (s *storm) task(i uint64) task { return s.single(i) }
 
-// stormFill is a conservative preload rate, in holds per second.
-const stormFill = 5000
+// stormPreloadRate is a conservative estimate of the preload rate, in holds per second.
+const stormPreloadRate = 5000
 
 // preload stores holds that all expire together, after the preload, the warm-up and the quiet phase.
 func (s *storm) preload(ctx context.Context, t Target, progress func(done, total int)) error {
-	s.due = s.now().Add(time.Second + time.Duration(s.cfg.Preload)*time.Second/stormFill + s.cfg.Warmup + s.cfg.Duration)
+	s.due = s.now().Add(time.Second + time.Duration(s.cfg.Preload)*time.Second/stormPreloadRate + s.cfg.Warmup + s.cfg.Duration)
 	err := fill(ctx, t, s.cfg.Preload, func(i int) ledger.Command {
 		return s.reserve(s.specs[1].id, s.names.order(uint64(i)+1<<32), 100, max(time.Second, s.due.Sub(s.now())))
 	}, progress)
 	if err == nil && s.due.Sub(s.now()) < s.cfg.Warmup+s.cfg.Duration/2 {
-		return fmt.Errorf("storing %d holds took so long that they lapse before the quiet phase is measured; lower --preload", s.cfg.Preload)
+		return fmt.Errorf("storing %d holds took so long that they expire before the quiet phase is measured; lower --preload", s.cfg.Preload)
 	}
 	return err
 }
@@ -162,5 +163,5 @@ func (s *storm) check(ctx context.Context, t Target, _ *tally) ([]Check, error) 
 		return nil, fmt.Errorf("balances of %s: %w", s.specs[1].id, err)
 	}
 	all := int64(s.cfg.Preload) * 100
-	return []Check{checkf("holds lapsed during the storm", b.Reserved < all || all == 0, "%d of %d holds lapsed", (all-b.Reserved)/100, s.cfg.Preload)}, nil
+	return []Check{checkf("holds expired during the storm", b.Reserved < all || all == 0, "%d of %d holds expired", (all-b.Reserved)/100, s.cfg.Preload)}, nil
 }

@@ -68,8 +68,8 @@ func (f *file) read(in io.Reader) error {
 		}
 		line, _ := r.FieldPos(0)
 		minor, err := strconv.ParseInt(rec[at[2]], 10, 64)
-		if err != nil || minor <= 0 || minor > plenty/1024 {
-			return fmt.Errorf("line %d: amount_minor is %.40q (allowed: whole minor units, 1 to %d)", line, rec[at[2]], plenty/1024)
+		if err != nil || minor <= 0 || minor > ampleFunds/1024 {
+			return fmt.Errorf("line %d: amount_minor is %.40q (allowed: whole minor units, 1 to %d)", line, rec[at[2]], ampleFunds/1024)
 		}
 		name := "main"
 		if at[3] >= 0 {
@@ -91,7 +91,7 @@ func (f *file) read(in io.Reader) error {
 		f.rows = append(f.rows, c)
 	}
 	if len(f.rows) == 0 {
-		return errors.New("there are no orders in it")
+		return errors.New("the file contains no orders")
 	}
 	return nil
 }

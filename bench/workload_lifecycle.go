@@ -30,17 +30,17 @@ func newLifecycle(cfg Config, round int) (workload, error) {
 func (l *lifecycle) task(i uint64) task {
 	r := l.rand(i)
 	minor := amount(r)
-	fate := r.IntN(100)
+	percentile := r.IntN(100)
 	ttl := holdTTL
-	if fate >= paidPercent+releasedPercent {
+	if percentile >= paidPercent+releasedPercent {
 		ttl = abandonedTTL
 	}
 	hold := l.reserve(l.specs[0].id, l.names.order(i), minor, ttl)
 	t := task{l.step(r, "reserve", hold)}
 	switch {
-	case fate < paidPercent:
+	case percentile < paidPercent:
 		t = append(t, l.step(r, "commit", followUp(ledger.OpCommit, hold)))
-	case fate < paidPercent+releasedPercent:
+	case percentile < paidPercent+releasedPercent:
 		return append(t, l.step(r, "release", followUp(ledger.OpRelease, hold)))
 	default:
 		return t

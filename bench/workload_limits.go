@@ -9,8 +9,8 @@ import (
 // limitedCustomers is the number of customers, large enough that few reach a limit.
 const limitedCustomers = 1_000_000
 
-// limited is one hot budget with three limits: a monthly amount per customer, daily uses per customer and code, and a
-// global count.
+// limited is the hot workload with three limits: a monthly amount per customer, daily uses per customer and code, and
+// a global count.
 type limited struct{ baseWorkload }
 
 func newLimited(cfg Config, round int) (workload, error) {
@@ -18,14 +18,14 @@ func newLimited(cfg Config, round int) (workload, error) {
 	name := func(s string) string { return l.names.prefix + s }
 	l.specs[0].limits = []*ledger.Limit{
 		{Tenant: tenant, Name: name("daily"), By: []string{"code", "customer"}, Max: 3, Per: ledger.PerDay, Zone: "America/Sao_Paulo"},
-		{Tenant: tenant, Name: name("everybody"), Max: plenty},
+		{Tenant: tenant, Name: name("everybody"), Max: ampleFunds},
 		{Tenant: tenant, Name: name("monthly"), By: []string{"customer"}, Max: 50_000, Currency: currency, Per: ledger.PerMonth, Zone: "America/Sao_Paulo"},
 	}
 	return l, nil
 }
 
 func (l *limited) task(i uint64) task {
-	t, r := l.one(i), l.rand(^i)
+	t, r := l.single(i), l.rand(^i)
 	t[0].commands[0].Attributes = []ledger.Attribute{
 		{Name: "code", Value: "SPRING" + strconv.Itoa(r.IntN(10))},
 		{Name: "customer", Value: "c-" + strconv.Itoa(r.IntN(limitedCustomers))},

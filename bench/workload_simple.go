@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// hot is one budget with one bucket, so all orders contend. On the raw engine each call carries Batch commands, like
-// a full group commit.
+// hot reserves on one budget with one bucket, so all orders contend. On the raw target each call carries Batch
+// commands, like a full group commit.
 type hot struct{ baseWorkload }
 
 func newHot(cfg Config, round int) (workload, error) {
@@ -22,11 +22,11 @@ func (h *hot) task(i uint64) task {
 	if h.cfg.Target == "raw" {
 		return h.batchReserve(i)
 	}
-	return h.one(i)
+	return h.single(i)
 }
 
-// singleReserve returns a task with one reserve.
-func (p *baseWorkload) one(i uint64) task {
+// single returns a task with one reserve.
+func (p *baseWorkload) single(i uint64) task {
 	return task{{op: "reserve", commands: []ledger.Command{p.reserve(p.specs[0].id, p.names.order(i), amount(p.rand(i)), holdTTL)}}}
 }
 
@@ -63,7 +63,7 @@ func newBatch(cfg Config, round int) (workload, error) {
 
 func (b *batch) task(i uint64) task {
 	if b.cfg.Target == "postgres" && !b.cfg.Pipeline {
-		return b.one(i)
+		return b.single(i)
 	}
 	return b.batchReserve(i)
 }
@@ -77,7 +77,7 @@ func newZipf(cfg Config, round int) (workload, error) {
 	z.specs = nil
 	for i := range cfg.Budgets {
 		s := first
-		s.id, s.funded = z.names.budget(fmt.Sprintf("z%05d", i)), plenty/1024
+		s.id, s.funded = z.names.budget(fmt.Sprintf("z%05d", i)), ampleFunds/1024
 		z.specs = append(z.specs, s)
 	}
 	return z, nil
@@ -93,7 +93,7 @@ func (z *zipf) task(i uint64) task {
 	return task{{op: "reserve", commands: []ledger.Command{z.reserve(b, z.names.order(i), amount(r), holdTTL)}}}
 }
 
-// grown is spread on a store preloaded with Preload reservations.
+// grown is the spread workload on a store that already holds Preload reservations.
 type grown struct {
 	spread
 	round int

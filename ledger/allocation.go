@@ -79,7 +79,7 @@ type Allocation struct {
 	// Total is the reserved amount until the first refund, and the committed amount afterwards.
 	Total int64
 	Lines []LineAllocation
-	// legacyGrowth makes resize weight an increase by the amounts paid so far, as older versions did.
+	// legacyGrowth selects the rule of older releases: resize spreads an increase by the cells' paid amounts.
 	legacyGrowth bool
 }
 
@@ -158,8 +158,8 @@ func (l *LineAllocation) refundable() []int64 {
 	return out
 }
 
-// allocate divides a quote's amounts among its funders. Line totals and funder totals are both exact: the funder
-// totals are apportioned first, and each line draws on the remainder of those totals.
+// allocate divides a quote's amounts among its funders. To keep both line totals and funder totals exact, it first
+// computes each funder's total, and then splits each line by what the funders have left.
 func allocate(q *Quote, total int64) *Allocation {
 	a := &Allocation{Quote: *q, Total: total, Lines: make([]LineAllocation, len(q.Lines))}
 	weights := []int64{1}
@@ -264,8 +264,8 @@ func originalShare(a *Allocation, at int, n int64) int64 {
 	return min(r.round(paid, returned+n, all)-r.round(paid, returned, all), paid-reversed)
 }
 
-// legacyShare prices units as older versions did: as a share of the line's refundable amount, which earlier refunds
-// by amount may have reduced.
+// legacyShare prices units by the rule of older releases: as a share of the line's refundable amount, which earlier
+// refunds by amount may have reduced.
 func legacyShare(a *Allocation, at int, n int64) int64 {
 	paid, reversed := a.Lines[at].Paid()
 	return a.Quote.Rounding.round(paid-reversed, n, a.Quote.Lines[at].Quantity-a.Lines[at].Returned)

@@ -60,7 +60,7 @@ type Bucket struct {
 	// Grants lists a wallet's grants in spending order. Their amounts are included in Available. It is nil if the
 	// wallet never had a grant.
 	Grants []Grant
-	// Lapsed lists expired grant credits that no late success has used yet, oldest first. Only Seq, Expires and
-	// Amount are set. They are not part of any balance.
+	// Lapsed lists grant credits that expired unspent, oldest first. A refunded charge that later succeeds can still
+	// use them. Only Seq, Expires and Amount are set, and no balance includes them.
 	Lapsed []Grant
 }

@@ -46,7 +46,7 @@ const (
 
 func (p Exhaustion) String() string { return [...]string{"EXACT", "STRICT"}[min(int(p), 1)] }
 
-// Risk selects the kinds of case that freeze a budget automatically; see package casefile.
+// Risk selects the kinds of review case that freeze a budget automatically; see package casefile.
 type Risk uint8
 
 // Risk classes.
@@ -57,7 +57,7 @@ const (
 
 func (r Risk) String() string { return [...]string{"DEFAULT", "STRICT"}[min(int(r), 1)] }
 
-// OnUnavailable selects the response to a Reserve that the store definitely did not apply.
+// OnUnavailable selects the response to a Reserve that definitely failed because the store was unavailable.
 type OnUnavailable uint8
 
 // Unavailability policies.
@@ -111,8 +111,8 @@ type Epoch struct {
 
 // next returns the epoch that follows e, with the given number of buckets.
 func (e Epoch) next(buckets uint16) Epoch {
-	made := max(e.Buckets+e.Retired, buckets)
-	return Epoch{Number: e.Number + 1, Buckets: buckets, Retired: made - buckets}
+	total := max(e.Buckets+e.Retired, buckets)
+	return Epoch{Number: e.Number + 1, Buckets: buckets, Retired: total - buckets}
 }
 
 // Budget is a budget's definition and state; its money is in its buckets.
@@ -130,7 +130,8 @@ type Budget struct {
 	// key of the last such command, whose receipt links to the previous one.
 	Version uint64
 	Changed string
-	// Final is the latest cutoff that has been read. All new entries get a later timestamp.
+	// Final is the latest cutoff at which balances were read. New entries get a later timestamp, so that read stays
+	// valid.
 	Final time.Time
 	// Definition is the canonical form of the Create command, kept to make Create idempotent.
 	Definition []byte
@@ -149,9 +150,9 @@ func (b *Budget) Route(k OrderKey) BucketID {
 	return id
 }
 
-// Buckets returns the number of active buckets, which have the indexes from 0. It excludes retired buckets and the
+// Buckets returns the number of active buckets, which are indexed from 0. It excludes retired buckets and the
 // unallocated bucket.
 func (b *Budget) Buckets() int { return int(b.Epoch.Buckets) }
 
-// Made returns the number of active and retired buckets. It excludes the unallocated bucket.
+// Made returns the number of buckets created so far, active and retired. It excludes the unallocated bucket.
 func (b *Budget) Made() int { return int(b.Epoch.Buckets) + int(b.Epoch.Retired) }

@@ -19,7 +19,7 @@ const (
 	OpSettlePayment                // set the outcome of a payment manually
 )
 
-// Beside reports whether o is an administrative operation rather than a ledger command.
+// Beside reports whether o is an administrative operation, which runs outside the ledger, rather than a command.
 func (o Op) Beside() bool { return o >= OpLimit && o <= OpSettlePayment }
 
 // Approvable reports whether a policy can require approval for o. That covers refunds, manual movements of money,
@@ -41,8 +41,8 @@ func (o Op) Proposable() bool {
 }
 
 // Approvable reports whether the command can require approval, given its operation and caller. Internal commands,
-// such as an automatic reshard, cannot; they are recognized by their reserved keys. Manual transfers between regions
-// are approvable even though they use reserved keys.
+// such as an automatic reshard, never do; they are recognized by their reserved idempotency keys. Manual transfers
+// between regions also use reserved keys, but are approvable.
 func (c *Command) Approvable() bool {
 	return (c.Op.Approvable() || c.By.Proposes) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.isManualTransfer())
 }
@@ -54,7 +54,7 @@ func (c *Command) checkCaller() *Rejection {
 	}
 	return &Rejection{
 		Code: PermissionDenied, Field: "operation", Value: c.Op.String(),
-		Limit: "case repairs and budget changes", Message: fmt.Sprintf("cannot be proposed, and %.64q may do nothing else", c.By.Person),
+		Limit: "case repairs and budget changes", Message: fmt.Sprintf("cannot be proposed, and %.64q has only propose permission", c.By.Person),
 	}
 }
 

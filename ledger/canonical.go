@@ -17,8 +17,8 @@ const (
 	canonicalVersionV2 = 2
 )
 
-// canonicalFields lists the significant fields of each operation in encoding order. The length-prefixed values follow
-// the version byte. Correlation IDs and the optional budget hint are not significant.
+// canonicalFields lists, in encoding order, the fields of each operation that a retry must repeat exactly. Their
+// length-prefixed values follow the version byte. Correlation IDs and the budget hint are excluded.
 var canonicalFields = map[Op][]string{
 	OpReserve: {"budget", "amount_minor", "currency", "ttl_ms"},
 	OpCommit:  {"amount_minor", "partial"},

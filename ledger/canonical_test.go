@@ -150,7 +150,7 @@ func TestRouteDistribution(t *testing.T) {
 // The canonical form of an UPDATE does not depend on Go's Unicode version.
 func TestCanonicalUpdateIsASCII(t *testing.T) {
 	c := Command{Op: OpUpdate, Budget: BudgetID{Tenant: "t1", Key: "b"}, ID: "u", Changes: ChangeDisplayName, Policy: Policy{DisplayName: "Frühling"}}
-	if got := valueIn(OpUpdate, c.Canonical(), "display_name"); got != `"Fr\u00fchling"` {
+	if got := requestField(OpUpdate, c.Canonical(), "display_name"); got != `"Fr\u00fchling"` {
 		t.Errorf("the name is stored as %s", got)
 	}
 }
@@ -159,7 +159,7 @@ func TestCanonicalUpdateIsASCII(t *testing.T) {
 func TestValueIn(t *testing.T) {
 	c := Command{Op: OpFund, Budget: BudgetID{Tenant: "t1", Key: "b"}, ID: "f", Amount: 70, Currency: "BRL"}
 	for field, want := range map[string]string{"amount_minor": "70", "expires_in_ms": "0", "kinds": "", "quote.lines": ""} {
-		if got := valueIn(OpFund, c.Canonical(), field); got != want {
+		if got := requestField(OpFund, c.Canonical(), field); got != want {
 			t.Errorf("%s is %q, want %q", field, got, want)
 		}
 	}

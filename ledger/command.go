@@ -31,7 +31,7 @@ const (
 )
 
 // Commands on a charge, which is paid from a wallet. Charges also accept OpRelease, OpExtend, OpExpire and OpResolve.
-// The numbering leaves room for more commands above.
+// The gap in the numbering is reserved for new order and budget commands.
 const (
 	OpCharge Op = iota + 32
 	OpRefund
@@ -69,8 +69,8 @@ func (o Op) OnBudget() bool { return (o >= OpCreate && o <= OpCheckpoint) || o =
 // Opens reports whether the command starts an attempt, and so determines its budget and bucket.
 func (o Op) Opens() bool { return o == OpReserve || o == OpCharge || o == OpHold }
 
-// appliesToJobs reports whether o applies to charges, and whether it applies to both charges and orders.
-func (o Op) appliesToJobs() (job, both bool) {
+// appliesToCharges reports whether o applies to wallet charges, and whether it also applies to orders.
+func (o Op) appliesToCharges() (job, both bool) {
 	switch o {
 	case OpExtend, OpRelease, OpExpire, OpResolve:
 		return true, true
@@ -106,13 +106,13 @@ type Command struct {
 	Kinds    []string
 	// Partial keeps the remainder reserved after a Commit or Settle.
 	Partial bool
-	// Attributes, sorted by name, select the subjects of limits when an attempt is opened.
+	// Attributes, sorted by name, identify whose usage (such as a customer's) a new attempt counts toward in limits.
 	Attributes []Attribute
 	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.
 	Quote *Quote
 	// Lines lists the quote lines and quantities that Reverse refunds. If it is set, Amount must be 0.
 	Lines []RefundLine
-	// Target is the kind of command whose outcome Resolve settles.
+	// Target is the operation whose outcome Resolve determines.
 	Target Op
 	// Kind, Buckets, Policy and Limits define the budget for Create. Buckets is also the new bucket count for
 	// Reshard.
@@ -153,7 +153,7 @@ type Result struct {
 	// Skipped is set by Reserve under the SKIP_BENEFIT policy if the store was unavailable. Nothing was reserved, and
 	// the caller should continue without the benefit.
 	Skipped bool
-	// Refusal is set by Resolve if the target command was permanently rejected.
+	// Refusal is the recorded rejection of Resolve's target command, if there is one.
 	Refusal *Rejection
 	// Definition and Totals are set by budget commands. Grants is set if the command read a wallet's grants.
 	Definition *Budget

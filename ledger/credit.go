@@ -42,8 +42,7 @@ func (k OrderKey) field() string {
 	return "order_id"
 }
 
-// Debt returns how far below zero delivered work may take the available balance: the larger of the debt cap and the
-// overdraft.
+// Debt returns the maximum debt that a wallet may incur for delivered work: the larger of DebtCap and Overdraft.
 func (p *Policy) Debt() int64 { return max(p.Overdraft, p.DebtCap) }
 
 // Floor returns the lowest allowed available balance, which is 0 except for wallets.
@@ -60,16 +59,16 @@ func (a *Attempt) Delivered() bool {
 	return false
 }
 
-// checkSubject rejects a charge command on an order, and an order command on a charge.
-func (c *Command) checkSubject() *Rejection {
-	job, both := c.Op.appliesToJobs()
+// checkKeyKind rejects a charge command on an order, and an order command on a charge.
+func (c *Command) checkKeyKind() *Rejection {
+	job, both := c.Op.appliesToCharges()
 	if both || job == c.Key.IsJob() {
 		return nil
 	}
 	if job {
-		return Invalid("benefit_key", Excerpt(c.Key.Benefit), JobBenefit, fmt.Sprintf("is not that of a job, which %s works on", c.Op))
+		return Invalid("benefit_key", Excerpt(c.Key.Benefit), JobBenefit, fmt.Sprintf("is not the benefit key of a job, which %s requires", c.Op))
 	}
-	return Invalid("benefit_key", Excerpt(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, on which %s does not work", c.Op))
+	return Invalid("benefit_key", Excerpt(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, which do not support %s", c.Op))
 }
 
 // checkKind requires a wallet for charges and a promotion budget for orders.
@@ -83,6 +82,6 @@ func checkKind(b *Budget, c *Command) *Rejection {
 	}
 	return &Rejection{
 		Code: BudgetKindMismatch, Field: "budget", Value: b.ID.String(), Limit: "a budget of kind " + want.String(),
-		Message: fmt.Sprintf("is of kind %s; %s works on %s", b.Kind, c.Op, want),
+		Message: fmt.Sprintf("is of kind %s; %s requires %s", b.Kind, c.Op, want),
 	}
 }

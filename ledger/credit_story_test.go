@@ -252,7 +252,7 @@ func TestJobsStayApart(t *testing.T) {
 		if !op.Valid() || op.OnBudget() {
 			continue
 		}
-		job, both := op.appliesToJobs()
+		job, both := op.appliesToCharges()
 		for _, key := range []OrderKey{{Tenant: "t1", Order: "o", Benefit: "coupon"}, JobKey("t1", "j")} {
 			c := Command{Op: op, Key: key, Budget: budget, Amount: 5, Currency: "BRL", TTL: time.Minute, Attempt: 1}
 			switch op {

@@ -28,8 +28,8 @@ type View struct {
 	// after NeedAllocation.
 	Allocation *Allocation
 	Split      *Split
-	// Limits holds the budget's applicable limits for an opening command, and otherwise one element per Attempt.Uses.
-	// It is nil until a decision returns NeedLimits.
+	// Limits holds the budget's active limits for a command that opens an attempt, and otherwise one element per
+	// Attempt.Uses. It is nil until a decision returns NeedLimits.
 	Limits []LimitView
 	// Format3 reports whether the decision may write store format 3.
 	Format3 bool
@@ -37,8 +37,8 @@ type View struct {
 	// kind is the charge's kind attribute, and ineligible is the grant balance that cannot pay for it.
 	kind       string
 	ineligible int64
-	// prepaid lists the lapsed credits that pay for a late success, and restored lists the entries that restore them.
-	// Bucket already reflects both.
+	// prepaid lists the expired credits that pay for a refunded charge that later succeeded, and restored lists the
+	// entries that add them back to the wallet. Bucket already reflects both.
 	prepaid  []Grant
 	restored []Entry
 }
@@ -51,7 +51,7 @@ const (
 	NeedNothing Need = iota
 	// NeedPull requests Decision.Short minor units from the budget's other buckets.
 	NeedPull
-	// NeedSink requests the bucket that receives a reversal, or that must return Decision.Short of one.
+	// NeedSink requests the sink bucket, which receives a closed budget's refund or pays Decision.Short to undo one.
 	NeedSink
 	// NeedAllocation requests the allocation of a quoted attempt, for a refund.
 	NeedAllocation
@@ -86,7 +86,7 @@ type Decision struct {
 	Grants []Grant
 	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
 	Lapsed []Grant
-	// Restored is appended to the ledger before Entry. It reverses the breakage of the credits that pay for Entry.
+	// Restored is appended to the ledger before Entry. It adds back the expired credits that pay for Entry.
 	Restored []Entry
 }
 
@@ -95,7 +95,7 @@ func Decide(v *View, c *Command) Decision {
 	if v.Row.Archive != 0 {
 		return reject(v.Row.Archived())
 	}
-	v = v.forJob(c)
+	v = v.withEligibility(c)
 	switch c.Op {
 	case OpReserve, OpHold:
 		return reserve(v, c)
@@ -107,7 +107,7 @@ func Decide(v *View, c *Command) Decision {
 		return release(v, c)
 	case OpCommit, OpExtend, OpExpire, OpReclaim, OpReverse, OpReinstate, OpSettle, OpRefund, OpReclaimCharge:
 	default:
-		return reject(Invalid("operation", c.Op.String(), "a command on an order", "does not work on an order"))
+		return reject(Invalid("operation", c.Op.String(), "a command on an order", "is not an order command"))
 	}
 	a, done := findAttempt(v, c)
 	if done != nil {
@@ -181,7 +181,7 @@ func illegalState(c *Command, a *Attempt, want string) Decision {
 	refundable := a.State == StateCommitted || a.State == StatePartlyReversed
 	switch {
 	case c.Op == OpRelease && refundable && c.Key.IsJob() && !a.Delivered():
-		r.Instead = "refund the job to give back what it was charged (coffer job refund)"
+		r.Instead = "refund the job instead (coffer job refund)"
 	case c.Op == OpRelease && refundable && !c.Key.IsJob():
 		r.Instead = "refund what is spent (coffer order refund)"
 	case c.Op == OpCommit && a.Returned() > 0:
@@ -229,7 +229,7 @@ func (r *Receipt) Refusal(attempt uint32) *Rejection {
 	rej := &Rejection{
 		Code: r.Rejection, State: r.Outcome.State.String(), Attempt: attempt, Replayed: true,
 		Requested: r.Requested, Available: r.Available,
-		Message: fmt.Sprintf("attempt %d was refused for this reason and stays refused", attempt),
+		Message: fmt.Sprintf("attempt %d was permanently rejected for this reason", attempt),
 	}
 	if r.Rejection == InsufficientBudget {
 		rej.Field, rej.Value, rej.Limit = "amount_minor", itoa(r.Requested), itoa(max(0, r.Available))
@@ -288,7 +288,7 @@ func accept(v *View, c *Command, ch change) Decision {
 	if r != nil {
 		return reject(r)
 	}
-	moved, grants := v.divide(&a, ch.delta.Available)
+	moved, grants := v.applyToGrants(&a, ch.delta.Available)
 	at := Later(v.Now, v.Bucket.Time)
 	o := Outcome{
 		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
@@ -371,8 +371,8 @@ func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	}
 }
 
-// insufficientFunds requests a pull from the budget's other buckets if the policy allows one and none was made yet.
-// Otherwise it rejects the command.
+// insufficientFunds asks the store to move funds from the budget's other buckets (NeedPull), if the policy allows
+// that and it has not been tried yet. Otherwise it rejects the command.
 func insufficientFunds(v *View, want int64) Decision {
 	missing := want - v.spendable()
 	if v.Budget.Policy.Exhaustion == Exact && !v.Pulled {
@@ -382,7 +382,7 @@ func insufficientFunds(v *View, want int64) Decision {
 	if v.Pulled {
 		available = v.TotalAvailable - v.ineligible
 	}
-	available += v.leeway()
+	available += v.overdraftAllowance()
 	return reject(&Rejection{
 		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(want), Limit: itoa(max(0, available)),
 		Requested: want, Available: available, Message: "exceeds what " + v.Budget.label() + " has available",

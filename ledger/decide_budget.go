@@ -117,7 +117,7 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	case OpBreakage:
 		return breakage(v, c)
 	default:
-		return BudgetDecision{Rejection: Invalid("operation", c.Op.String(), "a command on a budget", "does not work on a budget")}
+		return BudgetDecision{Rejection: Invalid("operation", c.Op.String(), "a command on a budget", "is not a budget command")}
 	}
 }
 
@@ -158,7 +158,7 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 		first.Epoch = Epoch{Number: 1, Buckets: uint16(c.Buckets)}
 		return BudgetDecision{Result: Result{Budget: b.ID, Definition: &first, Replayed: true}}
 	}
-	if r := checkInUse("currency", c.Currency); r != nil {
+	if r := checkActiveCurrency("currency", c.Currency); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	b := &Budget{
@@ -197,7 +197,7 @@ func checkLimitList(names []string, limits []*Limit, currency string) *Rejection
 // fund spreads the amount evenly over the buckets, giving the remainder to the first ones. A transfer from another
 // region is accepted even by a closed budget, because the money has already left the sender.
 func fund(v *BudgetView, c *Command) BudgetDecision {
-	if _, sent := TransferOf(c.ID); v.Budget.State == BudgetClosed && !sent {
+	if _, isTransfer := TransferOf(c.ID); v.Budget.State == BudgetClosed && !isTransfer {
 		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
 	}
 	if c.hasGrantTerms() {
@@ -264,8 +264,8 @@ func applyShares(v *BudgetView, c *Command, t EntryType, shares []int64, sign in
 	return d
 }
 
-// finish builds the result and the receipt. def is the budget after the command, and must be v.Budget itself if only
-// balances change.
+// finish builds the result and the receipt. def is the budget after the command. Pass v.Budget itself if only
+// balances change; any other pointer is stored as a new version.
 func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals Balances) {
 	previous := ""
 	if def != v.Budget {
@@ -281,8 +281,8 @@ func (d *BudgetDecision) finish(v *BudgetView, c *Command, def *Budget, totals B
 	}
 }
 
-// switchState changes the budget's state. A change to the current state is rejected, so that the second of two
-// operators who freeze a budget learns of the first.
+// switchState changes the budget's state. It rejects a change to the current state, so that an operator who freezes a
+// frozen budget learns that someone else already did.
 func switchState(v *BudgetView, c *Command, t EntryType, to BudgetState, from ...BudgetState) BudgetDecision {
 	b := *v.Budget
 	legal, names := false, ""
@@ -300,7 +300,7 @@ func switchState(v *BudgetView, c *Command, t EntryType, to BudgetState, from ..
 	return appendMarker(v, c, t, &b)
 }
 
-// appendMarker writes an entry with a zero delta to the first bucket. def is passed to finish.
+// appendMarker writes an entry that moves no money to the first bucket. def is the budget after the command.
 func appendMarker(v *BudgetView, c *Command, t EntryType, def *Budget) BudgetDecision {
 	first := v.Buckets[0]
 	d := BudgetDecision{Entries: []BucketEntry{{Bucket: first.ID, Entry: Entry{

@@ -77,7 +77,7 @@ func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 		return spendAgain(v, c, &n, n.Leg.Amount, false)
 	}
 	if h := v.Row.holder(a.Number); h != nil {
-		return reject(holdsMoney(h))
+		return reject(holdsMoneyRejection(h))
 	}
 	amount := a.Leg.Reversed
 	v, r := v.withLapsed(c, a, amount)
@@ -120,7 +120,7 @@ func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
 	d := reject(&Rejection{
 		Code: DebtCapReached, Field: "amount_minor", Value: itoa(amount), Limit: itoa(max(0, left)),
 		State: a.State.String(), Attempt: a.Number, Requested: amount, Available: left,
-		Message: fmt.Sprintf("would take wallet %s below what it may owe, %d minor units", v.Budget.ID, v.Budget.Policy.Debt()),
+		Message: fmt.Sprintf("would exceed the debt limit of wallet %s, %d minor units", v.Budget.ID, v.Budget.Policy.Debt()),
 	})
 	if !a.CaseOpened {
 		n := *a

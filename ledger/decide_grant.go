@@ -129,8 +129,8 @@ func withdraw(v *BudgetView, c *Command) BudgetDecision {
 	return d.end(v, c, grants)
 }
 
-// breakage removes expired grants, writing one entry per grant for its remaining amount, even if that is zero. It
-// needs no receipt because a repeat finds nothing to remove.
+// breakage writes off expired grants, with one entry per grant for its unspent amount, even if that is zero. It needs
+// no receipt because a retry finds no expired grants.
 func breakage(v *BudgetView, c *Command) BudgetDecision {
 	d, next := newWalletDecision(v), time.Time{}
 	var grants []Grant
@@ -164,11 +164,11 @@ func breakage(v *BudgetView, c *Command) BudgetDecision {
 	}
 }
 
-// Gave reports whether the receipt's command is a FUND whose terms match g. A refund can extend a grant's expiry, so
-// any expiry up to refundExpiry also matches. refundExpiry is the latest expiry set by a refund to the grant, or zero
-// if there was none.
+// Gave reports whether the receipt's command is the FUND that created g, by comparing their terms. A refund can
+// extend a grant's expiry, so any expiry up to refundExpiry also matches. refundExpiry is the latest expiry set by a
+// refund to the grant, or zero if there was none.
 func (r *BudgetReceipt) Gave(g *Grant, refundExpiry time.Time) bool {
-	life, err := strconv.ParseInt(valueIn(r.Op, r.Request, "expires_in_ms"), 10, 64)
+	life, err := strconv.ParseInt(requestField(r.Op, r.Request, "expires_in_ms"), 10, 64)
 	if r.Op != OpFund || err != nil {
 		return false
 	}
@@ -177,5 +177,5 @@ func (r *BudgetReceipt) Gave(g *Grant, refundExpiry time.Time) bool {
 		until = r.At.Add(time.Duration(life) * time.Millisecond)
 	}
 	return (g.Expires.Equal(until) || (until.Before(g.Expires) && !g.Expires.After(refundExpiry))) &&
-		valueIn(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && valueIn(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")
+		requestField(r.Op, r.Request, "priority") == itoa(int64(g.Priority)) && requestField(r.Op, r.Request, "kinds") == strings.Join(g.Kinds, ",")
 }

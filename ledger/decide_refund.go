@@ -19,7 +19,7 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 		if len(c.Lines) > 0 {
 			return reject(&Rejection{
 				Code: QuoteMissing, Field: "lines", Value: Excerpt(c.Lines[0].ID), State: a.State.String(), Attempt: a.Number,
-				Message: fmt.Sprintf("are not known: attempt %d was reserved without a quote", a.Number),
+				Message: fmt.Sprintf("cannot be used: attempt %d was reserved without a quote", a.Number),
 			})
 		}
 		return reverseAmount(v, c, &n, c.Amount)
@@ -78,7 +78,7 @@ func reinstate(v *View, c *Command, a *Attempt) Decision {
 		})
 	}
 	if h := v.Row.holder(a.Number); h != nil {
-		return reject(holdsMoney(h))
+		return reject(holdsMoneyRejection(h))
 	}
 	if !a.Quoted() {
 		return reinstateAmount(v, c, a, rc)
@@ -118,7 +118,7 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 		return reject(&Rejection{
 			Code: InsufficientBudget, Field: "refund_id", Value: Excerpt(c.ID), Limit: itoa(has),
 			Requested: amount, Available: has,
-			Message: fmt.Sprintf("gave %d minor units to budget %s, which has less available now", amount, v.Sink.ID.Budget),
+			Message: fmt.Sprintf("refunded %d minor units to budget %s, which now has less than that available", amount, v.Sink.ID.Budget),
 		})
 	}
 	return acceptWithSink(v, c, ch, -amount, EntryMoveOut)

@@ -61,7 +61,7 @@ func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 	if r := checkKind(b, c); r != nil {
 		return done(reject(r))
 	}
-	if r := b.checkHome(c.Attributes); r != nil {
+	if r := b.checkHomeRegion(c.Attributes); r != nil {
 		return done(reject(r))
 	}
 	switch {
@@ -71,7 +71,7 @@ func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 			Message: "is not the currency of " + b.label(),
 		}))
 	case c.TTL > b.Policy.MaxLifetime:
-		return done(reject(tooLong("ttl", c.TTL, b.Policy.MaxLifetime, "1ms")))
+		return done(reject(ttlTooLong("ttl", c.TTL, b.Policy.MaxLifetime, "1ms")))
 	case b.State == BudgetFrozen:
 		return done(recordRejection(v, c, a, &Rejection{Code: BudgetFrozenCode, State: b.State.String(), Message: b.label() + " is frozen"}))
 	case b.State == BudgetClosed:
@@ -83,7 +83,7 @@ func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 	if len(b.Limits) > 0 && v.Limits == nil {
 		return done(Decision{Need: NeedLimits})
 	}
-	if r := overLimits(v, c); r != nil {
+	if r := checkLimits(v, c); r != nil {
 		return done(recordRejection(v, c, a, r))
 	}
 	if c.Amount > v.spendable() {
@@ -96,8 +96,8 @@ func checkOpening(v *View, c *Command) (*Attempt, *Decision) {
 	return a, nil
 }
 
-// checkLimits rejects an opening command that would exceed any limit.
-func overLimits(v *View, c *Command) *Rejection {
+// checkLimits rejects a command that opens an attempt if it would exceed any of the budget's limits.
+func checkLimits(v *View, c *Command) *Rejection {
 	wanted := make([]int64, len(v.Limits))
 	for i := range v.Limits {
 		wanted[i] = v.Limits[i].Use.Count(&Leg{Held: c.Amount})
@@ -110,7 +110,7 @@ func BudgetMissing(id BudgetID) *Rejection {
 	return &Rejection{Code: BudgetNotFound, Field: "budget", Value: id.String(), Message: "does not exist"}
 }
 
-func tooLong(field string, v, limit time.Duration, from string) *Rejection {
+func ttlTooLong(field string, v, limit time.Duration, from string) *Rejection {
 	return &Rejection{
 		Code: TTLTooLong, Field: field, Value: v.String(), Limit: from + " to " + limit.String(),
 		Message: "is above the budget's maximum lifetime",
@@ -121,13 +121,13 @@ func tooLong(field string, v, limit time.Duration, from string) *Rejection {
 // may hold money.
 func checkAttempts(row *Reservation, n uint32) *Rejection {
 	if h := row.holder(n); h != nil {
-		return holdsMoney(h)
+		return holdsMoneyRejection(h)
 	}
 	for i := range row.Attempts {
 		if m := row.Attempts[i].Number; m > n {
 			return &Rejection{
 				Code: AttemptSuperseded, Field: "attempt", Value: fmt.Sprint(n), Limit: fmt.Sprintf("above %d", m), Attempt: m,
-				State: row.Attempts[i].State.String(), Message: fmt.Sprintf("is below attempt %d, which was made before", m),
+				State: row.Attempts[i].State.String(), Message: fmt.Sprintf("is lower than the existing attempt %d", m),
 			}
 		}
 	}
@@ -147,11 +147,11 @@ func checkRowSize(row *Reservation, n uint32) *Rejection {
 		return r
 	}
 	r.Limit = fmt.Sprintf("%d bytes before", MaxEarlierBytes)
-	r.Message = fmt.Sprintf("comes after attempts whose ids, attributes, limits and grants take %d bytes", size)
+	r.Message = fmt.Sprintf("exceeds the limit: the ids, attributes, limits and grants of earlier attempts take %d bytes", size)
 	return r
 }
 
-func holdsMoney(h *Attempt) *Rejection {
+func holdsMoneyRejection(h *Attempt) *Rejection {
 	return &Rejection{
 		Code: AttemptHoldsMoney, State: h.State.String(), Attempt: h.Number,
 		Message: fmt.Sprintf("attempt %d is %s and holds the benefit", h.Number, h.State),
@@ -203,7 +203,7 @@ func release(v *View, c *Command) Decision {
 		return reject(r)
 	}
 	if a.State != StateReserved {
-		return recordWithdrawal(v, c, a, illegalState(c, a, "RESERVED"))
+		return recordLateRelease(v, c, a, illegalState(c, a, "RESERVED"))
 	}
 	return endHold(v, c, a, EntryRelease, StateReleased)
 }
@@ -278,4 +278,4 @@ func resolve(v *View, c *Command) Decision {
 }
 
 // spendable returns the amount that a new reservation or charge may take.
-func (v *View) spendable() int64 { return v.available() + v.leeway() }
+func (v *View) spendable() int64 { return v.available() + v.overdraftAllowance() }

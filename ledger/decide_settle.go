@@ -22,7 +22,8 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 	taken := min(amount, n.Leg.Held)
 	over := amount - taken
 	if over > 0 {
-		// An over-commit ends the hold, so it happens at most once and the limit bounds the sum of all commits.
+		// An over-commit ends the hold, so it happens at most once, and this one check covers the total of all
+		// commits.
 		if limit := v.Budget.Policy.OverCommit.Limit(n.Leg.Amount); over > limit {
 			return reject(&Rejection{
 				Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(n.Leg.Held + limit),
@@ -83,7 +84,7 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 	if amount > a.Leg.Lapsed {
 		return reject(&Rejection{
 			Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(a.Leg.Lapsed),
-			State: a.State.String(), Attempt: a.Number, Message: "is above what had been reserved",
+			State: a.State.String(), Attempt: a.Number, Message: "exceeds the amount that expired",
 		})
 	}
 	n := *a
@@ -105,7 +106,7 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 	if amount > returned {
 		return reject(&Rejection{
 			Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(returned),
-			State: a.State.String(), Attempt: a.Number, Message: "is above what was released or has expired and was not reclaimed yet",
+			State: a.State.String(), Attempt: a.Number, Message: "exceeds the released or expired amount not yet reclaimed",
 		})
 	}
 	n := *a
@@ -117,7 +118,7 @@ func reclaim(v *View, c *Command, a *Attempt) Decision {
 // for it, because the work was delivered.
 func spendAgain(v *View, c *Command, n *Attempt, amount int64, late bool) Decision {
 	if h := v.Row.holder(n.Number); h != nil {
-		return reject(holdsMoney(h))
+		return reject(holdsMoneyRejection(h))
 	}
 	if v.Budget.Kind == KindWallet {
 		var r *Rejection
@@ -151,7 +152,7 @@ func extend(v *View, c *Command, a *Attempt) Decision {
 	n := *a
 	until := v.Now.Add(c.TTL)
 	if limit := n.Created.Add(v.Budget.Policy.MaxLifetime); until.After(limit) {
-		return reject(tooLong("ttl", c.TTL, max(0, limit.Sub(v.Now)), "0s"))
+		return reject(ttlTooLong("ttl", c.TTL, max(0, limit.Sub(v.Now)), "0s"))
 	}
 	if until.After(n.Expires) {
 		n.Expires = until

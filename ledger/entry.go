@@ -31,11 +31,11 @@ const (
 	EntryReshard
 	EntryUpdate
 	EntryThreshold
-	EntryNote       // an occurrence that concerns the budget, named by the cause
+	EntryNote       // records something that happened to the budget, such as a case opening
 	EntryCheckpoint // older entries are in the archive file named by the cause
 )
 
-// Entry types of charges, which also use RECLAIM. The numbering leaves room for more types above.
+// Entry types of charges, which also use RECLAIM. The gap in the numbering is reserved for new types.
 const (
 	EntryCharge EntryType = iota + 32
 	EntryRefund
@@ -68,7 +68,7 @@ func (t EntryType) Valid() bool { return int(t) < len(entryNames) && entryNames[
 // Opens reports whether the entry is the first of an attempt.
 func (t EntryType) Opens() bool { return t == EntryReserve || t == EntryCharge || t == EntryHold }
 
-// OfBudget reports whether the entry records a budget command.
+// OfBudget reports whether the entry records a budget command rather than a command on an order or charge.
 func (t EntryType) OfBudget() bool {
 	return (t >= EntryCreate && t <= EntryClose) || (t >= EntryReshard && t <= EntryCheckpoint) || t == EntryBreakage
 }

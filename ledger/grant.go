@@ -68,7 +68,8 @@ func (b *Bucket) unrestricted() int64 {
 	return n
 }
 
-// Barred returns the part of the available balance that cannot pay for a charge of the given kind.
+// Barred returns the part of the available balance that cannot pay for a charge of the given kind, because it is in
+// grants that have expired or are restricted to other kinds.
 func (b *Bucket) Barred(kind string, now time.Time) (n int64) {
 	for i := range b.Grants {
 		if g := &b.Grants[i]; !g.canPay(kind, now) {
@@ -99,8 +100,8 @@ func (b *Bucket) Current(now time.Time) Bucket {
 	return k
 }
 
-// forJob returns a view with kind and ineligible set, or v itself if the wallet never had a grant.
-func (v *View) forJob(c *Command) *View {
+// withEligibility returns a copy of v with kind and ineligible set, or v itself if the wallet never had a grant.
+func (v *View) withEligibility(c *Command) *View {
 	if v.Bucket == nil || v.Bucket.Grants == nil {
 		return v
 	}
@@ -120,13 +121,13 @@ func (v *View) forJob(c *Command) *View {
 // available returns the part of the available balance that may pay for the command.
 func (v *View) available() int64 { return v.Bucket.Available - v.ineligible }
 
-// leeway returns how far a new charge may exceed available. It is the overdraft, or the wallet's debt if that is
-// larger and a grant can pay. A grant restricted to kinds does not repay debt, so none of it is withheld for the debt
-// either.
-func (v *View) leeway() int64 {
+// overdraftAllowance returns how far a new charge may exceed v.available(). Normally that is the policy's overdraft.
+// If a grant can pay and the wallet's debt is larger, it is the debt: grants restricted to kinds do not repay debt,
+// so they remain fully spendable.
+func (v *View) overdraftAllowance() int64 {
 	overdraft := v.Budget.Policy.Overdraft
-	if own := v.Bucket.unrestricted(); v.Format3 && v.available() > own {
-		return max(overdraft, -own)
+	if unrestricted := v.Bucket.unrestricted(); v.Format3 && v.available() > unrestricted {
+		return max(overdraft, -unrestricted)
 	}
 	return overdraft
 }
@@ -134,7 +135,7 @@ func (v *View) leeway() int64 {
 // applyToGrants distributes a change in a wallet's available balance over its grants. A debit draws on v.prepaid,
 // then on eligible grants in order, then on unrestricted funds. A credit returns to its source. moved lists each
 // grant's part, and grants is the updated list, nil if the wallet never had a grant.
-func (v *View) divide(a *Attempt, change int64) (moved, grants []Grant) {
+func (v *View) applyToGrants(a *Attempt, change int64) (moved, grants []Grant) {
 	if v.Bucket.Grants == nil {
 		return nil, nil
 	}

@@ -41,9 +41,9 @@ func (a *Attempt) returnedToGrants() (returned []Grant, at time.Time) {
 	return returned, at
 }
 
-// withLapsed returns the view for a late success that takes amount again. Credits that the attempt returned to a
-// grant and that expired unspent are used first, so the customer does not pay twice. Credits that a BREAKAGE has
-// already removed are restored by a BREAKAGE entry with a positive amount.
+// withLapsed returns the view for charging amount again when a refunded or released charge succeeds after all.
+// Credits that the attempt returned to a grant and that expired unspent are used first, so the customer does not pay
+// twice. Credits that were already written off are restored by a BREAKAGE entry with a positive amount.
 func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejection) {
 	if !v.Format3 || v.Bucket.Grants == nil {
 		return v, nil
@@ -75,8 +75,8 @@ func (v *View) withLapsed(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 	return &w, nil
 }
 
-// takeLapsed takes up to want expired credits of grant g, to which a charge returned credits at the given time.
-// restored is the part that a BREAKAGE has already removed from the balance, and unbooked is the rest.
+// takeLapsed takes up to want expired credits of grant g. returned is when the charge returned them to the grant.
+// restored is the part that a BREAKAGE entry has already written off, and unbooked is the part still in the balance.
 func (b *Bucket) takeLapsed(g *Grant, want int64, returned, now time.Time) (restored, unbooked int64) {
 	matches := func(o Grant) bool { return o.Seq == g.Seq && o.Expired(now) && !o.Expires.Before(g.Expires) }
 	recorded := len(b.Lapsed) == MaxLapsed || slices.ContainsFunc(b.Lapsed, matches)

@@ -41,13 +41,14 @@ func (b *Budget) ChangeOf(key string, r, before *BudgetReceipt) Change {
 	return c
 }
 
-// Texts returns [Budget.Texts] as of the receipt's command.
+// Texts returns the budget's updatable fields after the receipt's command; see [Budget.Texts].
 func (r *BudgetReceipt) Texts() []string {
 	b := Budget{Policy: r.Policy, Limits: r.Limits}
 	return b.Texts()
 }
 
-// FirstTexts returns [Budget.Texts] as of the budget's creation, or nil if its definition cannot be decoded.
+// FirstTexts returns the budget's updatable fields at creation (see [Budget.Texts]), or nil if they cannot be
+// decoded.
 func (b *Budget) FirstTexts() []string {
 	values, ok := decodeFields(OpCreate, b.Definition)
 	names := fieldNames(OpCreate)
@@ -61,8 +62,8 @@ func (b *Budget) FirstTexts() []string {
 	return texts
 }
 
-// Asked applies the receipt's request to field values in the form of [Budget.Texts] and returns the result. Only an
-// UPDATE changes them. It returns false if the request cannot be decoded.
+// Asked returns the budget's field values after the receipt's request, given those before it. Both are in the form of
+// [Budget.Texts], and only an UPDATE changes them. Asked returns false if the request cannot be decoded.
 func (r *BudgetReceipt) Asked(before []string) ([]string, bool) {
 	if r.Op != OpUpdate {
 		return before, true
@@ -99,7 +100,7 @@ func (b *Budget) CheckDefinition(updated []string) error {
 			want = updated[at]
 		}
 		if actual[i] != want {
-			return fmt.Errorf("its %s is %q, and its receipts lead to %q", name, actual[i], want)
+			return fmt.Errorf("its %s is %q, but its receipts imply %q", name, actual[i], want)
 		}
 	}
 	return nil

@@ -152,7 +152,7 @@ func (b BudgetID) check(field string) *Rejection {
 		return r
 	}
 	if strings.Contains(b.Funder, "/") || strings.Contains(b.Key, "/") {
-		return Invalid(field, b.String(), "at most one slash, between funder and key", "holds a slash inside a part")
+		return Invalid(field, b.String(), "at most one slash, between funder and key", "contains a slash in its funder or key")
 	}
 	return nil
 }

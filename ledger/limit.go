@@ -75,13 +75,13 @@ func (l *Limit) MaxOf(subject string) int64 {
 	return l.Max
 }
 
-// Use links a reservation to a limit. The amount used is derived from the reservation's leg.
+// Use records that a reservation counts against a limit. The amount used is derived from the reservation's Leg.
 type Use struct {
 	Limit string
 	// Created is the limit's creation time. Window is the start of the period that the use counts in; releases and
 	// refunds are credited to that period.
 	Created, Window time.Time
-	// Of has a bit for each of the attempt's attributes whose value is part of the subject.
+	// Of is a bit mask over the attempt's attributes that selects those identifying the subject.
 	Of uint8
 	// Money is set if the limit counts amounts rather than uses.
 	Money bool
@@ -108,8 +108,8 @@ func (u *Use) Subject(attributes []Attribute) string {
 	return strings.Join(values, subjectSeparator)
 }
 
-// ViewOf returns views of the active limits for an opening command. It rejects the command if it lacks an attribute
-// that one of them requires. The caller must fill in LimitView.Left.
+// ViewOf returns a LimitView for each active limit, for a command that opens an attempt. It rejects the command if it
+// lacks an attribute that a limit requires. The caller must fill in LimitView.Left.
 func ViewOf(limits []*Limit, attributes []Attribute, now time.Time) ([]LimitView, *Rejection) {
 	views := make([]LimitView, 0, len(limits))
 	for _, l := range limits {
@@ -158,11 +158,11 @@ func (r *LimitReached) String() string {
 		unit = "minor units of " + r.Currency
 	}
 	if len(r.Subject) > 0 {
-		of := make([]string, len(r.Subject))
+		labels := make([]string, len(r.Subject))
 		for i, a := range r.Subject {
-			of[i] = a.Name + " " + a.Value
+			labels[i] = a.Name + " " + a.Value
 		}
-		scope = "of " + strings.Join(of, ", ")
+		scope = "of " + strings.Join(labels, ", ")
 	}
 	text := fmt.Sprintf("limit %s %s has %d of %d %s left", r.Limit, scope, max(0, r.Left), r.Max, unit)
 	if !r.Renews.IsZero() {
@@ -198,11 +198,11 @@ func checkUsage(limits []LimitView, wanted []int64, attributes []Attribute, now 
 }
 
 func limitRejection(reached []LimitReached) *Rejection {
-	words := make([]string, len(reached))
+	messages := make([]string, len(reached))
 	for i := range reached {
-		words[i] = reached[i].String()
+		messages[i] = reached[i].String()
 	}
-	return &Rejection{Code: LimitReachedCode, Limits: reached, Message: strings.Join(words, "; ")}
+	return &Rejection{Code: LimitReachedCode, Limits: reached, Message: strings.Join(messages, "; ")}
 }
 
 // CheckAttributes validates a command's attributes, which must be sorted by name.

@@ -320,7 +320,7 @@ func (a *modelAttempt) refund(m *model, c *Command) Code {
 	rf := &modelRefund{amount: c.Amount}
 	if a.quote != nil {
 		paid := a.grown()
-		if code := rf.divide(a, paid, c); code != "" {
+		if code := rf.applyToGrants(a, paid, c); code != "" {
 			return code
 		}
 		a.paid = paid
@@ -338,8 +338,8 @@ func (a *modelAttempt) refund(m *model, c *Command) Code {
 	return ""
 }
 
-// divide computes the refund's amount per cell.
-func (rf *modelRefund) divide(a *modelAttempt, paid [][]int64, c *Command) Code {
+// applyToGrants computes the refund's amount per cell.
+func (rf *modelRefund) applyToGrants(a *modelAttempt, paid [][]int64, c *Command) Code {
 	n := len(paid)
 	rf.units, rf.cells = make([]int64, n), make([][]int64, n)
 	left, sums := make([][]int64, n), make([]int64, n)

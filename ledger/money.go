@@ -39,9 +39,9 @@ func CheckUnit(field, c string) *Rejection {
 	return nil
 }
 
-// checkInUse rejects a code that is not an active ISO 4217 currency, such as XXX, XTS, a metal or a withdrawn code.
+// checkActiveCurrency rejects a code that is not an active ISO 4217 currency, such as XXX, XTS, a metal or a withdrawn code.
 // It applies to new budgets only.
-func checkInUse(field, c string) *Rejection {
+func checkActiveCurrency(field, c string) *Rejection {
 	if len(c) == 3 && !currency.IsValid(c) {
 		return unknownCurrency(field, c)
 	}

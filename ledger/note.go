@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Noted is the content of a NOTE entry: an occurrence that concerns a budget but moves no money. It is ordered with
-// the budget's other entries and published as an event.
+// Noted is a note in a budget's ledger: a record of something that happened to the budget but moved no money, such as
+// a case being opened. It is written as a NOTE entry and published as an event.
 type Noted struct {
 	Budget BudgetID
 	// What is the type of the note, such as "case.opened". About is its subject, such as a case ID.

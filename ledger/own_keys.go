@@ -22,10 +22,10 @@ const (
 var (
 	// reservedPrefixes are for internal keys only.
 	reservedPrefixes = []string{KeyIntegrity, KeyRebalance, KeyAdapt}
-	// sharedPrefixes are open to callers. Only keys that match ownKeyForm or name a transfer are internal, so each
-	// new kind of internal key must end in a hash.
-	sharedPrefixes = []string{KeyThreshold, KeyNote, KeyGate, KeyArchive, KeyTransfer}
-	ownKeyForm     = regexp.MustCompile(`^(threshold|note|gate):.*:[0-9a-f]{16}$|^archive:[0-9]+:[0-9a-f]{64}$`)
+	// sharedPrefixes may also be used by callers. Such a key is internal only if it matches internalKeyPattern or
+	// names a transfer, so each new kind of internal key must end in a hash.
+	sharedPrefixes     = []string{KeyThreshold, KeyNote, KeyGate, KeyArchive, KeyTransfer}
+	internalKeyPattern = regexp.MustCompile(`^(threshold|note|gate):.*:[0-9a-f]{16}$|^archive:[0-9]+:[0-9a-f]{64}$`)
 )
 
 // escapedKeyPrefix is prepended to a caller's key that looks like an internal key.
@@ -40,30 +40,30 @@ func hasAnyPrefix(key string, prefixes []string) bool {
 	return false
 }
 
-// isOwnKey reports whether a stored key is in the ledger's namespace.
-func isOwnKey(key string) bool {
+// isInternalKey reports whether a stored idempotency key belongs to an internal command.
+func isInternalKey(key string) bool {
 	if !hasAnyPrefix(key, sharedPrefixes) {
 		return hasAnyPrefix(key, reservedPrefixes)
 	}
 	_, transfer := TransferOf(strings.TrimPrefix(key, KeyGate))
-	return transfer || ownKeyForm.MatchString(key)
+	return transfer || internalKeyPattern.MatchString(key)
 }
 
-// CheckCallersKey rejects an idempotency key in the ledger's namespace.
+// CheckCallersKey rejects a caller's idempotency key that is reserved for internal commands.
 func CheckCallersKey(key string) *Rejection {
 	switch {
 	case hasAnyPrefix(key, reservedPrefixes):
 		return Invalid("idempotency_key", Excerpt(key), "a key that does not begin with "+strings.Join(reservedPrefixes, ", "),
-			"begins like a key of the node's own commands")
-	case isOwnKey(key):
+			"has a prefix reserved for internal commands")
+	case isInternalKey(key):
 		return Invalid("idempotency_key", Excerpt(key), "another key", "has the form of a key of the node's own commands")
 	}
 	return nil
 }
 
 // AcceptCallerKey prepares a caller's budget command. It rejects a key with a reserved prefix, escapes a key that
-// looks like an internal key, and leaves other keys unchanged. Callers therefore cannot reach the ledger's namespace,
-// and internal keys are the same in every format and region.
+// looks like an internal key, and leaves other keys unchanged. A caller's key therefore never collides with an
+// internal key, and internal keys are the same in every store format and region.
 func (c *Command) AcceptCallerKey() *Rejection {
 	if r := CheckCallersKey(c.ID); r == nil || hasAnyPrefix(c.ID, reservedPrefixes) {
 		return r
@@ -79,7 +79,7 @@ func (c *Command) AcceptCallerKey() *Rejection {
 // UsesSharedPrefix reports whether the command has a caller's key that release 0.2.0 would mistake for an internal
 // key.
 func (c *Command) UsesSharedPrefix() bool {
-	return c.Op.OnBudget() && hasAnyPrefix(c.ID, sharedPrefixes) && !isOwnKey(c.ID)
+	return c.Op.OnBudget() && hasAnyPrefix(c.ID, sharedPrefixes) && !isInternalKey(c.ID)
 }
 
 // FromFormat1 reports whether release 0.1.0 wrote the receipt, which then has no policy. That release had no internal

@@ -11,9 +11,9 @@ type Pull struct {
 	Amount int64
 }
 
-// PlanPull covers a bucket's shortfall from as few donors as possible, largest balance first. The last donor gives at
-// least half of its balance, so that one pull serves many orders when a budget is nearly exhausted. PlanPull returns
-// nil if the donors together cannot cover the shortfall.
+// PlanPull covers a bucket's shortfall from as few other buckets (donors) as possible, largest balance first. The
+// last donor gives at least half of its balance, so that one pull serves many orders when a budget is nearly
+// exhausted. PlanPull returns nil if the donors together cannot cover the shortfall.
 func PlanPull(donors []Bucket, missing int64) []Pull {
 	order := make([]int, 0, len(donors))
 	sum := int64(0)
@@ -45,7 +45,7 @@ type Move struct {
 	Amount   int64
 }
 
-// PlanSpread returns the moves that spread the available balances evenly over the first active buckets and empty the
+// PlanSpread returns the moves that spread the available balances evenly over buckets 0 to active-1 and empty the
 // others. The remainder goes to the first buckets. It returns fewer moves than there are buckets, and none if a
 // balance is negative.
 func PlanSpread(available []int64, active int) []Move {

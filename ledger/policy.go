@@ -27,8 +27,8 @@ type Policy struct {
 	// Starts and Ends bound the interval [Starts, Ends) in which the budget accepts new reservations. Zero means
 	// unbounded. Existing reservations are unaffected.
 	Starts, Ends time.Time
-	// AlertSpent and AlertDry make the leader write a THRESHOLD entry when that percentage of the funds is spent, or
-	// when the budget would be exhausted within that time at the current rate. Zero disables each alert.
+	// AlertSpent and AlertDry are alert thresholds. The leader writes a THRESHOLD entry when AlertSpent percent of
+	// the funds are spent, or when the budget would be exhausted within AlertDry. Zero disables an alert.
 	AlertSpent int32
 	AlertDry   time.Duration
 	// Risk selects the cases that freeze the budget.
@@ -84,7 +84,7 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.late_commit", func(b *Budget) *LateCommit { return &b.Policy.LateCommit }, LateCommit.String),
 	fieldOf("policy.exhaustion", func(b *Budget) *Exhaustion { return &b.Policy.Exhaustion }, Exhaustion.String),
 	fieldOf("policy.on_unavailable", func(b *Budget) *OnUnavailable { return &b.Policy.OnUnavailable }, OnUnavailable.String),
-	fieldOf("policy.over_commit.percent", func(b *Budget) *int32 { return &b.Policy.OverCommit.Percent }, number32),
+	fieldOf("policy.over_commit.percent", func(b *Budget) *int32 { return &b.Policy.OverCommit.Percent }, formatInt32),
 	fieldOf("policy.over_commit.amount_minor", func(b *Budget) *int64 { return &b.Policy.OverCommit.Amount }, itoa),
 	fieldOf("policy.reversal_sink", func(b *Budget) *BudgetID { return &b.Policy.ReversalSink }, BudgetID.String),
 	fieldOf("policy.max_lifetime_ms", func(b *Budget) *time.Duration { return &b.Policy.MaxLifetime }, milliseconds),
@@ -92,7 +92,7 @@ var budgetFields = [...]budgetField{
 	fieldOf("display_name", func(b *Budget) *string { return &b.Policy.DisplayName }, func(s string) string { return s }),
 	fieldOf("start_time", func(b *Budget) *time.Time { return &b.Policy.Starts }, formatTime),
 	fieldOf("end_time", func(b *Budget) *time.Time { return &b.Policy.Ends }, formatTime),
-	fieldOf("alert_spent_percent", func(b *Budget) *int32 { return &b.Policy.AlertSpent }, number32),
+	fieldOf("alert_spent_percent", func(b *Budget) *int32 { return &b.Policy.AlertSpent }, formatInt32),
 	fieldOf("alert_dry_within_ms", func(b *Budget) *time.Duration { return &b.Policy.AlertDry }, milliseconds),
 	fieldOf("policy.risk", func(b *Budget) *Risk { return &b.Policy.Risk }, Risk.String),
 	fieldOf("policy.retention_ms", func(b *Budget) *time.Duration { return &b.Policy.Retention }, milliseconds),
@@ -105,7 +105,7 @@ const (
 	updateFieldsV1 = 13 // UPDATE
 )
 
-func number32(v int32) string { return itoa(int64(v)) }
+func formatInt32(v int32) string { return itoa(int64(v)) }
 
 func milliseconds(d time.Duration) string { return itoa(d.Milliseconds()) }
 

@@ -97,7 +97,7 @@ func (q *Quote) validate(amount int64) *Rejection {
 		}
 	}
 	if sum != amount {
-		return Invalid("quote.lines", itoa(sum), itoa(amount), "is the sum of the lines, which is not amount_minor")
+		return Invalid("quote.lines", itoa(sum), itoa(amount), "is the sum of the lines, which must equal amount_minor")
 	}
 	ids = map[string]bool{}
 	for i := range q.Funders {
@@ -225,14 +225,14 @@ func digest(b []byte) string {
 // Quoted reports whether the attempt was reserved or committed with a quote, and so has a stored Allocation.
 func (a *Attempt) Quoted() bool { return a.QuotedBy() != nil }
 
-// QuotedBy returns the receipt of the Reserve or Commit that brought the attempt's current quote, or nil.
+// QuotedBy returns the receipt of the Reserve or Commit that supplied the attempt's current quote, or nil.
 func (a *Attempt) QuotedBy() *Receipt {
 	for i := len(a.Receipts) - 1; i >= 0; i-- {
 		rc := &a.Receipts[i]
 		if rc.Op != OpReserve && rc.Op != OpCommit || rc.Void || rc.Rejection != "" || len(rc.Request) == 0 || rc.Request[0] == canonicalVersion {
 			continue
 		}
-		if valueIn(rc.Op, rc.Request, "quote.lines") != "" {
+		if requestField(rc.Op, rc.Request, "quote.lines") != "" {
 			return rc
 		}
 	}
@@ -240,7 +240,9 @@ func (a *Attempt) QuotedBy() *Receipt {
 }
 
 // ByLines reports whether r is the receipt of a refund by line.
-func (r *Receipt) ByLines() bool { return r.Op == OpReverse && valueIn(r.Op, r.Request, "lines") != "" }
+func (r *Receipt) ByLines() bool {
+	return r.Op == OpReverse && requestField(r.Op, r.Request, "lines") != ""
+}
 
 // SameQuote reports whether two attempts were reserved with identical quotes that have an ID, which means that one
 // benefit is held twice. A quote covers a single benefit, so two vouchers of equal amount have different quotes.

@@ -254,8 +254,8 @@ func (c Code) SendAgain() bool {
 	return class == ClassRetry || class == ClassUnknown
 }
 
-// Unjudged reports whether the command was turned away before evaluation, so the error says nothing about the outcome
-// of earlier tries.
+// Unjudged reports whether the command was rejected before it was evaluated, for example by overload or missing
+// permission. Such an error says nothing about whether an earlier try took effect.
 func (c Code) Unjudged() bool {
 	switch c.Info().Class {
 	case ClassRetry, ClassStranger, ClassDenied:
@@ -291,7 +291,7 @@ type Rejection struct {
 	// state.
 	State   string
 	Attempt uint32
-	// Requested and Available are in minor units (INSUFFICIENT_BUDGET).
+	// Requested and Available are set for INSUFFICIENT_BUDGET, in minor units.
 	Requested, Available int64
 	// Currency is the currency of the amounts in the rejection, if known.
 	Currency string

@@ -7,14 +7,14 @@ import (
 )
 
 // Amount returns the amount_minor of a FUND, DEFUND or MOVE request, or false if the request has none.
-func (r *BudgetReceipt) Amount() (int64, bool) { return numberIn(r.Op, r.Request, "amount_minor") }
+func (r *BudgetReceipt) Amount() (int64, bool) { return requestInt(r.Op, r.Request, "amount_minor") }
 
 // Buckets returns the bucket count of a RESHARD request, or false if the request has none.
-func (r *BudgetReceipt) Buckets() (int64, bool) { return numberIn(r.Op, r.Request, "buckets") }
+func (r *BudgetReceipt) Buckets() (int64, bool) { return requestInt(r.Op, r.Request, "buckets") }
 
 // FirstBuckets returns the budget's initial bucket count, or 0 if its definition cannot be decoded.
 func (b *Budget) FirstBuckets() int {
-	v, ok := numberIn(OpCreate, b.Definition, "buckets")
+	v, ok := requestInt(OpCreate, b.Definition, "buckets")
 	if !ok || v < 1 || v > MaxBuckets {
 		return 0
 	}
@@ -23,14 +23,14 @@ func (b *Budget) FirstBuckets() int {
 
 // FirstOverCommit returns the budget's initial over-commit policy, or zero if its definition cannot be decoded.
 func (b *Budget) FirstOverCommit() OverCommit {
-	percent, _ := numberIn(OpCreate, b.Definition, "policy.over_commit.percent")
-	amount, _ := numberIn(OpCreate, b.Definition, "policy.over_commit.amount_minor")
+	percent, _ := requestInt(OpCreate, b.Definition, "policy.over_commit.percent")
+	amount, _ := requestInt(OpCreate, b.Definition, "policy.over_commit.amount_minor")
 	return OverCommit{Percent: int32(percent), Amount: amount}
 }
 
-// valueIn returns a field of a canonical request of any version. It returns "" if the request cannot be decoded or
+// requestField returns a field of a canonical request of any version. It returns "" if the request cannot be decoded or
 // has no such field.
-func valueIn(op Op, request []byte, field string) string {
+func requestField(op Op, request []byte, field string) string {
 	fields, ok := decodeFields(op, request)
 	i := slices.Index(fieldNames(op), field)
 	if !ok || i < 0 || i >= len(fields) {
@@ -39,22 +39,22 @@ func valueIn(op Op, request []byte, field string) string {
 	return fields[i]
 }
 
-// numberIn is like valueIn for an integer field.
-func numberIn(op Op, request []byte, field string) (int64, bool) {
-	v, err := strconv.ParseInt(valueIn(op, request, field), 10, 64)
+// requestInt is like requestField for an integer field.
+func requestInt(op Op, request []byte, field string) (int64, bool) {
+	v, err := strconv.ParseInt(requestField(op, request, field), 10, 64)
 	return v, err == nil
 }
 
 // Partial reports whether the receipt's COMMIT kept the remainder reserved.
-func (r *Receipt) Partial() bool { return valueIn(r.Op, r.Request, "partial") == "true" }
+func (r *Receipt) Partial() bool { return requestField(r.Op, r.Request, "partial") == "true" }
 
 // ReclaimsAll reports whether the receipt's reclaim had no amount, and so covered the whole released or expired
 // amount.
-func (r *Receipt) ReclaimsAll() bool { return r.Op == OpReclaimCharge || r.hasAppended("0") }
+func (r *Receipt) ReclaimsAll() bool { return r.Op == OpReclaimCharge || r.hasAddedValues("0") }
 
-// UsualRequest reconstructs the canonical request of a command that had no options and got exactly the amount it
-// requested. Most receipts have such a request, so the store omits it. UsualRequest reads neither r.Request nor
-// a.Receipts.
+// UsualRequest reconstructs the canonical request for the common case: a command without options that moved exactly
+// the requested amount. The store omits such requests from receipts to save space. UsualRequest reads neither
+// r.Request nor a.Receipts.
 //
 // Stored rows depend on the result, so it must never change.
 func (r *Receipt) UsualRequest(a *Attempt) []byte {

@@ -12,7 +12,7 @@ import (
 func (r *Receipt) CheckRequest(a *Attempt) error {
 	if r.Void {
 		if len(r.Request) != 0 {
-			return fmt.Errorf("has a request though it settles that there was none")
+			return fmt.Errorf("is void but has a request")
 		}
 		return nil
 	}
@@ -39,7 +39,7 @@ func (r *Receipt) CheckRequest(a *Attempt) error {
 		amount := f.int()
 		f.want("amount_minor", amount == o.Amount || (amount == 0 && r.ByLines()))
 	case OpReclaim:
-		if amount := f.appended("amount_minor"); amount != "" { // a reclaim without an amount takes everything returned
+		if amount := f.appended("amount_minor"); amount != "" { // a reclaim without an amount takes the whole released or expired amount
 			f.want("amount_minor", amount == itoa(o.Amount))
 		}
 	}
@@ -60,7 +60,7 @@ func readRequest(op Op, b []byte) requestReader {
 	case len(b) > 0 && b[0] == canonicalVersionV2:
 		f.addedValues = canonicalAdded[op]
 	default:
-		f.err = fmt.Errorf("has a request of no known version")
+		f.err = fmt.Errorf("has a request with an unknown version")
 		return f
 	}
 	f.b = b[1:]

@@ -210,8 +210,8 @@ func (a *Attempt) lastSpending() *Receipt {
 	return nil
 }
 
-// Returned returns the maximum that Reclaim may take: the released or expired amount that has not been taken again.
-// It excludes the remainder of a final Commit, which fixed the benefit's cost.
+// Returned returns the maximum that Reclaim may take: the released or expired amount not yet reclaimed. It excludes
+// the remainder that a final Commit released, because that commit determined the benefit's final cost.
 func (a *Attempt) Returned() int64 {
 	returned, released := a.Leg.Lapsed, false
 	for i := range a.Receipts {
@@ -231,7 +231,7 @@ func (s State) spent() bool {
 	return s == StateCommitted || s == StatePartlyReversed || s == StateReversed
 }
 
-// HasLeg reports whether an attempt in this state was placed on a bucket.
+// HasLeg reports whether an attempt in this state was assigned a bucket, so that its Leg is set.
 func (s State) HasLeg() bool {
 	return s != StateNone && s != StateCancelled && s != StateVoid
 }

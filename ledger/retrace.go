@@ -9,9 +9,9 @@ import (
 // Retrace recomputes the allocation and splits of a quoted attempt from its quote and receipts, for auditing. The
 // stored splits supply the lines and quantities of each refund. It returns an error if they or the quote do not match
 // the receipts. If legacyGrowth is set, commits after a refund are allocated as older versions did.
-func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacy bool) (*Allocation, map[string]*Split, error) {
+func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool) (*Allocation, map[string]*Split, error) {
 	rc := at.QuotedBy()
-	if rc == nil || !rc.hasAppended(q.canonical()...) {
+	if rc == nil || !rc.hasAddedValues(q.canonical()...) {
 		return nil, nil, errors.New("it was reserved or committed with another quote")
 	}
 	total := at.Leg.Amount
@@ -19,7 +19,7 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacy bool) (*All
 		total = rc.Outcome.Committed
 	}
 	a, splits := allocate(q, total), map[string]*Split{}
-	a.legacyGrowth = legacy
+	a.legacyGrowth = legacyGrowth
 	for i := range at.Receipts {
 		rc := &at.Receipts[i]
 		switch {
@@ -27,18 +27,18 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacy bool) (*All
 		case rc.Op == OpReverse:
 			c := Command{Op: OpReverse, ID: rc.ID, Amount: rc.Outcome.Amount}
 			if rc.ByLines() {
-				if c.Amount, c.Lines = 0, stored[rc.ID].units(q); !rc.hasAppended(canonicalLines(c.Lines)) {
-					return nil, nil, fmt.Errorf("refund %s was of other lines", rc.ID)
+				if c.Amount, c.Lines = 0, stored[rc.ID].units(q); !rc.hasAddedValues(canonicalLines(c.Lines)) {
+					return nil, nil, fmt.Errorf("refund %s was for different lines", rc.ID)
 				}
 			}
 			if c.Amount > rc.Outcome.Committed-a.Reversed() {
-				return nil, nil, fmt.Errorf("refund %s is above what was left", rc.ID)
+				return nil, nil, fmt.Errorf("refund %s exceeds the refundable amount", rc.ID)
 			}
 			leg := Leg{Committed: rc.Outcome.Committed}
 			after, split, r := a.split(&c, &leg, originalShare)
 			if r == nil && !split.Equal(stored[rc.ID]) {
-				if legacy, legacySplit, _ := a.split(&c, &leg, legacyShare); legacySplit.Equal(stored[rc.ID]) {
-					after, split = legacy, legacySplit
+				if legacyGrowth, legacySplit, _ := a.split(&c, &leg, legacyShare); legacySplit.Equal(stored[rc.ID]) {
+					after, split = legacyGrowth, legacySplit
 				}
 			}
 			if r != nil {
@@ -52,8 +52,8 @@ func Retrace(at *Attempt, q *Quote, stored map[string]*Split, legacy bool) (*All
 	return a, splits, nil
 }
 
-// hasAppended reports whether the request's version 2 fields start with the given values.
-func (r *Receipt) hasAppended(appended ...string) bool {
+// hasAddedValues reports whether the request's version 2 fields start with the given values.
+func (r *Receipt) hasAddedValues(appended ...string) bool {
 	fields, ok := decodeFields(r.Op, r.Request)
 	from := len(canonicalFields[r.Op])
 	return ok && len(fields) >= from+len(appended) && slices.Equal(fields[from:from+len(appended)], appended)

@@ -35,8 +35,8 @@ type Transfer struct{ From, To, ID string }
 const recoveryPrefix = "recovered-"
 
 // Recovery returns the transfer with which a region takes over a lost region's share of a budget. before is the total
-// already received from that region. If the lost region returns, it gives up the funds with a matching DEFUND, which
-// sends nothing.
+// already received from that region. If the lost region comes back, it writes the funds off with a matching DEFUND,
+// which is not delivered again.
 func Recovery(b BudgetID, from, to string, before int64) Transfer {
 	return Transfer{From: from, To: to, ID: recoveryPrefix + transferSuffix(b, before)}
 }
@@ -50,7 +50,7 @@ func Levelling(b BudgetID, from, to string, before int64) Transfer {
 	return Transfer{From: from, To: to, ID: rebalancePrefix + transferSuffix(b, before)}
 }
 
-// Rest returns the transfer of the amount still outstanding from a region whose funds were partly taken over.
+// Rest returns the transfer of the amount that a region still owes after its funds were partly taken over.
 func Rest(b BudgetID, from, to string, before int64) Transfer {
 	return Transfer{From: from, To: to, ID: "rest-" + transferSuffix(b, before)}
 }
@@ -126,16 +126,16 @@ func (b *Budget) checkTransfer(c *Command) *Rejection {
 	if region == b.Policy.Region {
 		return t.Check()
 	}
-	r := &Rejection{Code: WrongRegion, Field: field, Value: Excerpt(region), Limit: b.Policy.Region, Message: "has another share of " + b.label()}
+	r := &Rejection{Code: WrongRegion, Field: field, Value: Excerpt(region), Limit: b.Policy.Region, Message: "is not this region's share of " + b.label()}
 	if b.Policy.Region == "" {
 		r.Message = "has no part in " + b.label() + ", which is of one region"
-		r.Instead = "say which region's share the budget is here (coffer budget update --region)"
+		r.Instead = "set the budget's region first (coffer budget update --region)"
 	}
 	return r
 }
 
-// checkHome rejects an order on a multi-region budget if its home attribute is missing or names another region.
-func (b *Budget) checkHome(attributes []Attribute) *Rejection {
+// checkHomeRegion rejects an order on a multi-region budget if its home attribute is missing or names another region.
+func (b *Budget) checkHomeRegion(attributes []Attribute) *Rejection {
 	if b.Policy.Region == "" {
 		return nil
 	}

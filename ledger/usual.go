@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Again classifies duplicate requests.
+// Again is the kind of a duplicate request: a reused key, a normal retry or a very late retry.
 type Again uint8
 
 // Kinds of duplicate requests.
@@ -25,12 +25,12 @@ const retryHorizon = time.Hour
 
 // AgainOf classifies the reply to a duplicate request. It returns 0 if the request was not a duplicate.
 func AgainOf(now time.Time, r *Reply) Again {
-	var refusal *Rejection
-	refused := errors.As(r.Err, &refusal)
+	var rejection *Rejection
+	rejected := errors.As(r.Err, &rejection)
 	switch {
-	case refused && refusal.Code == IdempotencyConflict:
+	case rejected && rejection.Code == IdempotencyConflict:
 		return KeyReused
-	case refused && refusal.Replayed:
+	case rejected && rejection.Replayed:
 		return SentAgain
 	case r.Err != nil || !r.Result.Replayed:
 		return 0
@@ -41,17 +41,17 @@ func AgainOf(now time.Time, r *Reply) Again {
 }
 
 const (
-	// windowSpans is the averaging window in intervals: one day of five-minute intervals.
-	windowSpans = 288
-	// minSpans is the history required before a count can be anomalous, and minThreshold is the lowest threshold.
-	minSpans     = 12
+	// windowIntervals is the averaging window in intervals: one day of five-minute intervals.
+	windowIntervals = 288
+	// minIntervals is the history required before a count can be anomalous, and minThreshold is the lowest threshold.
+	minIntervals = 12
 	minThreshold = 20
 	// maxSigmas is the number of standard deviations above the mean that is still normal.
 	maxSigmas = 5
 )
 
 // Usual is a baseline for anomaly detection: the weighted mean and variance of an event count per fixed interval (T.
-// Finch, Incremental calculation of weighted mean and variance, 2009). The zero value has no history.
+// Finch, Incremental calculation of weighted mean and variance, 2009). Spans is the number of intervals recorded.
 type Usual struct {
 	Mean, Variance float64
 	Spans          int
@@ -60,17 +60,17 @@ type Usual struct {
 // Add records the count of one interval.
 func (u *Usual) Add(n int) {
 	u.Spans++
-	weight := 1 / float64(min(u.Spans, windowSpans))
+	weight := 1 / float64(min(u.Spans, windowIntervals))
 	d := float64(n) - u.Mean
 	u.Mean += weight * d
 	u.Variance = (1 - weight) * (u.Variance + weight*d*d)
 }
 
-// Most returns the highest normal count per interval. It is the upper limit of a control chart for counts (W. A.
-// Shewhart, 1931), with the variance taken to be at least the mean.
+// Most returns the anomaly threshold: the highest count per interval that is still normal. It is the upper limit of a
+// control chart for counts (W. A. Shewhart, 1931), with the variance taken to be at least the mean.
 func (u *Usual) Most() int {
 	return max(minThreshold, int(u.Mean+maxSigmas*math.Sqrt(max(u.Mean, u.Variance))))
 }
 
 // Exceeded reports whether the count n is anomalous.
-func (u *Usual) Exceeded(n int) bool { return u.Spans >= minSpans && n > u.Most() }
+func (u *Usual) Exceeded(n int) bool { return u.Spans >= minIntervals && n > u.Most() }

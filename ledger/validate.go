@@ -24,7 +24,7 @@ func (c *Command) Validate() *Rejection {
 	if r := c.Key.check(); r != nil {
 		return r
 	}
-	if r := c.checkSubject(); r != nil {
+	if r := c.checkKeyKind(); r != nil {
 		return r
 	}
 	if c.Attempt > MaxAttempts {
@@ -130,7 +130,7 @@ func (c *Command) validateResolve() *Rejection {
 	if c.Key.IsJob() {
 		limit = jobs
 	}
-	job, both := c.Target.appliesToJobs()
+	job, both := c.Target.appliesToCharges()
 	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || (!both && job != c.Key.IsJob()) {
 		return Invalid("operation", c.Target.String(), limit, "cannot be resolved")
 	}
@@ -271,7 +271,7 @@ func (c *Command) validatePolicy(given Changes) *Rejection {
 		return Invalid("alert_dry_within", p.AlertDry.String(), "up to "+MaxLifetimeLimit.String()+", 0s for none", "is out of range")
 	}
 	if p.Retention != 0 && (p.Retention < MinRetention || p.Retention > MaxRetention) {
-		return Invalid("policy.retention", p.Retention.String(), MinRetention.String()+" to "+MaxRetention.String()+", 0s for the server's", "is out of range")
+		return Invalid("policy.retention", p.Retention.String(), MinRetention.String()+" to "+MaxRetention.String()+", 0s for the server's default", "is out of range")
 	}
 	return p.checkTimes()
 }

@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// withdrawalID is the ID of the receipt that records a withdrawal. The receipt is a void release, which every format
-// can store. Its separate ID leaves the caller's key unused, so a retry gets the same rejection.
+// withdrawalID is the ID of the receipt that records a withdrawal; see [Attempt.Withdrawal]. The receipt is stored as
+// a void release, which every store format supports. It does not use the caller's ID, so a retry gets the same
+// rejection.
 const withdrawalID = "$withdrawn"
 
 // IsWithdrawal reports whether the receipt records a withdrawal; see [Attempt.Withdrawal].
 func (r *Receipt) IsWithdrawal() bool { return r.Void && r.Op == OpRelease && r.ID == withdrawalID }
 
-// Withdrawal returns the receipt recording that the caller released the attempt after its hold had expired or been
-// released by a fact, or nil. Such a release is rejected and moves no money, but it removes the benefit from the
-// cart.
+// Withdrawal returns the receipt of a late release, or nil. A release is late if the hold had already expired or been
+// released by a fact. It is rejected and moves no money, but still removes the benefit from the order's cart.
 func (a *Attempt) Withdrawal() *Receipt {
 	if rc := a.receipt(OpRelease, withdrawalID); rc != nil && rc.Void {
 		return rc
@@ -22,17 +22,17 @@ func (a *Attempt) Withdrawal() *Receipt {
 	return nil
 }
 
-// recordWithdrawal adds a withdrawal receipt to a rejected release if the hold had expired or been released by a
-// fact.
-func recordWithdrawal(v *View, c *Command, a *Attempt, refusal Decision) Decision {
+// recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already expired or been released
+// by a fact.
+func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Decision {
 	byFact := func(id string) bool { return strings.HasPrefix(id, "fact:") }
 	releasedByFact := slices.ContainsFunc(a.Receipts, func(r Receipt) bool { return r.Op == OpRelease && !r.Void && byFact(r.ID) })
 	ended := a.State == StateExpired || a.State == StateReleased && releasedByFact
 	if !ended || c.Key.IsJob() || byFact(c.ID) || a.receipt(OpRelease, withdrawalID) != nil || checkReceiptLimit(v.Row, c, a) != nil {
-		return refusal
+		return rejection
 	}
 	n := *a
 	n.Receipts = append(slices.Clip(n.Receipts), Receipt{Op: OpRelease, ID: withdrawalID, Void: true, Outcome: Outcome{State: n.State, At: v.Now}})
-	refusal.Attempt = &n
-	return refusal
+	rejection.Attempt = &n
+	return rejection
 }

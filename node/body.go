@@ -28,13 +28,13 @@ func bodyDeadline(next http.Handler, d time.Duration) http.Handler {
 // timedBody clears the read deadline at EOF.
 type timedBody struct {
 	io.ReadCloser
-	conn   *http.ResponseController
-	lifted atomic.Bool
+	conn    *http.ResponseController
+	cleared atomic.Bool
 }
 
 func (b *timedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if err == io.EOF && b.lifted.CompareAndSwap(false, true) {
+	if err == io.EOF && b.cleared.CompareAndSwap(false, true) {
 		_ = b.conn.SetReadDeadline(time.Time{})
 	}
 	return n, err

@@ -47,7 +47,7 @@ func (p *keyPair) current() *tls.Certificate {
 		p.logged = ""
 	} else if err.Error() != p.logged {
 		p.logged = err.Error()
-		p.log.Error().Err(err).Msg("the previous certificate stays in use")
+		p.log.Error().Err(err).Msg("could not reload the certificate; keeping the previous one")
 	}
 	return p.cert
 }

@@ -47,15 +47,15 @@ type Cluster struct {
 	Heartbeat      time.Duration `yaml:"heartbeat"`
 	DeadAfter      time.Duration `yaml:"dead_after"`
 	ForwardTimeout time.Duration `yaml:"forward_timeout"`
-	// MaxFormat keeps the store from being raised above a format while this node runs, so
-	// that a rollback stays possible. 0: the format is raised once all nodes support it.
+	// MaxFormat is the highest format that the store may be upgraded to while this node runs, so that a rollback
+	// stays possible. If it is 0, the store is upgraded once all nodes support the new format.
 	MaxFormat int `yaml:"max_format"`
 }
 
 // advertiseAuto selects the node's listen address.
 const advertiseAuto = "auto"
 
-func defaultCluster() Cluster {
+func defaultClusterConfig() Cluster {
 	m := members.DefaultConfig()
 	return Cluster{
 		DataDir: "coffer-raft", ElectionTimeout: time.Second,
@@ -300,7 +300,7 @@ func (n *Node) handOver(ctx context.Context, p *components) {
 	ctx, cancel := context.WithTimeout(ctx, min(2*n.cfg.Cluster.DeadAfter, n.cfg.Shutdown.Timeout))
 	defer cancel()
 	if err := p.members.Drain(ctx); err != nil {
-		n.log.Warn().Err(err).Msg("the other nodes may still send commands here")
+		n.log.Warn().Err(err).Msg("handover did not finish; other nodes may still forward commands to this one")
 	}
 }
 

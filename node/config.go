@@ -56,13 +56,13 @@ type Config struct {
 	Relay    relay.Config    `yaml:"relay"`
 	Events   relay.Naming    `yaml:"events"`
 	// Rebalance evens out funds across buckets, Adapt changes the bucket count of busy budgets, and Integrity
-	// verifies ledgers by replay.
+	// verifies ledgers by replaying them.
 	Rebalance scan.RebalanceConfig `yaml:"rebalance"`
 	Adapt     shard.Adapting       `yaml:"adapt"`
 	Integrity scan.IntegrityConfig `yaml:"integrity"`
 	// Reconcile compares orders with their payments and with external records.
 	Reconcile scan.ReconcileConfig `yaml:"reconcile"`
-	// Lists indexes orders by budget, state and age.
+	// Lists configures the index of orders by budget, state and age.
 	Lists scan.ListsConfig `yaml:"lists"`
 	// Archive moves old entries and settled orders to files.
 	Archive scan.ArchiveConfig `yaml:"archive"`
@@ -90,7 +90,7 @@ type TLS struct {
 	KeyFile  string `yaml:"key_file"`
 }
 
-// On reports whether the node serves over TLS.
+// On reports whether TLS is enabled.
 func (t TLS) On() bool { return t.CertFile != "" || t.KeyFile != "" }
 
 // HTTP holds connection limits and timeouts.
@@ -175,7 +175,7 @@ func DefaultConfig() Config {
 		Log:      Log{Level: "info", Format: "auto"},
 		Tracing:  Tracing{OneIn: 100},
 		Shutdown: Shutdown{Timeout: 20 * time.Second},
-		Cluster:  defaultCluster(),
+		Cluster:  defaultClusterConfig(),
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// deprecatedSettings are the settings of 0.1.0 that a file may still contain. They have no effect.
+// deprecatedSettings lists the settings of release 0.1.0 that are still accepted but have no effect.
 var deprecatedSettings = []string{
 	"adapt.min", "adapt.max", "adapt.grow_queued", "adapt.shrink_queued", "adapt.grow_conflicts", "adapt.shrink_rate", "adapt.low_water", "adapt.cool_down",
 }

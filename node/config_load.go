@@ -155,7 +155,7 @@ func (s setting) set(value string) error {
 		}
 		s.value.SetInt(n)
 	default:
-		return fmt.Errorf("nothing: the setting %s is of kind %s and cannot come from the environment", s.name, s.value.Kind())
+		return fmt.Errorf("none; setting %s has kind %s and cannot be set from the environment", s.name, s.value.Kind())
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
-// failer is an engine that can report a permanent failure.
-type failer interface {
+// failureReporter is a storage engine that can report a permanent failure.
+type failureReporter interface {
 	Failed() <-chan struct{}
 	Failure() error
 }
@@ -22,7 +22,7 @@ type failer interface {
 // watchEngine returns an error when the engine fails permanently, for example after a disk fault. The node then
 // exits, and recovers when its supervisor restarts it.
 func watchEngine(ctx context.Context, engine kv.Store) error {
-	e, ok := engine.(failer)
+	e, ok := engine.(failureReporter)
 	if !ok {
 		return nil
 	}

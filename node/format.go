@@ -16,7 +16,7 @@ func (c Cluster) validateMaxFormat(f *configErrors) {
 	}
 }
 
-// startFormat raises the store's format, if possible, before the node serves.
+// startFormat upgrades the store's format, if possible, before the node starts serving.
 func (n *Node) startFormat(ctx context.Context, p *components) error {
 	c := p.ledger.Cluster
 	raised, err := c.Format3(ctx)
@@ -29,7 +29,7 @@ func (n *Node) startFormat(ctx context.Context, p *components) error {
 	case raised:
 		return nil
 	case p.members == nil:
-		if err := forgetNodes(ctx, c); err != nil {
+		if err := deleteHeartbeats(ctx, c); err != nil {
 			return err
 		}
 	}
@@ -40,13 +40,13 @@ func (n *Node) startFormat(ctx context.Context, p *components) error {
 	case err != nil: // watchFormat tries again
 		n.log.Warn().Err(err).Msg("the store's format could not be checked")
 	case st.Steps != "":
-		n.log.Info().Uint64("format", st.Format).Str("next", st.Steps).Msg("the store keeps its format, and features that need a higher one are rejected")
+		n.log.Info().Uint64("format", st.Format).Str("next", st.Steps).Msg("the store's format was not upgraded; features that need a newer format are rejected")
 	}
 	return nil
 }
 
-// forgetNodes deletes all heartbeats from a single-process store, since the processes that wrote them are gone.
-func forgetNodes(ctx context.Context, c *cluster.Cluster) error {
+// deleteHeartbeats deletes all heartbeats from a single-process store, since their writers have exited.
+func deleteHeartbeats(ctx context.Context, c *cluster.Cluster) error {
 	stale, _, err := c.Members(ctx)
 	for _, m := range stale {
 		if err := c.Forget(ctx, m); err != nil {
@@ -67,8 +67,8 @@ func (n *Node) watchFormat(ctx context.Context, p *components) error {
 	return nil
 }
 
-// checkFormat raises the format once all nodes allow it, and evicts nodes that are too old for the store. It reads
-// the status first, because both updates conflict with every heartbeat.
+// checkFormat upgrades the store's format once all nodes allow it, and evicts nodes that are too old for the store.
+// It reads the status first to avoid needless writes, which would conflict with every heartbeat.
 func (n *Node) checkFormat(ctx context.Context, c *cluster.Cluster) (cluster.FormatStatus, error) {
 	st, err := c.FormatStatus(ctx)
 	switch {

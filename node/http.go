@@ -101,7 +101,7 @@ func (n *Node) handler(p *components, exec rpc.Executor, reg *prometheus.Registr
 	return mux, nil
 }
 
-// interruptible cancels whole-ledger operations when the node drains. All other calls are short enough to wait for.
+// interruptible cancels long-running ledger operations when the node drains. The drain waits for all other calls.
 type interruptible struct {
 	rpc.Maintainer
 	leaving <-chan struct{}
@@ -161,11 +161,11 @@ func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *promethe
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, nil) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
 		err := n.ready(r.Context(), p)
-		var quiet error
-		if is, _ := p.ledger.Outbox.Quiet(r.Context()); is {
-			quiet = errStandby
+		var standbyErr error
+		if standby, _ := p.ledger.Outbox.Quiet(r.Context()); standby {
+			standbyErr = errStandby
 		}
-		writeHealth(w, err, p.clock.Status().Err(), quiet, p.scannerErr(0))
+		writeHealth(w, err, p.clock.Status().Err(), standbyErr, p.scannerErr(0))
 	})
 	if n.cfg.Debug.Pprof {
 		guarded("/debug/pprof/", http.HandlerFunc(pprof.Index))

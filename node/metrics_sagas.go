@@ -39,11 +39,11 @@ func (c sagaCollector) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
 	if quiet, err := c.ledger.Outbox.Quiet(ctx); err == nil {
-		is := 0.0
+		value := 0.0
 		if quiet {
-			is = 1
+			value = 1
 		}
-		ch <- prometheus.MustNewConstMetric(storeQuiet, prometheus.GaugeValue, is)
+		ch <- prometheus.MustNewConstMetric(storeQuiet, prometheus.GaugeValue, value)
 	}
 	g, err := c.ledger.Jobs.SagaGauges(ctx)
 	if err != nil {

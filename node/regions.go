@@ -20,7 +20,7 @@ type Regions struct {
 	Tokens string `yaml:"tokens"`
 	// CAFile holds the CA certificates for other regions. If set, this node presents its own certificate to them.
 	CAFile string `yaml:"ca_file"`
-	// Interval, Floor and Slack are those of scan.SharesConfig.
+	// Interval, Floor and Slack are documented in scan.SharesConfig and region.Sizing.
 	Interval time.Duration `yaml:"interval"`
 	Floor    int           `yaml:"floor"`
 	Slack    int           `yaml:"slack"`

@@ -53,7 +53,7 @@ func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
 	return nil
 }
 
-// scanners lists the loops that the leader runs. Running, readiness and metrics all use this list.
+// scanners returns the scanners that the leader runs. Readiness checks and metrics use the same list.
 func (p *components) scanners() []scan.Scanner {
 	return []scan.Scanner{p.expiry, p.work, p.paymentScanner, p.transferScanner, p.shares, p.rebalancer, p.integrityScanner, p.reconciler, p.lists, p.spendingScanner, p.archive}
 }
@@ -77,7 +77,7 @@ func (p *components) scannerErr(failAfter time.Duration) error {
 	return nil
 }
 
-// lead runs the scanners, while this node leads.
+// lead runs the scanners for as long as this node is the leader.
 func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {

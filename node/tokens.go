@@ -26,8 +26,8 @@ type tokenWatcher struct {
 	path string
 	log  zerolog.Logger
 	set  atomic.Pointer[access.Set]
-	// loaded is the content behind set; lastRead is from the last poll. New content is loaded only when two polls
-	// agree, since the file may be partly written.
+	// loaded is the file content that set was parsed from; lastRead is the content at the last poll. New content is
+	// loaded only when two polls agree, since the file may be partly written.
 	loaded, lastRead []byte
 	// parseErr is the cached result of parsing lastRead; nil if it has not failed.
 	parseErr error

@@ -80,7 +80,7 @@ func (n *Node) startTracing(ctx context.Context) (end func(context.Context), err
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), spanFlushTimeout)
 		defer cancel()
 		if err := p.Shutdown(ctx); err != nil {
-			log.Warn().Err(err).Msg("last spans not delivered")
+			log.Warn().Err(err).Msg("could not export the remaining spans at shutdown")
 		}
 	}, nil
 }

@@ -86,7 +86,7 @@ func (p permission) callerOf(e *access.Entry, tenant string) *caller {
 func mayCall(e *access.Entry, procedure string) *ledger.Rejection {
 	p, ok := permissions[procedure]
 	if !ok {
-		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "procedure", Value: procedure, Message: "may be called by nobody"}
+		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "procedure", Value: procedure, Message: "may not be called by any role"}
 	}
 	return p.check(e, procedure)
 }
@@ -160,7 +160,7 @@ func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.C
 			}
 			if spec.StreamType != connect.StreamTypeUnary {
 				values := info.RequestHeader().Values(authorization)
-				stream = &admittedStream{stream, func() *ledger.Rejection {
+				stream = &reauthorizingStream{stream, func() *ledger.Rejection {
 					e, r := tokens.admit(values, spec.Procedure, p)
 					if r != nil {
 						return r
@@ -173,15 +173,15 @@ func accessInterceptor(tokens Tokens, fallback string, called func(ctx context.C
 	}
 }
 
-// admittedStream reauthorizes a stream before each message. If the token is revoked, expires or changes tenant, the
-// stream ends at the next event or heartbeat.
-type admittedStream struct {
+// reauthorizingStream reauthorizes a stream before each message. If the token is revoked, expires or changes tenant,
+// the stream ends at the next event or heartbeat.
+type reauthorizingStream struct {
 	connect.ServerStream
 	reauthorize func() *ledger.Rejection
 }
 
 // Send sends msg if the caller is still authorized.
-func (s *admittedStream) Send(msg any) error {
+func (s *reauthorizingStream) Send(msg any) error {
 	if r := s.reauthorize(); r != nil {
 		return r
 	}

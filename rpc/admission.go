@@ -14,10 +14,10 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// callLimits limits concurrent calls by kind, so that neither tenants nor kinds can starve each other. The kinds are
-// command calls (which also take executor slots), each kind of long-running call, and all other calls. Calls that
-// cover all tenants count under the empty tenant name, so that an operator gets in even if the named tenant is at its
-// limit. Forwarded calls are not limited, because the forwarding node has admitted them.
+// callLimits limits concurrent calls by kind, so that no tenant or kind can starve another. The kinds are command
+// calls (which also take executor slots), each kind of long-running call, and all other calls. Calls that cover all
+// tenants count under the empty tenant name, so an operator is admitted even if their tenant is at its limit.
+// Forwarded calls are not limited, because the forwarding node has admitted them.
 type callLimits struct {
 	others *admission.Limit
 	of     map[string]*admission.Limit // by procedure
@@ -65,7 +65,7 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 		f.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coffer_rpc_open_calls", Help: "Calls open now, by kind.", ConstLabels: label,
 		}, func() float64 { return float64(p.Taken()) })
-		registerPlacesTaken(f, label, p)
+		registerDeprecatedOpenCalls(f, label, p)
 		f.NewCounterFunc(prometheus.CounterOpts{
 			Name: "coffer_rpc_tenant_limited_total", Help: "Calls rejected because their tenant had used its share of the node's slots, by kind.", ConstLabels: label,
 		}, func() float64 { return float64(p.Held()) })

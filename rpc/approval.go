@@ -61,7 +61,7 @@ func (s *approvalService) SetApprovalPolicy(ctx context.Context, m *cofferv1.Set
 }
 
 // checkEnoughApprovers rejects a policy that requires more approvers than exist besides the caller. Such a policy
-// would block its operations and could never be changed.
+// would block the operations that it covers, including any change to the policy itself.
 func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *ledger.Rejection {
 	if r := p.Check(); r != nil {
 		return r
@@ -125,7 +125,7 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 			return nil, approval.Moved(r)
 		}
 		if err != nil {
-			return nil, stillApproved(err)
+			return nil, explainRejection(err)
 		}
 		if r, err = s.approvals.Get(ctx, r.Tenant, r.ID); err != nil {
 			return nil, err
@@ -143,7 +143,7 @@ func (s *approvalService) confirm(ctx context.Context, r *approval.Request, b *c
 	switch op := r.Command.Op; {
 	case op == ledger.OpUnfreeze, op == ledger.OpClose:
 		return s.sharing.state(ctx, b)
-	case op == ledger.OpLimit && r.Change != nil && r.Subject != 0: // an update
+	case op == ledger.OpLimit && r.Change != nil && r.Subject != 0: // an update to an existing limit
 		return s.sharing.limit(ctx, r.Command.ID)
 	}
 	return nil, nil
@@ -176,9 +176,9 @@ func (s *approvalService) perform(ctx context.Context, r *approval.Request, res 
 	return nil
 }
 
-// stillApproved annotates the rejection of an approved command with whether the request has ended or can be approved
-// again.
-func stillApproved(err error) error {
+// explainRejection annotates the rejection of an approved command with whether the request has ended or can be
+// approved again.
+func explainRejection(err error) error {
 	r := *convert.RejectionOf(err)
 	if why := approval.Final(&r); why != "" {
 		r.Instead = "the request has ended: " + why

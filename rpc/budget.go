@@ -18,8 +18,8 @@ type budgetService struct {
 	sharing      sharing
 }
 
-// do runs a budget command with a caller-supplied key. It returns the updated budget and whether the command was a
-// duplicate.
+// do runs a budget command with a caller-supplied idempotency key. It returns the updated budget and whether the
+// command was a duplicate.
 func (s *budgetService) do(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
 	if r := c.AcceptCallerKey(); r != nil {
 		return nil, false, r
@@ -27,7 +27,7 @@ func (s *budgetService) do(ctx context.Context, c ledger.Command) (*cofferv1.Bud
 	return s.run(ctx, c)
 }
 
-// run is like do but also accepts keys reserved for the node.
+// run is like do but also accepts idempotency keys that are reserved for internal use.
 func (s *budgetService) run(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {

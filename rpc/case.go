@@ -69,8 +69,8 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 	return res, nil
 }
 
-// addOrderDetails adds the order's repair, timeline and payments to res. It adds nothing if the ledger does not have
-// the order.
+// order adds the suggested repair, timeline and payments of the case's order to res. It adds nothing if the ledger
+// does not have the order.
 func (s *caseService) order(ctx context.Context, c *casefile.Case, res *cofferv1.GetCaseResponse) error {
 	explanation, err := s.reads.Explain(ctx, c.Tenant, c.Order, "")
 	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {

@@ -29,19 +29,19 @@ type ClusterStatus struct {
 	OldestOverdue time.Duration
 	// Quiet reports that the store is a restored copy in standby, which makes no outbound calls.
 	Quiet bool
-	// Format is the store's format, and FormatSteps what an operator must do before it is raised.
+	// Format is the store's format version. FormatSteps describes what an operator must do before it can be upgraded.
 	Format      uint64
 	FormatSteps string
 }
 
-// ClusterNode is a node as another one sees it.
+// ClusterNode is the status of one node, as seen by the reporting node.
 type ClusterNode struct {
 	NodeID, Address string
 	Live, Draining  bool
 	LeadsTerm       uint64
 	Buckets         uint64
 	LastSeen        time.Duration
-	// Format is the highest store format that the node reads; 0 if unknown.
+	// Format is the highest store format that the node supports, or 0 if unknown.
 	Format uint64
 }
 

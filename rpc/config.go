@@ -75,7 +75,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// These checks use the domain's validation, so reads reject names exactly as commands do.
+// checkBudget and checkKey validate a dummy command, so that reads reject names exactly as commands do.
 
 func checkBudget(id ledger.BudgetID) *ledger.Rejection {
 	c := ledger.Command{Op: ledger.OpFreeze, Budget: id, ID: "-"}

@@ -19,15 +19,15 @@ import (
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
-// This file serves the calls, fields and metric that only programs written for 0.1.0 use.
+// This file implements the deprecated calls, fields and metric of release 0.1.0.
 
-// attemptReads bounds the concurrent reservation reads of one case listing.
-const attemptReads = 16
+// maxConcurrentReads limits the concurrent reservation reads of one case listing.
+const maxConcurrentReads = 16
 
-// attemptKinds are the kinds of cases that are about one attempt, the only ones in 0.1.0.
+// attemptKinds lists the case kinds that concern a single reservation attempt. Release 0.1.0 had no others.
 var attemptKinds = []casefile.Kind{casefile.LateCommit, casefile.UnpaidWork}
 
-// ListCases lists the cases of attemptKinds, one kind after the other. A page token is KIND:TOKEN.
+// ListCases lists the cases whose kind is in attemptKinds, grouped by kind. A page token has the form KIND:TOKEN.
 func (s *ledgerService) ListCases(ctx context.Context, m *cofferv1.ListCasesRequest) (*cofferv1.ListCasesResponse, error) {
 	if s.cases == nil {
 		return nil, connect.NewError(connect.CodeUnimplemented, "this node does not store cases")
@@ -69,11 +69,11 @@ func (s *ledgerService) ListCases(ctx context.Context, m *cofferv1.ListCasesRequ
 	return res, nil
 }
 
-// casesWithAttempts converts cases, and sets the deprecated fields of those that are about one attempt.
+// casesWithAttempts converts cases to messages. It also sets the deprecated fields of cases that concern an attempt.
 func casesWithAttempts(ctx context.Context, reads Reader, found []casefile.Case) []*cofferv1.Case {
 	out := make([]*cofferv1.Case, len(found))
 	var g errgroup.Group
-	g.SetLimit(attemptReads)
+	g.SetLimit(maxConcurrentReads)
 	for i := range found {
 		out[i] = convert.CaseOf(&found[i])
 		if slices.Contains(attemptKinds, found[i].Kind) {
@@ -87,8 +87,8 @@ func casesWithAttempts(ctx context.Context, reads Reader, found []casefile.Case)
 	return out
 }
 
-// setAttempt sets the benefit, attempt and state of a case. They stay unset if the reservation cannot be read: the list of cases is
-// where people look when a store is damaged.
+// setAttempt sets the benefit, attempt and state of a case. They stay unset if the reservation cannot be read, so
+// that listing cases still works on a damaged store.
 func setAttempt(ctx context.Context, reads Reader, c *casefile.Case, m *cofferv1.Case) {
 	// A benefit's key may itself end in "/2", so the subject can name either of two reservations.
 	benefits := []string{ledger.JobBenefit}
@@ -120,8 +120,8 @@ func (*clusterService) Forward(context.Context, *cofferv1.ForwardRequest) (*coff
 	return nil, connect.NewError(connect.CodeUnimplemented, "Forward is deprecated; use ForwardCommands")
 }
 
-// registerPlacesTaken registers the deprecated name of coffer_rpc_open_calls.
-func registerPlacesTaken(f promauto.Factory, labels prometheus.Labels, limit *admission.Limit) {
+// registerDeprecatedOpenCalls registers coffer_rpc_open_calls under its deprecated name.
+func registerDeprecatedOpenCalls(f promauto.Factory, labels prometheus.Labels, limit *admission.Limit) {
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "coffer_rpc_places_taken", Help: "Deprecated: use coffer_rpc_open_calls.", ConstLabels: labels,
 	}, func() float64 { return float64(limit.Taken()) })

@@ -2,7 +2,7 @@ package rpc
 
 import "github.com/coffer-ledger/coffer/rpc/client"
 
-// The Go client under the names that it had in this package in 0.1.0.
+// This file keeps the names that the Go client had in this package in release 0.1.0.
 
 // Types of the client.
 //

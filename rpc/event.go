@@ -175,7 +175,7 @@ func (s *subscription) run(ctx context.Context) error {
 			}
 		}
 		if more {
-			changed = closed
+			changed = closedChan
 		}
 		if err := s.wait(ctx, changed); err != nil {
 			return err
@@ -183,8 +183,8 @@ func (s *subscription) run(ctx context.Context) error {
 	}
 }
 
-// closed is a channel that is always ready.
-var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
+// closedChan is a closed channel, so receiving from it never blocks.
+var closedChan = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
 
 // deliver sends one page of a partition.
 func (s *subscription) deliver(ctx context.Context, partition int) error {

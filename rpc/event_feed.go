@@ -16,8 +16,8 @@ import (
 const (
 	// eventBytes is the estimated memory of one event with its balances and typical names.
 	eventBytes = 1 << 10
-	// maxTurn is how long a stream may hold a turn. A stream with a slow reader then continues without blocking the
-	// others.
+	// maxTurn is how long a stream may hold one of its tenant's slots (see feed.turn). After that, a stream with a
+	// slow reader continues without the slot, so that it does not block the others.
 	maxTurn = 5 * time.Millisecond
 	// cacheTTL is how long a feed caches its latest page.
 	cacheTTL = time.Second
@@ -44,16 +44,16 @@ type feed struct {
 	turns   chan struct{} // semaphore for actively sending or reading streams
 
 	mu      sync.Mutex
-	ends    [schema.Partitions]ends
+	ends    [schema.Partitions]feedPosition
 	last    [schema.Partitions]*page // the latest page, cached for cacheTTL
 	err     error                    // why the feed ended
 	changed chan struct{}            // closed when a partition has new events, or err is set
 	pages   map[event.Position]*page // pages in use by streams that are catching up
 }
 
-// ends records a feed's progress in a partition. The feed has scanned up to scanned and found none of the tenant's
-// events after event.
-type ends struct{ event, scanned event.Position }
+// feedPosition records a feed's progress in a partition: scanned is how far the feed has read, and event is the
+// position after which it found no events of the tenant.
+type feedPosition struct{ event, scanned event.Position }
 
 // page is a page of a tenant's events, shared by the streams that send it.
 type page struct {
@@ -118,7 +118,7 @@ func (f *feed) follow(ctx context.Context, partition uint64) {
 		f.setStart(partition, end)
 	}
 	for err == nil {
-		p := &page{after: end, ready: closed}
+		p := &page{after: end, ready: closedChan}
 		if p.EventPage, err = f.feeds.events.ReadEvents(ctx, end, f.filter(), streamBlocks); err != nil {
 			break
 		}
@@ -154,11 +154,11 @@ func (f *feed) fail(err error) {
 	f.notify()
 }
 
-// setStart records the partition's end when the feed started. Streams behind that position read for themselves.
+// setStart records where the partition ended when the feed started. Streams behind that position read from the store.
 func (f *feed) setStart(partition uint64, end event.Position) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.ends[partition] = ends{event: end, scanned: end}
+	f.ends[partition] = feedPosition{event: end, scanned: end}
 	f.notify()
 }
 
@@ -183,7 +183,7 @@ func (f *feed) notify() {
 }
 
 // cache replaces the partition's cached page with p. If memory is exhausted, it caches nothing, and the streams read
-// for themselves.
+// from the store.
 func (f *feed) cache(partition uint64, p *page) {
 	if p != nil && f.reserveMemory(p) != nil {
 		p = nil
@@ -200,7 +200,7 @@ func (f *feed) cache(partition uint64, p *page) {
 }
 
 // progress returns the feed's progress in each partition and a channel that is closed when there are new events.
-func (f *feed) progress() (all [schema.Partitions]ends, changed <-chan struct{}, err error) {
+func (f *feed) progress() (all [schema.Partitions]feedPosition, changed <-chan struct{}, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.ends, f.changed, f.err

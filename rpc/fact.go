@@ -18,7 +18,7 @@ type Facts interface {
 	Get(ctx context.Context, id fact.ID) (*fact.Row, error)
 	// Retry evaluates a fact now.
 	Retry(ctx context.Context, id fact.ID) (*fact.Row, error)
-	// Resolve closes an exception and reports whether it was already closed.
+	// Resolve closes a fact in state EXCEPTION and reports whether it was already closed.
 	Resolve(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 

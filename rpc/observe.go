@@ -90,7 +90,7 @@ func observeInterceptor(m *metrics, log zerolog.Logger) connect.ServerIntercepto
 // logCall logs one line per call: at error level for internal errors, and at debug level otherwise.
 func logCall(ctx context.Context, log zerolog.Logger, procedure, code string, took time.Duration, err error) {
 	ev := log.Debug()
-	if err != nil && isDefect(err) {
+	if err != nil && isInternalError(err) {
 		ev = log.Error()
 	}
 	if !ev.Enabled() {
@@ -122,7 +122,7 @@ func logCall(ctx context.Context, log zerolog.Logger, procedure, code string, to
 	ev.Msg("rpc answered")
 }
 
-func isDefect(err error) bool {
+func isInternalError(err error) bool {
 	switch connect.CodeOf(err) {
 	case connect.CodeInternal, connect.CodeDataLoss:
 		return true

@@ -32,7 +32,8 @@ const (
 type Peers struct {
 	// Here runs forwarded commands locally, without forwarding them again.
 	Here Executor
-	// Run identifies this start of the node. Calls addressed to another run are rejected. Zero rejects all calls.
+	// Run is the random number that identifies this process. Calls addressed to another process are rejected. Zero
+	// rejects all calls.
 	Run uint64
 	// Allow reports whether a request comes from a cluster node. If nil, all requests are allowed.
 	Allow func(*http.Request) bool

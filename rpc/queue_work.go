@@ -21,8 +21,8 @@ const (
 	// keepaliveInterval is the interval between keepalives on an idle stream. A failed keepalive reveals that the
 	// worker has disconnected.
 	keepaliveInterval = 15 * time.Second
-	// deliveryWindow is how long before a stream ends a task must have been sent to count as received. A disconnect
-	// is detected late, and messages sent in between are lost.
+	// deliveryWindow is the period before a disconnect in which sent tasks may have been lost, because disconnects
+	// are detected late. Such tasks are requeued.
 	deliveryWindow = time.Second
 	// returnTimeout bounds the return of leases that could not be delivered.
 	returnTimeout = 5 * time.Second
@@ -94,7 +94,7 @@ type workStream struct {
 	held   map[work.Key]string
 	sent   time.Time
 	recent []sentJob
-	// deliveryWindow is the constant of that name, except in tests.
+	// deliveryWindow defaults to the package constant; tests override it.
 	deliveryWindow time.Duration
 }
 
@@ -114,7 +114,7 @@ func (w *workStream) run(ctx context.Context) error {
 	}
 }
 
-// poll delivers the due tasks and waits until there may be more.
+// turn runs one iteration: it delivers the due tasks and waits until there may be more.
 func (w *workStream) turn(ctx context.Context) error {
 	if err := w.sendHeartbeat(); err != nil {
 		return err

@@ -59,9 +59,9 @@ func (s *ledgerService) Replay(ctx context.Context, m *cofferv1.ReplayRequest) (
 	return convert.ReplayOf(replay), nil
 }
 
-// awaitCutoff waits, for at most two seconds, until a cutoff that err rejects as too recent is final. It reports
-// whether to retry the read. If the call's deadline is sooner, it does not wait, and the rejection tells the caller
-// when to retry.
+// awaitCutoff handles a CUTOFF_TOO_RECENT error by waiting, for at most two seconds, until the cutoff is final. It
+// reports whether to retry the read. If the call's deadline is sooner, it does not wait, and the rejection tells the
+// caller when to retry.
 func awaitCutoff(ctx context.Context, err error) bool {
 	var r *ledger.Rejection
 	if !errors.As(err, &r) || r.Code != ledger.CutoffTooRecent {

@@ -16,8 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 )
 
-// repairGuard is an executor that checks the cause of a repair again before it runs. A repair
-// can wait for days, on a screen or for an approval, and its order can be refunded meanwhile.
+// repairGuard is an executor that verifies that a case repair is still needed before running it. A repair may wait
+// days for confirmation or approval, and its order may be refunded in the meantime.
 type repairGuard struct {
 	Executor
 	orders Orders
@@ -81,14 +81,14 @@ func (g repairGuard) checkAll(ctx context.Context, cmds []ledger.Command, repair
 	_ = checks.Wait() // the replies hold the errors
 }
 
-// check returns nil if an open case still calls for a repair, or if the repair has run before.
+// check returns nil if an open case still needs the repair c, or if c has already run.
 func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	order := c.Key
 	open, _, err := g.cases.List(ctx, cases.Query{Tenant: order.Tenant, Order: order.Order, State: casefile.Open}, db.Page{Size: db.MaxPageSize})
 	if err != nil {
 		return err
 	}
-	// Read after the cases: a concurrent duplicate that closed its case shows as a receipt.
+	// Read the order after the cases. If a concurrent duplicate has closed the case, its receipt is then visible.
 	explanation, err := g.reads.Explain(ctx, order.Tenant, order.Order, c.Key.Benefit)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {
 		return nil // the ledger will reject the command
@@ -107,14 +107,14 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 			return nil
 		}
 	}
-	if strings.HasPrefix(c.ID, casefile.RepairPrefix) { // voiding it also ends its request for approval
+	if strings.HasPrefix(c.ID, casefile.RepairPrefix) { // voiding the repair also ends its approval request
 		void := ledger.Command{Op: ledger.OpResolve, Target: c.Op, Key: c.Key, Attempt: c.Attempt, ID: c.ID, Correlation: c.Correlation, By: c.By}
 		if res, err := execute(ctx, g.Executor, void); err != nil || !res.Void {
 			return err // nil if a duplicate ran meanwhile
 		}
 	}
 	return &ledger.Rejection{
-		Code: ledger.CaseIllegalState, Message: "this repair does not fit the order any more: the cause of case " + c.Correlation + " has changed or is gone",
+		Code: ledger.CaseIllegalState, Message: "this repair no longer applies to the order: the cause of case " + c.Correlation + " has changed or is gone",
 		Instead: "look at the case again (coffer case get)",
 	}
 }

@@ -71,8 +71,8 @@ type Status struct {
 	Store          string
 	Draining       bool
 	QueuedCommands uint64
-	// OldestOverdue is how long the oldest overdue reservation has waited
-	// for its expiry, LastExpiryPass how long ago the scanner last finished.
+	// OldestOverdue is how long the oldest overdue reservation has been waiting to expire. LastExpiryPass is the time
+	// since the expiry scanner's last pass.
 	OldestOverdue, LastExpiryPass time.Duration
 }
 
@@ -216,7 +216,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		interceptors = slices.Insert(interceptors, 0, externalOnly(deps.Outermost))
 	}
 	s.rpc = connect.NewServer(interceptors...)
-	s.serveApprovalsAndWrap(&deps)
+	s.registerApprovalsAndWrapExecutor(&deps)
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, &budgetService{exec: deps.Executor, reads: deps.Reader, loads: deps.Loads, regions: deps.Regions, refreshShare: deps.Hear, sharing: sharing{deps.Sharing}})
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, &reservationService{exec: deps.Executor, reads: deps.Reader, lists: deps.Lists, preview: deps.Previewer, approvals: deps.Approvals, metrics: m})
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, &creditService{
@@ -231,7 +231,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	if deps.Cases != nil {
 		cofferv1connect.RegisterCaseServiceHandler(s.rpc, &caseService{deps.Executor, deps.Cases, deps.Reader, deps.Maintainer, deps.PaymentStore, deps.Orders})
 	}
-	s.serveWork(&deps, m)
+	s.registerWorkServices(&deps, m)
 	if p := deps.Peers; p != nil {
 		inner := connect.NewServer(observeInterceptor(m, deps.Log), edgeInterceptor)
 		cofferv1connect.RegisterClusterServiceHandler(inner, &clusterService{here: p.Here, run: p.Run})
@@ -252,8 +252,8 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	return s, nil
 }
 
-// serveWork registers the queue, fact, payment and saga services whose dependencies are set.
-func (s *Server) serveWork(deps *Deps, m *metrics) {
+// registerWorkServices registers the queue, fact, payment and saga services whose dependencies are set.
+func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 	if deps.Queue != nil {
 		cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: deps.Queue, metrics: m, draining: deps.Leaving})
 	}
@@ -268,19 +268,19 @@ func (s *Server) serveWork(deps *Deps, m *metrics) {
 	}
 }
 
-// serveApprovalsAndWrap registers the approval service and wraps the executor for the other services. Repairs are
-// checked on both paths, but only the other services attribute commands to the caller.
-func (s *Server) serveApprovalsAndWrap(deps *Deps) {
+// registerApprovalsAndWrapExecutor registers the approval service and wraps the executor for the other services. All
+// services check repairs with repairGuard, but the approval service does not attribute commands to the caller.
+func (s *Server) registerApprovalsAndWrapExecutor(deps *Deps) {
 	if deps.Orders != nil && deps.Cases != nil {
 		deps.Executor = repairGuard{deps.Executor, deps.Orders, deps.Cases, deps.Reader}
 	}
-	s.serveApprovals(deps)
+	s.registerApprovals(deps)
 	deps.Executor = attributingExecutor{deps.Executor}
 }
 
-// serveApprovals registers the approval service. It runs commands on behalf of their proposers, so it does not use
+// registerApprovals registers the approval service. It runs commands on behalf of their proposers, so it does not use
 // attributingExecutor.
-func (s *Server) serveApprovals(deps *Deps) {
+func (s *Server) registerApprovals(deps *Deps) {
 	if deps.Approvals == nil {
 		return
 	}
@@ -304,7 +304,7 @@ func (s *Server) Mount(mux connecthttp.ServeMux) {
 		connecthttp.WithReadMaxBytes(s.cfg.MaxMessageBytes),
 		connecthttp.WithCompressMinBytes(compressMinBytes),
 	}
-	connecthttp.Mount(newStreamMux(codec.MemoryMux{ServeMux: mux, Most: s.cfg.MaxMessageBytes}, s.rpc, s.draining, streamGrace, unreadTimeout), s.rpc, append(opts, codec.Options()...)...)
+	connecthttp.Mount(newStreamMux(codec.MemoryMux{ServeMux: mux, Most: s.cfg.MaxMessageBytes}, s.rpc, s.draining, streamGrace, streamWriteTimeout), s.rpc, append(opts, codec.Options()...)...)
 	if s.peers != nil {
 		s.peers(mux)
 	}

@@ -192,14 +192,14 @@ func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverSha
 			Instead: "wait until it has sent its share (coffer region status); if it stops responding, that shows within seconds (coffer region list)",
 		}
 	}
-	if heir := region.Heir(shares); heir != shares[0].Region {
-		at, _, err := s.remoteShare(ctx, "from_region", heir, shares)
+	if successor := region.Heir(shares); successor != shares[0].Region {
+		at, _, err := s.remoteShare(ctx, "from_region", successor, shares)
 		if err != nil {
 			return nil, err
 		}
 		return nil, &ledger.Rejection{
-			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Limit: heir, Address: redact.URL(at.Address), Message: "can be recovered by only one region",
-			Instead: "recover it in region " + heir + "; if that region is lost too, drain it first (coffer region drain " + heir + ")",
+			Code: ledger.WrongRegion, Field: "from_region", Value: from.Name, Limit: successor, Address: redact.URL(at.Address), Message: "can be recovered by only one region",
+			Instead: "recover it in region " + successor + "; if that region is lost too, drain it first (coffer region drain " + successor + ")",
 		}
 	}
 	amount := region.Add(shares).Left(from.Name)

@@ -13,7 +13,8 @@ import (
 type Sharing interface {
 	// Sync fetches and applies the changes of one region.
 	Sync(ctx context.Context, id ledger.BudgetID, region string) error
-	// ConfirmState and ConfirmLimit make the other regions fetch this region's changes, and report which have.
+	// ConfirmState and ConfirmLimit make the other regions fetch this region's changes, and report which regions
+	// applied them.
 	ConfirmState(ctx context.Context, id ledger.BudgetID) (confirmed, unconfirmed []string, err error)
 	ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error)
 }
@@ -21,7 +22,7 @@ type Sharing interface {
 // sharing wraps a Sharing that may be nil.
 type sharing struct{ Sharing }
 
-// state returns nil unless the budget is shared.
+// state asks the other regions to confirm a budget's state. It returns nil unless the budget is shared.
 func (s sharing) state(ctx context.Context, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
 	if s.Sharing == nil || b.GetPolicy().GetRegion() == "" {
 		return nil, nil
@@ -29,7 +30,7 @@ func (s sharing) state(ctx context.Context, b *cofferv1.Budget) (*cofferv1.Regio
 	return confirmations(s.ConfirmState(ctx, ledger.ParseBudget(tenantOf(ctx), b.GetBudget())))
 }
 
-// limit returns nil unless a shared budget lists the limit.
+// limit asks the other regions to confirm a limit's changes. It returns nil unless a shared budget uses the limit.
 func (s sharing) limit(ctx context.Context, name string) (*cofferv1.RegionConfirmations, error) {
 	if s.Sharing == nil {
 		return nil, nil

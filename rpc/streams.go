@@ -13,22 +13,22 @@ import (
 const (
 	// streamGrace is how long a caller may keep reading a stream after the node starts draining.
 	streamGrace = time.Second
-	// unreadTimeout is how long a write to a stream may block.
-	unreadTimeout = 30 * time.Second
+	// streamWriteTimeout is how long a write to a stream may block.
+	streamWriteTimeout = 30 * time.Second
 )
 
 // streamMux closes streams when the node drains or the caller stops reading.
 type streamMux struct {
 	connecthttp.ServeMux
-	streams  map[string]bool // whether each procedure streams
-	draining <-chan struct{}
-	grace    time.Duration
-	unread   time.Duration
+	streams      map[string]bool // whether each procedure streams
+	draining     <-chan struct{}
+	grace        time.Duration
+	writeTimeout time.Duration
 }
 
 // newStreamMux returns a streamMux for the procedures of rpc.
-func newStreamMux(mux connecthttp.ServeMux, rpc *connect.Server, draining <-chan struct{}, grace, unread time.Duration) streamMux {
-	m := streamMux{mux, map[string]bool{}, draining, grace, unread}
+func newStreamMux(mux connecthttp.ServeMux, rpc *connect.Server, draining <-chan struct{}, grace, writeTimeout time.Duration) streamMux {
+	m := streamMux{mux, map[string]bool{}, draining, grace, writeTimeout}
 	for spec := range rpc.Specs() {
 		m.streams[spec.Procedure] = spec.StreamType != connect.StreamTypeUnary
 	}
@@ -37,21 +37,21 @@ func newStreamMux(mux connecthttp.ServeMux, rpc *connect.Server, draining <-chan
 
 func (m streamMux) Handle(pattern string, h http.Handler) {
 	if m.streams[pattern] {
-		h = withWriteTimeout(h, m.draining, m.grace, m.unread)
+		h = withWriteTimeout(h, m.draining, m.grace, m.writeTimeout)
 	}
 	m.ServeMux.Handle(pattern, h)
 }
 
 // withWriteTimeout keeps a response from blocking forever on a caller that does not read. It aborts a write that has
-// blocked for unread, and all writes grace after the node starts draining, so that shutdown does not hang.
-// Subscribers resume after their last event.
-func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, unread time.Duration) http.Handler {
+// blocked for writeTimeout. Once the node starts draining, it aborts all writes after the grace period, so that
+// shutdown does not hang. Subscribers resume after their last event.
+func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, writeTimeout time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		out := &unreadWriter{ResponseWriter: w}
+		out := &timedWriter{ResponseWriter: w}
 		ended := make(chan struct{})
 		var watch sync.WaitGroup
 		watch.Go(func() {
-			ticker := time.NewTicker(unread / 4)
+			ticker := time.NewTicker(writeTimeout / 4)
 			defer ticker.Stop()
 			for {
 				select {
@@ -59,7 +59,7 @@ func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, unread
 					_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(grace))
 					return
 				case now := <-ticker.C:
-					if since := out.since.Load(); since != 0 && now.UnixNano()-since > int64(unread) {
+					if since := out.since.Load(); since != 0 && now.UnixNano()-since > int64(writeTimeout) {
 						_ = http.NewResponseController(w).SetWriteDeadline(now)
 						return
 					}
@@ -74,25 +74,25 @@ func withWriteTimeout(next http.Handler, draining <-chan struct{}, grace, unread
 	})
 }
 
-// unreadWriter records when the current write started blocking.
-type unreadWriter struct {
+// timedWriter records when the current write started.
+type timedWriter struct {
 	http.ResponseWriter
 	since atomic.Int64 // Unix nanoseconds; 0 if no write is in progress
 }
 
 // Write implements http.ResponseWriter.
-func (w *unreadWriter) Write(p []byte) (int, error) {
+func (w *timedWriter) Write(p []byte) (int, error) {
 	w.since.Store(time.Now().UnixNano())
 	defer w.since.Store(0)
 	return w.ResponseWriter.Write(p)
 }
 
 // Flush implements http.Flusher.
-func (w *unreadWriter) Flush() {
+func (w *timedWriter) Flush() {
 	w.since.Store(time.Now().UnixNano())
 	defer w.since.Store(0)
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
 
 // Unwrap supports http.ResponseController.
-func (w *unreadWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+func (w *timedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

@@ -18,10 +18,10 @@ import (
 // An unread stream ends after a timeout or when the node drains.
 func TestUnreadStreamsEnd(t *testing.T) {
 	for _, c := range []struct {
-		name   string
-		http2  bool
-		leaves bool
-		unread time.Duration
+		name         string
+		http2        bool
+		leaves       bool
+		writeTimeout time.Duration
 	}{
 		{"HTTP/1.1, the node leaves", false, true, time.Hour},
 		{"HTTP/2, the node leaves", true, true, time.Hour},
@@ -34,7 +34,7 @@ func TestUnreadStreamsEnd(t *testing.T) {
 			mux := http.NewServeMux()
 			rpc := connect.NewServer()
 			cofferv1connect.RegisterEventServiceHandler(rpc, &eventService{})
-			newStreamMux(mux, rpc, draining, 10*time.Millisecond, c.unread).Handle(cofferv1connect.EventServiceSubscribeProcedure, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			newStreamMux(mux, rpc, draining, 10*time.Millisecond, c.writeTimeout).Handle(cofferv1connect.EventServiceSubscribeProcedure, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				part := make([]byte, 1<<20)
 				filled := sync.OnceFunc(func() { close(full) })
 				defer filled() // on a slow machine, the first write may already time out

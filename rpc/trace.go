@@ -62,7 +62,7 @@ func markFailed(span trace.Span, err error) {
 	if errors.As(err, &r) {
 		span.SetAttributes(attribute.String("coffer.reason", string(r.Code)))
 	}
-	if isDefect(err) {
+	if isInternalError(err) {
 		span.SetStatus(codes.Error, code)
 	}
 }

@@ -17,7 +17,7 @@ type call struct {
 	e         *Executor
 	localOnly bool       // disables forwarding
 	span      trace.Span // nil if the call is not traced
-	// share is the tenant share that the commands count against, or nil if they count against no tenant.
+	// share is the tenant's admission quota, or nil if the commands count against no tenant.
 	share   *admission.Share
 	replies []ledger.Reply
 	open    atomic.Int64  // number of commands without a reply

@@ -12,7 +12,7 @@ import (
 type task struct {
 	cmd      ledger.Command
 	index    int             // position of the command in its call
-	at       ledger.BucketID // identifies the command's queue
+	at       ledger.BucketID // the bucket whose queue the command uses
 	routeErr error           // non-nil if routing failed
 	hops     int             // number of times the store rerouted the command
 }

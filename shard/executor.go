@@ -31,8 +31,8 @@ type Executor struct {
 
 	mu         sync.Mutex
 	batchers   map[ledger.BudgetID]*batcher
-	peerQueues map[string]*peerQueue       // keyed by node name
-	returns    map[ledger.BudgetID]returns // of budgets that have no batcher
+	peerQueues map[string]*peerQueue             // keyed by node name
+	returns    map[ledger.BudgetID]returnTracker // saved for idle budgets, which have no batcher
 
 	draining atomic.Bool
 	idle     chan struct{} // closed when draining and nothing is pending

@@ -45,7 +45,7 @@ type peerQueue struct {
 	running      bool
 	backoffUntil time.Time // forwarding is suspended until this time
 	failures     int       // consecutive failures
-	returns      returns
+	returns      returnTracker
 
 	requests int // used only by the running goroutine
 }

@@ -9,25 +9,25 @@ import (
 )
 
 const (
-	// minGatherTrip is the shortest round trip to the store at which batches wait for returning callers. Below it,
-	// processing dominates, and it is faster to run one batch while the callers of another are served.
+	// minGatherTrip is the minimum round-trip time to the store at which a batch waits for returning callers. With a
+	// closer store, processing time dominates, and it is faster to start the next batch immediately.
 	minGatherTrip = 2 * time.Millisecond
-	// minReturnRate is the fraction of replies that a new command must follow within one round trip for waiting to
-	// pay. Independent arrivals reach one half, because a batch takes two round trips.
+	// minReturnRate is the threshold for waiting: at least this fraction of replies must be followed by a new command
+	// within one round trip. Independent callers reach only one half, because a batch takes two round trips.
 	minReturnRate = 0.75
-	// returnRateWeight is the weight of the latest window in the moving average of that fraction.
+	// returnRateWeight is the weight of the latest window in the moving average of returnTracker.rate.
 	returnRateWeight = 0.25
-	// pausesPerTrip divides the round trip to give the pause in arrivals that ends a wait early.
+	// pausesPerTrip sets when a wait ends early: after no command has arrived for 1/pausesPerTrip of a round trip.
 	pausesPerTrip = 8
-	// measureEvery is the number of requests to a peer for each measurement of the round trip to the store.
+	// measureEvery is the number of forwarded requests between two measurements of the round trip to the store.
 	measureEvery = 16
 )
 
-// returns tracks whether the callers of a budget, or those forwarded to a peer, send their next command as soon as
-// they have a reply, as a pool of workers does. If the next batch started at once, such callers would miss it, and wait
-// for it as well as for their own. A window opens when a batch ends and lasts one round trip. It is guarded by its
-// owner's mutex.
-type returns struct {
+// returnTracker detects returning callers: those that send their next command as soon as they get a reply, as a
+// worker pool does. A batch that started immediately would miss their commands, and they would wait for two batches.
+// The tracker counts commands in a window of one round trip after each batch. The mutex of its batcher or peerQueue
+// guards it.
+type returnTracker struct {
 	trip              time.Duration // length of the window
 	until             time.Time     // end of the window
 	expected, arrived int           // replies and new commands in the window
@@ -37,7 +37,7 @@ type returns struct {
 }
 
 // expect records that a batch is about to send n replies. trip is the round trip to the store.
-func (r *returns) expect(n int, trip time.Duration) {
+func (r *returnTracker) expect(n int, trip time.Duration) {
 	if trip < minGatherTrip {
 		return
 	}
@@ -53,7 +53,7 @@ func (r *returns) expect(n int, trip time.Duration) {
 }
 
 // arrive records n new commands.
-func (r *returns) arrive(n int) {
+func (r *returnTracker) arrive(n int) {
 	if r.arrived == r.expected {
 		return
 	}
@@ -67,9 +67,9 @@ func (r *returns) arrive(n int) {
 	}
 }
 
-// remaining returns how much longer it pays to wait. Once most commands have arrived, a pause means that the rest will
-// not: their callers have finished, or a client holds them for its next request.
-func (r *returns) remaining() time.Duration {
+// remaining returns how much longer the next batch should wait. Once most commands have arrived, a pause ends the
+// wait: the other callers have finished, or their client is buffering the commands for its next request.
+func (r *returnTracker) remaining() time.Duration {
 	switch {
 	case r.rate < minReturnRate || r.arrived == r.expected:
 		return 0
@@ -79,8 +79,8 @@ func (r *returns) remaining() time.Duration {
 	return time.Until(r.until)
 }
 
-// wait blocks until no time remains. It releases the owner's mutex meanwhile.
-func (r *returns) wait(mu *sync.Mutex) {
+// wait blocks until remaining reaches zero. It unlocks mu while it waits.
+func (r *returnTracker) wait(mu *sync.Mutex) {
 	d := r.remaining()
 	if d <= 0 {
 		return
@@ -101,7 +101,7 @@ func (b *batcher) expect(n int) {
 	b.returns.expect(n, b.e.store.RoundTrip())
 }
 
-// gather waits for the callers of the last batch, unless a full batch is ready.
+// gather waits for the previous batch's callers to send their next commands, unless a full batch is ready.
 func (b *batcher) gather() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -135,13 +135,13 @@ func (b *batcher) readyCommands() (n int) {
 	return n
 }
 
-// keepReturns saves the state of an idle budget for its next batcher. The caller must hold e.mu.
-func (e *Executor) keepReturns(id ledger.BudgetID, r returns) {
+// saveReturns saves an idle budget's returnTracker for its next batcher. The caller must hold e.mu.
+func (e *Executor) saveReturns(id ledger.BudgetID, r returnTracker) {
 	if r.expected == 0 {
 		return
 	}
 	if e.returns == nil || len(e.returns) >= maxCached {
-		e.returns = map[ledger.BudgetID]returns{}
+		e.returns = map[ledger.BudgetID]returnTracker{}
 	}
 	e.returns[id] = r
 }

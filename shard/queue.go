@@ -54,7 +54,7 @@ type batcher struct {
 	batches int      // running batches, each with its own goroutine
 	forming bool     // a running batch has not taken its queues yet
 	ended   bool
-	returns returns
+	returns returnTracker
 }
 
 func newBatcher(e *Executor, id ledger.BudgetID) *batcher {
@@ -101,7 +101,7 @@ func (e *Executor) enqueue(c *chain) error {
 		q = &queue{index: t.at.Index}
 		b.queues[q.index], b.ready = q, append(b.ready, q)
 	}
-	if b.begin() {
+	if b.reserveBatch() {
 		go b.run()
 	}
 	if q.commands >= limit {
@@ -126,9 +126,9 @@ func describeQueue(at ledger.BucketID) string {
 	return fmt.Sprintf("bucket %d of budget %s", at.Index, at.Budget)
 }
 
-// begin reserves a new batch if one is needed and allowed, and reports whether it did. The caller must hold mu and
-// must run the batch.
-func (b *batcher) begin() bool {
+// reserveBatch reserves a new batch if one is needed and allowed, and reports whether it did. The caller must hold mu
+// and must run the batch.
+func (b *batcher) reserveBatch() bool {
 	if len(b.ready) == 0 || b.forming || b.batches >= b.e.perBudget {
 		return false
 	}
@@ -137,7 +137,7 @@ func (b *batcher) begin() bool {
 	return true
 }
 
-// run commits the batch reserved by begin, then further batches as needed.
+// run commits the batch reserved by reserveBatch, then further batches as needed.
 func (b *batcher) run() {
 	for more := true; more; {
 		// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. This is
@@ -159,7 +159,7 @@ func (b *batcher) run() {
 func (b *batcher) take() (batch []segment, from []*queue) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	invariant.Check(b.forming, "budget %v forms a batch without calling begin", b.budget)
+	invariant.Check(b.forming, "budget %v forms a batch without calling reserveBatch", b.budget)
 	target, limit, commands := b.targetSize(), b.e.cfg.BatchLimit, 0
 	for _, q := range b.ready {
 		total := commands + q.commands
@@ -171,7 +171,7 @@ func (b *batcher) take() (batch []segment, from []*queue) {
 	}
 	b.ready = slices.Delete(b.ready, 0, len(from))
 	b.forming = false
-	if b.begin() {
+	if b.reserveBatch() {
 		go b.run()
 	}
 	return batch, from
@@ -225,14 +225,14 @@ func (b *batcher) release(from []*queue, slow bool) (more bool) {
 	}
 	b.batches--
 	if len(b.queues) > 0 {
-		return b.begin()
+		return b.reserveBatch()
 	}
 	b.ended = true
 	b.e.mu.Lock()
 	defer b.e.mu.Unlock()
 	invariant.Check(b.batches == 0 && b.e.batchers[b.budget] == b, "batcher of budget %v is removed while another batch is running", b.budget)
 	delete(b.e.batchers, b.budget)
-	b.e.keepReturns(b.budget, b.returns)
+	b.e.saveReturns(b.budget, b.returns)
 	return false
 }
 

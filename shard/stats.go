@@ -23,8 +23,8 @@ type Stats struct {
 	Commands, Batches, Splits, Reroutes uint64
 	// Conflicts counts batches that conflicted with another writer, and Retries is their total number of retries.
 	Conflicts, Retries uint64
-	// Overloaded counts commands rejected with OVERLOADED. TenantLimited counts the subset that exceeded a tenant's
-	// share or rate. Skipped counts Reserves that returned "no benefit".
+	// Overloaded counts commands rejected with OVERLOADED. TenantLimited counts those among them that exceeded a
+	// tenant's quota or rate limit. Skipped counts Reserves that returned "no benefit".
 	Overloaded, TenantLimited, Skipped uint64
 	// Tenants is the number of tenants with pending commands, and TenantMost is the highest pending count of any
 	// tenant.

@@ -51,7 +51,7 @@ func Start(ctx context.Context, parent string) (*Server, error) {
 		return nil, fmt.Errorf("create directory for FoundationDB: %w", err)
 	}
 	if err := s.start(ctx, program); err != nil {
-		stopErr := s.Stop() // before the log is read
+		stopErr := s.Stop() // stop before reading the log
 		return nil, errors.Join(fmt.Errorf("start FoundationDB: %w\n%s", err, &s.log), stopErr)
 	}
 	return s, nil
@@ -70,7 +70,7 @@ func (s *Server) start(ctx context.Context, program string) error {
 	if err := os.WriteFile(s.ClusterFile(), []byte("bench:coffer@"+s.Addr()+"\n"), 0o600); err != nil {
 		return err
 	}
-	// The knobs refresh the counters of Usage every second instead of every five.
+	// The knobs make the server refresh its usage counters every second instead of every five.
 	process := exec.Command(program, "-C", s.ClusterFile(), "-p", s.Addr(), "-l", listen, "-d", s.dir, "-L", s.dir,
 		"--maxlogssize", "20MiB", "--knob_storage_logging_delay=1", "--knob_worker_logging_interval=1")
 	process.Stdout, process.Stderr = &s.log, &s.log

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Limits for the data that one direction of a connection holds back.
+// Limits for the data buffered in one direction of a connection.
 const (
 	chunkBytes = 64 << 10
 	maxChunks  = 4096
@@ -72,8 +72,8 @@ func (p *Proxy) connect(ctx context.Context, client net.Conn, server string) {
 	both.Wait()
 }
 
-// forward copies each chunk after the delay, and closes to when from ends.
-func (p *Proxy) forward(to, from net.Conn) {
+// forward copies data from src to dst with the configured delay, and closes dst when src ends.
+func (p *Proxy) forward(dst, src net.Conn) {
 	type chunk struct {
 		due  time.Time
 		data []byte
@@ -82,7 +82,7 @@ func (p *Proxy) forward(to, from net.Conn) {
 	go func() {
 		defer close(inTransit)
 		for buf := make([]byte, chunkBytes); ; {
-			n, err := from.Read(buf)
+			n, err := src.Read(buf)
 			if err != nil {
 				return
 			}
@@ -91,7 +91,7 @@ func (p *Proxy) forward(to, from net.Conn) {
 	}()
 	for c := range inTransit {
 		time.Sleep(time.Until(c.due))
-		_, _ = to.Write(c.data) // the opposite direction detects a closed connection
+		_, _ = dst.Write(c.data) // the opposite direction detects a closed connection
 	}
-	_ = to.Close()
+	_ = dst.Close()
 }

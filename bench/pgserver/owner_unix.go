@@ -12,8 +12,8 @@ import (
 	"syscall"
 )
 
-// prepareUser gives dir to the user that will run PostgreSQL, and returns a function that makes a command run as that
-// user. The user is postgres if the caller is root, and the caller otherwise.
+// prepareUser makes the user that will run PostgreSQL the owner of dir, and returns a function that makes a command
+// run as that user. The user is postgres if the caller is root, and the caller otherwise.
 func prepareUser(dir string) (runAs func(*exec.Cmd), err error) {
 	if os.Geteuid() != 0 {
 		return func(*exec.Cmd) {}, nil
@@ -28,7 +28,7 @@ func prepareUser(dir string) (runAs func(*exec.Cmd), err error) {
 		return nil, fmt.Errorf("user postgres: %w", err)
 	}
 	if err := os.Chown(dir, int(uid), int(gid)); err != nil {
-		return nil, fmt.Errorf("give the directory to postgres: %w", err)
+		return nil, fmt.Errorf("chown the directory to postgres: %w", err)
 	}
 	return func(c *exec.Cmd) {
 		c.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}

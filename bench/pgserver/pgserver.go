@@ -113,7 +113,7 @@ func (s *server) waitReady(ctx context.Context) error {
 		default:
 		}
 		if !pause.For(ctx, 50*time.Millisecond) {
-			return fmt.Errorf("postgres does not answer: %w", err)
+			return fmt.Errorf("postgres does not respond: %w", err)
 		}
 	}
 }

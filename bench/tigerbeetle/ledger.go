@@ -17,8 +17,8 @@ import (
 // externalAccount funds budgets and receives benefit payments.
 var externalAccount = tb.ToUint128(1)
 
-// unit is the TigerBeetle ledger ID and code of all accounts and transfers.
-const unit = 1
+// ledgerID is the TigerBeetle ledger ID of all accounts and transfers. It also serves as their code.
+const ledgerID = 1
 
 // tbLedger implements bench.Ledger on TigerBeetle.
 type tbLedger struct {
@@ -32,7 +32,7 @@ func newTBLedger(client tb.Client, version string) (*tbLedger, error) {
 }
 
 func (b *tbLedger) open(a tb.Account) error {
-	a.Ledger, a.Code = unit, unit
+	a.Ledger, a.Code = ledgerID, ledgerID
 	results, err := b.client.CreateAccounts([]tb.Account{a})
 	if err != nil {
 		return fmt.Errorf("create account: %w", err)
@@ -52,7 +52,7 @@ func (b *tbLedger) Make(_ context.Context, id ledger.BudgetID, funded int64) err
 	if err := b.open(tb.Account{ID: account, Flags: tb.AccountFlags{DebitsMustNotExceedCredits: true}.ToUint16()}); err != nil {
 		return err
 	}
-	replies := b.send([]tb.Transfer{{ID: tb.ID(), DebitAccountID: externalAccount, CreditAccountID: account, Amount: tb.ToUint128(uint64(funded)), Ledger: unit, Code: unit}})
+	replies := b.send([]tb.Transfer{{ID: tb.ID(), DebitAccountID: externalAccount, CreditAccountID: account, Amount: tb.ToUint128(uint64(funded)), Ledger: ledgerID, Code: ledgerID}})
 	return replies[0].Err
 }
 
@@ -119,13 +119,13 @@ func transferOf(c *ledger.Command) tb.Transfer {
 	reserve := uint128(round, 2*n)
 	if c.Op == ledger.OpCommit {
 		return tb.Transfer{
-			ID: uint128(round, 2*n+1), PendingID: reserve, Amount: tb.AmountMax, Ledger: unit, Code: unit,
+			ID: uint128(round, 2*n+1), PendingID: reserve, Amount: tb.AmountMax, Ledger: ledgerID, Code: ledgerID,
 			Flags: tb.TransferFlags{PostPendingTransfer: true}.ToUint16(),
 		}
 	}
 	return tb.Transfer{
 		ID: reserve, DebitAccountID: accountOf(c.Budget), CreditAccountID: externalAccount, Amount: tb.ToUint128(uint64(c.Amount)), //nolint:gosec // positive
-		Timeout: uint32(c.TTL / time.Second), Ledger: unit, Code: unit, Flags: tb.TransferFlags{Pending: true}.ToUint16(), //nolint:gosec // an hour
+		Timeout: uint32(c.TTL / time.Second), Ledger: ledgerID, Code: ledgerID, Flags: tb.TransferFlags{Pending: true}.ToUint16(), //nolint:gosec // an hour
 	}
 }
 

@@ -31,7 +31,7 @@ func main() {
 
 func run(ctx context.Context, args []string) (err error) {
 	if len(args) != 1 {
-		return errors.New("name the folder for the data file; coffer bench --target tigerbeetle does that")
+		return errors.New("missing argument: the directory for the data file; run coffer bench --target tigerbeetle instead")
 	}
 	port, stop, err := serve(ctx, filepath.Join(args[0], "data"))
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
 )
 
-// spareProcs is added to the default GOMAXPROCS. A goroutine blocked on disk I/O keeps its P until the runtime
-// retakes it, which can take 10 ms, while log syncs last about 0.2 ms and run back to back. One spare P covers the
-// log and two cover flushes and compactions. On two cores this adds 10% throughput and halves p99 latency.
+// spareProcs is added to the default GOMAXPROCS. A goroutine blocked on disk I/O keeps its P (scheduler slot) until
+// the runtime retakes it, which can take 10 ms. Log syncs last about 0.2 ms and run back to back, so they occupy one
+// P; flushes and compactions occupy two more. On two cores this adds 10% throughput and halves p99 latency.
 const spareProcs = 3
 
 func main() {

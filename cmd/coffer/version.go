@@ -5,7 +5,7 @@ import "runtime/debug"
 // release is the version of this source tree. deploy/release reads this line.
 const release = "0.3.0"
 
-// The linker may set these, to label a build or to give the commit without -buildvcs.
+// The linker may set version and commit, to label a build or to record the commit without -buildvcs.
 var version, commit string
 
 // buildCommit returns the commit that this binary was built from, or "" if the build did not record it.

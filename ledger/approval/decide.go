@@ -10,16 +10,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// Admit decides whether want may take effect now, and returns a rejection if not. want describes the action, its
-// sender and the version of its subject. cur is the stored request with the same ID, or nil. next, if not nil,
-// replaces cur. Repeating a pending request changes nothing.
-func Admit(now time.Time, p *Policy, cur *Request, want Request) (next *Request, refusal *ledger.Rejection) {
+// Admit decides whether the requested action may take effect now, and returns a rejection if not. want describes the
+// action, its sender and the version of the object it affects. cur is the stored request with the same ID, or nil.
+// next, if not nil, replaces cur. Repeating a pending request changes nothing.
+func Admit(now time.Time, p *Policy, cur *Request, want Request) (next *Request, rejection *ledger.Rejection) {
 	rule := p.ruleFor(&want)
 	if rule == nil {
 		if cur == nil || cur.State != Open {
 			return nil, nil
 		}
-		return cur.markDone(now, want.Command.By.Person), nil // a user who needs no approval did it first
+		return cur.markDone(now, want.Command.By.Person), nil // a user who needs no approval ran the command directly
 	}
 	want.Rule = *rule
 	want.Digest = want.digest()
@@ -61,7 +61,7 @@ func (r *Request) submit(now time.Time, cur *Request) (*Request, *ledger.Rejecti
 	return r, r.approvalRequired()
 }
 
-// markDone returns the request after it took effect, through its approvals or through a user who needs none.
+// markDone returns a copy of the request in state DONE. person is the user who ran it without approval, if any.
 func (r *Request) markDone(now time.Time, person string) *Request {
 	next := *r
 	next.State = Done
@@ -87,7 +87,8 @@ func Final(r *ledger.Rejection) string {
 	return ""
 }
 
-// End returns the request after the ledger has ended it. It is stored as rejected, with no user.
+// End returns a copy of the request, closed automatically because its command can never take effect. It is stored as
+// rejected, with no user.
 func (r *Request) End(now time.Time, why string) *Request {
 	next := *r
 	next.State, next.Expires = Rejected, now
@@ -104,7 +105,7 @@ func (r *Request) approvalRequired() *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.ApprovalRequired, Approval: r.ID,
 		Message: fmt.Sprintf("request %s waits until %s for the approval of %s", r.ID, r.Expires.UTC().Format(time.RFC3339), people),
-		Instead: fmt.Sprintf("have %s approve it (coffer approval get %s); it takes effect at once then", people, r.ID),
+		Instead: fmt.Sprintf("have %s approve it (coffer approval get %s); it then takes effect immediately", people, r.ID),
 	}
 }
 
@@ -116,11 +117,10 @@ func (r *Request) rejected() *ledger.Rejection {
 	}
 }
 
-// Moved returns the rejection that tells an approver that the request's subject has changed, which voids its
-// approvals.
+// Moved returns the rejection for a request whose target object has changed, which voids its approvals.
 func Moved(r *Request) *ledger.Rejection {
 	return &ledger.Rejection{
-		Code: ledger.ApprovalChanged, Approval: r.ID, Message: fmt.Sprintf("what request %s is about has changed since it was asked for, and all approvals are void", r.ID),
+		Code: ledger.ApprovalChanged, Approval: r.ID, Message: fmt.Sprintf("the subject of request %s has changed since it was submitted, so all approvals are void", r.ID),
 	}
 }
 
@@ -136,8 +136,8 @@ type Vote struct {
 
 // Vote applies a vote. next is nil if nothing changes, because the vote is a duplicate or the request already has
 // enough approvals.
-func (r *Request) Vote(now time.Time, v *Vote) (next *Request, refusal *ledger.Rejection) {
-	own, status := slices.Contains(r.Proposers, v.Person), r.Status(now)
+func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger.Rejection) {
+	isProposer, status := slices.Contains(r.Proposers, v.Person), r.Status(now)
 	switch {
 	case v.Person == "":
 		return nil, Unknown()
@@ -152,10 +152,10 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, refusal *ledger.R
 			Code: ledger.ApprovalChanged, Field: "version", Value: fmt.Sprint(v.Version), Limit: fmt.Sprint(r.Version), Approval: r.ID,
 			Message: fmt.Sprintf("is not the current one of request %s: it was changed since", r.ID),
 		}
-	case own && !v.Rejects:
+	case isProposer && !v.Rejects:
 		return nil, denied(v, "another person than "+strings.Join(r.Proposers, ", "), "asked for it, or changed it, with this token or another one")
-	case !own && !r.Rule.May(v.Roles):
-		return nil, denied(v, "a token with role "+strings.Join(r.Rule.Approvers(), " or "), "has none of the roles that the policy asks for")
+	case !isProposer && !r.Rule.May(v.Roles):
+		return nil, denied(v, "a token with role "+strings.Join(r.Rule.Approvers(), " or "), "has none of the roles that the policy requires")
 	case !v.Rejects && (status == Approved || slices.Contains(r.Approvers(), v.Person)):
 		return nil, nil
 	}
@@ -164,8 +164,8 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, refusal *ledger.R
 	if v.Rejects {
 		act, n.State = Refused, Rejected
 	}
-	if own {
-		n.Expires = now // a withdrawal does not block others from requesting the same
+	if isProposer {
+		n.Expires = now // a request withdrawn by its proposer can be resubmitted immediately
 	}
 	n.appendHistory(now, act, v.Person, v.Reason)
 	return &n, nil
@@ -191,14 +191,14 @@ func denied(v *Vote, limit, message string) *ledger.Rejection {
 // Unknown returns the rejection for an action that requires an identified user on a server without authentication.
 func Unknown() *ledger.Rejection {
 	return &ledger.Rejection{
-		Code: ledger.PermissionDenied, Field: "person", Value: `""`, Limit: "a server with tokens, which name their people",
+		Code: ledger.PermissionDenied, Field: "person", Value: `""`, Limit: "a server with tokens that identify users",
 		Message: "is nobody: this server asks for no tokens, so that nobody could tell who approves", Instead: "make tokens (coffer token new), and start the server with --tokens",
 	}
 }
 
 // SetPolicy decides a policy change. It applies immediately if no policy is in force, and otherwise requires
 // approval. next and request, if not nil, replace the stored values.
-func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Caller) (next *Policy, request *Request, refusal *ledger.Rejection) {
+func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Caller) (next *Policy, request *Request, rejection *ledger.Rejection) {
 	if by.Person == "" {
 		return nil, nil, Unknown()
 	}
@@ -211,8 +211,8 @@ func SetPolicy(now time.Time, cur *Policy, req *Request, p Policy, by ledger.Cal
 	}
 	p.Version = cur.Version + 1
 	want := Request{Tenant: p.Tenant, ID: PolicyID, Policy: &p, Subject: cur.Version, Command: ledger.Command{By: by}}
-	if request, refusal = Admit(now, cur, req, want); refusal != nil {
-		return nil, request, refusal
+	if request, rejection = Admit(now, cur, req, want); rejection != nil {
+		return nil, request, rejection
 	}
 	return &p, request, nil
 }

@@ -92,11 +92,11 @@ func (p *Policy) Check() *ledger.Rejection {
 func (r *Rule) check() *ledger.Rejection {
 	switch {
 	case !r.Op.Approvable():
-		return invalid("operation", r.Op, "refunds, reclaims, and what changes a budget or its rules", "cannot require approval")
+		return invalid("operation", r.Op, "refunds, reclaims, and changes to a budget or its rules", "cannot require approval")
 	case r.Above < 0:
 		return invalid("above_minor", r.Above, "0 or more", "is negative")
 	case r.Above > 0 && !hasAmount(r.Op):
-		return invalid("above_minor", r.Above, "0", "is for what moves money")
+		return invalid("above_minor", r.Above, "0", "applies only to operations that move money")
 	case r.People < 1 || r.People > MaxPeople:
 		return invalid("people", r.People, fmt.Sprintf("1 to %d", MaxPeople), "is out of range")
 	case r.Valid < time.Minute || r.Valid > MaxValid:

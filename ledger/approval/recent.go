@@ -30,12 +30,12 @@ func (r Recent) Since(t time.Time) (sum int64) {
 	return sum
 }
 
-// With returns r with m added and movements up to forget removed. If the list is too long, the oldest two are merged,
-// which errs on the side of requiring approval.
-func (r Recent) With(m Movement, forget time.Time) Recent {
+// With returns r with m added, without the movements at or before cutoff. If the list is too long, the oldest two are
+// merged, which errs on the side of requiring approval.
+func (r Recent) With(m Movement, cutoff time.Time) Recent {
 	var next Recent
 	for _, old := range append(r[:len(r):len(r)], m) {
-		if old.At.After(forget) {
+		if old.At.After(cutoff) {
 			next = append(next, old)
 		}
 	}

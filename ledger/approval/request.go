@@ -17,7 +17,7 @@ import (
 const (
 	// MaxProposers is the maximum number of users who may create or change one request.
 	MaxProposers = 32
-	// MaxStory is the number of most recent history lines that a request keeps.
+	// MaxStory is the maximum number of lines in a request's history (Request.Story). Older lines are dropped.
 	MaxStory = 64
 	// MaxReason bounds the reason of an approval or a rejection, in bytes.
 	MaxReason = 200
@@ -79,7 +79,7 @@ type Request struct {
 // Act is an action on a request.
 type Act uint8
 
-// Acts. Their numbers are stored.
+// Actions in a request's history: submitted, changed, approved, rejected and executed. Their numbers are stored.
 const (
 	Asked Act = iota + 1
 	Changed
@@ -97,8 +97,8 @@ type Line struct {
 	Text   string // the reason
 }
 
-// Beside returns the request for an administrative operation (see [ledger.Op.Beside]) on the object with the given
-// ID. subject is the object's version.
+// Beside returns the approval request for an administrative operation (see [ledger.Op.Beside]) on the object with the
+// given ID. subject is the object's version.
 func Beside(op ledger.Op, tenant, order, id string, by ledger.Caller, subject uint64, change []byte) *Request {
 	r := &Request{Tenant: tenant, Subject: subject, Change: change, Command: ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: tenant, Order: order}, ID: id, By: by}}
 	r.ID = IDOf(&r.Command)
@@ -185,7 +185,7 @@ func (r *Request) Cases() []casefile.Case {
 	}
 	switch {
 	case r.Policy != nil:
-		what = "another policy for approvals"
+		what = "a change of the approval policy"
 	case r.Command.Op.Beside():
 		what += " " + r.Command.ID
 	}

@@ -23,8 +23,8 @@ type Header struct {
 	// Planned is when the file's contents were chosen. All entries predate Until, and all of the budget's entries
 	// before Until are in this or an earlier file.
 	Planned, Until time.Time
-	// Cuts holds one range of entries per bucket, sorted by bucket index. Buckets without entries in the file are
-	// omitted.
+	// Cuts holds the range of archived entries of each bucket, sorted by bucket index. Buckets without entries in the
+	// file are omitted.
 	Cuts []Cut
 }
 

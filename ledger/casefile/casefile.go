@@ -163,8 +163,8 @@ func (k Kind) Valid() bool { return kinds[k].name != "" }
 // Severity returns the severity of cases of this kind.
 func (k Kind) Severity() Severity { return kinds[k].Severity }
 
-// Settle returns the CLI command that fixes the cause of such a case, which then closes automatically. It returns ""
-// if the operator closes the case directly.
+// Settle returns the CLI command that fixes the cause of a case of this kind, after which the case closes
+// automatically. It returns "" if the operator must close the case directly.
 func (k Kind) Settle() string { return kinds[k].settle }
 
 // Freezes reports whether opening a case of this kind freezes a budget with risk class r. An inconsistent ledger is
@@ -230,8 +230,8 @@ type Case struct {
 // ID returns "KIND/SUBJECT", which is the same each time the problem is found.
 func (c *Case) ID() string { return c.Kind.String() + "/" + c.Subject }
 
-// Find merges the finding c with the stored case cur, which may be nil, and returns the case to store. changed
-// reports whether it differs from cur, and opened whether it is new or reopened.
+// Find records that the problem c was detected. cur is the stored case, or nil, and next is the case to store.
+// changed reports whether next differs from cur, and opened whether it is new or reopened.
 func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	c.State, c.Opened, c.Closed, c.Resolution, c.Dismissed = Open, now, time.Time{}, "", false
 	c.Evidence = ledger.Cut(c.Evidence, MaxText)
@@ -269,12 +269,12 @@ func (c *Case) Digest() string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// Seen checks that digest, the version that an operator reviewed, is current. The digest may be empty unless the case
-// concerns a tampered ledger.
+// Seen checks that the case has not changed since an operator reviewed it. digest is the case's Digest at that time,
+// and may be empty unless the case concerns a tampered ledger.
 func (c *Case) Seen(digest string) *ledger.Rejection {
 	r := &ledger.Rejection{
 		Code: ledger.CaseIllegalState, Field: "digest", Value: fmt.Sprintf("%.40q", digest), Limit: c.Digest(), State: c.State.String(),
-		Message: "is not what the case says now: " + c.Evidence, Instead: "look at it again (coffer case get), and name its digest",
+		Message: "does not match the case, which now says: " + c.Evidence, Instead: "review the case again (coffer case get), and pass its digest",
 	}
 	if digest == c.Digest() {
 		return nil
@@ -283,7 +283,7 @@ func (c *Case) Seen(digest string) *ledger.Rejection {
 		if !needed {
 			return nil
 		}
-		r.Limit, r.Message = "the digest of the case as you have seen it", "is missing: what is closed here stays wrong for ever"
+		r.Limit, r.Message = "the digest of the case as you have seen it", "is required, because closing this case does not repair the ledger"
 	}
 	return r
 }
@@ -299,9 +299,9 @@ func (c *Case) Check() error {
 	closed := c.State == Closed
 	switch {
 	case c.Dismissed && !closed:
-		return errors.New("it is open, and was dismissed")
+		return errors.New("it is open but marked as dismissed")
 	case closed == c.Closed.IsZero(), closed == (c.Resolution == ""):
-		return fmt.Errorf("it is %s, was closed at %v and by %q", c.State, c.Closed.UTC(), c.Resolution)
+		return fmt.Errorf("it is %s, with close time %v and resolution %q", c.State, c.Closed.UTC(), c.Resolution)
 	case c.Evidence == "":
 		return errors.New("it has no evidence")
 	}

@@ -58,8 +58,8 @@ func (c *Case) Repair(reservations []ledger.Reservation) (cmd ledger.Command, te
 	return cmd, "", false
 }
 
-// Ending returns the resolution for an order's case that no longer applies. It names the last command accepted on the
-// benefit since the case opened, if any.
+// Ending returns the resolution text for an order's case whose discrepancy is gone. The text names the last command
+// accepted on the benefit since the case opened, if any.
 func (c *Case) Ending(reservations []ledger.Reservation) string {
 	if _, a := c.attempt(reservations); a != nil {
 		for i := range slices.Backward(a.Receipts) {
@@ -68,7 +68,7 @@ func (c *Case) Ending(reservations []ledger.Reservation) string {
 			}
 		}
 	}
-	return "the difference has gone"
+	return "the discrepancy no longer exists"
 }
 
 // attempt returns the attempt that the case concerns, or nil.
@@ -106,8 +106,8 @@ func (c *Case) repairID(a *ledger.Attempt) string {
 // RepairPrefix starts the IDs of repair commands.
 const RepairPrefix = "case:"
 
-// IsRepair reports whether [Case.Repair] made a command. Its correlation ID is then a case ID, and its own ID starts
-// with RepairPrefix unless the operation prescribes another.
+// IsRepair reports whether c was built by [Case.Repair]. Such a command has a case ID as its correlation ID, and an
+// ID that starts with RepairPrefix unless the operation requires a specific ID.
 func IsRepair(c *ledger.Command) bool {
 	if c.Op != ledger.OpReinstate && c.Op != ledger.OpReclaimCharge && !strings.HasPrefix(c.ID, RepairPrefix) {
 		return false

@@ -35,8 +35,8 @@ func Of(o *Order) []casefile.Case {
 		case b.duplicate == "":
 			f.checkSpending(b)
 			f.checkRefunds(b)
-		case b.money() > 0: // otherwise the duplicate was already returned
-			f.add(casefile.HeldTwice, b, b.money(), "%s", b.duplicate)
+		case b.heldAndSpent() > 0: // otherwise the duplicate was already returned
+			f.add(casefile.HeldTwice, b, b.heldAndSpent(), "%s", b.duplicate)
 		}
 	}
 	return f.out
@@ -51,7 +51,7 @@ type finder struct {
 	out      []casefile.Case
 }
 
-// benefit is an attempt of a benefit. It may be a stand-in for a benefit that only external records mention.
+// benefit is one attempt of a benefit, or a placeholder for a benefit that only external records mention.
 type benefit struct {
 	key string
 	*ledger.Attempt
@@ -60,13 +60,13 @@ type benefit struct {
 	current, replaced bool
 	// duplicate explains why the benefit is a duplicate, or is empty.
 	duplicate string
-	// missing is this benefit's unspent share of an order file's benefit total.
+	// missing is the part of an order file's benefit total that this benefit should have committed but did not.
 	missing int64
 }
 
 // spent returns the committed amount less refunds.
-func (b *benefit) spent() int64 { return b.Leg.Committed - b.Leg.Reversed }
-func (b *benefit) money() int64 { return b.Leg.Held + b.spent() }
+func (b *benefit) spent() int64        { return b.Leg.Committed - b.Leg.Reversed }
+func (b *benefit) heldAndSpent() int64 { return b.Leg.Held + b.spent() }
 
 // holdEnded returns when the hold was released or expired, or zero, and whether it was released.
 func (b *benefit) holdEnded() (at time.Time, released bool) {
@@ -122,7 +122,7 @@ func (b *benefit) describe() string {
 	cur := b.Leg.Currency
 	switch at, _ := b.holdEnded(); {
 	case b.Leg.Bucket.Budget.IsZero():
-		return "the ledger has nothing of it"
+		return "the ledger has no record of it"
 	case b.Leg.Held > 0:
 		return fmt.Sprintf("%s of budget %s is held since %s", money.Text(b.Leg.Held, cur), b.Leg.Bucket.Budget, formatTime(b.Created))
 	case b.spent() > 0:

@@ -23,7 +23,7 @@ type Order struct {
 	File *Line
 }
 
-// view returns the order as fact planning sees it.
+// view converts the order to the input of the fact planner.
 func (o *Order) view() *fact.View {
 	return &fact.View{Facts: o.Facts, Reservations: o.Reservations, Payments: payment.Summaries(o.Payments, o.Carts)}
 }

@@ -18,14 +18,14 @@ func (f *finder) checkPayments() {
 	if l == nil || !l.Money || !f.RegistersPayments || f.paymentPending() {
 		return
 	}
-	kept, currency := int64(0), l.Currency
+	netPaid, currency := int64(0), l.Currency
 	for i := range f.Payments {
 		p := &f.Payments[i]
 		if refundPending(p) {
 			return
 		}
 		if p.State == payment.Succeeded {
-			kept, currency = kept+p.Amount-p.Back(), p.Currency
+			netPaid, currency = netPaid+p.Amount-p.Back(), p.Currency
 		}
 	}
 	paidElsewhere := slices.ContainsFunc(f.Facts, func(r fact.Row) bool {
@@ -33,16 +33,16 @@ func (f *finder) checkPayments() {
 			!slices.ContainsFunc(f.Payments, func(p payment.Payment) bool { return p.ID == r.Ref })
 	})
 	want, fileCurrency := l.Paid-l.Refunded, cmp.Or(l.Currency, currency)
-	stake := max(want-kept, kept-want)
+	discrepancy := max(want-netPaid, netPaid-want)
 	if fileCurrency != currency {
-		stake = max(want, kept)
+		discrepancy = max(want, netPaid)
 	}
-	if stake == 0 || paidElsewhere && kept == 0 {
+	if discrepancy == 0 || paidElsewhere && netPaid == 0 {
 		return
 	}
 	order := &benefit{Attempt: &ledger.Attempt{Leg: ledger.Leg{Currency: fileCurrency}}}
-	f.add(casefile.PaymentDiffers, order, stake, "the order file says that %s was paid and not refunded, and the registered payments come to %s",
-		money.Text(want, fileCurrency), money.Text(kept, currency))
+	f.add(casefile.PaymentDiffers, order, discrepancy, "the order file says that %s was paid and not refunded, and the registered payments come to %s",
+		money.Text(want, fileCurrency), money.Text(netPaid, currency))
 }
 
 // paymentPending reports whether a payment of the order may still succeed.

@@ -12,16 +12,16 @@ import (
 
 // checkRefunds compares the customer's refunds with the benefit's reversals.
 func (f *finder) checkRefunds(b *benefit) {
-	back, by := f.refunded(b)
+	refunded, by := f.refunded(b)
 	all, none := f.refundStatus(b)
 	spent, cur := b.spent(), b.Leg.Currency
 	switch {
-	case back > b.Leg.Reversed && spent > 0:
-		f.add(casefile.RefundNotReversed, b, min(back-b.Leg.Reversed, spent), "%s gave %s of it back to the customer, and %s", by, money.Text(back, cur), b.describe())
+	case refunded > b.Leg.Reversed && spent > 0:
+		f.add(casefile.RefundNotReversed, b, min(refunded-b.Leg.Reversed, spent), "%s gave %s of it back to the customer, and %s", by, money.Text(refunded, cur), b.describe())
 	case all && spent > 0:
-		f.add(casefile.RefundNotReversed, b, spent, "the customer got all money of the order back, and %s", b.describe())
-	case none && back == 0 && b.Leg.Reversed > 0:
-		f.add(casefile.ReversedNotRefunded, b, b.Leg.Reversed, "%s went back to budget %s, and the customer got no money back",
+		f.add(casefile.RefundNotReversed, b, spent, "the order was fully refunded to the customer, and %s", b.describe())
+	case none && refunded == 0 && b.Leg.Reversed > 0:
+		f.add(casefile.ReversedNotRefunded, b, b.Leg.Reversed, "%s was returned to budget %s, but the customer was not refunded",
 			money.Text(b.Leg.Reversed, cur), b.Leg.Bucket.Budget)
 	}
 }
@@ -31,13 +31,13 @@ func (f *finder) refunded(b *benefit) (sum int64, by string) {
 	refunds := map[string]int64{}
 	for i := range f.claims {
 		s := &f.claims[i]
-		if amount, about := s.about(b); about && s.Kind == fact.RefundSucceeded {
-			refunds[s.Ref], by = amount, s.by
+		if amount, applies := s.appliesTo(b); applies && s.Kind == fact.RefundSucceeded {
+			refunds[s.Ref], by = amount, s.source
 		}
 	}
 	for i := range f.claims {
 		s := &f.claims[i]
-		if _, about := s.about(b); about && s.Kind == fact.RefundCancelled {
+		if _, applies := s.appliesTo(b); applies && s.Kind == fact.RefundCancelled {
 			delete(refunds, s.Ref)
 		}
 	}
@@ -69,8 +69,8 @@ func (f *finder) refundStatus(b *benefit) (all, none bool) {
 	return paid && all, paid && none
 }
 
-// paidFor reports whether a successful payment may have paid for an attempt. One that was reserved later belongs to
-// another purchase, unless the payment committed it; if it is unspent, a refund of the whole order includes it.
+// paidFor reports whether the successful payment p may have paid for b. An attempt reserved after p settled belongs
+// to another purchase, unless p committed it, or it is unspent and the whole order was refunded.
 func (f *finder) paidFor(p *payment.Payment, b *benefit) bool {
 	return !b.Created.After(p.Settled) ||
 		slices.ContainsFunc(b.Receipts, func(r ledger.Receipt) bool { return r.ID == p.ID }) ||

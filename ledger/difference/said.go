@@ -51,8 +51,8 @@ func (l *Line) benefitTotal() (sum int64, ok bool) {
 // claim is a statement about the order from a fact, a payment or an order file.
 type claim struct {
 	fact.Fact
-	// by describes the source, for messages.
-	by string
+	// source describes the source, for messages.
+	source string
 	// at is when the claim was true, or zero if unknown.
 	at time.Time
 	// selected lists the attempts that the claim applies to.
@@ -61,9 +61,9 @@ type claim struct {
 	fromFile bool
 }
 
-// about reports whether the claim applies to b, and the amount it gives. An order file has no attempts, so it applies
-// to the current one.
-func (s *claim) about(b *benefit) (amount int64, ok bool) {
+// appliesTo reports whether the claim applies to b, and returns its amount for b. An order file has no attempt
+// numbers, so its claims apply to the current attempt.
+func (s *claim) appliesTo(b *benefit) (amount int64, ok bool) {
 	if s.fromFile && len(s.Lines) == 0 {
 		return 0, b.current
 	}
@@ -78,7 +78,7 @@ func (s *claim) about(b *benefit) (amount int64, ok bool) {
 // collectClaims returns all claims about the order, except facts that an operator resolved.
 func (f *finder) collectClaims() (all []claim) {
 	add := func(m fact.Fact, by string, at time.Time) {
-		all = append(all, claim{Fact: m, by: by, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
+		all = append(all, claim{Fact: m, source: by, at: at, selected: f.view.Select(&fact.Row{Fact: m, Received: at}).Lines})
 	}
 	settled := map[fact.ID]bool{}
 	for i := range f.Facts {
@@ -86,16 +86,16 @@ func (f *finder) collectClaims() (all []claim) {
 		case row.State == fact.Resolved:
 			settled[row.ID] = true
 		case row.Source != fact.SourcePayment:
-			add(row.Fact, "fact "+clip(row.ID.String()), row.Received)
+			add(row.Fact, "fact "+quote(row.ID.String()), row.Received)
 		}
 	}
 	for i := range f.Payments {
 		p := &f.Payments[i]
 		for _, m := range p.Facts() {
-			by, at := "payment "+clip(p.ID), p.Settled
+			by, at := "payment "+quote(p.ID), p.Settled
 			for j := range p.Refunds {
 				if r := &p.Refunds[j]; r.ID == m.Ref && len(m.Lines) > 0 {
-					by, at = "refund "+clip(r.ID), r.Settled
+					by, at = "refund "+quote(r.ID), r.Settled
 				}
 			}
 			if !settled[m.ID] {
@@ -110,7 +110,7 @@ func (l *Line) collectClaims() []claim {
 	if l == nil || l.State == 0 {
 		return nil
 	}
-	s := claim{by: "the order file", fromFile: true}
+	s := claim{source: "the order file", fromFile: true}
 	s.Currency = l.Currency
 	if l.State == Cancelled {
 		s.Kind = fact.OrderCancelled
@@ -125,4 +125,4 @@ func (l *Line) collectClaims() []claim {
 	return []claim{s, ended}
 }
 
-func clip(s string) string { return fmt.Sprintf("%.60q", s) }
+func quote(s string) string { return fmt.Sprintf("%.60q", s) }

@@ -14,14 +14,14 @@ import (
 // checkSpending compares the order's payment state with the benefit's spent and held amounts.
 func (f *finder) checkSpending(b *benefit) {
 	if owed, by := f.owed(b); owed > 0 {
-		f.add(casefile.PaidNotCommitted, b, owed, "%s says that the order is paid, and %s", by.by, b.describe())
+		f.add(casefile.PaidNotCommitted, b, owed, "%s says that the order is paid, and %s", by.source, b.describe())
 		return
 	}
 	if unpaid, why := f.unpaid(b); unpaid > 0 {
 		f.add(casefile.CommittedNotPaid, b, unpaid, "%s of budget %s is spent, and %s", money.Text(b.spent(), b.Leg.Currency), b.Leg.Bucket.Budget, why)
 	}
 	if s := f.closingClaim(b); s != nil && b.Leg.Held > 0 {
-		f.add(casefile.OrphanHold, b, b.Leg.Held, "%s says %s, and %s", s.by, s.Kind, b.describe())
+		f.add(casefile.OrphanHold, b, b.Leg.Held, "%s says %s, and %s", s.source, s.Kind, b.describe())
 	}
 }
 
@@ -34,12 +34,12 @@ func (f *finder) owed(b *benefit) (owed int64, by *claim) {
 		return 0, nil
 	}
 	if owed = b.missing; owed > 0 {
-		by = &claim{by: "the order file"}
+		by = &claim{source: "the order file"}
 	}
 	named, counted := int64(0), map[string]bool{}
 	for i := range f.claims {
 		s := &f.claims[i]
-		amount, ok := s.about(b)
+		amount, ok := s.appliesTo(b)
 		if !ok || s.Kind != fact.PaymentSucceeded {
 			continue
 		}
@@ -61,9 +61,9 @@ func (f *finder) owed(b *benefit) (owed int64, by *claim) {
 	return owed, by
 }
 
-// unspent returns the amount of b that a success without an amount should have committed: the hold that existed at
-// the time, plus any released or expired amount. An order file has no timestamp, so for it a release counts as
-// removal from the cart.
+// unspent returns the amount of b that a successful payment without an amount should have committed: the hold that
+// existed at the time, plus any released or expired amount. An order file has no timestamp, so its claims treat a
+// released benefit as removed from the cart.
 func (s *claim) unspent(b *benefit) (sum int64) {
 	if s.at.IsZero() || !b.Created.After(s.at) {
 		sum = b.Leg.Held
@@ -82,19 +82,19 @@ func (f *finder) unpaid(b *benefit) (amount int64, why string) {
 	}
 	for i := range slices.Backward(f.claims) { // the order file is last, and takes precedence
 		s := &f.claims[i]
-		named, about := s.about(b)
+		named, applies := s.appliesTo(b)
 		switch {
-		case s.Kind == fact.PaymentSucceeded && s.fromFile && !about && b.current:
-			return spent, s.by + " does not have it"
+		case s.Kind == fact.PaymentSucceeded && s.fromFile && !applies && b.current:
+			return spent, s.source + " does not list it"
 		case s.Kind == fact.PaymentSucceeded && s.fromFile && named > 0 && b.Leg.Committed > named:
-			return min(spent, b.Leg.Committed-named), s.by + " has " + money.Text(named, b.Leg.Currency) + " of it"
-		case s.Kind == fact.PaymentSucceeded && about:
+			return min(spent, b.Leg.Committed-named), s.source + " has " + money.Text(named, b.Leg.Currency) + " of it"
+		case s.Kind == fact.PaymentSucceeded && applies:
 			return 0, ""
 		case why != "":
 		case s.Kind == fact.OrderCancelled && s.fromFile && f.File.Paid == 0:
-			why = s.by + " says that the order was cancelled and not paid"
-		case s.Kind == fact.PaymentFailed && (about || len(s.Lines) == 0 && b.current) && f.spentOnFailedPayment(b, s):
-			why = s.by + " has failed, and no other one is known"
+			why = s.source + " says that the order was cancelled and not paid"
+		case s.Kind == fact.PaymentFailed && (applies || len(s.Lines) == 0 && b.current) && f.spentOnFailedPayment(b, s):
+			why = s.source + " has failed, and no other payment is known"
 		}
 	}
 	if why == "" {
@@ -122,11 +122,11 @@ func (f *finder) spentOnFailedPayment(b *benefit, s *claim) bool {
 	return true
 }
 
-// closingClaim returns a claim that no further payment will come for a held benefit, or nil.
+// closingClaim returns a claim showing that a held benefit will never be paid, or nil.
 func (f *finder) closingClaim(b *benefit) *claim {
 	for i := range f.claims {
 		s := &f.claims[i]
-		if _, about := s.about(b); !about || !s.at.IsZero() && b.Created.After(s.at) {
+		if _, applies := s.appliesTo(b); !applies || !s.at.IsZero() && b.Created.After(s.at) {
 			continue
 		}
 		switch s.Kind {

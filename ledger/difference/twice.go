@@ -10,10 +10,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// alike reports whether a still has money, and b is another benefit with the same amount and budget. That alone does
+// looksDuplicate reports whether a still has money, and b is another benefit with the same amount and budget. That alone does
 // not prove a duplicate, since an order may have several equal vouchers.
-func alike(a, b *benefit) bool {
-	return a.key != b.key && a.Leg.Bucket.Budget == b.Leg.Bucket.Budget && a.Leg.Amount == b.Leg.Amount && a.money() > 0
+func looksDuplicate(a, b *benefit) bool {
+	return a.key != b.key && a.Leg.Bucket.Budget == b.Leg.Bucket.Budget && a.Leg.Amount == b.Leg.Amount && a.heldAndSpent() > 0
 }
 
 // isOriginal reports whether a, rather than b, is the original of two duplicates: the one with more spent, or else
@@ -31,22 +31,22 @@ func (f *finder) duplicateReason(b *benefit) string {
 			continue
 		}
 		named = true
-		if _, about := s.about(b); about {
+		if _, applies := s.appliesTo(b); applies {
 			return ""
 		}
 	}
 	for _, o := range f.benefits {
-		if !alike(o, b) {
+		if !looksDuplicate(o, b) {
 			continue
 		}
 		for i := range f.claims {
 			s := &f.claims[i]
-			if _, about := s.about(o); about && s.Kind == fact.PaymentSucceeded && len(s.Lines) > 0 {
-				return fmt.Sprintf("%s, beside %s, and %s names only the latter", b.describe(), clip(o.key), s.by)
+			if _, applies := s.appliesTo(o); applies && s.Kind == fact.PaymentSucceeded && len(s.Lines) > 0 {
+				return fmt.Sprintf("%s, in addition to %s, and %s names only the latter", b.describe(), quote(o.key), s.source)
 			}
 		}
 		if !named && isOriginal(o, b) && ledger.SameQuote(o.Attempt, b.Attempt) {
-			return fmt.Sprintf("%s, beside %s, and both have one and the same quote", b.describe(), clip(o.key))
+			return fmt.Sprintf("%s, in addition to %s, and both have the same quote", b.describe(), quote(o.key))
 		}
 	}
 	return ""
@@ -66,8 +66,8 @@ func (f *finder) checkTotal() {
 	}
 	for _, b := range f.benefits { // an excess may be a duplicate
 		for _, o := range f.benefits {
-			if b.duplicate == "" && o.duplicate == "" && alike(o, b) && isOriginal(o, b) && b.money() <= taken-want {
-				b.duplicate = fmt.Sprintf("%s, beside %s, and the order file has benefits of %s in all", b.describe(), clip(o.key), money.Text(want, b.Leg.Currency))
+			if b.duplicate == "" && o.duplicate == "" && looksDuplicate(o, b) && isOriginal(o, b) && b.heldAndSpent() <= taken-want {
+				b.duplicate = fmt.Sprintf("%s, in addition to %s, and the order file's benefits total %s", b.describe(), quote(o.key), money.Text(want, b.Leg.Currency))
 				spent, taken = spent-b.Leg.Committed, taken-b.Leg.Committed-b.Leg.Held
 			}
 		}

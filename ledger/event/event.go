@@ -61,7 +61,7 @@ func (e *Event) Type() string {
 	return types[e.Entry.Type]
 }
 
-// Internal reports whether this is a control plane event.
+// Internal reports whether this is a control plane event, which records a move of funds between buckets.
 func (e *Event) Internal() bool { return InternalType(types[e.Entry.Type]) }
 
 // isOrderEvent reports whether the event belongs to a reservation or charge.
@@ -100,7 +100,7 @@ func (e *Event) Sequence() uint64 {
 	return e.Entry.Seq
 }
 
-// Next returns the sequence of the key's next event, or 0 if the key's sequence is not dense.
+// Next returns the sequence of the key's next event, or 0 for budget and internal events, whose sequences have gaps.
 func (e *Event) Next() uint64 {
 	switch {
 	case !e.isOrderEvent():

@@ -202,9 +202,9 @@ func TestGolden(t *testing.T) {
 }
 
 func TestRoundTrip(t *testing.T) {
-	for name := range entryOf {
+	for name := range entryTypeByName {
 		e := reserved()
-		e.Entry.Type = entryOf[name]
+		e.Entry.Type = entryTypeByName[name]
 		switch {
 		case strings.HasPrefix(name, "coffer.job."):
 			e.Entry.Benefit = ledger.JobBenefit

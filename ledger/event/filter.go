@@ -26,14 +26,14 @@ type Filter struct {
 
 // Validate checks a caller-supplied filter.
 func (f *Filter) Validate() *ledger.Rejection {
-	bad := func(field, value, limit, msg string) *ledger.Rejection {
+	invalid := func(field, value, limit, msg string) *ledger.Rejection {
 		return &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Value: value, Limit: limit, Message: msg}
 	}
 	if len(f.Budgets) > MaxFilterBudgets {
-		return bad("budgets", fmt.Sprint(len(f.Budgets)), fmt.Sprint(MaxFilterBudgets), "are too many")
+		return invalid("budgets", fmt.Sprint(len(f.Budgets)), fmt.Sprint(MaxFilterBudgets), "are too many")
 	}
 	if len(f.Types) > MaxFilterTypes {
-		return bad("types", fmt.Sprint(len(f.Types)), fmt.Sprint(MaxFilterTypes), "are too many")
+		return invalid("types", fmt.Sprint(len(f.Types)), fmt.Sprint(MaxFilterTypes), "are too many")
 	}
 	for i, b := range f.Budgets {
 		field := fmt.Sprintf("budgets[%d]", i)
@@ -51,7 +51,7 @@ func (f *Filter) Validate() *ledger.Rejection {
 			known = slices.ContainsFunc(Types(), func(name string) bool { return strings.HasPrefix(name, prefix) })
 		}
 		if !known {
-			return bad(fmt.Sprintf("types[%d]", i), fmt.Sprintf("%.80q", t), "a type of the schema, or its beginning with .*", "is no event type")
+			return invalid(fmt.Sprintf("types[%d]", i), fmt.Sprintf("%.80q", t), "an event type, or a prefix followed by .*", "is not an event type")
 		}
 	}
 	return nil

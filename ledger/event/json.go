@@ -187,7 +187,7 @@ func (v *envelope) event() (*Event, error) {
 	if v.SpecVersion != specVersion {
 		return nil, fmt.Errorf("%w: specversion is %.20q (allowed: %s)", ErrMalformed, v.SpecVersion, specVersion)
 	}
-	t, ok := entryOf[v.Type]
+	t, ok := entryTypeByName[v.Type]
 	if !ok {
 		return nil, fmt.Errorf("%w %.80q in event %.80q", ErrUnknownType, v.Type, v.ID)
 	}
@@ -223,7 +223,7 @@ func (v *envelope) event() (*Event, error) {
 		{"data.digest", cmp.Or(d.Digest, digest), digest},
 	} {
 		if c.got != c.want {
-			return nil, fmt.Errorf("%w %s: %s is %.80q, and the rest of it says %.80q", ErrMalformed, at, c.name, c.got, c.want)
+			return nil, fmt.Errorf("%w %s: %s is %.80q, but the event's data implies %.80q", ErrMalformed, at, c.name, c.got, c.want)
 		}
 	}
 	if d.Tenant == "" || d.Budget == "" || d.Currency == "" || d.EntrySeq == 0 || d.Sequence == 0 {

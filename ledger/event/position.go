@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// StampSize is the length of a position's stamp: ten bytes of the commit's
-// versionstamp and two that order the pointers of one transaction.
+// StampSize is the length of a position's stamp: ten bytes of the commit's versionstamp and two that order the outbox
+// records written by one transaction.
 const StampSize = 12
 
 // ErrPosition is wrapped by all errors of ParsePosition.

@@ -47,7 +47,7 @@ var (
 		ledger.EntryExpire:  prefix + "job.expired.v1",
 		ledger.EntryReclaim: prefix + "job.reclaimed.v1",
 	}
-	entryOf = func() map[string]ledger.EntryType {
+	entryTypeByName = func() map[string]ledger.EntryType {
 		m := make(map[string]ledger.EntryType)
 		for _, table := range []map[ledger.EntryType]string{types, jobTypes} {
 			for t, name := range table {
@@ -62,10 +62,10 @@ var (
 const internalPrefix = prefix + "internal."
 
 // Types lists all event types, sorted.
-func Types() []string { return slices.Sorted(maps.Keys(entryOf)) }
+func Types() []string { return slices.Sorted(maps.Keys(entryTypeByName)) }
 
 // KnownType reports whether s is one of Types.
-func KnownType(s string) bool { return entryOf[s] != 0 }
+func KnownType(s string) bool { return entryTypeByName[s] != 0 }
 
 // InternalType reports whether s is a control plane event type.
 func InternalType(s string) bool { return strings.HasPrefix(s, internalPrefix) }

@@ -18,12 +18,12 @@ func (p *planner) archived(f *Row) *ledger.Rejection {
 	return nil
 }
 
-// archivedStake returns the amount that a fact without amounts would have moved on archived benefits: the unspent
-// amount for a success, and otherwise the spent amount.
+// archivedStake returns the amount at stake when a fact without amounts concerns archived benefits. That is the
+// amount it would have moved: the unspent amount for a success, and otherwise the spent amount.
 func (p *planner) archivedStake(f *Row) (stake Stake) {
-	old := p.archiveView()
-	for _, l := range old.Select(f).Lines {
-		a := old.reservation(l.Benefit).Attempt(l.Attempt)
+	archive := p.archiveView()
+	for _, l := range archive.Select(f).Lines {
+		a := archive.reservation(l.Benefit).Attempt(l.Attempt)
 		if a == nil || l.Amount != 0 || !tookEffect(a) {
 			continue
 		}
@@ -45,21 +45,21 @@ func (p *planner) archivedStake(f *Row) (stake Stake) {
 
 // archiveView returns a view of the order with the archived rows as its reservations.
 func (p *planner) archiveView() *View {
-	old := &View{Now: p.view.Now, Facts: p.view.Facts, Reservations: slices.Clone(p.view.Archived), Payments: p.view.Payments}
-	for i := range old.Reservations {
-		old.Reservations[i].Archive = 0
+	archive := &View{Now: p.view.Now, Facts: p.view.Facts, Reservations: slices.Clone(p.view.Archived), Payments: p.view.Payments}
+	for i := range archive.Reservations {
+		archive.Reservations[i].Archive = 0
 	}
-	return old
+	return archive
 }
 
 // doneInArchive reports whether all archived rows were read and already contain the fact's effect, as for a duplicate
 // that arrives after its order was archived.
 func (p *planner) doneInArchive(f *Row) bool {
-	old := p.archiveView()
-	if slices.ContainsFunc(p.view.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && old.reservation(r.Key.Benefit) == nil }) {
+	archive := p.archiveView()
+	if slices.ContainsFunc(p.view.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && archive.reservation(r.Key.Benefit) == nil }) {
 		return false
 	}
-	v := newPlanner(old).plan(f)
-	// The failure of a delivered charge has no effect, so a fact about a charge needs none.
+	v := newPlanner(archive).plan(f)
+	// A fact about a charge counts even without effects, because the failure of a delivered charge changes nothing.
 	return v.State == Applied && len(v.Send) == 0 && (len(v.Effects) > 0 || f.Kind.isJob())
 }

@@ -106,9 +106,9 @@ func (v *View) payment(f *Row) *Payment {
 	return &v.Payments[i]
 }
 
-// paidCart merges the carts of own and the payments of the order's other parts. If own was refunded, a duplicate
-// payment takes its place. If the carts disagree on a benefit, the earliest wins, so that a change between two parts
-// is detected.
+// paidCart merges the cart of payment own with those of the payments for the order's other parts. If own was
+// refunded, another successful payment of its part is used instead. If the carts disagree on a benefit, the earliest
+// wins, so that a cart change between two parts is detected.
 func (v *View) paidCart(own *Payment) Cart {
 	parts := map[string]*Payment{}
 	if own.Outcome != Refunded {

@@ -13,7 +13,8 @@ import (
 // Bounds of facts.
 const (
 	// MaxLines is the maximum number of lines per fact, and of reservations that a plan reads. A fact that concerns
-	// unread reservations becomes an exception. The bound ensures that a fact and its effects fit in one store value.
+	// unread reservations moves to state EXCEPTION. The bound ensures that a fact and its effects fit in one store
+	// value.
 	MaxLines = 128
 	// MaxPerOrder is the maximum number of facts per order.
 	MaxPerOrder = 256
@@ -151,13 +152,13 @@ type Row struct {
 	Code   ledger.Code
 	// Received is the arrival time. Settled is zero while the fact is PENDING.
 	Received, Settled time.Time
-	// Deadline is when a pending fact becomes an exception. Due is the time of the next retry, or zero if the fact is
-	// not pending.
+	// Deadline is when a pending fact moves to state EXCEPTION. Due is the time of the next retry, or zero if the
+	// fact is not pending.
 	Deadline, Due time.Time
 	// Tries counts the plans that left the fact pending.
 	Tries   uint32
 	Effects []Effect
-	// Stake is the amount in question if the cart changed during the fact's payment or its order is archived.
+	// Stake is the amount that needs review if the cart changed during the fact's payment or its order is archived.
 	Stake Stake
 	// Resolution is the operator's reason for resolving the fact.
 	Resolution string
@@ -166,7 +167,7 @@ type Row struct {
 // FoundDone reports whether the effect was in the ledger before the fact arrived.
 func (r *Row) FoundDone(e *Effect) bool { return e.Outcome.At.Before(r.Received) }
 
-// Cases returns a case if the fact is an exception.
+// Cases returns a review case if the fact is in state EXCEPTION.
 func (r *Row) Cases() []casefile.Case {
 	if r.State != Exception {
 		return nil
@@ -184,12 +185,12 @@ func (r *Row) Cases() []casefile.Case {
 
 // Check returns an error if the stored fact violates an invariant.
 func (r *Row) Check() error {
-	waits := r.State == Pending
+	pending := r.State == Pending
 	switch {
-	case waits == r.Due.IsZero():
+	case pending == r.Due.IsZero():
 		return fmt.Errorf("it is %s and its next check is at %v", r.State, r.Due.UTC())
-	case waits != r.Settled.IsZero():
-		return fmt.Errorf("it is %s and left PENDING at %v", r.State, r.Settled.UTC())
+	case pending != r.Settled.IsZero():
+		return fmt.Errorf("it is %s and has the settlement time %v", r.State, r.Settled.UTC())
 	case r.State != Applied && r.Reason == "":
 		return fmt.Errorf("it is %s without a reason", r.State)
 	case (r.State == Resolved) != (r.Resolution != ""):
@@ -232,7 +233,7 @@ func (f *Fact) Validate() *ledger.Rejection {
 		return r
 	}
 	if f.Attempt > ledger.MaxAttempts {
-		return attemptRange("attempt", f.Attempt)
+		return attemptOutOfRange("attempt", f.Attempt)
 	}
 	if f.Currency != "" {
 		if r := ledger.CheckUnit("currency", f.Currency); r != nil {
@@ -266,10 +267,10 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 			return r
 		}
 		if l.Benefit == ledger.JobBenefit {
-			return invalid(at+"benefit_key", clip(l.Benefit), "another key", "is reserved for jobs, which "+f.Kind.String()+" is not about")
+			return invalid(at+"benefit_key", clip(l.Benefit), "another key", "is reserved for jobs, which "+f.Kind.String()+" does not concern")
 		}
 		if l.Attempt > ledger.MaxAttempts {
-			return attemptRange(at+"attempt", l.Attempt)
+			return attemptOutOfRange(at+"attempt", l.Attempt)
 		}
 		switch {
 		case l.Amount < 0, l.Amount == 0 && rule.amount == amountRequired:
@@ -286,7 +287,7 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 	return nil
 }
 
-func attemptRange(field string, v uint32) *ledger.Rejection {
+func attemptOutOfRange(field string, v uint32) *ledger.Rejection {
 	return invalid(field, fmt.Sprint(v), fmt.Sprintf("1 to %d", ledger.MaxAttempts), "is out of range")
 }
 

@@ -47,9 +47,9 @@ func TestTableOfJobs(t *testing.T) {
 	}
 	letters := map[ledger.Op]string{ledger.OpRelease: "r", ledger.OpRefund: "f", ledger.OpReclaimCharge: "d"}
 	for _, tc := range []struct {
-		kind Kind
-		late ledger.LateCommit
-		want string
+		kind       Kind
+		latePolicy ledger.LateCommit
+		want       string
 	}{
 		{JobSucceeded, ledger.LateReclaim, "w w d x d d d x x x"},
 		{JobSucceeded, ledger.LateReject, "w w d x d d d x x x"},
@@ -61,7 +61,7 @@ func TestTableOfJobs(t *testing.T) {
 			v := View{Now: t0, Facts: []Row{{Fact: f, State: Pending, Version: 1, Deadline: t0.Add(time.Hour)}}, Budgets: map[ledger.BudgetID]*ledger.Budget{}}
 			if st != ledger.StateNone {
 				id := ledger.BudgetID{Tenant: "t", Key: "k"}
-				v.Budgets[id] = &ledger.Budget{ID: id, Policy: ledger.Policy{LateCommit: tc.late}}
+				v.Budgets[id] = &ledger.Budget{ID: id, Policy: ledger.Policy{LateCommit: tc.latePolicy}}
 				v.Reservations = []ledger.Reservation{{
 					Key:      ledger.JobKey("t", "o"),
 					Attempts: []ledger.Attempt{{Number: 1, State: st, Leg: ledger.Leg{Bucket: ledger.BucketID{Budget: id}, Currency: "BRL", Committed: 30}}},
@@ -87,7 +87,7 @@ func TestTableOfJobs(t *testing.T) {
 			}
 		}
 		if s := strings.Join(got, " "); s != tc.want {
-			t.Errorf("%s with late_commit %s:\n got %s\nwant %s", tc.kind, tc.late, s, tc.want)
+			t.Errorf("%s with late_commit %s:\n got %s\nwant %s", tc.kind, tc.latePolicy, s, tc.want)
 		}
 	}
 }

@@ -19,13 +19,13 @@ type View struct {
 	Reservations []ledger.Reservation
 	More         bool
 	// Archived holds the archived rows that were read for stubs in Reservations. They are used to detect duplicates
-	// and to compute an exception's amount, never to send commands.
+	// and to compute Verdict.Stake, never to send commands.
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
 	Payments []Payment
-	// Budgets holds at least the budgets of the attempts that have returned money.
+	// Budgets holds at least the budgets of the attempts whose holds were released or expired.
 	Budgets map[ledger.BudgetID]*ledger.Budget
-	// Refused holds the rejections of commands from earlier plans in the same pass.
+	// Refused holds the rejections of commands that earlier calls to Plan returned while processing this order.
 	Refused map[CommandKey]*ledger.Rejection
 }
 
@@ -53,7 +53,7 @@ type Verdict struct {
 	Reason  string
 	Code    ledger.Code
 	Effects []Effect
-	// Stake is the amount in question for an exception whose fact has no amounts.
+	// Stake is the amount that needs review if State is Exception and the fact has no amounts.
 	Stake Stake
 	// Send lists the commands to run now. If it is not empty, State is provisional: run them and plan again.
 	Send []ledger.Command
@@ -88,15 +88,15 @@ func Plan(v *View) []Verdict {
 }
 
 type planner struct {
-	view      *View
-	facts     []Row // in planning order, with updated states
-	benefits  map[string]*ledger.Reservation
-	busy      map[string]bool     // benefits with a command in this plan
-	succeeded map[uint32]bool     // charge attempts known to have succeeded
-	cancelled map[refundLine]bool // refunds known to be cancelled
-	abandoned map[Line]bool       // lines of applied cancellations; an empty benefit means all
-	// abandonedAt is when the last cancellation of the whole order was applied.
-	abandonedAt time.Time
+	view           *View
+	facts          []Row // in planning order, with updated states
+	benefits       map[string]*ledger.Reservation
+	busy           map[string]bool     // benefits with a command in this plan
+	succeeded      map[uint32]bool     // charge attempts known to have succeeded
+	cancelled      map[refundLine]bool // refunds known to be cancelled
+	orderCancelled map[Line]bool       // lines cancelled by an applied ORDER_CANCELLED; an empty benefit means all
+	// orderCancelledAt is when the last cancellation of the whole order was applied.
+	orderCancelledAt time.Time
 }
 
 // refundLine identifies a refund of one attempt of a benefit. If benefit is empty, it covers all benefits.
@@ -108,7 +108,7 @@ type refundLine struct {
 func newPlanner(v *View) *planner {
 	p := &planner{
 		view: v, benefits: map[string]*ledger.Reservation{}, busy: map[string]bool{}, succeeded: map[uint32]bool{}, cancelled: map[refundLine]bool{},
-		abandoned: map[Line]bool{},
+		orderCancelled: map[Line]bool{},
 	}
 	for i := range v.Reservations {
 		p.benefits[v.Reservations[i].Key.Benefit] = &v.Reservations[i]
@@ -120,11 +120,11 @@ func newPlanner(v *View) *planner {
 		case f.Kind == JobSucceeded:
 			p.succeeded[f.Attempt] = true
 		case f.Kind == OrderCancelled && f.State == Applied && len(f.Lines) == 0:
-			p.abandoned[Line{Attempt: f.Attempt}] = true
-			p.abandonedAt = ledger.Later(p.abandonedAt, f.Settled)
+			p.orderCancelled[Line{Attempt: f.Attempt}] = true
+			p.orderCancelledAt = ledger.Later(p.orderCancelledAt, f.Settled)
 		case f.Kind == OrderCancelled && f.State == Applied:
 			for _, l := range f.Lines {
-				p.abandoned[l] = true
+				p.orderCancelled[l] = true
 			}
 		case f.Kind == RefundCancelled && len(f.Lines) == 0:
 			p.cancelled[refundLine{ref: f.Ref}] = true
@@ -146,7 +146,7 @@ func (p *planner) plan(f *Row) Verdict {
 	var wait, final, done []step
 	if r := p.archived(f); r != nil { // the order's other benefits are still planned
 		if p.doneInArchive(f) {
-			done = append(done, step{reason: "the order is archived, and agrees with this fact"})
+			done = append(done, step{reason: "the order is archived and already reflects this fact"})
 		} else {
 			final, v.Stake = append(final, step{final: true, reason: rejectionText(r) + "; " + r.Next(), code: r.Code}), p.archivedStake(f)
 		}
@@ -154,7 +154,7 @@ func (p *planner) plan(f *Row) Verdict {
 	}
 	if p.view.More && (len(f.Lines) == 0 && !f.Kind.isJob() || !p.allLoaded(lines)) {
 		v.State, v.Reason = Exception, fmt.Sprintf(
-			"the order has more than %d benefits, and this fact concerns some that were not read; settle it by commands", MaxLines)
+			"the order has more than %d benefits, and this fact concerns some that were not read; apply it manually", MaxLines)
 		return v
 	}
 	switch {
@@ -205,8 +205,8 @@ func (p *planner) plan(f *Row) Verdict {
 	return v
 }
 
-// ignoresDeadline reports whether a step waits for an approval or for the store. Such waits never make the fact an
-// exception.
+// ignoresDeadline reports whether a step waits for an approval or for the store. Such waits never move the fact to
+// state EXCEPTION.
 func ignoresDeadline(s step) bool {
 	return s.code == ledger.ApprovalRequired || s.code != "" && s.code.SendAgain()
 }
@@ -214,8 +214,7 @@ func ignoresDeadline(s step) bool {
 // refundedInFull is the reason given when a refunded payment commits nothing.
 const refundedInFull = "the payment was refunded in full, so nothing is spent"
 
-// refunded reports whether a fact is the success or a refund of a registered payment, and the order is fully
-// refunded.
+// refunded reports whether f reports a registered payment's success or refund on an order that is fully refunded.
 func (p *planner) refunded(f *Row) bool {
 	own := f.Kind == PaymentSucceeded && p.view.payment(f) != nil || f.Kind == RefundSucceeded && f.Source == SourcePayment
 	return own && p.view.RefundedInFull()

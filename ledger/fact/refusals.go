@@ -22,7 +22,7 @@ var transientCodes = map[ledger.Code]bool{
 	ledger.Overloaded:       true, ledger.Draining: true, ledger.Unavailable: true, ledger.OutcomeUnknown: true, ledger.Internal: true,
 }
 
-// Passing reports whether a rejection is transient, so that a retry may succeed without intervention.
+// Passing reports whether a rejection code is transient, so that a retry may succeed without intervention.
 func Passing(c ledger.Code) bool { return transientCodes[c] }
 
 // rejectionText formats a rejection without its advice, which is meant for direct callers.
@@ -36,7 +36,7 @@ func rejectionText(r *ledger.Rejection) string {
 
 // Schedule is the retry policy for pending facts.
 type Schedule struct {
-	// Deadline is how long after its arrival a pending fact becomes an exception.
+	// Deadline is how long after its arrival a pending fact moves to state EXCEPTION.
 	Deadline time.Duration
 	// Base and Max are the initial and maximum backoff; see [work.Backoff].
 	Base, Max time.Duration
@@ -79,7 +79,7 @@ func Mark(now time.Time, r Row, v *Verdict, s Schedule) (Row, bool) {
 		return r, false
 	}
 	if r.State == Exception && v.State == Pending {
-		return r, false // an exception stays open, because an operator has been notified
+		return r, false // EXCEPTION never returns to PENDING, because an operator has been notified
 	}
 	old := r
 	r.State, r.Reason, r.Code, r.Effects, r.Stake = v.State, v.Reason, v.Code, v.Effects, v.Stake
@@ -100,7 +100,7 @@ func Mark(now time.Time, r Row, v *Verdict, s Schedule) (Row, bool) {
 	return r, true
 }
 
-// Resolve closes an exception with an operator's reason. The bool result reports a duplicate request.
+// Resolve closes a fact in state EXCEPTION with an operator's reason. The bool result reports a duplicate request.
 func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection) {
 	if rej := work.CheckReason(reason); rej != nil {
 		return r, false, rej
@@ -127,5 +127,5 @@ func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection)
 
 // Missing returns the rejection for a fact that does not exist or belongs to another tenant.
 func Missing(id ID) *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.FactNotFound, Field: "event_id", Value: clip(id.Event), Message: "never came from source " + clip(id.Source)}
+	return &ledger.Rejection{Code: ledger.FactNotFound, Field: "event_id", Value: clip(id.Event), Message: "was never received from source " + clip(id.Source)}
 }

@@ -38,20 +38,20 @@ var rules = map[Kind]rule{
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is reserved yet"),
 			ledger.StateReserved:       send(ledger.OpCommit),
-			ledger.StateCommitted:      payRest,
-			ledger.StatePartlyReversed: payRest,
-			ledger.StateReversed:       payRest,
+			ledger.StateCommitted:      payRemainder,
+			ledger.StatePartlyReversed: payRemainder,
+			ledger.StateReversed:       payRemainder,
 			ledger.StateReleased:       reclaim,
 			ledger.StateExpired:        send(ledger.OpCommit), // the budget's late_commit decides
-			ledger.StateRejected:       fails("was paid for, but its reserve had been refused"),
+			ledger.StateRejected:       fails("was paid for, but its reserve was rejected"),
 			ledger.StateCancelled:      fails("was paid for, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           fails("was paid for, but its reserve was settled as never happening"),
+			ledger.StateVoid:           fails("was paid for, but its reserve was voided"),
 		},
 	},
 	PaymentFailed: {
 		rank: 2, findEffect: findPaymentFailure,
 		on: [...]action{
-			ledger.StateNone:           send(ledger.OpRelease), // a tombstone
+			ledger.StateNone:           send(ledger.OpRelease), // cancels the attempt before it is reserved
 			ledger.StateReserved:       releaseUnpaid,
 			ledger.StateCommitted:      noop,
 			ledger.StatePartlyReversed: noop,
@@ -66,7 +66,7 @@ var rules = map[Kind]rule{
 	OrderCancelled: {
 		rank: 5, findEffect: findCancellation,
 		on: [...]action{
-			ledger.StateNone:           send(ledger.OpRelease), // a tombstone
+			ledger.StateNone:           send(ledger.OpRelease), // cancels the attempt before it is reserved
 			ledger.StateReserved:       releaseCancelled,
 			ledger.StateCommitted:      waits(needsRefund),
 			ledger.StatePartlyReversed: waits(needsRefund),
@@ -82,7 +82,7 @@ var rules = map[Kind]rule{
 		rank: 6, findEffect: findRelease,
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is reserved yet"),
-			ledger.StateReserved:       releaseRest,
+			ledger.StateReserved:       releaseRemainder,
 			ledger.StateCommitted:      noop,
 			ledger.StatePartlyReversed: noop,
 			ledger.StateReversed:       noop,
@@ -97,30 +97,30 @@ var rules = map[Kind]rule{
 		rank: 3, ref: true, amount: amountRequired, findEffect: findRefund,
 		on: [...]action{
 			ledger.StateNone:           waits("nothing is reserved yet"),
-			ledger.StateReserved:       waits("it is still held: a refund comes after the last payment, or after the rest went back"),
+			ledger.StateReserved:       waits("it is still held: a refund must wait for the last payment or the release of the remainder"),
 			ledger.StateCommitted:      send(ledger.OpReverse),
 			ledger.StatePartlyReversed: send(ledger.OpReverse),
-			ledger.StateReversed:       refundedAlready,
+			ledger.StateReversed:       refundOfRefunded,
 			ledger.StateReleased:       waits("it was released and is not paid for"),
 			ledger.StateExpired:        waits("it has expired and is not paid for"),
-			ledger.StateRejected:       fails("was refunded, but its reserve had been refused"),
+			ledger.StateRejected:       fails("was refunded, but its reserve was rejected"),
 			ledger.StateCancelled:      fails("was refunded, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           fails("was refunded, but its reserve was settled as never happening"),
+			ledger.StateVoid:           fails("was refunded, but its reserve was voided"),
 		},
 	},
 	RefundCancelled: {
 		rank: 4, ref: true, findEffect: findReinstatement,
 		on: [...]action{
-			ledger.StateNone:           waits("the refund has not come yet"),
-			ledger.StateReserved:       waits("the refund has not come yet"),
+			ledger.StateNone:           waits("the refund has not arrived yet"),
+			ledger.StateReserved:       waits("the refund has not arrived yet"),
 			ledger.StateCommitted:      reinstate,
 			ledger.StatePartlyReversed: reinstate,
 			ledger.StateReversed:       reinstate,
-			ledger.StateReleased:       waits("the refund has not come yet"),
-			ledger.StateExpired:        waits("the refund has not come yet"),
-			ledger.StateRejected:       fails("has a cancelled refund, but its reserve had been refused"),
+			ledger.StateReleased:       waits("the refund has not arrived yet"),
+			ledger.StateExpired:        waits("the refund has not arrived yet"),
+			ledger.StateRejected:       fails("has a cancelled refund, but its reserve was rejected"),
 			ledger.StateCancelled:      fails("has a cancelled refund, but had been cancelled before it was reserved"),
-			ledger.StateVoid:           fails("has a cancelled refund, but its reserve was settled as never happening"),
+			ledger.StateVoid:           fails("has a cancelled refund, but its reserve was voided"),
 		},
 	},
 	JobSucceeded: {
@@ -129,13 +129,13 @@ var rules = map[Kind]rule{
 			ledger.StateNone:           waits("nothing is charged yet"),
 			ledger.StateReserved:       waits("its hold is not settled yet"),
 			ledger.StateCommitted:      send(ledger.OpReclaimCharge), // records the delivery
-			ledger.StatePartlyReversed: fails("is refunded in part, which no job can be"),
+			ledger.StatePartlyReversed: fails("is partly refunded, which is not valid for a job"),
 			ledger.StateReversed:       send(ledger.OpReclaimCharge),
 			ledger.StateReleased:       send(ledger.OpReclaimCharge),
 			ledger.StateExpired:        send(ledger.OpReclaimCharge),
-			ledger.StateRejected:       fails("was delivered, but its charge had been refused"),
+			ledger.StateRejected:       fails("was delivered, but its charge was rejected"),
 			ledger.StateCancelled:      fails("was delivered, but its charge had been cancelled"),
-			ledger.StateVoid:           fails("was delivered, but its charge was settled as never happening"),
+			ledger.StateVoid:           fails("was delivered, but its charge was voided"),
 		},
 	},
 	JobFailed: {
@@ -144,7 +144,7 @@ var rules = map[Kind]rule{
 			ledger.StateNone:           waits("nothing is charged yet"),
 			ledger.StateReserved:       jobRelease,
 			ledger.StateCommitted:      jobRefund,
-			ledger.StatePartlyReversed: fails("is refunded in part, which no job can be"),
+			ledger.StatePartlyReversed: fails("is partly refunded, which is not valid for a job"),
 			ledger.StateReversed:       noop,
 			ledger.StateReleased:       noop,
 			ledger.StateExpired:        noop,
@@ -155,8 +155,8 @@ var rules = map[Kind]rule{
 	},
 }
 
-// afterRefund replaces a fact's rule if its payment was fully refunded before the benefit was committed.
-var afterRefund = rule{
+// fullyRefundedRule replaces a fact's rule if its payment was fully refunded before the benefit was committed.
+var fullyRefundedRule = rule{
 	findEffect: func(s *subject) (step, bool) {
 		st, released := findRelease(s)
 		st.reason = s.name() + ": " + refundedInFull
@@ -185,7 +185,7 @@ func waits(why string) action {
 	return func(s *subject) step { return step{wait: true, reason: s.name() + ": " + why} }
 }
 
-// fails returns an action that makes the fact an exception.
+// fails returns an action that moves the fact to state EXCEPTION.
 func fails(why string) action {
 	return func(s *subject) step { return step{final: true, reason: s.name() + " " + why} }
 }
@@ -201,10 +201,10 @@ func send(op ledger.Op) action {
 // needsRefund is the reason why a cancellation waits while part of the order is spent.
 const needsRefund = "it is paid for: a cancelled order needs a refund of all that was paid"
 
-// payRest handles a payment when nothing is held. An expired or released remainder is treated like any late payment.
+// payRemainder handles a payment when nothing is held. An expired or released remainder is treated like any late payment.
 // Otherwise the benefit is fully paid: a payment without an amount is a no-op, and one with an amount must be covered
 // by commits that have no payment ID.
-func payRest(s *subject) step {
+func payRemainder(s *subject) step {
 	a := s.attempt
 	switch {
 	case a.Leg.Lapsed > 0:
@@ -212,22 +212,22 @@ func payRest(s *subject) step {
 	case a.Returned() > 0:
 		return reclaim(s)
 	case s.line.Amount <= s.unattributed:
-		return step{reason: fmt.Sprintf("%s: %s were committed before, nothing was left to commit", s.name(), s.money(a.Leg.Committed))}
+		return step{reason: fmt.Sprintf("%s: %s was already committed, so nothing was left to commit", s.name(), s.money(a.Leg.Committed))}
 	}
 	return step{final: true, code: ledger.OverCommitRefused, reason: fmt.Sprintf(
-		"%s: this payment of %s is counted nowhere: %s of %s are committed by others and nothing is held; refund it, or settle it elsewhere and resolve this fact",
+		"%s: this payment of %s cannot be committed: other payments committed %s of %s and nothing is held; refund it, or settle it elsewhere and resolve this fact",
 		s.name(), s.money(s.line.Amount), s.money(a.Leg.Committed), s.money(a.Leg.Amount))}
 }
 
 // reclaim handles a payment that arrives after the hold was released. The budget's late_commit policy decides, as for
 // an expired hold.
 func reclaim(s *subject) step {
-	if s.late == ledger.LateReclaim {
+	if s.latePolicy == ledger.LateReclaim {
 		return step{send: s.command(ledger.OpReclaim)}
 	}
 	return step{final: true, code: ledger.LateCommitRejected, reason: fmt.Sprintf(
 		"%s was paid for after it was released, and the budget's late_commit is %s; if it counts, reclaim it for this payment (coffer order reclaim --operation %s)",
-		s.name(), s.late, s.id(ledger.OpReclaim))}
+		s.name(), s.latePolicy, s.id(ledger.OpReclaim))}
 }
 
 // releaseUnpaid releases the hold of a failed payment, unless it belongs to another payment.
@@ -251,11 +251,11 @@ func releaseCancelled(s *subject) step {
 	return step{send: s.command(ledger.OpRelease)}
 }
 
-// releaseRest releases the remainder of a completed order. If nothing is paid yet, it waits, because the payment may
+// releaseRemainder releases the remainder of a completed order. If nothing is paid yet, it waits, because the payment may
 // still be in flight.
-func releaseRest(s *subject) step {
+func releaseRemainder(s *subject) step {
 	if s.attempt.Leg.Committed == 0 {
-		return step{wait: true, reason: s.name() + ": nothing of it is paid yet"}
+		return step{wait: true, reason: s.name() + ": it is not paid yet"}
 	}
 	return step{send: s.command(ledger.OpRelease)}
 }
@@ -264,12 +264,12 @@ func reinstate(s *subject) step {
 	if _, refunded := s.receipt(ledger.OpReverse, s.fact.Ref); refunded {
 		return step{send: s.command(ledger.OpReinstate)}
 	}
-	return step{wait: true, reason: fmt.Sprintf("%s: refund %.40q has not come yet", s.name(), s.fact.Ref)}
+	return step{wait: true, reason: fmt.Sprintf("%s: refund %.40q has not arrived yet", s.name(), s.fact.Ref)}
 }
 
-// refundedAlready handles a refund of a fully refunded benefit. It waits for a possible reinstatement, or voids the
+// refundOfRefunded handles a refund of a fully refunded benefit. It waits for a possible reinstatement, or voids the
 // refund if that is known to be cancelled.
-func refundedAlready(s *subject) step {
+func refundOfRefunded(s *subject) step {
 	if s.cancelled {
 		return step{send: s.void(ledger.OpReverse)}
 	}
@@ -298,8 +298,8 @@ func jobRelease(s *subject) step {
 
 // The functions below implement rule.findEffect.
 
-// findPayment finds the payment's commit or reclaim. A different amount is an exception. A payment committed after
-// its order was cancelled waits for a refund.
+// findPayment finds the payment's commit or reclaim. A different amount moves the fact to state EXCEPTION. A payment
+// committed after its order was cancelled waits for a refund.
 func findPayment(s *subject) (step, bool) {
 	st, ok := s.findCommit()
 	if !ok {
@@ -309,7 +309,7 @@ func findPayment(s *subject) (step, bool) {
 		return step{final: true, code: ledger.IdempotencyConflict, effects: st.effects, reason: fmt.Sprintf(
 			"%s: payment %.40q was counted with %s and is now said to be %s", s.name(), s.fact.Ref, s.money(paid), s.money(s.line.Amount))}, true
 	}
-	if s.abandoned && s.attempt.State.HoldsMoney() {
+	if s.orderCancelled && s.attempt.State.HoldsMoney() {
 		st.wait, st.reason = true, s.name()+" was paid for after its order had been cancelled: it needs a refund"
 	}
 	return st, true
@@ -324,8 +324,8 @@ func (s *subject) findCommit() (step, bool) {
 	return s.doneStep(ledger.OpReclaim, id)
 }
 
-// findPaymentFailure finds the release. A failure of the payment that was committed is an exception, unless the
-// payment is registered and so raises its own case.
+// findPaymentFailure finds the fact's release. If the failed payment was already committed, the fact moves to state
+// EXCEPTION, unless the payment is registered and so opens its own case.
 func findPaymentFailure(s *subject) (step, bool) {
 	if _, paid := s.findCommit(); paid && s.fact.Ref != "" && s.fact.Source != SourcePayment {
 		return step{final: true, reason: fmt.Sprintf("%s was paid for by payment %.40q, which is now said to have failed", s.name(), s.fact.Ref)}, true
@@ -333,7 +333,7 @@ func findPaymentFailure(s *subject) (step, bool) {
 	return findRelease(s)
 }
 
-// findCancellation finds the release. Any amount paid before it still needs a refund.
+// findCancellation finds the fact's release. If part of the benefit was paid before it, the fact waits for a refund.
 func findCancellation(s *subject) (step, bool) {
 	st, ok := findRelease(s)
 	if ok && s.attempt.State.HoldsMoney() {
@@ -360,10 +360,10 @@ func findRefund(s *subject) (step, bool) {
 
 func findReinstatement(s *subject) (step, bool) {
 	if s.voided(s.fact.Ref) {
-		return step{reason: fmt.Sprintf("%s: refund %.40q was never made and never will be", s.name(), s.fact.Ref)}, true
+		return step{reason: fmt.Sprintf("%s: refund %.40q was voided", s.name(), s.fact.Ref)}, true
 	}
 	if _, made := s.receipt(ledger.OpReverse, s.fact.Ref); s.skipped && !made {
-		return step{reason: fmt.Sprintf("%s: refund %.40q had nothing to give back", s.name(), s.fact.Ref)}, true
+		return step{reason: fmt.Sprintf("%s: refund %.40q had no amount to reverse", s.name(), s.fact.Ref)}, true
 	}
 	return s.doneStep(ledger.OpReinstate, s.fact.Ref)
 }
@@ -389,7 +389,7 @@ func findDelivery(s *subject) (step, bool) {
 func findJobFailure(s *subject) (step, bool) {
 	if st, ok := s.doneStep(ledger.OpRefund, ""); ok {
 		if st.reason != "" && s.attempt.Delivered() {
-			st.reason += "; the job was delivered since, and is charged again"
+			st.reason += "; the job was delivered afterwards and charged again"
 		}
 		return st, true
 	}

@@ -18,7 +18,7 @@ type Selection struct {
 	Stake Stake
 }
 
-// Stake is an amount in minor units that depends on an operator's decision.
+// Stake is the amount at stake in an operator's decision, in minor units.
 type Stake struct {
 	Amount   int64
 	Currency string
@@ -74,8 +74,8 @@ func explicitAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
 	return nil
 }
 
-// withReceipt returns the attempt on which a fact's own command has a receipt, or nil.
-func withReceipt(f *Row, res *ledger.Reservation, ops ...ledger.Op) *ledger.Attempt {
+// attemptWithReceipt returns the attempt on which a fact's own command has a receipt, or nil.
+func attemptWithReceipt(f *Row, res *ledger.Reservation, ops ...ledger.Op) *ledger.Attempt {
 	for i := range res.Attempts {
 		s := subject{fact: f, attempt: &res.Attempts[i]}
 		for _, op := range ops {
@@ -89,7 +89,7 @@ func withReceipt(f *Row, res *ledger.Reservation, ops ...ledger.Op) *ledger.Atte
 
 // committedAttempt returns the attempt that was committed or reclaimed under the fact's payment ID, or nil.
 func committedAttempt(f *Row, res *ledger.Reservation) *ledger.Attempt {
-	if a := withReceipt(f, res, ledger.OpCommit, ledger.OpReclaim); a != nil && a.Leg.Committed > 0 {
+	if a := attemptWithReceipt(f, res, ledger.OpCommit, ledger.OpReclaim); a != nil && a.Leg.Committed > 0 {
 		return a
 	}
 	return nil
@@ -173,7 +173,7 @@ func (v *View) selectPaid(f *Row) (sel Selection) {
 		if a == nil {
 			a = v.current(res)
 		}
-		if last := latest(res, tookEffect); a == nil && last != nil && v.endedOrder(last) {
+		if last := latest(res, tookEffect); a == nil && last != nil && v.releasedWithOrder(last) {
 			a = last
 		}
 		sel.add(res, a)
@@ -181,10 +181,10 @@ func (v *View) selectPaid(f *Row) (sel Selection) {
 	return sel
 }
 
-// endedOrder reports whether an attempt's release was part of cancelling the whole order rather than a cart change.
-// That requires that no reserve came later, and that every benefit that outlived the release was also released by the
-// caller.
-func (v *View) endedOrder(a *ledger.Attempt) bool {
+// releasedWithOrder reports whether an attempt's release was part of cancelling the whole order rather than a cart
+// change. That is the case if no reserve came later, and the caller also released every benefit that was still
+// active.
+func (v *View) releasedWithOrder(a *ledger.Attempt) bool {
 	release := cmp.Or(a.Withdrawal(), firstAccepted(a, ledger.OpRelease))
 	if release == nil {
 		return false
@@ -202,7 +202,7 @@ func (v *View) endedOrder(a *ledger.Attempt) bool {
 			if other == a || !tookEffect(other) || v.removedByCaller(other) {
 				continue
 			}
-			if release.Void && other == v.current(res) { // the caller withdrew one ended hold and kept another
+			if release.Void && other == v.current(res) { // the caller removed one expired or released benefit from the cart and kept another
 				return false
 			}
 			if end := firstAccepted(other, ledger.OpRelease, ledger.OpExpire); end == nil || end.Outcome.Committed > 0 || later(end) {
@@ -213,11 +213,11 @@ func (v *View) endedOrder(a *ledger.Attempt) bool {
 	return true
 }
 
-// selectFailed selects the holds that a failed payment covered. A failure is reported only when
-// no payment of the order can succeed, so it includes those of the other failed payments.
+// selectFailed selects the holds that a failed payment covered. A failure is reported only once no payment of the
+// order can succeed, so the selection includes the holds of the other failed payments.
 func (v *View) selectFailed(f *Row, own *Payment) (sel Selection) {
 	for res := range v.benefits {
-		sel.add(res, withReceipt(f, res, ledger.OpRelease))
+		sel.add(res, attemptWithReceipt(f, res, ledger.OpRelease))
 		a := latest(res, tookEffect)
 		if a != nil && slices.ContainsFunc(v.Payments, func(p Payment) bool {
 			return (p.ID == own.ID || p.Outcome == NotPaid) && p.Cart.attempt(res.Key.Benefit) == a.Number
@@ -231,7 +231,7 @@ func (v *View) selectFailed(f *Row, own *Payment) (sel Selection) {
 // selectLatest selects the attempt of each benefit that holds money, or else its last one.
 func (v *View) selectLatest(f *Row) (sel Selection) {
 	for res := range v.benefits {
-		sel.add(res, withReceipt(f, res, ledger.OpRelease))
+		sel.add(res, attemptWithReceipt(f, res, ledger.OpRelease))
 		a := explicitAttempt(f, res)
 		if a == nil {
 			a = latest(res, tookEffect)
@@ -257,7 +257,7 @@ func (v *View) refundLines(f *Row) []Line {
 		if a := res.Attempt(l.Attempt); l.Attempt > 1 && a != nil && a.Leg.Committed > 0 {
 			continue
 		}
-		a := withReceipt(f, res, ledger.OpReverse)
+		a := attemptWithReceipt(f, res, ledger.OpReverse)
 		if a == nil {
 			a = latest(res, tookEffect)
 		}
@@ -272,7 +272,7 @@ func (v *View) refundLines(f *Row) []Line {
 // it selects all benefits.
 func (v *View) selectRefund(f *Row) (sel Selection) {
 	for res := range v.benefits {
-		sel.add(res, withReceipt(f, res, ledger.OpReverse))
+		sel.add(res, attemptWithReceipt(f, res, ledger.OpReverse))
 	}
 	for i := range v.Facts {
 		if refund := &v.Facts[i]; refund.Kind == RefundSucceeded && refund.Ref == f.Ref && refund.State != Resolved {

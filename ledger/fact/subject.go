@@ -13,15 +13,15 @@ import (
 
 // subject is one line of a fact together with the matching ledger state.
 type subject struct {
-	fact      *Row
-	line      Line
-	attempt   *ledger.Attempt // nil if absent
-	late      ledger.LateCommit
-	succeeded bool // the charge is known to have succeeded
-	cancelled bool // the fact is a refund that is known to be cancelled
-	abandoned bool // a cancellation of the order was applied to the line
-	refunded  bool // the payment was fully refunded before anything was committed
-	skipped   bool // the fact cancels a refund that was applied without a command
+	fact           *Row
+	line           Line
+	attempt        *ledger.Attempt // nil if absent
+	latePolicy     ledger.LateCommit
+	succeeded      bool // the charge is known to have succeeded
+	cancelled      bool // the fact is a refund that is known to be cancelled
+	orderCancelled bool // an applied ORDER_CANCELLED covers the line
+	refunded       bool // the payment was fully refunded before anything was committed
+	skipped        bool // the fact cancels a refund that was applied without a command
 	// coveredBy is another payment, open or succeeded, that covers the hold.
 	coveredBy string
 	// unattributed is the amount committed without a payment ID, less the part already matched to other payments.
@@ -31,18 +31,18 @@ type subject struct {
 func (p *planner) subject(f *Row, l Line) *subject {
 	s := &subject{
 		fact: f, line: l,
-		succeeded: f.Kind.isJob() && p.succeeded[l.Attempt],
-		cancelled: f.Kind == RefundSucceeded && (p.cancelled[refundLine{f.Ref, l.Benefit, l.Attempt}] || p.cancelled[refundLine{ref: f.Ref}]),
-		abandoned: p.abandoned[Line{Benefit: l.Benefit, Attempt: l.Attempt}] || p.abandoned[Line{Attempt: l.Attempt}],
-		attempt:   p.benefits[l.Benefit].Attempt(l.Attempt),
+		succeeded:      f.Kind.isJob() && p.succeeded[l.Attempt],
+		cancelled:      f.Kind == RefundSucceeded && (p.cancelled[refundLine{f.Ref, l.Benefit, l.Attempt}] || p.cancelled[refundLine{ref: f.Ref}]),
+		orderCancelled: p.orderCancelled[Line{Benefit: l.Benefit, Attempt: l.Attempt}] || p.orderCancelled[Line{Attempt: l.Attempt}],
+		attempt:        p.benefits[l.Benefit].Attempt(l.Attempt),
 	}
 	s.refunded = (s.attempt == nil || s.attempt.Leg.Committed == 0) && p.refunded(f)
 	s.skipped = f.Kind == RefundCancelled && f.Source == SourcePayment && slices.ContainsFunc(p.facts, func(r Row) bool {
 		return r.Kind == RefundSucceeded && r.Source == SourcePayment && r.Ref == f.Ref && r.State == Applied
 	})
 	if s.attempt != nil {
-		if end := firstAccepted(s.attempt, ledger.OpRelease, ledger.OpExpire); end != nil && !end.Outcome.At.After(p.abandonedAt) {
-			s.abandoned = true
+		if end := firstAccepted(s.attempt, ledger.OpRelease, ledger.OpExpire); end != nil && !end.Outcome.At.After(p.orderCancelledAt) {
+			s.orderCancelled = true
 		}
 		switch f.Kind {
 		case PaymentFailed, PaymentSucceeded:
@@ -51,7 +51,7 @@ func (p *planner) subject(f *Row, l Line) *subject {
 			s.coveredBy = p.view.CoveredBy(l.Benefit, s.attempt, "")
 		}
 		if b := p.view.Budgets[s.attempt.Leg.Bucket.Budget]; b != nil {
-			s.late = b.Policy.LateCommit
+			s.latePolicy = b.Policy.LateCommit
 		}
 		if f.Kind == PaymentSucceeded && l.Amount > 0 {
 			s.unattributed = p.unattributed(s)
@@ -103,7 +103,7 @@ type step struct {
 // state.
 func (p *planner) step(s *subject, r *rule) step {
 	if s.refunded {
-		r = &afterRefund
+		r = &fullyRefundedRule
 	}
 	st, found := r.findEffect(s)
 	if !found {
@@ -127,7 +127,7 @@ func (p *planner) step(s *subject, r *rule) step {
 		st.send = s.void(ledger.OpReverse) // the refund is cancelled and would never fit
 		rej = p.view.Refused[KeyOf(st.send)]
 	case rej.Code == ledger.OverCommitRefused && s.fact.Kind == PaymentSucceeded:
-		// Commit as much as possible. The next plan sees the different amount and raises an exception.
+		// Commit as much as possible. The next plan sees the different amount and moves the fact to state EXCEPTION.
 		if st.send.Amount = s.attempt.Leg.Held + s.attempt.Returned(); st.send.Amount > 0 {
 			rej = p.view.Refused[KeyOf(st.send)]
 		}

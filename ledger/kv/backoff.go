@@ -13,7 +13,7 @@ import (
 const (
 	// An overloaded engine gets longer pauses than a conflict, so that retries do not add to its load.
 	firstOverloadDelay, maxOverloadDelay = 20 * time.Millisecond, time.Second
-	// A throttled transaction with batch priority starts over maxYields times, within about a minute.
+	// A throttled transaction with batch priority is restarted up to maxYields times, over about a minute.
 	firstYieldDelay, maxYieldDelay = 250 * time.Millisecond, 30 * time.Second
 	maxYields                      = 8
 )
@@ -28,7 +28,7 @@ func backOff(ctx context.Context, opt Options, n int, last *Error) error {
 		err.Cause = fmt.Errorf("%w, after: %w", err.Cause, last)
 		return err
 	}
-	// Full jitter separates conflicting transactions best.
+	// Full jitter makes it least likely that conflicting transactions retry at the same time.
 	if pause.For(ctx, rand.N(pause.Ceiling(time.Millisecond, opt.MaxBackoff, n-1)+1)) {
 		return nil
 	}

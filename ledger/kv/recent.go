@@ -2,8 +2,8 @@ package kv
 
 import "context"
 
-// offer is a read version that [Transact] passes to Store.Begin in the context. Unlike an optional interface, a
-// context passes through wrappers of a Store.
+// offer is a recent read version that [Transact] passes to Store.Begin. It travels in the context because, unlike an
+// optional interface, a context passes through wrappers of a Store.
 type offer struct {
 	version  Version
 	accepted bool
@@ -42,8 +42,7 @@ func begin(ctx context.Context, s Store, recent Version) (tx Tx, stale bool, err
 var validationKey = []byte("\xfe\xffvalidation")
 
 // validatedTx is a transaction with a stale read version. All its reads add read conflicts, and its commit always
-// checks them. If the commit succeeds, the transaction has therefore read what it would have read at its commit
-// version.
+// checks them. A successful commit therefore proves that the data it read was still current.
 type validatedTx struct{ Tx }
 
 func (t validatedTx) Snapshot() Reader { return t.Tx }
@@ -53,8 +52,8 @@ func (t validatedTx) Commit(ctx context.Context) (Stamp, error) {
 	return t.Tx.Commit(ctx)
 }
 
-// ReadAt is like [Read] but its first attempt may read at version, unless that is 0. Nothing validates these reads, so
-// the result may lack later commits; stale reports whether that is the case.
+// ReadAt is like [Read], but its first attempt may read at version, unless that is 0. These reads are not validated,
+// so they may miss later commits. stale reports whether the result was read at that older version.
 func ReadAt(ctx context.Context, s Store, opt Options, version Version, fn func(Reader) error) (stale bool, err error) {
 	opt.Recent, opt.unvalidated = version, true
 	_, err = Transact(ctx, s, opt, func(tx Tx, a Attempt) error {

@@ -76,7 +76,7 @@ func Transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 	}
 }
 
-// transact makes the attempts that fit Options.Timeout.
+// transact runs attempts until one succeeds, retries are exhausted or Options.Timeout passes.
 func transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) error) (Stamp, error) {
 	opt = opt.withDefaults()
 	ctx, cancel := context.WithTimeout(ctx, opt.Timeout)
@@ -90,7 +90,7 @@ func transact(ctx context.Context, s Store, opt Options, fn func(Tx, Attempt) er
 		opt.Recent = 0
 		var ke *Error
 		if !errors.As(err, &ke) {
-			if inCommit || outcome == Unknown { // the outcome cannot be determined from a foreign error
+			if inCommit || outcome == Unknown { // an error that is not a *kv.Error does not reveal the outcome
 				return Stamp{}, &TxError{Outcome: Unknown, Attempts: n, Cause: err}
 			}
 			return Stamp{}, err
@@ -124,7 +124,7 @@ func attempt(ctx context.Context, s Store, opt Options, a Attempt, fn func(Tx, A
 		tx = validatedTx{tx}
 	}
 	if err := fn(tx, a); err != nil {
-		if ke := (*Error)(nil); stale && !errors.As(err, &ke) { // the cause is not wrapped, because it may be untrue
+		if ke := (*Error)(nil); stale && !errors.As(err, &ke) { // err is not wrapped, because it may result from outdated reads
 			err = &Error{Code: CodeTooOld, Op: "transact", Detail: "failed at a stale read version: " + err.Error()}
 		}
 		return Stamp{}, false, err

@@ -16,7 +16,7 @@ import (
 func Parse(field, s, currency string) (int64, error) {
 	digits := ledger.Digits(currency)
 	fail := func(why string) (int64, error) {
-		return 0, fmt.Errorf("%s %.40q %s (allowed: %s)", field, s, why, majorForm(currency, digits))
+		return 0, fmt.Errorf("%s %.40q %s (allowed: %s)", field, s, why, describeFormat(currency, digits))
 	}
 	whole, frac, point := strings.Cut(s, ".")
 	if whole == "" || (point && frac == "") || !allDigits(whole) || !allDigits(frac) {
@@ -35,7 +35,7 @@ func Parse(field, s, currency string) (int64, error) {
 	return v, nil
 }
 
-func majorForm(currency string, digits int) string {
+func describeFormat(currency string, digits int) string {
 	if digits == 0 {
 		return fmt.Sprintf("whole %s, such as 12", currency)
 	}

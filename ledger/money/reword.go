@@ -31,7 +31,7 @@ func Reword(text, currency string) string {
 		}
 		return major(m[2], currency) + " " + currency
 	})
-	if text == original { // the message has no amount, so its bound is not one either
+	if text == original { // the message has no amount, so its "allowed" value is not money either
 		return text
 	}
 	return replace(allowedPattern, text, func(m []string) string {

@@ -16,7 +16,7 @@ func Explain(err error, text []byte) error {
 	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("```")):
 		return fmt.Errorf("%w; remove the Markdown fence (```) around it", err)
 	case bytes.ContainsRune(text, '\u00a0'):
-		return fmt.Errorf("%w; it has a no-break space, which may stand where a space belongs", err)
+		return fmt.Errorf("%w; it contains a no-break space, which may need to be a regular space", err)
 	case tabIndent.Match(text):
 		return fmt.Errorf("%w; YAML is indented with spaces, not tabs", err)
 	}

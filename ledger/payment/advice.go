@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// EnoughPast is the minimum sample size for a success rate.
+// EnoughPast is the minimum number of historical samples needed to estimate a success rate.
 const EnoughPast = 20
 
 // Past is a historical sample: the final outcome of a payment that had been unknown.
@@ -18,8 +18,8 @@ type Past struct {
 	Succeeded bool
 }
 
-// band returns the number of digits in amount.
-func band(amount int64) int {
+// digitCount returns the number of digits in amount.
+func digitCount(amount int64) int {
 	n := 1
 	for ; amount >= 10; amount /= 10 {
 		n++
@@ -33,7 +33,7 @@ func (p *Payment) Past() (Past, bool) {
 	if p.Lost.IsZero() || p.Settled.IsZero() || p.State == Closed {
 		return Past{}, false
 	}
-	return Past{Code: p.Code, Band: band(p.Amount), Age: p.Settled.Sub(p.Lost), Succeeded: p.State == Succeeded}, true
+	return Past{Code: p.Code, Band: digitCount(p.Amount), Age: p.Settled.Sub(p.Lost), Succeeded: p.State == Succeeded}, true
 }
 
 // Advice estimates the probability that an unknown payment succeeded. It is informational only.
@@ -45,8 +45,8 @@ type Advice struct {
 	Like string
 }
 
-// Advise estimates the success rate from past payments that were unknown for at least as long as like. It uses the
-// most specific group that has EnoughPast samples.
+// Advise estimates the success rate of the payment described by like, from past payments that were unknown for at
+// least as long. It uses the most specific group that has EnoughPast samples.
 func Advise(past []Past, like Past) Advice {
 	var a Advice
 	for _, l := range []struct {
@@ -91,8 +91,8 @@ func wilsonInterval(succeeded, count int) Advice {
 type Calibration struct {
 	// Count is the number of predictions.
 	Count int
-	// Brier is the mean squared error of the predictions (G. W. Brier, 1950). Plain is the same score for the
-	// channel's overall success rate.
+	// Brier is the mean squared error of the predictions (G. W. Brier, 1950). Plain is the baseline: the same score
+	// for always predicting the channel's overall success rate.
 	Brier, Plain float64
 }
 
@@ -104,12 +104,12 @@ func Calibrate(past []Past) Calibration {
 		if i >= EnoughPast {
 			like := past[i]
 			like.Age = 0 // predict at the moment it became unknown
-			miss, plain := Advise(past[:i], like).Rate, float64(succeeded)/float64(i)
+			adviceErr, baselineErr := Advise(past[:i], like).Rate, float64(succeeded)/float64(i)
 			if past[i].Succeeded {
-				miss, plain = 1-miss, 1-plain
+				adviceErr, baselineErr = 1-adviceErr, 1-baselineErr
 			}
-			c.Brier += miss * miss
-			c.Plain += plain * plain
+			c.Brier += adviceErr * adviceErr
+			c.Plain += baselineErr * baselineErr
 			c.Count++
 		}
 		if past[i].Succeeded {

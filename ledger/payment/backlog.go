@@ -114,9 +114,9 @@ func (l *Backlog) Cases() []casefile.Case {
 		return nil
 	}
 	c := casefile.Case{Tenant: l.Tenant, Kind: casefile.UnappliedReport, Subject: l.Payment, Order: l.Order, Currency: l.Currency}
-	c.Evidence = fmt.Sprintf("payment %s is not registered, and these wait for it", clip(l.Payment))
+	c.Evidence = fmt.Sprintf("payment %s is not registered, and these notices are waiting for it", clip(l.Payment))
 	if l.Order != "" {
-		c.Evidence = fmt.Sprintf("these do not fit payment %s yet", clip(l.Payment))
+		c.Evidence = fmt.Sprintf("these notices cannot be applied to payment %s yet", clip(l.Payment))
 	}
 	if l.Overflow {
 		c.Evidence = fmt.Sprintf("more than %d notices waited and the rest was not stored: check the payment with its channel; %s", MaxNotices, c.Evidence)

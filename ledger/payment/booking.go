@@ -18,7 +18,7 @@ type Booking struct {
 	Back     bool
 	Amount   int64
 	Currency string
-	// Ref is the channel's own reference.
+	// Ref is the ID that the channel assigned.
 	Ref string
 	// Day is the booking date.
 	Day time.Time
@@ -41,13 +41,13 @@ type Booked struct {
 // Bookings applies bookings of one payment as a unit, and returns the result of each and the combined change.
 // Intermediate states have no effect: a dispute that was won opens no case, and a charge that was reversed in full
 // commits no benefits.
-func (b *Book) Bookings(p *Payment, channel string, all []Booking) (each []Change, refused []*ledger.Rejection, total Change) {
-	each, refused = make([]Change, len(all)), make([]*ledger.Rejection, len(all))
+func (b *Book) Bookings(p *Payment, channel string, all []Booking) (changes []Change, rejections []*ledger.Rejection, total Change) {
+	changes, rejections = make([]Change, len(all)), make([]*ledger.Rejection, len(all))
 	total = Change{Payment: *p, Replayed: true}
 	book := *b
 	for _, i := range p.bookingOrder(all) {
-		if each[i], refused[i] = book.Booking(&total.Payment, channel, all[i]); refused[i] == nil && !each[i].Replayed {
-			total = each[i]
+		if changes[i], rejections[i] = book.Booking(&total.Payment, channel, all[i]); rejections[i] == nil && !changes[i].Replayed {
+			total = changes[i]
 			book.All = book.With(&total.Payment)
 		}
 	}
@@ -56,12 +56,12 @@ func (b *Book) Bookings(p *Payment, channel string, all []Booking) (each []Chang
 		b.updateFacts(next)
 	}
 	agreed := b.standing(p, &total.Payment) != Contrary
-	for i := range each {
-		if each[i].Payment = total.Payment; agreed && each[i].Standing == Contrary {
-			each[i].Standing = Agrees
+	for i := range changes {
+		if changes[i].Payment = total.Payment; agreed && changes[i].Standing == Contrary {
+			changes[i].Standing = Agrees
 		}
 	}
-	return each, refused, total
+	return changes, rejections, total
 }
 
 // bookingOrder returns the indexes of bookings by day, with the payment's own charge first.
@@ -103,7 +103,7 @@ func (b *Book) Booking(p *Payment, channel string, k Booking) (Change, *ledger.R
 	case k.Currency != p.Currency:
 		next.Booked, next.Absent = append(next.Booked, booked), false
 		next.Doubt = Doubt{Result: SaysSucceeded, Amount: k.Amount, Currency: k.Currency, At: b.Now}
-	case k.Day.Before(Day(p.Started).Add(-b.Channel.maxLead())):
+	case k.Day.Before(Day(p.Started).Add(-b.Channel.maxBackdating())):
 		report.Text += ", long before the payment began on " + p.Started.UTC().Format(time.DateOnly)
 		next.Booked = append(next.Booked, booked)
 		next.setAside(b.Now, k.Amount, report)
@@ -111,14 +111,14 @@ func (b *Book) Booking(p *Payment, channel string, k Booking) (Change, *ledger.R
 		if booked.Amount = k.Amount; k.Back {
 			booked.Amount = -k.Amount
 		}
-		b.post(&next, booked, &report)
+		b.postBooking(&next, booked, &report)
 	}
 	next.Version++
 	return Change{Payment: next, Standing: b.standing(p, &next), Why: "the statement of " + day + " has it"}, nil
 }
 
-// post adds a booking to the payment's account, and updates the payment and its refunds.
-func (b *Book) post(p *Payment, k Booked, report *Report) {
+// postBooking adds a booking to the payment's account, and updates the payment and its refunds.
+func (b *Book) postBooking(p *Payment, k Booked, report *Report) {
 	p.Booked, p.Absent = append(p.Booked, k), false
 	if k.Amount == p.Amount {
 		own := *report
@@ -142,20 +142,20 @@ func (b *Book) post(p *Payment, k Booked, report *Report) {
 	}
 }
 
-// maxLead returns how long before a payment's start its booking may be dated. An older booking probably belongs to
+// maxBackdating returns how long before a payment's start its booking may be dated. An older booking probably belongs to
 // another payment with the same ID. The bound is wider for a channel without regular statements, which may be given
 // historical data.
-func (c *Channel) maxLead() time.Duration {
+func (c *Channel) maxBackdating() time.Duration {
 	if c.Statements {
 		return max(c.Within, DefaultWithin)
 	}
-	return 365 * daily
+	return 365 * oneDay
 }
 
-// identifies reports whether the booking's reference distinguishes it from others with the same day and amount. Some
+// hasDistinctRef reports whether the booking's reference distinguishes it from others with the same day and amount. Some
 // statements have no references, or repeat the payment's reference on its refunds.
-func (p *Payment) identifies(k Booking) bool {
-	return k.Ref != "" && !(k.Back && p.ownReference(k.Ref))
+func (p *Payment) hasDistinctRef(k Booking) bool {
+	return k.Ref != "" && !(k.Back && p.isPaymentReference(k.Ref))
 }
 
 func (p *Payment) bookingIndex(k Booking) int {
@@ -163,15 +163,15 @@ func (p *Payment) bookingIndex(k Booking) int {
 	return slices.IndexFunc(p.Booked, func(o Booked) bool { return o.ID == id })
 }
 
-// hasBooking reports whether the booking is already recorded. Recorded bookings with references match the first
-// occurrences of the same booking in a statement without references.
+// hasBooking reports whether k is already recorded. If k has no reference, it also matches bookings that differ only
+// in having one: n such bookings match the first n occurrences of k.
 func (p *Payment) hasBooking(k Booking) bool {
-	if taken := p.bookingIndex(k) >= 0; taken || p.identifies(k) {
-		return taken
+	if recorded := p.bookingIndex(k) >= 0; recorded || p.hasDistinctRef(k) {
+		return recorded
 	}
 	referenced, other := map[string]bool{}, k
 	for i := range p.Reports {
-		if other.Ref, other.Occurrence = p.Reports[i].Ref, 1; p.identifies(other) && p.bookingIndex(other) >= 0 {
+		if other.Ref, other.Occurrence = p.Reports[i].Ref, 1; p.hasDistinctRef(other) && p.bookingIndex(other) >= 0 {
 			referenced[other.Ref] = true
 		}
 	}
@@ -180,7 +180,7 @@ func (p *Payment) hasBooking(k Booking) bool {
 
 // findUnreferenced returns the index of the same booking recorded without an identifying reference, or -1.
 func (p *Payment) findUnreferenced(k Booking) int {
-	if !p.identifies(k) {
+	if !p.hasDistinctRef(k) {
 		return -1
 	}
 	refs := []string{""}

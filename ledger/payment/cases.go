@@ -20,7 +20,7 @@ func Cases(all []Payment) []casefile.Case {
 			f.checkDoubt(f.Refunds[j].ID, f.Refunds[j].Amount, &f.Refunds[j].Transfer)
 		}
 		if f.Stuck {
-			f.add(casefile.StuckUnknown, "", f.Amount, "it is %s, and no question that was planned brought an answer", f.Status())
+			f.add(casefile.StuckUnknown, "", f.Amount, "it is %s, and no scheduled status query returned a result", f.Status())
 		}
 		f.checkBookings()
 		f.checkConsistency(all)
@@ -75,7 +75,7 @@ func (f *caseFinder) checkDoubt(refund string, amount int64, t *Transfer) {
 // checkBookings adds cases for statement bookings that do not match the payment.
 func (f *caseFinder) checkBookings() {
 	if sum := f.netBooked(); f.State != Succeeded && sum < 0 {
-		f.addUnlessAccepted(casefile.OverRefunded, -sum, "channel %s has booked that %s went back, and it is %s", clip(f.Channel), f.money(-sum), f.State)
+		f.addUnlessAccepted(casefile.OverRefunded, -sum, "channel %s has booked a debit of %s, but the payment is %s", clip(f.Channel), f.money(-sum), f.State)
 		return
 	} else if sum > 0 && !f.State.open() && f.State != Succeeded {
 		f.addUnlessAccepted(casefile.PaidAfterAll, sum, "channel %s has booked %s, and it is %s", clip(f.Channel), f.money(sum), f.State)
@@ -90,20 +90,20 @@ func (f *caseFinder) checkBookings() {
 	if others > 0 {
 		f.addUnlessAccepted(casefile.AmountDiffers, others, "channel %s has booked %s, but the amount is %s", clip(f.Channel), f.money(others), f.money(f.Amount))
 	}
-	if twice := f.Amount * int64(max(0, f.extraCredits(f.Amount)-f.countBooked(-f.Amount))); twice > 0 {
-		f.addUnlessAccepted(casefile.BookedTwice, twice, "channel %s has booked it %d times, which is %s too much", clip(f.Channel), f.countBooked(f.Amount), f.money(twice))
+	if excess := f.Amount * int64(max(0, f.extraCredits(f.Amount)-f.countBooked(-f.Amount))); excess > 0 {
+		f.addUnlessAccepted(casefile.BookedTwice, excess, "channel %s has booked it %d times, which is %s too much", clip(f.Channel), f.countBooked(f.Amount), f.money(excess))
 	}
 }
 
 // checkConsistency adds cases for a payment that is over-refunded, missing from statements, or a duplicate.
 func (f *caseFinder) checkConsistency(all []Payment) {
-	if back := f.Back(); back > f.Amount {
-		f.addUnlessAccepted(casefile.OverRefunded, back-f.Amount, "%s went back of %s", f.money(back), f.money(f.Amount))
+	if refunded := f.Back(); refunded > f.Amount {
+		f.addUnlessAccepted(casefile.OverRefunded, refunded-f.Amount, "%s was refunded, but only %s was paid", f.money(refunded), f.money(f.Amount))
 	}
 	if f.Absent && f.Rest() > 0 {
-		f.addUnlessAccepted(casefile.MissingThere, f.Rest(), "it is in none of the statements of channel %s that cover its time", clip(f.Channel))
+		f.addUnlessAccepted(casefile.MissingThere, f.Rest(), "it is missing from the statements of channel %s that cover its date", clip(f.Channel))
 	}
-	if first := paidBefore(all, f.Payment); first != nil {
+	if first := earlierDuplicate(all, f.Payment); first != nil {
 		f.addUnlessAccepted(casefile.PartPaidTwice, f.Rest(), "payment %s has paid the same part of the order", clip(first.ID))
 	}
 }
@@ -126,9 +126,9 @@ func (p *Payment) accept(b *Book) {
 	}
 }
 
-// paidBefore returns an earlier payment that paid the same part as p, or that paid the order with a different number
+// earlierDuplicate returns an earlier payment that paid the same part as p, or that paid the order with a different number
 // of parts. It returns nil if there is none.
-func paidBefore(all []Payment, p *Payment) *Payment {
+func earlierDuplicate(all []Payment, p *Payment) *Payment {
 	if p.Rest() == 0 {
 		return nil
 	}

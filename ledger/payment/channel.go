@@ -18,11 +18,11 @@ const (
 	MaxRate     = 1000
 	// MaxWait is the upper bound of a channel's durations.
 	MaxWait = 400 * 24 * time.Hour
-	daily   = 24 * time.Hour
+	oneDay  = 24 * time.Hour
 )
 
-// DefaultLadder returns the default schedule of status queries, as offsets from the time the payment was sent or
-// became unknown. After the last step (rung), the channel is queried daily.
+// DefaultLadder returns the default schedule of status queries (the ladder), as offsets from the time the payment was
+// sent or became unknown. After the last step (rung), the channel is queried daily.
 func DefaultLadder() []time.Duration {
 	return []time.Duration{30 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 4 * time.Hour}
 }
@@ -35,7 +35,7 @@ type Channel struct {
 	// Statements is set if the channel sends statements.
 	Statements bool
 	Ladder     []time.Duration
-	// Window is how long after a payment's start "not found" is inconclusive. With 0 it is always inconclusive.
+	// Window is how long after a payment's start a "not found" response is inconclusive. With 0 it always is.
 	Window time.Duration
 	// NotPaidAfter is the age at which an unknown payment is shown to customers as not paid. Zero means never.
 	NotPaidAfter time.Duration
@@ -82,7 +82,7 @@ func (c *Channel) due(since time.Time, rung uint32) time.Time {
 	if int(rung) < len(l) {
 		return since.Add(l[rung])
 	}
-	return since.Add(l[len(l)-1] + time.Duration(int(rung)-len(l)+1)*daily)
+	return since.Add(l[len(l)-1] + time.Duration(int(rung)-len(l)+1)*oneDay)
 }
 
 // Validate checks the settings of a normalized channel.
@@ -138,7 +138,7 @@ func (c *Channel) validateEndpoint() *ledger.Rejection {
 	case err != nil || u.Host == "" || len(c.URL) > MaxURL || u.Scheme != "https" && (u.Scheme != "http" || !c.Insecure):
 		return invalid("url", clip(c.URL), "https://…, or with insecure also http://…", "is not a valid endpoint")
 	case c.KeyID == "" || c.Secret == "" || len(c.Secret) > MaxSecret:
-		return invalid("secret", "***", "a key_id and a secret, which sign the questions", "is missing or too long")
+		return invalid("secret", "***", "a key_id and a secret, which sign status queries", "is missing or too long")
 	}
 	return nil
 }

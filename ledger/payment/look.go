@@ -45,8 +45,8 @@ func (a *Answer) Report(refund string) (Report, error) {
 	return Report{}, fmt.Errorf("the result is %.40q (allowed: accepted, succeeded, failed, not_found)", a.Result)
 }
 
-// schedule sets the time of the next status check. restart begins the ladder again, for a transfer that has just
-// opened.
+// schedule sets the time of the next status check. restart resets the query schedule, for a payment or refund that
+// was just sent or became unknown.
 func (p *Payment) schedule(b *Book, restart bool) {
 	switch {
 	case !p.hasOpenTransfer():
@@ -57,15 +57,15 @@ func (p *Payment) schedule(b *Book, restart bool) {
 	p.Stuck = p.Stuck && p.ladderExhausted(b)
 }
 
-// ladderExhausted reports whether the payment or one of its refunds has been open for the whole ladder.
+// ladderExhausted reports whether the payment or one of its refunds is still open after its last scheduled query.
 func (p *Payment) ladderExhausted(b *Book) bool {
 	l := b.Channel.ladder()
-	long := func(t *Transfer) bool { return t.State.open() && !b.Now.Before(t.Started.Add(l[len(l)-1])) }
-	return long(&p.Transfer) || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return long(&r.Transfer) })
+	overdue := func(t *Transfer) bool { return t.State.open() && !b.Now.Before(t.Started.Add(l[len(l)-1])) }
+	return overdue(&p.Transfer) || slices.ContainsFunc(p.Refunds, func(r Refund) bool { return overdue(&r.Transfer) })
 }
 
-// Look runs a payment's status check if it is due. It marks in-flight transfers as unknown and returns a query for
-// each open transfer. Missed steps of the ladder collapse into one query.
+// Look runs a payment's status check if it is due. It marks the payment and its in-flight refunds as unknown, and
+// returns a status query for each open one. Several missed checks result in a single query.
 func (b *Book) Look(p *Payment) Change {
 	if p.Due.IsZero() || b.Now.Before(p.Due) {
 		return Change{Payment: *p, Replayed: true}
@@ -77,7 +77,7 @@ func (b *Book) Look(p *Payment) Change {
 	}
 	next.Stuck = next.ladderExhausted(b)
 	next.Version++
-	c := Change{Why: "there is an answer"}
+	c := Change{Why: "a result was received"}
 	if next.State.open() {
 		if next.State == Processing {
 			next.Lost, next.Code = b.Now, ""

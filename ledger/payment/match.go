@@ -35,14 +35,14 @@ func (p *Payment) references(booked bool) (refs []string) {
 	return refs
 }
 
-func (p *Payment) ownReference(ref string) bool {
+func (p *Payment) isPaymentReference(ref string) bool {
 	return slices.ContainsFunc(p.Reports, func(r Report) bool { return r.Refund == "" && r.Ref == ref })
 }
 
-// distinct reports whether a statement's reference and a reported one prove two different refunds. They prove nothing
-// if the two sources already use different references for the payment itself, as a bank and a gateway do.
-func (p *Payment) distinct(booked, reported string) bool {
-	if booked == "" || reported == "" || booked == reported || p.ownReference(booked) || p.ownReference(reported) {
+// provesDistinct reports whether a statement's reference and a reported reference identify different refunds. They
+// prove nothing if the two sources also use different references for the payment itself, as a bank and a gateway do.
+func (p *Payment) provesDistinct(booked, reported string) bool {
+	if booked == "" || reported == "" || booked == reported || p.isPaymentReference(booked) || p.isPaymentReference(reported) {
 		return false
 	}
 	statementRefs, reportRefs := p.references(true), p.references(false)
@@ -52,7 +52,7 @@ func (p *Payment) distinct(booked, reported string) bool {
 // matchesRefund reports whether a booking identifies the refund by its ID or reference.
 func (p *Payment) matchesRefund(report *Report, r *Refund) bool {
 	return report.Refund != "" && (r.ID == report.Refund || r.ID == p.namedPlaceholderID(report.Refund)) ||
-		report.Ref != "" && r.Ref == report.Ref && !p.ownReference(report.Ref)
+		report.Ref != "" && r.Ref == report.Ref && !p.isPaymentReference(report.Ref)
 }
 
 // bestRefund returns the first refund with the highest positive score, or nil.
@@ -75,7 +75,7 @@ func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 			return 0
 		case p.matchesRefund(report, r):
 			return 5
-		case report.Refund != "" || p.distinct(report.Ref, r.Ref):
+		case report.Refund != "" || p.provesDistinct(report.Ref, r.Ref):
 			return 0
 		case r.Undone: // it was debited before it failed, and before any refund that replaced it
 			return 4
@@ -88,7 +88,7 @@ func (p *Payment) refundForDebit(amount int64, report *Report) *Refund {
 	})
 }
 
-// unreversed returns how many debits of an amount no credit reverses, and how many refunds are booked for them.
+// unreversed returns the number of debits of amount that no credit cancels, and of booked refunds of that amount.
 func (p *Payment) unreversed(amount int64) (debits, refunds int) {
 	for i := range p.Refunds {
 		if p.Refunds[i].Booked && p.Refunds[i].Amount == amount {
@@ -116,8 +116,8 @@ func (b *Book) reconcile(p *Payment, report *Report) {
 	}
 }
 
-// reversedEarlier handles a debit whose reversal was imported first. It books the reported chargeback, which
-// reconcile then reverses as if the bookings had arrived in order.
+// reversedEarlier handles a debit whose reversing credit was imported first. It marks the matching chargeback as
+// booked, so that reconcile then reverses it as if the bookings had arrived in order.
 func (b *Book) reversedEarlier(p *Payment, amount int64, report *Report) {
 	if want, have := p.unreversed(amount); want == have {
 		if r := p.refundForDebit(amount, report); r != nil && r.Taken {
@@ -211,9 +211,9 @@ func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 	}
 	// If a refund replaced a placeholder and then fails without a reported success, the placeholder was a different
 	// refund.
-	second := !refund.Taken && r.Result == SaysFailed &&
+	differentRefund := !refund.Taken && r.Result == SaysFailed &&
 		!reported(func(o Report) bool { return o.Refund == refund.ID && o.Result == SaysSucceeded })
-	if !second && !p.distinct(bookedRef, r.Ref) {
+	if !differentRefund && !p.provesDistinct(bookedRef, r.Ref) {
 		return
 	}
 	for i := range p.Refunds {
@@ -224,7 +224,7 @@ func (b *Book) rematch(p *Payment, refund *Refund, r *Report) {
 	}
 	refund.Booked, refund.Ref = false, r.Ref
 	report := Report{Source: ByStatement, Ref: bookedRef, Text: "a statement has it"}
-	if second {
+	if differentRefund {
 		b.addPlaceholder(p, refund.Amount, &report)
 	} else {
 		b.debit(p, refund.Amount, &report)

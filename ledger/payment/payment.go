@@ -54,7 +54,7 @@ type Transfer struct {
 	// Started is when the transfer was sent, or registered if not yet sent. Settled is when it reached a terminal
 	// state.
 	Started, Settled time.Time
-	// Ref is the channel's own reference.
+	// Ref is the ID that the channel assigned.
 	Ref string
 	// Doubt is an unresolved report that contradicts State.
 	Doubt Doubt
@@ -64,8 +64,8 @@ type Transfer struct {
 type Doubt struct {
 	Result Result
 	Amount int64
-	// Currency is set for an amount that was set aside. It differs from the payment's for a booking in another
-	// currency, and equals it for a booking or chargeback that could not be applied.
+	// Currency is set only if the reported amount could not be applied (see setAside). It is the payment's currency,
+	// unless the amount comes from a booking in another currency.
 	Currency string
 	At       time.Time
 }
@@ -141,10 +141,10 @@ type Payment struct {
 	// Lost is when the outcome became unknown, and Code is the reason given. Both are kept after settlement.
 	Lost time.Time
 	Code string
-	// Told records which facts the payment itself has produced.
+	// Told records whether the payment has produced a success or a failure fact.
 	Told Told
-	// Since is the start of the query ladder, Rung is the index of the next query, and Due is its time. All are zero
-	// if no transfer is open. Stuck is set once the ladder is exhausted.
+	// Since is the start of the status query schedule, Rung is the index of the next query, and Due is its time. All
+	// are zero unless the payment or a refund is open. Stuck is set once the schedule is exhausted.
 	Since, Due time.Time
 	Rung       uint32
 	Stuck      bool
@@ -166,7 +166,7 @@ type Accepted struct {
 	Amount int64
 }
 
-// Told is a bit set of the facts that a payment has produced.
+// Told is a bit set of the outcomes that a payment has published as facts.
 type Told uint8
 
 // Bits of Told.
@@ -195,7 +195,7 @@ func (p *Payment) Status() State {
 	if p.State != Succeeded {
 		return p.State
 	}
-	pending, back, taken := false, int64(0), false
+	pending, refunded, chargedBack := false, int64(0), false
 	for i := range p.Refunds {
 		switch r := &p.Refunds[i]; r.State {
 		case Unknown:
@@ -203,21 +203,21 @@ func (p *Payment) Status() State {
 		case Processing:
 			pending = true
 		case Succeeded:
-			back, taken = back+r.Amount, taken || r.Taken
+			refunded, chargedBack = refunded+r.Amount, chargedBack || r.Taken
 		}
 	}
 	switch {
 	case pending:
 		return Refunding
-	case back < p.Amount:
+	case refunded < p.Amount:
 		return Succeeded
-	case taken:
+	case chargedBack:
 		return Revoked
 	}
 	return Refunded
 }
 
-// Known returns a fingerprint of the payment's monetary state. Inconclusive status queries do not change it.
+// Known returns a fingerprint of the payment's state, refunds and bookings. Inconclusive queries do not change it.
 func (p *Payment) Known() uint64 {
 	states := make([]string, 0, len(p.Refunds))
 	for i := range p.Refunds {
@@ -298,7 +298,7 @@ func (p *Payment) Shown(now time.Time, c *Channel) Shown {
 // Check returns an error if the stored payment violates an invariant.
 func (p *Payment) Check() error {
 	if !p.State.stored() || p.Amount <= 0 {
-		return fmt.Errorf("it is %s, of %d", p.State, p.Amount)
+		return fmt.Errorf("it is %s with amount %d", p.State, p.Amount)
 	}
 	if p.hasOpenTransfer() == p.Due.IsZero() {
 		return fmt.Errorf("it is %s and its next check is at %v", p.Status(), p.Due.UTC())
@@ -310,7 +310,7 @@ func (p *Payment) Check() error {
 		return fmt.Errorf("it is %s and has %d refunds", p.State, len(p.Refunds))
 	}
 	if p.Told&ToldSucceeded != 0 && p.State != Succeeded {
-		return fmt.Errorf("it is %s, and was told to have succeeded", p.State)
+		return fmt.Errorf("it is %s, but has produced a success fact", p.State)
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (b *Book) Refund(p *Payment, r Return) (Change, *ledger.Rejection) {
 	}
 	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Processing, Started: b.Now}, ID: r.ID, Amount: r.Amount, Lines: r.Lines})
 	next.schedule(b, true)
-	return Change{Payment: next, Why: "the money went back"}, nil
+	return Change{Payment: next, Why: "the money was refunded"}, nil
 }
 
 // checkRefund rejects a refund that the merchant must not send.
@@ -121,7 +121,7 @@ func (b *Book) chargeback(p *Payment, next Payment, r Return) Change {
 	next.Refunds = append(next.Refunds, Refund{Transfer: Transfer{State: Succeeded, Started: b.Now, Settled: b.Now}, ID: r.ID, Amount: r.Amount, Taken: true, Lines: r.Lines})
 	b.updateFacts(&next)
 	next.schedule(b, false)
-	return Change{Payment: next, Why: "the money went back"}
+	return Change{Payment: next, Why: "the money was refunded"}
 }
 
 const (

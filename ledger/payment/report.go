@@ -95,7 +95,7 @@ func (b *Book) Report(p *Payment, r Report) (Change, *ledger.Rejection) {
 			next.accept(b)
 		}
 	case e.standing == Contrary:
-		why = "something else is said of it now, which does not agree either"
+		why = "a different conflicting report was received"
 	}
 	return Change{Payment: next, Standing: e.standing, Why: why}, nil
 }
@@ -132,11 +132,11 @@ func (b *Book) apply(p *Payment, refund *Refund, e effect, r *Report) {
 	if e.standing == Applied || e.standing == Agrees {
 		t.Ref = cmp.Or(r.Ref, t.Ref)
 	}
-	aside := t.Doubt.Currency == p.Currency // see setAside
-	if proved := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !aside || e.standing == Agrees && proved || r.Source == ByPerson {
+	unapplied := t.Doubt.Currency == p.Currency // the doubt concerns an amount that could not be applied; see setAside
+	if fromStatement := r.Source == ByStatement && t.Doubt.Currency == ""; e.standing == Applied && !unapplied || e.standing == Agrees && fromStatement || r.Source == ByPerson {
 		t.Doubt = Doubt{}
 	}
-	if e.standing == Contrary && !aside && (t.Doubt.Result != r.Result || t.Doubt.Amount != r.Amount) {
+	if e.standing == Contrary && !unapplied && (t.Doubt.Result != r.Result || t.Doubt.Amount != r.Amount) {
 		t.Doubt = Doubt{Result: r.Result, Amount: r.Amount, At: b.Now}
 	}
 	if e.standing != Applied {
@@ -172,7 +172,7 @@ func (b *Book) updateFacts(p *Payment) {
 		case o.ID == p.ID, o.Attempt >= p.Attempt && o.Rest() > 0:
 			return // the order is already reported as paid; a double payment opens a case
 		case p.State == Succeeded && p.Rest() == 0:
-			return // the refund of a part or of a duplicate is not a failure
+			return // refunding one part or a duplicate payment does not make the order unpaid
 		}
 		if anyActive = anyActive || o.active(); o.Rest() > 0 {
 			paid[o.Part] = true

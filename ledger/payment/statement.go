@@ -55,7 +55,7 @@ func (s *Statement) Cases() []casefile.Case {
 	}
 	return []casefile.Case{{
 		Tenant: s.Tenant, Kind: casefile.MissingHere, Subject: s.Channel + "/" + s.ID, Amount: s.UnknownAmount, Currency: s.Currency,
-		Evidence: fmt.Sprintf("%d of %d bookings in statement %s of channel %s name no payment that is known here", s.Unknown, s.Bookings, clip(s.Name), clip(s.Channel)),
+		Evidence: fmt.Sprintf("%d of %d bookings in statement %s of channel %s match no registered payment", s.Unknown, s.Bookings, clip(s.Name), clip(s.Channel)),
 	}}
 }
 

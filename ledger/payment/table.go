@@ -64,7 +64,7 @@ func (r Result) String() string {
 // Valid reports whether r is a known result.
 func (r Result) Valid() bool { return r > 0 && int(r) < len(resultNames) }
 
-// Standing classifies a report relative to the current state.
+// Standing is the effect of a report on the current state: applied, confirming, inconclusive, stale or contradicting.
 type Standing uint8
 
 // Standings of a report.

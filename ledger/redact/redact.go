@@ -12,8 +12,8 @@ const Placeholder = "***"
 // Advice tells a caller how to correct a URL for which [Redacted] is true.
 const Advice = "the full URL, with its password and query values in place of " + Placeholder
 
-// URL replaces the password and every query value of a URL with Placeholder, and leaves the rest as it is
-// written. A user without a password and a query parameter without a value may be tokens, and are replaced too.
+// URL replaces the password and every query value of a URL with Placeholder, and leaves the rest unchanged. A user
+// name without a password and a query parameter without a value may be tokens, so they are replaced too.
 func URL(s string) string {
 	return rewrite(s, func(string) string { return Placeholder })
 }

@@ -36,8 +36,9 @@ func exceptionIndex(l *ledger.Limit, subject []ledger.Attribute) int {
 	return slices.IndexFunc(l.Exceptions, func(e ledger.Exception) bool { return slices.Equal(e.Subject, subject) })
 }
 
-// Apply changes a limit to the given settings, and returns a rejection if the result is invalid. It keeps the maximum
-// of a limit without attributes, which is this region's part of the total; see [Resize].
+// Apply updates a limit with the given settings, and returns a rejection if the result is invalid. It leaves the
+// maximum of a global limit (one without attributes) unchanged, because that is only this region's part; see
+// [Resize].
 func (all Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	part := l.Max
 	for _, s := range all {
@@ -69,12 +70,12 @@ func (all Settings) Apply(l *ledger.Limit) *ledger.Rejection {
 	return r
 }
 
-// Resize returns the change to the first region's part of a limit that makes all parts add up to total. parts is the
-// result of [Limit].
+// Resize returns the amount to add to the local region's part of a global limit, parts[0], so that all parts add up
+// to total. parts is the result of [Limit].
 //
 // All regions reduce their parts concurrently: first by their unused allowance, then by any excess that the others'
-// unused allowance cannot cover. Only one region may increase its part, or the total would be exceeded; raise reports
-// whether this is that region.
+// unused allowance cannot cover. Only one region may increase its part, or the total would be exceeded; raise is true
+// for that region.
 func Resize(parts []Share, total int64, raise bool) int64 {
 	excess := Add(parts).Funded - total
 	if excess <= 0 {

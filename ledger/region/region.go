@@ -47,9 +47,9 @@ func (r *Region) Check() *ledger.Rejection {
 
 // Backoff for resending a transfer, and the delay after which it opens a case.
 const (
-	firstWait   = time.Second
-	longestWait = time.Minute
-	LateAfter   = 10 * time.Minute
+	initialBackoff = time.Second
+	maxBackoff     = time.Minute
+	LateAfter      = 10 * time.Minute
 )
 
 // Pending is an outgoing transfer that the destination has not confirmed.
@@ -70,7 +70,7 @@ const MaxError = 256
 
 // Failed returns the transfer updated after a failed try.
 func (s Pending) Failed(now time.Time, why string) Pending {
-	s.Due = now.Add(pause.Ceiling(firstWait, longestWait, int(s.Tries)))
+	s.Due = now.Add(pause.Ceiling(initialBackoff, maxBackoff, int(s.Tries)))
 	s.Tries++
 	s.Error = ledger.Cut(why, MaxError)
 	return s
@@ -83,7 +83,7 @@ func (s *Pending) Cases(now time.Time) []casefile.Case {
 	}
 	return []casefile.Case{{
 		Tenant: s.Budget.Tenant, Kind: casefile.TransferLate, Subject: s.Key(), Budget: s.Budget, Amount: s.Amount, Currency: s.Currency,
-		Evidence: fmt.Sprintf("%s are on their way from region %s to %s since %s, which has not confirmed them; if it is lost, take over its share (coffer region recover)",
+		Evidence: fmt.Sprintf("%s was sent from region %s to %s at %s and is still unconfirmed; if the destination is lost, take over its share (coffer region recover)",
 			money.Text(s.Amount, s.Currency), s.From, s.To, s.Sent.UTC().Format(time.RFC3339)),
 	}}
 }

@@ -11,7 +11,7 @@ import (
 // SettingName identifies a setting that all regions of a budget share. The names are stored.
 type SettingName string
 
-// The state belongs to a budget, the other settings to one of its limits.
+// Setting names. SettingState applies to a budget, and the others to one of its limits.
 const (
 	SettingState     SettingName = "state"      // a ledger.BudgetState
 	SettingMax       SettingName = "max"        // per subject, or the total of all regions if the limit has no attributes
@@ -121,7 +121,7 @@ func (all Settings) Merge(other Settings) Settings {
 		for _, a := range s.Subject {
 			size += len(a.Name) + len(a.Value)
 		}
-		return count > MaxSettings-4 || size > maxSettingBytes // four settings of a limit are not exceptions
+		return count > MaxSettings-4 || size > maxSettingBytes // leave room for the limit's four other settings
 	})
 }
 

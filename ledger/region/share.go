@@ -75,10 +75,10 @@ func Add(shares []Share) Sum {
 			}
 		}
 		for j := range shares {
-			if later := shares[j].Received[from.Region] - from.Sent[shares[j].Region]; later > 0 {
-				from.Balances.Funded -= later
-				from.Balances.Available -= later
-				sentSince[i] += later
+			if unseen := shares[j].Received[from.Region] - from.Sent[shares[j].Region]; unseen > 0 {
+				from.Balances.Funded -= unseen
+				from.Balances.Available -= unseen
+				sentSince[i] += unseen
 			}
 		}
 		sum.Funded += from.Balances.Funded
@@ -89,14 +89,14 @@ func Add(shares []Share) Sum {
 	return sum
 }
 
-// settleInTransit counts funds in transit to a region as arrived, to the extent that more has left that region than
-// it had. A takeover includes such funds, so they are no longer in transit.
-func (s *Sum) settleInTransit(to *Share, left int64) {
-	short := min(left, -to.Balances.Available)
+// settleInTransit treats funds in transit to a region as arrived if they are needed to cover its negative balance, up
+// to the amount sent since its snapshot. This happens after a takeover, which includes funds in transit.
+func (s *Sum) settleInTransit(to *Share, sentSince int64) {
+	shortfall := min(sentSince, -to.Balances.Available)
 	for i := range s.InTransit {
-		if w := &s.InTransit[i]; w.To == to.Region && short > 0 {
-			n := min(short, w.Amount)
-			w.Amount, short = w.Amount-n, short-n
+		if w := &s.InTransit[i]; w.To == to.Region && shortfall > 0 {
+			n := min(shortfall, w.Amount)
+			w.Amount, shortfall = w.Amount-n, shortfall-n
 			to.Balances.Funded += n
 			to.Balances.Available += n
 		}

@@ -9,7 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// TakenOver returns the amount that other regions have taken over from shares[0] and that it has not yet given up.
+// TakenOver returns the amount that other regions have taken over from the local region, shares[0], and that the
+// local region has not yet deducted.
 func TakenOver(shares []Share) (amount int64) {
 	own := &shares[0]
 	for i := range shares[1:] {

@@ -27,8 +27,8 @@ func (s *Saga) Advance(now time.Time) (calls []Call) {
 		}
 	}
 	if !s.Stopped {
-		for moved := true; moved; {
-			moved = s.advancePhase(now) || s.advanceSteps(now)
+		for changed := true; changed; {
+			changed = s.advancePhase(now) || s.advanceSteps(now)
 		}
 		calls = s.send(now)
 	}
@@ -90,14 +90,14 @@ func (s *Saga) all(is func(i int) bool) bool {
 }
 
 // advanceSteps applies the transitions that need no response, and reports whether there were any.
-func (s *Saga) advanceSteps(now time.Time) (moved bool) {
+func (s *Saga) advanceSteps(now time.Time) (changed bool) {
 	for i := range s.Steps {
 		if to := s.nextState(i); to != s.Steps[i].State {
 			s.setState(now, i, to)
-			moved = true
+			changed = true
 		}
 	}
-	return moved
+	return changed
 }
 
 // nextState returns the state that a step moves to without a response.
@@ -148,7 +148,7 @@ func (s *Saga) send(now time.Time) (calls []Call) {
 			continue
 		}
 		p.Sent, p.Tries = true, p.Tries+1
-		p.Due = now.Add(time.Duration(d.Timeout) + grace)
+		p.Due = now.Add(time.Duration(d.Timeout) + responseGrace)
 		if d.Queue != "" && m.message != Try {
 			p.Due = time.Time{} // the task's own retry policy applies
 		}
@@ -170,18 +170,18 @@ func (s *Saga) nextDue() (due time.Time) {
 	if s.Over() {
 		return s.Ended.Add(retention)
 	}
-	sooner := func(t time.Time) {
+	consider := func(t time.Time) {
 		if !t.IsZero() && (due.IsZero() || t.Before(due)) {
 			due = t
 		}
 	}
 	for i := range s.Steps {
 		if s.Steps[i].Sent || !s.Stopped {
-			sooner(s.Steps[i].Due)
+			consider(s.Steps[i].Due)
 		}
 	}
 	if s.Phase == Forward && s.Definition.Timeout > 0 && !s.Stopped {
-		sooner(s.deadline())
+		consider(s.deadline())
 	}
 	return due
 }
@@ -192,7 +192,7 @@ func (s *Saga) Recall(now time.Time) {
 		p, d := &s.Steps[i], &s.Definition.Steps[i]
 		longest := d.policy(transitions[p.State].message).Max
 		if p.Sent {
-			longest = time.Duration(d.Timeout) + grace
+			longest = time.Duration(d.Timeout) + responseGrace
 		}
 		if latest := now.Add(longest); p.Due.After(latest) {
 			p.Due = latest

@@ -24,7 +24,7 @@ const (
 	MaxWith = 32 << 10
 	// MaxResult is the maximum size of a response that is kept for later steps.
 	MaxResult = 2 << 10
-	// MaxStory is the maximum number of history lines.
+	// MaxStory is the maximum number of lines in a saga's history (Saga.Story).
 	MaxStory = 120
 	// maxText is the length to which stored errors are truncated.
 	maxText = 200
@@ -68,7 +68,7 @@ func (d *Definition) checkStep(i int) *ledger.Rejection {
 	}
 	for j, name := range s.After {
 		if at := d.Index(name); at < 0 || at >= i || slices.Index(s.After, name) != j {
-			return invalid("after", quote(name), "steps that stand before it, each once", "does not stand before step "+s.Name+", or comes twice")
+			return invalid("after", quote(name), "earlier steps, each once", "does not stand before step "+s.Name+", or comes twice")
 		}
 	}
 	if r := s.checkKind(); r != nil {
@@ -122,7 +122,7 @@ func (s *Step) checkTimes() *ledger.Rejection {
 	case p.MaxAttempts > work.LimitMaxAttempts:
 		return invalid("retry.attempts", fmt.Sprint(p.MaxAttempts), fmt.Sprintf("1 to %d", work.LimitMaxAttempts), "is out of range")
 	case p.Base < work.MinBackoff || p.Base > p.Max || p.Max > work.LimitBackoff:
-		return invalid("retry", p.Base.String()+" to "+p.Max.String(), "first up to longest, and that up to "+work.LimitBackoff.String(), "is out of range")
+		return invalid("retry", p.Base.String()+" to "+p.Max.String(), "first at most longest, and longest at most "+work.LimitBackoff.String(), "is out of range")
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (d *Definition) checkWith(s *Step) *ledger.Rejection {
 	earlier := d.predecessors(s)
 	for _, ref := range references(s.With) {
 		if name, field, _ := strings.Cut(ref, "."); ref != "id" && (name != "input" || field == "") && !slices.Contains(earlier, name) {
-			return invalid("with", quote("${"+ref+"}"), "id, input.NAME, or STEP.FIELD of a step that is done before", "refers to what step "+s.Name+" does not know")
+			return invalid("with", quote("${"+ref+"}"), "id, input.NAME, or STEP.FIELD of a step that is done before", "refers to a value that step "+s.Name+" does not know")
 		}
 	}
 	return nil

@@ -31,12 +31,12 @@ func (d *Definition) Text() string { return d.text }
 
 // RedactedText is Text without the query values of the steps' URLs.
 func (d *Definition) RedactedText() string {
-	shown := *d
-	shown.Steps = slices.Clone(d.Steps)
-	for i := range shown.Steps {
-		shown.Steps[i].URL = redact.URL(shown.Steps[i].URL)
+	redacted := *d
+	redacted.Steps = slices.Clone(d.Steps)
+	for i := range redacted.Steps {
+		redacted.Steps[i].URL = redact.URL(redacted.Steps[i].URL)
 	}
-	text, _ := json.Marshal(&shown) // cannot fail: it was decoded from JSON
+	text, _ := json.Marshal(&redacted) // cannot fail: it was decoded from JSON
 	return string(text)
 }
 
@@ -105,7 +105,7 @@ func Parse(text string) (*Definition, *ledger.Rejection) {
 		return nil, tooLarge("definition", len(text), MaxDefinition)
 	}
 	if err := decodeStrict([]byte(text), d); err != nil {
-		return nil, invalid("definition", "given", "an object as its schema describes it (coffer saga schema)", "cannot be read: "+err.Error())
+		return nil, invalid("definition", "given", "an object that matches the schema (coffer saga schema)", "cannot be read: "+err.Error())
 	}
 	for i := range d.Steps {
 		d.Steps[i].normalize(d.Steps[:i])
@@ -113,14 +113,14 @@ func Parse(text string) (*Definition, *ledger.Rejection) {
 	if r := d.check(); r != nil {
 		return nil, r
 	}
-	whole, err := json.Marshal(d)
+	encoded, err := json.Marshal(d)
 	if err != nil {
 		return nil, invalid("definition", "given", "JSON", "cannot be written: "+err.Error())
 	}
-	if len(whole) > MaxDefinition { // defaults and escaping add bytes
-		return nil, tooLarge("definition", len(whole), MaxDefinition)
+	if len(encoded) > MaxDefinition { // defaults and escaping add bytes
+		return nil, tooLarge("definition", len(encoded), MaxDefinition)
 	}
-	if d, err = Stored(string(whole)); err != nil {
+	if d, err = Stored(string(encoded)); err != nil {
 		return nil, invalid("definition", "given", "JSON", "cannot be read again: "+err.Error())
 	}
 	cache.put(text, d)
@@ -207,7 +207,7 @@ func decodeStrict(b []byte, v any) error {
 		return errors.New(strings.TrimPrefix(err.Error(), "json: "))
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("there is more after its end")
+		return errors.New("unexpected data after the JSON value")
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (s *Saga) AwaitedJob(i int) (work.Key, bool) {
 
 // SeeJob updates step i from the state of its task j, which is nil if the task no longer exists. It reports whether
 // the caller must remove the task from its queue so that it cannot run late.
-func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (withdraw bool) {
+func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (remove bool) {
 	p := &s.Steps[i]
 	r := Reply{Step: s.Definition.Steps[i].Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: Silence, Last: true}
 	late := !p.Due.IsZero() && !p.Due.After(now) || s.Phase == Back && r.Message == Try
@@ -45,8 +45,8 @@ func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (withdraw bool) {
 	case j.State == work.Done:
 		r.Answer = Yes
 	case j.State == work.Dead:
-		// Replaying a dead try would redo work that has been compensated.
-		withdraw, r.Text = r.Message == Try, j.LastError
+		// Remove a dead-lettered try, because replaying it would redo work that has been compensated.
+		remove, r.Text = r.Message == Try, j.LastError
 	case j.State == work.Discarded:
 		r.Text = "its job was discarded: " + j.Reason
 	case !late:
@@ -55,11 +55,11 @@ func (s *Saga) SeeJob(now time.Time, i int, j *work.Job) (withdraw bool) {
 		p.Due = j.Due.Add(time.Second)
 		return false
 	default:
-		withdraw, r.Text = true, "no worker had done it by then"
+		remove, r.Text = true, "no worker completed it in time"
 		if j.Leases == 0 {
 			r.Answer, r.Text = NotSent, "no worker had begun it by then"
 		}
 	}
 	s.Answer(now, r)
-	return withdraw
+	return remove
 }

@@ -18,8 +18,8 @@ type Request struct {
 	Signer     Signer
 }
 
-// Start validates r as far as its values are known, and returns a new saga. cur is the stored saga with the same key,
-// or nil. The bool result reports that the saga already exists.
+// Start validates r and returns a new saga. Values that depend on step results are checked later. cur is the stored
+// saga with the same key, or nil. The bool result reports that the saga already exists.
 func Start(now time.Time, cur *Saga, r Request) (*Saga, bool, *ledger.Rejection) {
 	if cur != nil {
 		return cur, true, r.checkDuplicate(cur)
@@ -53,7 +53,7 @@ func (s *Saga) checkStart(d *Step) *ledger.Rejection {
 	for _, ref := range references(d.With) {
 		name, field, _ := strings.Cut(ref, ".")
 		if _, ok := s.Input[field]; name == "input" && !ok {
-			return invalid("input", "given", "a value for each name that the definition has", fmt.Sprintf("has no %.40q, which step %s refers to", field, d.Name))
+			return invalid("input", "given", "a value for each input that the definition uses", fmt.Sprintf("has no %.40q, which step %s refers to", field, d.Name))
 		}
 		needsResults = needsResults || name != "input" && name != "id"
 	}
@@ -62,7 +62,7 @@ func (s *Saga) checkStart(d *Step) *ledger.Rejection {
 	}
 	with, err := s.expand(d.With)
 	if err != nil {
-		return invalid("definition.step "+d.Name+".with", "given", "what can be sent", "cannot be filled in: "+err.Error())
+		return invalid("definition.step "+d.Name+".with", "given", "a valid message", "cannot be filled in: "+err.Error())
 	}
 	if d.Command == "" {
 		return nil
@@ -115,16 +115,16 @@ func (s *Saga) Compensate(now time.Time, reason, by string) *ledger.Rejection {
 // the steps before it are undone; it requires Settle.
 func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 	if s.Over() {
-		return s.illegalState("be tried again: it is over")
+		return s.illegalState("be retried: it has finished")
 	}
-	var refusal *ledger.Rejection
+	var rejection *ledger.Rejection
 	retried := false
 	for i := range s.Steps {
 		p := &s.Steps[i]
 		switch _, awaits := transitions[p.State]; {
 		case s.outcomeUnknown(i):
-			refusal = s.illegalState("be tried again: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
-			refusal.Instead = "check whether the step took effect, then settle it (coffer saga settle)"
+			rejection = s.illegalState("be tried again: final step " + s.Definition.Steps[i].Name + " has an unknown outcome")
+			rejection.Instead = "check whether the step took effect, then settle it (coffer saga settle)"
 		case p.State == Stuck && s.Phase == Back:
 			s.setState(now, i, Cancelling)
 		case p.State == Stuck:
@@ -139,7 +139,7 @@ func (s *Saga) Retry(now time.Time) *ledger.Rejection {
 	if retried {
 		return nil
 	}
-	return refusal
+	return rejection
 }
 
 // Settle ends a stuck step that an operator has completed manually.
@@ -166,7 +166,7 @@ func (s *Saga) Settle(now time.Time, step, reason string) *ledger.Rejection {
 // Stop suspends sending until Resume. Responses to in-flight calls are still applied.
 func (s *Saga) Stop(now time.Time, reason string) *ledger.Rejection {
 	if s.Over() {
-		return s.illegalState("be stopped: it is over")
+		return s.illegalState("be stopped: it has finished")
 	}
 	if !s.Stopped {
 		s.Stopped = true

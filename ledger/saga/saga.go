@@ -27,7 +27,7 @@ type Saga struct {
 	Input      map[string]string
 	// Signer signs HTTP messages. It is erased when the saga ends.
 	Signer Signer
-	// By is the user who requested compensation. It is empty after a failure, which anyone may have caused.
+	// By is the user who requested compensation. It is empty if a failure triggered it.
 	By    string
 	Phase Phase
 	// Reason is why the saga is compensated.
@@ -166,10 +166,10 @@ func (s *Saga) Check() error {
 		case p.Sent && !awaits:
 			return fmt.Errorf("step %s is %s and awaits an answer", name, p.State)
 		case s.Over() && (awaits || p.State == Waiting || p.State == Stuck):
-			return fmt.Errorf("it is over, and step %s is %s", name, p.State)
+			return fmt.Errorf("it has finished, but step %s is %s", name, p.State)
 		case s.Phase != Back && (p.State == Cancelling || p.State == Cancelled || p.State == Skipped),
 			s.Phase != Settling && (p.State == Confirming || p.State == Confirmed):
-			return fmt.Errorf("step %s is %s, which is no part of phase %d", name, p.State, s.Phase)
+			return fmt.Errorf("step %s is %s, which is not valid in phase %d", name, p.State, s.Phase)
 		}
 	}
 	return nil

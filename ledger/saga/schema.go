@@ -2,7 +2,7 @@ package saga
 
 import _ "embed"
 
-// Schema describes definitions as a JSON schema, for editors and for those who check before they send.
+// Schema is the JSON Schema of a Definition, for use in editors and client-side validation.
 //
 //go:embed schema.json
 var Schema []byte

@@ -99,8 +99,8 @@ type Body struct {
 	With json.RawMessage `json:"with,omitempty"`
 }
 
-// grace is how long past its timeout a call may stay in flight before another node resends it.
-const grace = 5 * time.Second
+// responseGrace is how long past its timeout a call may stay in flight before another node resends it.
+const responseGrace = 5 * time.Second
 
 // policy returns the retry policy for a message. Confirm and cancel are retried for about a day.
 func (s *Step) policy(m Message) work.Policy {

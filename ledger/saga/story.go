@@ -67,13 +67,13 @@ func (s *Saga) stuckMessage() Message {
 	return Confirm
 }
 
-var stepWords = [...]string{
+var stepDescriptions = [...]string{
 	Trying: " begins", Done: " is done", Refused: " has no effect", Uncertain: " gave no answer, and may have taken effect",
 	Confirming: " is being confirmed", Confirmed: " is confirmed", Cancelling: " is being undone", Cancelled: " is undone",
 	Skipped: " had not begun, and leaves nothing to undo", Stuck: " is stuck and needs manual review",
 }
 
-var statusWords = [...]string{
+var statusDescriptions = [...]string{
 	Running: "the saga begins", Compensating: "compensation begins", Stopped: "the saga was stopped", Completed: "all is done", Compensated: "all is undone",
 }
 
@@ -82,9 +82,9 @@ func (l *Line) Words() string {
 	if l.Step == "" && l.Status == 0 {
 		return l.Text
 	}
-	words := statusWords[min(int(l.Status), len(statusWords)-1)]
+	words := statusDescriptions[min(int(l.Status), len(statusDescriptions)-1)]
 	if l.Step != "" {
-		words = l.Step + stepWords[min(int(l.State), len(stepWords)-1)]
+		words = l.Step + stepDescriptions[min(int(l.State), len(stepDescriptions)-1)]
 	}
 	switch {
 	case l.Text == "":

@@ -28,7 +28,7 @@ type allocKey struct {
 
 // loadAllocation loads a quoted attempt's allocation into v, plus the refund's split for a reinstatement.
 func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
-	st := b.allocOf(c.Key, c.Attempt)
+	st := b.allocationState(c.Key, c.Attempt)
 	var state, split kv.Value
 	sp := st.splits[c.ID]
 	if st.alloc == nil {
@@ -64,7 +64,7 @@ func (b *batch) loadAllocation(c *ledger.Command, v *ledger.View) error {
 	return nil
 }
 
-func (b *batch) allocOf(k ledger.OrderKey, attempt uint32) *allocState {
+func (b *batch) allocationState(k ledger.OrderKey, attempt uint32) *allocState {
 	id := allocKey{k, attempt}
 	st := b.allocs[id]
 	if st == nil {
@@ -77,7 +77,8 @@ func (b *batch) allocOf(k ledger.OrderKey, attempt uint32) *allocState {
 	return st
 }
 
-// checkQuoteFormat rejects a commit with a quote below format 3, because older audits know only the reserve's quote.
+// checkQuoteFormat rejects a commit with a quote if the store's format is below 3, since older releases cannot audit
+// it.
 func (b *batch) checkQuoteFormat(c *ledger.Command, d *ledger.Decision) error {
 	if b.format3 || c.Op != ledger.OpCommit || d.Allocation == nil {
 		return nil
@@ -90,7 +91,7 @@ func (b *batch) applyAllocation(c *ledger.Command, d *ledger.Decision) {
 	if d.Allocation == nil {
 		return
 	}
-	st := b.allocOf(c.Key, c.Attempt)
+	st := b.allocationState(c.Key, c.Attempt)
 	st.alloc, st.dirty = d.Allocation, true
 	if d.Split != nil {
 		st.splits[c.ID] = &splitState{key: b.s.keys.Allocation(c.Key, c.Attempt, c.ID), split: d.Split, dirty: true}

@@ -66,8 +66,8 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 		}
 		mark := b.flush()
 		if a.Stale && len(mark.rows) < len(cmds) {
-			// Another writer may have stored the same rows, and only this attempt's own commit validates the results
-			// of the commands that wrote none.
+			// With a stale read version, matching rows do not prove that this attempt committed: another writer may
+			// have stored them, and the commands that wrote no row are validated only by the commit.
 			mark.rows = nil
 		}
 		mark.replies = out
@@ -85,8 +85,8 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 
 // attemptMark records the writes of a transaction attempt, so that a retry can detect whether the attempt committed.
 type attemptMark struct {
-	// blocks lists every block of the attempt. One is not enough, because the donor side of a move does not identify
-	// the attempt.
+	// blocks lists every block of the attempt. Checking one is not enough, because another attempt could write an
+	// identical block to the source bucket of a move.
 	blocks []blockMark
 	// rows holds the reservation rows of an attempt that writes no block (tombstones, voids and recorded rejections).
 	rows    []kv.KeyValue

@@ -52,8 +52,8 @@ type batch struct {
 type budgetState struct {
 	budget *ledger.Budget // nil if the budget does not exist
 	dirty  bool
-	// allLoaded is set once all buckets of the budget are loaded. allPinned is set once their range has a read
-	// conflict, which also covers new buckets.
+	// allLoaded is set once all buckets of the budget are loaded. allPinned is set once their key range has a read
+	// conflict, which also detects newly created buckets.
 	allLoaded, allPinned bool
 }
 
@@ -65,13 +65,14 @@ type bucketState struct {
 	exists bool
 	// inBatch is set if order commands of this batch may use the bucket.
 	inBatch bool
-	// peeked is set if the row was read only at snapshot isolation, without a read conflict.
-	peeked bool
-	dirty  bool
-	// attributes is set once a command with attributes has written an entry, which rules out plain outbox pointers.
+	// snapshotOnly is set if the row was read only at snapshot isolation, without a read conflict.
+	snapshotOnly bool
+	dirty        bool
+	// attributes is set once a command with attributes has written an entry; schema.EncodePlainPointer cannot be used
+	// then.
 	attributes bool
 	writer     schema.BlockWriter
-	full       []schema.BlockWriter // full blocks that precede writer's
+	full       []schema.BlockWriter // filled blocks that precede the one in writer
 }
 
 // sealedBlock is an encoded and hashed block.
@@ -114,13 +115,13 @@ func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 }
 
 // load reads the rows that the batch is certain to need: the incarnation, the buckets and their budgets, and one row
-// per command. It issues all reads, including the predicted ones of limits, before waiting for any.
-func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
+// per command. It issues all reads, including those of predictLimits, before waiting for any.
+func (b *batch) load(bucketIDs []ledger.BucketID, cmds []*ledger.Command) error {
 	began, incarnation := time.Now(), b.tx.Get(b.s.keys.Meta(schema.MetaIncarnation))
 	var leader kv.Value
 	budgets := make(map[ledger.BudgetID]kv.Value, 1)
-	buckets := make([]kv.Value, len(at))
-	for i, id := range at {
+	buckets := make([]kv.Value, len(bucketIDs))
+	for i, id := range bucketIDs {
 		if budgets[id.Budget] == nil {
 			budgets[id.Budget] = b.tx.Get(b.s.keys.Budget(id.Budget))
 		}
@@ -148,7 +149,7 @@ func (b *batch) load(at []ledger.BucketID, cmds []*ledger.Command) error {
 			return err
 		}
 	}
-	for i, id := range at {
+	for i, id := range bucketIDs {
 		st, err := b.decodeBucket(id, b.s.keys.Bucket(id), buckets[i])
 		if err != nil {
 			return err
@@ -196,7 +197,7 @@ func (b *batch) decodeBucket(id ledger.BucketID, k schema.Key, v kv.Value) (*buc
 		}
 	}
 	b.buckets[id] = st
-	b.setClock(st)
+	b.setMinTimestamp(st)
 	return st, nil
 }
 
@@ -215,9 +216,9 @@ func (b *batch) bucket(id ledger.BucketID) (*bucketState, error) {
 
 // pin adds a read conflict on a bucket that was read at snapshot isolation.
 func (b *batch) pin(st *bucketState) {
-	if st.peeked {
+	if st.snapshotOnly {
 		b.tx.AddReadConflict(kv.KeyRange(st.key))
-		st.peeked = false
+		st.snapshotOnly = false
 	}
 }
 
@@ -251,8 +252,8 @@ func (b *batch) allBuckets(id ledger.BudgetID, peek bool) ([]*bucketState, error
 			if err != nil {
 				return nil, schema.Corrupt("bucket "+bid.String(), err)
 			}
-			b.buckets[bid] = &bucketState{Bucket: bk, key: b.s.keys.Bucket(bid), exists: true, peeked: peek}
-			b.setClock(b.buckets[bid])
+			b.buckets[bid] = &bucketState{Bucket: bk, key: b.s.keys.Bucket(bid), exists: true, snapshotOnly: peek}
+			b.setMinTimestamp(b.buckets[bid])
 		}
 		st.allLoaded = true
 	}
@@ -308,8 +309,8 @@ func (b *batch) loadIncarnation(v kv.Value, began time.Time) error {
 	if err != nil {
 		return err
 	}
-	if b.stale { // the engine is remote, and the read did not wait for a read version
-		b.s.distance.observe(time.Since(began))
+	if b.stale { // the engine is remote and no read version was requested, so this measures one round trip
+		b.s.remoteHints.observe(time.Since(began))
 	}
 	if !ok {
 		return schema.Corrupt("incarnation", schema.ErrNoLedger)

@@ -12,8 +12,8 @@ import (
 
 // prefetchApproval issues the reads of the tenant's approval policy and the command's approval request.
 func (b *batch) prefetchApproval(c *ledger.Command) {
-	b.approvalRow(b.s.keys.ApprovalPolicy(tenantOf(c)))
-	b.approvalRow(b.s.keys.Approval(tenantOf(c), approval.IDOf(c)))
+	b.approvalRow(b.s.keys.ApprovalPolicy(commandTenant(c)))
+	b.approvalRow(b.s.keys.Approval(commandTenant(c), approval.IDOf(c)))
 }
 
 // approvalRow returns the read of an approval row, issuing it on first use.
@@ -39,11 +39,11 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 	if budget == nil { // the order has no budget yet
 		budget = &ledger.Budget{}
 	}
-	want := approval.Request{
-		Tenant: tenantOf(c), ID: approval.IDOf(c), Command: *c, Subject: subject, Budget: budget.ID, Amount: amount, Total: total, Currency: budget.Currency,
+	proposed := approval.Request{
+		Tenant: commandTenant(c), ID: approval.IDOf(c), Command: *c, Subject: subject, Budget: budget.ID, Amount: amount, Total: total, Currency: budget.Currency,
 	}
-	want.Command.Term = 0
-	p, err := approvals.PolicyIn(b.approvalRow(b.s.keys.ApprovalPolicy(want.Tenant)), want.Tenant)
+	proposed.Command.Term = 0
+	p, err := approvals.PolicyIn(b.approvalRow(b.s.keys.ApprovalPolicy(proposed.Tenant)), proposed.Tenant)
 	if err != nil {
 		return err
 	}
@@ -51,11 +51,11 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 	if err != nil {
 		return err
 	}
-	recentKey, recent, err := b.addRecent(p, &want)
+	recentKey, recent, err := b.addRecentMovements(p, &proposed)
 	if err != nil {
 		return err
 	}
-	next, rej := approval.Admit(b.now, p, cur, want)
+	next, rej := approval.Admit(b.now, p, cur, proposed)
 	if next != nil && c.UsesSharedPrefix() { // a 0.2.0 node would run the command without its request
 		if err := b.s.db.RequireFormat3(b.tx, "a request for approval with this idempotency key"); err != nil {
 			return err
@@ -79,7 +79,7 @@ func (b *batch) checkApproval(c *ledger.Command, budget *ledger.Budget, subject 
 // request waits for a command's request for approval, and returns nil if there is none.
 func (b *batch) request(c *ledger.Command) (*approval.Request, error) {
 	id := approval.IDOf(c)
-	return approvals.RequestIn(b.approvalRow(b.s.keys.Approval(tenantOf(c), id)), tenantOf(c), id)
+	return approvals.RequestIn(b.approvalRow(b.s.keys.Approval(commandTenant(c), id)), commandTenant(c), id)
 }
 
 func (b *batch) putRequest(cur, next *approval.Request) error {
@@ -101,9 +101,9 @@ func resolveTarget(c *ledger.Command) *ledger.Command {
 	return &ledger.Command{Op: c.Target, Key: c.Key, Attempt: c.Attempt, ID: c.ID}
 }
 
-// endRequest closes the open approval request of a command that can never take effect. c is either the Resolve that
+// closeApprovalRequest closes the open approval request of a command that can never take effect. c is either the Resolve that
 // voided the command or the command itself, with a final rejection.
-func (b *batch) endRequest(c *ledger.Command, rej *ledger.Rejection, voided bool) error {
+func (b *batch) closeApprovalRequest(c *ledger.Command, rej *ledger.Rejection, voided bool) error {
 	reason := ""
 	switch target := resolveTarget(c); {
 	case b.dryRun:
@@ -122,12 +122,12 @@ func (b *batch) endRequest(c *ledger.Command, rej *ledger.Rejection, voided bool
 	return b.putRequest(cur, cur.End(b.now, reason))
 }
 
-// addRecent adds the same user's recent movements of the same kind to want.Total, if an approval rule covers the
-// amount of a fund or defund. It returns the key of the row that tracks those movements, or nil, and the value to
-// store once the command takes effect.
-func (b *batch) addRecent(p *approval.Policy, want *approval.Request) (row schema.Key, recent approval.Recent, err error) {
-	c := &want.Command
-	window := p.Window(c.Op, want.Currency)
+// addRecentMovements adds the same user's recent movements of the same kind to proposed.Total, if an approval rule
+// covers the amount of a fund or defund. It returns the key of the row that tracks those movements, or nil, and the
+// value to store once the command takes effect.
+func (b *batch) addRecentMovements(p *approval.Policy, proposed *approval.Request) (row schema.Key, recent approval.Recent, err error) {
+	c := &proposed.Command
+	window := p.Window(c.Op, proposed.Currency)
 	if window == 0 {
 		return nil, nil, nil
 	}
@@ -142,13 +142,13 @@ func (b *batch) addRecent(p *approval.Policy, want *approval.Request) (row schem
 		}
 	}
 	since := b.now.Add(-window)
-	want.Total = min(want.Total, math.MaxInt64-recent.Since(since)) + recent.Since(since)
-	return row, recent.With(approval.Movement{At: b.now, Amount: want.Amount}, since), nil
+	proposed.Total = min(proposed.Total, math.MaxInt64-recent.Since(since)) + recent.Since(since)
+	return row, recent.With(approval.Movement{At: b.now, Amount: proposed.Amount}, since), nil
 }
 
-// versionOf returns the reservation version that an approval applies to. The version is one higher if the funds would
-// go to the sink of a closed budget. This cannot collide with a later state, because a closed budget never reopens.
-func versionOf(row *rowState, d *ledger.Decision) uint64 {
+// approvalVersion returns the reservation version that an approval applies to. The version is one higher if the funds would
+// go to a closed budget's reversal sink. This cannot match a later version, because closed budgets never reopen.
+func approvalVersion(row *rowState, d *ledger.Decision) uint64 {
 	version := uint64(row.EventSeq)
 	if d.SinkEntry != nil {
 		version++
@@ -156,10 +156,10 @@ func versionOf(row *rowState, d *ledger.Decision) uint64 {
 	return version
 }
 
-// totalOf returns the cumulative amount of a benefit's refunds or reclaims, including this one. Using the total
+// cumulativeAmount returns the cumulative amount of a benefit's refunds or reclaims, including this one. Using the total
 // prevents evading approval by splitting an amount, or by reinstating each refund in the ledger after the customer
 // has received it.
-func totalOf(c *ledger.Command, row *rowState, o *ledger.Outcome) int64 {
+func cumulativeAmount(c *ledger.Command, row *rowState, o *ledger.Outcome) int64 {
 	if c.Op == ledger.OpReclaim {
 		return o.Committed
 	}
@@ -174,7 +174,7 @@ func totalOf(c *ledger.Command, row *rowState, o *ledger.Outcome) int64 {
 	return total
 }
 
-func tenantOf(c *ledger.Command) string {
+func commandTenant(c *ledger.Command) string {
 	if c.Op.OnBudget() {
 		return c.Budget.Tenant
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// changeCases opens a case when a rightful claim to funds is rejected, and closes the case once the funds have been
-// taken.
+// changeCases opens a review case when funds that are owed, such as a late commit, cannot be collected, and closes
+// the case once they have been.
 func (b *batch) changeCases(row *rowState, d *ledger.Decision) error {
 	if d.Attempt == nil || !d.Attempt.CaseOpened {
 		return nil
@@ -29,7 +29,7 @@ func (b *batch) prefetchCases() error {
 			c = target
 		}
 		if c.Approvable() {
-			all = append(all, casefile.Case{Tenant: tenantOf(c), Kind: casefile.ApprovalAsked, Subject: approval.IDOf(c)})
+			all = append(all, casefile.Case{Tenant: commandTenant(c), Kind: casefile.ApprovalAsked, Subject: approval.IDOf(c)})
 		}
 		row := b.rows[c.Key]
 		for i := 0; row != nil && i < len(row.Attempts); i++ {

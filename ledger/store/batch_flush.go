@@ -92,7 +92,7 @@ func (b *batch) flush() attemptMark {
 	for _, g := range b.due {
 		b.tx.Set(b.s.keys.Expiry(g.due, g.bucket, g.seq, 0), schema.EncodeExpiry(g.items))
 	}
-	at := b.stamp()
+	at := b.commitTimestamp()
 	signals := map[uint64]bool{}
 	user := uint16(0)
 	for _, st := range b.order {

@@ -12,7 +12,7 @@ import (
 // limitsState caches the limits used by a batch. It stays empty if no budget in the batch has limits.
 type limitsState struct {
 	defs   map[limitID]*limitState
-	views  map[*ledger.Command][]ledger.LimitView // per opening command
+	views  map[*ledger.Command][]ledger.LimitView // per reserve, hold or charge command
 	counts map[string]*countState                 // counts and pools are keyed by store key
 	pools  map[string]*poolState
 }
@@ -29,11 +29,11 @@ type limitState struct {
 type countState struct {
 	key    schema.Key
 	stored kv.Value
-	taken  int64 // stored value
+	used   int64 // stored value
 	read   bool
 	change int64
-	// peeked is set if the row was read only at snapshot isolation, without a read conflict.
-	peeked bool
+	// snapshotOnly is set if the row was read only at snapshot isolation, without a read conflict.
+	snapshotOnly bool
 }
 
 // getOrCreate returns the value for k, creating the map and the value if necessary.
@@ -49,11 +49,11 @@ func getOrCreate[K comparable, V any](m *map[K]*V, k K, create func() *V) *V {
 	return v
 }
 
-// predictLimits issues the reads of a budget's limits and counters as its previous batch defined them, so that they
-// join the first round of reads. Decisions use only the definitions that this batch reads; if those differ,
+// predictLimits prefetches a budget's limits and counters using the definitions cached from its previous batch, so
+// that they join the first round of reads. Decisions use only the definitions that this batch reads; if those differ,
 // prefetchLimits reads the right counters in a further round.
 func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
-	h := b.s.distance.hint(id)
+	h := b.s.remoteHints.hint(id)
 	if h.budget == nil {
 		return
 	}
@@ -69,8 +69,8 @@ func (b *batch) predictLimits(id ledger.BudgetID, cmds []*ledger.Command) {
 	}
 }
 
-// prefetchLimits issues the reads of the limits and counters that opening commands need. Limits are read first
-// because they determine the counters.
+// prefetchLimits issues the reads of the limits and counters that opening commands (reserve, hold, charge) need.
+// Limits are read first because they determine the counters.
 func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 	var limited []*ledger.Command
 	for _, c := range cmds {
@@ -89,7 +89,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 			continue
 		}
 		bg := b.budgets[c.Budget].budget
-		views, _, err := b.viewOf(bg, c) // a rejection is reported when the command runs
+		views, _, err := b.limitViews(bg, c) // a rejection is reported when the command runs
 		if err != nil {
 			return err
 		}
@@ -105,7 +105,7 @@ func (b *batch) prefetchCounters(bg *ledger.Budget, c *ledger.Command, views []l
 		switch u := &views[i].Use; {
 		case u.Of != 0:
 			b.count(u, u.Subject(c.Attributes), bg.ID.Tenant).prefetch(b.tx, false)
-		case b.s.distance.remote() || len(b.buckets) > 1:
+		case b.s.remoteHints.remote() || len(b.buckets) > 1:
 			b.share(b.pool(u, bg.ID.Tenant), schema.ShareOf(bg.Route(c.Key))).prefetch(b.tx)
 		}
 	}
@@ -114,7 +114,7 @@ func (b *batch) prefetchCounters(bg *ledger.Budget, c *ledger.Command, views []l
 // rememberLimits keeps the definitions that the batch has read for predictLimits.
 func (b *batch) rememberLimits() {
 	for id, st := range b.budgets {
-		b.s.distance.update(id, func(h *hint) {
+		b.s.remoteHints.update(id, func(h *hint) {
 			if st.budget == nil || len(st.budget.Limits) == 0 {
 				h.budget, h.limits = nil, nil
 				return
@@ -155,8 +155,8 @@ func (st *limitState) wait(tenant, name string) (*ledger.Limit, error) {
 	return st.limit, nil
 }
 
-// viewOf returns the budget's limits that apply to an opening command.
-func (b *batch) viewOf(bg *ledger.Budget, c *ledger.Command) ([]ledger.LimitView, *ledger.Rejection, error) {
+// limitViews returns the budget's limits that apply to an opening command.
+func (b *batch) limitViews(bg *ledger.Budget, c *ledger.Command) ([]ledger.LimitView, *ledger.Rejection, error) {
 	if views := b.limits.views[c]; views != nil {
 		return views, nil, nil
 	}
@@ -165,7 +165,7 @@ func (b *batch) viewOf(bg *ledger.Budget, c *ledger.Command) ([]ledger.LimitView
 		return nil, nil, err
 	}
 	if i := slices.Index(defs, nil); i >= 0 {
-		return nil, nil, schema.Corrupt("budget "+bg.ID.String(), errors.New("it lists limit "+bg.Limits[i]+", which has no row"))
+		return nil, nil, schema.Corrupt("budget "+bg.ID.String(), errors.New("missing row for limit "+bg.Limits[i]+", which the budget lists"))
 	}
 	views, r := ledger.ViewOf(defs, c.Attributes, b.now)
 	if b.limits.views == nil {
@@ -190,9 +190,9 @@ func (b *batch) limitsNamed(tenant string, names []string) ([]*ledger.Limit, err
 	return defs, nil
 }
 
-// markListed records that a command attaches limits to a budget, so that a concurrent deletion of a limit notices. It
-// also invalidates the cached limit views.
-func (b *batch) markListed(c *ledger.Command) {
+// markLimitsAttached records that a command attaches limits to a budget, so that a concurrent deletion of one of those limits
+// can detect it. It also invalidates the cached limit views.
+func (b *batch) markLimitsAttached(c *ledger.Command) {
 	if c.Op == ledger.OpCreate || c.Changes&ledger.ChangeLimits != 0 {
 		for _, name := range c.Limits {
 			b.tx.Add(b.s.keys.Listed(c.Budget.Tenant, name), schema.One)
@@ -206,7 +206,7 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 	if !c.Op.Opens() {
 		return b.loadRetakenLimits(c, bucket, d, v)
 	}
-	views, r, err := b.viewOf(v.Budget, c)
+	views, r, err := b.limitViews(v.Budget, c)
 	if err != nil {
 		return err
 	}
@@ -223,8 +223,8 @@ func (b *batch) loadLimits(c *ledger.Command, bucket *bucketState, d *ledger.Dec
 	return nil
 }
 
-// loadRetakenLimits loads the limits from which an attempt takes usage again after returning it. The usage counts in
-// the attempt's original period.
+// loadRetakenLimits loads the limits for a command that consumes usage which the attempt had released, such as a late
+// commit. The usage counts in the attempt's original period.
 func (b *batch) loadRetakenLimits(c *ledger.Command, bucket *bucketState, d *ledger.Decision, v *ledger.View) error {
 	a := v.Row.Attempt(c.Attempt)
 	views := make([]ledger.LimitView, len(a.Uses))
@@ -257,8 +257,8 @@ func (b *batch) remaining(v *ledger.LimitView, attributes []ledger.Attribute, bu
 		return b.remainingGlobal(v, bucket, want, force)
 	}
 	subject := v.Use.Subject(attributes)
-	taken, err := b.count(&v.Use, subject, bucket.Budget.Tenant).wait(b.tx, false)
-	return v.Limit.MaxOf(subject) - taken, err
+	used, err := b.count(&v.Use, subject, bucket.Budget.Tenant).wait(b.tx, false)
+	return v.Limit.MaxOf(subject) - used, err
 }
 
 // addUsage adds a command's usage to the limit counters. Negative counts return usage.
@@ -280,12 +280,12 @@ func (b *batch) count(u *ledger.Use, subject, tenant string) *countState {
 func (st *countState) prefetch(tx kv.Tx, peek bool) {
 	switch {
 	case st.stored == nil && peek:
-		st.stored, st.peeked = tx.Snapshot().Get(st.key), true
+		st.stored, st.snapshotOnly = tx.Snapshot().Get(st.key), true
 	case st.stored == nil:
 		st.stored = tx.Get(st.key)
-	case st.peeked && !peek:
+	case st.snapshotOnly && !peek:
 		tx.AddReadConflict(kv.KeyRange(st.key))
-		st.peeked = false
+		st.snapshotOnly = false
 	}
 }
 
@@ -297,17 +297,17 @@ func (st *countState) wait(tx kv.Tx, peek bool) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		st.taken, st.read = schema.DecodeCount(raw), true
+		st.used, st.read = schema.DecodeCount(raw), true
 	}
-	return st.taken + st.change, nil
+	return st.used + st.change, nil
 }
 
 func (l *limitsState) flush(tx kv.Tx) {
 	for _, st := range l.counts {
 		switch {
 		case st.change == 0:
-		case st.read && !st.peeked: // the read conflict guarantees that the stored value is unchanged
-			tx.Set(st.key, schema.Plus(st.taken+st.change))
+		case st.read && !st.snapshotOnly: // the read conflict guarantees that the stored value is unchanged
+			tx.Set(st.key, schema.Plus(st.used+st.change))
 		default:
 			tx.Add(st.key, schema.Plus(st.change))
 		}

@@ -51,11 +51,11 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 			}
 		default:
 			if c.Approvable() && d.Rejection == nil && !d.Result.Replayed {
-				if err := b.checkApproval(c, v.Budget, versionOf(row, &d), d.Result.Outcome.Amount, totalOf(c, row, &d.Result.Outcome)); err != nil {
+				if err := b.checkApproval(c, v.Budget, approvalVersion(row, &d), d.Result.Outcome.Amount, cumulativeAmount(c, row, &d.Result.Outcome)); err != nil {
 					return rejectOrAbort(err, out)
 				}
 			}
-			if err := b.endRequest(c, d.Rejection, d.Result.Void); err != nil {
+			if err := b.closeApprovalRequest(c, d.Rejection, d.Result.Void); err != nil {
 				return rejectOrAbort(err, out)
 			}
 			addCurrency(d.Rejection, v.Budget)
@@ -115,7 +115,7 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 	v.Budget = bs.budget
 	if bs.budget == nil {
 		if a != nil && a.State.HasLeg() {
-			return nil, nil, schema.Corrupt("budget "+id.String(), fmt.Errorf("reservation %s names it, but it has no row", c.Key))
+			return nil, nil, schema.Corrupt("budget "+id.String(), fmt.Errorf("row is missing, but reservation %s refers to it", c.Key))
 		}
 		return nil, nil, nil
 	}
@@ -123,12 +123,12 @@ func (b *batch) findBucket(c *ledger.Command, row *rowState, v *ledger.View) (st
 		want = bs.budget.Route(c.Key)
 	}
 	if st = b.buckets[want]; st == nil || !st.inBatch {
-		elsewhere := want
-		return nil, &elsewhere, nil
+		target := want
+		return nil, &target, nil
 	}
 	b.pin(st)
 	if !st.exists {
-		return nil, nil, schema.Corrupt("bucket "+want.String(), errors.New("it has no row"))
+		return nil, nil, schema.Corrupt("bucket "+want.String(), errors.New("row is missing"))
 	}
 	return st, nil, nil
 }
@@ -140,13 +140,13 @@ func (b *batch) pull(to *bucketState, missing int64, v *ledger.View) (err error)
 	if v.Budget.Made() == 1 && v.Budget.State != ledger.BudgetClosed {
 		return nil // there is no other bucket
 	}
-	v.TotalAvailable, err = b.fill(to, missing)
+	v.TotalAvailable, err = b.coverShortfall(to, missing)
 	return err
 }
 
-// fill moves the missing amount into a bucket if the budget's other buckets can cover it, writing one MOVE_OUT and
+// coverShortfall moves the missing amount into a bucket if the budget's other buckets can cover it, writing one MOVE_OUT and
 // one MOVE_IN entry per donor in this transaction. It returns the budget's total available amount.
-func (b *batch) fill(to *bucketState, missing int64) (total int64, err error) {
+func (b *batch) coverShortfall(to *bucketState, missing int64) (total int64, err error) {
 	all, err := b.allBuckets(to.ID.Budget, true)
 	if err != nil {
 		return 0, err
@@ -174,8 +174,8 @@ func (b *batch) fill(to *bucketState, missing int64) (total int64, err error) {
 	return total, nil
 }
 
-// sink returns the bucket that receives a reversal for a closed budget, or that must repay a reinstated one. In the
-// latter case, it pulls any shortfall from the sink budget's other buckets.
+// sink returns the reversal sink: the bucket that receives a closed budget's refund, or repays it when the refund is
+// undone. For a repayment, it pulls any shortfall from the sink budget's other buckets.
 func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 	if d.SinkBucket != nil {
 		st, err := b.bucket(*d.SinkBucket)
@@ -184,7 +184,7 @@ func (b *batch) sink(v *ledger.View, d *ledger.Decision) (*bucketState, error) {
 		}
 		v.TotalAvailable = st.Available
 		if missing := d.Short - st.Available; missing > 0 {
-			v.TotalAvailable, err = b.fill(st, missing)
+			v.TotalAvailable, err = b.coverShortfall(st, missing)
 		}
 		return st, err
 	}
@@ -267,7 +267,7 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 	if d.Rejection != nil {
 		addCurrency(d.Rejection, st.budget)
 		out.Err = d.Rejection
-		return rejectOrAbort(b.endRequest(c, d.Rejection, false), out)
+		return rejectOrAbort(b.closeApprovalRequest(c, d.Rejection, false), out)
 	}
 	if !d.Result.Replayed {
 		if err := b.s.Regions.Sent(b.tx, c); err != nil {
@@ -308,7 +308,7 @@ func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Buck
 		// first bucket.
 		first, err := b.bucket(ledger.BucketID{Budget: bg.ID})
 		if err != nil || !first.exists {
-			return nil, schema.Corrupt("budget "+bg.ID.String(), errors.Join(err, errors.New("its first bucket has no row that can be read")))
+			return nil, schema.Corrupt("budget "+bg.ID.String(), errors.Join(err, errors.New("the row of the first bucket is missing or unreadable")))
 		}
 		return append(out, &first.Bucket), nil
 	}
@@ -319,7 +319,7 @@ func (b *batch) bucketsFor(c *ledger.Command, bg *ledger.Budget) ([]*ledger.Buck
 		out = append(out, &k.Bucket)
 	}
 	if len(all) < bg.Made() {
-		return nil, schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("it has %d of %d buckets", len(all), bg.Made()))
+		return nil, schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("found only %d of %d buckets", len(all), bg.Made()))
 	}
 	return out, nil
 }
@@ -338,7 +338,7 @@ func (b *batch) writeBudget(c *ledger.Command, st *budgetState, rs *receiptState
 			}
 		}
 		st.budget, st.dirty = d.Budget, true
-		b.markListed(c)
+		b.markLimitsAttached(c)
 	}
 	for i := range d.Entries {
 		en := &d.Entries[i]
@@ -377,7 +377,7 @@ func (b *batch) addBuckets(bg *ledger.Budget, existing int) error {
 			return err
 		}
 		if st.exists {
-			return schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("it has a bucket %d that no epoch made", i))
+			return schema.Corrupt("budget "+bg.ID.String(), fmt.Errorf("bucket %d already exists but belongs to no routing epoch", i))
 		}
 		st.exists = true
 		b.tx.Set(st.key, schema.EncodeBucket(&ledger.Bucket{}))
@@ -393,7 +393,7 @@ func (b *batch) newBuckets(bg *ledger.Budget) error {
 		return err
 	}
 	if len(rows) > 0 {
-		return schema.Corrupt("budget "+bg.ID.String(), errors.New("it has buckets but no row"))
+		return schema.Corrupt("budget "+bg.ID.String(), errors.New("bucket rows exist but the budget row is missing"))
 	}
 	for i := range bg.Epoch.Buckets {
 		id := ledger.BucketID{Budget: bg.ID, Index: i}

@@ -32,9 +32,9 @@ type shareState struct {
 	key    schema.Key
 	stored kv.Value // nil until the row is read with a read conflict
 	schema.Share
-	taken *countState // nil for the pool's total
-	// peeked is set if the row was read only at snapshot isolation, without a read conflict.
-	read, peeked, dirty bool
+	used *countState // nil for the pool's total
+	// snapshotOnly is set if the row was read only at snapshot isolation, without a read conflict.
+	read, snapshotOnly, dirty bool
 }
 
 func (b *batch) pool(u *ledger.Use, tenant string) *poolState {
@@ -48,33 +48,33 @@ func (b *batch) pool(u *ledger.Use, tenant string) *poolState {
 func (b *batch) remainingGlobal(v *ledger.LimitView, bucket ledger.BucketID, want int64, force bool) (int64, error) {
 	p := b.pool(&v.Use, bucket.Budget.Tenant)
 	own := b.share(p, schema.ShareOf(bucket))
-	own.taken.prefetch(b.tx, false)
+	own.used.prefetch(b.tx, false)
 	if err := own.pin(b.tx); err != nil {
 		return 0, err
 	}
-	taken, err := own.taken.wait(b.tx, false)
+	used, err := own.used.wait(b.tx, false)
 	if err != nil {
 		return 0, err
 	}
-	if own.Version == v.Limit.Version && own.Given-taken >= want {
-		return own.Given - taken, nil
+	if own.Version == v.Limit.Version && own.Given-used >= want {
+		return own.Given - used, nil
 	}
 	if err := p.all.pin(b.tx); err != nil {
 		return 0, err
 	}
 	if own.Version != v.Limit.Version {
-		own.setGiven(p, taken)
+		own.setAllocated(p, used)
 	}
-	if want > own.Given-taken+v.Limit.Max-p.all.Given {
+	if want > own.Given-used+v.Limit.Max-p.all.Given {
 		left, err := b.reclaimShares(p, v.Limit.Max, want, force)
 		if err != nil || (left < want && !force) {
 			return left, err
 		}
 	}
 	unallocated := v.Limit.Max - p.all.Given
-	own.setGiven(p, own.Given+max(want-(own.Given-taken), unallocated/shareDivisor))
+	own.setAllocated(p, own.Given+max(want-(own.Given-used), unallocated/shareDivisor))
 	own.Version = v.Limit.Version
-	return own.Given - taken, nil
+	return own.Given - used, nil
 }
 
 // reclaimShares returns the total unused capacity of the limit. If that covers want, or force is set, it also takes
@@ -84,26 +84,26 @@ func (b *batch) reclaimShares(p *poolState, maximum, want int64, force bool) (le
 	if err := b.readShares(p); err != nil {
 		return 0, err
 	}
-	var taken [schema.Shares]int64
+	var used [schema.Shares]int64
 	left = maximum - p.all.Given
 	for i, st := range p.shares {
 		if st != nil {
-			if taken[i], err = st.taken.wait(b.tx, true); err != nil {
+			if used[i], err = st.used.wait(b.tx, true); err != nil {
 				return 0, err
 			}
-			left += st.Given - taken[i]
+			left += st.Given - used[i]
 		}
 	}
 	if left < want && !force {
 		return left, nil
 	}
 	for i, st := range p.shares {
-		if st != nil && st.Given != taken[i] {
+		if st != nil && st.Given != used[i] {
 			if err := st.pin(b.tx); err != nil {
 				return 0, err
 			}
-			st.taken.prefetch(b.tx, false)
-			st.setGiven(p, taken[i])
+			st.used.prefetch(b.tx, false)
+			st.setAllocated(p, used[i])
 		}
 	}
 	return left, nil
@@ -127,8 +127,8 @@ func (b *batch) readShares(p *poolState) error {
 			if st.Share, err = schema.DecodeShare(row.Value); err != nil {
 				return err
 			}
-			st.read, st.peeked = true, true
-			st.taken.prefetch(b.tx, true)
+			st.read, st.snapshotOnly = true, true
+			st.used.prefetch(b.tx, true)
 		}
 	}
 	p.allLoaded = true
@@ -138,7 +138,7 @@ func (b *batch) readShares(p *poolState) error {
 // share returns the state of share i, which may not have been read yet.
 func (b *batch) share(p *poolState, i int) *shareState {
 	if p.shares[i] == nil {
-		p.shares[i] = &shareState{key: b.s.keys.Share(p.tenant, &p.use, i), taken: b.count(&p.use, schema.ShareSubject(i), p.tenant)}
+		p.shares[i] = &shareState{key: b.s.keys.Share(p.tenant, &p.use, i), used: b.count(&p.use, schema.ShareSubject(i), p.tenant)}
 	}
 	return p.shares[i]
 }
@@ -147,7 +147,7 @@ func (b *batch) share(p *poolState, i int) *shareState {
 func (st *shareState) prefetch(tx kv.Tx) {
 	if st.stored == nil {
 		st.stored = tx.Get(st.key)
-		st.taken.prefetch(tx, false)
+		st.used.prefetch(tx, false)
 	}
 }
 
@@ -160,15 +160,15 @@ func (st *shareState) pin(tx kv.Tx) (err error) {
 		}
 		st.Share, err = schema.ShareIn(st.stored)
 		st.read = err == nil
-	case st.peeked:
+	case st.snapshotOnly:
 		tx.AddReadConflict(kv.KeyRange(st.key))
-		st.peeked = false
+		st.snapshotOnly = false
 	}
 	return err
 }
 
-// setGiven sets a share's allocation and adjusts the pool's total.
-func (st *shareState) setGiven(p *poolState, given int64) {
+// setAllocated sets a share's allocation and adjusts the pool's total.
+func (st *shareState) setAllocated(p *poolState, given int64) {
 	if given != st.Given {
 		p.all.Given += given - st.Given
 		st.Given, st.dirty, p.all.dirty = given, true, true

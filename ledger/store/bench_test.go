@@ -15,7 +15,7 @@ func BenchmarkApply(bb *testing.B) {
 	for _, size := range []int{1, 16, 128} {
 		bb.Run(fmt.Sprintf("batch=%d", size), func(bb *testing.B) {
 			b := newBench(bb)
-			b.fill("spring", 1, 1)
+			b.coverShortfall("spring", 1, 1)
 			at := &ledger.BucketID{Budget: budgetID("spring")}
 			cmds := make([]ledger.Command, size)
 			n := 0

@@ -18,20 +18,20 @@ const (
 	// contentionPause is how long a budget's batches use fresh read versions after a conflict. While another node
 	// writes the same rows, a stale first attempt is wasted.
 	contentionPause = time.Second
-	// interruptEvery is the number of attempts from one interruption to the next; see [Store.interrupt].
+	// interruptEvery makes every third attempt of a conflicting batch call [Store.interrupt].
 	interruptEvery = 3
 )
 
-// distance holds what a Store has learned to save round trips to a remote engine. Results never depend on it, and it
-// stays empty on an embedded engine.
-type distance struct {
+// remoteHints holds the latency estimate and per-budget hints with which a Store prefetches rows from a remote engine
+// and chooses read versions. Results never depend on it, and it stays empty on an embedded engine.
+type remoteHints struct {
 	roundTrip atomic.Int64 // nanoseconds; 0 until the engine has accepted a recent read version
 
 	mu    sync.Mutex
 	hints map[ledger.BudgetID]hint
 }
 
-// hint describes a budget's earlier batches.
+// hint caches what a budget's earlier batches read, and when they last conflicted.
 type hint struct {
 	// budget and limits are the definitions as last read. They are nil if the budget has no limits.
 	budget *ledger.Budget
@@ -42,7 +42,7 @@ type hint struct {
 
 // RoundTrip returns the estimated network round trip to the engine, or 0 if the engine is embedded or no batch has
 // run yet.
-func (s *Store) RoundTrip() time.Duration { return time.Duration(s.distance.roundTrip.Load()) }
+func (s *Store) RoundTrip() time.Duration { return time.Duration(s.remoteHints.roundTrip.Load()) }
 
 // MeasureRoundTrip times one read to update [Store.RoundTrip], for a process that runs few batches. If the read fails
 // or needs a read version, the estimate stays as it is.
@@ -55,13 +55,13 @@ func (s *Store) MeasureRoundTrip(ctx context.Context) {
 		return err
 	})
 	if stale {
-		s.distance.observe(took)
+		s.remoteHints.observe(took)
 	}
 }
 
 // observe updates the round trip with the duration of one read. The estimate falls at once and rises slowly, so that
 // it excludes most queuing.
-func (d *distance) observe(read time.Duration) {
+func (d *remoteHints) observe(read time.Duration) {
 	sample := max(int64(read), 1)
 	if old := d.roundTrip.Load(); old != 0 {
 		sample = min(sample, old+(sample-old)/16)
@@ -69,9 +69,9 @@ func (d *distance) observe(read time.Duration) {
 	d.roundTrip.Store(sample)
 }
 
-func (d *distance) remote() bool { return d.roundTrip.Load() != 0 }
+func (d *remoteHints) remote() bool { return d.roundTrip.Load() != 0 }
 
-func (d *distance) hint(id ledger.BudgetID) hint {
+func (d *remoteHints) hint(id ledger.BudgetID) hint {
 	if !d.remote() {
 		return hint{}
 	}
@@ -80,7 +80,7 @@ func (d *distance) hint(id ledger.BudgetID) hint {
 	return d.hints[id]
 }
 
-func (d *distance) update(id ledger.BudgetID, change func(*hint)) {
+func (d *remoteHints) update(id ledger.BudgetID, change func(*hint)) {
 	if !d.remote() {
 		return
 	}
@@ -99,41 +99,41 @@ func (d *distance) update(id ledger.BudgetID, change func(*hint)) {
 
 // transact runs the transaction of a batch. It starts from a recent read version unless other nodes are likely to
 // have changed the batch's rows: after a conflict, and for orders that have no bucket.
-func (s *Store) transact(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command, fn func(kv.Tx, kv.Attempt) error) error {
+func (s *Store) transact(ctx context.Context, bucketIDs []ledger.BucketID, cmds []*ledger.Command, fn func(kv.Tx, kv.Attempt) error) error {
 	run := s.db.RunRecent
-	if len(at) == 0 || slices.ContainsFunc(at, func(id ledger.BucketID) bool {
-		return time.Since(s.distance.hint(id.Budget).conflicted) < contentionPause
+	if len(bucketIDs) == 0 || slices.ContainsFunc(bucketIDs, func(id ledger.BucketID) bool {
+		return time.Since(s.remoteHints.hint(id.Budget).conflicted) < contentionPause
 	}) {
 		run = s.db.Run
 	}
 	return run(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if a.Number > 1 {
-			for _, id := range at {
-				s.distance.update(id.Budget, func(h *hint) { h.conflicted = time.Now() })
+			for _, id := range bucketIDs {
+				s.remoteHints.update(id.Budget, func(h *hint) { h.conflicted = time.Now() })
 			}
 		}
-		if a.Number%interruptEvery == 0 && len(at) > 0 && !a.MayHaveCommitted && s.distance.remote() {
-			s.interrupt(ctx, at, cmds)
+		if a.Number%interruptEvery == 0 && len(bucketIDs) > 0 && !a.MayHaveCommitted && s.remoteHints.remote() {
+			s.interrupt(ctx, bucketIDs, cmds)
 		}
 		return fn(tx, a)
 	})
 }
 
-// interrupt makes the batches that other nodes have in flight on the same rows conflict. A node with a busy bucket
-// commits every two round trips, which leaves no gap for another node's transaction. The interrupted node has to
-// retry, and the caller, whose attempt has not read yet, commits first. Nothing is stored.
-func (s *Store) interrupt(ctx context.Context, at []ledger.BucketID, cmds []*ledger.Command) {
-	// The caller holds one of the engine's limited transactions, so it must not wait long for a second.
+// interrupt prevents starvation by adding write conflicts on the batch's rows, without storing anything. A node with
+// a busy bucket commits every two round trips, which leaves no gap for another node's transaction. The conflicts
+// force that node to retry, so the caller, whose attempt has not read yet, commits first.
+func (s *Store) interrupt(ctx context.Context, bucketIDs []ledger.BucketID, cmds []*ledger.Command) {
+	// The caller already holds one of the engine's limited transaction slots, so it must not wait long for another.
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond+4*s.RoundTrip())
 	defer cancel()
 	_ = s.db.RunRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error { // if it fails, the caller only conflicts again
-		for _, id := range at {
+		for _, id := range bucketIDs {
 			tx.AddWriteConflict(kv.KeyRange(s.keys.Bucket(id)))
 		}
 		for _, c := range cmds {
 			if c.Op == ledger.OpMove {
 				tx.AddWriteConflict(kv.KeyRange(s.keys.Bucket(ledger.BucketID{Budget: c.Budget, Index: c.To})))
-			} else if c.Op.OnBudget() { // it reads all buckets, and their batches read the budget
+			} else if c.Op.OnBudget() { // a budget command reads all buckets, and every batch on those buckets reads the budget row
 				tx.AddWriteConflict(kv.KeyRange(s.keys.Budget(c.Budget)))
 			}
 		}

@@ -12,10 +12,10 @@ func TestExactToTheLastUnit(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("spring", 8, ledger.Policy{Exhaustion: ledger.Exact}), onBudget(ledger.OpFund, "spring", "f1", 1003))
-	taken := int64(0)
+	used := int64(0)
 	for i := range 200 {
 		c := reserve("spring", fmt.Sprint("o", i), 7)
-		if left := 1003 - taken; left < 7 {
+		if left := 1003 - used; left < 7 {
 			r := b.Refused(ledger.InsufficientBudget, c)
 			if r.Available != left || r.Requested != 7 {
 				t.Fatalf("refused with available %d of 7, want %d", r.Available, left)
@@ -23,10 +23,10 @@ func TestExactToTheLastUnit(t *testing.T) {
 			break
 		}
 		b.Must(c)
-		taken += 7
+		used += 7
 	}
-	if taken != 1001 {
-		t.Fatalf("took %d of 1003 in sevens, want 1001", taken)
+	if used != 1001 {
+		t.Fatalf("took %d of 1003 in sevens, want 1001", used)
 	}
 	b.Must(reserve("spring", "rest", 2))
 	if got := b.Totals(budgetID("spring")); got != (ledger.Balances{Funded: 1003, Reserved: 1003}) {

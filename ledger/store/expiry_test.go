@@ -185,7 +185,7 @@ func TestRebuildExpiry(t *testing.T) {
 func TestRebuildExpiryUnderTraffic(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	b.fill("spring", 2, 2000)
+	b.coverShortfall("spring", 2, 2000)
 	err := b.Auditor().RebuildExpiry(context.Background(), func(scanned, _ uint64) {
 		o := fmt.Sprint("during", scanned)
 		b.Must(reserve("spring", o, 1), on(ledger.OpExtend, o, "e", 0), reserve("spring", o+"x", 1), on(ledger.OpCommit, o+"x", "", 0))

@@ -147,7 +147,7 @@ func TestReplayNamesBucketSeqAndValues(t *testing.T) {
 func TestReplayOfManyPages(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	b.fill("spring", 1, 30_000)
+	b.coverShortfall("spring", 1, 30_000)
 	r := b.replay(budgetID("spring"), time.Time{})
 	if !r.OK() || r.Buckets[0].Entries != 30_002 || r.Total.Reserved != 30_000 {
 		t.Errorf("replay of many entries: %+v", r)
@@ -163,8 +163,8 @@ func TestReplayOfManyPages(t *testing.T) {
 	}
 }
 
-// fill creates a budget with n holds of one minor unit, in batches of 128.
-func (b *bench) fill(key string, buckets, n int) {
+// coverShortfall creates a budget with n holds of one minor unit, in batches of 128.
+func (b *bench) coverShortfall(key string, buckets, n int) {
 	b.Helper()
 	b.Must(create(key, buckets, ledger.Policy{}), onBudget(ledger.OpFund, key, "fund-"+key, 1<<40))
 	def, err := b.Definition(context.Background(), budgetID(key))
@@ -200,7 +200,7 @@ func (b *bench) fill(key string, buckets, n int) {
 
 func BenchmarkReplay(bb *testing.B) {
 	b := newBench(bb)
-	b.fill("spring", 1, 100_000)
+	b.coverShortfall("spring", 1, 100_000)
 	bb.ResetTimer()
 	var entries uint64
 	for bb.Loop() {
@@ -215,7 +215,7 @@ func BenchmarkReplay(bb *testing.B) {
 
 func BenchmarkAudit(bb *testing.B) {
 	b := newBench(bb)
-	b.fill("spring", 16, 100_000)
+	b.coverShortfall("spring", 16, 100_000)
 	bb.ResetTimer()
 	var entries uint64
 	for bb.Loop() {

@@ -67,11 +67,11 @@ type Store struct {
 	// Reconciler compares orders with external records.
 	Reconciler *reconciler.Reconciler
 
-	db       *db.DB
-	keys     *schema.Keys
-	writer   string
-	retries  atomic.Uint64
-	distance distance
+	db          *db.DB
+	keys        *schema.Keys
+	writer      string
+	retries     atomic.Uint64
+	remoteHints remoteHints
 	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
 	hook func(*ledger.Command)
 }
@@ -92,7 +92,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 		opt.Writer = "node"
 	}
 	if len(opt.Writer) > ledger.MaxIDBytes || len(opt.Prefix) > 64 {
-		return nil, fmt.Errorf("open ledger store: writer has %d bytes (allowed: %d), prefix %d (allowed: 64)",
+		return nil, fmt.Errorf("open ledger store: writer is %d bytes (maximum %d), prefix is %d bytes (maximum 64)",
 			len(opt.Writer), ledger.MaxIDBytes, len(opt.Prefix))
 	}
 	def := jobs.DefaultWorkLimits()

@@ -7,14 +7,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 )
 
-// setClock sets the earliest timestamp for a bucket's next block. The bucket's budget must be loaded.
-func (b *batch) setClock(st *bucketState) {
+// setMinTimestamp sets the earliest timestamp for a bucket's next block. The bucket's budget must be loaded.
+func (b *batch) setMinTimestamp(st *bucketState) {
 	st.last = st.Time
 	var created, final time.Time
 	if bs := b.budgets[st.ID.Budget]; bs != nil && bs.budget != nil {
 		created, final = bs.budget.Created, bs.budget.Final
 	}
-	if st.Time.Sub(b.now) > db.MaxClockLead && !b.now.Before(created) { // a clock before the budget's creation is itself wrong
+	if st.Time.Sub(b.now) > db.MaxClockLead && !b.now.Before(created) { // distrust the local clock if it is earlier than the budget's creation
 		st.Time = b.now
 	}
 	if !final.IsZero() && final.Sub(b.now) <= db.MaxFinalLead {
@@ -22,9 +22,9 @@ func (b *batch) setClock(st *bucketState) {
 	}
 }
 
-// stamp returns the timestamp shared by all blocks of the transaction, so that a cutoff cannot split a move. It
+// commitTimestamp returns the timestamp shared by all blocks of the transaction, so that a cutoff cannot split a move. It
 // precedes a bucket's last block only if that block is more than MaxClockLead ahead.
-func (b *batch) stamp() time.Time {
+func (b *batch) commitTimestamp() time.Time {
 	at := b.now
 	for _, st := range b.order {
 		at = ledger.Later(at, st.Time)

@@ -160,7 +160,7 @@ func TestLeasesAreExclusive(t *testing.T) {
 		b.enqueue(reqs...)
 	}
 	var mu sync.Mutex
-	taken := map[string]int{}
+	used := map[string]int{}
 	var wg sync.WaitGroup
 	for _, st := range []*storetest.Store{b.Store, other, b.Store, other} {
 		wg.Go(func() {
@@ -175,17 +175,17 @@ func TestLeasesAreExclusive(t *testing.T) {
 				}
 				mu.Lock()
 				for _, j := range got {
-					taken[j.Key.ID]++
+					used[j.Key.ID]++
 				}
 				mu.Unlock()
 			}
 		})
 	}
 	wg.Wait()
-	if len(taken) != jobs {
-		t.Errorf("%d jobs were leased, want %d", len(taken), jobs)
+	if len(used) != jobs {
+		t.Errorf("%d jobs were leased, want %d", len(used), jobs)
 	}
-	for id, n := range taken {
+	for id, n := range used {
 		if n != 1 {
 			t.Errorf("job %s was leased %d times", id, n)
 		}

@@ -82,7 +82,7 @@ func Extend(now time.Time, j Job, token string, d time.Duration) (Decision, *led
 
 // Complete marks a leased task as done.
 func Complete(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
-	if d, r, over := checkToken(&j, token, Completed); over {
+	if d, r, done := checkToken(&j, token, Completed); done {
 		return d, r
 	}
 	j = endLease(j, Completed)
@@ -93,7 +93,7 @@ func Complete(now time.Time, j Job, token string) (Decision, *ledger.Rejection) 
 // Fail counts a failed attempt and schedules a retry. After the last attempt, or if permanent is set, the task
 // becomes a dead letter.
 func Fail(now time.Time, j Job, token, reason string, permanent bool) (Decision, *ledger.Rejection) {
-	if d, r, over := checkToken(&j, token, Failed); over {
+	if d, r, done := checkToken(&j, token, Failed); done {
 		return d, r
 	}
 	j = endLease(j, Failed)
@@ -104,7 +104,7 @@ func Fail(now time.Time, j Job, token, reason string, permanent bool) (Decision,
 
 // Return releases a lease without counting an attempt. The task is due immediately.
 func Return(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
-	if d, r, over := checkToken(&j, token, Returned); over {
+	if d, r, done := checkToken(&j, token, Returned); done {
 		return d, r
 	}
 	j = endLease(j, Returned)
@@ -178,9 +178,9 @@ func endLease(j Job, how End) Job {
 	return j
 }
 
-// checkToken returns over == false if token holds the lease. Otherwise it returns a replay if token already ended its
+// checkToken returns done == false if token holds the lease. Otherwise it returns a replay if token already ended its
 // lease in the same way, or else a rejection.
-func checkToken(j *Job, token string, how End) (d Decision, r *ledger.Rejection, over bool) {
+func checkToken(j *Job, token string, how End) (d Decision, r *ledger.Rejection, done bool) {
 	switch {
 	case j.State == Leased && j.Token == token:
 		return d, nil, false
@@ -191,7 +191,7 @@ func checkToken(j *Job, token string, how End) (d Decision, r *ledger.Rejection,
 }
 
 func leaseLost(j *Job, token string) *ledger.Rejection {
-	msg := "is not the lease that holds the job"
+	msg := "is not the job's current lease"
 	if token != "" && token == j.LastToken {
 		msg = "names a lease that is over: it " + j.LastEnd.String()
 	}

@@ -48,21 +48,21 @@ var actions = map[string]action{
 
 	"repair-case":  {cofferv1connect.ReservationServiceExecuteProcedure, (*visit).confirmRepairCase, (*visit).repairCase, "The entry is written. The case closes by itself once what it is about has gone."},
 	"close-case":   {cofferv1connect.CaseServiceCloseCaseProcedure, (*visit).confirmCloseCase, (*visit).closeCase, "The case is closed."},
-	"restore":      {cofferv1connect.CaseServiceRestoreEventsProcedure, (*visit).confirmRestoreEvents, (*visit).restoreEvents, "The events are there again."},
+	"restore":      {cofferv1connect.CaseServiceRestoreEventsProcedure, (*visit).confirmRestoreEvents, (*visit).restoreEvents, "The events were restored."},
 	"retry-fact":   {cofferv1connect.FactServiceRetryFactProcedure, (*visit).confirmRetryFact, (*visit).retryFact, "The message was looked at again."},
 	"resolve-fact": {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmResolveFact, (*visit).resolveFact, "The message is settled."},
 
 	"pause":  {cofferv1connect.SinkServicePauseSinkProcedure, (*visit).confirmPause, (*visit).pause, "Deliveries have stopped. What is not delivered is kept."},
 	"resume": {cofferv1connect.SinkServiceResumeSinkProcedure, (*visit).confirmResume, (*visit).resume, "Deliveries go on."},
 	"rewind": {cofferv1connect.SinkServiceRewindSinkProcedure, (*visit).confirmRewind, (*visit).rewind, "The sink goes on from there."},
-	"retry":  {cofferv1connect.SinkServiceRetryParkedProcedure, (*visit).confirmRetry, (*visit).retry, "The events are delivered again."},
+	"retry":  {cofferv1connect.SinkServiceRetryParkedProcedure, (*visit).confirmRetry, (*visit).retry, "The events are being redelivered."},
 	"skip":   {cofferv1connect.SinkServiceSkipParkedProcedure, (*visit).confirmSkip, (*visit).skip, "The event was skipped."},
 
 	"replay":  {cofferv1connect.QueueServiceReplayDeadLetterProcedure, (*visit).confirmReplay, (*visit).replay, "The job is ready again."},
 	"discard": {cofferv1connect.QueueServiceDiscardDeadLetterProcedure, (*visit).confirmDiscard, (*visit).discard, "The job was given up."},
 
 	"retry-saga":      {cofferv1connect.SagaServiceRetrySagaProcedure, (*visit).confirmRetrySaga, (*visit).retrySaga, "The saga is tried again."},
-	"compensate-saga": {cofferv1connect.SagaServiceCompensateSagaProcedure, (*visit).confirmCompensateSaga, (*visit).compensateSaga, "What the saga has done is being undone."},
+	"compensate-saga": {cofferv1connect.SagaServiceCompensateSagaProcedure, (*visit).confirmCompensateSaga, (*visit).compensateSaga, "The saga is being rolled back."},
 	"stop-saga":       {cofferv1connect.SagaServiceStopSagaProcedure, (*visit).confirmStopSaga, (*visit).stopSaga, "The saga has stopped."},
 	"resume-saga":     {cofferv1connect.SagaServiceResumeSagaProcedure, (*visit).confirmResumeSaga, (*visit).resumeSaga, "The saga goes on."},
 	"settle-saga":     {cofferv1connect.SagaServiceSettleSagaStepProcedure, (*visit).confirmSettleSaga, (*visit).settleSaga, "The step is settled."},
@@ -71,7 +71,7 @@ var actions = map[string]action{
 	"reject":  {cofferv1connect.ApprovalServiceRejectProcedure, (*visit).confirmReject, (*visit).reject, "You have rejected it."},
 
 	"drain":          {cofferv1connect.OperatorServiceDrainNodeProcedure, (*visit).confirmDrain, (*visit).drain, "The node gives its buckets to the others."},
-	"undrain":        {cofferv1connect.OperatorServiceDrainNodeProcedure, (*visit).confirmUndrain, (*visit).undrain, "The node takes buckets again."},
+	"undrain":        {cofferv1connect.OperatorServiceDrainNodeProcedure, (*visit).confirmUndrain, (*visit).undrain, "The node accepts buckets again."},
 	"drain-region":   {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmDrainRegion, (*visit).drainRegion, "The region gets no more money."},
 	"undrain-region": {cofferv1connect.OperatorServiceDrainRegionProcedure, (*visit).confirmUndrainRegion, (*visit).undrainRegion, "The region may have money again."},
 	"live":           {cofferv1connect.OperatorServiceGoLiveProcedure, (*visit).confirmLive, (*visit).live, "The store is the live one. What waits is sent now."},
@@ -85,7 +85,7 @@ type confirmation struct {
 	// Events describes the events that the command would emit.
 	Events string
 	Fields []field
-	// Check is true if the button only shows a preview.
+	// Check is true if submitting the form shows a preview instead of performing the action.
 	Check  bool
 	Button string
 	Danger bool
@@ -129,7 +129,7 @@ func (v *visit) do(at string, a action) {
 	}
 	key, ok := formKey(v.secret, v.r.PostFormValue("form"))
 	t := userError{
-		Title: "Nothing was done", Text: "This page was made for another session, or changed on its way. Look at it once more, and send it again.",
+		Title: "Nothing was done", Text: "This form belongs to another session or was modified. Review it and submit it again.",
 		status: http.StatusForbidden,
 	}
 	if ok {
@@ -165,7 +165,7 @@ func (v *visit) renderConfirmation(q *confirmation, status int) {
 	v.render(&page{Title: q.Title, Area: q.Area, Name: "question", Data: q, CLI: q.CLI, Status: status})
 }
 
-// Kept returns the request parameters that the form must carry as hidden fields.
+// Kept returns the request parameters that the form must pass on as hidden fields.
 func (f frame) Kept() (out []field) {
 	q, _ := f.Data.(*confirmation)
 	for name, values := range f.r.Form {
@@ -192,8 +192,8 @@ func (v *visit) allowed(at string, a action) bool {
 	return false
 }
 
-// done returns the URL of the page that shows the action's success message, or err if it is not nil.
-func (v *visit) done(err error, page string, pairs ...string) (string, error) {
+// successURL returns the URL of the page that shows the action's success message, or err if it is not nil.
+func (v *visit) successURL(err error, page string, pairs ...string) (string, error) {
 	if err != nil {
 		return "", err
 	}
@@ -211,15 +211,15 @@ func reasonField(v *visit, hint string) field {
 // attributedReason returns the form's reason, followed by the user's name and the form key. Budget commands use it as
 // their idempotency key.
 func (v *visit) attributedReason() (string, error) {
-	why := v.arg("reason")
+	reason := v.arg("reason")
 	tail := fmt.Sprintf(" (%s, %s)", cmp.Or(v.person.Name, "console"), v.key)
 	switch room := maxID - len(tail); {
-	case why == "":
-		return "", badField("Say why: the ledger keeps it with the entry.")
-	case len(why) > room || !utf8.ValidString(why):
-		return "", badField(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(why), room))
+	case reason == "":
+		return "", badField("Enter a reason; it is recorded with the ledger entry.")
+	case len(reason) > room || !utf8.ValidString(reason):
+		return "", badField(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(reason), room))
 	}
-	return why + tail, nil
+	return reason + tail, nil
 }
 
 // badField is a form validation error.

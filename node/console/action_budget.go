@@ -30,7 +30,7 @@ func (v *visit) confirmFreeze() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Text, q.Danger = "New orders are refused from then on. What is held can still be paid, released and refunded.", true
+	q.Text, q.Danger = "New orders will be rejected. Existing holds can still be paid, released and refunded.", true
 	return q, v.preview(q, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Freeze{
 		Freeze: &cofferv1.FreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
 	}})
@@ -42,7 +42,7 @@ func (v *visit) freeze() (string, error) {
 		return "", err
 	}
 	res, err := v.budgets.FreezeBudget(v.ctx, &cofferv1.FreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: key})
-	return v.done(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
+	return v.successURL(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
 func (v *visit) confirmUnfreeze() (*confirmation, error) {
@@ -50,7 +50,7 @@ func (v *visit) confirmUnfreeze() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Text = "New orders are taken again."
+	q.Text = "New orders will be accepted again."
 	return q, v.preview(q, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Unfreeze{
 		Unfreeze: &cofferv1.UnfreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: v.key},
 	}})
@@ -62,7 +62,7 @@ func (v *visit) unfreeze() (string, error) {
 		return "", err
 	}
 	res, err := v.budgets.UnfreezeBudget(v.ctx, &cofferv1.UnfreezeBudgetRequest{Budget: v.arg("id"), IdempotencyKey: key})
-	return v.done(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
+	return v.successURL(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
 func (v *visit) confirmReshard() (*confirmation, error) {
@@ -71,7 +71,7 @@ func (v *visit) confirmReshard() (*confirmation, error) {
 		return nil, err
 	}
 	q.Text = "More buckets take more orders at once; fewer let each of them spend more before it has to ask the others. Orders go on meanwhile."
-	hint := fmt.Sprintf("1 to 256; there are %d", b.GetBuckets())
+	hint := fmt.Sprintf("1 to 256; currently %d", b.GetBuckets())
 	q.Fields = append([]field{{Name: "buckets", Label: "Buckets", Hint: hint, Value: v.arg("buckets"), Kind: "number", Max: 3}}, q.Fields...)
 	q.CLI += " BUCKETS"
 	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
@@ -96,7 +96,7 @@ func (v *visit) reshard() (string, error) {
 		return "", err
 	}
 	_, err = v.budgets.ReshardBudget(v.ctx, m)
-	return v.done(err, "budget", "id", v.arg("id"))
+	return v.successURL(err, "budget", "id", v.arg("id"))
 }
 
 // budgetFields returns the form fields for a budget's editable settings, with their current values.
@@ -108,9 +108,9 @@ func budgetFields(b *cofferv1.Budget) []field {
 	return []field{
 		{Name: "name", Label: "Name", Value: b.GetDisplayName(), Max: maxID, Optional: true},
 		{Name: "from", Label: "New orders from", Hint: "In UTC", Value: inputTime(b.GetStartTime()), Kind: "datetime-local", Optional: true},
-		{Name: "until", Label: "New orders until", Hint: "In UTC. What is held then can still be paid", Value: inputTime(b.GetEndTime()), Kind: "datetime-local", Optional: true},
+		{Name: "until", Label: "New orders until", Hint: "In UTC. Existing holds can still be paid afterwards", Value: inputTime(b.GetEndTime()), Kind: "datetime-local", Optional: true},
 		{Name: "spent", Label: "Alert when so many percent are spent or held", Value: spent, Kind: "number", Optional: true},
-		{Name: "dry", Label: "Alert so long before it is dry", Hint: "Such as 2h or 90m", Value: duration(b.GetAlerts().GetDryWithin().AsDuration()), Max: 20, Optional: true},
+		{Name: "dry", Label: "Alert this long before funds run out", Hint: "Such as 2h or 90m", Value: duration(b.GetAlerts().GetDryWithin().AsDuration()), Max: 20, Optional: true},
 		{Name: "late", Label: "A payment after the hold has lapsed", Options: lateCommitLabels[1:], Value: lateCommitLabels[max(1, b.GetPolicy().GetLateCommit())]},
 	}
 }
@@ -126,7 +126,7 @@ func (v *visit) confirmUpdate() (*confirmation, error) {
 			f.Value = v.arg(f.Name)
 		}
 	}
-	q.Text = "It counts at once, also for what is held."
+	q.Text = "The change applies immediately, including to existing holds."
 	q.Fields = append(append(fields, q.Fields...), field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
 	return v.withPreview(q, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.updateRequest()
@@ -142,7 +142,7 @@ func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, late))}, //nolint:gosec // an index into four labels
 	}
 	if m.Version, err = strconv.ParseUint(v.arg("version"), 10, 64); err != nil {
-		return nil, badField("The form does not say of which version of the budget it is; open it again.")
+		return nil, badField("The form has no budget version; open it again.")
 	}
 	if m.StartTime, err = parseBound(v.arg("from")); err != nil {
 		return nil, err
@@ -171,7 +171,7 @@ func (v *visit) alerts() (*cofferv1.BudgetAlerts, error) {
 	if s := v.arg("spent"); s != "" {
 		n, err := strconv.ParseUint(s, 10, 32)
 		if err != nil {
-			return nil, badField(fmt.Sprintf("The alert is at %q percent (allowed: 1 to 100).", s))
+			return nil, badField(fmt.Sprintf("The alert threshold is %q percent (allowed: 1 to 100).", s))
 		}
 		a.SpentPercent = uint32(n)
 	}
@@ -191,5 +191,5 @@ func (v *visit) update() (string, error) {
 		return "", err
 	}
 	_, err = v.budgets.UpdateBudget(v.ctx, m)
-	return v.done(err, "budget", "id", v.arg("id"))
+	return v.successURL(err, "budget", "id", v.arg("id"))
 }

@@ -20,9 +20,9 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 	return v.withFundPreview(&confirmation{
 		Title: "Grant credits to " + id, Area: "Wallets", Button: "Grant", Back: v.To("wallet", "id", id),
 		Fields: []field{
-			{Name: "days", Label: "Days until they expire", Hint: "Empty: they never do", Value: v.arg("days"), Kind: "number", Optional: true},
-			{Name: "kinds", Label: "Only for jobs of these kinds", Hint: "Up to 4, with commas between them. Empty: for all jobs", Value: v.arg("kinds"), Optional: true},
-			{Name: "priority", Label: "Priority", Hint: "0 to 1000; grants with the lowest are spent first", Value: v.arg("priority"), Kind: "number", Optional: true},
+			{Name: "days", Label: "Days until they expire", Hint: "Empty: they never expire", Value: v.arg("days"), Kind: "number", Optional: true},
+			{Name: "kinds", Label: "Only for jobs of these kinds", Hint: "Up to 4, separated by commas. Empty: all jobs", Value: v.arg("kinds"), Optional: true},
+			{Name: "priority", Label: "Priority", Hint: "0 to 1000; grants with lower numbers are spent first", Value: v.arg("priority"), Kind: "number", Optional: true},
 			reasonField(v, "Shown in the wallet's statement"),
 		},
 		CLI: "coffer wallet grant " + shellQuote(id) + " --amount AMOUNT",
@@ -70,5 +70,5 @@ func (v *visit) grant() (string, error) {
 		return "", err
 	}
 	_, err = v.credits.Grant(v.ctx, g)
-	return v.done(err, "wallet", "id", m.GetBudget())
+	return v.successURL(err, "wallet", "id", m.GetBudget())
 }

@@ -21,68 +21,68 @@ func (v *visit) chargeForm(verb, cli, text string, command func(*cofferv1.Reserv
 }
 
 // doChargeAction calls send with the charge attempt and the attributed reason.
-func (v *visit) doChargeAction(send func(r *cofferv1.Reservation, why string) error) (string, error) {
+func (v *visit) doChargeAction(send func(r *cofferv1.Reservation, reason string) error) (string, error) {
 	r, err := v.reservation()
 	if err != nil {
 		return "", err
 	}
-	why, err := v.attributedReason()
+	reason, err := v.attributedReason()
 	if err != nil {
 		return "", err
 	}
-	return v.done(send(r, why), "order", "id", r.GetOrderId())
+	return v.successURL(send(r, reason), "order", "id", r.GetOrderId())
 }
 
-func refundOfJob(r *cofferv1.Reservation, why string) *cofferv1.RefundRequest {
-	return &cofferv1.RefundRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: why}
+func chargeRefundRequest(r *cofferv1.Reservation, reason string) *cofferv1.RefundRequest {
+	return &cofferv1.RefundRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: reason}
 }
 
 func (v *visit) confirmRefundJob() (*confirmation, error) {
-	const text = "For a job that failed: the wallet gets back what it was charged."
+	const text = "For a failed job: the charged amount is returned to the wallet."
 	return v.chargeForm("Refund", "refund", text, func(r *cofferv1.Reservation) *cofferv1.Command {
-		return &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: refundOfJob(r, "")}}
+		return &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: chargeRefundRequest(r, "")}}
 	})
 }
 
 func (v *visit) refundJob() (string, error) {
-	return v.doChargeAction(func(r *cofferv1.Reservation, why string) error {
-		_, err := v.credits.Refund(v.ctx, refundOfJob(r, why))
+	return v.doChargeAction(func(r *cofferv1.Reservation, reason string) error {
+		_, err := v.credits.Refund(v.ctx, chargeRefundRequest(r, reason))
 		return err
 	})
 }
 
-func reclaimOfJob(r *cofferv1.Reservation, why string) *cofferv1.CreditServiceReclaimRequest {
-	return &cofferv1.CreditServiceReclaimRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: why}
+func chargeReclaimRequest(r *cofferv1.Reservation, reason string) *cofferv1.CreditServiceReclaimRequest {
+	return &cofferv1.CreditServiceReclaimRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: reason}
 }
 
 func (v *visit) confirmReclaimJob() (*confirmation, error) {
-	const text = "For a job that succeeded after all: what went back to the wallet is charged again."
+	const text = "For a job that succeeded after all: the refunded amount is charged again."
 	return v.chargeForm("Reclaim", "reclaim", text, func(r *cofferv1.Reservation) *cofferv1.Command {
-		return &cofferv1.Command{Command: &cofferv1.Command_ReclaimCharge{ReclaimCharge: reclaimOfJob(r, "")}}
+		return &cofferv1.Command{Command: &cofferv1.Command_ReclaimCharge{ReclaimCharge: chargeReclaimRequest(r, "")}}
 	})
 }
 
 func (v *visit) reclaimJob() (string, error) {
-	return v.doChargeAction(func(r *cofferv1.Reservation, why string) error {
-		_, err := v.credits.Reclaim(v.ctx, reclaimOfJob(r, why))
+	return v.doChargeAction(func(r *cofferv1.Reservation, reason string) error {
+		_, err := v.credits.Reclaim(v.ctx, chargeReclaimRequest(r, reason))
 		return err
 	})
 }
 
-func releaseOfJob(r *cofferv1.Reservation, why string) *cofferv1.ReleaseHoldRequest {
-	return &cofferv1.ReleaseHoldRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: why}
+func chargeReleaseRequest(r *cofferv1.Reservation, reason string) *cofferv1.ReleaseHoldRequest {
+	return &cofferv1.ReleaseHoldRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: reason}
 }
 
 func (v *visit) confirmReleaseJob() (*confirmation, error) {
-	const text = "The wallet gets back what is held for the job."
+	const text = "The amount held for the job is returned to the wallet."
 	return v.chargeForm("Release", "release", text, func(r *cofferv1.Reservation) *cofferv1.Command {
-		return &cofferv1.Command{Command: &cofferv1.Command_ReleaseHold{ReleaseHold: releaseOfJob(r, "")}}
+		return &cofferv1.Command{Command: &cofferv1.Command_ReleaseHold{ReleaseHold: chargeReleaseRequest(r, "")}}
 	})
 }
 
 func (v *visit) releaseJob() (string, error) {
-	return v.doChargeAction(func(r *cofferv1.Reservation, why string) error {
-		_, err := v.credits.ReleaseHold(v.ctx, releaseOfJob(r, why))
+	return v.doChargeAction(func(r *cofferv1.Reservation, reason string) error {
+		_, err := v.credits.ReleaseHold(v.ctx, chargeReleaseRequest(r, reason))
 		return err
 	})
 }

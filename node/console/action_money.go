@@ -67,7 +67,7 @@ func (v *visit) fund() (string, error) {
 		return "", err
 	}
 	_, err = v.budgets.FundBudget(v.ctx, m)
-	return v.done(err, "budget", "id", m.GetBudget())
+	return v.successURL(err, "budget", "id", m.GetBudget())
 }
 
 // orderForm returns the base confirmation page for an attempt of an order's benefit.
@@ -96,7 +96,7 @@ func (v *visit) confirmRefund() (*confirmation, error) {
 			amount.Value = strings.ReplaceAll(money.Major(left, cur), ",", "")
 		}
 	} else {
-		amount.Optional, amount.Hint = true, amount.Hint+", divided over all lines. Or say which units come back:"
+		amount.Optional, amount.Hint = true, amount.Hint+", divided over all lines. Or enter the returned units:"
 	}
 	q.Fields = []field{amount}
 	for i, l := range r.GetAllocation().GetLines() {
@@ -152,7 +152,7 @@ func (v *visit) refund() (string, error) {
 		return "", err
 	}
 	_, err = v.reservations.Refund(v.ctx, m)
-	return v.done(err, "order", "id", r.GetOrderId())
+	return v.successURL(err, "order", "id", r.GetOrderId())
 }
 
 func (v *visit) releaseRequest(r *cofferv1.Reservation) *cofferv1.ReleaseRequest {
@@ -183,7 +183,7 @@ func (v *visit) release() (string, error) {
 		return "", err
 	}
 	_, err = v.reservations.Release(v.ctx, m)
-	return v.done(err, "order", "id", r.GetOrderId())
+	return v.successURL(err, "order", "id", r.GetOrderId())
 }
 
 // reclaimRequest builds the request to spend funds that had returned to the budget.
@@ -208,10 +208,10 @@ func (v *visit) confirmReclaim() (*confirmation, error) {
 	amount := v.amountField(r.GetCurrency())
 	amount.Optional, amount.Hint = true, "Empty: all that went back to the budget"
 	q := v.orderForm("Reclaim the money", r)
-	q.Text += " For an order that was paid after all: the budget pays what had gone back to it."
+	q.Text += " For an order that was paid after all: the amount returned to the budget is spent."
 	q.Button, q.CLI = "Reclaim", "coffer order reclaim "+shellQuote(r.GetOrderId())+" "+shellQuote(r.GetBenefitKey())
 	q.Fields = []field{amount, {
-		Name: "payment", Label: "Payment id", Hint: "So that it counts once, whoever else tells of it", Value: v.arg("payment"), Optional: true, Max: maxID,
+		Name: "payment", Label: "Payment id", Hint: "Prevents double counting if the payment is also reported elsewhere", Value: v.arg("payment"), Optional: true, Max: maxID,
 	}, reasonField(v, "Kept in the ledger")}
 	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
 		m, err := v.reclaimRequest(r)
@@ -229,7 +229,7 @@ func (v *visit) reclaim() (string, error) {
 		return "", err
 	}
 	_, err = v.reservations.Reclaim(v.ctx, m)
-	return v.done(err, "order", "id", r.GetOrderId())
+	return v.successURL(err, "order", "id", r.GetOrderId())
 }
 
 // resolvableOps lists the commands whose unknown outcome can be resolved.
@@ -253,7 +253,7 @@ func (v *visit) confirmResolve() (*confirmation, error) {
 	q.Button, q.Danger = "Settle it", true
 	q.Fields = []field{
 		{Name: "command", Label: "Command", Options: resolvableOps, Value: v.arg("command")},
-		{Name: "command_id", Label: "Its payment, refund or operation id", Hint: "Empty where it had none", Value: v.arg("command_id"), Optional: true, Max: maxID},
+		{Name: "command_id", Label: "Its payment, refund or operation id", Hint: "Empty if the command had none", Value: v.arg("command_id"), Optional: true, Max: maxID},
 	}
 	q.CLI = "coffer order resolve " + shellQuote(r.GetOrderId()) + " " + shellQuote(r.GetBenefitKey()) + " --op COMMAND"
 	return v.withPreview(q, r, func() (*cofferv1.PreviewRequest, error) {
@@ -267,5 +267,5 @@ func (v *visit) resolve() (string, error) {
 		return "", err
 	}
 	_, err = v.reservations.Resolve(v.ctx, v.resolveRequest(r))
-	return v.done(err, "order", "id", r.GetOrderId())
+	return v.successURL(err, "order", "id", r.GetOrderId())
 }

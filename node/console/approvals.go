@@ -22,7 +22,7 @@ type approvalsData struct {
 	listPage[approvalRow]
 }
 
-// approvalRow is an approval request with a summary.
+// approvalRow is an approval request with a one-line summary (Asks).
 type approvalRow struct {
 	*cofferv1.Approval
 	Asks string
@@ -57,11 +57,11 @@ func approvalSummary(r *cofferv1.Approval) string {
 	case r.GetPolicy() != nil:
 		return "Change what needs approval"
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
-		return sentence(what) + " " + cmp.Or(r.GetBudget(), r.GetId())
+		return capitalize(what) + " " + cmp.Or(r.GetBudget(), r.GetId())
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
 		return "Refund job " + r.GetOrderId()
 	}
-	return sentence(what) + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
+	return capitalize(what) + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
 }
 
 // approvalData is the template data of the approval page.
@@ -72,26 +72,26 @@ type approvalData struct {
 	Terms []term
 }
 
-func (v *visit) request() (*cofferv1.Approval, error) {
+func (v *visit) loadApproval() (*cofferv1.Approval, error) {
 	res, err := v.approvals.GetApproval(v.ctx, &cofferv1.GetApprovalRequest{ApprovalId: v.arg("id")})
 	return res.GetApproval(), err
 }
 
 func (v *visit) approval() (*page, error) {
-	r, err := v.request()
+	r, err := v.loadApproval()
 	if err != nil {
 		return nil, err
 	}
 	s := r.GetState()
 	d := &approvalData{approvalRow: approvalRow{r, approvalSummary(r)}, Open: s == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || s == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED}
 	if r.GetTotalMinor() != r.GetAmountMinor() {
-		d.Terms = append(d.Terms, term{"With those before", money.Text(r.GetTotalMinor(), r.GetCurrency())})
+		d.Terms = append(d.Terms, term{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
 	d.Terms = append(d.Terms, term{"Budget", r.GetBudget()}, term{"Id", r.GetId()})
 	for _, f := range r.GetValues() {
 		if f.GetField() != "amount_minor" && f.GetField() != "currency" {
 			label, text := money.Field(f.GetField(), f.GetValue(), r.GetCurrency())
-			d.Terms = append(d.Terms, term{sentence(strings.ReplaceAll(label, "_", " ")), text})
+			d.Terms = append(d.Terms, term{capitalize(strings.ReplaceAll(label, "_", " ")), text})
 		}
 	}
 	if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
@@ -117,13 +117,13 @@ func ruleText(r *cofferv1.ApprovalRule) string {
 
 // approvalForm returns the base confirmation page for an approval request.
 func (v *visit) approvalForm(verb, cli string) (*confirmation, *cofferv1.Approval, error) {
-	r, err := v.request()
+	r, err := v.loadApproval()
 	if err != nil {
 		return nil, nil, err
 	}
 	q := &confirmation{
 		Title: verb + " request " + r.GetApprovalId(), Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
-		Text: approvalSummary(r) + ", asked for by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "somebody unknown") + ".",
+		Text: approvalSummary(r) + ", asked for by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
 		CLI:  "coffer approval " + cli + " " + shellQuote(r.GetApprovalId()) + " --seen " + strconv.FormatUint(r.GetVersion(), 10),
 	}
 	if r.GetAmountMinor() > 0 {
@@ -151,13 +151,13 @@ func (v *visit) confirmApprove() (*confirmation, error) {
 		cofferv1.ApprovalOperation_APPROVAL_OPERATION_CHANNEL, cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT:
 		return q, nil // no balance changes, so there is no preview
 	}
-	var now *cofferv1.Reservation
+	var reservation *cofferv1.Reservation
 	if r.GetOrderId() != "" {
-		if now, err = v.reservationOf(r.GetOrderId(), r.GetBenefitKey(), strconv.FormatUint(uint64(r.GetAttempt()), 10)); err != nil {
+		if reservation, err = v.reservationOf(r.GetOrderId(), r.GetBenefitKey(), strconv.FormatUint(uint64(r.GetAttempt()), 10)); err != nil {
 			return nil, err
 		}
 	}
-	if err := v.preview(q, now, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_ApprovalId{ApprovalId: r.GetApprovalId()}}); err != nil {
+	if err := v.preview(q, reservation, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_ApprovalId{ApprovalId: r.GetApprovalId()}}); err != nil {
 		t := userErrorOf(err)
 		q.Fault = &t
 	}
@@ -166,18 +166,18 @@ func (v *visit) confirmApprove() (*confirmation, error) {
 
 func (v *visit) approve() (string, error) {
 	res, err := v.approvals.Approve(v.ctx, &cofferv1.ApproveRequest{ApprovalId: v.arg("id"), Version: v.reviewedVersion(), Reason: v.arg("reason")})
-	return v.done(err, "approval", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
+	return v.successURL(err, "approval", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
 func (v *visit) confirmReject() (*confirmation, error) {
 	q, _, err := v.approvalForm("Reject", "reject")
 	if err == nil {
-		q.Danger, q.Fields = true, []field{reasonField(v, "Whoever asked is told")}
+		q.Danger, q.Fields = true, []field{reasonField(v, "Shown to the requester")}
 	}
 	return q, err
 }
 
 func (v *visit) reject() (string, error) {
 	_, err := v.approvals.Reject(v.ctx, &cofferv1.RejectRequest{ApprovalId: v.arg("id"), Version: v.reviewedVersion(), Reason: v.arg("reason")})
-	return v.done(err, "approval", "id", v.arg("id"))
+	return v.successURL(err, "approval", "id", v.arg("id"))
 }

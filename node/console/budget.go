@@ -33,7 +33,7 @@ func (v *visit) budgetList() (*page, error) {
 	}
 	rows := make([]budgetRow, len(res.GetBudgets()))
 	for i, b := range res.GetBudgets() {
-		rows[i] = v.rowOf(b, nil)
+		rows[i] = v.budgetRowOf(b, nil)
 	}
 	return &page{Title: "Budgets", Area: "Budgets", Name: "budgets", Data: listOf(v, rows, res.GetNextPageToken()), CLI: "coffer budget list"}, nil
 }
@@ -88,11 +88,11 @@ func (v *visit) budget() (*page, error) {
 		}
 		d.Periods = append(d.Periods, link{v.Here("over", p.Key), p.Name, chosen})
 	}
-	recent, err := v.spendingHistory(got.GetBudget(), paceWindow, 1)
+	recent, err := v.spendingHistory(got.GetBudget(), rateWindow, 1)
 	if err != nil {
 		return nil, err
 	}
-	d.budgetRow = v.rowOf(got.GetBudget(), recent)
+	d.budgetRow = v.budgetRowOf(got.GetBudget(), recent)
 	length = max(10*time.Second, min(length, v.now.Sub(d.GetCreateTime().AsTime())))
 	history, err := v.spendingHistory(got.GetBudget(), length, intervals(d.GetBuckets()))
 	if err != nil {
@@ -113,7 +113,7 @@ func (v *visit) budget() (*page, error) {
 		}
 		d.Buckets = res.GetBuckets()[:min(maxBuckets, len(res.GetBuckets()))]
 		if d.Level = "level"; res.GetSkew() >= 1 {
-			d.Level = fmt.Sprintf("the fullest and the emptiest are %.1f equal shares apart", res.GetSkew())
+			d.Level = fmt.Sprintf("the fullest and the emptiest bucket differ by %.1f times the average", res.GetSkew())
 		}
 	}
 	if v.May(cofferv1connect.BudgetServiceListBudgetChangesProcedure) {
@@ -166,7 +166,7 @@ func (v *visit) entries() (*page, error) {
 	return &page{Title: "Ledger of " + id, Area: "Budgets", Name: "entries", Data: d, CLI: fmt.Sprintf("coffer ledger entries %s --bucket %s", shellQuote(id), bucket)}, nil
 }
 
-// proof replays a budget's ledger, in time proportional to its length.
+// proof serves the page that verifies a budget by replaying its ledger, in time proportional to the ledger's length.
 func (v *visit) proof() (*page, error) {
 	id := v.arg("id")
 	res, err := v.ledger.Replay(v.ctx, &cofferv1.ReplayRequest{Budget: id})

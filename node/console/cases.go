@@ -128,7 +128,7 @@ func (v *visit) loadRepair() (res *cofferv1.GetCaseResponse, reservation *coffer
 		if r.GetAttempt() > 1 {
 			subject += "/" + strconv.FormatUint(uint64(r.GetAttempt()), 10)
 		}
-		if subject == res.GetCase().GetSubject() || r.GetBenefitKey() == jobBenefit {
+		if subject == res.GetCase().GetSubject() || r.GetBenefitKey() == chargeBenefit {
 			reservation = r
 		}
 	}
@@ -142,8 +142,8 @@ func (v *visit) confirmRepairCase() (*confirmation, error) {
 	}
 	id := v.arg("id")
 	q := &confirmation{
-		Title: "Mend case " + id, Area: "Cases", Button: sentence(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
-		Text: sentence(res.GetCase().GetEvidence()) + ". What mends it is an entry that names the case; nothing is changed that was written.",
+		Title: "Repair case " + id, Area: "Cases", Button: capitalize(res.GetRepairText()), Danger: true, Back: v.To("case", "id", id),
+		Text: capitalize(res.GetCase().GetEvidence()) + ". What mends it is an entry that names the case; nothing is changed that was written.",
 		CLI:  "coffer case repair " + shellQuote(id),
 	}
 	return q, v.preview(q, reservation, orderPreview(res.GetRepair()))
@@ -160,7 +160,7 @@ func (v *visit) repairCase() (string, error) {
 			err = rejectionOf(e, reservation.GetCurrency())
 		}
 	}
-	return v.done(err, "case", "id", v.arg("id"))
+	return v.successURL(err, "case", "id", v.arg("id"))
 }
 
 func (v *visit) confirmCloseCase() (*confirmation, error) {
@@ -171,7 +171,7 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 	}
 	return &confirmation{
 		Title: "Close case " + id, Area: "Cases", Button: "Close", Back: v.To("case", "id", id),
-		Text:   sentence(res.GetCase().GetEvidence()) + ". Closing it changes nothing about that: say why nothing is to be done. The same difference does not open it again.",
+		Text:   capitalize(res.GetCase().GetEvidence()) + ". Closing it changes nothing about that: say why nothing is to be done. The same difference does not open it again.",
 		Fields: []field{reasonField(v, "Kept with the case"), {Name: "seen", Value: res.GetCase().GetDigest(), Hidden: true}},
 		CLI:    "coffer case close " + shellQuote(id) + " --seen " + res.GetCase().GetDigest(),
 	}, nil
@@ -180,7 +180,7 @@ func (v *visit) confirmCloseCase() (*confirmation, error) {
 func (v *visit) closeCase() (string, error) {
 	id := v.arg("id")
 	_, err := v.caseService.CloseCase(v.ctx, &cofferv1.CloseCaseRequest{CaseId: id, Digest: v.arg("seen"), Reason: v.arg("reason")})
-	return v.done(err, "case", "id", id)
+	return v.successURL(err, "case", "id", id)
 }
 
 func (v *visit) confirmRestoreEvents() (*confirmation, error) {
@@ -191,14 +191,14 @@ func (v *visit) confirmRestoreEvents() (*confirmation, error) {
 	}
 	return &confirmation{
 		Title: "Make the events of " + id + " again", Area: "Cases", Button: "Make them again", Back: v.To("case", "id", id),
-		Text: sentence(res.GetCase().GetEvidence()) + ". They get their place in the order of events, and the sinks that are past it get them now.",
+		Text: capitalize(res.GetCase().GetEvidence()) + ". They get their place in the order of events, and the sinks that are past it get them now.",
 		CLI:  "coffer events restore " + shellQuote(id),
 	}, nil
 }
 
 func (v *visit) restoreEvents() (string, error) {
 	_, err := v.caseService.RestoreEvents(v.ctx, &cofferv1.RestoreEventsRequest{CaseId: v.arg("id")})
-	return v.done(err, "case", "id", v.arg("id"))
+	return v.successURL(err, "case", "id", v.arg("id"))
 }
 
 // factForm returns the base confirmation page for a fact.
@@ -210,7 +210,7 @@ func (v *visit) factForm(verb, cli string) (*confirmation, error) {
 	f := res.GetFact()
 	return &confirmation{
 		Title: verb + " message " + v.arg("id") + " of " + v.arg("source"), Area: "Cases", Button: verb, Back: v.To("cases"),
-		Text: "It says " + enumLabel(f.GetFact().GetKind()) + " for " + f.GetFact().GetOrderId() + ". " + sentence(strings.TrimSuffix(f.GetReason(), ".")) + ".",
+		Text: "It says " + enumLabel(f.GetFact().GetKind()) + " for " + f.GetFact().GetOrderId() + ". " + capitalize(strings.TrimSuffix(f.GetReason(), ".")) + ".",
 		CLI:  "coffer fact " + cli + " " + shellQuote(v.arg("source")) + " " + shellQuote(v.arg("id")),
 	}, nil
 }
@@ -219,13 +219,13 @@ func (v *visit) confirmRetryFact() (*confirmation, error) { return v.factForm("R
 
 func (v *visit) retryFact() (string, error) {
 	_, err := v.facts.RetryFact(v.ctx, &cofferv1.RetryFactRequest{Source: v.arg("source"), EventId: v.arg("id")})
-	return v.done(err, "cases")
+	return v.successURL(err, "cases")
 }
 
 func (v *visit) confirmResolveFact() (*confirmation, error) {
 	q, err := v.factForm("Settle", "resolve")
 	if err == nil {
-		q.Text += " Settling it moves no money: say what was done about it."
+		q.Text += " Settling it moves no money: describe how it was handled."
 		q.Fields = []field{reasonField(v, "Kept with the message")}
 	}
 	return q, err
@@ -233,5 +233,5 @@ func (v *visit) confirmResolveFact() (*confirmation, error) {
 
 func (v *visit) resolveFact() (string, error) {
 	_, err := v.facts.ResolveFact(v.ctx, &cofferv1.ResolveFactRequest{Source: v.arg("source"), EventId: v.arg("id"), Reason: v.arg("reason")})
-	return v.done(err, "cases")
+	return v.successURL(err, "cases")
 }

@@ -25,40 +25,41 @@ func consumed(p *cofferv1.SpendingPoint) int64 {
 	return p.GetBalances().GetFundedMinor() - p.GetBalances().GetAvailableMinor()
 }
 
-// paceWindow is the period over which a rate is measured.
-const paceWindow = 10 * time.Minute
+// rateWindow is the period over which a growth rate is measured.
+const rateWindow = 10 * time.Minute
 
-// pace is the growth of an amount over a time span.
-type pace struct {
+// growthRate is the growth of an amount over a time span.
+type growthRate struct {
 	growth int64
 	span   time.Duration
 }
 
-// paceOf returns the recent growth of sum over points, counting no time before the budget was created.
-func paceOf(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) pace {
+// growthRateOf returns the growth of sum over the last rateWindow of points, excluding time before the budget was
+// created.
+func growthRateOf(sum func(*cofferv1.SpendingPoint) int64, points []*cofferv1.SpendingPoint, created time.Time) growthRate {
 	if len(points) < 2 {
-		return pace{}
+		return growthRate{}
 	}
 	last := points[len(points)-1]
 	to := last.GetTime().AsTime()
 	from := last
-	for i := len(points) - 2; i >= 0 && from.GetTime().AsTime().After(to.Add(-paceWindow)); i-- {
+	for i := len(points) - 2; i >= 0 && from.GetTime().AsTime().After(to.Add(-rateWindow)); i-- {
 		from = points[i]
 	}
 	since := from.GetTime().AsTime()
 	if created.After(since) {
 		since = created
 	}
-	return pace{max(0, sum(last)-sum(from)), to.Sub(since)}
+	return growthRate{max(0, sum(last)-sum(from)), to.Sub(since)}
 }
 
 // perMinute returns the growth per minute. For a span under a minute it returns the total growth.
-func (p pace) perMinute() int64 {
+func (p growthRate) perMinute() int64 {
 	return int64(math.Round(float64(p.growth) * float64(time.Minute) / float64(max(p.span, time.Minute))))
 }
 
 // timeToExhaust estimates when available runs out. ok is false if there is too little data or no end in sight.
-func (p pace) timeToExhaust(available int64) (in time.Duration, ok bool) {
+func (p growthRate) timeToExhaust(available int64) (in time.Duration, ok bool) {
 	if p.span < time.Minute || p.growth <= 0 || available <= 0 {
 		return 0, false
 	}
@@ -111,9 +112,9 @@ func burnDown(title, currency string, points []*cofferv1.SpendingPoint, until ti
 		fmt.Fprintf(&b, `<path class="grid" d="M%g %.1fH%g"/><text x="%g" y="%.1f" text-anchor="end">%s</text>`,
 			chartLeft, a.y(v), chartWidth, chartLeft-8, a.y(v)+4, compactAmount(v, currency))
 	}
-	every, form := ticks(a.end.Sub(from))
+	every, layout := ticks(a.end.Sub(from))
 	for at := from.Truncate(every).Add(every); at.Before(a.end); at = at.Add(every) {
-		fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(a.x(at), chartWidth-16), chartHeight-6, at.Format(form))
+		fmt.Fprintf(&b, `<text x="%.1f" y="%g" text-anchor="middle">%s</text>`, min(a.x(at), chartWidth-16), chartHeight-6, at.Format(layout))
 	}
 	for _, p := range points {
 		fmt.Fprintf(&line, "%.1f,%.1f ", a.x(p.GetTime().AsTime()), a.y(p.GetBalances().GetAvailableMinor()))
@@ -147,7 +148,7 @@ func gridStep(peak int64) int64 {
 }
 
 // ticks returns the interval and time layout of the labels on a time axis.
-func ticks(length time.Duration) (every time.Duration, form string) {
+func ticks(length time.Duration) (every time.Duration, layout string) {
 	const day = 24 * time.Hour
 	for _, every := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute, 30 * time.Minute, time.Hour, 3 * time.Hour, 6 * time.Hour} {
 		if length <= 6*every {

@@ -48,7 +48,7 @@ func (v *visit) cluster() (*page, error) {
 	return &page{Title: "Cluster", Area: "Cluster", Name: "cluster", Data: d, CLI: "coffer cluster status"}, nil
 }
 
-func seconds(s float64) string { return span(time.Duration(s * float64(time.Second))) }
+func seconds(s float64) string { return formatDuration(time.Duration(s * float64(time.Second))) }
 
 func (v *visit) nodeForm(verb, cli, text string) (*confirmation, error) {
 	id := v.arg("id")
@@ -56,7 +56,7 @@ func (v *visit) nodeForm(verb, cli, text string) (*confirmation, error) {
 }
 
 func (v *visit) confirmDrain() (*confirmation, error) {
-	return v.nodeForm("Drain", "", "The other nodes take over its buckets. It serves on, by way of them, until it is stopped.")
+	return v.nodeForm("Drain", "", "The other nodes take over its buckets. It forwards requests to them until it is stopped.")
 }
 
 func (v *visit) drain() (string, error) { return v.setDrain(false) }
@@ -69,17 +69,17 @@ func (v *visit) undrain() (string, error) { return v.setDrain(true) }
 
 func (v *visit) setDrain(undo bool) (string, error) {
 	_, err := v.operator.DrainNode(v.ctx, &cofferv1.DrainNodeRequest{NodeId: v.arg("id"), Undo: undo})
-	return v.done(err, "cluster")
+	return v.successURL(err, "cluster")
 }
 
 func (v *visit) confirmLive() (*confirmation, error) {
 	return &confirmation{
 		Title: "Make this store the live one", Area: "Cluster", Button: "Go live", Danger: true, Back: v.To("cluster"), CLI: "coffer cluster live",
-		Text: "All that waits is sent: events to sinks, questions to payment channels, steps of sagas. If the store that this one was copied from still lives, others get them twice.",
+		Text: "All pending messages are sent: events to sinks, queries to payment channels and saga steps. If the original store is still live, receivers get them twice.",
 	}, nil
 }
 
 func (v *visit) live() (string, error) {
 	_, err := v.operator.GoLive(v.ctx, &cofferv1.GoLiveRequest{})
-	return v.done(err, "cluster")
+	return v.successURL(err, "cluster")
 }

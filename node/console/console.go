@@ -176,7 +176,7 @@ func (c *Console) write(w http.ResponseWriter, status int, name string, data any
 	}
 	if err != nil {
 		c.log.Error().Err(err).Str("page", name).Msg("page failed")
-		http.Error(w, "this page cannot be shown; the node's log says why", http.StatusInternalServerError)
+		http.Error(w, "this page cannot be shown; see the node's log for details", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

@@ -161,27 +161,27 @@ func (v *visit) sinkForm(verb, cli string) (*confirmation, error) {
 func (v *visit) confirmPause() (*confirmation, error) {
 	q, err := v.sinkForm("Pause", "pause")
 	if err == nil {
-		q.Text, q.Fields = "Deliveries stop. What is not delivered is kept, however long that lasts.", []field{reasonField(v, "Shown to everybody who looks at the sink")}
+		q.Text, q.Fields = "Deliveries stop. Undelivered events are kept indefinitely.", []field{reasonField(v, "Shown on the sink's page")}
 	}
 	return q, err
 }
 
 func (v *visit) pause() (string, error) {
 	_, err := v.sinks.PauseSink(v.ctx, &cofferv1.PauseSinkRequest{Name: v.arg("id"), Reason: v.arg("reason")})
-	return v.done(err, "sink", "id", v.arg("id"))
+	return v.successURL(err, "sink", "id", v.arg("id"))
 }
 
 func (v *visit) confirmResume() (*confirmation, error) {
 	q, err := v.sinkForm("Resume", "resume")
 	if err == nil {
-		q.Text = "Deliveries go on where they stopped."
+		q.Text = "Deliveries continue where they stopped."
 	}
 	return q, err
 }
 
 func (v *visit) resume() (string, error) {
 	_, err := v.sinks.ResumeSink(v.ctx, &cofferv1.ResumeSinkRequest{Name: v.arg("id")})
-	return v.done(err, "sink", "id", v.arg("id"))
+	return v.successURL(err, "sink", "id", v.arg("id"))
 }
 
 func (v *visit) confirmRewind() (*confirmation, error) {
@@ -201,7 +201,7 @@ func (v *visit) rewind() (string, error) {
 	}
 	start := &cofferv1.EventStart{At: &cofferv1.EventStart_Time{Time: at}}
 	_, err = v.sinks.RewindSink(v.ctx, &cofferv1.RewindSinkRequest{Name: v.arg("id"), Start: start})
-	return v.done(err, "sink", "id", v.arg("id"))
+	return v.successURL(err, "sink", "id", v.arg("id"))
 }
 
 // parkedForm returns the base confirmation page for a parked key.
@@ -230,24 +230,25 @@ func (v *visit) confirmRetry() (*confirmation, error) {
 
 func (v *visit) retry() (string, error) {
 	_, err := v.sinks.RetryParked(v.ctx, &cofferv1.RetryParkedRequest{Sink: v.arg("sink"), Key: v.arg("id")})
-	return v.done(err, "sink", "id", v.arg("sink"))
+	return v.successURL(err, "sink", "id", v.arg("sink"))
 }
 
 func (v *visit) confirmSkip() (*confirmation, error) {
 	q, err := v.parkedForm("Skip", "skip")
 	if err == nil {
-		q.Danger, q.Text = true, "Sink "+v.arg("sink")+" never gets event "+v.arg("event")+". What waits behind it is delivered."
+		q.Danger, q.Text = true, "Sink "+v.arg("sink")+" never gets event "+v.arg("event")+". The events queued behind it are delivered."
 		q.Fields = []field{reasonField(v, "Kept with the event")}
 	}
 	return q, err
 }
 
-// skip sends the event id, so that nothing is skipped if another event is now first.
+// skip skips a parked event. It sends the event's id, so that nothing is skipped if another event has become the
+// first.
 func (v *visit) skip() (string, error) {
 	req := &cofferv1.SkipParkedRequest{Sink: v.arg("sink"), Key: v.arg("id"), Reason: v.arg("reason"), EventId: v.arg("event")}
 	if req.EventId == "" {
 		return "", badField("The form names no event; open the key again.")
 	}
 	_, err := v.sinks.SkipParked(v.ctx, req)
-	return v.done(err, "sink", "id", v.arg("sink"))
+	return v.successURL(err, "sink", "id", v.arg("sink"))
 }

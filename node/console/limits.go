@@ -21,7 +21,7 @@ func (v *visit) limitRows(names []string) ([]limitRow, error) {
 		l := res.GetLimit()
 		if out[i] = (limitRow{Name: name, Text: limitText(l)}); l.GetPaused() {
 			out[i].Left = "paused"
-		} else if len(l.GetBy()) == 0 { // a global limit has a single usage figure
+		} else if len(l.GetBy()) == 0 { // a limit without attributes has a single usage figure
 			u, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: name})
 			if err != nil {
 				return nil, err

@@ -11,8 +11,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// jobBenefit is the benefit key that marks a wallet charge.
-const jobBenefit = "$job"
+// chargeBenefit is the benefit key that marks a wallet charge.
+const chargeBenefit = "$job"
 
 // searchResult is one row of search results.
 type searchResult struct {
@@ -131,7 +131,7 @@ func (v *visit) orders() (*page, error) {
 	if d.With != "" {
 		name, value, ok := strings.Cut(d.With, "=")
 		if !ok {
-			return nil, badField("Orders are found by what they were reserved with, such as customer=c-17.")
+			return nil, badField("Search by an attribute of the reservation, such as customer=c-17.")
 		}
 		req.Attributes, p.CLI = map[string]string{name: value}, p.CLI+" --attribute "+shellQuote(d.With)
 	} else if d.Budget == "" {
@@ -229,7 +229,7 @@ func (v *visit) order() (*page, error) {
 		currency, d.Attributes = r[0].GetCurrency(), r[0].GetAttributes()
 	}
 	for _, e := range res.GetTimeline() {
-		d.Job = d.Job || e.GetBenefitKey() == jobBenefit
+		d.Job = d.Job || e.GetBenefitKey() == chargeBenefit
 		d.Steps = append(d.Steps, stepOf(e, currency))
 		if e.GetEntry() == nil {
 			continue

@@ -38,15 +38,15 @@ type budgetRow struct {
 	history        []*cofferv1.SpendingPoint
 }
 
-// rowOf returns a budget with its display state and forecast.
-func (v *visit) rowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
+// budgetRowOf returns a budget with its display state and forecast.
+func (v *visit) budgetRowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
 	row := budgetRow{Budget: b, State: enumLabel(b.GetState()), Parts: usageBar(b.GetBalances()), history: history, untilExhausted: 1 << 62}
 	available := b.GetBalances().GetAvailableMinor()
-	p := paceOf(consumed, history, b.GetCreateTime().AsTime())
+	p := growthRateOf(consumed, history, b.GetCreateTime().AsTime())
 	row.Minute = p.perMinute()
 	in, forecast := p.timeToExhaust(available)
 	if forecast {
-		row.Dry, row.untilExhausted = "in "+span(in), in
+		row.Dry, row.untilExhausted = "in "+formatDuration(in), in
 	}
 	if b.GetState() == cofferv1.BudgetState_BUDGET_STATE_OPEN && b.GetBalances().GetFundedMinor() > 0 {
 		switch {
@@ -84,7 +84,7 @@ type overviewData struct {
 }
 
 func (v *visit) overview() (*page, error) {
-	if !v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) { // for example, the monitor role
+	if !v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) { // users such as monitors get the cluster page instead
 		return v.cluster()
 	}
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: overviewBudgets})
@@ -102,7 +102,7 @@ func (v *visit) overview() (*page, error) {
 	for i, b := range res.GetBudgets() {
 		g.Go(func() error {
 			h, err := v.spendingHistory(b, overviewPeriod, n)
-			d.Budgets[i] = v.rowOf(b, h)
+			d.Budgets[i] = v.budgetRowOf(b, h)
 			return err
 		})
 	}
@@ -113,7 +113,7 @@ func (v *visit) overview() (*page, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	d.Every = span(overviewPeriod / time.Duration(n))
+	d.Every = formatDuration(overviewPeriod / time.Duration(n))
 	d.Currencies = currencies(d.Budgets, d.Every)
 	slices.SortStableFunc(d.Budgets, func(a, b budgetRow) int {
 		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(a.untilExhausted, b.untilExhausted), cmp.Compare(b.Minute, a.Minute))
@@ -133,8 +133,8 @@ func (v *visit) overview() (*page, error) {
 	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: d, CLI: "coffer budget list"}, nil
 }
 
-// intervals returns the number of chart intervals for a bucket count. Each interval costs one ledger search per
-// bucket, and a page should load in 100 ms.
+// intervals returns the number of chart intervals for a bucket count. More buckets get fewer intervals, because each
+// interval costs one ledger search per bucket and a page should load in 100 ms.
 func intervals(buckets uint32) uint32 {
 	for _, n := range []uint32{30, 12} {
 		if n*buckets <= 1000 {
@@ -171,7 +171,7 @@ func currencies(budgets []budgetRow, every string) (out []currencyRow) {
 		c.budgets++
 		c.Held += b.GetBalances().GetReservedMinor()
 		c.Available += b.GetBalances().GetAvailableMinor()
-		c.Minute += paceOf(spent, b.history, b.GetCreateTime().AsTime()).perMinute()
+		c.Minute += growthRateOf(spent, b.history, b.GetCreateTime().AsTime()).perMinute()
 		for j := 1; j < len(b.history); j++ {
 			growth := spent(b.history[j]) - spent(b.history[j-1])
 			if c.Spent += growth; len(bar[cur]) < j {
@@ -210,7 +210,7 @@ func (v *visit) openCases() (out []caseSummary, err error) {
 		if n > 1 {
 			text += fmt.Sprintf(" ×%d", n)
 		}
-		out, all = append(out, caseSummary{sentence(text), v.To("cases", "kind", kind)}), all[n:]
+		out, all = append(out, caseSummary{capitalize(text), v.To("cases", "kind", kind)}), all[n:]
 	}
 	if res.GetNextPageToken() != "" {
 		out = append(out, caseSummary{"And more", v.To("cases")})

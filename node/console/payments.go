@@ -62,11 +62,11 @@ func (v *visit) confirmSettlePayment() (*confirmation, error) {
 		return nil, err
 	}
 	why := reasonField(v, "Kept with the payment")
-	why.Label = "How it was found out"
+	why.Label = "How you verified this"
 	return &confirmation{
 		Title: "Settle payment " + id, Area: "Payments", Button: "Settle", Back: v.To("payment", "id", id),
-		Text:   "It is " + enumLabel(res.GetPayment().GetState()) + ". What you say ends it, and the cases about it, and moves the benefits of its order.",
-		Fields: []field{{Name: "result", Label: "What became of it", Value: v.arg("result"), Options: []string{"succeeded", "failed", "closed"}}, why},
+		Text:   "It is " + enumLabel(res.GetPayment().GetState()) + ". Your decision finalizes the payment, closes its cases and updates the benefits of its order.",
+		Fields: []field{{Name: "result", Label: "Outcome", Value: v.arg("result"), Options: []string{"succeeded", "failed", "closed"}}, why},
 		CLI:    "coffer payment settle " + shellQuote(id),
 	}, nil
 }
@@ -75,5 +75,5 @@ func (v *visit) settlePayment() (string, error) {
 	id := v.arg("id")
 	result := cofferv1.PaymentResult(cofferv1.PaymentResult_value["PAYMENT_RESULT_"+strings.ToUpper(v.arg("result"))])
 	_, err := v.payments.SettlePayment(v.ctx, &cofferv1.SettlePaymentRequest{PaymentId: id, Result: result, Reason: v.arg("reason")})
-	return v.done(err, "payment", "id", id)
+	return v.successURL(err, "payment", "id", id)
 }

@@ -99,7 +99,7 @@ func (v *visit) preview(q *confirmation, r *cofferv1.Reservation, c *cofferv1.Pr
 	return nil
 }
 
-// limitChange describes a limit's subject and its remainder before and after a command.
+// limitChange returns a preview row with the amount left under a limit before and after a command.
 func limitChange(before, after *cofferv1.LimitUsage) change {
 	name := []string{"Left of limit " + before.GetLimit()}
 	for _, by := range slices.Sorted(maps.Keys(before.GetAttributes())) {

@@ -55,7 +55,7 @@ func (v *visit) queue() (*page, error) {
 	return &page{Title: "Queue " + id, Area: "Queues", Name: "queue", Data: d, CLI: "coffer queue list " + shellQuote(id) + " --state " + d.State}, nil
 }
 
-// deadLetterForm returns the base confirmation page for a dead letter, which someone else may already have handled.
+// deadLetterForm returns the base confirmation page for a dead letter. The page notes if it has already been handled.
 func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 	queue, id := v.arg("queue"), v.arg("id")
 	res, err := v.queues.GetQueueJob(v.ctx, &cofferv1.GetQueueJobRequest{Queue: queue, JobId: id})
@@ -65,7 +65,7 @@ func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 	j := res.GetJob()
 	q := &confirmation{
 		Title: verb + " job " + id, Area: "Queues", Button: verb, Back: v.To("queue", "id", queue),
-		Text: "It failed for good after " + count(j.GetLeases(), "try", "tries") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
+		Text: "It failed permanently after " + count(j.GetLeases(), "try", "tries") + ": " + strings.TrimSuffix(j.GetLastError(), ".") + ".",
 		CLI:  "coffer queue dead " + cli + " " + shellQuote(queue) + " " + shellQuote(id),
 	}
 	if j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD {
@@ -77,7 +77,7 @@ func (v *visit) deadLetterForm(verb, cli string) (*confirmation, error) {
 func (v *visit) confirmReplay() (*confirmation, error) {
 	q, err := v.deadLetterForm("Replay", "replay")
 	if err == nil {
-		q.Text += " Replayed, it has all its tries again."
+		q.Text += " Replaying it resets its attempt count."
 	}
 	return q, err
 }
@@ -85,14 +85,14 @@ func (v *visit) confirmReplay() (*confirmation, error) {
 func (v *visit) replay() (string, error) {
 	queue := v.arg("queue")
 	_, err := v.queues.ReplayDeadLetter(v.ctx, &cofferv1.ReplayDeadLetterRequest{Queue: queue, JobId: v.arg("id")})
-	return v.done(err, "queue", "id", queue)
+	return v.successURL(err, "queue", "id", queue)
 }
 
 func (v *visit) confirmDiscard() (*confirmation, error) {
 	q, err := v.deadLetterForm("Discard", "discard")
 	if err == nil {
 		q.Danger, q.Fields = true, []field{reasonField(v, "Kept with the job")}
-		q.Text += " Discarded, it is never done."
+		q.Text += " A discarded job is never run."
 	}
 	return q, err
 }
@@ -100,5 +100,5 @@ func (v *visit) confirmDiscard() (*confirmation, error) {
 func (v *visit) discard() (string, error) {
 	queue := v.arg("queue")
 	_, err := v.queues.DiscardDeadLetter(v.ctx, &cofferv1.DiscardDeadLetterRequest{Queue: queue, JobId: v.arg("id"), Reason: v.arg("reason")})
-	return v.done(err, "queue", "id", queue)
+	return v.successURL(err, "queue", "id", queue)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// regionRow is another region.
+// regionRow is a remote region with its display state.
 type regionRow struct {
 	*cofferv1.Region
 	State string
@@ -60,7 +60,7 @@ func (v *visit) confirmUndrainRegion() (*confirmation, error) {
 	id := v.arg("id")
 	return &confirmation{
 		Title: "Let region " + id + " have money again", Area: "Cluster", Button: "Let it have money", Back: v.To("cluster"), CLI: "coffer region drain " + shellQuote(id) + " --undo",
-		Text: "It gets its part of shared budgets back.",
+		Text: "The region gets its share of shared budgets again.",
 	}, nil
 }
 
@@ -68,13 +68,14 @@ func (v *visit) undrainRegion() (string, error) { return v.setDrainRegion(true) 
 
 func (v *visit) setDrainRegion(undo bool) (string, error) {
 	_, err := v.operator.DrainRegion(v.ctx, &cofferv1.DrainRegionRequest{Region: v.arg("id"), Undo: undo})
-	return v.done(err, "cluster")
+	return v.successURL(err, "cluster")
 }
 
-// regionList matches what unconfirmed returns, so that a link cannot put other text on a page.
+// regionList matches a comma-separated list of region names. Validating the URL parameter keeps a crafted link from
+// putting arbitrary text on a page.
 var regionList = regexp.MustCompile(`^[a-z0-9-]{1,32}(,[a-z0-9-]{1,32})*$`)
 
-// unconfirmed returns the regions that have not confirmed a change, as a URL parameter.
+// unconfirmed returns the regions that have not confirmed a change, as a comma-separated URL parameter.
 func unconfirmed(r *cofferv1.RegionConfirmations) string {
 	return strings.Join(r.GetUnconfirmed(), ",")
 }

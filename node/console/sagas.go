@@ -68,7 +68,7 @@ func (v *visit) sagaForm(verb, cli, text string, needsReason bool) (*confirmatio
 		CLI: "coffer saga " + cli + " " + shellQuote(id),
 	}
 	if needsReason {
-		q.Fields = []field{reasonField(v, "Kept in the saga's story")}
+		q.Fields = []field{reasonField(v, "Kept in the saga's history")}
 	}
 	return q, nil
 }
@@ -79,7 +79,7 @@ func (v *visit) confirmRetrySaga() (*confirmation, error) {
 
 func (v *visit) retrySaga() (string, error) {
 	_, err := v.sagas.RetrySaga(v.ctx, &cofferv1.RetrySagaRequest{SagaId: v.arg("id")})
-	return v.done(err, "saga", "id", v.arg("id"))
+	return v.successURL(err, "saga", "id", v.arg("id"))
 }
 
 func (v *visit) confirmCompensateSaga() (*confirmation, error) {
@@ -92,7 +92,7 @@ func (v *visit) confirmCompensateSaga() (*confirmation, error) {
 
 func (v *visit) compensateSaga() (string, error) {
 	_, err := v.sagas.CompensateSaga(v.ctx, &cofferv1.CompensateSagaRequest{SagaId: v.arg("id"), Reason: v.arg("reason")})
-	return v.done(err, "saga", "id", v.arg("id"))
+	return v.successURL(err, "saga", "id", v.arg("id"))
 }
 
 func (v *visit) confirmStopSaga() (*confirmation, error) {
@@ -101,20 +101,20 @@ func (v *visit) confirmStopSaga() (*confirmation, error) {
 
 func (v *visit) stopSaga() (string, error) {
 	_, err := v.sagas.StopSaga(v.ctx, &cofferv1.StopSagaRequest{SagaId: v.arg("id"), Reason: v.arg("reason")})
-	return v.done(err, "saga", "id", v.arg("id"))
+	return v.successURL(err, "saga", "id", v.arg("id"))
 }
 
 func (v *visit) confirmResumeSaga() (*confirmation, error) {
-	return v.sagaForm("Resume", "resume", "It goes on where it was stopped.", false)
+	return v.sagaForm("Resume", "resume", "It continues where it was stopped.", false)
 }
 
 func (v *visit) resumeSaga() (string, error) {
 	_, err := v.sagas.ResumeSaga(v.ctx, &cofferv1.ResumeSagaRequest{SagaId: v.arg("id")})
-	return v.done(err, "saga", "id", v.arg("id"))
+	return v.successURL(err, "saga", "id", v.arg("id"))
 }
 
 func (v *visit) confirmSettleSaga() (*confirmation, error) {
-	q, err := v.sagaForm("Settle", "settle", "Do by hand what step "+v.arg("step")+" could not, and say here what you did. It counts as done then.", true)
+	q, err := v.sagaForm("Settle", "settle", "Do by hand what step "+v.arg("step")+" could not, and describe it here. The step then counts as done.", true)
 	if err == nil {
 		q.CLI += " " + shellQuote(v.arg("step"))
 		q.Fields[0].Label = "What you did"
@@ -125,5 +125,5 @@ func (v *visit) confirmSettleSaga() (*confirmation, error) {
 
 func (v *visit) settleSaga() (string, error) {
 	_, err := v.sagas.SettleSagaStep(v.ctx, &cofferv1.SettleSagaStepRequest{SagaId: v.arg("id"), Step: v.arg("step"), Reason: v.arg("reason")})
-	return v.done(err, "saga", "id", v.arg("id"))
+	return v.successURL(err, "saga", "id", v.arg("id"))
 }

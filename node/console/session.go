@@ -33,7 +33,7 @@ func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 		header.Set("Cache-Control", "no-store")
 		r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 		if !c.server.AsksForTokens() && !isLocal(r) {
-			c.fail(w, http.StatusForbidden, "The console is for this machine alone",
+			c.fail(w, http.StatusForbidden, "The console is available only on this machine",
 				"Coffer asks for no tokens here, so whoever opens this page could do everything. Open it on the machine itself as http://localhost, or make tokens with coffer token new and set tokens.")
 			return
 		}
@@ -67,7 +67,7 @@ func (c *Console) authenticated(h func(*visit)) http.HandlerFunc {
 		person, known, err := c.server.Person(r.Context(), secret)
 		if err != nil {
 			c.log.Error().Err(err).Msg("session cannot be read")
-			c.fail(w, http.StatusServiceUnavailable, "The store does not answer", "Without it nobody can be told from anybody else. Try again in a moment.")
+			c.fail(w, http.StatusServiceUnavailable, "The store does not answer", "Your session cannot be verified without it. Try again in a moment.")
 			return
 		}
 		if !known {

@@ -42,35 +42,35 @@ func previewTerms(b *cofferv1.Budget) []term {
 }
 
 // lateCommitLabels describes the late commit policies, indexed by enum value.
-var lateCommitLabels = []string{"", "is refused", "takes the money again, if it is there", "opens a case for a person"}
+var lateCommitLabels = []string{"", "is refused", "reclaims the funds, if available", "opens a case for a person"}
 
 // terms returns a budget's settings in a fixed order. Unset ones have empty text.
 func terms(b *cofferv1.Budget) []term {
 	p, a := b.GetPolicy(), b.GetAlerts()
-	over, strict, without, frozen := percent(p.GetOverCommit().GetPercent()), "", "", "its ledger does not agree with itself"
+	overCommit, strict, whenUnavailable, frozen := percent(p.GetOverCommit().GetPercent()), "", "", "its ledger does not agree with itself"
 	if p.GetRisk() == cofferv1.RiskClass_RISK_CLASS_STRICT {
 		frozen += ", or an order is held twice, or paid and not spent"
 	}
 	if v := p.GetOverCommit().GetAmountMinor(); v > 0 {
-		over = strings.TrimPrefix(over+" or "+money.Text(v, b.GetCurrency()), " or ")
+		overCommit = strings.TrimPrefix(overCommit+" or "+money.Text(v, b.GetCurrency()), " or ")
 	}
 	if p.GetExhaustion() == cofferv1.Exhaustion_EXHAUSTION_STRICT {
 		strict = "is refused"
 	}
 	if p.GetOnUnavailable() == cofferv1.OnUnavailable_ON_UNAVAILABLE_SKIP_BENEFIT {
-		without = "go on without the benefit"
+		whenUnavailable = "proceed without the benefit"
 	}
 	return []term{
 		{"New orders from", displayTime(b.GetStartTime())},
 		{"New orders until", displayTime(b.GetEndTime())},
 		{"Alert when spent or held", percent(a.GetSpentPercent())},
-		{"Alert before it is dry", duration(a.GetDryWithin().AsDuration())},
+		{"Alert before funds run out", duration(a.GetDryWithin().AsDuration())},
 		{"A payment after the hold has lapsed", lateCommitLabels[max(1, p.GetLateCommit())]},
-		{"An order may cost more than was held, by", over},
-		{"A hold lasts at most", span(p.GetMaxLifetime().AsDuration())},
+		{"An order may cost more than was held, by", overCommit},
+		{"A hold lasts at most", formatDuration(p.GetMaxLifetime().AsDuration())},
 		{"An order that its own bucket cannot pay", strict},
-		{"While the store does not answer, orders", without},
-		{"It freezes by itself once", frozen},
+		{"While the store does not answer, orders", whenUnavailable},
+		{"It freezes automatically when", frozen},
 		{"Refunds once it is closed go to", p.GetReversalSink()},
 		{"Name", b.GetDisplayName()},
 	}
@@ -110,8 +110,8 @@ func inputTime(t *timestamppb.Timestamp) string {
 
 // parseInputTime parses a datetime-local value. Browsers omit zero seconds.
 func parseInputTime(s string) (*timestamppb.Timestamp, error) {
-	for _, form := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05"} {
-		if t, err := time.Parse(form, s); err == nil {
+	for _, layout := range []string{"2006-01-02T15:04", "2006-01-02T15:04:05"} {
+		if t, err := time.Parse(layout, s); err == nil {
 			return timestamppb.New(t), nil
 		}
 	}

@@ -180,7 +180,7 @@ func (f frame) Areas() (out []link) {
 	return out
 }
 
-// Said returns the success message of the action that redirected here.
+// Said returns the flash message: the success message of the action that redirected to this page.
 func (f frame) Said() string {
 	q := f.r.URL.Query()
 	msg := actions[q.Get("said")].flash
@@ -243,14 +243,14 @@ func userErrorOf(err error) userError {
 		code = r.code
 	}
 	t := userError{
-		Title: "The server failed", Text: "The log of the node says why.",
+		Title: "The server failed", Text: "See the node's log for details.",
 		status: cmp.Or(statuses[code], http.StatusInternalServerError), unknown: code == connect.CodeDeadlineExceeded,
 	}
 	d := detailOf(err)
 	if d == nil {
 		return t
 	}
-	t.Title = sentence(strings.ReplaceAll(strings.ToLower(d.GetReason()), "_", " "))
+	t.Title = capitalize(strings.ReplaceAll(strings.ToLower(d.GetReason()), "_", " "))
 	words := []string{d.GetField(), d.GetValue(), d.GetMessage()}
 	if t.Text = strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " "); d.GetLimit() != "" {
 		t.Text += " (allowed: " + d.GetLimit() + ")"
@@ -259,9 +259,9 @@ func userErrorOf(err error) userError {
 	if field, rest, ok := strings.Cut(t.Text, " "); ok && d.GetField() != "" {
 		t.Text = strings.ReplaceAll(field, "_", " ") + " " + rest
 	}
-	t.Text = sentence(t.Text) + "."
+	t.Text = capitalize(t.Text) + "."
 	if d.GetNext() != "" {
-		t.Next = sentence(d.GetNext()) + "."
+		t.Next = capitalize(d.GetNext()) + "."
 	}
 	return t
 }

@@ -30,7 +30,7 @@ var templateFuncs = template.FuncMap{
 	"text":     formatPayload,
 	"some":     amountOrDash,
 	"delta":    delta,
-	"sentence": sentence,
+	"sentence": capitalize,
 	"answer":   unquoteReason,
 	"reclaims": reclaimAction,
 }
@@ -42,12 +42,12 @@ func timeElement(t *timestamppb.Timestamp) template.HTML {
 		return "–"
 	}
 	at := t.AsTime()
-	form := "2 Jan 15:04:05"
+	layout := "2 Jan 15:04:05"
 	if at.Year() != time.Now().UTC().Year() {
-		form = "2 Jan 2006, 15:04:05"
+		layout = "2 Jan 2006, 15:04:05"
 	}
 	return template.HTML(fmt.Sprintf(`<time datetime="%s" title="%s">%s</time>`, //nolint:gosec // digits and letters of a time
-		at.Format(time.RFC3339Nano), at.Format("2006-01-02 15:04:05.000 UTC"), at.Format(form)))
+		at.Format(time.RFC3339Nano), at.Format("2006-01-02 15:04:05.000 UTC"), at.Format(layout)))
 }
 
 // since formats t relative to now, such as "5 min ago" or "in 2 h".
@@ -58,15 +58,15 @@ func since(t *timestamppb.Timestamp, now time.Time) string {
 	d := now.Sub(t.AsTime())
 	switch {
 	case d < 0:
-		return "in " + span(-d)
+		return "in " + formatDuration(-d)
 	case d < time.Second:
 		return "now"
 	}
-	return span(d) + " ago"
+	return formatDuration(d) + " ago"
 }
 
-// span formats a duration in its largest unit.
-func span(d time.Duration) string {
+// formatDuration formats a duration in its largest unit.
+func formatDuration(d time.Duration) string {
 	switch {
 	case d < time.Minute:
 		return fmt.Sprintf("%d s", max(0, int(d.Seconds())))
@@ -105,8 +105,8 @@ func delta(v int64, currency string) template.HTML {
 	return amountOrDash(v, currency)
 }
 
-// sentence capitalizes the first letter of s.
-func sentence(s string) string {
+// capitalize converts the first letter of s to upper case.
+func capitalize(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
 	if n == 0 {
 		return ""
@@ -139,8 +139,8 @@ func wordsOf(name string) string { return strings.ToLower(strings.ReplaceAll(nam
 // displayNames maps ledger terms to the words used in the console's columns.
 var displayNames = map[string]string{"BREAKAGE": "expired", "DEFUND": "taken out", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded"}
 
-// stateClasses maps states to CSS classes: "held" is pending, "bad" needs attention, and "past" is finished. Healthy
-// states have none.
+// stateClasses maps states to CSS classes: "held" for pending states, "bad" for those that need attention, and "past"
+// for finished ones. Healthy states have no class.
 var stateClasses = map[string]string{
 	"held": "held", "leased": "held", "nearly dry": "held", "draining": "held", "drained": "held", "paused": "held", "pending": "held", "retrying": "held", "behind": "held",
 	"processing": "held", "refunding": "held", "created": "held", "unknown": "bad", "refund unknown": "bad", "failed": "past", "revoked": "past",
@@ -163,11 +163,11 @@ func stateBadge(v any) template.HTML {
 
 // reclaimAction returns the action that spends a reservation's returned funds again, or "" if none were returned.
 func reclaimAction(benefit string, s cofferv1.ReservationState) string {
-	back := s == cofferv1.ReservationState_RESERVATION_STATE_RELEASED || s == cofferv1.ReservationState_RESERVATION_STATE_EXPIRED
+	returned := s == cofferv1.ReservationState_RESERVATION_STATE_RELEASED || s == cofferv1.ReservationState_RESERVATION_STATE_EXPIRED
 	switch {
-	case benefit == jobBenefit && (back || s == cofferv1.ReservationState_RESERVATION_STATE_REVERSED):
+	case benefit == chargeBenefit && (returned || s == cofferv1.ReservationState_RESERVATION_STATE_REVERSED):
 		return "reclaim-job"
-	case benefit != jobBenefit && back:
+	case benefit != chargeBenefit && returned:
 		return "reclaim"
 	}
 	return ""
@@ -192,7 +192,7 @@ func formatPayload(b []byte) string {
 		b = lines.Bytes()
 	}
 	if !utf8.Valid(b) {
-		return fmt.Sprintf("%d bytes that are no text", len(b))
+		return fmt.Sprintf("%d bytes of binary data", len(b))
 	}
 	if len(b) > shownBytes {
 		return strings.ToValidUTF8(string(b[:shownBytes]), "") + fmt.Sprintf("\n… %d bytes more", len(b)-shownBytes)

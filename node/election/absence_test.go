@@ -17,7 +17,7 @@ func TestNoLeader(t *testing.T) {
 		cut := time.Now()
 		time.Sleep(5 * time.Minute)
 		for m, silent := range map[*member][]string{n1: {"n2=n2:1", "n3=n3:1"}, n2: {"n1=n1:1", "n3=n3:1"}} {
-			got := m.book.with(noLeader, time.Time{})
+			got := m.book.with(noLeaderMessage, time.Time{})
 			if len(got) != 3 {
 				t.Fatalf("%s warned %d times in 5m, want 3: %+v", m.id, len(got), got)
 			}
@@ -39,11 +39,11 @@ func TestNoLeader(t *testing.T) {
 		led := s.leader(nil)
 		time.Sleep(2 * time.Minute)
 		for _, m := range s.members {
-			l := m.book.one(s.T, leaderAgain, time.Time{})
+			l := m.book.one(s.T, leaderFoundMessage, time.Time{})
 			if l.Level != "info" || l.Leader != led.id || l.at.Before(healed) || time.Duration(l.LeaderlessMS)*time.Millisecond < 4*time.Minute {
 				t.Errorf("%s: %+v, want leader %s after 5m", m.id, l, led.id)
 			}
-			if got := m.book.with(noLeader, healed); len(got) > 0 {
+			if got := m.book.with(noLeaderMessage, healed); len(got) > 0 {
 				t.Errorf("%s warns although %s leads: %+v", m.id, led.id, got)
 			}
 		}

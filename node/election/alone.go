@@ -18,9 +18,9 @@ const (
 	takeoverAfter = 15 * time.Second
 )
 
-// standbyMessage is logged when a node without peers loses the lead.
+// standbyMessage is logged when a node without peers loses leadership.
 const standbyMessage = "another process over this store leads, and this one stands by; cluster.peers is not set here: " +
-	"if both are nodes of one cluster, set it to the same on each"
+	"if both are nodes of one cluster, set it to the same value on each"
 
 // Alone is the elector of a node without peers. It claims the store's next term at startup, which fences any earlier
 // process on the same store. If that process is still alive, it stands by and takes over when the leader's heartbeats

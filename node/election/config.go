@@ -44,7 +44,7 @@ func ParsePeers(s string) ([]Peer, error) {
 			return nil, fmt.Errorf("peer %.80q has an id of %d bytes (allowed: 1 to %d)", part, len(id), ledger.MaxIDBytes)
 		}
 		if seen[id] || seen["="+addr] {
-			return nil, fmt.Errorf("peer %.80q has the id or the address of another one", part)
+			return nil, fmt.Errorf("peer %.80q has the same id or address as another peer", part)
 		}
 		seen[id], seen["="+addr] = true, true
 		out = append(out, Peer{id, addr})

@@ -28,9 +28,9 @@ const (
 	reopenAfter = time.Second
 )
 
-// ledElsewhere is logged when Raft and the store disagree about the leader.
-const ledElsewhere = "the lead was claimed outside of this cluster's elections; a node that is configured without these cluster.peers may be " +
-	"running over the same store"
+// externalLeaderMessage is logged when Raft and the store disagree about the leader.
+const externalLeaderMessage = "the lead was claimed outside of this cluster's elections; a node that is configured without these cluster.peers may be " +
+	"running on the same store"
 
 // Parts holds Raft's transport and storage.
 type Parts struct {
@@ -74,7 +74,7 @@ func (r *Raft) Run(ctx context.Context, lead Lead) error {
 		}
 		// Raft elected this node, but a node outside the cluster holds a later term in the store. Restart Raft above
 		// that term.
-		r.log.Warn().Err(err).Msg(ledElsewhere)
+		r.log.Warn().Err(err).Msg(externalLeaderMessage)
 		pause.For(ctx, reopenAfter)
 	}
 }
@@ -204,7 +204,7 @@ func (r *Raft) refreshStatus(node *raft.Raft, leaderless *absence) (warn bool) {
 		}
 	})
 	if leaderless.warned && id != "" {
-		r.log.Info().Str("leader", string(id)).Dur("leaderless_ms", time.Since(leaderless.since)).Msg(leaderAgain)
+		r.log.Info().Str("leader", string(id)).Dur("leaderless_ms", time.Since(leaderless.since)).Msg(leaderFoundMessage)
 	}
 	return leaderless.observe(string(id), time.Now())
 }
@@ -217,7 +217,7 @@ func (r *Raft) warnNoLeader(leaderless *absence, unreachable []string) {
 	}
 	leaderless.warned = true
 	r.log.Warn().Time("since", leaderless.since).Dur("leaderless_ms", time.Since(leaderless.since)).
-		Int("peers", len(r.cfg.Peers)).Strs("silent_peers", unreachable).Msg(noLeader)
+		Int("peers", len(r.cfg.Peers)).Strs("silent_peers", unreachable).Msg(noLeaderMessage)
 }
 
 // isLeader reports whether node is the leader in the given term.
@@ -280,7 +280,7 @@ func (r *Raft) claimAndLead(ctx context.Context, node *raft.Raft, term uint64, l
 	g.Go(func() error { return leadWithHeartbeats(db.WithTerm(gctx, term), r.fence, r.log, lead) })
 	g.Go(func() error { r.syncPeers(node); return nil })
 	err := g.Wait()
-	r.log.Info().Uint64("term", term).Bool("fenced", Fenced(err)).Msg("this node leads no longer")
+	r.log.Info().Uint64("term", term).Bool("fenced", Fenced(err)).Msg("this node is no longer the leader")
 	return err
 }
 

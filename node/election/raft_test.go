@@ -183,7 +183,7 @@ func TestTermAboveRaft(t *testing.T) {
 		s.fund(first)
 		s.hold(first, 0, 50, 5*time.Second)
 		s.expired(first, 50)
-		got := first.book.one(s.T, ledElsewhere, time.Time{})
+		got := first.book.one(s.T, externalLeaderMessage, time.Time{})
 		if want := fmt.Sprintf("in which %q leads", "stranger"); got.Level != "warn" || !strings.Contains(got.Error, want) {
 			t.Errorf("log %+v, want a warning with %q", got, want)
 		}
@@ -217,7 +217,7 @@ func TestStrangerStandsBy(t *testing.T) {
 		}
 		n := 0
 		for _, m := range s.members {
-			n += len(m.book.with(ledElsewhere, time.Time{}))
+			n += len(m.book.with(externalLeaderMessage, time.Time{}))
 		}
 		if n == 0 || n > 3 {
 			t.Errorf("%d warnings that the lead was claimed elsewhere, want 1 to 3", n)

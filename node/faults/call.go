@@ -22,8 +22,8 @@ import (
 // client.
 var exemptServices = []string{cofferv1connect.LedgerServiceName, cofferv1connect.OperatorServiceName, cofferv1connect.SinkServiceName}
 
-// errCut aborts a call whose connection is being dropped.
-var errCut = connect.NewError(connect.CodeUnavailable, "the connection was lost")
+// errConnectionLost aborts a call whose connection is being dropped.
+var errConnectionLost = connect.NewError(connect.CodeUnavailable, "the connection was lost")
 
 // Intercept injects faults into calls. It must be the outermost interceptor, or the others would treat a dropped
 // connection as a server bug.
@@ -43,7 +43,7 @@ func (f *Faults) Intercept(next connect.ServerFunc) connect.ServerFunc {
 		case info.Protocol == connect.ProtocolNameGRPC:
 			// Other calls share the HTTP/2 connection, so it cannot be dropped. Return the code that a client library
 			// reports for a lost connection.
-			return errCut
+			return errConnectionLost
 		default:
 			panic(http.ErrAbortHandler)
 		}
@@ -75,7 +75,7 @@ func (c *call) Receive(msg any) error {
 	}
 	switch c.fault = c.faults.choose(c.tenant, nameOf(m), m, callKinds); c.fault.Kind {
 	case RequestLost:
-		return errCut
+		return errConnectionLost
 	case Refused:
 		return c.fault.rejection()
 	default:
@@ -105,7 +105,7 @@ func (c *call) receiveBatch(batch *cofferv1.ExecuteRequest) {
 // Send sends a response or stream message, unless the fault drops it.
 func (c *call) Send(msg any) error {
 	if c.fault.Kind.dropsConnection() {
-		return errCut
+		return errConnectionLost
 	}
 	c.delay()
 	switch m := msg.(type) {
@@ -133,7 +133,7 @@ func (c *call) sendEvent(e *cofferv1.Event, m *cofferv1.SubscribeResponse) error
 		return c.ServerStream.Send(m)
 	case fault.Kind == StreamCut:
 		c.fault = fault
-		return errCut
+		return errConnectionLost
 	}
 	return err
 }
@@ -149,17 +149,17 @@ func (c *call) delay() {
 // dropsConnection reports whether a fault ends the connection.
 func (k Kind) dropsConnection() bool { return k == RequestLost || k == AnswerLost || k == StreamCut }
 
-// rejection returns the API error that stands in for the fault, as in a batch, whose connection is shared. It returns
-// nil if the response is unaffected.
+// rejection returns the API error that represents the fault. A batch uses it instead of dropping the connection,
+// which other commands share. It returns nil if the fault does not affect the response.
 func (f *Fault) rejection() *ledger.Rejection {
 	switch f.Kind {
 	case Refused:
 		return &ledger.Rejection{
-			Code: ledger.Overloaded, Message: "this server refuses some calls on purpose (coffer dev --faults)",
+			Code: ledger.Overloaded, Message: "this server rejects some calls on purpose (coffer dev --faults)",
 			RetryAfter: time.Duration(f.DelayMS) * time.Millisecond,
 		}
 	case RequestLost, AnswerLost:
-		return &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "this server loses some answers on purpose (coffer dev --faults)"}
+		return &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "this server drops some responses on purpose (coffer dev --faults)"}
 	default:
 		return nil
 	}

@@ -12,9 +12,9 @@ func TestDecide(t *testing.T) {
 	const requests = 16_000
 	all := func(seed uint64) (kinds []Kind) {
 		for request := range uint64(requests) {
-			for nth := 1; nth <= maxRepeated+2; nth++ {
+			for nth := 1; nth <= maxFaultyAttempts+2; nth++ {
 				k, _ := decide(seed, request, nth, callKinds)
-				if nth > maxRepeated && k != "" {
+				if nth > maxFaultyAttempts && k != "" {
 					t.Fatalf("seed %d: request %d meets %q when it comes for the %dth time", seed, request, k, nth)
 				}
 				kinds = append(kinds, k)
@@ -38,11 +38,11 @@ func TestDecide(t *testing.T) {
 	}
 	// Each kind hits one request in 16, and two seeds agree on one in 16 of those.
 	for _, k := range callKinds {
-		if n, want := times[k], requests*maxRepeated/oneIn; n < want*9/10 || n > want*11/10 {
+		if n, want := times[k], requests*maxFaultyAttempts/oneIn; n < want*9/10 || n > want*11/10 {
 			t.Errorf("%q happens %d times, want about %d", k, n, want)
 		}
 	}
-	if want := requests * maxRepeated * len(callKinds) / oneIn / oneIn; same > 2*want {
+	if want := requests * maxFaultyAttempts * len(callKinds) / oneIn / oneIn; same > 2*want {
 		t.Errorf("seeds 7 and 8 decide the same %d times, want about %d", same, want)
 	}
 }

@@ -45,8 +45,8 @@ var (
 )
 
 const (
-	// maxRepeated is the number of attempts of a request that can get a fault.
-	maxRepeated = 3
+	// maxFaultyAttempts is the number of attempts of one request that may get a fault. Later attempts run normally.
+	maxFaultyAttempts = 3
 	// maxDelay is the longest response delay. A rejection's retry delay is at most a tenth of it.
 	maxDelay = 3 * time.Second
 	// oneIn is the inverse probability of each kind. With four kinds, one call in four gets a fault.
@@ -63,7 +63,7 @@ const (
 // It is a pure function.
 func decide(seed, request uint64, nth int, kinds []Kind) (k Kind, draw uint64) {
 	h := ledger.Hash64(seed, strconv.FormatUint(request, 16), strconv.Itoa(nth))
-	if i := h % oneIn; nth <= maxRepeated && i < uint64(len(kinds)) {
+	if i := h % oneIn; nth <= maxFaultyAttempts && i < uint64(len(kinds)) {
 		k = kinds[i]
 	}
 	return k, h / oneIn
@@ -140,7 +140,7 @@ func (f *Faults) choose(tenant, call string, m proto.Message, kinds []Kind) Faul
 	if fault.DelayMS > 0 {
 		line = line.Int64("delay_ms", fault.DelayMS)
 	}
-	line.Msg("misbehaved on purpose")
+	line.Msg("fault injected")
 	return fault
 }
 

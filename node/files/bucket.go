@@ -77,13 +77,13 @@ func (b *bucket) create(ctx context.Context, key string, from io.Reader, size in
 	return b.wrapError("write", key, err)
 }
 
-// markerName is an object that explains the bucket's contents.
+// markerName is the name of a text object that describes the bucket's contents.
 const markerName = "coffer-archive.txt"
 
 const markerText = "Files of a coffer archive. Never change or remove them: a ledger goes on where they end.\n"
 
 // errOverwrites rejects a server on which two nodes could overwrite each other's files.
-var errOverwrites = errors.New("the server does not heed If-None-Match, and would replace files; use one that does, or a folder")
+var errOverwrites = errors.New("the server ignores If-None-Match and could overwrite files; use a server that honors it, or a directory")
 
 // check verifies once that the server does not overwrite objects, by uploading the marker twice.
 func (b *bucket) check(ctx context.Context) error {

@@ -38,7 +38,7 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 		return c, err
 	}
 	if digest != ([32]byte{}) && c.Digest != digest {
-		return c, fmt.Errorf("%s: %w: its SHA-256 is %x, and was %x", name, ErrChanged, c.Digest, digest)
+		return c, fmt.Errorf("%s: %w: its SHA-256 is %x, expected %x", name, ErrChanged, c.Digest, digest)
 	}
 	r, err := open(from, size)
 	if err != nil {
@@ -54,7 +54,7 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 		}
 	}
 	if p.cut < len(r.header.Cuts) || len(p.lines) > 0 {
-		return p.Checked, fmt.Errorf("%s: %w: it ends too early", name, ErrChanged)
+		return p.Checked, fmt.Errorf("%s: %w: it is truncated", name, ErrChanged)
 	}
 	return p.Checked, nil
 }
@@ -63,9 +63,9 @@ func (f *Files) Check(ctx context.Context, name string, digest [32]byte) (c Chec
 type verifier struct {
 	Checked
 	keys  schema.Keys
-	lines []line // lines read since the last stored row
+	lines []line // lines read since the last one that holds a raw store row
 	want  []line // their expected values
-	cut   int    // index of the current cut
+	cut   int    // index in Header.Cuts of the bucket range being checked
 	seq   uint64 // sequence number of the last entry
 	at    archive.Point
 	order []byte // the key of the last order

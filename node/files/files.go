@@ -54,7 +54,7 @@ func New(location string, getenv func(string) string) (*Files, error) {
 func (f *Files) Write(ctx context.Context, name string, content archive.Source) (sealed archive.Sealed, err error) {
 	temp, err := f.temp()
 	if err != nil {
-		return sealed, fmt.Errorf("make a temporary file: %w", err)
+		return sealed, fmt.Errorf("create a temporary file: %w", err)
 	}
 	defer func() { err = errors.Join(err, temp.Close(), os.Remove(temp.Name())) }()
 	h := sha256.New()

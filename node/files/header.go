@@ -53,7 +53,7 @@ func (h hash) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, h[:])
 func (h *hash) UnmarshalText(text []byte) error {
 	raw, err := hex.DecodeString(string(text))
 	if err != nil || len(raw) != len(h) {
-		return fmt.Errorf("a hash has %d digits (allowed: %d hexadecimal ones)", len(text), 2*len(h))
+		return fmt.Errorf("hash has %d digits (allowed: %d hexadecimal digits)", len(text), 2*len(h))
 	}
 	*h = hash(raw)
 	return nil

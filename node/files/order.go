@@ -24,8 +24,8 @@ type archivedBenefit struct {
 	*archive.Order
 }
 
-// olderThan reports whether t's file precedes h. An order that changes while its file is written stays in the store
-// and is archived again later.
+// olderThan reports whether t's file precedes the file with header h. An order can be in two files: if it changes
+// while the first is written, it stays in the store and is archived again.
 func (t *archivedBenefit) olderThan(h *archive.Header) bool {
 	return cmp.Or(cmp.Compare(t.Incarnation, h.Incarnation), cmp.Compare(t.Number, h.Number)) < 0
 }
@@ -92,7 +92,7 @@ func (f *Files) loadEntry(ctx context.Context, headers map[string]*archive.Heade
 				}
 				b, err := keys.ReadBlock(row.Key, row.Value)
 				if err == nil && en.Seq-b.First >= uint64(len(b.Entries)) {
-					err = fmt.Errorf("the block of entry %d does not have it", en.Seq)
+					err = fmt.Errorf("entry %d is missing from its block", en.Seq)
 				}
 				if err == nil {
 					en.Entry, en.Time = b.Entries[en.Seq-b.First], b.Time

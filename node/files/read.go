@@ -79,7 +79,7 @@ func (r *reader) Blocks(ctx context.Context, bucket uint16, entry uint64) iter.S
 		}
 	}
 	return func(yield func(*archive.Block, error) bool) {
-		yield(nil, fmt.Errorf("it has no entry %d of bucket %d", entry, bucket))
+		yield(nil, fmt.Errorf("the file has no entry %d of bucket %d", entry, bucket))
 	}
 }
 

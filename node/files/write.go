@@ -71,7 +71,7 @@ func (w *writer) blocks(ctx context.Context, h *archive.Header, content archive.
 		}
 		switch next += uint64(len(b.Block.Entries)); {
 		case next-1 > h.Cuts[i].To:
-			return fmt.Errorf("a block of bucket %d ends with entry %d, and the file with entry %d", h.Cuts[i].Bucket, next-1, h.Cuts[i].To)
+			return fmt.Errorf("a block of bucket %d ends at entry %d, but the file's range ends at entry %d", h.Cuts[i].Bucket, next-1, h.Cuts[i].To)
 		case next-1 == h.Cuts[i].To:
 			i, next = i+1, 0
 		}

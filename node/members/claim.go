@@ -109,7 +109,7 @@ func isRetryable(err error) bool {
 	return !errors.As(err, &r) || r.Code.SendAgain()
 }
 
-// claim writes a heartbeat that does not yet attract commands.
+// claim writes a heartbeat that reserves the node's ID without inviting forwarded commands.
 func (m *Members) claim(ctx context.Context, address string, dead schema.Member) (schema.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()

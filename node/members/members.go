@@ -47,8 +47,8 @@ func (c Config) Validate() error {
 
 // Table stores heartbeats. *cluster.Cluster implements it.
 type Table interface {
-	// Heartbeat writes m if the stored heartbeat is absent, has the same run, or matches dead. It returns the
-	// heartbeat that is stored afterwards.
+	// Heartbeat writes m if the stored heartbeat is absent, comes from the same process, or equals dead. It returns
+	// the heartbeat that is stored afterwards.
 	Heartbeat(ctx context.Context, m, dead schema.Member) (schema.Member, error)
 	Leave(ctx context.Context, node string, run uint64) error
 	MarkDrain(ctx context.Context, node string, drain bool) error
@@ -57,8 +57,8 @@ type Table interface {
 	Forget(ctx context.Context, m schema.Member) error
 }
 
-// Caller runs commands on the node that sent the heartbeat to, and returns one reply per command. A different process
-// at the same address must not run them.
+// Caller runs commands on the process identified by the heartbeat to, and returns one reply per command. A different
+// process at the same address must not run them.
 type Caller func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error)
 
 // Seen is this node's view of a member.
@@ -242,7 +242,7 @@ func (m *Members) rebuildView() {
 	}
 	slices.Sort(v.nodes)
 	if old := m.view.Swap(v); !slices.Equal(old.nodes, v.nodes) {
-		m.log.Info().Strs("nodes", v.nodes).Msg("nodes that take commands")
+		m.log.Info().Strs("nodes", v.nodes).Msg("nodes that accept commands changed")
 		m.wake() // publish the change
 	}
 }
@@ -286,7 +286,8 @@ func (m *Members) Forward(ctx context.Context, node string, cmds []ledger.Comman
 	return replies, err
 }
 
-// Start returns the run number, which distinguishes this process from other runs of the node.
+// Start returns the random run number that distinguishes this process from others with the same node ID. It starts
+// nothing.
 func (m *Members) Start() uint64 { return m.run }
 
 // Draining reports whether this node is handing its buckets over to other nodes.

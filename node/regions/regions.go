@@ -85,7 +85,7 @@ func (r *Regions) clientFor(to region.Region) (*client.Client, error) {
 	return c, nil
 }
 
-// Take implements scan.RegionCaller.
+// Take delivers a transfer to another region. It implements scan.RegionCaller.
 func (r *Regions) Take(ctx context.Context, to region.Region, m *region.Pending) error {
 	c, err := r.clientFor(to)
 	if err != nil {
@@ -97,12 +97,13 @@ func (r *Regions) Take(ctx context.Context, to region.Region, m *region.Pending)
 	return redact.Error(err)
 }
 
-// Share implements scan.RegionCaller. It fails if a different region responds.
+// Share fetches a region's share of a budget. It fails if a different region responds. It implements
+// scan.RegionCaller.
 func (r *Regions) Share(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
 	return r.Sync(ctx, target, id, "")
 }
 
-// Sync implements scan.RegionSyncer.
+// Sync is like Share, but the target first applies the changes made in region from. It implements scan.RegionSyncer.
 func (r *Regions) Sync(ctx context.Context, target region.Region, id ledger.BudgetID, from string) (region.Share, error) {
 	c, err := r.clientFor(target)
 	if err != nil {

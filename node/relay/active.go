@@ -20,10 +20,11 @@ type activeSink struct {
 	driver sink.Sink
 	totals *totals
 	health *health
-	// slots is a semaphore for events in flight. Events of parked keys also acquire retries.
+	// slots is a semaphore for events in flight. Redeliveries of parked events must also acquire the retries
+	// semaphore.
 	slots, retries chan struct{}
 	events         atomic.Int64  // events in the windows of all pumps
-	running        *atomic.Int64 // Relay.running
+	running        *atomic.Int64 // number of running sinks; points to Relay.running
 	inFlight       sync.Map      // eventKey to event.Position, for checkSingleInFlight
 	pause          func(ctx context.Context, cause error) bool
 	pausing        atomic.Bool // true while pause is running or once it has succeeded

@@ -25,7 +25,7 @@ func (f *flow) checkAdvance(a *outbox.Advance) {
 		return
 	}
 	invariant.Check(!a.To.Before(f.cursor.At), "the cursor goes back from %s to %s", f.cursor.At, a.To)
-	invariant.Check(!f.readPos.Before(a.To), "the cursor goes to %s, and events are read up to %s", a.To, f.readPos)
+	invariant.Check(!f.readPos.Before(a.To), "cursor advances to %s, past the read position %s", a.To, f.readPos)
 	parks := a.Park
 	for _, en := range f.window {
 		if a.To.Before(en.At) {
@@ -37,7 +37,7 @@ func (f *flow) checkAdvance(a *outbox.Advance) {
 		invariant.Check(len(parks) > 0 && parks[0].Event == en.Event, "the cursor passes event %s, which is neither delivered nor parked", en.At)
 		parks = parks[1:]
 	}
-	invariant.Check(len(parks) == 0, "%d events are parked that the cursor does not pass", len(parks))
+	invariant.Check(len(parks) == 0, "%d parked events are ahead of the cursor", len(parks))
 }
 
 // checkCounts asserts that the flow's counters match its keys and entries.
@@ -57,8 +57,8 @@ func (f *flow) checkCounts() {
 		}
 	}
 	invariant.Check(f.inFlight >= 0 && f.retries >= 0 && f.inFlight+f.retries == keys,
-		"%d events and %d retries are counted in flight, and %d keys have one", f.inFlight, f.retries, keys)
-	invariant.Check(f.delivered == delivered, "%d events of the window are counted as delivered, and %d are", f.delivered, delivered)
+		"counters show %d events and %d retries in flight, but %d keys are in flight", f.inFlight, f.retries, keys)
+	invariant.Check(f.delivered == delivered, "counter shows %d delivered events in the window, but there are %d", f.delivered, delivered)
 }
 
 // eventKey identifies an event key within its partition.

@@ -70,7 +70,7 @@ func (c Config) Validate() error {
 }
 
 const (
-	// maxBatch limits the events that one transaction parks.
+	// maxBatch is the maximum number of events that one transaction may park.
 	maxBatch     = 1024
 	firstBackoff = 100 * time.Millisecond
 	// maxKeyBackoff caps the backoff of a parked key.
@@ -92,9 +92,9 @@ const (
 	// idleSaveInterval applies while the cursor only passes filtered-out events.
 	saveInterval     = 50 * time.Millisecond
 	idleSaveInterval = time.Second
-	// troubleSaveInterval is how often a sink's error is written when only its message has changed.
+	// troubleSaveInterval is how often a sink's error status is saved if only the message has changed.
 	troubleSaveInterval = 10 * time.Second
-	// syncInterval is the minimum time between reads of operator changes.
+	// syncInterval is the minimum time between checks for operator changes, such as a rewind or a retry request.
 	syncInterval = 100 * time.Millisecond
 	// trimInterval is how often the outbox is trimmed, by at most trimPages pages per partition.
 	trimInterval = time.Minute

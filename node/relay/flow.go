@@ -229,7 +229,8 @@ func (f *flow) triage(now time.Time) {
 	f.held = undecided
 }
 
-// park moves a key to state parking or late. The next save stores its events, which are then retried separately.
+// park moves a key to state parking or late. The next save stores the key's events as parked, and they are then
+// retried separately.
 func (f *flow) park(k *key, to keyState, cause error) {
 	k.setState(to)
 	k.err = cause

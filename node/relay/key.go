@@ -17,14 +17,14 @@ type key struct {
 	sent           time.Time
 	acceptedAtSend uint64
 
-	// err is the key's last failure, which occurred at since; a success clears it. acceptedAtFailure is the sink's
-	// success count at the key's first failure.
+	// err is the key's last failure, and the since field holds its time; a success clears err. acceptedAtFailure is
+	// the sink's success count at the key's first failure.
 	err               error
 	since             time.Time
 	acceptedAtFailure uint64
 
 	// These fields apply only to parked keys.
-	retryRequest uint64    // outbox.Retry.Asked; 0 if the key needs manual review
+	retryRequest uint64    // number of the latest retry request (outbox.Retry.Asked); 0 if the key needs manual review
 	tries        int       // failed attempts in this session
 	next         time.Time // time of the next retry; zero if not in flow.due
 }
@@ -69,8 +69,8 @@ func (k *key) setState(next keyState) {
 	k.state = next
 }
 
-// parks reports whether the key's events are parked instead of sent.
-func (k *key) parks() bool { return k.state >= parking && k.state != emptied }
+// mustPark reports whether the key's events must be parked instead of sent.
+func (k *key) mustPark() bool { return k.state >= parking && k.state != emptied }
 
 // stored reports whether the store holds parked events of the key, as far as the flow knows.
 func (k *key) stored() bool { return k.state >= lateParked && k.state != emptied }

@@ -27,16 +27,16 @@ type pump struct {
 	fence     outbox.Fence
 	cancel    context.CancelFunc
 	done      chan struct{}
-	kick      chan struct{} // signals a possible operator change
+	wakeup    chan struct{} // signals a possible operator change
 
-	// For Status: all events up to position are delivered or parked, and caughtUp means that there were none after
-	// it.
+	// position and caughtUp are read by Status. All events up to position are delivered or parked; caughtUp is true
+	// if no events follow it.
 	position atomic.Pointer[event.Position]
 	caughtUp atomic.Bool
 }
 
 func newPump(r *Relay, a *activeSink, f outbox.Fence) *pump {
-	return &pump{r: r, sink: a, partition: f.Partition, fence: f, done: make(chan struct{}), kick: make(chan struct{}, 1)}
+	return &pump{r: r, sink: a, partition: f.Partition, fence: f, done: make(chan struct{}), wakeup: make(chan struct{}, 1)}
 }
 
 func (p *pump) log() *zerolog.Logger {
@@ -65,7 +65,7 @@ func (p *pump) ended() bool {
 // wake makes the pump check for operator changes.
 func (p *pump) wake() {
 	select {
-	case p.kick <- struct{}{}:
+	case p.wakeup <- struct{}{}:
 	default:
 	}
 }
@@ -153,7 +153,7 @@ func (f *flow) wait(ctx context.Context, now time.Time) error {
 	if f.hasReady() && f.canSend(now) {
 		slots = f.sink.slots
 	}
-	kick := f.kick
+	kick := f.wakeup
 	if now.Sub(f.synced) < syncInterval {
 		kick = nil
 	}
@@ -256,7 +256,7 @@ func (f *flow) finish(ctx context.Context) {
 		defer cancel()
 		err := f.advance(ctx, outbox.Advance{To: f.at, Trouble: f.cursor.Trouble})
 		if err != nil && !errors.Is(err, outbox.ErrLeaseLost) && !errors.Is(err, outbox.ErrCursorMoved) {
-			f.log().Warn().Err(err).Msg("some events will be delivered again")
+			f.log().Warn().Err(err).Msg("could not save the cursor; some events will be delivered again")
 		}
 	}
 	f.pop(len(f.window))

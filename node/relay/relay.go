@@ -94,30 +94,30 @@ func (r *Relay) Run(ctx context.Context) error {
 	defer wg.Wait()
 	tctx, stop := context.WithCancel(ctx)
 	defer stop()
-	wg.Go(func() { r.trimmer(tctx) })
+	wg.Go(func() { r.runTrimmer(tctx) })
 	defer r.leave(ctx)
 	var changes uint64
-	known := false
+	sinksLoaded := false
 	for ctx.Err() == nil {
-		if !known {
+		if !sinksLoaded {
 			if err := r.readSinks(ctx); err != nil {
 				r.warn(ctx, err, "reading the sinks failed")
 				pause.For(ctx, r.cfg.Poll)
 				continue
 			}
-			known = true
+			sinksLoaded = true
 		}
 		if err := r.maintain(ctx); err != nil {
-			r.warn(ctx, err, "relay beat failed")
+			r.warn(ctx, err, "relay heartbeat failed")
 			pause.For(ctx, r.cfg.Lease/8)
 		}
 		n, err := r.st.WaitSinks(ctx, changes, r.pause(), r.cfg.Watch)
 		if err != nil {
-			r.warn(ctx, err, "waiting for changes of sinks failed")
+			r.warn(ctx, err, "waiting for sink changes failed")
 			pause.For(ctx, min(r.cfg.Poll, r.cfg.Lease/4))
 			continue
 		}
-		known, changes = known && n == changes, n
+		sinksLoaded, changes = sinksLoaded && n == changes, n
 	}
 	return nil
 }
@@ -206,7 +206,7 @@ func (r *Relay) maintain(ctx context.Context) error {
 	}
 	var err error
 	if r.beat.IsZero() || r.now().Sub(r.beat) >= r.cfg.Lease/4 {
-		err = r.beatOnce(ctx)
+		err = r.sendHeartbeat(ctx)
 	}
 	if err != nil && r.now().Sub(r.beat) >= r.cfg.Lease {
 		r.stop(func(*pump) bool { return true }) // other relays may have taken over
@@ -216,9 +216,9 @@ func (r *Relay) maintain(ctx context.Context) error {
 	return err
 }
 
-// beatOnce sends a heartbeat that acquires free partitions and releases those beyond this relay's share. It stops a
-// partition's pumps before releasing it.
-func (r *Relay) beatOnce(ctx context.Context) error {
+// sendHeartbeat sends a heartbeat that acquires free partitions and releases those beyond this relay's fair share. It
+// stops a partition's pumps before releasing it.
+func (r *Relay) sendHeartbeat(ctx context.Context) error {
 	view, err := r.st.RelayView(ctx)
 	if err != nil {
 		return err
@@ -262,7 +262,7 @@ func (r *Relay) start(ctx context.Context) {
 		for id, a := range r.sinks {
 			key := pumpID{id, f.Partition}
 			if p := r.pumps[key]; p != nil && !p.ended() {
-				invariant.Check(p.fence == f && p.sink == a, "a pump of %s has an old lease or an old configuration", id)
+				invariant.Check(p.fence == f && p.sink == a, "a pump of %s has a stale lease or configuration", id)
 				continue
 			}
 			p := newPump(r, a, f)
@@ -322,8 +322,8 @@ func (r *Relay) releaseLeases(ctx context.Context) error {
 	return err
 }
 
-// trimmer periodically deletes outbox pointers that are past their retention.
-func (r *Relay) trimmer(ctx context.Context) {
+// runTrimmer periodically deletes outbox pointers that are past their retention.
+func (r *Relay) runTrimmer(ctx context.Context) {
 	for pause.For(ctx, trimInterval) {
 		r.mu.Lock()
 		fences := append([]outbox.Fence(nil), r.fences...)

@@ -98,7 +98,7 @@ func (f *flow) handleRetry(r retryResult) error {
 	k.setState(parked)
 	switch {
 	case r.err != nil:
-		f.log().Warn().Err(r.err).Msg("trying a parked key again failed")
+		f.log().Warn().Err(r.err).Msg("could not retry a parked key")
 		f.schedule(k, time.Now().Add(f.r.cfg.MaxBackoff))
 	case r.retryRequest != k.retryRequest: // an operator requested another retry meanwhile
 		f.schedule(k, time.Now())

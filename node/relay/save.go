@@ -16,9 +16,9 @@ func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	switch {
 	case f.unsaved >= f.r.cfg.Batch:
 		return 0, true
-	case f.unsaved > 0, f.parking() && f.parkCapacity() > 0, (trouble == "") != (f.cursor.Trouble == ""):
+	case f.unsaved > 0, f.headMustPark() && f.parkCapacity() > 0, (trouble == "") != (f.cursor.Trouble == ""):
 		return saveInterval, true
-	case f.parking():
+	case f.headMustPark():
 		return idleSaveInterval, true
 	case f.at != f.cursor.At:
 		return idleSaveInterval, true
@@ -29,8 +29,8 @@ func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	}
 }
 
-// parking reports whether the window's first event must be parked before the cursor can advance.
-func (f *flow) parking() bool { return len(f.window) > 0 && f.window[0].key.parks() }
+// headMustPark reports whether the window's first event must be parked before the cursor can advance.
+func (f *flow) headMustPark() bool { return len(f.window) > 0 && f.window[0].key.mustPark() }
 
 // parkCapacity returns how many more events may be parked.
 func (f *flow) parkCapacity() int {
@@ -42,7 +42,7 @@ func (f *flow) trouble() string {
 	switch {
 	case len(f.window) == 0:
 		return ""
-	case f.parking() && f.parkCapacity() == 0:
+	case f.headMustPark() && f.parkCapacity() == 0:
 		return fmt.Sprintf("%d events of partition %d are parked, and more are refused (allowed: %d): retry or skip them", f.cursor.Parked, f.partition, f.r.cfg.MaxParked)
 	case !f.sinkHealth.healthy:
 		return f.sinkHealth.lastErr
@@ -58,7 +58,7 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 	if !needed || now.Sub(f.saved) < after {
 		return nil
 	}
-	if f.parking() && f.parkCapacity() == 0 { // an operator may have made room
+	if f.headMustPark() && f.parkCapacity() == 0 { // an operator may have made room
 		if err := f.sync(ctx); err != nil {
 			return err
 		}
@@ -97,19 +97,19 @@ func (f *flow) passable() (n int, parks []outbox.Park) {
 	limit := min(maxBatch, f.parkCapacity())
 	for _, en := range f.window {
 		if !en.done {
-			if !en.key.parks() || len(parks) == limit {
+			if !en.key.mustPark() || len(parks) == limit {
 				break
 			}
-			parks = append(parks, f.parkOf(en))
+			parks = append(parks, f.parkRequest(en))
 		}
 		n++
 	}
 	return n, parks
 }
 
-// parkOf returns the request to park an event: either as its key's first, with the reason, or behind already parked
-// events.
-func (f *flow) parkOf(en *entry) outbox.Park {
+// parkRequest returns the request to park an event. A key's first parked event carries the reason; later events queue
+// behind it.
+func (f *flow) parkRequest(en *entry) outbox.Park {
 	if en.key.stored() {
 		return outbox.Park{Event: en.Event}
 	}
@@ -147,14 +147,14 @@ func (f *flow) advance(ctx context.Context, a outbox.Advance) error {
 		return err
 	}
 	if a.Trouble != "" && f.cursor.Trouble == "" {
-		f.log().Warn().Str("trouble", a.Trouble).Msg("sink is in trouble")
+		f.log().Warn().Str("trouble", a.Trouble).Msg("sink is blocked")
 	}
 	f.cursor, f.saved, f.unsaved = c, time.Now(), 0
 	return nil
 }
 
-// findEmptied handles keys whose last parked event was delivered or skipped just as another was about to be parked
-// behind it.
+// findEmptied finds keys that no longer have parked events in the store, and resumes their normal delivery. This
+// happens if a key's last parked event is delivered or skipped just before another is parked behind it.
 func (f *flow) findEmptied(ctx context.Context) error {
 	names, err := f.r.st.ParkedNames(ctx, f.sink.SinkID, f.partition)
 	if err != nil {

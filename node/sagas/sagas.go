@@ -1,5 +1,5 @@
-// Package sagas calls the participants of sagas over HTTP, signed like webhooks. It is to shard/sagas, which runs the
-// steps, what node/asker is to shard/payments.
+// Package sagas calls the participants of sagas over HTTP, signing requests like webhooks. Package shard/sagas runs
+// the saga steps and uses this package as its transport.
 package sagas
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
-// Types of shard/sagas.
+// Aliases for the types of shard/sagas.
 //
 //nolint:revive // documented there
 type (

@@ -72,8 +72,8 @@ type Archive struct {
 	log            zerolog.Logger
 	walker         budgetWalker
 	loop           loop
-	// minRetention is the shortest retention of any budget seen. sweepCursor is where the search for rejected orders
-	// resumes.
+	// minRetention is the shortest retention of any budget seen. sweepCursor is where the search for expired
+	// rejection records resumes.
 	minRetention time.Duration
 	sweepCursor  []byte
 	// pausedUntil is when archiving resumes after a clock jump.
@@ -111,7 +111,7 @@ func (a *Archive) Run(ctx context.Context) error {
 // Pass runs a single pass, for tests and tools.
 func (a *Archive) Pass(ctx context.Context) error { return a.loop.once(ctx) }
 
-// See records a command that had no effect. The age of duplicates shows how long orders must be retained.
+// See records a duplicate or rejected command. The age of duplicates shows how long orders must be retained.
 func (a *Archive) See(_ *ledger.Command, reply *ledger.Reply) {
 	gone := errors.Is(reply.Err, &ledger.Rejection{Code: ledger.Gone})
 	if !gone && (reply.Err != nil || reply.Result.Outcome.At.IsZero()) {
@@ -164,7 +164,7 @@ func (a *Archive) hasOldData(b *ledger.Budget) bool {
 	return a.archiver.Now().Sub(b.Created) > a.retention(b)
 }
 
-// pass finishes the file in progress, retries parked files and starts new ones.
+// pass finishes the file in progress, retries files that were parked after a failure, and starts new ones.
 func (a *Archive) pass(ctx context.Context) (more bool, err error) {
 	if standby, err := a.archiver.Quiet(ctx); err != nil || standby {
 		return false, err
@@ -256,8 +256,8 @@ func (a *Archive) clockStable(ctx context.Context) (bool, error) {
 	return err == nil && resumeAt.IsZero(), err
 }
 
-// sweepsPerPass is the number of pages per pass searched for rejected orders. Sixteen rows count as one against the
-// rate limit.
+// sweepsPerPass is the number of pages that one pass searches for old rejected orders. Sixteen rows count as one
+// order against the rate limit.
 const sweepsPerPass = 64
 
 func (a *Archive) sweep(ctx context.Context) error {

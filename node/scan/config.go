@@ -19,8 +19,7 @@ type Config struct {
 	PassLimit int `yaml:"pass_limit"`
 	// Rate limits expiries per second, so that a burst does not delay client requests.
 	Rate int `yaml:"rate"`
-	// CatchUpAfter is how long money may be overdue before CatchUpRate
-	// replaces Rate.
+	// CatchUpAfter is how long a hold may be overdue before the scanner switches from Rate to CatchUpRate.
 	CatchUpAfter time.Duration `yaml:"catch_up_after"`
 	CatchUpRate  int           `yaml:"catch_up_rate"`
 	// StallAfter is how long the leader may go without completing a pass before it reports not ready.

@@ -80,7 +80,7 @@ type Integrity struct {
 	lag   uint64 // accumulated in the current round
 }
 
-// sweep iterates over all budgets for one kind of round, incremental or full.
+// sweep is a loop over all budgets that runs either the incremental or the full replay.
 type sweep struct {
 	loop
 	round schema.Round
@@ -89,7 +89,7 @@ type sweep struct {
 	// began and entries are the start time and the cost of the current page, for rate limiting.
 	began   time.Time
 	entries int
-	// verified holds the buckets of the current page that need no step.
+	// verified holds the buckets of the current page that have nothing left to replay.
 	verified map[ledger.BucketID]bool
 }
 
@@ -346,9 +346,9 @@ func (g *Integrity) forget(id ledger.BudgetID, at string) (existed bool) {
 	return existed
 }
 
-// freeze freezes an open budget. For a budget in another state, settled is false so that the caller retries after it
-// reopens.
-func (g *Integrity) freeze(ctx context.Context, id ledger.BudgetID, v *views.Budget, key, problem string) (settled, frozen bool, err error) {
+// freeze freezes an open budget. For a budget in another state, applied is false, so the caller retries after the
+// budget reopens. frozen is true only if this call froze it.
+func (g *Integrity) freeze(ctx context.Context, id ledger.BudgetID, v *views.Budget, key, problem string) (applied, frozen bool, err error) {
 	if v == nil || !g.cfg.Freeze || v.State != ledger.BudgetOpen {
 		return false, false, nil
 	}

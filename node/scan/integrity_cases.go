@@ -25,8 +25,8 @@ type difference struct {
 	problemCount int
 	// since is the time of the first entry in the range that failed, or zero if unknown.
 	since time.Time
-	// caseOpened and freezeApplied record which responses have succeeded.
-	caseOpened, settled bool
+	// caseOpened and freezeApplied record whether opening the case and freezing the budget have succeeded.
+	caseOpened, freezeApplied bool
 }
 
 // budgetRowDifference returns a difference for missing or unreadable rows of a budget.
@@ -60,7 +60,7 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 	} else {
 		withBudget(g.log.Error(), id, v).Str("place", d.at).Str("problem", d.caseFile.Evidence).Msg("ledger integrity check failed")
 	}
-	if d.caseOpened && d.settled {
+	if d.caseOpened && d.freezeApplied {
 		return nil
 	}
 	if !d.caseOpened {
@@ -69,16 +69,16 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 		}
 		d.caseOpened = err == nil
 	}
-	frozen, failed := false, error(nil)
-	if !d.settled {
+	frozen, freezeErr := false, error(nil)
+	if !d.freezeApplied {
 		key := d.key
 		if d.problemCount > 1 {
 			key += fmt.Sprintf(":%d", d.problemCount)
 		}
-		d.settled, frozen, failed = g.freeze(ctx, id, v, key, d.caseFile.Evidence)
+		d.freezeApplied, frozen, freezeErr = g.freeze(ctx, id, v, key, d.caseFile.Evidence)
 	}
-	if isFenced(failed) {
-		return failed
+	if isFenced(freezeErr) {
+		return freezeErr
 	}
 	if frozen {
 		withBudget(g.log.Warn(), id, v).Msg("the budget is frozen and rejects new reservations")
@@ -95,9 +95,9 @@ func (g *Integrity) reportDifference(ctx context.Context, v *views.Budget, d dif
 			g.count.Took += max(0, g.v.Now().Sub(d.since))
 		}
 	}
-	if failed != nil {
+	if freezeErr != nil {
 		g.count.FreezeFailed++
-		err = errors.Join(err, fmt.Errorf("budget %s has a difference and could not be frozen: %w", id, failed))
+		err = errors.Join(err, fmt.Errorf("budget %s has a difference and could not be frozen: %w", id, freezeErr))
 	}
 	return err
 }

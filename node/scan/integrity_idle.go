@@ -14,8 +14,8 @@ type pageVerifier interface {
 	Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, every time.Duration) ([]bool, error)
 }
 
-// findVerified sets s.verified to the buckets of a page that need no step. Each costs one entry against the rate
-// limit. After an error the set is empty, so every bucket gets its own step.
+// findVerified sets s.verified to the buckets of a page that have nothing left to replay. Each counts as one entry
+// against the rate limit. After an error the set is empty, so every bucket is verified individually.
 func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.Budget) error {
 	s.verified = map[ledger.BucketID]bool{}
 	v, ok := g.v.(pageVerifier)

@@ -21,7 +21,7 @@ var isFenced = db.Fenced
 const (
 	// noStall is the stall timeout of scanners whose passes may take any time. Only their failures affect readiness.
 	noStall = time.Duration(math.MaxInt64)
-	// maxThrottledDelay is the longest wait of a scanner with batch priority after the store throttled it.
+	// maxThrottledDelay is the maximum backoff of a batch-priority scanner that the store has throttled.
 	maxThrottledDelay = time.Minute
 )
 
@@ -60,7 +60,7 @@ type loop struct {
 	firstFailure, lastFailure time.Time
 	// reason describes the last failure without naming any tenant's data.
 	reason string
-	// throttled counts the consecutive passes that yielded to other transactions.
+	// throttled counts the consecutive passes that the store throttled in favor of other transactions.
 	throttled int
 	size      batchSizer
 }
@@ -167,7 +167,7 @@ func (l *loop) finish(start time.Time, err error) {
 		l.passes++
 		l.lastPass, l.firstFailure, l.lastFailure, l.reason, l.throttled = start, time.Time{}, time.Time{}, "", 0
 	case l.priority == kv.PriorityBatch && errors.Is(err, kv.ErrThrottled):
-		// Yielding is intended. Taking the node out of service for it would add load to the others.
+		// Throttling of batch work is expected. Failing readiness for it would only add load to the other nodes.
 		l.failed++
 		l.throttled++
 		l.firstFailure, l.lastFailure, l.reason = time.Time{}, time.Time{}, ""

@@ -79,7 +79,7 @@ func (w *Notes) Handle(ctx context.Context, tenant string, n int) (int, error) {
 	return len(written), errors.Join(w.idx.Told(ctx, written), errors.Join(errs...))
 }
 
-// freezeIfRequired freezes b if n records the opening of a case that freezes b's risk class.
+// freezeIfRequired freezes b if n records the opening of a case whose kind requires a freeze for b's risk class.
 func (w *Notes) freezeIfRequired(ctx context.Context, n *ledger.Noted, b *ledger.Budget) error {
 	kind, _, _ := strings.Cut(n.About, "/")
 	if n.What != casefile.NoteOpened || !casefile.KindOf(kind).Freezes(b.Policy.Risk) {

@@ -14,8 +14,8 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// maxWatched limits the per-budget caches, which are cleared when full.
-const maxWatched = 8192
+// maxCachedBudgets limits the per-budget caches, which are cleared when full.
+const maxCachedBudgets = 8192
 
 // Rebalance is the scanner that evens out funds across a budget's buckets, drains retired buckets and reshards busy
 // budgets. Call Run on the leader; the other methods are safe for concurrent use.
@@ -199,7 +199,7 @@ func (r *Rebalance) rate(v *views.Budget) float64 {
 	if known && w.epoch == now.epoch && elapsed < r.adapt.Window {
 		return 0
 	}
-	if !known && len(r.samples) >= maxWatched {
+	if !known && len(r.samples) >= maxCachedBudgets {
 		clear(r.samples)
 	}
 	r.samples[v.ID] = now

@@ -170,8 +170,8 @@ func (s *Shares) runTransfers(ctx context.Context, cmds []ledger.Command) error 
 	return errors.Join(errs...)
 }
 
-// collectInTransit credits in-transit funds that their sender has stopped sending because another region took them
-// over, so that planSurrender can give them up. It returns the updated shares.
+// collectInTransit credits funds that are still in transit to this region but were taken over by another region, so
+// their sender no longer delivers them. planSurrender can then give them up. It returns the updated shares.
 func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, shares []region.Share) ([]region.Share, error) {
 	own := &shares[0]
 	shortfall := region.TakenOver(shares) - own.Balances.Available
@@ -199,7 +199,7 @@ func (s *Shares) collectInTransit(ctx context.Context, id ledger.BudgetID, share
 func (s *Shares) publishRate(ctx context.Context, id ledger.BudgetID, own *region.Share) error {
 	p := s.rates[id]
 	if p == nil {
-		if len(s.rates) >= maxWatched {
+		if len(s.rates) >= maxCachedBudgets {
 			clear(s.rates)
 		}
 		p = &spendRate{}

@@ -15,8 +15,8 @@ import (
 // attempt.
 const confirmTimeout = 3 * time.Second
 
-// settingStore is the optional part of a RegionStore that keeps shared settings and the outcome of takeovers.
-// *regions.Regions implements it.
+// settingStore is the optional part of a RegionStore that stores the settings shared between regions and records
+// takeovers of a lost region's funds. *regions.Regions implements it.
 type settingStore interface {
 	Adopt(ctx context.Context, id ledger.BudgetID, answers []region.Share, complete bool) error
 	Follow(ctx context.Context, id ledger.BudgetID) ([]ledger.Command, error)
@@ -79,13 +79,14 @@ func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirm
 		return nil, nil, err
 	}
 	return s.confirm(ctx, id, func(own, other *region.Share) bool {
-		changes := own.Settings.Of(name) // none are recorded below format 3
+		changes := own.Settings.Of(name) // stores older than format 3 record no changes
 		return len(changes) > 0 && len(other.Settings.Missing(changes)) == 0
 	})
 }
 
-// confirm omits regions that have no share of the budget. The change is already applied locally, so failures are
-// reported as unconfirmed regions rather than as errors.
+// confirm polls the other regions and groups them by whether they have applied a change, omitting those without a
+// share of the budget. The change is already applied locally, so a failure yields an unconfirmed region, not an
+// error.
 func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(own, other *region.Share) bool) (confirmed, unconfirmed []string, err error) {
 	known, err := s.store.All(ctx)
 	if err != nil || len(known) == 0 {

@@ -86,7 +86,7 @@ type BudgetSpending struct {
 type spendingState struct {
 	BudgetSpending
 	spendRate spendRate
-	// reported maps each recorded threshold to the funded amount at that time.
+	// reported maps each threshold already written to the ledger to the budget's funded amount at that time.
 	reported map[string]int64
 }
 
@@ -203,7 +203,7 @@ func (s *Spending) observe(v *views.Budget, now time.Time) *spendingState {
 	defer s.mu.Unlock()
 	b := s.budgets[v.ID]
 	if b == nil {
-		if len(s.budgets) >= maxWatched {
+		if len(s.budgets) >= maxCachedBudgets {
 			clear(s.budgets)
 		}
 		b = &spendingState{reported: map[string]int64{}}

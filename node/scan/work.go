@@ -23,7 +23,8 @@ import (
 type WorkConfig struct {
 	// Interval is the time between passes. A pass with a backlog is followed immediately by the next.
 	Interval time.Duration `yaml:"interval"`
-	// Owners is the maximum number of tenants or queues per lane and pass. The next pass resumes after them.
+	// Owners is the maximum number of tenants or queues that a pass visits in each lane (section of the due index).
+	// The next pass resumes after them.
 	Owners int `yaml:"owners"`
 	// PassLimit is the maximum number of tasks or orders per pass, divided equally among the owners.
 	PassLimit int `yaml:"pass_limit"`
@@ -167,8 +168,8 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 	return more, errors.Join(errs...)
 }
 
-// lanesToScan returns the scanner's lanes, without the empty ones if the index can tell. If that fails, each lane is
-// scanned and reports its own error.
+// lanesToScan returns the scanner's lanes, skipping empty ones if the index supports that check. If the check fails,
+// every lane is scanned and reports its own error.
 func (w *Work) lanesToScan(ctx context.Context) []jobs.Lane {
 	lanes := slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers)))
 	if idx, ok := w.idx.(interface {

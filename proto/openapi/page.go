@@ -32,7 +32,7 @@ type page struct {
 func (p *page) write(doc *openapi3.T) ([]byte, error) {
 	p.Doc = doc
 	seen := map[string]bool{}
-	anchor := func(message string) string { // two calls may share a message
+	anchor := func(message string) string { // calls may share a message; anchor only its first use
 		if seen[message] {
 			return ""
 		}
@@ -94,7 +94,7 @@ type field struct {
 func (p *page) fields(message string) []field {
 	s := p.Doc.Components.Schemas[message].Value
 	names := p.order[message]
-	if names == nil { // not a schema message
+	if names == nil { // not defined in the protobuf schema
 		names = slices.Sorted(maps.Keys(s.Properties))
 	}
 	var all []field

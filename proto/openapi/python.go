@@ -118,8 +118,8 @@ func (py *pythonModules) method(m *protogen.Method) {
 	fmt.Fprintf(w, "        return self.%s(\"%s/%s\", %s, {\n%s        })\n", send, m.Parent.Desc.Name(), m.Desc.Name(), response, fields.String())
 }
 
-// message declares a message on first use and returns its name. All keys of a message that occurs in requests are
-// optional. In other messages, only the keys that the server omits when they are unset are optional.
+// message declares a message on first use and returns its name. If the message occurs in requests, all its keys are
+// optional. Otherwise, only the keys that the server omits when unset are optional.
 func (py *pythonModules) message(m *protogen.Message) string {
 	name := m.GoIdent.GoName
 	if py.declared[m.Desc.FullName()] {
@@ -167,7 +167,7 @@ func (py *pythonModules) enum(e *protogen.Enum) string {
 	return e.GoIdent.GoName
 }
 
-// fieldType returns a field's annotation. The names of messages and enums get the prefix.
+// fieldType returns a field's Python type annotation. prefix is prepended to message and enum names.
 func (py *pythonModules) fieldType(f *protogen.Field, prefix string) string {
 	switch {
 	case f.Desc.IsMap():

@@ -13,7 +13,8 @@ import (
 // schemas collects the message schemas by name.
 type schemas struct {
 	byName openapi3.Schemas
-	// order holds each message's field order, which the document loses. Deprecated fields are omitted.
+	// order holds each message's field order, which the OpenAPI document does not preserve. Deprecated fields are
+	// omitted.
 	order map[string][]string
 }
 
@@ -51,7 +52,8 @@ func withExample(s *openapi3.Schema, example any) *openapi3.SchemaRef {
 	return openapi3.NewSchemaRef("", s)
 }
 
-// field returns a field's schema. A described message field uses allOf, because a reference may not have siblings.
+// field returns a field's schema. A message field with a description uses allOf, because OpenAPI allows no other keys
+// beside $ref.
 func (s schemas) field(f *protogen.Field) *openapi3.SchemaRef {
 	var item *openapi3.SchemaRef
 	switch {

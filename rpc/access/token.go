@@ -61,7 +61,7 @@ func New(id string) (token string, sum Sum, err error) {
 		return "", Sum{}, fmt.Errorf("id is %s (allowed: %s)", redacted(id), idRule)
 	}
 	var raw [secretBytes]byte
-	_, _ = rand.Read(raw[:]) // it never fails
+	_, _ = rand.Read(raw[:]) // never fails
 	secret := base64.RawURLEncoding.EncodeToString(raw[:])
 	return Prefix + id + "_" + secret, sha256.Sum256([]byte(secret)), nil
 }

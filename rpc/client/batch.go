@@ -297,5 +297,5 @@ func (b *batcher) deliver(ctx context.Context, calls []*sharedCall) {
 // cause.
 func shouldSplit(err error) bool {
 	v := classify(err, true)
-	return !v.retry && !v.unknown && !v.caller
+	return !v.retry && !v.unknown && !v.accessErr
 }

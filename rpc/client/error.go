@@ -115,8 +115,8 @@ type verdict struct {
 	retry bool
 	// unknown is set if the attempt may have taken effect.
 	unknown bool
-	// caller is set if the error concerns the caller or the server rather than the request's content.
-	caller bool
+	// accessErr is set if the error concerns credentials or the connection rather than the request's content.
+	accessErr bool
 }
 
 // classify classifies the error of one attempt. ctxLive means that the call's context is not done, so any expired
@@ -142,13 +142,13 @@ func classify(err error, ctxLive bool) verdict {
 	}
 	var cert *tls.CertificateVerificationError
 	if errors.As(err, &cert) || errors.Is(err, http.ErrSchemeMismatch) || errors.Is(err, errRedirected) {
-		return verdict{err: e, caller: true} // nothing was applied, and a retry would fail the same way
+		return verdict{err: e, accessErr: true} // nothing was applied, and a retry would fail the same way
 	}
 	switch e.Code {
 	case connect.CodeInvalidArgument, connect.CodeUnimplemented, connect.CodeNotFound, connect.CodePermissionDenied,
 		connect.CodeUnauthenticated, connect.CodeFailedPrecondition, connect.CodeAlreadyExists, connect.CodeOutOfRange,
 		connect.CodeResourceExhausted:
-		return verdict{err: e, caller: e.Code == connect.CodeUnauthenticated} // rejected by a proxy or before sending
+		return verdict{err: e, accessErr: e.Code == connect.CodeUnauthenticated} // rejected by a proxy or before sending
 	default:
 		return verdict{err: e, retry: ctxLive, unknown: !neverSent(err)}
 	}
@@ -164,7 +164,7 @@ func classifyReason(e *Error) verdict {
 		// Corruption is detected before any write; other internal errors may occur after the commit.
 		return verdict{err: e, unknown: e.Reason() != ledger.Corrupt}
 	case ledger.ClassStranger, ledger.ClassDenied:
-		return verdict{err: e, caller: true}
+		return verdict{err: e, accessErr: true}
 	default:
 		return verdict{err: e}
 	}

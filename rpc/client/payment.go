@@ -42,7 +42,7 @@ func (c *Client) SetChannel(ctx context.Context, config *cofferv1.Channel) (*cof
 	return res.GetConfig(), err
 }
 
-// GetChannel returns a payment channel and how accurately its past outcomes could have been predicted.
+// GetChannel returns a payment channel and the accuracy (Brier score) of the predictions for its payments.
 func (c *Client) GetChannel(ctx context.Context, channel string) (*cofferv1.GetChannelResponse, error) {
 	return call(ctx, c, kindRead, c.payments.GetChannel, &cofferv1.GetChannelRequest{Channel: channel})
 }

@@ -104,7 +104,7 @@ func (c *Client) ListFacts(ctx context.Context, req *cofferv1.ListFactsRequest) 
 	return call(ctx, c, kindRead, c.facts.ListFacts, req)
 }
 
-// RetryFact makes the server evaluate a fact now, even if the fact is an exception.
+// RetryFact makes the server evaluate a fact now, even if it is in state EXCEPTION.
 func (c *Client) RetryFact(ctx context.Context, source, event string) (*cofferv1.Fact, error) {
 	res, err := call(ctx, c, kindCommand, c.facts.RetryFact, &cofferv1.RetryFactRequest{Source: source, EventId: event})
 	if err != nil {
@@ -113,7 +113,7 @@ func (c *Client) RetryFact(ctx context.Context, source, event string) (*cofferv1
 	return res.GetFact(), nil
 }
 
-// ResolveFact closes a fact's exception after an operator has handled it.
+// ResolveFact closes a fact in state EXCEPTION after an operator has handled it.
 func (c *Client) ResolveFact(ctx context.Context, source, event, reason string) (*cofferv1.ResolveFactResponse, error) {
 	return call(ctx, c, kindCommand, c.facts.ResolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: reason})
 }

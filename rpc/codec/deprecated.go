@@ -8,7 +8,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// withSinkDurations lets requests with a sink's configuration give durations in any unit, as 0.1.0 did.
+// withSinkDurations converts the durations in a sink request to seconds, because release 0.1.0 accepted any unit.
 func withSinkDurations(raw []byte, msg any) []byte {
 	switch msg.(type) {
 	case *cofferv1.CreateSinkRequest, *cofferv1.UpdateSinkRequest:
@@ -21,8 +21,8 @@ func withSinkDurations(raw []byte, msg any) []byte {
 // so it cannot match there.
 var sinkDuration = regexp.MustCompile(`([{,]\s*"(?:timeout|open)"\s*:\s*")([0-9.a-zµμ+]+)"`)
 
-// SinkDurations rewrites durations such as "500ms" or "1m30s" in the JSON of a sink's configuration as seconds, the only unit that
-// Protobuf's JSON has. Everything else stays as it is, malformed input included.
+// SinkDurations converts durations such as "500ms" or "1m30s" in a sink's JSON configuration to seconds, the only
+// unit that Protobuf JSON accepts. All other input, even if malformed, is unchanged.
 func SinkDurations(raw []byte) []byte {
 	return sinkDuration.ReplaceAllFunc(raw, func(member []byte) []byte {
 		m := sinkDuration.FindSubmatch(member)

@@ -50,7 +50,8 @@ func allFields(md protoreflect.MessageDescriptor) (all []protoreflect.FieldDescr
 	return all
 }
 
-// EnumNames returns the comma-separated names of the values in in. If in is empty, it lists all values but the first.
+// EnumNames returns the comma-separated names of the given enum values. If none are given, it lists all values but
+// the first.
 func EnumNames(e protoreflect.EnumDescriptor, in []int32) string {
 	var names []string
 	if len(in) == 0 {

@@ -82,7 +82,7 @@ func (c *CallMemory) Begin(limit *admission.Limit, tenant string) *ledger.Reject
 	c.limit, c.tenant = limit, tenant
 	declared := min(c.contentLength, c.maxSize)
 	c.maxSize = min(c.maxSize, int(limit.Size())/messageCopies) // an estimate alone must never exceed the whole limit
-	return c.need(max(callBytes, messageCopies*declared))
+	return c.reserve(max(callBytes, messageCopies*declared))
 }
 
 // End releases the call's memory.
@@ -93,8 +93,8 @@ func (c *CallMemory) End() {
 	}
 }
 
-// need raises the call's accounted memory to n bytes, or returns a rejection.
-func (c *CallMemory) need(n int) *ledger.Rejection {
+// reserve raises the call's accounted memory to n bytes, or returns a rejection.
+func (c *CallMemory) reserve(n int) *ledger.Rejection {
 	if c.limit == nil || n <= c.taken {
 		return nil
 	}
@@ -114,7 +114,7 @@ func (c *CallMemory) Read(p []byte) (int, error) {
 	if c.compressed {
 		size = min(maxGzipRatio*size, c.maxSize)
 	}
-	if r := c.need(messageCopies * size); r != nil {
+	if r := c.reserve(messageCopies * size); r != nil {
 		return 0, r
 	}
 	return n, err
@@ -130,5 +130,5 @@ func (c *CallMemory) setActualSize(size, messages int) *ledger.Rejection {
 		c.limit.Give(c.share, c.taken-n)
 		c.taken = n
 	}
-	return c.need(n)
+	return c.reserve(n)
 }

@@ -87,7 +87,7 @@ func readPolicy(c *ledger.Command, m policyRequest) (changes ledger.Changes, r *
 			r.Limit = "1970-01-01T00:00:00Z to 9999-12-31T23:59:59Z"
 			return changes, r
 		}
-		if f.to.Unix() == 0 { // the epoch means no time
+		if f.to.Unix() == 0 { // the Unix epoch clears the field
 			*f.to = time.Time{}
 		}
 	}

@@ -176,8 +176,8 @@ func ReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	}
 }
 
-// ForwardedReplyOf is [ReplyOf] for another node. It leaves out retry_delay, which only clients of 0.1.0
-// read and for which a node of 0.2.0 would refuse the reply.
+// ForwardedReplyOf is like [ReplyOf] but encodes a reply for another node. It omits the deprecated retry_delay field,
+// which would make a node of release 0.2.0 reject the reply.
 func ForwardedReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	m := ReplyOf(op, r)
 	if d := m.GetError().GetDetail(); d != nil {

@@ -39,7 +39,7 @@ var PaymentResults = enumMap[cofferv1.PaymentResult, payment.Result]{
 	{cofferv1.PaymentResult_PAYMENT_RESULT_CLOSED, payment.SaysClosed},
 }
 
-// PaymentStandings maps how a report relates to a payment's known state.
+// PaymentStandings maps the standings of reports, which describe how a report relates to the payment's known state.
 var PaymentStandings = enumMap[cofferv1.PaymentStanding, payment.Standing]{
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_APPLIED, payment.Applied},
 	{cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES, payment.Agrees},

@@ -12,7 +12,7 @@ var orderStates = enumMap[cofferv1.OrderState, difference.State]{
 	{cofferv1.OrderState_ORDER_STATE_CANCELLED, difference.Cancelled},
 }
 
-// OrderLineOf converts one order's line of an order file.
+// OrderLineOf converts one line of an order file that is submitted for reconciliation.
 func OrderLineOf(m *cofferv1.OrderLine) *difference.Line {
 	l := &difference.Line{
 		State: orderStates.From(m.GetState()), Currency: m.GetCurrency(),

@@ -61,7 +61,7 @@ func OwnShare(m *cofferv1.GetSharesResponse) (s region.Share, ok bool) {
 	return s, false
 }
 
-// settingsOf skips the settings that this version does not know, and those that are invalid.
+// settingsOf converts shared settings, skipping those that are invalid or unknown to this version.
 func settingsOf(all []*cofferv1.SharedSetting) (out region.Settings) {
 	for _, m := range all {
 		s := region.Setting{

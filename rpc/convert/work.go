@@ -61,7 +61,8 @@ func NewJobOf(p work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection
 	return r, r.Validate()
 }
 
-// JobOf converts a task to a message. The lease token is included only if holder is true.
+// JobOf converts a task to a message. Set holder if the recipient holds the lease; only then is the lease token
+// included.
 func JobOf(j *work.Job, holder bool) *cofferv1.QueueJob {
 	m := &cofferv1.QueueJob{
 		Queue: j.Key.Queue, JobId: j.Key.ID, State: QueueJobStates.To(j.State), Payload: j.Payload,

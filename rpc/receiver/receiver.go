@@ -23,7 +23,7 @@ const (
 )
 
 // ErrRefused indicates that an event is rejected permanently, so retrying is pointless. Wrap it in the error that
-// Config.Handle returns. The error's message is sent to the sender.
+// Config.Handle returns. The error's message is included in the response.
 var ErrRefused = errors.New("refused")
 
 // Config configures a Receiver.
@@ -78,7 +78,7 @@ func (r *Receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case errors.Is(err, ErrRefused):
 		http.Error(w, err.Error(), http.StatusUnprocessableEntity)
 	default: // do not leak the error to the sender
-		http.Error(w, "not taken", http.StatusInternalServerError)
+		http.Error(w, "the event could not be processed", http.StatusInternalServerError)
 	}
 	if r.cfg.Failed != nil {
 		r.cfg.Failed(req.Context(), id, err)

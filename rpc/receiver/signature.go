@@ -100,9 +100,9 @@ func (k Key) Cosign(h http.Header, body []byte) {
 	h.Set(HeaderSignature, h.Get(HeaderSignature)+" "+schemePrefix+base64.StdEncoding.EncodeToString(mac))
 }
 
-// headerSafe returns id unchanged if it is printable ASCII without a space at either end. HTTP libraries
-// trim such spaces and disagree on other bytes, so any other id is percent-encoded. That includes its
-// slashes, which keeps it apart from the unencoded id of any saga step.
+// headerSafe returns id unchanged if it is printable ASCII without a space at either end. HTTP libraries trim such
+// spaces and disagree on other bytes, so any other id is percent-encoded. Slashes are encoded too, so the result
+// cannot collide with the id of a saga step, which contains slashes.
 func headerSafe(id string) string {
 	if strings.Trim(id, " ") == id && !strings.ContainsFunc(id, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return id

@@ -69,7 +69,7 @@ type Limit struct {
 	sweepAt int
 }
 
-// Share tracks one tenant's usage. It is guarded by the Limit's mutex.
+// Share is one tenant's admission quota and current usage. It is guarded by the Limit's mutex.
 type Share struct {
 	taken     int64
 	limits    TenantLimits
@@ -105,7 +105,7 @@ func (p *Limit) TakeMore(tenant string, held, n int) (*Share, *ledger.Rejection)
 		p.throttled.Add(uint64(n))
 		return nil, &ledger.Rejection{
 			Code: ledger.Overloaded, Field: p.cfg.Name, Value: fmt.Sprint(value), Limit: fmt.Sprint(limit), RetryAfter: wait,
-			Message: p.cfg.Things + " of " + shareOwner(tenant) + " part of this node: keep fewer open at once",
+			Message: p.cfg.Things + " of " + quotaOwner(tenant) + " part of this node: keep fewer open at once",
 		}
 	case overRate:
 		p.throttled.Add(uint64(n))
@@ -117,8 +117,8 @@ func (p *Limit) TakeMore(tenant string, held, n int) (*Share, *ledger.Rejection)
 	return s, nil
 }
 
-// shareOwner returns the part of the over-share error message that identifies the tenant.
-func shareOwner(tenant string) string {
+// quotaOwner returns the part of the over-quota error message that identifies the tenant.
+func quotaOwner(tenant string) string {
 	if tenant == "" {
 		return "no single tenant are more than their"
 	}
@@ -135,10 +135,10 @@ func (p *Limit) Give(s *Share, n int) int64 {
 		p.mu.Lock() // so that take sees both counters change atomically
 		defer p.mu.Unlock()
 		s.taken -= int64(n)
-		invariant.Check(s.taken >= 0, "a tenant returned %d %s slots more than it took", -s.taken, p.cfg.Name)
+		invariant.Check(s.taken >= 0, "a tenant released %d more %s slots than it acquired", -s.taken, p.cfg.Name)
 	}
 	left := p.taken.Add(int64(-n))
-	invariant.Check(left >= 0, "%d %s slots more were returned than taken", -left, p.cfg.Name)
+	invariant.Check(left >= 0, "%d more %s slots were released than acquired", -left, p.cfg.Name)
 	return left
 }
 

@@ -31,14 +31,15 @@ type Store interface {
 	ResolveFact(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 
-// orderMarker is an optional interface of a Store that saves round trips. It is implemented by *jobs.Jobs.
+// orderMarker is an optional interface of a Store. It reads an order and updates the states of its facts in one call,
+// which saves round trips. It is implemented by *jobs.Jobs.
 type orderMarker interface {
 	MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, sch fact.Schedule) (settled *fact.View, err error)
 }
 
 // Config configures an Intake.
 type Config struct {
-	// Deadline is how long a fact may wait for its prerequisites before it becomes an exception.
+	// Deadline is how long a fact may wait for its prerequisites before it enters state EXCEPTION.
 	Deadline time.Duration `yaml:"deadline"`
 	// RetryBase and RetryMax are the initial and maximum intervals of the exponential backoff for a pending fact.
 	RetryBase time.Duration `yaml:"retry_base"`
@@ -71,7 +72,7 @@ const (
 	// settleConcurrency is the number of orders that one Submit settles concurrently.
 	settleConcurrency = 16
 	// maxWatched is the maximum number of watched orders. A tenant may use half of the slots that other tenants are
-	// not using. Beyond that, a new order evicts an existing one, which is then left to the scan.
+	// not using. Beyond that, a new order evicts an existing one, which the periodic fact scanner then settles.
 	maxWatched = 200_000
 	// maxEvictionProbes is the number of watched orders examined to find one to evict.
 	maxEvictionProbes = 64
@@ -148,7 +149,8 @@ func (in *Intake) Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitt
 	return out, nil
 }
 
-// settleAll settles orders concurrently and returns the resulting fact rows. Failed orders are left to the scan.
+// settleAll settles orders concurrently and returns the resulting fact rows. The periodic fact scanner retries orders
+// that fail.
 func (in *Intake) settleAll(ctx context.Context, orders []order) map[fact.ID]fact.Row {
 	rows := map[fact.ID]fact.Row{}
 	var mu sync.Mutex
@@ -258,7 +260,7 @@ func (in *Intake) Get(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	return in.store.Fact(ctx, id)
 }
 
-// Retry re-evaluates a fact immediately, even if it is an exception, and returns its new state.
+// Retry re-evaluates a fact immediately, even in state EXCEPTION, and returns its new state.
 func (in *Intake) Retry(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	row, err := in.Get(ctx, id)
 	if err != nil {
@@ -270,7 +272,7 @@ func (in *Intake) Retry(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	return in.store.Fact(ctx, id)
 }
 
-// Resolve closes an exception with the reason that an operator gave.
+// Resolve closes a fact in state EXCEPTION, recording the operator's reason.
 func (in *Intake) Resolve(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error) {
 	if r := id.Validate(); r != nil {
 		return fact.Row{}, false, r

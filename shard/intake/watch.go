@@ -40,8 +40,8 @@ func (in *Intake) updateWatch(o order, facts []fact.Row) {
 }
 
 // evict unwatches an arbitrary order of tenant and returns its slot, or nil if it finds none within
-// maxEvictionProbes. Without eviction, orders settled by another node would stay watched forever. Orders evicted too
-// early are left to the scan. The caller must hold mu.
+// maxEvictionProbes. Without eviction, orders settled by another node would stay watched forever. The periodic fact
+// scanner settles orders that are evicted too early. The caller must hold mu.
 func (in *Intake) evict(tenant string) *admission.Share {
 	probes := 0
 	for o, share := range in.watched { // map iteration starts at a random entry
@@ -63,7 +63,7 @@ type settleQueue struct {
 	notify chan struct{} // signaled when the queue may be non-empty
 }
 
-// add queues an order without blocking. If the tenant's queue is full, the order is left to the scan.
+// add queues an order without blocking. If the tenant's queue is full, the periodic fact scanner settles it later.
 func (w *settleQueue) add(o order) {
 	w.mu.Lock()
 	w.orders.Add(o.tenant, o, maxWaiting)
@@ -80,7 +80,7 @@ func (w *settleQueue) take() (o order, ok bool) {
 	return w.orders.Take()
 }
 
-// Run settles watched orders after their commands, until ctx is done.
+// Run settles each watched order after a command for it succeeds, until ctx is done.
 func (in *Intake) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		o, ok := in.queue.take()
@@ -118,8 +118,8 @@ func (w watchingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []le
 	return replies
 }
 
-// onAccepted schedules the order of an accepted command if it is watched. A reclaim that moved funds schedules it
-// regardless, because the scan skips exceptions and another process may have recorded them.
+// onAccepted queues the order of an accepted command if it is watched. A reclaim that moved funds always queues its
+// order: the periodic scanner skips facts in state EXCEPTION, and another process may have recorded some.
 func (in *Intake) onAccepted(c *ledger.Command, moved int64) {
 	if c.Op.OnBudget() {
 		return

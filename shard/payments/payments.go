@@ -133,7 +133,7 @@ func (p *Payments) settleAfter(ctx context.Context) func(payment.Change, error) 
 		}
 		if pay := &c.Payment; !c.Replayed && len(pay.Facts()) > 0 {
 			if err := p.facts.Settle(ctx, pay.Tenant, pay.Order); err != nil {
-				p.log.Debug().Err(err).Str("tenant", pay.Tenant).Str("order", pay.Order).Msg("cannot settle order after payment change; the scan will retry")
+				p.log.Debug().Err(err).Str("tenant", pay.Tenant).Str("order", pay.Order).Msg("cannot settle order after payment change; the fact scanner will retry")
 			}
 		}
 		return c, nil
@@ -153,7 +153,7 @@ func (p *Payments) Keep(ctx context.Context, holds []schema.DueKey) error {
 		if d := extensionTTL(p.store.Now(), h); d > 0 {
 			cmds = append(cmds, ledger.Command{
 				Op: ledger.OpExtend, Key: h.Key, Attempt: h.Attempt.Number, Budget: h.Budget.ID, TTL: d, Correlation: h.Payment.Correlation,
-				ID: fmt.Sprintf("payment:%d", h.Attempt.Expires.UnixMilli()), // unique per postponed expiry
+				ID: fmt.Sprintf("payment:%d", h.Attempt.Expires.UnixMilli()), // one idempotency key per expiry time
 			})
 		}
 	}

@@ -181,7 +181,7 @@ func (r *Record) flush(ctx context.Context) {
 	for done < len(all) {
 		next := min(done+calls.MaxAdded, len(all))
 		if err := r.store.Add(ctx, all[done:next]); err != nil {
-			r.log.Warn().Err(err).Int("calls", len(all)-done).Msg("repeated and refused commands are not recorded yet")
+			r.log.Warn().Err(err).Int("calls", len(all)-done).Msg("could not record duplicate and rejected commands; will retry")
 			break
 		}
 		done = next

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 
-// call runs one message of a step and returns the reply.
+// call sends one message (try, confirm or cancel) for a saga step and returns the reply.
 func (r *Runner) call(ctx context.Context, c *saga.Call) saga.Reply {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.Step.Timeout))
 	defer cancel()

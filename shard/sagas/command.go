@@ -77,13 +77,13 @@ func (r *Runner) stillInEffect(ctx context.Context, c *saga.Call, cmd ledger.Com
 
 var errConflict = &ledger.Rejection{Code: ledger.IdempotencyConflict}
 
-// resolveStep returns the amount that a step has taken. If the step has had no effect, it returns 0 and prevents a
-// later one.
+// resolveStep returns the amount that a step has reserved or spent. If the step has had no effect, it returns 0 and
+// voids the step's key, so that a delayed command cannot take effect.
 func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, cancel ledger.Command) (amount int64, err error) {
 	resolve := c.Settle(cancel)
 	prev, err := r.do(ctx, resolve)
 	if resolve.Target.Opens() && errors.Is(err, &ledger.Rejection{Code: ledger.Gone}) {
-		return 0, nil // a running saga's reservations are never archived, so this one is not ours
+		return 0, nil // a running saga's reservations are never archived, so another client made this one
 	}
 	if err != nil || prev.Void || prev.Refusal != nil {
 		return 0, err

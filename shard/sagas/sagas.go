@@ -46,7 +46,8 @@ type Participants interface {
 // tenants are not using. Excess sagas stay due in the store.
 const maxRunning = 4096
 
-// maxCalls limits concurrent HTTP calls, each of which needs a connection. Tenants share it like maxRunning.
+// maxCalls limits concurrent HTTP calls, each of which needs a connection. It is divided among tenants in the same
+// way as maxRunning.
 const maxCalls = 1024
 
 // maxConcurrentWakes limits the due sagas that are resumed concurrently.
@@ -64,7 +65,7 @@ type Runner struct {
 
 	ctx     context.Context //nolint:containedctx // parent of all calls; canceled when Run returns
 	stop    context.CancelFunc
-	mu      sync.Mutex // prevents new calls once Run is waiting for running
+	mu      sync.Mutex // orders running.Go before running.Wait at shutdown
 	running sync.WaitGroup
 	sent    map[Message]uint64 // guarded by mu
 }

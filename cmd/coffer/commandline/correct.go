@@ -72,13 +72,13 @@ func (l *line) correctFlag(k *kong.Context, at int) {
 		if hasValue || valueFollows {
 			l.reportParseError(k.Error)
 		} else {
-			l.mistake("--%s has no value%s", f.Name, allowed(f.Value))
+			l.addMistake("--%s has no value%s", f.Name, allowed(f.Value))
 		}
 		l.remove(at, valueFollows && !f.IsBool())
 		return
 	}
 	if suggested := l.suggestFlag(flags, name); suggested != "" {
-		l.mistake("unknown flag %s; did you mean %s?", name, suggested)
+		l.addMistake("unknown flag %s; did you mean %s?", name, suggested)
 		if l.corrected++; hasValue {
 			suggested += "=" + value
 		}
@@ -87,15 +87,15 @@ func (l *line) correctFlag(k *kong.Context, at int) {
 	}
 	if f := flagNamed(flagsBelow(l.node), name); f != nil {
 		misplaced := l.remove(at, valueFollows && !f.IsBool())
-		if !l.moved[f.Name] { // a flag that was already moved has no command to follow
+		if !l.moved[f.Name] { // if it was already moved, the line names no command that accepts it
 			l.moved[f.Name] = true
-			l.mistake("unknown flag %s; put flags after the command", name)
+			l.addMistake("unknown flag %s; put flags after the command", name)
 			l.corrected++
 			l.args = append(l.args, misplaced...)
 		}
 		return
 	}
-	l.mistake("unknown flag %s", name)
+	l.addMistake("unknown flag %s", name)
 	l.remove(at, false)
 	if valueFollows {
 		l.strayValues++
@@ -117,27 +117,27 @@ func (l *line) correctWord(k *kong.Context, at int) bool {
 		l.remove(at, false)
 		return true
 	}
-	if f := flagNamed(flagsOf(l.node), l.args[max(at, 1)-1]); f != nil && f.Tag.Has(aloneTag) {
+	if f := flagNamed(flagsOf(l.node), l.args[max(at, 1)-1]); f != nil && f.Tag.Has(implicitValueTag) {
 		l.args[at-1] += "=" + word
-		l.mistake("%s requires an equals sign before its value: %s", nameOf(f.Value), Quote(l.args[at-1]))
+		l.addMistake("%s requires an equals sign before its value: %s", nameOf(f.Value), Quote(l.args[at-1]))
 		l.corrected++
 		l.remove(at, false)
 		return true
 	}
 	if len(l.node.Children) == 0 {
-		l.mistake("unexpected argument %s; %s takes %s", Quote(word), l.fullName(l.node), describeArgs(l.node))
+		l.addMistake("unexpected argument %s; %s takes %s", Quote(word), l.fullName(l.node), describeArgs(l.node))
 		l.remove(at, false)
 		return true
 	}
 	suggested := l.suggestCommands(word)
 	if len(suggested) == 0 {
-		l.mistake("%s is not a command of %s%s", Quote(word), l.fullName(l.node), describeCommands(l.node))
+		l.addMistake("%s is not a command of %s%s", Quote(word), l.fullName(l.node), describeCommands(l.node))
 		return false
 	}
 	for i, command := range suggested {
 		suggested[i] = l.Parser.Model.Name + " " + command
 	}
-	l.mistake("%s is not a command of %s; did you mean %s?", Quote(word), l.fullName(l.node), strings.Join(suggested, " or "))
+	l.addMistake("%s is not a command of %s; did you mean %s?", Quote(word), l.fullName(l.node), strings.Join(suggested, " or "))
 	below, here := strings.CutPrefix(suggested[0], l.fullName(l.node)+" ")
 	if len(suggested) > 1 || !here {
 		return false
@@ -153,7 +153,7 @@ func (l *line) reportParseError(err error) {
 	if errors.As(err, &u) {
 		err = u
 	}
-	l.mistake("%v", err)
+	l.addMistake("%v", err)
 }
 
 // remove deletes and returns the word at index at, and also the next word if hasValue is set.

@@ -13,7 +13,7 @@ func Rename(app *kong.Application, name, typed string) *strings.Replacer {
 	if name == typed {
 		return nil
 	}
-	pairs := []string{typed, typed, name + " --", typed + " --"} // the first pair protects names that are already correct
+	pairs := []string{typed, typed, name + " --", typed + " --"} // the first pair keeps names that are already correct from being rewritten
 	for _, child := range app.Children {
 		pairs = append(pairs, name+" "+child.Name, typed+" "+child.Name)
 	}

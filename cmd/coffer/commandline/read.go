@@ -71,7 +71,7 @@ type line struct {
 	node        *kong.Node      // the command selected so far
 }
 
-func (l *line) mistake(format string, args ...any) {
+func (l *line) addMistake(format string, args ...any) {
 	if m := fmt.Sprintf(format, args...); !slices.Contains(l.mistakes, m) { // a repeated flag would be reported twice
 		l.mistakes = append(l.mistakes, m)
 	}

@@ -21,8 +21,8 @@ const (
 	RangeTag = "range"
 	// emptyTag holds the hint to show when a string flag is empty.
 	emptyTag = "empty"
-	// aloneTag holds the value of an "interval" flag that is given without one.
-	aloneTag = "alone"
+	// implicitValueTag holds the value used when an "interval" flag is given without one.
+	implicitValueTag = "alone"
 	// mayBeEmptyTag marks string flags for which an empty value means "none".
 	mayBeEmptyTag = "may-be-empty"
 )
@@ -223,10 +223,10 @@ type interval struct{}
 // IsBool stops kong from consuming the next word as the flag's value.
 func (interval) IsBool() bool { return true }
 
-// Decode parses the duration, which defaults to the flag's aloneTag.
+// Decode parses the duration, which defaults to the flag's implicitValueTag.
 func (interval) Decode(k *kong.DecodeContext, target reflect.Value) error {
 	if k.Scan.Peek().Type != kong.FlagValueToken {
-		k.Scan.PushTyped(k.Value.Tag.Get(aloneTag), kong.FlagValueToken)
+		k.Scan.PushTyped(k.Value.Tag.Get(implicitValueTag), kong.FlagValueToken)
 	}
 	return durations.Decode(k, target)
 }

@@ -181,10 +181,10 @@ func (n *member) resume() {
 	}
 }
 
-var errKilled = errors.New("the node is dead (the demo killed it)")
+var errKilled = errors.New("the node was killed by the demo")
 
-// gate blocks while the node is paused, and returns errKilled if it was killed.
-func (n *member) gate() error {
+// waitIfPaused blocks while the node is paused, and returns errKilled if it was killed.
+func (n *member) waitIfPaused() error {
 	n.mu.Lock()
 	resumed := n.resumed
 	n.mu.Unlock()
@@ -205,7 +205,7 @@ type memberStore struct {
 
 // Begin starts a transaction.
 func (s memberStore) Begin(ctx context.Context) (kv.Tx, error) {
-	if s.n.gate() != nil {
+	if s.n.waitIfPaused() != nil {
 		return nil, &kv.Error{Code: kv.CodeClosed, Op: "begin", Cause: errKilled}
 	}
 	tx, err := s.Store.Begin(ctx)
@@ -225,7 +225,7 @@ type memberTx struct {
 
 // Commit commits the transaction unless the node has been killed.
 func (t memberTx) Commit(ctx context.Context) (kv.Stamp, error) {
-	if t.n.gate() != nil {
+	if t.n.waitIfPaused() != nil {
 		return kv.Stamp{}, &kv.Error{Code: kv.CodeClosed, Op: "commit", Cause: errKilled}
 	}
 	return t.Tx.Commit(ctx)
@@ -269,7 +269,7 @@ type peerTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (w *peerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if err := w.from.gate(); err != nil {
+	if err := w.from.waitIfPaused(); err != nil {
 		return nil, err
 	}
 	if to, ok := w.d.byHost.Load(r.URL.Host); ok {

@@ -16,8 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// visitInterval is the time between orders while the demo serves the console.
-const visitInterval = 150 * time.Millisecond
+// sampleOrderInterval is the time between orders while the demo serves the console.
+const sampleOrderInterval = 150 * time.Millisecond
 
 // serveConsole keeps the nodes running until ctx is cancelled, so that the user can explore the console. It adds
 // sample data, such as a wallet, a queue and a sink, and keeps sending orders.
@@ -35,7 +35,7 @@ func (d *runner) serveConsole(ctx context.Context, r *Report) error {
 			break
 		}
 	}
-	tick := time.NewTicker(visitInterval)
+	tick := time.NewTicker(sampleOrderInterval)
 	defer tick.Stop()
 	for i := 1; ; i++ {
 		select {

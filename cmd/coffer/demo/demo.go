@@ -66,7 +66,7 @@ func Run(ctx context.Context, opt Options) (*Report, error) {
 		return nil, err
 	}
 	d := newRunner(opt, nodes)
-	report, err := d.play(ctx)
+	report, err := d.runTraffic(ctx)
 	if err == nil && opt.Visit != nil {
 		err = d.serveConsole(ctx, report)
 	}
@@ -140,8 +140,8 @@ type Check struct {
 	OK   bool   `json:"ok"`
 }
 
-// play sends the demo traffic and builds the report.
-func (d *runner) play(ctx context.Context) (*Report, error) {
+// runTraffic sends the demo traffic and builds the report.
+func (d *runner) runTraffic(ctx context.Context) (*Report, error) {
 	d.logf("sending %d orders to %d nodes, seed %d\n", d.opt.Orders, nodeCount, d.opt.Seed)
 	if d.opt.Kept {
 		var err error
@@ -154,10 +154,10 @@ func (d *runner) play(ctx context.Context) (*Report, error) {
 	}
 	start := time.Now()
 	plan := d.plan()
-	var trouble *Trouble
+	var faults *Trouble
 	var g errgroup.Group
 	g.Go(func() (err error) {
-		trouble, err = d.injectFaults(ctx)
+		faults, err = d.injectFaults(ctx)
 		return err
 	})
 	if err := d.forEachOrder(ctx, "orders", plan, func(o *order) error {
@@ -190,14 +190,14 @@ func (d *runner) play(ctx context.Context) (*Report, error) {
 	}
 	took += time.Since(start)
 	d.logf("auditing\n")
-	return d.collect(ctx, plan, took, trouble)
+	return d.collect(ctx, plan, took, faults)
 }
 
 // forEachOrder runs work on the orders concurrently and shows progress. A failed order is recorded in the tally; only
 // cancellation of ctx stops the run.
 func (d *runner) forEachOrder(ctx context.Context, what string, list []*order, work func(*order) error) error {
 	bar := d.opt.Screen.CountBar(len(list), what)
-	d.onScreen(func() { d.bar = bar })
+	d.withScreenLock(func() { d.bar = bar })
 	var g errgroup.Group
 	g.SetLimit(d.opt.Callers)
 	for _, o := range list {
@@ -208,19 +208,19 @@ func (d *runner) forEachOrder(ctx context.Context, what string, list []*order, w
 			if err := work(o); err != nil {
 				d.tally.fail(fmt.Sprintf("%s %s (%s): %v", o.id, o.benefit, o.scenario.name, err))
 			}
-			d.onScreen(func() { _ = bar.Add(1) })
+			d.withScreenLock(func() { _ = bar.Add(1) })
 			return nil
 		})
 	}
 	_ = g.Wait()
-	d.onScreen(func() {
+	d.withScreenLock(func() {
 		_ = bar.Finish()
 		d.bar = nil
 	})
 	return ctx.Err()
 }
 
-func (d *runner) onScreen(write func()) {
+func (d *runner) withScreenLock(write func()) {
 	d.screenMu.Lock()
 	defer d.screenMu.Unlock()
 	write()
@@ -232,7 +232,7 @@ func (d *runner) logf(format string, args ...any) {
 	if d.opt.Screen.Quiet {
 		return
 	}
-	d.onScreen(func() {
+	d.withScreenLock(func() {
 		if d.bar != nil {
 			_ = d.bar.Clear()
 		}

@@ -27,8 +27,8 @@ func TestDuplicatesOfLostAnswer(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := &order{id: "o-1", benefit: "coupon:SPRING", budget: flashBudget, amount: 500}
-	lossyTransport, _ := withLoss(t.Context(), false)
-	if _, err := d.noRetry.Reserve(lossyTransport, o.reserve(1, longTTL)); !errors.Is(err, client.ErrOutcomeUnknown) {
+	lossy, _ := withLoss(t.Context(), false)
+	if _, err := d.noRetry.Reserve(lossy, o.reserve(1, longTTL)); !errors.Is(err, client.ErrOutcomeUnknown) {
 		t.Fatalf("the answer was to be lost, got %v", err)
 	}
 	if err := d.duplicates(t.Context(), o); err != nil {
@@ -63,7 +63,7 @@ func TestWaitsInSpiteOfFault(t *testing.T) {
 	t.Parallel()
 	d := started(t)
 	d.tally.fail("a fault of an order")
-	r, err := d.play(t.Context())
+	r, err := d.runTraffic(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ const (
 type Trouble struct {
 	Nodes  int    `json:"nodes"`
 	Paused string `json:"paused"`
-	// Next became the leader in Term, Without seconds after the previous leader was paused.
+	// Next is the new leader and Term its term. Without is the time without a leader, in seconds.
 	Next    string  `json:"next_leader"`
 	Term    uint64  `json:"term"`
 	Without float64 `json:"seconds_without_leader"`
@@ -82,22 +82,22 @@ func (d *runner) pauseLeader(ctx context.Context, st *store.Store, n *member, te
 	return next, took, ctx.Err()
 }
 
-// awaitProgress waits until the given number of thirds of the orders is done.
+// awaitProgress waits until thirds/3 of the orders are done.
 func (d *runner) awaitProgress(ctx context.Context, thirds int64) error {
 	return d.pollUntil(ctx, func() bool { return d.done.Load() >= thirds*int64(d.opt.Orders)/3 })
 }
 
-// awaitLeader waits for a leader whose term is greater than above.
-func (d *runner) awaitLeader(ctx context.Context, st *store.Store, above uint64) (l schema.Leader, err error) {
+// awaitLeader waits for a leader whose term is greater than prevTerm.
+func (d *runner) awaitLeader(ctx context.Context, st *store.Store, prevTerm uint64) (l schema.Leader, err error) {
 	waitCtx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	err = d.pollUntil(waitCtx, func() bool {
 		var lerr error
 		l, lerr = st.Cluster.Leader(waitCtx)
-		return lerr == nil && l.Term > above
+		return lerr == nil && l.Term > prevTerm
 	})
 	if err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("no node led above term %d within %s", above, leaderTimeout)
+		err = fmt.Errorf("no leader was elected after term %d within %s", prevTerm, leaderTimeout)
 	}
 	return l, err
 }

@@ -11,7 +11,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// onceBudget can be used once per customer. aiWallet belongs to a customer of an AI platform.
+// onceBudget is a budget that each customer can use once. aiWallet is the wallet of an AI platform's customer.
 const (
 	onceBudget = "WELCOME"
 	aiWallet   = "acme"
@@ -61,8 +61,8 @@ func (d *runner) setUpLimited(ctx context.Context) error {
 	return nil
 }
 
-// twoPhones places two concurrent orders for one customer with a once-per-customer code. Exactly one must succeed.
-func (d *runner) twoPhones(ctx context.Context, o *order) error {
+// concurrentRedemption places two concurrent orders for one customer with a once-per-customer code. Exactly one must succeed.
+func (d *runner) concurrentRedemption(ctx context.Context, o *order) error {
 	phones := [2]order{*o, *o}
 	phones[1].id += "-b"
 	errs := [2]error{}

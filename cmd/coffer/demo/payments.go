@@ -21,7 +21,8 @@ const (
 	queryPath = "/payments"
 	// statementAfterOrders is the number of sample orders after which the channel's statement is imported.
 	statementAfterOrders = 60
-	// paymentCount is the number of payments. The other two are the numbers of the payments that go wrong.
+	// paymentCount is the number of payments. silentPayment and deniedPayment are the indexes of the two that go
+	// wrong.
 	paymentCount, silentPayment, deniedPayment = 9, 5, 9
 )
 

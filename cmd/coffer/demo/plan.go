@@ -13,8 +13,8 @@ import (
 // The demo's budgets.
 const (
 	currency     = "BRL"
-	flashBudget  = "FLASH"    // hot: 16 buckets, late commits are reclaimed
-	couponBudget = "COUPON"   // hot: one bucket, late commits open a case
+	flashBudget  = "FLASH"    // high traffic, 16 buckets; late commits are reclaimed
+	couponBudget = "COUPON"   // high traffic, one bucket; late commits open a case
 	smallBudget  = "FIRST100" // small enough to be exhausted
 
 	smallAmount  = 777
@@ -48,10 +48,10 @@ type scenario struct {
 // scenarios lists the scenarios with their relative frequencies.
 var scenarios = []*scenario{
 	{name: "plain", weight: 42, run: (*runner).plain},
-	{name: "saga", weight: 4, run: (*runner).bySaga},
+	{name: "saga", weight: 4, run: (*runner).payWithSaga},
 	{name: "partial", weight: 6, run: (*runner).partial},
 	{name: "duplicates", weight: 6, run: (*runner).duplicates, duplicated: true},
-	{name: "lost answer", weight: 8, run: (*runner).lost},
+	{name: "lost answer", weight: 8, run: (*runner).lostCall},
 	{name: "cancelled", weight: 6, run: (*runner).cancelled},
 	{name: "cancelled first", weight: 4, run: (*runner).cancelledFirst},
 	{name: "expired", weight: 4, run: (*runner).hold, after: (*runner).staysExpired},
@@ -59,7 +59,7 @@ var scenarios = []*scenario{
 	{name: "refund", weight: 6, run: (*runner).refund},
 	{name: "refund undone", weight: 4, run: (*runner).refundUndone},
 	{name: "dry", weight: 5, run: (*runner).exhausted},
-	{name: "two phones", weight: 3, run: (*runner).twoPhones},
+	{name: "two phones", weight: 3, run: (*runner).concurrentRedemption},
 	{name: "metered", weight: 4, run: (*runner).metered},
 }
 

@@ -60,7 +60,7 @@ func (d *runner) untilExpired(ctx context.Context, o *order, deadline time.Time)
 		case s == cofferv1.ReservationState_RESERVATION_STATE_EXPIRED:
 			return nil
 		case s != cofferv1.ReservationState_RESERVATION_STATE_RESERVED:
-			return fmt.Errorf("is %s, must be EXPIRED", stateName(s))
+			return fmt.Errorf("state is %s, want EXPIRED", stateName(s))
 		case time.Now().After(deadline):
 			return fmt.Errorf("%s of budget %s are still held %s after the last order", terminal.Money(o.amount, currency), o.budget, expiryTimeout)
 		}
@@ -86,7 +86,7 @@ func (d *runner) staysExpired(ctx context.Context, o *order) error {
 		return err
 	}
 	if s := got[0].GetState(); s != cofferv1.ReservationState_RESERVATION_STATE_EXPIRED {
-		return fmt.Errorf("is %s, must be EXPIRED", stateName(s))
+		return fmt.Errorf("state is %s, want EXPIRED", stateName(s))
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (d *runner) lateCommit(ctx context.Context, o *order) error {
 		return err
 	}
 	if !out.GetLate() {
-		return fmt.Errorf("a commit after the expiry must say that it is late")
+		return fmt.Errorf("a commit after expiry was not marked as late")
 	}
 	d.tally.move(o.budget, 0, o.amount, 0)
 	d.tally.inc("late_commit_reclaimed")
@@ -147,7 +147,7 @@ func (d *runner) refund(ctx context.Context, o *order) error {
 		}
 	}
 	if taken != 1 {
-		return fmt.Errorf("%d of two refunds that exceed the payment together were taken, must be 1", taken)
+		return fmt.Errorf("%d of two refunds that together exceed the payment were accepted, want 1", taken)
 	}
 	d.tally.move(o.budget, 0, 0, big)
 	d.tally.inc("refunds")

@@ -10,11 +10,11 @@ import (
 )
 
 // collect audits the store and compares its contents with the tally.
-func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration, trouble *Trouble) (*Report, error) {
+func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration, faults *Trouble) (*Report, error) {
 	t := d.tally
 	r := &Report{
 		Orders: d.opt.Orders, Seed: d.opt.Seed, Seconds: took.Seconds(), Calls: d.transport.calls.Load() - d.polls,
-		PerSec: float64(d.opt.Orders) / took.Seconds(), Commands: d.commands.Load(), CmdsSec: float64(d.commands.Load()) / took.Seconds(), Happened: t.counts, Faults: t.failures, Cluster: trouble,
+		PerSec: float64(d.opt.Orders) / took.Seconds(), Commands: d.commands.Load(), CmdsSec: float64(d.commands.Load()) / took.Seconds(), Happened: t.counts, Faults: t.failures, Cluster: faults,
 	}
 	r.check("orders that behaved as expected", d.opt.Orders, d.opt.Orders-t.failureCount)
 	for _, name := range []string{flashBudget, couponBudget, smallBudget, onceBudget, aiWallet} {
@@ -32,7 +32,7 @@ func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration,
 		r.Budgets = append(r.Budgets, Budget{name, currency, got.Funded, got.Available, got.Reserved, got.Committed, got.Reversed})
 	}
 	r.check("benefits paid by "+smallBudget+" to its last cent", min(d.smallBudgetCapacity(), t.count("dry_budget_paid")+t.count("dry_budget_refused")), t.count("dry_budget_paid"))
-	r.check("another node led while the leader was paused", true, trouble.Next != trouble.Paused && trouble.Term > 1)
+	r.check("another node took over while the leader was paused", true, faults.Next != faults.Paused && faults.Term > 1)
 	var err error
 	if r.Proof, err = d.client.Audit(ctx, nil); err != nil {
 		return nil, err
@@ -47,10 +47,10 @@ func (d *runner) collect(ctx context.Context, plan []*order, took time.Duration,
 	if err != nil {
 		return nil, err
 	}
-	r.check(fmt.Sprintf("orders that %d callers sent at once, in the ledger once", duplicateCallers), len(duplicated), once)
+	r.check(fmt.Sprintf("orders sent by %d concurrent callers and recorded once", duplicateCallers), len(duplicated), once)
 	r.check("reservations in the store", t.expectedRows, int(r.Proof.Reservations-d.baseline.GetReservations()))
 	r.check("cases of late commits", t.count("late_commit_case"), int(r.Proof.Cases-d.baseline.GetCases()))
-	r.check("events are the ledger's entries", r.Proof.Entries, r.Proof.Events)
+	r.check("one event per ledger entry", r.Proof.Entries, r.Proof.Events)
 	r.Entries, r.Events, r.Audit = r.Proof.Entries, r.Proof.Events, terminal.Verdict(r.Proof.Ok)
 	r.OK = r.Proof.Ok
 	for _, k := range r.Checks {
@@ -71,9 +71,9 @@ func balanceText(b ledger.Balances) string {
 
 // summaryLines describes each tally counter, in report order.
 var summaryLines = []struct{ key, text string }{
-	{"paid", "orders paid at once"},
+	{"paid", "orders paid immediately"},
 	{"saga_good", "orders paid through a saga, which holds, pays and commits"},
-	{"saga_refused", "sagas undone, since the card was refused"},
+	{"saga_refused", "sagas rolled back because the card was declined"},
 	{"paid_in_parts", "orders paid in two parts, the rest returned"},
 	{"duplicates_answered", "concurrent duplicates that got the original response"},
 	{"lost_then_sent_again", "responses lost, the client retried"},
@@ -85,12 +85,12 @@ var summaryLines = []struct{ key, text string }{
 	{"late_commit_reclaimed", "late commits reclaimed from the budget (RECLAIM)"},
 	{"late_commit_case", "late commits refused, a case opened (CASE)"},
 	{"refunds", "refunds"},
-	{"refund_repeats_answered", "refunds sent twice, done once"},
+	{"refund_repeats_answered", "refunds sent twice and applied once"},
 	{"refunds_above_payment_refused", "refunds above the payment, refused"},
 	{"refunds_reinstated", "refunds cancelled and reinstated"},
 	{"dry_budget_paid", "benefits paid by the small budget until it was exhausted"},
 	{"dry_budget_refused", "benefits rejected by the exhausted budget"},
-	{"one_code_two_phones", "customers who tried one code from two phones at once, and got it once"},
+	{"one_code_two_phones", "customers who used one code on two phones concurrently and got it once"},
 	{"metered", "AI requests held against team, user and key, settled at their cost"},
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
-// bySaga starts a saga that holds the benefit, takes the payment and commits. If the card is declined, the saga
+// payWithSaga starts a saga that holds the benefit, takes the payment and commits. If the card is declined, the saga
 // releases the hold. bySaga does not wait for it.
-func (d *runner) bySaga(ctx context.Context, o *order) error {
+func (d *runner) payWithSaga(ctx context.Context, o *order) error {
 	const definition = `{"name": "payment", "steps": [
 		{"name": "benefit", "command": "reserve", "confirm": true, "with": {"benefit_key": %q, "budget": %q, "amount_minor": %d, "currency": %q, "ttl": %q}},
 		{"name": "payment", "url": %q, "insecure": true, "timeout": "1s", "retry": {"attempts": 100, "first": "100ms"}, "with": {"card": "${input.card}"}}
@@ -94,7 +94,7 @@ func handleSagaMessage(w http.ResponseWriter, r *http.Request) {
 	case b.Message == saga.Try && strings.Contains(string(b.With), `"refused"`):
 		http.Error(w, "the card is refused", http.StatusConflict)
 	case b.Step == "shipment" && b.Message == saga.Try && shipmentFails:
-		http.Error(w, "no van has room today", http.StatusConflict)
+		http.Error(w, "no delivery capacity today", http.StatusConflict)
 	case b.Saga == "checkout-08" && b.Step == "payment" && b.Message == saga.Cancel:
 		http.Error(w, "the card has expired: pay the customer back by hand", http.StatusConflict)
 	default:

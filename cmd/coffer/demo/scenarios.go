@@ -35,14 +35,14 @@ func (o *order) reverse(refund string, amount int64) *cofferv1.ReverseRequest {
 // expectRejection returns nil if err is a rejection with the given reason, and an error otherwise.
 func expectRejection(err error, reason ledger.Code) error {
 	if got := client.ReasonOf(err); err == nil || got != reason {
-		return fmt.Errorf("must be refused with %s, got %w", reason, orNone(err))
+		return fmt.Errorf("want rejection %s, got %w", reason, errOrPlaceholder(err))
 	}
 	return nil
 }
 
-func orNone(err error) error {
+func errOrPlaceholder(err error) error {
 	if err == nil {
-		return errors.New("no refusal")
+		return errors.New("no error")
 	}
 	return err
 }
@@ -132,7 +132,7 @@ func (d *runner) callConcurrently(call func() (*cofferv1.Outcome, error)) error 
 			first++
 		}
 		if r.GetEntrySeq() != out[0].GetEntrySeq() || r.GetBucket() != out[0].GetBucket() {
-			return fmt.Errorf("two responses name different entries: %d/%d and %d/%d", r.GetBucket(), r.GetEntrySeq(), out[0].GetBucket(), out[0].GetEntrySeq())
+			return fmt.Errorf("two responses refer to different entries: %d/%d and %d/%d", r.GetBucket(), r.GetEntrySeq(), out[0].GetBucket(), out[0].GetEntrySeq())
 		}
 	}
 	if first > 1 {
@@ -177,10 +177,10 @@ func (d *runner) reservedAndPaidOnce(ctx context.Context, orders []*order) (int,
 	return once, nil
 }
 
-// lost drops a Reserve request or its response. Half of the callers retry. The others call Resolve, which either
-// finds the command applied or voids it so that the next attempt can proceed. The command must have been applied only
-// if the dropped response was a success.
-func (d *runner) lost(ctx context.Context, o *order) error {
+// lostCall drops a Reserve request or its response. Half of the callers retry. The others call Resolve, which either
+// finds the command applied or voids it so that the next attempt can proceed. If the dropped response was a success,
+// Resolve must find the command applied.
+func (d *runner) lostCall(ctx context.Context, o *order) error {
 	d.tally.expectRow()
 	dropRequest := o.rnd.IntN(2) == 0
 	lossCtx, lost := withLoss(ctx, dropRequest)
@@ -194,7 +194,7 @@ func (d *runner) lost(ctx context.Context, o *order) error {
 	}
 	_, err := d.noRetry.Reserve(lossCtx, o.reserve(1, longTTL))
 	if !errors.Is(err, client.ErrOutcomeUnknown) {
-		return fmt.Errorf("a lost response must be an unknown outcome, got %w", orNone(err))
+		return fmt.Errorf("want an unknown outcome for a lost response, got %w", errOrPlaceholder(err))
 	}
 	res, err := d.client.Resolve(ctx, &cofferv1.ResolveRequest{OrderId: o.id, BenefitKey: o.benefit, Budget: o.budget, Operation: cofferv1.Operation_OPERATION_RESERVE})
 	if err != nil {
@@ -202,7 +202,7 @@ func (d *runner) lost(ctx context.Context, o *order) error {
 	}
 	switch applied := res.GetResolution() == cofferv1.Resolution_RESOLUTION_APPLIED; {
 	case lost.accepted.Load() && !applied:
-		return fmt.Errorf("the server accepted the command, but resolve says %s", res.GetResolution())
+		return fmt.Errorf("the server accepted the command, but Resolve returned %s", res.GetResolution())
 	case dropRequest, !applied:
 		return d.resolvedVoid(ctx, o, res)
 	}
@@ -214,7 +214,7 @@ func (d *runner) lost(ctx context.Context, o *order) error {
 // resolvedVoid checks that a voided Reserve stays void, then pays with a second attempt.
 func (d *runner) resolvedVoid(ctx context.Context, o *order, res *cofferv1.ResolveResponse) error {
 	if res.GetResolution() != cofferv1.Resolution_RESOLUTION_VOID {
-		return fmt.Errorf("the server never received the command, but resolve says %s", res.GetResolution())
+		return fmt.Errorf("the server never received the command, but Resolve returned %s", res.GetResolution())
 	}
 	_, err := d.client.Reserve(ctx, o.reserve(1, longTTL)) // the lost request arrives late
 	if err := expectRejection(err, ledger.Voided); err != nil {

@@ -85,7 +85,7 @@ func withLoss(ctx context.Context, request bool) (context.Context, *loss) {
 	return context.WithValue(ctx, lossKey{}, l), l
 }
 
-var errLost = errors.New("connection lost (the demo cut it)")
+var errLost = errors.New("connection lost (injected by the demo)")
 
 // RoundTrip sends the request and injects the loss requested by its context, if any.
 func (l *lossyTransport) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -37,8 +37,8 @@ type Ledger struct {
 	audit.BucketReplay
 }
 
-// Problem returns the first inconsistency in the ledgers, or "". An inconsistency does not mean that the export is
-// damaged.
+// Problem returns the first inconsistency in the ledgers, or "". It describes the ledger as it was exported, and does
+// not mean that the export is damaged.
 func (r *Report) Problem() string {
 	for i := range r.Ledgers {
 		if l := &r.Ledgers[i]; l.Problem != "" {
@@ -109,7 +109,7 @@ func verifyChecksum(path, sum string) error {
 		return fmt.Errorf("read evidence: %w", err)
 	}
 	if got := fmt.Sprintf("%x", h.Sum(nil)); got != sum {
-		return fmt.Errorf("%s was changed: its SHA-256 is %s, and was %s", filepath.Base(path), got, sum)
+		return fmt.Errorf("%s was changed: its SHA-256 is %s, want %s", filepath.Base(path), got, sum)
 	}
 	return nil
 }

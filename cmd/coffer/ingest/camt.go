@@ -27,15 +27,15 @@ type camt struct {
 	in        *limitReader
 	sum       *StatementSum
 	emit      func(booking) error
-	firstPass bool         // the first pass only identifies unclear entries
+	firstPass bool         // the first pass only finds entries whose transactions do not add up
 	unclear   map[int]bool // keyed by entry number
 	entries   int
 	dates     table.Dates
 	// net is the sum of the current statement's booked entries. balances holds its stated balances by code.
 	net      int64
 	balances map[string]int64
-	// stated is the period that the statements declare. carried starts the day after the previous statement closed,
-	// and closed spans the dates of the closing balances.
+	// stated is the period that the statements declare. carried starts on the day after the previous closing balance.
+	// closed spans the dates of the closing balances.
 	stated, carried, closed period
 	unstated                bool // some statement declares no period
 	messagePages, pages     pagination
@@ -112,8 +112,8 @@ func (a *camtAmount) minor() (int64, error) {
 // camtDate is a date, or a date with a time.
 type camtDate struct{ Dt, DtTm string }
 
-// readCAMT parses a camt.053 file and returns its unclear entries. Pass nil for unclear on the first pass, and the
-// first pass's result on later passes.
+// readCAMT parses a camt.053 file and returns the numbers of its unclear entries, whose transactions do not add up.
+// Pass nil for unclear on the first pass, and the first pass's result on later passes.
 func readCAMT(text io.Reader, unclear map[int]bool, sum *StatementSum, emit func(booking) error) (map[int]bool, error) {
 	c := &camt{in: &limitReader{r: text}, sum: sum, emit: emit, firstPass: unclear == nil, unclear: unclear}
 	c.d = xml.NewDecoder(c.in)
@@ -161,7 +161,7 @@ func (c *camt) document() error {
 		switch {
 		case !ok:
 		case e.Name.Local == "Document" && e.Name.Space != "" && !strings.Contains(e.Name.Space, "camt.053"):
-			err = fmt.Errorf("it is a message of %.80q (allowed: camt.053, such as urn:iso:std:iso:20022:tech:xsd:camt.053.001.08)", e.Name.Space)
+			err = fmt.Errorf("its message type is %.80q (allowed: camt.053, such as urn:iso:std:iso:20022:tech:xsd:camt.053.001.08)", e.Name.Space)
 		case e.Name.Local == "MsgPgntn":
 			err = c.messagePages.read(c.d, &e)
 		case e.Name.Local == "Stmt":
@@ -177,7 +177,7 @@ func (c *camt) document() error {
 	}
 }
 
-// token returns the next token, and allows maxElementBytes for it and its content.
+// token returns the next token. The token and its content may take up to maxElementBytes.
 func (c *camt) token() (xml.Token, error) {
 	c.in.left = maxElementBytes
 	return c.d.Token()

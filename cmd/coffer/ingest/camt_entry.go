@@ -50,7 +50,7 @@ type camtEntry struct {
 }
 
 // bankReference returns an id for the entry that is unique across statements, or "". Purely numeric entry references
-// are not used, because they restart in each statement.
+// are not used, because their numbering restarts in each statement.
 func (e *camtEntry) bankReference() string {
 	if e.servicer == "" && strings.Trim(e.ref, "0123456789 ") != "" {
 		return strings.TrimSpace(e.ref)
@@ -201,7 +201,8 @@ func (c *camt) bookTx(e *camtEntry, p *camtTx) error {
 	return c.book(e, p, minor)
 }
 
-// returned reports whether the transaction is a debit. An entry may net payments against refunds.
+// returned reports whether the transaction is a debit. It may differ from its entry, which can offset payments
+// against refunds.
 func (p *camtTx) returned(e *camtEntry) bool {
 	if side := strings.TrimSpace(p.Side); side != "" {
 		return side == "DBIT"

@@ -48,7 +48,7 @@ func (l *Layout) check() error {
 	case !has("currency") && l.Currency == "":
 		return errors.New("no currency column is configured; name it with --column currency=NAME, or pass --currency")
 	case has("amount") == (has("credit") && has("debit")):
-		return errors.New("the amount is in one column (--column amount=NAME) or in two (credit and debit)")
+		return errors.New("configure either one amount column (--column amount=NAME) or both a credit and a debit column")
 	}
 	return nil
 }
@@ -84,8 +84,8 @@ type bookingRows struct {
 	skippedDays     period           // period spanned by skipped rows
 }
 
-// readColumns parses a CSV statement. It continues after an ambiguous value so that n can infer the formats from all
-// rows.
+// readColumns parses a CSV statement. It continues after an ambiguous value so that the formats in n are inferred
+// from all rows.
 func readColumns(text io.Reader, l *Layout, n *notation, sum *StatementSum, emit func(booking) error) error {
 	t, err := table.NewReader(text, l.options())
 	if err != nil {
@@ -114,7 +114,7 @@ func readColumns(text io.Reader, l *Layout, n *notation, sum *StatementSum, emit
 	case err != nil && !errors.Is(err, table.ErrAmbiguous):
 		return err
 	case len(r.unknown["type"]) > 0:
-		return fmt.Errorf("it has rows of unknown types: %v; say what they are with --paid, --returned or --ignore, or in a layout file", r.unknown["type"])
+		return fmt.Errorf("it has rows of unknown types: %v; classify them with --paid, --returned or --ignore, or in a layout file", r.unknown["type"])
 	case len(r.unknown["status"]) > 0:
 		return fmt.Errorf("it has rows of unknown statuses: %v; list them under statuses in a layout file", r.unknown["status"])
 	}

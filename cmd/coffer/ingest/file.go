@@ -143,7 +143,7 @@ func (f *File) next() (row, *Reject, error) {
 		return row{}, &Reject{Line: in.Line, Code: codeBrokenRow, Reason: in.Fault.Error(), raw: in.Text}, nil //nolint:nilerr // the error rejects only this row
 	}
 	out := row{line: in.Line, order: in.Get("order_id"), benefit: in.Get("benefit_key"), currency: currencyOf(in, f.layout.Currency), record: in.Cells, raw: in.Text}
-	field, err := f.fill(&out, in)
+	field, err := f.parseFields(&out, in)
 	if err == nil {
 		return out, nil, nil
 	}
@@ -154,8 +154,8 @@ func (f *File) next() (row, *Reject, error) {
 	return row{}, rej, nil
 }
 
-// fill validates a row's ids and parses its attributes and amount. On error, it also returns the offending field.
-func (f *File) fill(out *row, in *table.Row) (field string, err error) {
+// parseFields validates a row's ids and parses its attributes and amount. On error, it also returns the offending field.
+func (f *File) parseFields(out *row, in *table.Row) (field string, err error) {
 	for _, field := range [...]string{"order_id", "benefit_key", "currency"} {
 		if err := table.CheckID(field, in.Get(field), f.layout.KeepIDs); err != nil {
 			return field, err

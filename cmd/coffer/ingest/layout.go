@@ -45,8 +45,8 @@ type Layout struct {
 	Paid, Returned []string
 	// Reversed lists the types that undo a refund or chargeback, such as a won dispute.
 	Reversed []string
-	// Ignored and Review list types that are counted but not booked. A Review row that names a payment is reported as
-	// unclear. A type that is in none of the lists is an error.
+	// Ignored and Review list types that are counted but not booked. A Review row that names a payment is reported
+	// for manual review. A type that is in none of the lists is an error.
 	Ignored, Review []string
 	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool
@@ -60,7 +60,7 @@ type Layout struct {
 	statuses statuses
 }
 
-// statuses classifies the values of the status column, which can exclude a row whose type would be booked.
+// statuses classifies the values of the status column. A status can exclude a row even if its type would be booked.
 type statuses struct{ Booked, Review, Ignored list }
 
 // headings holds the alternative names of each column in a layout file.
@@ -69,8 +69,8 @@ type headings struct {
 	optional []string
 }
 
-// column returns the table column for key. A name that differs from the layout file's preferred name replaces all of
-// its alternatives.
+// column returns the table column for key. If name is the layout file's preferred heading, the alternatives are
+// accepted too; otherwise only name is.
 func (h headings) column(key, name string) table.Column {
 	if names := h.names[key]; len(names) > 0 && names[0] == name {
 		return table.Column{Key: key, Names: names, Optional: slices.Contains(h.optional, key)}

@@ -94,9 +94,9 @@ func (f *Orders) open(in io.Reader) (*table.Reader, error) {
 	case err != nil:
 		return nil, err
 	case t.Has("paid") != t.Has("refunded"):
-		return nil, errors.New("the file has one of the columns paid and refunded, which must be used together; name the other one with --column")
+		return nil, errors.New("the file has only one of the columns paid and refunded, but both are required; name the other with --column")
 	case t.Has("benefit") && !t.Has("amount"):
-		return nil, errors.New("the file has a column for the keys of benefits and none for their amounts; name it with --column amount=NAME")
+		return nil, errors.New("the file has a benefit key column but no amount column; name it with --column amount=NAME")
 	case (t.Has("paid") || t.Has("amount")) && !t.Has("currency") && f.Currency == "":
 		return nil, errors.New("the file has amounts and no column for the currency; name it with --column currency=NAME, or say with --currency what it is")
 	}
@@ -160,7 +160,7 @@ func (f *Orders) read(progress io.Writer, numbers *table.Numbers, visit func(*co
 	case r.current == nil:
 		err = errors.New("it has no orders")
 	case len(r.unknown) > 0 && (r.known == 0 || f.Open != nil):
-		err = fmt.Errorf("it has orders in unknown states: %v; say what they are with --paid, --refunded, --cancelled or --open", r.unknown)
+		err = fmt.Errorf("it has orders in unknown states: %v; classify them with --paid, --refunded, --cancelled or --open", r.unknown)
 	default:
 		err = visit(r.current)
 	}
@@ -176,7 +176,7 @@ func (r *orderRows) add(row *table.Row) error {
 			return nil
 		}
 		benefits, err := r.benefits(row, cur.Currency)
-		return cmp.Or(err, r.join(row, benefits))
+		return cmp.Or(err, r.appendBenefits(row, benefits))
 	}
 	line, err := r.line(row)
 	switch {
@@ -186,7 +186,7 @@ func (r *orderRows) add(row *table.Row) error {
 		if cur.State != line.State || cur.GetPaidMinor() != line.GetPaidMinor() || cur.GetRefundedMinor() != line.GetRefundedMinor() {
 			return row.At("order", fmt.Errorf("order %.60q has a different state or amounts than on the previous line", id))
 		}
-		return r.join(row, line.Benefits)
+		return r.appendBenefits(row, line.Benefits)
 	}
 	hash := ledger.Hash64(0, id)
 	if _, duplicate := r.seen[hash]; duplicate {
@@ -208,7 +208,7 @@ func (r *orderRows) add(row *table.Row) error {
 	return r.visit(cur)
 }
 
-func (r *orderRows) join(row *table.Row, benefits []*cofferv1.OrderBenefit) error {
+func (r *orderRows) appendBenefits(row *table.Row, benefits []*cofferv1.OrderBenefit) error {
 	if r.current.Benefits = append(r.current.Benefits, benefits...); len(r.current.Benefits) > maxBenefits {
 		return row.At("order", fmt.Errorf("order %.60q has more than %d benefits", r.current.OrderId, maxBenefits))
 	}

@@ -20,7 +20,7 @@ import (
 // maxWaiting limits the rows that are deferred because their key is in flight.
 const maxWaiting = 10_000
 
-// maxKeys limits the keys that a wave tracks.
+// maxKeys limits the keys in one wave (a group of rows with distinct keys).
 const maxKeys = 1 << 20
 
 // Options configures how rows are converted to commands and sent.

@@ -46,7 +46,7 @@ type StatementSum struct {
 	Bookings, Ignored int
 	// Skipped counts the ignored rows by type, as well as title, comment and summary rows.
 	Skipped map[string]int
-	// Came and WentBack are the totals received and returned, by currency.
+	// Came and WentBack are the total amounts received and returned, in minor units by currency.
 	Came, WentBack map[string]int64
 	// Unclear counts the entries that cannot be booked. Problems describes the first MaxShown of them.
 	Unclear  int
@@ -65,7 +65,7 @@ type Booking struct {
 	Otherwise *cofferv1.StatementBooking
 }
 
-// booking is a parsed booking that has no occurrence number yet.
+// booking is a parsed booking before its occurrence number, which distinguishes identical bookings, is assigned.
 type booking struct {
 	*cofferv1.StatementBooking
 	line    int
@@ -73,7 +73,7 @@ type booking struct {
 	otherID string
 }
 
-// codeUnclear is the code of an entry or a row that may concern a payment and cannot be booked.
+// codeUnclear is the code for an entry or row that may belong to a payment but cannot be booked.
 const codeUnclear = "UNCLEAR_ENTRY"
 
 // Read validates the whole file and then calls visit, which may be nil, for each booking. It copies the bytes it
@@ -124,8 +124,8 @@ func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*Stat
 // PaymentHash returns the key under which Check counts a payment's bookings.
 func PaymentHash(id string) uint64 { return ledger.Hash64(0, id) }
 
-// Recognize returns the name of the built-in layout that matches the file's columns. Failing that, it returns a
-// layout with only one missing column, or "".
+// Recognize returns the name of the built-in layout that matches the file's columns. If none does, it returns the
+// name of a layout with only one missing column, or "".
 func (f *Statement) Recognize() (closest string) {
 	for _, name := range slices.Sorted(maps.Keys(Layouts)) {
 		l := Layouts[name]
@@ -175,7 +175,7 @@ func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*Statem
 	case err != nil:
 		return nil, err
 	case sum.Unclear == 0 && (sum.From.IsZero() || sum.To.IsZero()):
-		return nil, errors.New("it has no bookings of payments and names no days; if nothing was booked, give its days with --from and --to")
+		return nil, errors.New("it has no payment bookings and declares no period; if nothing was booked, set the period with --from and --to")
 	}
 	sum.ID = hex.EncodeToString(fingerprint.Sum(nil)[:16])
 	return sum, nil

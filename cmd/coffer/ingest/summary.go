@@ -11,7 +11,7 @@ type Summary struct {
 	Reserved  int `json:"reserved"`
 	Committed int `json:"committed"`
 	Replayed  int `json:"replayed"`
-	// Doubles counts replayed rows that duplicate an earlier row of the file. Totals includes each benefit once.
+	// Doubles counts replayed rows that duplicate an earlier row of the file. They are not included in Totals.
 	Doubles  int `json:"doubles"`
 	Skipped  int `json:"skipped"`
 	Rejected int `json:"rejected"`

@@ -86,8 +86,9 @@ func (l Location) Explain(err error) error {
 	return Error{err, text}
 }
 
-// engineCause returns the message of err with the engine's error substituted for any rejection, whose advice is meant
-// for API clients. For corruption, it substitutes the cause, which names the damaged file.
+// engineCause returns the message of err, replacing the text of any ledger.Rejection with the underlying engine
+// error, because a rejection's advice is meant for API clients. For corruption, it uses the root cause, which names
+// the damaged file.
 func engineCause(err error) string {
 	var r *ledger.Rejection
 	var tx *kv.TxError

@@ -16,8 +16,8 @@ var stateColours = map[string]text.Color{
 	"REJECTED": text.FgRed, "DEAD": text.FgRed, "EXCEPTION": text.FgRed, "FAILED": text.FgRed, "WRONG": text.FgRed, "unreachable": text.FgRed, "expired": text.FgRed, "unusable": text.FgRed,
 }
 
-// Toned colours a state or verdict according to its first word if Out supports colours. Otherwise it returns state
-// unchanged.
+// Toned returns state in the colour for its first word, such as green for "ok". It returns state unchanged if colours
+// are disabled.
 func (s *Screen) Toned(state string) string {
 	word, _, _ := strings.Cut(state, " ")
 	if c, ok := stateColours[word]; ok && s.Colours && !s.Quiet {

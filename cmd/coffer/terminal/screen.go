@@ -23,8 +23,8 @@ type Screen struct {
 	Colours, ErrColours bool
 	// Quiet suppresses progress and colours, for machine-readable output.
 	Quiet bool
-	// Called rewrites the program name in suggested commands to match how it was invoked, such as ./coffer. It is nil
-	// if no rewriting is needed.
+	// Called is a replacer that rewrites the program name in suggested commands to match the invocation, such as
+	// ./coffer. It is nil if no rewriting is needed.
 	Called *strings.Replacer
 }
 

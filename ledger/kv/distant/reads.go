@@ -8,19 +8,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// replyBytes is the most that a storage server returns for one request.
+// replyBytes is the maximum size of a storage server's response to one request.
 const replyBytes = 80_000
 
-// arrival is the round and the time in which a read's result arrives. The zero value has already arrived.
+// arrival is the round number and the time at which a read's result arrives. The zero value has already arrived.
 type arrival struct {
 	round int
 	at    time.Time
 }
 
 // pending is a read that Commit must wait for.
-type pending interface{ settle() error }
+type pending interface{ waitErr() error }
 
-// send returns the arrival of a read that is issued now.
+// send simulates sending a read now and returns when its result arrives.
 func (t *tx) send() arrival { return arrival{t.rounds + 1, t.requestVersion().Add(t.trip)} }
 
 // await waits for an arrival and counts its round.
@@ -57,7 +57,7 @@ func (r reader) Get(key []byte) kv.Value {
 	if t.ended {
 		return r.inner.Get(key)
 	}
-	a, ok := t.known[string(key)]
+	a, ok := t.cached[string(key)]
 	if !ok {
 		a = t.send()
 		t.remember(key, a)
@@ -98,7 +98,7 @@ func (v *value) Wait() ([]byte, bool, error) {
 	return v.inner.Wait()
 }
 
-func (v *value) settle() error {
+func (v *value) waitErr() error {
 	_, _, err := v.Wait()
 	return err
 }
@@ -130,7 +130,7 @@ func (r *rows) Wait() ([]kv.KeyValue, bool, error) {
 	return got, more, err
 }
 
-func (r *rows) settle() error {
+func (r *rows) waitErr() error {
 	_, _, err := r.Wait()
 	return err
 }

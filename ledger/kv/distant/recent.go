@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// The engine cannot read at a past version, so a Store opens spare transactions right after each of its commits and
-// hands them to the callers that offer the commit's version. Once they run out, a caller gets the spare of a later
-// commit, or a new transaction.
+// The wrapped engine cannot read at a past version. To simulate that, a Store opens spare transactions right after
+// each commit and hands them to callers that ask to read at that commit's version. Once they run out, a caller gets a
+// spare of a later commit, or a new transaction.
 const (
 	keptCommits     = 64
 	sparesPerCommit = 4

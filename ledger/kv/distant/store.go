@@ -18,7 +18,7 @@ type Options struct {
 	Timeout time.Duration
 	// MaxOpen is the maximum number of open transactions. The default is 128.
 	MaxOpen int
-	// IgnoreRecent leaves offers of a recent read version to the wrapped engine.
+	// IgnoreRecent disables the simulation of kv.Options.Recent, leaving it to the wrapped engine.
 	IgnoreRecent bool
 	// OnRound, if set, is called on a transaction's goroutine when it waits for its nth round of reads.
 	OnRound func(n int)
@@ -40,8 +40,8 @@ func (c Counts) Sub(o Counts) Counts {
 	return Counts{c.Transactions - o.Transactions, c.Versions - o.Versions, c.Rounds - o.Rounds, c.Commits - o.Commits}
 }
 
-// Store is one client's connection to a distant engine. Give each simulated node its own. It is safe for concurrent
-// use.
+// Store is one client's connection to a simulated remote engine. Use one Store per simulated node. It is safe for
+// concurrent use.
 type Store struct {
 	kv.Store
 	opt     Options

@@ -22,9 +22,9 @@ type tx struct {
 	expires   time.Time // when an offered read version becomes too old; zero if there is none
 	rounds    int       // rounds of reads waited for
 	reads     []pending
-	// known holds the keys that the client library would serve from memory, and when their values arrive.
-	known map[string]arrival
-	// overwritten holds the ranges whose contents do not depend on the store.
+	// cached holds the keys that the client library would serve from memory, and when their values arrive.
+	cached map[string]arrival
+	// overwritten holds the ranges that the transaction has set or cleared.
 	overwritten  []kv.Range
 	wrote, ended bool
 }
@@ -71,10 +71,10 @@ func (t *tx) ReadVersion() (kv.Version, error) {
 }
 
 func (t *tx) remember(key []byte, a arrival) {
-	if t.known == nil {
-		t.known = map[string]arrival{}
+	if t.cached == nil {
+		t.cached = map[string]arrival{}
 	}
-	t.known[string(key)] = a
+	t.cached[string(key)] = a
 }
 
 // overwrite records a write that determines the value of key.
@@ -138,7 +138,7 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	}
 	defer t.Cancel()
 	for _, r := range t.reads {
-		if err := r.settle(); err != nil && !isArgumentError(err) {
+		if err := r.waitErr(); err != nil && !isArgumentError(err) {
 			return kv.Stamp{}, err
 		}
 	}

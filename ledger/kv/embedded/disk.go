@@ -177,27 +177,29 @@ type noLock struct{}
 
 func (noLock) Close() error { return nil }
 
-func refuse(op, name string) error { return &os.PathError{Op: op, Path: name, Err: syscall.EROFS} }
+func readOnlyError(op, name string) error {
+	return &os.PathError{Op: op, Path: name, Err: syscall.EROFS}
+}
 
 func (readOnlyFS) Lock(string) (io.Closer, error) { return noLock{}, nil }
-func (readOnlyFS) Remove(name string) error       { return refuse("remove", name) }
-func (readOnlyFS) RemoveAll(name string) error    { return refuse("remove", name) }
-func (readOnlyFS) Rename(name, _ string) error    { return refuse("rename", name) }
-func (readOnlyFS) Link(name, _ string) error      { return refuse("link", name) }
+func (readOnlyFS) Remove(name string) error       { return readOnlyError("remove", name) }
+func (readOnlyFS) RemoveAll(name string) error    { return readOnlyError("remove", name) }
+func (readOnlyFS) Rename(name, _ string) error    { return readOnlyError("rename", name) }
+func (readOnlyFS) Link(name, _ string) error      { return readOnlyError("link", name) }
 func (readOnlyFS) MkdirAll(name string, _ os.FileMode) error {
-	return refuse("mkdir", name)
+	return readOnlyError("mkdir", name)
 }
 
 func (readOnlyFS) Create(name string, _ vfs.DiskWriteCategory) (vfs.File, error) {
-	return nil, refuse("create", name)
+	return nil, readOnlyError("create", name)
 }
 
 func (readOnlyFS) OpenReadWrite(name string, _ vfs.DiskWriteCategory, _ ...vfs.OpenOption) (vfs.File, error) {
-	return nil, refuse("open", name)
+	return nil, readOnlyError("open", name)
 }
 
 func (readOnlyFS) ReuseForWrite(name, _ string, _ vfs.DiskWriteCategory) (vfs.File, error) {
-	return nil, refuse("open", name)
+	return nil, readOnlyError("open", name)
 }
 
 // isLogFile reports whether name is that of a write-ahead log.

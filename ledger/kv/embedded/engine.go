@@ -124,7 +124,7 @@ const enginePause = time.Second
 func (s *Store) pause() {
 	select {
 	case <-time.After(enginePause):
-	case <-s.ending:
+	case <-s.closeStarted:
 	}
 }
 
@@ -141,21 +141,21 @@ func corruption(path string, err error) error {
 	return fmt.Errorf("%w: %s: %w", ErrCorrupt, path, err)
 }
 
-// damaged reports whether a Pebble error indicates a damaged file. An early EOF counts as truncation, because a
+// isCorruption reports whether a Pebble error indicates a damaged file. An early EOF counts as truncation, because a
 // failing disk returns other errors.
-func damaged(err error) bool {
+func isCorruption(err error) bool {
 	return pebble.IsCorruptionError(err) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // checkCorruption returns err unchanged unless it indicates a damaged file. In that case, it fails the store and
 // returns an ErrCorrupt that identifies the file.
 func (s *Store) checkCorruption(err error) error {
-	if !damaged(err) {
+	if !isCorruption(err) {
 		return err
 	}
 	if info := pebble.ExtractDataCorruptionInfo(err); info != nil {
 		err = corruption(info.Path, info.Details)
-	} else if path := damagedLog(err); path != "" {
+	} else if path := corruptLogLocation(err); path != "" {
 		err = corruption(path, err)
 	} else {
 		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
@@ -167,9 +167,9 @@ func (s *Store) checkCorruption(err error) error {
 // walLocation matches the file and offset of an unreadable WAL record in Pebble's error details.
 var walLocation = regexp.MustCompile(`\((\S.*\.log): (\d+)\)`)
 
-// damagedLog returns the WAL file and record offset that a Pebble error refers to, or "". Pebble provides them only
+// corruptLogLocation returns the WAL file and record offset that a Pebble error refers to, or "". Pebble provides them only
 // as text in the error's details.
-func damagedLog(err error) string {
+func corruptLogLocation(err error) string {
 	var more interface{ ErrorDetail() string }
 	if !errors.As(err, &more) {
 		return ""
@@ -183,7 +183,7 @@ func damagedLog(err error) string {
 // ioError converts and reports a Pebble read error.
 func (s *Store) ioError(op string, err error) error {
 	e := &kv.Error{Code: kv.CodeIO, Op: op, Cause: s.checkCorruption(err)}
-	if !damaged(err) {
+	if !isCorruption(err) {
 		s.stats.readFaults.Add(1)
 		select {
 		case s.readFaults <- e:

@@ -162,15 +162,15 @@ func (s *Store) commitLate(r *request, fault Fault) {
 		s.drop(r)
 		return
 	}
-	s.late.Add(1)
+	s.delayedCommits.Add(1)
 	go func() {
-		defer s.late.Done()
+		defer s.delayedCommits.Done()
 		var stamp kv.Stamp
 		var err error
 		select {
 		case <-fault.Release:
 			stamp, err = s.run(context.Background(), r)
-		case <-s.ending:
+		case <-s.closeStarted:
 			s.drop(r)
 			err = &kv.Error{Code: kv.CodeClosed, Op: "commit"}
 		}

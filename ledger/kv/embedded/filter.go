@@ -28,9 +28,9 @@ const _ = uint(minMemTableBytes/filterDivisor/8 - 1) // compile-time check: a fi
 const maxFilterRanges = 256
 
 // newFilter returns a filter for a memtable of the given size in bytes.
-func newFilter(buffer uint64) *filter {
+func newFilter(memTableBytes uint64) *filter {
 	n := uint64(1)
-	for n < buffer/filterDivisor/8 {
+	for n < memTableBytes/filterDivisor/8 {
 		n *= 2
 	}
 	return &filter{words: make([]atomic.Uint64, n)}
@@ -69,8 +69,8 @@ func (f *filter) addRange(sp span) {
 	f.ranges.Store(&next)
 }
 
-// mayHold reports whether key may have been written.
-func (f *filter) mayHold(hash uint64, key []byte) bool {
+// mayContain reports whether key may have been written.
+func (f *filter) mayContain(hash uint64, key []byte) bool {
 	word, bits := f.at(hash)
 	if word.Load()&bits == bits {
 		return true

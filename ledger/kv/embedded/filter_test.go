@@ -17,13 +17,13 @@ func TestFilter(t *testing.T) {
 		f.add(&w)
 	}
 	for _, h := range in {
-		if !f.mayHold(h, nil) {
+		if !f.mayContain(h, nil) {
 			t.Fatalf("hash %x was added and is not named", h)
 		}
 	}
 	wrong := 0
 	for range 100_000 {
-		if f.mayHold(rng.Uint64(), nil) {
+		if f.mayContain(rng.Uint64(), nil) {
 			wrong++
 		}
 	}
@@ -41,7 +41,7 @@ func TestFilterRanges(t *testing.T) {
 	}
 	holds := func(key string, want bool) {
 		t.Helper()
-		if got := f.mayHold(0, []byte(key)); got != want {
+		if got := f.mayContain(0, []byte(key)); got != want {
 			t.Errorf("%s: %t, want %t", key, got, want)
 		}
 	}

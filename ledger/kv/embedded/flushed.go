@@ -10,11 +10,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// flushed holds the data that is in tables and filters of the keys written since. The package comment explains when
-// it can replace a snapshot read.
+// flushed lets point reads skip the memtable. It holds the data flushed to tables, and Bloom filters of the keys
+// written since. See "Bypassing the memtable" in the package comment.
 //
-// Without this read path, executor throughput with batches of 100 falls to 0.6 times, BenchmarkBlock falls to 0.4 to
-// 0.6 times, and absent keys take 3 times as long (BenchmarkAbsent).
+// Without it, executor throughput with batches of 100 drops by 40%, BenchmarkBlock throughput drops by 40 to 60%, and
+// reads of absent keys take 3 times as long (BenchmarkAbsent).
 type flushed struct {
 	// since is the version up to which all writes are in the tables. Later writes are in the filters.
 	since   kv.Version
@@ -28,7 +28,7 @@ func (f *flushed) covers(at kv.Version, hash uint64, key []byte) bool {
 		return false
 	}
 	for _, w := range f.written {
-		if w.mayHold(hash, key) {
+		if w.mayContain(hash, key) {
 			return false
 		}
 	}

@@ -14,8 +14,9 @@ var keysEnd = []byte{0xFF}
 // group.
 const stampLen = kv.StampBytes - 2
 
-// FoundationDB 7.3 adds this overhead to a transaction's size: its client's sizeof(MutationRef) and
-// sizeof(KeyRangeRef). Unlike this engine, it merges duplicate and overlapping ranges first.
+// FoundationDB 7.3 adds this overhead to a transaction's size per mutation and per conflict range
+// (sizeof(MutationRef) and sizeof(KeyRangeRef) in its client). Unlike this engine, it merges overlapping ranges
+// first.
 const (
 	mutationBytes = 44
 	conflictBytes = 24
@@ -80,7 +81,7 @@ func checkRange(op string, r kv.Range) error {
 		return keyTooLarge(op, len(r.End))
 	}
 	if bytes.Compare(r.Begin, keysEnd) > 0 || bytes.Compare(r.End, keysEnd) > 0 {
-		return &kv.Error{Code: kv.CodeKeyOutside, Op: op, Detail: "ranges end at 0xff at the latest"}
+		return &kv.Error{Code: kv.CodeKeyOutside, Op: op, Detail: "ranges must not extend past 0xff"}
 	}
 	if bytes.Compare(r.Begin, r.End) > 0 {
 		return &kv.Error{

@@ -13,8 +13,8 @@ import (
 // return an error.
 type logFile struct {
 	watchedFile
-	fs     engineFS
-	broken atomic.Pointer[error] // the first error
+	fs       engineFS
+	firstErr atomic.Pointer[error] // the first error
 	// written is the offset of the next record, and size is the file size. Only one goroutine writes.
 	written, size int64
 }
@@ -48,7 +48,7 @@ func (f *logFile) Write(records []byte) (int, error) {
 }
 
 func (f *logFile) handleWriteErr(err error) error {
-	if err != nil && f.broken.CompareAndSwap(nil, &err) {
+	if err != nil && f.firstErr.CompareAndSwap(nil, &err) {
 		return f.fs.handleErr(err)
 	}
 	return f.end(err)
@@ -61,9 +61,10 @@ func (f *logFile) Stat() (vfs.FileInfo, error) {
 
 func (f *logFile) Close() error { return f.end(f.File.Close()) }
 
-// end returns the file's error if the pipeline has stopped. Before that, an error blocks forever.
+// end returns the file's first error, or err, once the pipeline has stopped. Until then, it blocks forever if there
+// is an error.
 func (f *logFile) end(err error) error {
-	if first := f.broken.Load(); first != nil {
+	if first := f.firstErr.Load(); first != nil {
 		err = *first
 	}
 	if chanClosed(f.fs.s.ended) {

@@ -45,16 +45,16 @@ type Store struct {
 	oldLogs       oldLogs
 
 	// closing is read-locked while sending to queue.
-	closing   sync.RWMutex
-	closed    bool
-	queue     chan *request
-	ending    chan struct{} // closed when Close begins
-	late      sync.WaitGroup
-	ended     chan struct{} // closed when the pipeline has stopped
-	closeDone chan struct{} // closed once the first Close has set closeErr
+	closing        sync.RWMutex
+	closed         bool
+	queue          chan *request
+	closeStarted   chan struct{} // closed when Close begins
+	delayedCommits sync.WaitGroup
+	ended          chan struct{} // closed when the pipeline has stopped
+	closeDone      chan struct{} // closed once the first Close has set closeErr
 
-	closeErr error
-	copying  sync.Mutex // held while a snapshot is taken
+	closeErr   error
+	snapshotMu sync.Mutex // held while a snapshot is taken
 
 	readFaults chan error
 
@@ -77,8 +77,8 @@ func Open(opt Options) (*Store, error) {
 	opt.FS = opt.Faults.wrap(opt.FS)
 	s := &Store{
 		opt: opt, clock: opt.Clock, seed: maphash.MakeSeed(), faults: opt.Faults,
-		queue:  make(chan *request, maxQueued),
-		ending: make(chan struct{}), ended: make(chan struct{}), closeDone: make(chan struct{}),
+		queue:        make(chan *request, maxQueued),
+		closeStarted: make(chan struct{}), ended: make(chan struct{}), closeDone: make(chan struct{}),
 		failed: make(chan struct{}), abandoned: make(chan struct{}), readFaults: make(chan error, 1),
 		watches: watches{limit: opt.MaxWatches, byHash: make(map[uint64]map[*watch]struct{})},
 	}
@@ -136,7 +136,7 @@ func (s *Store) openEngine() (last kv.Version, err error) {
 		err = s.beginGroups(last)
 	}
 	if err != nil {
-		close(s.ending)
+		close(s.closeStarted)
 		return 0, errors.Join(s.checkCorruption(err), s.db.Close())
 	}
 	return last, nil
@@ -215,7 +215,7 @@ func requireLog(fs vfs.FS, data string) error {
 		return err
 	}
 	if !slices.ContainsFunc(names, isLogFile) {
-		return fmt.Errorf("%w: %s has no file *.log", ErrDataMissing, data)
+		return fmt.Errorf("%w: %s has no *.log file", ErrDataMissing, data)
 	}
 	return nil
 }
@@ -247,8 +247,8 @@ func (s *Store) Close() error {
 }
 
 func (s *Store) close() error {
-	close(s.ending)
-	s.late.Wait()
+	close(s.closeStarted)
+	s.delayedCommits.Wait()
 	close(s.queue)
 	s.watches.closeAll()
 	select {
@@ -290,7 +290,7 @@ func (s *Store) Settle(copied func() error) error { return s.folder.Settle(copie
 
 func (s *Store) hash(key []byte) uint64 { return maphash.Bytes(s.seed, key) }
 
-func (s *Store) isClosed() bool { return chanClosed(s.ending) }
+func (s *Store) isClosed() bool { return chanClosed(s.closeStarted) }
 
 func (s *Store) isAbandoned() bool { return chanClosed(s.abandoned) }
 

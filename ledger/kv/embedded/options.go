@@ -47,8 +47,8 @@ const (
 	maxGroupBytes = 4 << 20
 	// maxSyncing is the maximum number of groups that are applied but not yet synced.
 	maxSyncing = 4
-	// versionBlock is the number of versions reserved on disk at once. It must not exceed the microseconds it takes
-	// to reopen a store.
+	// versionBlock is the number of versions reserved on disk at once. Versions follow the clock in microseconds, so
+	// it must not exceed the number of microseconds that reopening a store takes.
 	versionBlock = 1 << 14
 	// maxPooledBytes is the largest buffer kept for reuse.
 	maxPooledBytes = 1 << 20

@@ -118,7 +118,7 @@ func (t *tx) get(key []byte, snapshot bool) ([]byte, bool, error) {
 		return nil, false, err
 	}
 	hash := t.store.hash(key)
-	var own *ownKey
+	var own *writtenKey
 	if w := t.writes; w != nil {
 		if w.unreadable(key) {
 			return nil, false, t.unreadable("get")
@@ -213,7 +213,7 @@ func checkTables(v *readVersion, key, got []byte, found bool) {
 }
 
 // applyAdds returns base with the transaction's own Adds applied.
-func (t *tx) applyAdds(o *ownKey, base []byte) []byte {
+func (t *tx) applyAdds(o *writtenKey, base []byte) []byte {
 	for _, n := range o.adds {
 		operand := t.writes.ops[n].value
 		base = addLittleEndian(t.values.grow(len(operand)), base, operand)

@@ -22,8 +22,8 @@ type recentWrites struct {
 	floor kv.Version
 }
 
-// maxLoggedValues is the number of most recent write sets that keep their values. An Add looks up its base in its own
-// group, so this must cover a full group. Older values are freed.
+// maxLoggedValues is the number of most recent write sets that keep their values. An Add looks up the key's previous
+// value in its own group, so this must cover a full group. Older values are freed.
 const maxLoggedValues = 512
 
 const _ = uint(maxLoggedValues - maxGroupTxs) // compile-time check: a full group must fit

@@ -10,12 +10,12 @@ import (
 
 // merge iterates over stored rows and the transaction's own writes in key order, forward or backward.
 type merge struct {
-	t       *tx
-	reverse bool
-	it      *pebble.Iterator
-	baseOK  bool
-	own     []int32 // the transaction's remaining written keys in the range
-	rows    []kv.KeyValue
+	t           *tx
+	reverse     bool
+	it          *pebble.Iterator
+	storedValid bool
+	own         []int32 // the transaction's remaining written keys in the range
+	rows        []kv.KeyValue
 }
 
 // scan reads a range into out and adds its read conflict.
@@ -94,9 +94,9 @@ func (w *writeSet) lowerBound(sorted []int32, key []byte) int {
 // run collects rows until the range ends or the limit is reached. more reports the latter.
 func (m *merge) run(limit int) (more bool, err error) {
 	if m.reverse {
-		m.baseOK = m.it.Last()
+		m.storedValid = m.it.Last()
 	} else {
-		m.baseOK = m.it.First()
+		m.storedValid = m.it.First()
 	}
 	for steps := 1; ; steps++ {
 		if steps%rowsPerAgeCheck == 0 {
@@ -108,7 +108,7 @@ func (m *merge) run(limit int) (more bool, err error) {
 			return true, nil
 		}
 		own := m.nextOwn()
-		if own == nil && !m.baseOK {
+		if own == nil && !m.storedValid {
 			break
 		}
 		if err := m.step(own); err != nil {
@@ -122,7 +122,7 @@ func (m *merge) run(limit int) (more bool, err error) {
 }
 
 // nextOwn returns the transaction's next written key, or nil.
-func (m *merge) nextOwn() *ownKey {
+func (m *merge) nextOwn() *writtenKey {
 	if len(m.own) == 0 {
 		return nil
 	}
@@ -134,12 +134,12 @@ func (m *merge) nextOwn() *ownKey {
 }
 
 // step consumes the next key from whichever source comes first, or from both if the keys are equal.
-func (m *merge) step(own *ownKey) error {
+func (m *merge) step(own *writtenKey) error {
 	var side int
 	switch {
 	case own == nil:
 		side = -1
-	case !m.baseOK:
+	case !m.storedValid:
 		side = 1
 	default:
 		side = bytes.Compare(m.it.Key(), own.key)
@@ -149,26 +149,26 @@ func (m *merge) step(own *ownKey) error {
 	}
 	if side < 0 {
 		if w := m.t.writes; w == nil || !w.clears.contains(m.it.Key()) {
-			b, err := m.baseValue()
+			b, err := m.storedValue()
 			if err != nil {
 				return err
 			}
 			m.emit(m.it.Key(), b)
 		}
-		m.nextBase()
+		m.nextStored()
 		return nil
 	}
 	if err := m.takeOwn(own, side == 0); err != nil {
 		return err
 	}
 	if side == 0 {
-		m.nextBase()
+		m.nextStored()
 	}
 	return nil
 }
 
-// takeOwn emits a key written by the transaction. hasBase reports whether the next stored row has the same key.
-func (m *merge) takeOwn(own *ownKey, hasBase bool) error {
+// takeOwn emits a key written by the transaction. hasStored reports whether the next stored row has the same key.
+func (m *merge) takeOwn(own *writtenKey, hasStored bool) error {
 	if m.reverse {
 		m.own = m.own[:len(m.own)-1]
 	} else {
@@ -181,9 +181,9 @@ func (m *merge) takeOwn(own *ownKey, hasBase bool) error {
 		return m.t.unreadable("range")
 	case stateAdds:
 		var base []byte
-		if hasBase {
+		if hasStored {
 			var err error
-			if base, err = m.baseValue(); err != nil {
+			if base, err = m.storedValue(); err != nil {
 				return err
 			}
 		}
@@ -192,7 +192,7 @@ func (m *merge) takeOwn(own *ownKey, hasBase bool) error {
 	return nil
 }
 
-func (m *merge) baseValue() ([]byte, error) {
+func (m *merge) storedValue() ([]byte, error) {
 	b, err := m.it.ValueAndErr()
 	if err != nil {
 		return nil, m.t.store.ioError("range", err)
@@ -200,11 +200,11 @@ func (m *merge) baseValue() ([]byte, error) {
 	return b, nil
 }
 
-func (m *merge) nextBase() {
+func (m *merge) nextStored() {
 	if m.reverse {
-		m.baseOK = m.it.Prev()
+		m.storedValid = m.it.Prev()
 	} else {
-		m.baseOK = m.it.Next()
+		m.storedValid = m.it.Next()
 	}
 }
 

@@ -24,10 +24,10 @@ var ErrSnapshotRuns = errors.New("another snapshot is being taken; wait for it")
 // The copy contains only tables and empty WAL files. Pebble recycles WAL files, so a live copy of one can have a gap,
 // which would look like corruption.
 func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error) {
-	if !s.copying.TryLock() {
+	if !s.snapshotMu.TryLock() {
 		return "", 0, ErrSnapshotRuns
 	}
-	defer s.copying.Unlock()
+	defer s.snapshotMu.Unlock()
 	if dir == "" {
 		dir = strings.TrimRight(s.opt.Dir, `/\`) + "-snapshots"
 	}
@@ -55,7 +55,7 @@ func (s *Store) checkpoint(ctx context.Context, to string) error {
 		return err
 	}
 	err := s.callEngine(func() (err error) {
-		defer s.guardCopy(&err)
+		defer s.guardCheckpoint(&err)
 		flushed, err := s.db.AsyncFlush()
 		if err != nil {
 			return err
@@ -72,12 +72,12 @@ func (s *Store) checkpoint(ctx context.Context, to string) error {
 	if err != nil {
 		return err
 	}
-	return emptyLogs(s.opt.FS, to)
+	return truncateLogs(s.opt.FS, to)
 }
 
-// guardCopy is like guard but also recovers the panic that Pebble raises when it cannot write the manifest marker to
+// guardCheckpoint is like guard but also recovers the panic that Pebble raises when it cannot write the manifest marker to
 // the destination disk. Pebble is still healthy then and holds no lock.
-func (s *Store) guardCopy(err *error) {
+func (s *Store) guardCheckpoint(err *error) {
 	p := recover()
 	panicErr, ok := p.(error)
 	var runtimeErr runtime.Error
@@ -90,8 +90,8 @@ func (s *Store) guardCopy(err *error) {
 	}
 }
 
-// emptyLogs truncates every WAL file instead of deleting it, because a store must have at least one.
-func emptyLogs(fs vfs.FS, data string) error {
+// truncateLogs truncates every WAL file instead of deleting it, because a store must have at least one.
+func truncateLogs(fs vfs.FS, data string) error {
 	names, err := fs.List(data)
 	if err != nil {
 		return err

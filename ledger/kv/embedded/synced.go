@@ -44,8 +44,8 @@ func lastKey(v kv.Version) []byte {
 	return binary.BigEndian.AppendUint64(slices.Clone(lastPrefix), uint64(v))
 }
 
-// lastGroups returns the versions of all rows under lastPrefix.
-func lastGroups(db *pebble.DB) (last []kv.Version, err error) {
+// lastGroupVersions returns the versions of all rows under lastPrefix.
+func lastGroupVersions(db *pebble.DB) (last []kv.Version, err error) {
 	end := slices.Clone(lastPrefix)
 	end[len(end)-1]++
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: lastPrefix, UpperBound: end})
@@ -65,7 +65,7 @@ func linkGroup(b *pebble.Batch, before, version kv.Version) error {
 
 // beginGroups writes the row that the first group will replace. at is the highest version that may have been issued.
 func (s *Store) beginGroups(at kv.Version) error {
-	old, err := lastGroups(s.db)
+	old, err := lastGroupVersions(s.db)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (s *Store) beginGroups(at kv.Version) error {
 // read-write open flushes the WAL, after which restoring a missing file would not help. This also distinguishes
 // unreadable files from an unwritable directory.
 func (s *Store) checkSynced(data string) error {
-	synced, marked, err := readSynced(s.opt.FS, s.opt.Dir)
+	synced, exists, err := readSynced(s.opt.FS, s.opt.Dir)
 	if err != nil {
 		return err
 	}
@@ -96,15 +96,15 @@ func (s *Store) checkSynced(data string) error {
 	if err != nil {
 		return err
 	}
-	last, err := lastGroups(db)
+	last, err := lastGroupVersions(db)
 	if err = errors.Join(err, db.Close()); err != nil {
 		return s.checkCorruption(err)
 	}
 	switch {
-	case !marked:
+	case !exists:
 		return nil
 	case len(last) > 1:
-		return fmt.Errorf("%w: %s lacks a log *.log, of what came after version %d and before %d", ErrLost, data, last[0], last[1])
+		return fmt.Errorf("%w: %s is missing the *.log file for versions after %d and before %d", ErrLost, data, last[0], last[1])
 	case len(last) == 0 || last[0] >= synced:
 		return nil
 	}
@@ -134,7 +134,7 @@ func syncedText(v kv.Version) []byte {
 }
 
 // readSynced reads the SYNCED file in dir. A malformed file comes from an interrupted creation and counts as absent.
-func readSynced(fs vfs.FS, dir string) (v kv.Version, marked bool, err error) {
+func readSynced(fs vfs.FS, dir string) (v kv.Version, exists bool, err error) {
 	f, err := fs.Open(fs.PathJoin(dir, syncedName))
 	if errors.Is(err, os.ErrNotExist) {
 		return 0, false, nil
@@ -161,12 +161,12 @@ type syncedMark struct {
 
 // openMark opens the SYNCED file, creating it with version 0 if necessary.
 func openMark(fs vfs.FS, dir string) (*syncedMark, error) {
-	v, marked, err := readSynced(fs, dir)
+	v, exists, err := readSynced(fs, dir)
 	if err != nil {
 		return nil, err
 	}
 	f, err := fs.OpenReadWrite(fs.PathJoin(dir, syncedName), vfs.WriteCategoryUnspecified)
-	if err != nil || marked {
+	if err != nil || exists {
 		return &syncedMark{file: f, synced: v, written: v}, err
 	}
 	_, err = f.WriteAt(syncedText(0), 0)

@@ -107,7 +107,7 @@ func tableOptions() sstable.ReaderOptions {
 
 // tableError distinguishes corruption from an I/O error.
 func tableError(path string, err error) error {
-	if damaged(err) {
+	if isCorruption(err) {
 		return corruption(path, err)
 	}
 	return fmt.Errorf("verify %s: %w", path, err)

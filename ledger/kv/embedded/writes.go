@@ -37,17 +37,17 @@ type keyState uint8
 const (
 	stateSet        keyState = iota // value holds the result
 	stateAbsent                     // cleared
-	stateAdds                       // Adds on top of an unread base
+	stateAdds                       // only Adds, applied to a stored value that has not been read
 	stateUnreadable                 // holds the commit's stamp
 )
 
-// ownKey is the combined effect of a transaction's writes to one key.
-type ownKey struct {
+// writtenKey is the combined effect of a transaction's writes to one key.
+type writtenKey struct {
 	state keyState
 	hash  uint64
 	key   []byte
 	value []byte
-	// adds are indexes of the Add operations over the unread base.
+	// adds holds the indexes in ops of the Adds to apply to the stored value.
 	adds []int32
 }
 
@@ -58,7 +58,7 @@ type writeSet struct {
 	keys   arena
 	values arena
 	ops    []op
-	own    []ownKey
+	own    []writtenKey
 	slots  []int32 // open-addressing hash table of indexes into own, plus 1; 0 is empty
 	clears spanSet
 	// stamped holds the key ranges that stamped keys may resolve to.
@@ -135,7 +135,7 @@ func (w *writeSet) empty() bool {
 }
 
 // find returns the state of key, or nil if no point operation wrote it.
-func (w *writeSet) find(hash uint64, key []byte) *ownKey {
+func (w *writeSet) find(hash uint64, key []byte) *writtenKey {
 	if len(w.own) == 0 {
 		return nil
 	}
@@ -152,14 +152,14 @@ func (w *writeSet) find(hash uint64, key []byte) *ownKey {
 }
 
 // findOrAdd returns the state of key and reports whether it was created. key must be in the arena.
-func (w *writeSet) findOrAdd(hash uint64, key []byte) (o *ownKey, isNew bool) {
+func (w *writeSet) findOrAdd(hash uint64, key []byte) (o *writtenKey, isNew bool) {
 	if o := w.find(hash, key); o != nil {
 		return o, false
 	}
 	if 2*(len(w.own)+1) > len(w.slots) {
 		w.rehash()
 	}
-	w.own = append(w.own, ownKey{hash: hash, key: key})
+	w.own = append(w.own, writtenKey{hash: hash, key: key})
 	w.place(len(w.own) - 1)
 	return &w.own[len(w.own)-1], true
 }

@@ -33,8 +33,8 @@ func connections(opt Options) ([]fdb.Database, error) {
 	}
 	dir, name := filepath.Split(opt.ClusterFile)
 	for i := len(opened.dbs[opt.ClusterFile]); i < opened.threads; i++ {
-		// The library assigns new connections to its threads in turn. The binding keeps one connection per path, so
-		// each gets its own spelling of the path.
+		// The library assigns new connections to its threads round-robin. The binding caches one connection per path
+		// string, so each path gets a different number of "./" segments.
 		db, err := connect(dir+strings.Repeat("./", i)+name, opt.Datacenter)
 		if err != nil {
 			return nil, fmt.Errorf("open cluster file %s: %w", opt.ClusterFile, err)

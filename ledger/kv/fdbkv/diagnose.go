@@ -53,23 +53,23 @@ func (d diagnosis) explain() error {
 		if haveClient {
 			var ours []string
 			for _, c := range cl.AvailableClients {
-				ours = append(ours, fmt.Sprintf("%s (FoundationDB %s)", release(c.ProtocolVersion), c.ReleaseVersion))
+				ours = append(ours, fmt.Sprintf("%s (FoundationDB %s)", releaseOf(c.ProtocolVersion), c.ReleaseVersion))
 			}
-			versions = fmt.Sprintf("the cluster speaks %s, this process %s; ", release(cl.ProtocolVersion), strings.Join(ours, ", "))
+			versions = fmt.Sprintf("the cluster speaks %s, this process %s; ", releaseOf(cl.ProtocolVersion), strings.Join(ours, ", "))
 		}
 		return fmt.Errorf("%w: %sinstall the client library of the cluster's version, "+
 			"or put it into a folder that FDB_NETWORK_OPTION_EXTERNAL_CLIENT_DIRECTORY names", ErrProtocol, versions)
 	}
 	var st clusterStatus
 	haveCluster := json.Unmarshal(d.cluster, &st) == nil
-	if up := d.reached(); 2*up <= len(d.coordinators) || (haveCluster && !st.Client.Coordinators.Reachable) {
+	if up := d.countReachable(); 2*up <= len(d.coordinators) || (haveCluster && !st.Client.Coordinators.Reachable) {
 		return fmt.Errorf("%w: %s of %s; more than half must answer: check that fdbserver runs there, that this machine reaches it, "+
 			"and that the file is the one that the cluster's own machines have now", ErrUnreachable, d.list(), d.file)
 	}
 	if r := st.Cluster.Recovery; r.Name == "configuration_never_created" {
 		return fmt.Errorf(`%w: it was never configured; on a cluster without data run: fdbcli -C %s --exec "configure new double ssd"`, ErrUnavailable, d.file)
 	} else if r.Name != "" && r.Name != "fully_recovered" && r.Name != "all_logs_recruited" && r.Name != "accepting_commits" {
-		return fmt.Errorf("%w: its recovery stands at %s (%s); see fdbcli -C %s --exec status", ErrUnavailable, r.Name, strings.Join(strings.Fields(r.Description), " "), d.file)
+		return fmt.Errorf("%w: its recovery is in state %s (%s); see fdbcli -C %s --exec status", ErrUnavailable, r.Name, strings.Join(strings.Fields(r.Description), " "), d.file)
 	}
 	why := "it takes connections but gives no read version"
 	for _, m := range st.Cluster.Messages {
@@ -78,8 +78,8 @@ func (d diagnosis) explain() error {
 	return fmt.Errorf("%w: %s; see fdbcli -C %s --exec status", ErrUnavailable, why, d.file)
 }
 
-// reached returns the number of coordinators that accept connections.
-func (d diagnosis) reached() (n int) {
+// countReachable returns the number of coordinators that accept connections.
+func (d diagnosis) countReachable() (n int) {
 	for _, c := range d.coordinators {
 		if c.err == nil {
 			n++
@@ -92,13 +92,13 @@ func (d diagnosis) reached() (n int) {
 func (d diagnosis) list() string {
 	var out []string
 	for _, c := range d.coordinators {
-		out = append(out, c.address+" "+reason(c.err))
+		out = append(out, c.address+" "+describeDial(c.err))
 	}
 	return strings.Join(out, ", ")
 }
 
-// reason briefly describes the result of a connection attempt.
-func reason(err error) string {
+// describeDial briefly describes the result of a connection attempt.
+func describeDial(err error) string {
 	var dns *net.DNSError
 	switch {
 	case err == nil:
@@ -117,9 +117,9 @@ func reason(err error) string {
 	return "cannot be reached (" + err.Error() + ")"
 }
 
-// release extracts the release, such as 7.3, from a hexadecimal protocol version, such as fdb00b073000000. According
+// releaseOf extracts the release, such as 7.3, from a hexadecimal protocol version, such as fdb00b073000000. According
 // to the client library's source, the release digits follow a fixed prefix.
-func release(protocol string) string {
+func releaseOf(protocol string) string {
 	if digits, ok := strings.CutPrefix(protocol, "fdb00b0"); ok && len(digits) >= 2 {
 		return digits[:1] + "." + digits[1:2]
 	}

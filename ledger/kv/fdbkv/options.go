@@ -50,7 +50,7 @@ var (
 
 // Stats holds counters since the store was opened, and current gauges.
 type Stats struct {
-	Commits   uint64 // acknowledged, writing
+	Commits   uint64 // acknowledged write transactions
 	Conflicts uint64
 	TooOld    uint64 // transactions that outlived their read version
 	Unknown   uint64 // commits with an unknown outcome

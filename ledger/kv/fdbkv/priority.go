@@ -9,13 +9,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// admissionShare limits what throttled transactions can take: a quarter of their time and of the store's slots.
-const admissionShare = 4
+// admissionDivisor limits batch-priority transactions that are waiting for a read version: they may use a quarter of
+// their timeout and a quarter of the store's transaction slots.
+const admissionDivisor = 4
 
 // beginBatch starts a transaction with batch priority and waits for its read version, which is where FoundationDB
 // throttles. If the cluster withholds it but serves the default priority, the error is CodeThrottled.
 func (s *Store) beginBatch(ctx context.Context) (*tx, error) {
-	wait, cancel := context.WithTimeout(ctx, s.timeout(ctx)/admissionShare)
+	wait, cancel := context.WithTimeout(ctx, s.timeout(ctx)/admissionDivisor)
 	defer cancel()
 	t, err := s.admit(ctx, wait)
 	if err == nil || wait.Err() == nil || ctx.Err() != nil {
@@ -28,7 +29,7 @@ func (s *Store) beginBatch(ctx context.Context) (*tx, error) {
 	return nil, &kv.Error{Code: kv.CodeThrottled, Op: "begin", Note: "the cluster is too busy for work with batch priority"}
 }
 
-// admit returns a transaction that has its read version, or an error once wait is done.
+// admit begins a transaction and waits for its read version. It returns an error if the context wait ends first.
 func (s *Store) admit(ctx, wait context.Context) (*tx, error) {
 	select {
 	case s.admitting <- struct{}{}:

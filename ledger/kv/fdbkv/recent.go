@@ -11,9 +11,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// ticket is a request for a read version whose result is not used. FoundationDB throttles clients by delaying read
-// versions, so a transaction that brings its own would escape throttling. It therefore sends the request alongside
-// its reads and waits for the response after its commit. This adds no latency unless the cluster is overloaded.
+// ticket is a read version request that is sent only to honor throttling. FoundationDB throttles clients by delaying
+// read versions, so a transaction that reuses an older version would escape it. Such a transaction sends the request
+// alongside its reads and waits for the response after its commit, which adds no latency unless the cluster is
+// overloaded.
 type ticket struct {
 	tr      fdb.Transaction
 	granted fdb.FutureInt64
@@ -30,7 +31,7 @@ func (t *tx) readAt(v kv.Version, timeout time.Duration) error {
 	}
 	t.tr.SetReadVersion(int64(v)) //nolint:gosec // FoundationDB issued it as an int64
 	t.ticket = &ticket{tr: tr, granted: tr.GetReadVersion()}
-	t.held += 2
+	t.nativeObjects += 2
 	return nil
 }
 

@@ -12,8 +12,8 @@ import (
 // minSilence is how long the cluster must leave every request unanswered to count as unresponsive.
 const minSilence = time.Second
 
-// responses tracks when the cluster last responded. The client library reports a slow transaction and a dead cluster
-// with the same timeout, and only the process's other requests tell them apart.
+// responses tracks when the cluster last responded to any request. The client library reports the same timeout for a
+// slow transaction and a dead cluster, so this time is needed to tell them apart.
 type responses struct {
 	opened time.Time
 	last   atomic.Int64 // nanoseconds since opened

@@ -55,9 +55,9 @@ type Store struct {
 	admitting chan struct{}
 	responses responses
 
-	// held counts the client library objects released since the last forced garbage collection.
-	held       atomic.Int64
-	collecting atomic.Bool
+	// nativeObjects counts the client library objects released since the last forced garbage collection.
+	nativeObjects atomic.Int64
+	collecting    atomic.Bool
 }
 
 // Open connects to a cluster. It validates the cluster file and fetches a read version, so that an unresponsive
@@ -97,7 +97,7 @@ func open(opt Options) (*Store, error) {
 	}
 	return &Store{
 		db: dbs[0], dbs: dbs, opt: opt, responses: responses{opened: time.Now()},
-		slots: make(chan struct{}, opt.MaxInFlight), admitting: make(chan struct{}, max(1, opt.MaxInFlight/admissionShare)), closed: make(chan struct{}),
+		slots: make(chan struct{}, opt.MaxInFlight), admitting: make(chan struct{}, max(1, opt.MaxInFlight/admissionDivisor)), closed: make(chan struct{}),
 	}, nil
 }
 
@@ -186,7 +186,7 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 	// coordinator probes.
 	var cl clientStatus
 	missing := json.Unmarshal(d.client, &cl) != nil
-	if cl.State == "created" || missing && !d.incompatible && 2*d.reached() > len(d.coordinators) {
+	if cl.State == "created" || missing && !d.incompatible && 2*d.countReachable() > len(d.coordinators) {
 		d.cluster = s.clusterStatus(ctx)
 	}
 	return d
@@ -218,7 +218,7 @@ func (s *Store) Version() string {
 	if b, err := s.db.GetClientStatus(); err != nil || json.Unmarshal(b, &cl) != nil || len(cl.AvailableClients) == 0 {
 		return "FoundationDB"
 	}
-	return fmt.Sprintf("FoundationDB, client library %s, cluster of release %s", cl.AvailableClients[0].ReleaseVersion, release(cl.ProtocolVersion))
+	return fmt.Sprintf("FoundationDB, client library %s, cluster of release %s", cl.AvailableClients[0].ReleaseVersion, releaseOf(cl.ProtocolVersion))
 }
 
 // Stats returns the store's counters. It is cheap enough to be scraped.
@@ -323,10 +323,10 @@ const collectAfter = 10_000
 
 // collect counts n released objects and triggers a garbage collection if necessary.
 func (s *Store) collect(n int64) {
-	if s.held.Add(n) < collectAfter || !s.collecting.CompareAndSwap(false, true) {
+	if s.nativeObjects.Add(n) < collectAfter || !s.collecting.CompareAndSwap(false, true) {
 		return
 	}
-	s.held.Store(0)
+	s.nativeObjects.Store(0)
 	go func() {
 		runtime.GC()
 		s.collecting.Store(false)

@@ -26,9 +26,9 @@ type tx struct {
 	err   *kv.Error // the first argument error, returned by Commit
 	wrote bool
 	ended bool
-	// held counts the client library objects of this transaction that only the garbage collector frees.
-	held int64
-	// ticket is nil unless the transaction was given its read version.
+	// nativeObjects counts the client library objects of this transaction that only the garbage collector frees.
+	nativeObjects int64
+	// ticket is nil unless the transaction reuses an earlier read version.
 	ticket *ticket
 }
 
@@ -122,7 +122,7 @@ func (t *tx) Get(k []byte) kv.Value {
 	if err := t.usable("get", checkKey("get", k)); err != nil {
 		return &value{err: err}
 	}
-	t.held++
+	t.nativeObjects++
 	return &value{t: t, f: t.tr.Get(fdb.Key(k))}
 }
 
@@ -130,7 +130,7 @@ func (s snapshot) Get(k []byte) kv.Value {
 	if err := s.t.usable("get", checkKey("get", k)); err != nil {
 		return &value{err: err}
 	}
-	s.t.held++
+	s.t.nativeObjects++
 	return &value{t: s.t, f: s.t.tr.Snapshot().Get(fdb.Key(k))}
 }
 
@@ -178,7 +178,7 @@ func (t *tx) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
 	if err := t.usable("range", checkRange("range", r)); err != nil {
 		return &rows{err: err}
 	}
-	t.held++
+	t.nativeObjects++
 	return &rows{t: t, limit: o.Limit, r: t.tr.GetRange(rangeOf(r), rangeOptions(o))}
 }
 
@@ -186,7 +186,7 @@ func (s snapshot) Range(r kv.Range, o kv.RangeOptions) kv.Rows {
 	if err := s.t.usable("range", checkRange("range", r)); err != nil {
 		return &rows{err: err}
 	}
-	s.t.held++
+	s.t.nativeObjects++
 	return &rows{t: s.t, limit: o.Limit, r: s.t.tr.Snapshot().GetRange(rangeOf(r), rangeOptions(o))}
 }
 
@@ -308,14 +308,14 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	stop := context.AfterFunc(ctx, t.tr.Cancel)
 	err := t.tr.Commit().Get()
 	stop()
-	var ten fdb.Key
+	var versionstamp fdb.Key
 	switch {
 	case err != nil && ctx.Err() != nil:
 		err = kv.ContextError(ctx, "commit")
 	case err != nil:
 		err = wrap("commit", err)
 	case stamp != nil:
-		ten, err = stampOf(stamp)
+		versionstamp, err = stampOf(stamp)
 	}
 	if err != nil {
 		t.s.count(err, true)
@@ -327,7 +327,7 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	t.s.commits.Add(1)
 	t.s.responses.record()
 	var out kv.Stamp
-	copy(out[:10], ten)
+	copy(out[:10], versionstamp)
 	t.ticket.wait(ctx)
 	return out, nil
 }
@@ -339,9 +339,9 @@ const noCommitVersion = 2021
 // stampOf returns the stamp of a successful commit. A cancellation or timeout can make it unavailable. That is
 // reported as an unknown outcome, because a zero stamp would mean that nothing was written.
 func stampOf(f fdb.FutureKey) (fdb.Key, error) {
-	ten, err := f.Get()
+	versionstamp, err := f.Get()
 	if err == nil || errors.Is(err, fdb.Error{Code: noCommitVersion}) {
-		return ten, nil
+		return versionstamp, nil
 	}
 	return nil, &kv.Error{Code: kv.CodeCommitUnknown, Op: "commit", Detail: "the stamp is unavailable", Cause: err}
 }
@@ -356,6 +356,6 @@ func (t *tx) Cancel() {
 	t.ticket.cancel()
 	// The library's object lives until it is garbage collected, so free its contents now.
 	t.tr.Reset()
-	t.s.collect(t.held + 4) // the transaction and its read version, commit and stamp futures
+	t.s.collect(t.nativeObjects + 4) // the transaction and its read version, commit and stamp futures
 	<-t.s.slots
 }

@@ -40,7 +40,7 @@ func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 		s.watches.Add(-1)
 		return nil, &kv.Error{Code: kv.CodeTooManyWatches, Op: "watch"}
 	}
-	future, base, err := s.arm(ctx, key)
+	future, base, err := s.setWatch(ctx, key)
 	if err != nil {
 		s.watches.Add(-1)
 		return nil, err
@@ -63,8 +63,8 @@ func (s *Store) Watch(ctx context.Context, key []byte) (kv.Watch, error) {
 	return w, nil
 }
 
-// arm reads the key and sets the watch at the same version.
-func (s *Store) arm(ctx context.Context, key []byte) (fdb.FutureNil, []byte, error) {
+// setWatch reads the key and sets the watch at the same version.
+func (s *Store) setWatch(ctx context.Context, key []byte) (fdb.FutureNil, []byte, error) {
 	b, err := s.Begin(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -18,7 +18,7 @@ var concurrencyCases = []testCase{
 		two.Add(e.key("n"), []byte{2, 0, 0, 0})
 		e.commit(one)
 		e.commit(two)
-		e.stored("n", "\x03\x00\x00\x00")
+		e.wantStored("n", "\x03\x00\x00\x00")
 
 		const workers, perWorker = 8, 25
 		var wg sync.WaitGroup
@@ -40,7 +40,7 @@ var concurrencyCases = []testCase{
 		}
 		wg.Wait()
 		sum := func(n uint32) string { return string(binary.LittleEndian.AppendUint32(nil, n)) }
-		e.stored("n", sum(3+workers*perWorker), "n0", sum(workers*perWorker/2), "n1", sum(workers*perWorker/2))
+		e.wantStored("n", sum(3+workers*perWorker), "n0", sum(workers*perWorker/2), "n1", sum(workers*perWorker/2))
 	}},
 	{"concurrent read-modify-writes lose nothing", func(e *env) {
 		const workers, perWorker = 6, 15
@@ -68,7 +68,7 @@ var concurrencyCases = []testCase{
 			})
 		}
 		wg.Wait()
-		e.stored("n", string(binary.BigEndian.AppendUint64(nil, workers*perWorker)))
+		e.wantStored("n", string(binary.BigEndian.AppendUint64(nil, workers*perWorker)))
 	}},
 	{"external consistency after an ack", func(e *env) {
 		// A reader that starts after a commit is acknowledged must see that commit.
@@ -118,7 +118,7 @@ var concurrencyCases = []testCase{
 		}
 		wg.Wait()
 	}},
-	{"retry limit survives retries", func(e *env) {
+	{"retry limit applies across attempts", func(e *env) {
 		attempts := 0
 		_, err := kv.Transact(e.ctx, e.s, kv.Options{Retries: 3, Timeout: time.Minute, MaxBackoff: time.Millisecond},
 			func(tx kv.Tx, a kv.Attempt) error {
@@ -134,9 +134,9 @@ var concurrencyCases = []testCase{
 		if !errors.As(err, &te) || te.Attempts != 4 || attempts != 4 || te.Outcome != kv.NotCommitted {
 			e.Fatalf("after %d attempts: %#v", attempts, te)
 		}
-		e.stored("out", absent)
+		e.wantStored("out", absent)
 	}},
-	{"timeout survives retries", func(e *env) {
+	{"timeout applies across attempts", func(e *env) {
 		_, err := kv.Transact(e.ctx, e.s, kv.Options{Retries: 1 << 30, Timeout: time.Second, MaxBackoff: time.Millisecond},
 			func(tx kv.Tx, _ kv.Attempt) error { return e.forceConflict(tx) })
 		var te *kv.TxError
@@ -146,7 +146,7 @@ var concurrencyCases = []testCase{
 		if te.Attempts < 2 {
 			e.Fatalf("gave up after %d attempts", te.Attempts)
 		}
-		e.stored("out", absent)
+		e.wantStored("out", absent)
 	}},
 }
 

@@ -15,27 +15,27 @@ var faultCases = []testCase{
 		e.h.Inject(Conflict)
 		tx := e.begin()
 		tx.Set(e.key("a"), nil)
-		e.fails(tx, kv.ErrConflict)
-		e.stored("a", absent)
+		e.wantCommitErr(tx, kv.ErrConflict)
+		e.wantStored("a", absent)
 		e.set("a", "1") // the fault affects only one commit
 	}},
-	{"injected 1021 that landed", func(e *env) {
+	{"injected unknown outcome (1021) that committed", func(e *env) {
 		e.needsFaults()
 		e.h.Inject(UnknownLanded)
 		tx := e.begin()
 		tx.Set(e.key("a"), []byte("1"))
-		e.fails(tx, kv.ErrCommitUnknown)
-		e.stored("a", "1")
+		e.wantCommitErr(tx, kv.ErrCommitUnknown)
+		e.wantStored("a", "1")
 	}},
-	{"injected 1021 that did not land", func(e *env) {
+	{"injected unknown outcome (1021) that did not commit", func(e *env) {
 		e.needsFaults()
 		e.h.Inject(UnknownLost)
 		tx := e.begin()
 		tx.Set(e.key("a"), []byte("1"))
-		e.fails(tx, kv.ErrCommitUnknown)
-		e.stored("a", absent)
+		e.wantCommitErr(tx, kv.ErrCommitUnknown)
+		e.wantStored("a", absent)
 	}},
-	{"retry after 1021 takes effect once", func(e *env) {
+	{"retry after an unknown outcome (1021) takes effect once", func(e *env) {
 		e.needsFaults()
 		for i, f := range []Fault{UnknownLanded, UnknownLost} {
 			// Every attempt reads and writes a receipt, so the retry can tell whether the first attempt committed.
@@ -55,10 +55,10 @@ var faultCases = []testCase{
 			if err != nil || len(mayHaveCommitted) != 2 || mayHaveCommitted[0] || !mayHaveCommitted[1] {
 				e.Fatalf("MayHaveCommitted per attempt %v, error %v; want [false true], nil", mayHaveCommitted, err)
 			}
-			e.stored("n", string([]byte{byte(i + 1)}))
+			e.wantStored("n", string([]byte{byte(i + 1)}))
 		}
 	}},
-	{"late landing after 1031", func(e *env) {
+	{"delayed commit is applied after a timeout (1031)", func(e *env) {
 		e.needsFaults()
 		land := e.h.Inject(LateLanding)
 		_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
@@ -72,26 +72,26 @@ var faultCases = []testCase{
 		if kv.OutcomeOf(err) != kv.Unknown {
 			e.Fatalf("outcome of %v must be unknown", err)
 		}
-		e.stored("receipt", absent)
+		e.wantStored("receipt", absent)
 		if err := land(); err != nil {
 			e.Fatalf("late landing: %v", err)
 		}
-		e.stored("receipt", "late")
+		e.wantStored("receipt", "late")
 	}},
-	{"late landing loses to who wrote the receipt first", func(e *env) {
+	{"delayed commit conflicts with an earlier receipt write", func(e *env) {
 		e.needsFaults()
 		land := e.h.Inject(LateLanding)
 		tx := e.begin()
 		e.want(tx, "receipt", absent)
 		tx.Set(e.key("receipt"), []byte("late"))
-		e.fails(tx, kv.ErrTimedOut)
+		e.wantCommitErr(tx, kv.ErrTimedOut)
 		e.set("receipt", "void")
 		e.wantErr(land(), kv.ErrConflict)
-		e.stored("receipt", "void")
+		e.wantStored("receipt", "void")
 	}},
 	{"crash before sync", func(e *env) {
 		if e.h.Crash == nil || e.h.HoldSync == nil {
-			e.Skip("the engine's power cannot be cut here")
+			e.Skip("the harness cannot simulate a power loss")
 		}
 		e.set("a", "1", "b", "1")
 		release := e.h.HoldSync()
@@ -107,26 +107,26 @@ var faultCases = []testCase{
 		}
 		// Commits are neither acknowledged nor visible until they are durable.
 		for range 100 {
-			e.stored("a", "1", "c", absent)
+			e.wantStored("a", "1", "c", absent)
 		}
 		select {
 		case err := <-results:
 			release()
-			e.Fatalf("a commit was answered before its sync: %v", err)
+			e.Fatalf("a commit returned before its sync: %v", err)
 		default:
 		}
 		old := e.s
 		e.s = e.h.Crash(e.T)
-		e.stored("a", "1", "b", "1", "c", absent)
+		e.wantStored("a", "1", "b", "1", "c", absent)
 		crashed := e.s
 		e.s = old
 		release()
 		for range 2 {
 			if err := <-results; err != nil {
-				e.Fatalf("commit after the sync went on: %v", err)
+				e.Fatalf("commit after the sync was released: %v", err)
 			}
 		}
-		e.stored("a", "2", "c", "2")
+		e.wantStored("a", "2", "c", "2")
 		// The recovered store continues with increasing stamps.
 		e.s = crashed
 		st := e.set("a", "3")
@@ -136,9 +136,9 @@ var faultCases = []testCase{
 			e.Fatalf("stamp %v is not above %v", next, st)
 		}
 	}},
-	{"crash at any point: acked survives, no partial batch", func(e *env) {
+	{"crash at any point keeps acknowledged commits and no partial batch", func(e *env) {
 		if e.h.Crash == nil {
-			e.Skip("the engine's power cannot be cut here")
+			e.Skip("the harness cannot simulate a power loss")
 		}
 		var last kv.Stamp
 		for round := range 4 {
@@ -150,7 +150,7 @@ var faultCases = []testCase{
 func (e *env) needsFaults() {
 	e.Helper()
 	if e.h.Inject == nil {
-		e.Skip("faults cannot be injected here")
+		e.Skip("the harness cannot inject faults")
 	}
 }
 
@@ -190,7 +190,7 @@ func (e *env) crashRound(round int, above kv.Stamp) kv.Stamp {
 	for range 5 + round*7 {
 		select {
 		case <-acks:
-		case <-time.After(wakeLimit):
+		case <-time.After(watchTimeout):
 			e.Fatal("no commit was acknowledged")
 		}
 	}
@@ -222,7 +222,7 @@ func (e *env) commitPair(name string) (kv.Stamp, error) {
 
 func (e *env) checkPairs(round int, acked map[string]kv.Stamp, above kv.Stamp) kv.Stamp {
 	e.Helper()
-	tx := e.reading()
+	tx := e.beginWithVersion()
 	read := func(table string) map[string]string {
 		prefix := e.key(fmt.Sprintf("%s/%d/", table, round))
 		rows, _, err := tx.Range(kv.PrefixRange(prefix), kv.RangeOptions{}).Wait()
@@ -256,7 +256,7 @@ func (e *env) checkPairs(round int, acked map[string]kv.Stamp, above kv.Stamp) k
 	count := e.get(tx, fmt.Sprint("count/", round))
 	want := string([]byte{byte(len(xs)), byte(len(xs) >> 8), 0, 0})
 	if len(xs) != len(ys) || count != want && len(xs) > 0 {
-		e.Errorf("%d and %d rows, counted %x", len(xs), len(ys), count)
+		e.Errorf("found %d x rows and %d y rows, but the counter is %x", len(xs), len(ys), count)
 	}
 	if e.Failed() {
 		e.FailNow()

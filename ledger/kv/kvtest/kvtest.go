@@ -64,7 +64,7 @@ type testCase struct {
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	groups := [][]testCase{
 		conflictCases, rangeConflictCases, readCases, addCases, stampCases, stampOrderCases, limitCases,
-		lifeCases, watchCases, concurrencyCases, faultCases, oracleCases, remoteCases,
+		lifecycleCases, watchCases, concurrencyCases, faultCases, oracleCases, remoteCases,
 	}
 	for _, g := range groups {
 		for _, c := range g {
@@ -100,8 +100,8 @@ func (e *env) wipe() {
 // key returns name with the prefix prepended.
 func (e *env) key(name string) []byte { return append(bytes.Clone(e.h.Prefix), name...) }
 
-// rng returns the range of names [from, to).
-func (e *env) rng(from, to string) kv.Range { return kv.Range{Begin: e.key(from), End: e.key(to)} }
+// keyRange returns the range of names [from, to).
+func (e *env) keyRange(from, to string) kv.Range { return kv.Range{Begin: e.key(from), End: e.key(to)} }
 
 func (e *env) begin() kv.Tx {
 	e.Helper()
@@ -113,8 +113,8 @@ func (e *env) begin() kv.Tx {
 	return tx
 }
 
-// reading begins a transaction and acquires its read version.
-func (e *env) reading() kv.Tx {
+// beginWithVersion begins a transaction and acquires its read version.
+func (e *env) beginWithVersion() kv.Tx {
 	e.Helper()
 	tx := e.begin()
 	if _, err := tx.ReadVersion(); err != nil {
@@ -132,8 +132,8 @@ func (e *env) commit(tx kv.Tx) kv.Stamp {
 	return st
 }
 
-// fails asserts that the commit fails with want and returns no stamp.
-func (e *env) fails(tx kv.Tx, want error) {
+// wantCommitErr asserts that the commit fails with want and returns no stamp.
+func (e *env) wantCommitErr(tx kv.Tx, want error) {
 	e.Helper()
 	st, err := tx.Commit(e.ctx)
 	e.wantErr(err, want)
@@ -184,8 +184,8 @@ func (e *env) want(r kv.Reader, pairs ...string) {
 	}
 }
 
-// stored asserts that a new transaction reads the given name and value pairs.
-func (e *env) stored(pairs ...string) {
+// wantStored asserts that a new transaction reads the given name and value pairs.
+func (e *env) wantStored(pairs ...string) {
 	e.Helper()
 	tx := e.begin()
 	defer tx.Cancel()

@@ -9,17 +9,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// padded returns a key of exactly n bytes under the prefix.
-func (e *env) padded(n int) []byte {
+// paddedKey returns a key of exactly n bytes under the prefix.
+func (e *env) paddedKey(n int) []byte {
 	return append(e.key(""), bytes.Repeat([]byte{'k'}, n-len(e.h.Prefix))...)
 }
 
-// writesSized returns every kind of write for a key of n bytes. A stamp's offset counts toward the key size.
-func writesSized(e *env, n int) map[string]func(kv.Tx) {
-	return writesKey(e.padded(n), e.padded(n-kv.StampOffsetBytes))
+// writesWithKeySize returns every kind of write for a key of n bytes. A stamp's offset counts toward the key size.
+func writesWithKeySize(e *env, n int) map[string]func(kv.Tx) {
+	return writesToKey(e.paddedKey(n), e.paddedKey(n-kv.StampOffsetBytes))
 }
 
-func writesKey(key, stamped []byte) map[string]func(kv.Tx) {
+func writesToKey(key, stamped []byte) map[string]func(kv.Tx) {
 	return map[string]func(kv.Tx){
 		"set":           func(tx kv.Tx) { tx.Set(key, []byte("v")) },
 		"clear":         func(tx kv.Tx) { tx.Clear(key) },
@@ -30,20 +30,20 @@ func writesKey(key, stamped []byte) map[string]func(kv.Tx) {
 }
 
 var limitCases = []testCase{
-	{"key size at and over its edge", func(e *env) {
-		for name, write := range writesSized(e, kv.MaxKeyBytes) {
+	{"key size at and over the limit", func(e *env) {
+		for name, write := range writesWithKeySize(e, kv.MaxKeyBytes) {
 			tx := e.begin()
 			write(tx)
 			if _, err := tx.Commit(e.ctx); err != nil {
 				e.Fatalf("%s at the edge: %v", name, err)
 			}
 		}
-		key := e.padded(kv.MaxKeyBytes)
+		key := e.paddedKey(kv.MaxKeyBytes)
 		e.set(string(key[len(e.h.Prefix):]), "v")
 		if v, ok, err := e.begin().Get(key).Wait(); string(v) != "v" || !ok || err != nil {
-			e.Fatalf("get at the edge: %q %v %v", v, ok, err)
+			e.Fatalf("get at the limit: %q %v %v", v, ok, err)
 		}
-		for name, write := range writesSized(e, kv.MaxKeyBytes+1) {
+		for name, write := range writesWithKeySize(e, kv.MaxKeyBytes+1) {
 			if name == "clear" {
 				continue // engines may clear a key that cannot exist
 			}
@@ -51,11 +51,11 @@ var limitCases = []testCase{
 			tx.Set(e.key("beside"), nil)
 			write(tx)
 			e.Log(name)
-			e.fails(tx, kv.ErrKeyTooLarge)
+			e.wantCommitErr(tx, kv.ErrKeyTooLarge)
 		}
-		e.stored("beside", absent)
+		e.wantStored("beside", absent)
 	}},
-	{"value size at and over its edge", func(e *env) {
+	{"value size at and over the limit", func(e *env) {
 		big := bytes.Repeat([]byte{7}, kv.MaxValueBytes+1)
 		at := big[:kv.MaxValueBytes]
 		tx := e.begin()
@@ -64,7 +64,7 @@ var limitCases = []testCase{
 		stamped := big[:kv.MaxValueBytes-kv.StampOffsetBytes] // the offset counts toward the size
 		tx.SetStampedValue(e.key("c"), stamped, 0)
 		st := e.commit(tx)
-		e.stored("a", string(at), "b", string(at), "c", string(st[:10])+string(stamped[10:]))
+		e.wantStored("a", string(at), "b", string(at), "c", string(st[:10])+string(stamped[10:]))
 		for _, write := range []func(kv.Tx){
 			func(tx kv.Tx) { tx.Set(e.key("d"), big) },
 			func(tx kv.Tx) { tx.Add(e.key("d"), big) },
@@ -73,10 +73,10 @@ var limitCases = []testCase{
 		} {
 			tx := e.begin()
 			write(tx)
-			e.fails(tx, kv.ErrValueTooLarge)
+			e.wantCommitErr(tx, kv.ErrValueTooLarge)
 		}
 	}},
-	{"transaction size at and over its edge", func(e *env) {
+	{"transaction size at and over the limit", func(e *env) {
 		// This case tests 1% on either side of the limit; the next tests the exact byte.
 		value := bytes.Repeat([]byte{7}, kv.MaxValueBytes)
 		write := func(n int) kv.Tx {
@@ -93,11 +93,11 @@ var limitCases = []testCase{
 		}
 		for _, row := range rows {
 			if !bytes.Equal(row.Value, value) {
-				e.Fatal("a value is not what was written")
+				e.Fatal("a value differs from the one written")
 			}
 		}
-		e.fails(write(kv.MaxTxBytes/kv.MaxValueBytes+1), kv.ErrTxTooLarge)
-		e.stored("100", absent)
+		e.wantCommitErr(write(kv.MaxTxBytes/kv.MaxValueBytes+1), kv.ErrTxTooLarge)
+		e.wantStored("100", absent)
 	}},
 	{"transaction size counts every mutation and conflict range", func(e *env) {
 		// FoundationDB 7.3's overhead per mutation and per conflict range.
@@ -114,9 +114,9 @@ var limitCases = []testCase{
 			do   func(kv.Tx)
 		}{
 			{point, func(tx kv.Tx) { e.want(tx, "a", absent) }},
-			{span, func(tx kv.Tx) { tx.AddReadConflict(e.rng("b", "c")) }},
-			{span, func(tx kv.Tx) { tx.AddWriteConflict(e.rng("d", "e")) }},
-			{mutation + 2*k + span, func(tx kv.Tx) { tx.ClearRange(e.rng("f", "g")) }},
+			{span, func(tx kv.Tx) { tx.AddReadConflict(e.keyRange("b", "c")) }},
+			{span, func(tx kv.Tx) { tx.AddWriteConflict(e.keyRange("d", "e")) }},
+			{mutation + 2*k + span, func(tx kv.Tx) { tx.ClearRange(e.keyRange("f", "g")) }},
 			{mutation + 2*k + 1 + point, func(tx kv.Tx) { tx.Clear(e.key("h")) }},
 			{set + 1, func(tx kv.Tx) { tx.Add(e.key("i"), []byte{1}) }},
 			{set + stamped, func(tx kv.Tx) { tx.SetStampedValue(e.key("j"), stamp, 0) }},
@@ -135,12 +135,12 @@ var limitCases = []testCase{
 			}
 			return tx
 		}
-		e.fails(write(kv.MaxTxBytes+1), kv.ErrTxTooLarge)
+		e.wantCommitErr(write(kv.MaxTxBytes+1), kv.ErrTxTooLarge)
 		e.commit(write(kv.MaxTxBytes))
 	}},
 	{"system keys rejected", func(e *env) {
 		for _, key := range []string{"\xff", "\xff0123456789", "\xff\xff/0123456789"} {
-			for name, write := range writesKey([]byte(key), []byte(key)) {
+			for name, write := range writesToKey([]byte(key), []byte(key)) {
 				if name == "stamped key" && len(key) < 11 {
 					continue
 				}
@@ -148,7 +148,7 @@ var limitCases = []testCase{
 				tx.Set(e.key("beside"), nil)
 				write(tx)
 				e.Log(name)
-				e.fails(tx, kv.ErrKeyOutside)
+				e.wantCommitErr(tx, kv.ErrKeyOutside)
 			}
 			_, _, err := e.begin().Get([]byte(key)).Wait()
 			e.wantErr(err, kv.ErrKeyOutside)
@@ -158,16 +158,16 @@ var limitCases = []testCase{
 		e.wantErr(err, kv.ErrKeyOutside)
 		tx := e.begin()
 		tx.ClearRange(over)
-		e.fails(tx, kv.ErrKeyOutside)
+		e.wantCommitErr(tx, kv.ErrKeyOutside)
 		// A range may end at the end of the user key space.
 		end := kv.Range{Begin: []byte{0xFE, 0xFF, 0xFF}, End: []byte{0xFF}}
 		if _, _, err := e.begin().Range(end, kv.RangeOptions{Limit: 1}).Wait(); err != nil {
 			e.Fatalf("range to the end of the keys: %v", err)
 		}
-		e.stored("beside", absent)
+		e.wantStored("beside", absent)
 	}},
 	{"inverted range rejected", func(e *env) {
-		bad := e.rng("b", "a")
+		bad := e.keyRange("b", "a")
 		_, _, err := e.begin().Range(bad, kv.RangeOptions{}).Wait()
 		e.wantErr(err, kv.ErrInvertedRange)
 		_, _, err = e.begin().Snapshot().Range(bad, kv.RangeOptions{}).Wait()
@@ -180,19 +180,19 @@ var limitCases = []testCase{
 			tx := e.begin()
 			tx.Set(e.key("beside"), nil)
 			write(tx)
-			e.fails(tx, kv.ErrInvertedRange)
+			e.wantCommitErr(tx, kv.ErrInvertedRange)
 		}
-		e.stored("beside", absent)
+		e.wantStored("beside", absent)
 	}},
 }
 
-var lifeCases = []testCase{
+var lifecycleCases = []testCase{
 	{"use after commit rejected", func(e *env) {
 		e.set("a", "1")
 		for _, end := range []func(kv.Tx){
 			func(tx kv.Tx) { e.commit(tx) },
 			func(tx kv.Tx) { tx.Cancel() },
-			func(tx kv.Tx) { tx.AddReadConflict(e.rng("z", "y")); _, _ = tx.Commit(e.ctx) },
+			func(tx kv.Tx) { tx.AddReadConflict(e.keyRange("z", "y")); _, _ = tx.Commit(e.ctx) },
 		} {
 			tx := e.begin()
 			e.want(tx, "a", "1")
@@ -205,19 +205,19 @@ var lifeCases = []testCase{
 			_, err = tx.ReadVersion()
 			e.wantErr(err, kv.ErrUsedTx)
 			tx.Set(e.key("late"), nil)
-			e.fails(tx, kv.ErrUsedTx)
+			e.wantCommitErr(tx, kv.ErrUsedTx)
 			tx.Cancel()
 			tx.Cancel()
 		}
-		e.stored("late", absent)
+		e.wantStored("late", absent)
 	}},
 	{"cancelled transaction writes nothing", func(e *env) {
 		tx := e.begin()
 		tx.Set(e.key("a"), nil)
 		tx.Cancel()
-		e.stored("a", absent)
+		e.wantStored("a", absent)
 	}},
-	{"context that ended", func(e *env) {
+	{"cancelled context", func(e *env) {
 		ctx, cancel := context.WithCancel(e.ctx)
 		tx, err := e.s.Begin(ctx)
 		if err != nil {
@@ -249,22 +249,22 @@ var lifeCases = []testCase{
 	}},
 	{"read version older than 5 s fails on commit", func(e *env) {
 		e.needsClock()
-		young, old := e.reading(), e.reading()
-		for _, tx := range []kv.Tx{young, old} {
+		recent, old := e.beginWithVersion(), e.beginWithVersion()
+		for _, tx := range []kv.Tx{recent, old} {
 			e.want(tx, "a", absent)
 			tx.Set(e.key("b"), []byte("b"))
 		}
 		e.h.Advance(kv.MaxTxAge - 100*time.Millisecond)
-		e.commit(young)
+		e.commit(recent)
 		e.h.Advance(200 * time.Millisecond)
 		e.set("c", "other")
-		e.fails(old, kv.ErrTooOld)
+		e.wantCommitErr(old, kv.ErrTooOld)
 		// A transaction without reads has no read version and cannot be too old.
 		blind := e.begin()
 		blind.Set(e.key("d"), nil)
 		e.h.Advance(2 * kv.MaxTxAge)
 		e.commit(blind)
-		e.stored("d", "")
+		e.wantStored("d", "")
 	}},
 	{"old reader conflicts until it is too old", func(e *env) {
 		e.needsClock()
@@ -278,13 +278,13 @@ var lifeCases = []testCase{
 		}
 		e.h.Advance(kv.MaxTxAge/2 - time.Second) // leave a second of slack for a slow disk
 		e.set("c", "")
-		e.fails(tx, kv.ErrConflict)
+		e.wantCommitErr(tx, kv.ErrConflict)
 	}},
 }
 
 func (e *env) needsClock() {
 	e.Helper()
 	if e.h.Advance == nil {
-		e.Skip("the engine's clock cannot be moved here")
+		e.Skip("the harness cannot advance the clock")
 	}
 }

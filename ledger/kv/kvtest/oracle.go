@@ -60,8 +60,8 @@ type step struct {
 // source returns random numbers in [0, n), from a seed or from rapid.
 type source func(n int) int
 
-// draw returns a random step over a small key space, so that steps collide.
-func draw(n source) step {
+// randomStep returns a random step over a small key space, so that steps collide.
+func randomStep(n source) step {
 	name := func() string { return string(rune('a'+n(6))) + []string{"", "", "1", "\x00"}[n(4)] }
 	s := step{a: name(), b: name(), snapshot: n(4) == 0}
 	if s.a > s.b {
@@ -94,10 +94,10 @@ func (s *step) run(e *env, tx kv.Tx) error {
 		}
 		return err
 	case "range":
-		rows, more, err := r.Range(e.rng(s.a, s.b), s.opt).Wait()
+		rows, more, err := r.Range(e.keyRange(s.a, s.b), s.opt).Wait()
 		s.got = e.show(rows)
 		if err == nil && more && len(rows) != s.opt.Limit {
-			return fmt.Errorf("%d rows at limit %d and more of them", len(rows), s.opt.Limit)
+			return fmt.Errorf("got %d rows with limit %d, but more is true", len(rows), s.opt.Limit)
 		}
 		return err
 	case "set":
@@ -107,7 +107,7 @@ func (s *step) run(e *env, tx kv.Tx) error {
 	case "clear":
 		tx.Clear(e.key(s.a))
 	case "clear range":
-		tx.ClearRange(e.rng(s.a, s.b))
+		tx.ClearRange(e.keyRange(s.a, s.b))
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ var oracleCases = []testCase{
 					t.Fatal(err)
 				}
 				for range rapid.IntRange(1, 12).Draw(t, "steps") {
-					s := draw(func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "n") })
+					s := randomStep(func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "n") })
 					if err := s.run(e, tx); err != nil {
 						t.Fatalf("%+v: %v", s, err)
 					}
@@ -243,7 +243,7 @@ func (e *env) randomTx(rng *rand.Rand) (history, error) {
 	}
 	readOnly := rng.IntN(4) == 0
 	for range 1 + rng.IntN(8) {
-		s := draw(rng.IntN)
+		s := randomStep(rng.IntN)
 		if readOnly && s.op != "get" && s.op != "range" {
 			continue
 		}
@@ -288,7 +288,7 @@ func (e *env) checkSerial(seed uint64, done []history) {
 		}
 		check(h, at(h.at).clone(), true, "at its read version")
 		m := states[len(states)-1].m.clone()
-		check(h, m, false, "at its place in the order")
+		check(h, m, false, "in commit order")
 		states = append(states, state{h.stamp, m})
 	}
 	for _, h := range readers {

@@ -37,12 +37,12 @@ var readCases = []testCase{
 		tx := e.begin()
 		k, v := e.key("a"), []byte("1")
 		tx.Set(k, v)
-		r := e.rng("x", "y")
+		r := e.keyRange("x", "y")
 		tx.AddWriteConflict(r)
 		k[len(k)-1], v[0], r.Begin[0] = 'z', 'z', 0xFF
 		e.want(tx, "a", "1", "z", absent)
 		e.commit(tx)
-		e.stored("a", "1", "z", absent)
+		e.wantStored("a", "1", "z", absent)
 	}},
 	{"own writes in order", func(e *env) {
 		e.set("a", "0")
@@ -55,16 +55,16 @@ var readCases = []testCase{
 		tx.Clear(e.key("a"))
 		e.want(tx, "a", absent)
 		tx.Set(e.key("a"), []byte("3"))
-		tx.ClearRange(e.rng("a", "b"))
+		tx.ClearRange(e.keyRange("a", "b"))
 		tx.Set(e.key("b"), []byte("4"))
 		e.want(tx, "a", absent, "b", "4")
 		e.commit(tx)
-		e.stored("a", absent, "b", "4")
+		e.wantStored("a", absent, "b", "4")
 	}},
 	{"clear-range then set merges in range reads", func(e *env) {
 		e.set("a", "1", "b", "1", "c", "1", "d", "1", "e", "1")
 		tx := e.begin()
-		tx.ClearRange(e.rng("b", "e"))
+		tx.ClearRange(e.keyRange("b", "e"))
 		tx.Set(e.key("c"), []byte("2"))
 		tx.Set(e.key("bb"), []byte("2"))
 		tx.Set(e.key("f"), []byte("2"))
@@ -74,8 +74,8 @@ var readCases = []testCase{
 			e.wantRows(r, e.all(), kv.RangeOptions{Reverse: true}, "f=2 e=1 c=2 bb=2", false)
 			e.wantRows(r, e.all(), kv.RangeOptions{Limit: 2}, "bb=2 c=2", true)
 			e.wantRows(r, e.all(), kv.RangeOptions{Limit: 3, Reverse: true}, "f=2 e=1 c=2", true)
-			e.wantRows(r, e.rng("c", "f"), kv.RangeOptions{}, "c=2 e=1", false)
-			e.wantRows(r, e.rng("b", "bb"), kv.RangeOptions{}, "", false)
+			e.wantRows(r, e.keyRange("c", "f"), kv.RangeOptions{}, "c=2 e=1", false)
+			e.wantRows(r, e.keyRange("b", "bb"), kv.RangeOptions{}, "", false)
 		}
 		e.commit(tx)
 		e.wantRows(e.begin(), e.all(), kv.RangeOptions{}, "bb=2 c=2 e=1 f=2", false)
@@ -83,10 +83,10 @@ var readCases = []testCase{
 	{"overlapping clear ranges", func(e *env) {
 		e.set("a", "1", "b", "1", "c", "1", "d", "1", "e", "1", "f", "1")
 		tx := e.begin()
-		tx.ClearRange(e.rng("d", "e"))
-		tx.ClearRange(e.rng("b", "c"))
-		tx.ClearRange(e.rng("bb", "dd"))
-		tx.ClearRange(e.rng("c", "c"))
+		tx.ClearRange(e.keyRange("d", "e"))
+		tx.ClearRange(e.keyRange("b", "c"))
+		tx.ClearRange(e.keyRange("bb", "dd"))
+		tx.ClearRange(e.keyRange("c", "c"))
 		e.wantRows(tx, e.all(), kv.RangeOptions{}, "a=1 e=1 f=1", false)
 		e.want(tx, "b", absent, "c", absent, "d", absent, "dd", absent, "e", "1")
 		e.commit(tx)
@@ -98,13 +98,13 @@ var readCases = []testCase{
 		tx.Set(e.key("b"), nil)
 		for _, name := range []string{"a", "b"} {
 			if v, ok, err := tx.Get(e.key(name)).Wait(); len(v) != 0 || !ok || err != nil {
-				e.Fatalf("%s: %q %v %v, want an empty value that is there", name, v, ok, err)
+				e.Fatalf("%s: %q %v %v, want an existing empty value", name, v, ok, err)
 			}
 		}
 		e.wantRows(tx, e.all(), kv.RangeOptions{}, "a= b=", false)
 		e.commit(tx)
 		if v, ok, err := e.begin().Get(e.key("b")).Wait(); len(v) != 0 || !ok || err != nil {
-			e.Fatalf("b: %q %v %v, want an empty value that is there", v, ok, err)
+			e.Fatalf("b: %q %v %v, want an existing empty value", v, ok, err)
 		}
 	}},
 	{"keys are ordered as bytes", func(e *env) {
@@ -131,14 +131,14 @@ var readCases = []testCase{
 	}},
 	{"empty range", func(e *env) {
 		e.set("a", "1")
-		tx := e.reading()
-		e.wantRows(tx, e.rng("a", "a"), kv.RangeOptions{}, "", false)
-		tx.ClearRange(e.rng("a", "a"))
-		tx.AddReadConflict(e.rng("a", "a"))
+		tx := e.beginWithVersion()
+		e.wantRows(tx, e.keyRange("a", "a"), kv.RangeOptions{}, "", false)
+		tx.ClearRange(e.keyRange("a", "a"))
+		tx.AddReadConflict(e.keyRange("a", "a"))
 		tx.Set(e.key("b"), nil)
 		e.set("a", "2")
 		e.commit(tx)
-		e.stored("a", "2")
+		e.wantStored("a", "2")
 	}},
 }
 
@@ -147,14 +147,14 @@ var addCases = []testCase{
 		e.set("a", "\x09\x09", "b", "\x09")
 		tx := e.begin()
 		tx.Clear(e.key("a"))
-		tx.ClearRange(e.rng("b", "c"))
+		tx.ClearRange(e.keyRange("b", "c"))
 		for _, n := range []string{"a", "b"} {
 			tx.Add(e.key(n), []byte{1, 2})
 		}
 		e.want(tx, "a", "\x01\x02", "b", "\x01\x02")
 		e.wantRows(tx, e.all(), kv.RangeOptions{}, "a=\x01\x02 b=\x01\x02", false)
 		e.commit(tx)
-		e.stored("a", "\x01\x02", "b", "\x01\x02")
+		e.wantStored("a", "\x01\x02", "b", "\x01\x02")
 	}},
 	{"ADD then clear, ADD then set", func(e *env) {
 		e.set("a", "\x01", "b", "\x01")
@@ -167,7 +167,7 @@ var addCases = []testCase{
 		tx.Add(e.key("b"), []byte{1})
 		e.want(tx, "a", absent, "b", "\x08")
 		e.commit(tx)
-		e.stored("a", absent, "b", "\x08")
+		e.wantStored("a", absent, "b", "\x08")
 	}},
 	{"ADD on absent key, wrap, truncation", func(e *env) {
 		for _, c := range []struct{ base, operand, sum string }{
@@ -195,7 +195,7 @@ var addCases = []testCase{
 					e.want(tx, "n", c.sum)
 				}
 				e.commit(tx)
-				e.stored("n", c.sum)
+				e.wantStored("n", c.sum)
 			}
 		}
 	}},
@@ -207,15 +207,15 @@ var addCases = []testCase{
 		tx.Add(e.key("n"), []byte{0xFF, 0})
 		e.want(tx, "n", "\xff\x01")
 		e.commit(tx)
-		e.stored("n", "\xff\x01")
+		e.wantStored("n", "\xff\x01")
 	}},
 	{"ADD conflicts with a reader", func(e *env) {
-		tx, other := e.reading(), e.begin()
+		tx, other := e.beginWithVersion(), e.begin()
 		e.want(tx, "n", absent)
 		tx.Set(e.key("x"), nil)
 		other.Add(e.key("n"), []byte{1})
 		e.commit(other)
-		e.fails(tx, kv.ErrConflict)
-		e.stored("n", "\x01")
+		e.wantCommitErr(tx, kv.ErrConflict)
+		e.wantStored("n", "\x01")
 	}},
 }

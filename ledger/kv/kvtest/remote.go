@@ -7,47 +7,47 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// remoteCases cover the rules in which FoundationDB is stricter than the embedded engine. Code that must run on both
-// may rely on neither behavior.
+// remoteCases cover the rules in which FoundationDB is stricter than the embedded engine. Code that runs on both
+// engines must work with either behavior.
 var remoteCases = []testCase{
 	{"read conflict on an overwritten key", func(e *env) {
 		for other, dropped := range map[string]bool{"a": false, "b": true, "b\x00": false, "c": true, "d": false, "e1": true, "f": false} {
-			tx := e.reading()
+			tx := e.beginWithVersion()
 			tx.Set(e.key("b"), nil)
 			tx.Clear(e.key("c"))
 			tx.Add(e.key("d"), []byte{1})
-			tx.ClearRange(e.rng("e", "f"))
-			tx.AddReadConflict(e.rng("a", "g"))
+			tx.ClearRange(e.keyRange("e", "f"))
+			tx.AddReadConflict(e.keyRange("a", "g"))
 			e.set(other, "other")
 			e.Logf("another transaction wrote %q", other)
 			if dropped && e.h.Remote {
 				e.commit(tx)
 			} else {
-				e.fails(tx, kv.ErrConflict)
+				e.wantCommitErr(tx, kv.ErrConflict)
 			}
 		}
 	}},
-	{"read conflict added before the write stays", func(e *env) {
-		tx := e.reading()
+	{"read conflict added before the write is kept", func(e *env) {
+		tx := e.beginWithVersion()
 		tx.AddReadConflict(kv.KeyRange(e.key("a")))
 		tx.Set(e.key("a"), nil)
 		e.set("a", "other")
-		e.fails(tx, kv.ErrConflict)
+		e.wantCommitErr(tx, kv.ErrConflict)
 	}},
 	{"failed read that nobody waited for fails the commit", func(e *env) {
 		tx := e.begin()
 		tx.SetStampedValue(e.key("a"), make([]byte, 10), 0)
 		tx.Get(e.key("a"))
-		e.fails(tx, kv.ErrUnreadable)
-		e.stored("a", absent)
+		e.wantCommitErr(tx, kv.ErrUnreadable)
+		e.wantStored("a", absent)
 	}},
 	{"rejected read argument does not fail the commit", func(e *env) {
 		tx := e.begin()
 		tx.Get([]byte("\xff"))
-		tx.Range(e.rng("b", "a"), kv.RangeOptions{})
+		tx.Range(e.keyRange("b", "a"), kv.RangeOptions{})
 		tx.Set(e.key("a"), []byte("1"))
 		e.commit(tx)
-		e.stored("a", "1")
+		e.wantStored("a", "1")
 	}},
 	{"negative limit", func(e *env) {
 		e.set("a", "1")
@@ -59,7 +59,7 @@ var remoteCases = []testCase{
 		e.wantErr(err, &kv.Error{Code: kv.CodeInternal})
 	}},
 	{"transaction times out", func(e *env) {
-		tx, err := e.limited(20*time.Millisecond, 1).Begin(e.ctx)
+		tx, err := e.openLimited(20*time.Millisecond, 1).Begin(e.ctx)
 		if err != nil {
 			e.Fatal(err)
 		}
@@ -69,25 +69,25 @@ var remoteCases = []testCase{
 		}
 		e.wantErr(err, kv.ErrTimedOut)
 		tx.Set(e.key("a"), nil)
-		e.fails(tx, kv.ErrTimedOut)
-		e.stored("a", absent)
+		e.wantCommitErr(tx, kv.ErrTimedOut)
+		e.wantStored("a", absent)
 	}},
 	{"begin waits for a free slot", func(e *env) {
-		e.s = e.limited(time.Minute, 2)
+		e.s = e.openLimited(time.Minute, 2)
 		first, _ := e.begin(), e.begin()
 		ctx, cancel := context.WithTimeout(e.ctx, 10*time.Millisecond)
 		defer cancel()
 		_, err := e.s.Begin(ctx)
 		e.wantErr(err, kv.ErrTimedOut)
 		first.Cancel()
-		e.stored("a", absent)
+		e.wantStored("a", absent)
 	}},
 }
 
-func (e *env) limited(timeout time.Duration, maxOpen int) kv.Store {
+func (e *env) openLimited(timeout time.Duration, maxOpen int) kv.Store {
 	e.Helper()
 	if e.h.OpenLimited == nil {
-		e.Skip("the engine limits neither the time nor the number of transactions")
+		e.Skip("the harness cannot limit transaction time or count")
 	}
 	return e.h.OpenLimited(e.T, timeout, maxOpen)
 }

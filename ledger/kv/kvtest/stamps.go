@@ -49,13 +49,13 @@ var stampCases = []testCase{
 		}
 		one, seven := st, st
 		one[11], seven[11] = 1, 7
-		e.wantRows(e.begin(), e.rng("k/", "k0"), kv.RangeOptions{},
+		e.wantRows(e.begin(), e.keyRange("k/", "k0"), kv.RangeOptions{},
 			fmt.Sprintf("k/%s=v1 k/%s=v7", one[:], seven[:]), false)
-		e.stored("v", "<"+string(st[:10])+"\x00\x09>")
+		e.wantStored("v", "<"+string(st[:10])+"\x00\x09>")
 	}},
 	{"stamp of a commit is its version", func(e *env) {
 		st := e.set("a", "1")
-		tx := e.reading()
+		tx := e.beginWithVersion()
 		v, err := tx.ReadVersion()
 		if err != nil || v < st.Version() {
 			e.Fatalf("read version %d, %v; below the commit's %d", v, err, st.Version())
@@ -70,32 +70,32 @@ var stampCases = []testCase{
 		tx.SetStampedValue(e.key("v"), make([]byte, 10), 0)
 		tx.SetStampedKey(append(e.key("k"), make([]byte, 10)...), len(e.key("k")), nil)
 		st := e.commit(tx)
-		e.stored("v", string(st[:10]), "k"+string(st[:10]), "")
+		e.wantStored("v", string(st[:10]), "k"+string(st[:10]), "")
 	}},
 	{"reading a stamped key in its transaction is an error", func(e *env) {
 		e.set("v", "old", "k", "before", "l", "after")
-		tx := e.reading()
+		tx := e.beginWithVersion()
 		version, _ := tx.ReadVersion()
 		k, at := e.stamped("k/", 0)
 		tx.SetStampedKey(k, at, nil)
 		tx.SetStampedValue(e.key("v"), make([]byte, 12), 0)
-		land := bytes.Clone(k) // a key that the stamped key could become
-		binary.BigEndian.PutUint64(land[at:], uint64(version)+1)
+		candidate := bytes.Clone(k) // a key that the stamped key could become
+		binary.BigEndian.PutUint64(candidate[at:], uint64(version)+1)
 		for _, r := range []kv.Reader{tx, tx.Snapshot()} {
-			for _, key := range [][]byte{land, e.key("v")} {
+			for _, key := range [][]byte{candidate, e.key("v")} {
 				_, _, err := r.Get(key).Wait()
 				e.wantErr(err, kv.ErrUnreadable)
 			}
-			_, _, err := r.Range(e.rng("k/", "k0"), kv.RangeOptions{}).Wait()
+			_, _, err := r.Range(e.keyRange("k/", "k0"), kv.RangeOptions{}).Wait()
 			e.wantErr(err, kv.ErrUnreadable)
-			_, _, err = r.Range(e.rng("v", "w"), kv.RangeOptions{}).Wait()
+			_, _, err = r.Range(e.keyRange("v", "w"), kv.RangeOptions{}).Wait()
 			e.wantErr(err, kv.ErrUnreadable)
 			// Neighboring keys stay readable.
 			e.want(r, "k", "before", "l", "after")
-			e.wantRows(r, e.rng("l", "m"), kv.RangeOptions{}, "l=after", false)
+			e.wantRows(r, e.keyRange("l", "m"), kv.RangeOptions{}, "l=after", false)
 		}
-		e.fails(tx, kv.ErrUnreadable) // the failed read also fails the commit
-		e.stored("v", "old")
+		e.wantCommitErr(tx, kv.ErrUnreadable) // the failed read also fails the commit
+		e.wantStored("v", "old")
 	}},
 	{"bad offset is an error", func(e *env) {
 		ten := make([]byte, 10)
@@ -114,29 +114,29 @@ var stampCases = []testCase{
 			tx := e.begin()
 			tx.Set(e.key("a"), []byte("beside it"))
 			write(tx)
-			e.fails(tx, kv.ErrBadStampOffset)
+			e.wantCommitErr(tx, kv.ErrBadStampOffset)
 		}
 		e.wantRows(e.begin(), e.all(), kv.RangeOptions{}, "", false)
 	}},
 	{"stamped-key write conflicts with a reader of that range", func(e *env) {
-		tx, beside, other := e.reading(), e.reading(), e.begin()
-		e.wantRows(tx, e.rng("k/", "k0"), kv.RangeOptions{}, "", false)
-		e.wantRows(beside, e.rng("k0", "l"), kv.RangeOptions{}, "", false)
+		tx, adjacent, other := e.beginWithVersion(), e.beginWithVersion(), e.begin()
+		e.wantRows(tx, e.keyRange("k/", "k0"), kv.RangeOptions{}, "", false)
+		e.wantRows(adjacent, e.keyRange("k0", "l"), kv.RangeOptions{}, "", false)
 		tx.Set(e.key("x"), nil)
-		beside.Set(e.key("y"), nil)
+		adjacent.Set(e.key("y"), nil)
 		k, at := e.stamped("k/", 0)
 		other.SetStampedKey(k, at, nil)
 		e.commit(other)
-		e.fails(tx, kv.ErrConflict)
-		e.commit(beside)
+		e.wantCommitErr(tx, kv.ErrConflict)
+		e.commit(adjacent)
 	}},
 	{"stamped-value write conflicts with a reader of its key", func(e *env) {
-		tx, other := e.reading(), e.begin()
+		tx, other := e.beginWithVersion(), e.begin()
 		e.want(tx, "v", absent)
 		tx.Set(e.key("x"), nil)
 		other.SetStampedValue(e.key("v"), make([]byte, 10), 0)
 		e.commit(other)
-		e.fails(tx, kv.ErrConflict)
+		e.wantCommitErr(tx, kv.ErrConflict)
 	}},
 }
 
@@ -146,14 +146,14 @@ var stampOrderCases = []testCase{
 		for i := range 50 {
 			st := e.set("a", fmt.Sprint(i))
 			if st.Compare(last) <= 0 {
-				e.Fatalf("stamp %v is not above %v, which was acknowledged before", st, last)
+				e.Fatalf("stamp %v is not above the previously acknowledged %v", st, last)
 			}
 			last = st
 		}
 	}},
 	{"stamp order = commit order, across restart", func(e *env) {
 		if e.h.Reopen == nil {
-			e.Skip("the engine cannot be reopened here")
+			e.Skip("the harness cannot reopen the store")
 		}
 		last := kv.Stamp{}
 		for i := range 3 {
@@ -166,7 +166,7 @@ var stampOrderCases = []testCase{
 			}
 			last = st
 			e.s = e.h.Reopen(e.T)
-			tx = e.reading()
+			tx = e.beginWithVersion()
 			if v, _ := tx.ReadVersion(); v < last.Version() {
 				e.Fatalf("read version %d after a restart is below the commit's %d", v, last.Version())
 			}
@@ -185,7 +185,7 @@ var stampOrderCases = []testCase{
 			tx := e.begin()
 			tx.Set(e.key("a"), fmt.Append(nil, i))
 			tx.SetStampedValue(e.key("v"), make([]byte, 10), 0)
-			tx.ClearRange(e.rng("c/", "c0"))
+			tx.ClearRange(e.keyRange("c/", "c0"))
 			tx.Set(e.key(fmt.Sprint("c/", i)), nil)
 			wg.Go(func() {
 				var err error
@@ -209,15 +209,15 @@ var stampOrderCases = []testCase{
 		if len(seen) != n {
 			e.Fatalf("%d different stamps for %d commits", len(seen), n)
 		}
-		e.stored("a", fmt.Sprint(last), "v", string(stamps[last][:10]))
-		e.wantRows(e.begin(), e.rng("c/", "c0"), kv.RangeOptions{}, fmt.Sprintf("c/%d=", last), false)
+		e.wantStored("a", fmt.Sprint(last), "v", string(stamps[last][:10]))
+		e.wantRows(e.begin(), e.keyRange("c/", "c0"), kv.RangeOptions{}, fmt.Sprintf("c/%d=", last), false)
 	}},
 	{"a tail reader misses no stamp at or below its read version", func(e *env) {
 		const writers, perWorker = 6, 40
 		done := make(chan struct{})
 		var wg sync.WaitGroup
 		for range writers {
-			wg.Go(func() { e.append(perWorker) })
+			wg.Go(func() { e.appendStamped(perWorker) })
 		}
 		go func() { wg.Wait(); close(done) }()
 		type poll struct {
@@ -233,7 +233,7 @@ var stampOrderCases = []testCase{
 				ended = true
 			default:
 			}
-			tx := e.reading()
+			tx := e.beginWithVersion()
 			at, _ := tx.ReadVersion()
 			rows, _, err := tx.Snapshot().Range(kv.Range{Begin: after, End: e.key("k0")}, kv.RangeOptions{}).Wait()
 			if err != nil {
@@ -264,8 +264,8 @@ var stampOrderCases = []testCase{
 	}},
 }
 
-// append commits n stamped keys sequentially.
-func (e *env) append(n int) {
+// appendStamped commits n stamped keys sequentially.
+func (e *env) appendStamped(n int) {
 	for range n {
 		_, err := kv.Transact(e.ctx, e.s, kv.Options{}, func(tx kv.Tx, _ kv.Attempt) error {
 			k, at := e.stamped("k/", 0)

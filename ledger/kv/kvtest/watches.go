@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// wakeLimit is how long a watch may take to fire on the slowest engine. Only failing tests wait this long.
-const wakeLimit = 2 * time.Minute
+// watchTimeout is how long a watch may take to fire on the slowest engine. Only failing tests wait this long.
+const watchTimeout = 2 * time.Minute
 
 func (e *env) watch(ctx context.Context, name string) kv.Watch {
 	e.Helper()
@@ -20,11 +20,11 @@ func (e *env) watch(ctx context.Context, name string) kv.Watch {
 	return w
 }
 
-func (e *env) fires(w kv.Watch) {
+func (e *env) wantFires(w kv.Watch) {
 	e.Helper()
 	select {
 	case <-w.Done():
-	case <-time.After(wakeLimit):
+	case <-time.After(watchTimeout):
 		e.Fatal("the watch did not fire")
 	}
 }
@@ -34,19 +34,19 @@ var watchCases = []testCase{
 		change := map[string]func(kv.Tx){
 			"set":         func(tx kv.Tx) { tx.Set(e.key("w"), []byte("2")) },
 			"clear":       func(tx kv.Tx) { tx.Clear(e.key("w")) },
-			"clear range": func(tx kv.Tx) { tx.ClearRange(e.rng("v", "x")) },
+			"clear range": func(tx kv.Tx) { tx.ClearRange(e.keyRange("v", "x")) },
 			"add":         func(tx kv.Tx) { tx.Add(e.key("w"), []byte{1}) },
 			"stamped":     func(tx kv.Tx) { tx.SetStampedValue(e.key("w"), make([]byte, 10), 0) },
 		}
 		for name, write := range change {
 			e.set("w", "1")
 			w := e.watch(e.ctx, "w")
-			e.stored("w", "1")
+			e.wantStored("w", "1")
 			tx := e.begin()
 			write(tx)
 			e.commit(tx)
 			e.Log(name)
-			e.fires(w)
+			e.wantFires(w)
 			if e.get(e.begin(), "w") == "1" {
 				e.Fatal("the change is not visible after the watch fired")
 			}
@@ -55,31 +55,31 @@ var watchCases = []testCase{
 	{"watch of an absent key", func(e *env) {
 		w := e.watch(e.ctx, "w")
 		e.set("w", "")
-		e.fires(w)
+		e.wantFires(w)
 	}},
 	{"watches of one key all fire", func(e *env) {
 		one, two := e.watch(e.ctx, "w"), e.watch(e.ctx, "w")
 		one.Cancel()
 		three := e.watch(e.ctx, "w")
 		e.set("w", "")
-		e.fires(two)
-		e.fires(three)
+		e.wantFires(two)
+		e.wantFires(three)
 	}},
 	{"watch ends on cancel", func(e *env) {
 		w := e.watch(e.ctx, "w")
 		w.Cancel()
-		e.fires(w)
+		e.wantFires(w)
 		w.Cancel()
 		ctx, cancel := context.WithCancel(e.ctx)
 		w = e.watch(ctx, "w")
 		cancel()
-		e.fires(w)
+		e.wantFires(w)
 		_, err := e.s.Watch(ctx, e.key("w"))
 		e.wantErr(err, kv.ErrCancelled)
 	}},
 	{"watch is bounded", func(e *env) {
 		if e.h.MaxWatches == 0 {
-			e.Skip("the bound of the engine's watches is not known here")
+			e.Skip("the harness does not specify a watch limit")
 		}
 		var ws []kv.Watch
 		for range e.h.MaxWatches {
@@ -88,13 +88,13 @@ var watchCases = []testCase{
 		_, err := e.s.Watch(e.ctx, e.key("x"))
 		e.wantErr(err, kv.ErrTooManyWatches)
 		ws[0].Cancel() // frees one slot
-		e.fires(ws[0])
+		e.wantFires(ws[0])
 		ws[0] = e.watch(e.ctx, "x")
 		_, err = e.s.Watch(e.ctx, e.key("x"))
 		e.wantErr(err, kv.ErrTooManyWatches)
 		e.set("w", "")
 		for _, w := range ws[1:] {
-			e.fires(w)
+			e.wantFires(w)
 		}
 		select {
 		case <-ws[0].Done():

@@ -12,15 +12,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/distant"
 )
 
-// MaxRounds is the number of read rounds that any transaction in a test may take. A transaction that needs more
-// probably reads in a loop, which times out on a distant cluster once there are enough rows.
+// MaxRounds is the maximum number of sequential read round trips for any transaction in a test. A transaction that
+// needs more probably reads in a loop, which times out on a remote cluster once there are enough rows.
 const MaxRounds = 12
 
 // bounded marks an engine that Bounded has wrapped.
 type bounded struct{ *distant.Store }
 
 // Bounded wraps an engine so that the test fails if a transaction exceeds [MaxRounds]. It adds FoundationDB's rules
-// for reads and conflicts, but no delays, timeouts or limit on open transactions. Benchmarks get engine itself.
+// for reads and conflicts, but no delays, timeouts or limit on open transactions. For a benchmark it returns engine.
 func Bounded(t TB, engine kv.Store) kv.Store {
 	_, isBenchmark := t.(*testing.B)
 	if _, isBounded := engine.(bounded); isBounded || isBenchmark {
@@ -29,7 +29,7 @@ func Bounded(t TB, engine kv.Store) kv.Store {
 	return bounded{distant.New(engine, distant.Options{Timeout: 1000 * time.Hour, MaxOpen: 1 << 30, IgnoreRecent: true, OnRound: boundRounds(t)})}
 }
 
-// Distant wraps an engine as a cluster at the given distance, with the bound of [Bounded]. Use it in a
+// Distant wraps an engine to simulate a cluster with the given round-trip time, and enforces [MaxRounds]. Use it in a
 // testing/synctest bubble.
 func Distant(t TB, engine kv.Store, roundTrip time.Duration) *distant.Store {
 	return distant.New(engine, distant.Options{RoundTrip: roundTrip, OnRound: boundRounds(t)})

@@ -5,8 +5,8 @@ import (
 	"testing/synctest"
 )
 
-// Size returns the size of a volume test: full, or short with the flag -short. On a cluster, every transaction takes
-// milliseconds.
+// Size returns the data size for a volume test: short if the -short flag is set, and otherwise full. Full sizes are
+// slow on a cluster, where every transaction takes milliseconds.
 func Size(full, short int) int {
 	if testing.Short() {
 		return short

@@ -25,7 +25,7 @@ type Approvals struct {
 // New returns an Approvals backed by d.
 func New(d *db.DB, c *cases.Cases) *Approvals { return &Approvals{db: d, keys: &d.Keys, cases: c} }
 
-// PolicyIn waits for v and decodes it as a tenant's policy. An absent row yields an empty policy.
+// PolicyIn waits for the read v and decodes it as a tenant's approval policy. An absent row yields an empty policy.
 func PolicyIn(v kv.Value, tenant string) (*approval.Policy, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
@@ -38,7 +38,7 @@ func PolicyIn(v kv.Value, tenant string) (*approval.Policy, error) {
 	return p, nil
 }
 
-// RequestIn waits for v and decodes it as a request. It returns nil if the row is absent.
+// RequestIn waits for the read v and decodes it as an approval request. It returns nil if the row is absent.
 func RequestIn(v kv.Value, tenant, id string) (*approval.Request, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
@@ -173,7 +173,7 @@ func (s *Approvals) Vote(ctx context.Context, tenant, id string, v *approval.Vot
 	return request, err
 }
 
-// Lapse closes the cases of up to n expired requests of a tenant. It is the handler for jobs.LaneAsked.
+// Lapse closes the cases of up to n expired requests of a tenant. It handles due entries of jobs.LaneAsked.
 func (s *Approvals) Lapse(ctx context.Context, tenant string, n int) (lapsed int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {

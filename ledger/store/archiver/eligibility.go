@@ -57,13 +57,13 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 		return nil, err
 	}
 	allocations, payments, facts, caseRows := tables[0], tables[1], tables[2], tables[3]
-	orders, err := a.readPaid(r, keys, payments, facts, caseRows)
+	orders, err := a.readOrderRows(r, keys, payments, facts, caseRows)
 	if err != nil {
 		return nil, err
 	}
 	out := make([]candidate, len(keys))
 	return out, db.Interleave(r, len(keys), func(r kv.Reader, i int) error {
-		l, k := &out[i], keys[i]
+		cand, k := &out[i], keys[i]
 		raw, ok, err := stored[i].Wait()
 		if err != nil {
 			return err
@@ -75,9 +75,9 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 		if err != nil {
 			return nil //nolint:nilerr // the audit reports it; keep it for inspection
 		}
-		l.Reservation, l.Order.Reservation = res, res
-		l.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: slices.Clone(raw)}
-		if l.eligibility = ledgerEligibility(f, res); l.eligibility != eligible {
+		cand.Reservation, cand.Order.Reservation = res, res
+		cand.Row = archive.Row{Key: a.keys.Relative(a.keys.Reservation(k)), Value: slices.Clone(raw)}
+		if cand.eligibility = ledgerEligibility(f, res); cand.eligibility != eligible {
 			return nil
 		}
 		rows, _, err := allocations[i].Wait()
@@ -85,14 +85,14 @@ func (a *Archiver) readCandidates(r kv.Reader, f *fileScope, keys []ledger.Order
 			return err
 		}
 		for _, row := range rows {
-			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
+			cand.More = append(cand.More, archive.Row{Key: slices.Clone(a.keys.Relative(row.Key)), Value: slices.Clone(row.Value)})
 		}
-		pending, err := a.hasPendingActivity(r, f, l, orders[i])
+		pending, err := a.hasPendingActivity(r, f, cand, orders[i])
 		if err != nil {
 			return err
 		}
 		if pending || f.queued[k] {
-			l.eligibility = deferred
+			cand.eligibility = deferred
 		}
 		return nil
 	})
@@ -107,27 +107,27 @@ type fileScope struct {
 }
 
 func (a *Archiver) loadScope(ctx context.Context, f *schema.ArchiveFile) (*fileScope, error) {
-	l := &fileScope{ArchiveFile: f, ends: map[uint16]uint64{}}
+	scope := &fileScope{ArchiveFile: f, ends: map[uint16]uint64{}}
 	err := a.db.Read(ctx, func(r kv.Reader) error {
 		rows, _, err := r.Range(a.keys.BeginsOf(f.Budget), kv.RangeOptions{}).Wait()
 		for i := 0; err == nil && i < len(rows); i++ {
 			id, keyErr := a.keys.ReadBegin(rows[i].Key)
 			b, err := schema.DecodeBegin(rows[i].Value)
 			if err = errors.Join(keyErr, err); err != nil {
-				return schema.Corrupt("beginning of a bucket", err)
+				return schema.Corrupt("bucket start record", err)
 			}
-			l.ends[id.Index] = b.Seq
+			scope.ends[id.Index] = b.Seq
 		}
 		return err
 	})
 	for i := range f.Cuts {
-		l.ends[f.Cuts[i].Bucket] = f.Cuts[i].To
+		scope.ends[f.Cuts[i].Bucket] = f.Cuts[i].To
 	}
-	return l, err
+	return scope, err
 }
 
-// ledgerEligibility judges res by its own row. It is eligible if it has no entry after the file and no hold that
-// requires one.
+// ledgerEligibility decides eligibility from the reservation row alone: res is eligible if it has no entry after the
+// file and no open hold.
 func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 	if res.Archive != 0 {
 		return ineligible
@@ -155,12 +155,12 @@ func ledgerEligibility(f *fileScope, res *ledger.Reservation) eligibility {
 
 // hasPendingActivity reports whether any payment, fact, case or saga of an order is open or was settled after the
 // file's cutoff.
-func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, l *candidate, from pendingOrder) (bool, error) {
-	order := &difference.Order{Tenant: l.Reservation.Key.Tenant, ID: l.Reservation.Key.Order}
+func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, cand *candidate, reads pendingOrder) (bool, error) {
+	order := &difference.Order{Tenant: cand.Reservation.Key.Tenant, ID: cand.Reservation.Key.Order}
 	var cases []casefile.Case
-	caseIndex, _, err := from.cases.Wait()
+	caseIndex, _, err := reads.cases.Wait()
 	if err == nil {
-		err = a.keys.DecodeOrder(order, from.OrderRows)
+		err = a.keys.DecodeOrder(order, reads.OrderRows)
 	}
 	if err == nil {
 		cases, err = schema.Cases.ResolveAll(a.keys, r, caseIndex)
@@ -175,17 +175,17 @@ func (a *Archiver) hasPendingActivity(r kv.Reader, f *fileScope, l *candidate, f
 		slices.ContainsFunc(cases, func(c casefile.Case) bool { return c.State == casefile.Open }) || unreconciled(order, cases) {
 		return true, nil
 	}
-	rows, _, err := from.Facts.Wait()
+	rows, _, err := reads.Facts.Wait()
 	if err != nil {
 		return false, err
 	}
 	for i, m := range order.Facts {
-		if m.Source != fact.SourceWork && m.Source != fact.SourcePayment { // those stay with their task or payment
-			l.facts = append(l.facts, m)
-			l.More = append(l.More, archive.Row{Key: slices.Clone(a.keys.Relative(rows[i].Key)), Value: slices.Clone(rows[i].Value)})
+		if m.Source != fact.SourceWork && m.Source != fact.SourcePayment { // task and payment facts stay in the store with their source
+			cand.facts = append(cand.facts, m)
+			cand.More = append(cand.More, archive.Row{Key: slices.Clone(a.keys.Relative(rows[i].Key)), Value: slices.Clone(rows[i].Value)})
 		}
 	}
-	return a.inSaga(r, l.Reservation)
+	return a.inSaga(r, cand.Reservation)
 }
 
 // settledBefore reports whether p and all its refunds were settled before t.

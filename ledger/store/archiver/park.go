@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Park sets an unfinished file aside so that other budgets can start files. Its own budget starts none until it is
-// done. Park reports false below format 3, where only the newest file may be unfinished.
+// Park sets an unfinished file aside so that other budgets can be archived. The file's own budget starts no new file
+// until it is finished. Park reports false below store format 3, where only the newest file may be unfinished.
 func (a *Archiver) Park(ctx context.Context, number uint64) (parked bool, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		gate := a.db.Format3(tx)
@@ -33,7 +33,7 @@ func (a *Archiver) Parked(ctx context.Context) (numbers []uint64, err error) {
 		for _, row := range rows {
 			n, err := schema.DecodeSeen(row.Value)
 			if err != nil {
-				return schema.Corrupt("parked file of the archive", err)
+				return schema.Corrupt("parked archive file", err)
 			}
 			numbers = append(numbers, n)
 		}
@@ -63,12 +63,12 @@ func (a *Archiver) file(r kv.Reader, number uint64) (*schema.ArchiveFile, error)
 // nextNumber returns the number of a budget's next file. It returns ErrBusy if the budget has a parked file or any
 // file is in progress.
 func (a *Archiver) nextNumber(r kv.Reader, id ledger.BudgetID) (uint64, error) {
-	own := r.Get(a.keys.ParkedFile(id))
-	last, err := a.newest(r)
+	parkedRow := r.Get(a.keys.ParkedFile(id))
+	last, err := a.newestFile(r)
 	if err != nil {
 		return 0, err
 	}
-	_, busy, err := own.Wait()
+	_, busy, err := parkedRow.Wait()
 	if err == nil && !busy && last != nil && last.Step != schema.ArchiveDone {
 		var parked bool
 		_, parked, err = r.Get(a.keys.ParkedFile(last.Budget)).Wait()

@@ -41,10 +41,11 @@ func New(d *db.DB, v *views.Views, j *jobs.Jobs, o *outbox.Outbox, l *lists.List
 // Plan describes the next file of a budget.
 type Plan struct {
 	archive.Header
-	// Waits explains why some entries past the retention period cannot be archived yet. It is empty if nothing blocks
-	// them.
+	// Waits is the reason why some entries past the retention period cannot be archived yet. It is empty if nothing
+	// blocks them.
 	Waits string
-	// Refused counts old rejected orders, which have no entries and are archived with the budget's next file.
+	// Refused is the number of old rejected orders, which have no entries and are archived with the budget's next
+	// file.
 	Refused int
 }
 
@@ -57,7 +58,7 @@ type Forecast struct {
 	OldestRepeat time.Duration
 }
 
-// Forecasted is a budget's next file and its retention period.
+// Forecasted is one item of a Forecast: the plan for a budget's next file, and the budget's retention period.
 type Forecasted struct {
 	Plan
 	Retention time.Duration
@@ -94,7 +95,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 			return err
 		}
 		if len(view.Buckets) == 0 {
-			return schema.Corrupt("budget "+id.String(), errors.New("it has no bucket"))
+			return schema.Corrupt("budget "+id.String(), errors.New("no bucket rows found"))
 		}
 		p = &Plan{}
 		p.Budget, p.Currency, p.Planned, p.Until = id, b.Currency, a.db.Now(), before.UTC().Truncate(time.Millisecond)
@@ -136,7 +137,7 @@ func (a *Archiver) Plan(ctx context.Context, id ledger.BudgetID, before time.Tim
 	return p, err
 }
 
-// Worth returns the number of entries and rejected orders that the plan would archive.
+// Worth returns the plan's size: the number of entries and rejected orders that it would archive.
 func (p *Plan) Worth() int { return int(p.Entries()) + p.Refused } //nolint:gosec // bounded by MaxEntries or by the entries of one timestamp
 
 // excludeUnread moves the plan's cutoff before the bucket's first block with undelivered events.
@@ -202,12 +203,12 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 				largest = b
 			}
 		}
-		var halves []uint64 // the largest bucket's last entry after each halving that the file needs
+		var candidates []uint64 // candidate last entries of the largest bucket, halving its range until the file fits
 		for part := largest.to - largest.begin.Seq; entries > MaxEntries; entries /= 2 {
 			part = (part + 1) / 2
-			halves = append(halves, largest.begin.Seq+part)
+			candidates = append(candidates, largest.begin.Seq+part)
 		}
-		times, err := db.Gather(r, halves, func(r kv.Reader, seq uint64) (time.Time, error) { return a.timeOf(r, largest.ID, seq) })
+		times, err := db.Gather(r, candidates, func(r kv.Reader, seq uint64) (time.Time, error) { return a.timeOf(r, largest.ID, seq) })
 		until := p.Until
 		for _, at := range times {
 			if at.Before(until) && at.After(largest.begin.Until) {
@@ -221,7 +222,7 @@ func (a *Archiver) chooseCutoff(r kv.Reader, all []bucket, p *Plan) error {
 	}
 }
 
-// cleanCutoff moves until back to the start of any run in which a bucket's clock stepped back across it.
+// cleanCutoff moves until earlier so that it does not fall within any bucket's backward clock step.
 func cleanCutoff(all []bucket, until time.Time) time.Time {
 	for moved := true; moved; {
 		moved = false
@@ -250,7 +251,7 @@ func (a *Archiver) readClockSteps(r kv.Reader, b *bucket) error {
 		k.Bucket()
 		first := k.Uint()
 		if k.End() != nil {
-			return step, schema.Corrupt("key of a bucket's time", schema.ErrKey)
+			return step, schema.Corrupt("rewind marker key", schema.ErrKey)
 		}
 		err = db.Steps(r,
 			func(r kv.Reader) (err error) { step.after, err = a.timeOf(r, b.ID, first); return err },
@@ -339,8 +340,8 @@ func (a *Archiver) Start(ctx context.Context, p *Plan) (f *schema.ArchiveFile, e
 	return f, err
 }
 
-// newest returns the file with the highest number, or nil.
-func (a *Archiver) newest(r kv.Reader) (*schema.ArchiveFile, error) {
+// newestFile returns the file with the highest number, or nil.
+func (a *Archiver) newestFile(r kv.Reader) (*schema.ArchiveFile, error) {
 	rows, _, err := r.Range(a.keys.ArchiveFiles().All(), kv.RangeOptions{Limit: 1, Reverse: true}).Wait()
 	if err != nil || len(rows) == 0 {
 		return nil, err
@@ -351,7 +352,7 @@ func (a *Archiver) newest(r kv.Reader) (*schema.ArchiveFile, error) {
 // UnderWay returns the newest file if it is unfinished, or nil.
 func (a *Archiver) UnderWay(ctx context.Context) (f *schema.ArchiveFile, err error) {
 	err = a.db.Read(ctx, func(r kv.Reader) error {
-		f, err = a.newest(r)
+		f, err = a.newestFile(r)
 		return err
 	})
 	if err != nil || f == nil || f.Step == schema.ArchiveDone {

@@ -28,7 +28,7 @@ func (s *source) Header() *archive.Header { return &s.f.Header }
 
 var errStopIteration = errors.New("iteration stopped")
 
-// Blocks iterates over the blocks in the file's cuts.
+// Blocks iterates over the blocks that the file covers.
 func (s *source) Blocks(ctx context.Context) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		for _, c := range s.f.Cuts {
@@ -123,15 +123,15 @@ func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.
 			}
 		}
 	}
-	late := map[ledger.OrderKey]bool{}
+	deferredOrders := map[ledger.OrderKey]bool{}
 	err := a.db.Read(ctx, func(r kv.Reader) error {
 		rows, _, err := r.Range(a.keys.LateOrders(f.Budget).All(), kv.RangeOptions{Limit: maxDeferred}).Wait()
 		for i := 0; err == nil && i < len(rows); i++ {
 			var k ledger.OrderKey
 			if k, err = a.keys.ReadLateOrder(rows[i].Key); err != nil {
-				return schema.Corrupt("key of a late order", err)
+				return schema.Corrupt("deferred order key", err)
 			}
-			late[k] = true
+			deferredOrders[k] = true
 			if _, ok := ids[k]; !ok {
 				ids[k] = nil
 			}
@@ -147,12 +147,12 @@ func (a *Archiver) collectOrders(ctx context.Context, f *fileScope, blocks iter.
 		sorted = append(sorted, sortKey{unprefixed.Reservation(k), k})
 	}
 	slices.SortFunc(sorted, func(x, y sortKey) int { return bytes.Compare(x.row, y.row) })
-	n := &orderSet{keys: make([]ledger.OrderKey, len(sorted)), correlations: ids, deferred: late}
+	set := &orderSet{keys: make([]ledger.OrderKey, len(sorted)), correlations: ids, deferred: deferredOrders}
 	for i := range sorted {
-		n.keys[i] = sorted[i].OrderKey
+		set.keys[i] = sorted[i].OrderKey
 	}
 	if err == nil {
-		f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, n.keys)
+		f.queued, err = a.queuedCharges(ctx, f.Budget.Tenant, set.keys)
 	}
-	return n, err
+	return set, err
 }

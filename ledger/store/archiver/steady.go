@@ -18,9 +18,9 @@ const (
 // Steady checks the ledger's clock for jumps. It returns the time at which archiving may resume, or zero if it may
 // run now.
 //
-// A clock that is years ahead would make every order look old, and archiving is irreversible. A step of more than
-// maxStep in either direction between two calls therefore gives operators a day to fix the clock. Downtime of that
-// length has the same effect.
+// A clock that is years ahead would make every order look old, and archiving is irreversible. A jump of more than
+// maxStep in either direction between two calls therefore pauses archiving for SteadyFor, so that operators can fix
+// the clock. Downtime of that length has the same effect.
 func (a *Archiver) Steady(ctx context.Context, maxStep time.Duration) (from time.Time, err error) {
 	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		from = time.Time{}

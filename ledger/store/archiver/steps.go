@@ -46,11 +46,11 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 	if err != nil {
 		return err
 	}
-	l, err := a.loadScope(ctx, f)
+	scope, err := a.loadScope(ctx, f)
 	if err != nil {
 		return err
 	}
-	sealed, err := a.Archive().Write(ctx, f.Name(), &source{a, l, pace})
+	sealed, err := a.Archive().Write(ctx, f.Name(), &source{a, scope, pace})
 	if errors.Is(err, fs.ErrExist) { // written before a crash; orders that changed since stay in the store
 		sealed, err = a.Archive().Sum(ctx, f.Name())
 	}
@@ -64,7 +64,7 @@ func (a *Archiver) Write(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 	return a.advance(ctx, f, &next, nil)
 }
 
-// verifyFile checks the hash chain of each cut in the file against the plan.
+// verifyFile checks the hash chain of each bucket's block range in the file against the plan.
 func (a *Archiver) verifyFile(ctx context.Context, f *schema.ArchiveFile) error {
 	file, err := a.Archive().Open(ctx, f.Name())
 	if err != nil {
@@ -87,7 +87,7 @@ func (a *Archiver) verifyFile(ctx context.Context, f *schema.ArchiveFile) error 
 			hash = schema.BlockHash(b.Key, b.Value)
 		}
 		if hash != c.After.Hash {
-			return fmt.Errorf("its blocks of bucket %d do not end with entry %d", c.Bucket, c.To)
+			return fmt.Errorf("the blocks of bucket %d do not end with entry %d", c.Bucket, c.To)
 		}
 	}
 	return nil
@@ -130,7 +130,7 @@ func (a *Archiver) checkNotPaused(tx kv.Tx) error {
 	for _, row := range rows {
 		until, err := schema.DecodePause(row.Value)
 		if err != nil {
-			return schema.Corrupt("pause of the archive", err)
+			return schema.Corrupt("archive pause record", err)
 		}
 		if until.After(a.db.Now()) {
 			return ErrReading
@@ -201,7 +201,7 @@ func (a *Archiver) Cut(ctx context.Context, f *schema.ArchiveFile) error {
 
 // Clear replaces the file's orders with stubs, in batches.
 func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) error {
-	l, err := a.loadScope(ctx, f)
+	scope, err := a.loadScope(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 		return fmt.Errorf("read file %d of the archive (%s): %w", f.Number, f.Name(), err)
 	}
 	defer file.Close() //nolint:errcheck // read-only
-	orders, err := a.collectOrders(ctx, l, blocksOf(ctx, file))
+	orders, err := a.collectOrders(ctx, scope, blocksOf(ctx, file))
 	if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (a *Archiver) Clear(ctx context.Context, f *schema.ArchiveFile, pace Pace) 
 				written[i] = fileOrder.Clone()
 			}
 		}
-		if err := a.clearBatch(ctx, l, orders, batch, written); err != nil {
+		if err := a.clearBatch(ctx, scope, orders, batch, written); err != nil {
 			return err
 		}
 		if err := pace(ctx, len(batch)); err != nil {
@@ -268,29 +268,29 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 		}
 		archived := map[ledger.BucketID]ledger.Balances{}
 		for i := range all {
-			l := &all[i]
-			late := a.keys.LateOrder(f.Budget, keys[i])
+			cand := &all[i]
+			deferredKey := a.keys.LateOrder(f.Budget, keys[i])
 			if orders.deferred[keys[i]] {
-				tx.Clear(late) // an ineligible order is reconsidered with its next entry
+				tx.Clear(deferredKey) // an ineligible order is reconsidered with its next entry
 			}
 			switch {
-			case l.eligibility == eligible && written[i] != nil && l.Order.Equal(written[i]):
-				for j := range l.Reservation.Attempts {
-					leg := &l.Reservation.Attempts[j].Leg
+			case cand.eligibility == eligible && written[i] != nil && cand.Order.Equal(written[i]):
+				for j := range cand.Reservation.Attempts {
+					leg := &cand.Reservation.Attempts[j].Leg
 					sum := archived[leg.Bucket]
 					sum.Committed, sum.Reversed = sum.Committed+leg.Committed, sum.Reversed+leg.Reversed
 					archived[leg.Bucket] = sum
 				}
 				tx.Set(a.keys.Reservation(keys[i]), schema.EncodeArchived(f.Number))
-				for _, row := range l.More { // key by key, because recently cleared ranges slow down readers
+				for _, row := range cand.More { // key by key, because recently cleared ranges slow down readers
 					if k := a.keys.Absolute(row.Key); a.keys.IsAllocation(k) {
 						tx.Clear(k)
 					}
 				}
-				a.lists.Forget(tx, l.Reservation, orders.correlations[keys[i]])
-			case l.eligibility == ineligible:
+				a.lists.Forget(tx, cand.Reservation, orders.correlations[keys[i]])
+			case cand.eligibility == ineligible:
 			default:
-				tx.Set(late, nil)
+				tx.Set(deferredKey, nil)
 			}
 		}
 		for id, sum := range archived {
@@ -319,14 +319,14 @@ func (a *Archiver) clearBatch(ctx context.Context, f *fileScope, orders *orderSe
 func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 	benefits := make([]kv.Rows, len(all))
 	for i := range all {
-		l := &all[i]
-		if len(l.facts) == 0 || i > 0 && len(all[i-1].facts) > 0 && all[i-1].Reservation.Key.Order == l.Reservation.Key.Order {
+		cand := &all[i]
+		if len(cand.facts) == 0 || i > 0 && len(all[i-1].facts) > 0 && all[i-1].Reservation.Key.Order == cand.Reservation.Key.Order {
 			continue // all benefits of an order share its facts
 		}
-		benefits[i] = tx.Range(a.keys.OrderPrefix(l.Reservation.Key.Tenant, l.Reservation.Key.Order).All(), kv.RangeOptions{})
+		benefits[i] = tx.Range(a.keys.OrderPrefix(cand.Reservation.Key.Tenant, cand.Reservation.Key.Order).All(), kv.RangeOptions{})
 	}
 	for i := range all {
-		l := &all[i]
+		cand := &all[i]
 		if benefits[i] == nil {
 			continue
 		}
@@ -340,8 +340,8 @@ func (a *Archiver) deleteFacts(tx kv.Tx, all []candidate) error {
 		}) {
 			continue
 		}
-		for j := range l.facts {
-			a.jobs.ForgetFact(tx, &l.facts[j])
+		for j := range cand.facts {
+			a.jobs.ForgetFact(tx, &cand.facts[j])
 		}
 	}
 	return nil
@@ -356,7 +356,7 @@ func (a *Archiver) Quiet(ctx context.Context) (quiet bool, err error) {
 	return quiet, err
 }
 
-// Followers selects the internal event consumers whose unread blocks must stay in the store.
+// Followers selects the internal event consumers (order indexes, reconciler) whose unread events must not be trimmed.
 type Followers struct{ Lists, Reconciler bool }
 
 // Trim deletes the events before the given time that all consumers have read, so that their blocks can be archived.

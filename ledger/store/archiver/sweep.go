@@ -74,7 +74,7 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, before func(*l
 			}
 		}
 	}
-	ends := map[ledger.BudgetID]time.Time{}
+	cutoffs := map[ledger.BudgetID]time.Time{}
 	for id, row := range budgets {
 		b, err := views.BudgetIn(row, id)
 		if schema.IsCorrupt(err) { // the audit reports it
@@ -83,10 +83,10 @@ func (a *Archiver) oldRejections(r kv.Reader, rows []kv.KeyValue, before func(*l
 		if err != nil {
 			return nil, err
 		}
-		ends[id] = before(b)
+		cutoffs[id] = before(b)
 	}
 	for _, o := range all {
-		if o.at.Before(ends[o.budget]) {
+		if o.at.Before(cutoffs[o.budget]) {
 			found = append(found, a.keys.LateOrder(o.budget, o.order))
 		}
 	}

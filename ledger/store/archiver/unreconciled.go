@@ -19,8 +19,8 @@ type pendingOrder struct {
 	cases kv.Rows
 }
 
-// readPaid starts the additional reads for orders that have payments.
-func (a *Archiver) readPaid(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]pendingOrder, error) {
+// readOrderRows starts the reads of reservations and carts for those orders that have payments.
+func (a *Archiver) readOrderRows(r kv.Reader, keys []ledger.OrderKey, payments, facts, cases []kv.Rows) ([]pendingOrder, error) {
 	orders := make([]pendingOrder, len(keys))
 	for i, k := range keys {
 		orders[i] = pendingOrder{schema.OrderRows{Payments: payments[i], Facts: facts[i]}, cases[i]}

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// aboveCut summarizes the rows that reference entries above a bucket's cut. They are not matched individually, but
-// the entries that they reference must exist.
+// aboveCut summarizes the rows that reference entries newer than a bucket's cut, its last entry in the audit's
+// snapshot. These rows are not matched individually, but the entries that they reference must exist.
 type aboveCut struct {
 	bucket             ledger.BucketID
 	cut                uint64
@@ -73,7 +73,7 @@ func (a *audit) receiptAbove(id ledger.BucketID, k *bucketAudit, order ledger.Or
 // row, the head never decreases, and the bucket is read after the reference. If the head still equals the cut, there
 // must be no references above it. Otherwise there is at most one pointer and one receipt per entry above the cut.
 func (a *audit) checkAbove(ctx context.Context) error {
-	current, err := db.ReadEach(ctx, a.s.db, a.aboveList, bucketsPerTx, a.s.bucketNow)
+	current, err := db.ReadEach(ctx, a.s.db, a.aboveList, bucketsPerTx, a.s.readCurrentBucket)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (a *audit) checkAbove(ctx context.Context) error {
 		now := current[i]
 		if now.unreadable {
 			if a.buckets[ab.bucket] != nil { // otherwise readSnapshot reported it
-				a.report(checkReadable, "bucket %s of tenant %s could be read, and no longer can", ab.bucket, ab.bucket.Budget.Tenant)
+				a.report(checkReadable, "bucket %s of tenant %s became unreadable during the audit", ab.bucket, ab.bucket.Budget.Tenant)
 			}
 			continue
 		}
@@ -92,16 +92,16 @@ func (a *audit) checkAbove(ctx context.Context) error {
 				violation = fmt.Sprintf("where no block begins; its head is entry %d", now.head)
 			}
 			if violation != "" {
-				a.report(checkOutbox, "an outbox pointer names block %d of bucket %s, %s", n, ab.bucket, violation)
+				a.report(checkOutbox, "an outbox pointer refers to block %d of bucket %s, %s", n, ab.bucket, violation)
 			}
 		}
 		if n := ab.receipts.highest; n > 0 {
 			if violation := ab.receipts.validate(ab.cut, "receipts", &now, &now.receiptBlock); violation != "" {
-				a.report(checkTransition, "a receipt of reservation %s of tenant %s, attempt %d, names entry %d of bucket %s, %s",
+				a.report(checkTransition, "a receipt of reservation %s of tenant %s, attempt %d, refers to entry %d of bucket %s, %s",
 					ab.order, ab.order.Tenant, ab.attempt, n, ab.bucket, violation)
 			}
 		}
-		for _, bl := range [...]blockNow{now.pointerBlock, now.receiptBlock} {
+		for _, bl := range [...]currentBlock{now.pointerBlock, now.receiptBlock} {
 			if bl.unreadable {
 				a.report(checkReadable, "block %d of bucket %s cannot be read", bl.first, ab.bucket)
 				break
@@ -113,7 +113,7 @@ func (a *audit) checkAbove(ctx context.Context) error {
 
 // validate compares the references with the bucket's current state. bl is the last block that starts at or before the
 // highest reference. The result is a clause to append to the bucket's name, or "" if the references are valid.
-func (n *seqRefs) validate(cut uint64, kind string, now *bucketNow, bl *blockNow) string {
+func (n *seqRefs) validate(cut uint64, kind string, now *currentBucket, bl *currentBlock) string {
 	switch {
 	case !now.exists:
 		return fmt.Sprintf("which has no row (there are %d %s above entry %d)", n.count, kind, cut)
@@ -127,20 +127,20 @@ func (n *seqRefs) validate(cut uint64, kind string, now *bucketNow, bl *blockNow
 	return ""
 }
 
-// bucketNow is a consistent read of a bucket and two of its blocks, taken after the cut.
-type bucketNow struct {
+// currentBucket is a consistent read of a bucket and two of its blocks, taken after the snapshot.
+type currentBucket struct {
 	exists, unreadable         bool
 	head                       uint64
-	pointerBlock, receiptBlock blockNow
+	pointerBlock, receiptBlock currentBlock
 }
 
-// blockNow is the last block that starts at or before an entry, or zero if there is none.
-type blockNow struct {
+// currentBlock is the last block that starts at or before an entry, or zero if there is none.
+type currentBlock struct {
 	first, count uint64
 	unreadable   bool
 }
 
-func (s *Auditor) bucketNow(r kv.Reader, ab *aboveCut) (now bucketNow, err error) {
+func (s *Auditor) readCurrentBucket(r kv.Reader, ab *aboveCut) (now currentBucket, err error) {
 	row := r.Get(s.keys.Bucket(ab.bucket))
 	pointerRows, receiptRows := s.LastBlock(r, ab.bucket, ab.pointers.highest), s.LastBlock(r, ab.bucket, ab.receipts.highest)
 	v, ok, err := row.Wait()
@@ -151,14 +151,14 @@ func (s *Auditor) bucketNow(r kv.Reader, ab *aboveCut) (now bucketNow, err error
 		b, err := schema.DecodeBucket(ab.bucket, v)
 		now.head, now.unreadable = b.Seq, err != nil
 	}
-	if now.pointerBlock, err = s.blockNow(pointerRows); err != nil {
+	if now.pointerBlock, err = s.readCurrentBlock(pointerRows); err != nil {
 		return now, err
 	}
-	now.receiptBlock, err = s.blockNow(receiptRows)
+	now.receiptBlock, err = s.readCurrentBlock(receiptRows)
 	return now, err
 }
 
-func (s *Auditor) blockNow(q kv.Rows) (bl blockNow, err error) {
+func (s *Auditor) readCurrentBlock(q kv.Rows) (bl currentBlock, err error) {
 	rows, _, err := q.Wait()
 	if err != nil || len(rows) == 0 {
 		return bl, err

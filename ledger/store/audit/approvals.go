@@ -20,7 +20,7 @@ func (a *audit) readApprovals(ctx context.Context) error {
 	}.run(ctx, a)
 }
 
-// visitPolicy checks that a policy, or the recent movements that a policy counts, can be read.
+// visitPolicy checks that a policy row, or a row of recent fund movements, can be decoded.
 func (a *audit) visitPolicy(_ kv.Reader, row kv.KeyValue, f *findings) (known bool, _ error) {
 	f.checked(checkApprovals)
 	tenant, id, sub, err := a.s.keys.ReadApproval(row.Key)
@@ -66,8 +66,8 @@ func (a *audit) hasReceipt(r kv.Reader, c *ledger.Command) (bool, error) {
 	if err != nil {
 		return true, nil //nolint:nilerr // other checks report unreadable rows
 	}
-	key := res.Attempt(c.Attempt)
-	return res.Archive != 0 || key != nil && slices.ContainsFunc(key.Receipts, func(rc ledger.Receipt) bool {
+	attempt := res.Attempt(c.Attempt)
+	return res.Archive != 0 || attempt != nil && slices.ContainsFunc(attempt.Receipts, func(rc ledger.Receipt) bool {
 		return rc.Op == c.Op && rc.ID == c.ID && !rc.Void && rc.Rejection == ""
 	}), nil
 }

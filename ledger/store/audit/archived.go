@@ -37,22 +37,22 @@ func (s *Auditor) pauseArchiver(ctx context.Context) (done func() error, err err
 	if err := renew(ctx); err != nil {
 		return nil, err
 	}
-	held, end := context.WithCancel(ctx)
+	renewCtx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		t := time.NewTicker(pauseEvery)
 		defer t.Stop()
 		for {
 			select {
-			case <-held.Done():
+			case <-renewCtx.Done():
 				return
 			case <-t.C:
-				_ = renew(held) // the next renewal is still in time
+				_ = renew(renewCtx) // on failure, the next renewal still happens before the pause expires
 			}
 		}
 	})
 	return func() error {
-		end()
+		cancel()
 		wg.Wait()
 		return s.db.Run(context.WithoutCancel(ctx), func(tx kv.Tx, _ kv.Attempt) error {
 			tx.Clear(k)
@@ -101,12 +101,12 @@ func (a *audit) readArchive(ctx context.Context) error {
 			return err
 		}
 		if !ok {
-			a.report(checkArchive, "no CHECKPOINT of budget %s of tenant %s names file %d of the archive with its digest", f.Budget, f.Budget.Tenant, f.Number)
+			a.report(checkArchive, "budget %s of tenant %s has no CHECKPOINT with the digest of archive file %d", f.Budget, f.Budget.Tenant, f.Number)
 		}
 		for _, c := range f.Cuts {
 			id := ledger.BucketID{Budget: f.Budget, Index: c.Bucket}
 			if before := last[id]; c.From != before.To+1 || c.Before != before.After {
-				a.report(checkArchive, "file %d of the archive has bucket %s from entry %d on, which does not follow entry %d of the file before", f.Number, id, c.From, before.To)
+				a.report(checkArchive, "archive file %d covers bucket %s from entry %d, which does not continue from entry %d of the previous file", f.Number, id, c.From, before.To)
 			}
 			last[id] = c
 		}
@@ -145,7 +145,7 @@ func (a *audit) visitFile(ctx context.Context, f *schema.ArchiveFile) error {
 	}
 	defer got.Close() //nolint:errcheck // it was only read
 	if !got.Header().Equal(&f.Header) {
-		a.report(checkArchive, "file %d of the archive (%s) is another one than was written", f.Number, f.Name())
+		a.report(checkArchive, "archive file %d (%s) has a different header than was recorded", f.Number, f.Name())
 	}
 	return nil
 }
@@ -153,13 +153,13 @@ func (a *audit) visitFile(ctx context.Context, f *schema.ArchiveFile) error {
 // replayArchive replays the archived blocks up to cutoff, or all of them if cutoff is zero. The walker can then
 // continue with the blocks in the store.
 func (s *Auditor) replayArchive(ctx context.Context, w *walker, cutoff time.Time) error {
-	old := s.ReadArchive()
-	defer old.Close()
+	reader := s.ReadArchive()
+	defer reader.Close()
 	bare := &schema.Keys{} // keys in archive files have no store prefix
 	prefix := w.prefix
 	w.s, w.prefix = &Auditor{keys: bare}, bare.Table(schema.TableBlock).Bucket(w.bucket)
 	defer func() { w.s, w.prefix = s, prefix }()
-	return old.Blocks(ctx, w.bucket, 1, func(b *archive.Block) bool {
+	return reader.Blocks(ctx, w.bucket, 1, func(b *archive.Block) bool {
 		if h, err := schema.ReadHeader(b.Value); err == nil && !cutoff.IsZero() && h.At().After(cutoff) {
 			return false
 		}

@@ -113,7 +113,8 @@ type audit struct {
 	progress func(phase string, done uint64)
 	rep      Report
 	checks   [checkCount]Check
-	// exact is set during an exact pass, which feeds only the matchers. Other checks stay silent.
+	// exact is set during an exact pass, which rereads the data to identify unmatched rows. Other checks report
+	// nothing.
 	exact bool
 
 	budgets     map[ledger.BudgetID]*budgetAudit
@@ -136,7 +137,7 @@ type audit struct {
 	transitions, events, moves, pointers matcher
 
 	open  openHolds
-	cases map[caseID]bool // attempts that should have a case; true once it is found
+	cases map[caseID]bool // attempts that should have a case; true once the case is found
 	// hasArchive is set if any budget has archived entries. archived counts the archived reservations.
 	hasArchive bool
 	archived   uint64
@@ -164,8 +165,8 @@ type budgetAudit struct {
 	changes       []change
 	changeKeys    []string
 	maxOverCommit ledger.OverCommit
-	// control sums the fingerprints of budget command entries; commands sums those of their receipts.
-	control, commands fingerprint
+	// commandEntries sums the fingerprints of budget command entries; commandReceipts sums those of their receipts.
+	commandEntries, commandReceipts fingerprint
 	// damaged is set if entries are known to be missing or altered, which disables the budget-wide checks.
 	damaged bool
 }
@@ -177,7 +178,7 @@ type bucketAudit struct {
 	hash      uint64 // bucketHash of the ID
 	begin     schema.Begin
 	blockTime int64 // timestamp of the block being replayed
-	// legs sums the reservations as of the cut.
+	// legs sums the amounts of the bucket's reservations as of the snapshot.
 	legs ledger.Balances
 	// grants holds a wallet's grant totals as of the cut, by sequence number.
 	grants map[uint64]*grantSum

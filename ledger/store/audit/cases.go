@@ -41,7 +41,7 @@ func (a *audit) readCases(ctx context.Context) error {
 	a.rep.Cases = a.checks[checkCases].Checked
 	for id, seen := range a.cases {
 		if !seen {
-			a.report(checkCases, "reservation %s of tenant %s says that it has a case, there is none", id.subject, id.tenant)
+			a.report(checkCases, "reservation %s of tenant %s is marked as having a case, but the case is missing", id.subject, id.tenant)
 		}
 	}
 	return nil

@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// readChanged checks the markers of changed orders. They are not counted, because the reconciler deletes them at any
-// time.
+// readChanged checks that the keys of changed-order markers can be decoded. The markers are not counted, because the
+// reconciler may delete them at any time.
 func (a *audit) readChanged(ctx context.Context) error {
 	for _, rng := range a.s.keys.AllChangedOrders() {
 		err := a.s.db.Scan(ctx, rng, func(rows []kv.KeyValue) error {

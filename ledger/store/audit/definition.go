@@ -25,21 +25,21 @@ func (a *audit) checkDefinition(ctx context.Context, b *ledger.Budget) error {
 	ba.maxOverCommit = b.FirstOverCommit()
 	changes, err := a.changesOf(ctx, b)
 	if schema.IsCorrupt(err) {
-		a.report(checkDefinition, "the changes of budget %s of tenant %s cannot be followed: %v: %v", b.ID, b.ID.Tenant, err, schema.Unwrapped(err))
+		a.report(checkDefinition, "the change history of budget %s of tenant %s cannot be read: %v: %v", b.ID, b.ID.Tenant, err, schema.Unwrapped(err))
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	if uint64(len(changes)) != b.Version {
-		a.report(checkDefinition, "budget %s of tenant %s is of version %d after %d changes", b.ID, b.ID.Tenant, b.Version, len(changes))
+		a.report(checkDefinition, "budget %s of tenant %s has version %d but %d recorded changes", b.ID, b.ID.Tenant, b.Version, len(changes))
 	}
 	texts := b.FirstTexts()
 	for _, c := range slices.Backward(changes) {
 		requested, ok := c.Asked(texts)
 		texts = c.Texts()
 		if !ok || !slices.Equal(requested, texts) {
-			a.report(checkDefinition, "the %s of budget %s of tenant %s with key %s leaves %q, which is not what it asked for", c.Op, b.ID, b.ID.Tenant, c.Key, texts)
+			a.report(checkDefinition, "the %s of budget %s of tenant %s with key %s resulted in %q, which does not match its request", c.Op, b.ID, b.ID.Tenant, c.Key, texts)
 		}
 		over := c.Policy.OverCommit
 		ba.maxOverCommit = ledger.OverCommit{Percent: max(ba.maxOverCommit.Percent, over.Percent), Amount: max(ba.maxOverCommit.Amount, over.Amount)}

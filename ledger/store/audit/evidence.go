@@ -44,54 +44,54 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 	if err != nil {
 		return err
 	}
-	bare := func(rows []Row) error {
+	stripPrefix := func(rows []Row) error {
 		rows = slices.Clone(rows)
 		for i := range rows {
 			rows[i].Key = s.keys.Relative(rows[i].Key)
 		}
 		return visit(rows)
 	}
-	if err := bare([]Row{bucket}); err != nil {
+	if err := stripPrefix([]Row{bucket}); err != nil {
 		return err
 	}
-	return s.db.Scan(ctx, blocks, bare)
+	return s.db.Scan(ctx, blocks, stripPrefix)
 }
 
 // Prove replays the output of Evidence without a store. If the rows start mid-ledger, the first block's starting
-// state is trusted. If block is not nil, it is called for each readable block. An error comes from rows or means that
-// they are not evidence; ledger inconsistencies are reported in the result's Problem.
+// state is trusted. If block is not nil, it is called for each readable block. It returns an error if reading fails
+// or the rows are not a valid export; ledger inconsistencies are reported in the result's Problem.
 func Prove(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out BucketReplay, err error) {
 	var keys schema.Keys
 	var w *walker
 	var row Row
-	for at, err := range rows {
+	for next, err := range rows {
 		if err != nil {
 			return out, err
 		}
 		if w == nil {
-			k := keys.Read(at.Key, schema.TableBucket)
+			k := keys.Read(next.Key, schema.TableBucket)
 			if out.Bucket = k.Bucket(); k.End() != nil {
-				return out, errors.New("it does not begin with the row of a bucket")
+				return out, errors.New("the evidence does not begin with a bucket row")
 			}
-			row = at
+			row = next
 			w = (&Auditor{keys: &keys}).newWalker(out.Bucket, out.addProblem)
 			w.floor = math.MinInt64 // a wallet's debt cap is not in its ledger
 			continue
 		}
-		if !bytes.HasPrefix(at.Key, w.prefix) {
-			return out, fmt.Errorf("it has a row that is no block of bucket %s", out.Bucket)
+		if !bytes.HasPrefix(next.Key, w.prefix) {
+			return out, fmt.Errorf("the evidence contains a row that is not a block of bucket %s", out.Bucket)
 		}
-		b, err := keys.ReadBlock(at.Key, at.Value)
+		b, err := keys.ReadBlock(next.Key, next.Value)
 		if w.blocks == 0 && err == nil && b.First > 1 {
 			w.lost, w.hash = true, b.Prev
 		}
-		w.block(at.Key, at.Value)
+		w.block(next.Key, next.Value)
 		if err == nil && block != nil {
 			block(b)
 		}
 	}
 	if w == nil {
-		return out, errors.New("it is empty")
+		return out, errors.New("the evidence is empty")
 	}
 	stored, err := schema.DecodeBucket(out.Bucket, row.Value)
 	if err != nil {

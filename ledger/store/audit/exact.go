@@ -4,7 +4,8 @@ import (
 	"context"
 )
 
-// compare is the last phase. If a matcher's sides differ, it runs exact passes and reports the unmatched rows.
+// compare is the last audit phase. If a matcher's sides differ, it rereads the data in exact passes and reports the
+// unmatched rows.
 func (a *audit) compare(ctx context.Context) error {
 	a.count(a.rep.Entries, checkMoves)
 	a.rep.Events = a.rep.Entries
@@ -45,7 +46,7 @@ func (a *audit) compare(ctx context.Context) error {
 	return nil
 }
 
-// exactPass rereads the cut, feeding only the matchers.
+// exactPass rereads the snapshot's data so that the matchers can collect the rows of the shards that differ.
 func (a *audit) exactPass(ctx context.Context) error {
 	a.exact = true
 	defer func() { a.exact = false }()

@@ -128,7 +128,7 @@ func (a *audit) countListedFacts(r kv.Reader, tenants []string) (map[fact.State]
 			return nil, err
 		}
 	}
-	// Each round shares the remaining rows among the lists that have more.
+	// Each round divides the remaining row allowance among the indexes that have unread rows.
 	counts, remaining := map[fact.State]int64{}, maxCounted
 	for round := 0; len(lists) > 0; round++ {
 		if remaining <= 0 || round == maxCountRounds {

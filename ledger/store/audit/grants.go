@@ -14,10 +14,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// grantSum holds a grant's totals from the entries and receipts up to the cut.
+// grantSum holds a grant's totals from the entries and receipts in the audit's snapshot.
 type grantSum struct {
 	remaining int64
-	// lost is the total breakage, minus the amounts that late commits restored.
+	// lost is the total expired amount (breakage), minus the amounts that late commits restored.
 	lost int64
 	// refundExpiry is the latest expiry among refunds to the grant.
 	refundExpiry time.Time
@@ -36,8 +36,8 @@ func (a *audit) reportOverdrawn(k *bucketAudit, seq uint64, o overdrawn) {
 	a.report(checkLegal, "after entry %d of bucket %s, a %s, available is %d; its overdraft is %d", seq, k.ID, o.kind, o.after, k.budget.Policy.Overdraft)
 }
 
-// grantOf returns a grant's totals, creating them if needed.
-func (k *bucketAudit) grantOf(seq uint64) *grantSum {
+// grantTotals returns a grant's totals, creating them if needed.
+func (k *bucketAudit) grantTotals(seq uint64) *grantSum {
 	if k.grants == nil {
 		k.grants = map[uint64]*grantSum{}
 	}
@@ -53,7 +53,7 @@ func (a *audit) visitGrantEntry(k *bucketAudit, e *schema.RawEntry) {
 		a.report(checkGrants, "entry %d of bucket %s is a %s of grant %d with a change of %s", e.Seq, k.ID, e.Kind, e.RefersTo, formatBalances(e.Delta))
 	}
 	if e.RefersTo != 0 && !a.exact {
-		sum := k.grantOf(e.RefersTo)
+		sum := k.grantTotals(e.RefersTo)
 		sum.remaining += e.Delta.Funded
 		if e.Kind == ledger.EntryBreakage {
 			sum.lost -= e.Delta.Funded
@@ -67,7 +67,7 @@ func (k *bucketAudit) applyGrantUsage(rc *ledger.Receipt) {
 	for i := range rc.Grants {
 		g := &rc.Grants[i]
 		paid += g.Amount
-		sum := k.grantOf(g.Seq)
+		sum := k.grantTotals(g.Seq)
 		sum.remaining -= g.Amount
 		if g.Amount < 0 && g.Expires.After(sum.refundExpiry) {
 			sum.refundExpiry = g.Expires
@@ -92,19 +92,19 @@ func (a *audit) checkGrants(ctx context.Context) error {
 		remaining, lapsed := map[uint64]int64{}, map[uint64]int64{}
 		for i := range k.Grants {
 			remaining[k.Grants[i].Seq] += k.Grants[i].Amount
-			k.grantOf(k.Grants[i].Seq)
+			k.grantTotals(k.Grants[i].Seq)
 		}
 		for _, l := range k.Lapsed {
 			lapsed[l.Seq] += l.Amount
-			k.grantOf(l.Seq)
+			k.grantTotals(l.Seq)
 		}
 		for seq, sum := range k.grants {
 			if lapsed[seq] > sum.lost {
-				a.report(checkGrants, "grant %d of wallet %s of tenant %s lists %d as lapsed, its net breakage is %d",
+				a.report(checkGrants, "grant %d of wallet %s of tenant %s lists %d as lapsed, but its net breakage is %d",
 					seq, k.ID.Budget, k.ID.Budget.Tenant, lapsed[seq], sum.lost)
 			}
 			if remaining[seq] != sum.remaining {
-				a.report(checkGrants, "grant %d of wallet %s of tenant %s has %d left, its entries and receipts make that %d",
+				a.report(checkGrants, "grant %d of wallet %s of tenant %s has %d left, but its entries and receipts yield %d",
 					seq, k.ID.Budget, k.ID.Budget.Tenant, remaining[seq], sum.remaining)
 			}
 		}
@@ -152,8 +152,8 @@ func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (str
 	if err != nil {
 		return "", schema.Corrupt("budget receipt", err)
 	}
-	if rc.Budget != k.ID.Budget || !rc.Gave(g, k.grantOf(g.Seq).refundExpiry) {
-		return "has other terms than it was given with", nil
+	if rc.Budget != k.ID.Budget || !rc.Gave(g, k.grantTotals(g.Seq).refundExpiry) {
+		return "has terms that differ from its receipt", nil
 	}
 	if g.Expires.IsZero() {
 		return "", nil
@@ -161,15 +161,15 @@ func (a *audit) validateTerms(r kv.Reader, k *bucketAudit, g *ledger.Grant) (str
 	if raw, err = db.Wanted(row, "bucket "+k.ID.String()); err != nil {
 		return "", err
 	}
-	now, err := schema.DecodeBucket(k.ID, raw)
-	if err != nil || !slices.ContainsFunc(now.Grants, func(o ledger.Grant) bool { return o.Seq == g.Seq && o.Expires.Equal(g.Expires) }) {
+	current, err := schema.DecodeBucket(k.ID, raw)
+	if err != nil || !slices.ContainsFunc(current.Grants, func(o ledger.Grant) bool { return o.Seq == g.Seq && o.Expires.Equal(g.Expires) }) {
 		return "", nil //nolint:nilerr // readSnapshot reports unreadable rows, or the grant has ended
 	}
 	indexed, err := a.s.hasDueItem(r, k.ID, schema.DueSecond(g.Expires), schema.DueGrants)
 	if err != nil || indexed {
 		return "", err
 	}
-	return fmt.Sprintf("expires at %s and no expiry row says so (remedy: coffer expiry rebuild)", formatMillis(schema.UnixMilli(g.Expires))), nil
+	return fmt.Sprintf("expires at %s but is missing from the expiry index (remedy: coffer expiry rebuild)", formatMillis(schema.UnixMilli(g.Expires))), nil
 }
 
 // rebuildGrants writes the expiry index rows of all wallet grants.

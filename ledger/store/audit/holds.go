@@ -66,7 +66,7 @@ func (a *audit) endHoldsPage(ctx context.Context, rows []kv.KeyValue) error {
 
 func (a *audit) holdHash(b ledger.BucketID, order, benefit string, attempt uint32) uint64 {
 	h := a.bucketHash(b)
-	return maphash.Bytes(a.fp.seeds[0], a.fp.start('X').u(h).str(order).str(benefit).u(uint64(attempt)).buf)
+	return maphash.Bytes(a.fp.seeds[0], a.fp.start('X').num(h).str(order).str(benefit).num(uint64(attempt)).buf)
 }
 
 // checkHolds scans the expiry index for the holds collected so far.
@@ -158,7 +158,7 @@ func (a *audit) checkHold(ctx context.Context, k ledger.OrderKey, number uint32)
 		return err
 	}
 	if at != nil && at.State == ledger.StateReserved && !indexed {
-		a.report(checkExpiry, "reservation %s of tenant %s, attempt %d holds %d of bucket %s until %s and no expiry row names it",
+		a.report(checkExpiry, "reservation %s of tenant %s, attempt %d holds %d of bucket %s until %s but is missing from the expiry index",
 			k, k.Tenant, number, at.Leg.Held, at.Leg.Bucket, views.Until(&ledger.Outcome{Expires: at.Expires}))
 	}
 	return nil

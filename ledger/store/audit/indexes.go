@@ -11,9 +11,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// tableAudit checks a declared table in both directions: each row has the entries that its indexes call for, and each
-// entry has a row that calls for it. These tables have no cut. Each page is checked in one transaction with its
-// related rows, so concurrent writes cause no false positives.
+// tableAudit checks a declared table in both directions: each row has its index entries, and each index entry matches
+// a row. These checks do not use the audit's snapshot. Each page is checked in one transaction with its related rows,
+// so concurrent writes cause no false positives.
 type tableAudit[R any] struct {
 	*schema.Table[R]
 	keys  *schema.Keys
@@ -126,7 +126,7 @@ func (t tableAudit[R]) visitEntry(r kv.Reader, x *schema.Index[R], entry kv.KeyV
 	case err != nil:
 		return err
 	case row == nil:
-		f.add(t.check, "the %s names %s, which does not exist", x.Name, describe(t.Table, id))
+		f.add(t.check, "the %s refers to %s, which does not exist", x.Name, describe(t.Table, id))
 	case !bytes.Equal(x.Entry(t.keys, row), entry.Key):
 		f.add(t.check, "%s is %s and has a stale row in the %s", describe(t.Table, id), t.state(row), x.Name)
 	}
@@ -136,8 +136,8 @@ func (t tableAudit[R]) visitEntry(r kv.Reader, x *schema.Index[R], entry kv.KeyV
 // maxRecounted limits the keys that recountSmall reads in one transaction, since rows can be large.
 const maxRecounted = 1000
 
-// recountSmall passes a table's stored and true counters to compare, if the table fits in one transaction and is
-// readable.
+// recountSmall calls compare with a table's stored and recomputed counters, if the table fits in one transaction and
+// is readable.
 func recountSmall[R any](ctx context.Context, a *audit, t *schema.Table[R], compare func(c *recount, f *findings)) error {
 	return a.inspect(ctx, func(r kv.Reader, f *findings) error {
 		rows, more, err := r.Range(t.Prefix(a.s.keys).All(), kv.RangeOptions{Limit: maxRecounted}).Wait()

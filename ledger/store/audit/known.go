@@ -44,14 +44,14 @@ func (a *audit) reporterFor(ctx context.Context, k *bucketAudit, closed []casefi
 	if len(closed) == 0 || a.exact {
 		return a.report, nil
 	}
-	var now BucketReplay
-	if err := a.s.replayBucket(ctx, &k.Bucket, k.budget.Policy.Floor(), 0, replayScope{}, &now); err != nil {
+	var replay BucketReplay
+	if err := a.s.replayBucket(ctx, &k.Bucket, k.budget.Policy.Floor(), 0, replayScope{}, &replay); err != nil {
 		return nil, err
 	}
-	c := now.Case("")
+	c := replay.Case("")
 	for i := range closed {
 		if c.ID() == closed[i].ID() && c.Settled(&closed[i]) {
-			k.damaged, k.budget.damaged = now.damaged, k.budget.damaged || len(now.damaged) > 0
+			k.damaged, k.budget.damaged = replay.damaged, k.budget.damaged || len(replay.damaged) > 0
 			a.rep.Known = append(a.rep.Known, fmt.Sprintf("%s: %s; closed at %s: %s", c.ID(), closed[i].Evidence, formatMillis(closed[i].Closed.UnixMilli()), closed[i].Resolution))
 			return func(checkID, string, ...any) {}, nil
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readLedger replays every bucket up to its cut.
+// readLedger replays every bucket up to its cut, the last entry in the audit's snapshot.
 func (a *audit) readLedger(ctx context.Context) error {
 	var entries, blocks uint64
 	err := a.eachLedger(ctx, func(k *bucketAudit, start *ledgerStart) error {
@@ -77,13 +77,13 @@ func (a *audit) checkBudgets() {
 			a.report(checkBudgetState, "budget %s has %d CREATE entries", id, b.created)
 		}
 		if b.state != b.State && (b.state != 0 || b.until.IsZero()) {
-			a.report(checkBudgetState, "the entries of budget %s lead to state %s, its row says %s", id, b.state, b.State)
+			a.report(checkBudgetState, "the entries of budget %s lead to state %s, but its row has %s", id, b.state, b.State)
 		}
 		if !b.until.IsZero() && (b.epoch.Number == 0 || b.epoch.Buckets == b.Epoch.Buckets) {
 			b.epoch = b.Epoch // the effect of archived entries is unknown
 		}
 		if b.epoch != b.Epoch {
-			a.report(checkDefinition, "the entries of budget %s of tenant %s lead to routing epoch %d with %d buckets and %d retired, its row says %d with %d and %d",
+			a.report(checkDefinition, "the entries of budget %s of tenant %s lead to routing epoch %d with %d buckets and %d retired, but its row has epoch %d with %d and %d",
 				id, id.Tenant, b.epoch.Number, b.epoch.Buckets, b.epoch.Retired, b.Epoch.Number, b.Epoch.Buckets, b.Epoch.Retired)
 		}
 		if !b.changesMatch() {
@@ -99,7 +99,7 @@ func (a *audit) visitBlock(k *bucketAudit, first, count uint64) {
 	if first <= k.trimmed || k.isDamaged(first) {
 		return
 	}
-	fp := a.fp.start('B').u(k.hash).u(first).sum()
+	fp := a.fp.start('B').num(k.hash).num(first).sum()
 	if a.pointers.add(left, fp) {
 		a.pointers.keep(left, fp, matchItem{weight: count, peer: k.ID, first: first, text: fmt.Sprintf("block %d of bucket %s has no outbox pointer", first, k.ID)})
 	}
@@ -113,7 +113,7 @@ func (a *audit) visitEntry(k *bucketAudit, e *schema.RawEntry) {
 	case e.Kind == ledger.EntryBreakage:
 		a.visitGrantEntry(k, e)
 	case e.Kind.OfBudget():
-		a.visitControl(k, e)
+		a.visitBudgetCommand(k, e)
 	case len(e.Order) == 0:
 		a.report(checkTransition, "entry %d of bucket %s is a %s without an order", e.Seq, k.ID, e.Kind)
 	default:
@@ -127,10 +127,10 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 	if e.Place != nil {
 		peer = schema.PlaceHash(a.fp.seeds[0], k.ID.Budget.Tenant, e.Place)
 	}
-	fp := a.fp.start('T').u(k.hash).u(e.Seq).u(uint64(e.Kind)).bytes(e.Order).bytes(e.Benefit).u(uint64(e.Attempt)).
-		balances(&e.Delta).u(e.RefersTo).bytes(e.Cause).u(peer).sum()
+	fp := a.fp.start('T').num(k.hash).num(e.Seq).num(uint64(e.Kind)).bytes(e.Order).bytes(e.Benefit).num(uint64(e.Attempt)).
+		balances(&e.Delta).num(e.RefersTo).bytes(e.Cause).num(peer).sum()
 	if a.transitions.add(left, fp) {
-		a.transitions.keep(left, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s (%s of %s/%s, attempt %d, change %s) has no receipt that says so",
+		a.transitions.keep(left, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s (%s of %s/%s, attempt %d, change %s) has no matching receipt",
 			e.Seq, k.ID, e.Kind, e.Order, e.Benefit, e.Attempt, formatBalances(e.Delta))})
 	}
 	a.visitOverdraft(k, e)
@@ -141,7 +141,7 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 	// The reversal sink's entry is the reservation's next event. Matching the two ends of the move verifies it.
 	a.visitEvent(k, e, e.EventSeq+1)
 	if e.Kind != ledger.EntryReverse && e.Kind != ledger.EntryReinstate {
-		a.report(checkMoves, "entry %d of bucket %s is a %s and names another bucket", e.Seq, k.ID, e.Kind)
+		a.report(checkMoves, "entry %d of bucket %s is a %s but refers to another bucket", e.Seq, k.ID, e.Kind)
 		return
 	}
 	a.visitMoveEnd(&a.moves, k, e, peer, uint64(e.Kind), e.EventSeq+1)
@@ -170,17 +170,17 @@ func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 }
 
 func (a *audit) visitEvent(k *bucketAudit, e *schema.RawEntry, n uint32) {
-	fp := a.fp.start('E').str(k.ID.Budget.Tenant).bytes(e.Order).bytes(e.Benefit).u(uint64(n)).sum()
+	fp := a.fp.start('E').str(k.ID.Budget.Tenant).bytes(e.Order).bytes(e.Benefit).num(uint64(n)).sum()
 	if a.events.add(left, fp) {
 		a.events.keep(left, fp, matchItem{text: fmt.Sprintf("entry %d of bucket %s is event %d of %s/%s, which its reservation does not count",
 			e.Seq, k.ID, n, e.Order, e.Benefit)})
 	}
 }
 
-// visitMove processes one end of a move between buckets.
+// visitMove processes one end (debit or credit) of a move between buckets.
 func (a *audit) visitMove(k *bucketAudit, e *schema.RawEntry) {
 	if e.Place == nil {
-		a.report(checkMoves, "entry %d of bucket %s is a %s that names no other bucket", e.Seq, k.ID, e.Kind)
+		a.report(checkMoves, "entry %d of bucket %s is a %s without a peer bucket", e.Seq, k.ID, e.Kind)
 		return
 	}
 	if (e.Delta.Funded < 0) != (e.Kind == ledger.EntryMoveOut) || e.Delta.Available != e.Delta.Funded {
@@ -207,18 +207,18 @@ func (a *audit) visitMoveCause(k *bucketAudit, e *schema.RawEntry) {
 	cause := string(e.Cause)
 	if key, ok := strings.CutPrefix(cause, ledger.CauseReshard); ok {
 		if !k.budget.resharded[key] && !k.budget.isArchived(k.blockTime) { // bucket 0, which has the RESHARD, is read first
-			a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s of a RESHARD with key %s, which is not there", e.Seq, k.ID, e.Kind, key)
+			a.report(checkBudgetReceipts, "entry %d of bucket %s is a %s of a RESHARD with key %s, which does not exist", e.Seq, k.ID, e.Kind, key)
 		}
 		return
 	}
 	if key, ok := strings.CutPrefix(cause, ledger.CauseMove); ok {
 		if e.Kind == ledger.EntryMoveOut {
-			k.budget.control.addTimes(a.controlFingerprint(e.Kind, key), controlWeight(e))
+			k.budget.commandEntries.addTimes(a.commandFingerprint(e.Kind, key), commandWeight(e))
 		}
 		return
 	}
 	if cause != ledger.CausePull {
-		a.report(checkMoves, "entry %d of bucket %s is a %s that no command makes (cause %s)", e.Seq, k.ID, e.Kind, cause)
+		a.report(checkMoves, "entry %d of bucket %s is a %s with an unknown cause (%s)", e.Seq, k.ID, e.Kind, cause)
 	}
 }
 
@@ -236,7 +236,7 @@ func (a *audit) visitMoveEnd(m *matcher, k *bucketAudit, e *schema.RawEntry, pee
 	}
 	if m.add(s, fp) {
 		other := e.Peer(k.ID.Budget.Tenant)
-		m.keep(s, fp, matchItem{peer: other, text: fmt.Sprintf("entry %d of bucket %s (%s, funded %+d) has no other end in bucket %s",
+		m.keep(s, fp, matchItem{peer: other, text: fmt.Sprintf("entry %d of bucket %s (%s, funded %+d) has no matching entry in bucket %s",
 			e.Seq, k.ID, e.Kind, e.Delta.Funded, other)})
 	}
 }
@@ -246,22 +246,22 @@ func (a *audit) moveEnd(k *bucketAudit, e *schema.RawEntry, peer, group uint64, 
 	if amount < 0 {
 		s, from, to, amount = left, k.hash, peer, -amount
 	}
-	fp := a.fp.start('M').u(from).u(to).u(uint64(amount)).u(group).bytes(e.Order).bytes(e.Benefit).u(uint64(e.Attempt)).
-		bytes(e.Cause).u(uint64(event)).sum()
+	fp := a.fp.start('M').num(from).num(to).num(uint64(amount)).num(group).bytes(e.Order).bytes(e.Benefit).num(uint64(e.Attempt)).
+		bytes(e.Cause).num(uint64(event)).sum()
 	return fp, s
 }
 
-// visitControl processes the entry of a budget command.
-func (a *audit) visitControl(k *bucketAudit, e *schema.RawEntry) {
+// visitBudgetCommand processes the entry of a budget command.
+func (a *audit) visitBudgetCommand(k *bucketAudit, e *schema.RawEntry) {
 	if a.exact {
 		return
 	}
 	if len(e.Order) != 0 {
-		a.report(checkTransition, "entry %d of bucket %s is a %s and names order %s", e.Seq, k.ID, e.Kind, e.Order)
+		a.report(checkTransition, "entry %d of bucket %s is a %s but refers to order %s", e.Seq, k.ID, e.Kind, e.Order)
 	}
 	b := k.budget
 	if e.Kind != ledger.EntryCreate {
-		b.control.addTimes(a.controlFingerprint(e.Kind, string(e.Cause)), controlWeight(e))
+		b.commandEntries.addTimes(a.commandFingerprint(e.Kind, string(e.Cause)), commandWeight(e))
 	}
 	if e.Kind == ledger.EntryFund || e.Kind == ledger.EntryDefund {
 		a.visitGrantEntry(k, e)
@@ -300,7 +300,7 @@ func (a *audit) visitControl(k *bucketAudit, e *schema.RawEntry) {
 		b.state = ledger.BudgetClosed
 	}
 	if !legal {
-		a.report(checkBudgetState, "entry %d of bucket %s is a %s that was not legal there", e.Seq, k.ID, e.Kind)
+		a.report(checkBudgetState, "entry %d of bucket %s is a %s, which is not allowed at that point", e.Seq, k.ID, e.Kind)
 	}
 }
 
@@ -320,24 +320,24 @@ func (a *audit) visitReshard(b *budgetAudit, e *schema.RawEntry) bool {
 	return true
 }
 
-// controlOfEntry returns the kind and key of the budget command that an entry belongs to, and the entry's weight.
-func controlOfEntry(e *schema.RawEntry) (kind ledger.EntryType, key string, weight int64, ok bool) {
+// commandOfEntry returns the kind and key of the budget command that an entry belongs to, and the entry's weight.
+func commandOfEntry(e *schema.RawEntry) (kind ledger.EntryType, key string, weight int64, ok bool) {
 	switch {
 	case e.Kind == ledger.EntryMoveOut && len(e.Order) == 0:
 		key, ok = strings.CutPrefix(string(e.Cause), ledger.CauseMove)
 	case e.Kind.OfBudget() && e.Kind != ledger.EntryCreate && e.Kind != ledger.EntryBreakage: // these two have no receipt
 		key, ok = string(e.Cause), true
 	}
-	return e.Kind, key, controlWeight(e), ok
+	return e.Kind, key, commandWeight(e), ok
 }
 
-// controlFingerprint returns the fingerprint of a budget command. The amount is excluded and used as the
-// fingerprint's multiplier.
-func (a *audit) controlFingerprint(kind ledger.EntryType, id string) fingerprint {
-	return a.fp.start('C').u(uint64(kind)).str(id).sum()
+// commandFingerprint returns the fingerprint of a budget command. It excludes the amount, by which callers multiply
+// the fingerprint.
+func (a *audit) commandFingerprint(kind ledger.EntryType, id string) fingerprint {
+	return a.fp.start('C').num(uint64(kind)).str(id).sum()
 }
 
-func controlWeight(e *schema.RawEntry) int64 {
+func commandWeight(e *schema.RawEntry) int64 {
 	switch e.Kind {
 	case ledger.EntryFund:
 		return e.Delta.Funded

@@ -26,8 +26,8 @@ type limitSums struct {
 
 // counterState is a counter examined in an exact pass.
 type counterState struct {
-	stored, taken int64
-	stable        int // consecutive rounds without a change
+	stored, used int64
+	stable       int // consecutive rounds without a change
 }
 
 // addLimitUsage adds a reservation's limit usage.
@@ -63,7 +63,7 @@ func (l *limitSums) add(a *audit, s side, k []byte, n int64) {
 		l.counters[string(k)] = c
 	}
 	if s == left {
-		c.taken += n
+		c.used += n
 	} else {
 		c.stored = n
 	}
@@ -92,9 +92,9 @@ func (a *audit) readLimits(ctx context.Context) error {
 			return err
 		}
 		for k, c := range l.counters {
-			if c.stored == c.taken {
+			if c.stored == c.used {
 				delete(l.counters, k)
-			} else if old := before[k]; old != nil && old.stored == c.stored && old.taken == c.taken {
+			} else if old := before[k]; old != nil && old.stored == c.stored && old.used == c.used {
 				c.stable = old.stable + 1
 			}
 		}
@@ -106,7 +106,7 @@ func (a *audit) readLimits(ctx context.Context) error {
 			if err != nil {
 				return schema.Corrupt("counter key", err)
 			}
-			a.report(checkLimitCounts, "limit %s of tenant %s has counted %d of %q since %s, reservations take %d", u.Limit, tenant, c.stored, subject, u.Window, c.taken)
+			a.report(checkLimitCounts, "limit %s of tenant %s has counted %d for %q since %s, but the reservations use %d", u.Limit, tenant, c.stored, subject, u.Window, c.used)
 		}
 	}
 	return a.readShares(ctx)
@@ -152,7 +152,7 @@ type period struct {
 
 // readShares checks that the shares of each period of each global limit add up to its total.
 func (a *audit) readShares(ctx context.Context) error {
-	var end []byte // of the last period seen
+	var end []byte // end key of the last period seen
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableShare).All(), func(rows []kv.KeyValue) error {
 		var periods []period
 		for _, row := range rows {
@@ -198,5 +198,5 @@ func validateShareTotal(r kv.Reader, p period) (string, error) {
 	if sum == in.Given {
 		return "", nil
 	}
-	return fmt.Sprintf("limit %s of tenant %s has given %d since %s, its shares add up to %d", p.use.Limit, p.tenant, in.Given, p.use.Window, sum), nil
+	return fmt.Sprintf("limit %s of tenant %s has allocated %d since %s, but its shares add up to %d", p.use.Limit, p.tenant, in.Given, p.use.Window, sum), nil
 }

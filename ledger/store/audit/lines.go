@@ -43,18 +43,18 @@ func (a *audit) validateAllocations(r kv.Reader, k ledger.OrderKey) (string, err
 	if err != nil || !ok {
 		return "", err
 	}
-	now, err := schema.DecodeReservation(k, v)
+	current, err := schema.DecodeReservation(k, v)
 	switch {
 	case err != nil:
 		return "", nil //nolint:nilerr // reported as an audit problem
 	case schema.IsCorrupt(allocationsErr):
 		return schema.Unwrapped(allocationsErr).Error(), nil
 	}
-	return validateLines(now, allocations), allocationsErr
+	return validateLines(current, allocations), allocationsErr
 }
 
-// validateLines compares a reservation with its allocations and describes the first mismatch. Each cell must equal
-// the sum of the refunds that were not undone.
+// validateLines compares a reservation with its allocations and describes the first mismatch. The refunded amount per
+// line and funder must equal the sum of the refunds that were not undone.
 func validateLines(res *ledger.Reservation, allocations []views.Allocation) string {
 	seen := map[uint32]*views.Allocation{}
 	for i := range allocations {
@@ -85,7 +85,7 @@ func validateAttempt(at *ledger.Attempt, v *views.Allocation) string {
 		return err.Error()
 	}
 	if r := v.Allocation.Reversed(); r != at.Leg.Reversed {
-		return fmt.Sprintf("its lines refunded %d, the reservation %d", r, at.Leg.Reversed)
+		return fmt.Sprintf("its lines total %d refunded, but the reservation has %d", r, at.Leg.Reversed)
 	}
 	splits := map[string]*ledger.Split{}
 	for i := range v.Refunds {
@@ -107,7 +107,7 @@ func validateAttempt(at *ledger.Attempt, v *views.Allocation) string {
 			return fmt.Sprintf("refund %s has no split", rc.ID)
 		}
 		if sp.Amount() != rc.Outcome.Amount {
-			return fmt.Sprintf("the split of refund %s adds up to %d, it gave back %d", rc.ID, sp.Amount(), rc.Outcome.Amount)
+			return fmt.Sprintf("the split of refund %s adds up to %d, but the refund was %d", rc.ID, sp.Amount(), rc.Outcome.Amount)
 		}
 		if undone := schema.ReceiptOf(at, ledger.OpReinstate, rc.ID); undone != nil && !undone.Void {
 			continue
@@ -126,11 +126,11 @@ func validateAttempt(at *ledger.Attempt, v *views.Allocation) string {
 	for i := range sums {
 		id := v.Quote.Lines[i].ID
 		if sums[i].Returned != v.Lines[i].Returned {
-			return fmt.Sprintf("line %s has %d units refunded, its refunds took %d", id, v.Lines[i].Returned, sums[i].Returned)
+			return fmt.Sprintf("line %s has %d units refunded, but its refunds total %d", id, v.Lines[i].Returned, sums[i].Returned)
 		}
 		for f := range sums[i].Cells {
 			if got, want := v.Lines[i].Cells[f].Reversed, sums[i].Cells[f].Reversed; got != want {
-				return fmt.Sprintf("line %s, funder %d refunded %d, its refunds took %d", id, f, got, want)
+				return fmt.Sprintf("line %s, funder %d has %d refunded, but its refunds total %d", id, f, got, want)
 			}
 		}
 	}
@@ -150,12 +150,12 @@ func validateShares(at *ledger.Attempt, v *views.Allocation, splits map[string]*
 	}
 	for i := range want.Lines {
 		if got := v.Lines[i]; !slices.Equal(got.Cells, want.Lines[i].Cells) {
-			return fmt.Sprintf("line %s was paid and refunded %v by its funders, its quote and refunds make that %v", v.Quote.Lines[i].ID, got.Cells, want.Lines[i].Cells)
+			return fmt.Sprintf("line %s has the paid and refunded amounts %v per funder, but its quote and refunds yield %v", v.Quote.Lines[i].ID, got.Cells, want.Lines[i].Cells)
 		}
 	}
 	for id, sp := range taken {
 		if !sp.Equal(splits[id]) {
-			return fmt.Sprintf("refund %s took %v, its request makes that %v", id, splits[id].Lines, sp.Lines)
+			return fmt.Sprintf("refund %s has the split %v, but its request yields %v", id, splits[id].Lines, sp.Lines)
 		}
 	}
 	return ""

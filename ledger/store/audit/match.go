@@ -35,13 +35,13 @@ func (f *fingerprinter) start(kind byte) *fingerprinter {
 	return f
 }
 
-func (f *fingerprinter) u(v uint64) *fingerprinter {
+func (f *fingerprinter) num(v uint64) *fingerprinter {
 	f.buf = binary.LittleEndian.AppendUint64(f.buf, v)
 	return f
 }
 
 func (f *fingerprinter) balances(b *ledger.Balances) *fingerprinter {
-	return f.u(uint64(b.Funded)).u(uint64(b.Available)).u(uint64(b.Reserved)).u(uint64(b.Committed)).u(uint64(b.Reversed))
+	return f.num(uint64(b.Funded)).num(uint64(b.Available)).num(uint64(b.Reserved)).num(uint64(b.Committed)).num(uint64(b.Reversed))
 }
 
 func (f *fingerprinter) bytes(b []byte) *fingerprinter {

@@ -18,15 +18,15 @@ func (a *audit) readPayments(ctx context.Context) error {
 		state: func(p *payment.Payment) fmt.Stringer { return p.Status() },
 	}
 	t.other = func(r kv.Reader, row kv.KeyValue, f *findings) (bool, error) {
-		return a.visitBesidePayments(t, r, row, f)
+		return a.visitOtherPaymentRow(t, r, row, f)
 	}
 	if err := t.run(ctx, a); err != nil {
 		return err
 	}
 	return recountSmall(ctx, a, schema.Payments, func(c *recount, f *findings) {
 		for _, k := range c.counters() {
-			if f.checked(checkCounters); c.have[k] != c.want[k] {
-				f.add(checkCounters, "counter %q of payments is %d, and there are %d", k, c.have[k], c.want[k])
+			if f.checked(checkCounters); c.stored[k] != c.actual[k] {
+				f.add(checkCounters, "counter %q of payments is %d, and there are %d", k, c.stored[k], c.actual[k])
 			}
 		}
 	})
@@ -52,8 +52,8 @@ func (a *audit) visitPayment(r kv.Reader, p *payment.Payment, f *findings) error
 	return a.expectOpenCases(r, payment.Cases(all), f)
 }
 
-// visitBesidePayments checks carts, statements and backlogs, and accepts channels and later kinds of rows.
-func (a *audit) visitBesidePayments(t tableAudit[payment.Payment], r kv.Reader, row kv.KeyValue, f *findings) (known bool, err error) {
+// visitOtherPaymentRow checks carts, statements and backlogs. It accepts channel rows and unknown row kinds.
+func (a *audit) visitOtherPaymentRow(t tableAudit[payment.Payment], r kv.Reader, row kv.KeyValue, f *findings) (known bool, err error) {
 	var open []casefile.Case
 	switch sub, _ := a.s.keys.InPaymentTable(row.Key); sub {
 	case schema.PaymentRows, schema.PaymentNames, schema.PaymentByStatus, schema.PaymentPasts, schema.PaymentByWay:

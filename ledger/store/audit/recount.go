@@ -22,8 +22,8 @@ type Recounted struct {
 // recount holds the counter values of one run, by key.
 type recount struct {
 	s          *Auditor
-	have       map[string]int64 // stored values
-	want       map[string]int64 // values derived from the rows
+	stored     map[string]int64 // stored values
+	actual     map[string]int64 // values derived from the rows
 	out        Recounted
 	unreadable error
 }
@@ -68,14 +68,14 @@ func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Reco
 }
 
 func newRecount(s *Auditor) *recount {
-	return &recount{s: s, have: map[string]int64{}, want: map[string]int64{}}
+	return &recount{s: s, stored: map[string]int64{}, actual: map[string]int64{}}
 }
 
 // counterOf returns a function that counts a row of t, records a counter of t, and skips any other key.
 func counterOf[R any](r *recount, t *schema.Table[R]) func(kv.KeyValue) error {
 	return func(stored kv.KeyValue) error {
 		if schema.Match(r.s.keys, t.Counters, stored.Key) != nil {
-			r.have[string(stored.Key)] = schema.DecodeCount(stored.Value)
+			r.stored[string(stored.Key)] = schema.DecodeCount(stored.Value)
 			return nil
 		}
 		if _, err := t.Parse(r.s.keys, stored.Key); err != nil {
@@ -88,7 +88,7 @@ func counterOf[R any](r *recount, t *schema.Table[R]) func(kv.KeyValue) error {
 		r.out.Rows++
 		for _, c := range t.Counters {
 			if k := c.Entry(r.s.keys, row); k != nil {
-				r.want[string(k)]++
+				r.actual[string(k)]++
 			}
 		}
 		return nil
@@ -97,17 +97,17 @@ func counterOf[R any](r *recount, t *schema.Table[R]) func(kv.KeyValue) error {
 
 // counters returns the keys of all counters that are stored or have rows.
 func (r *recount) counters() []string {
-	for k := range r.have {
-		r.want[k] += 0
+	for k := range r.stored {
+		r.actual[k] += 0
 	}
-	return slices.Sorted(maps.Keys(r.want))
+	return slices.Sorted(maps.Keys(r.actual))
 }
 
 // changes records the sink change counter. Its true value cannot be derived; it only has to exceed every cursor's
-// Moves.
+// count of operator moves.
 func (r *recount) changes(row kv.KeyValue) error {
-	r.have[string(row.Key)] = schema.DecodeCount(row.Value)
-	r.want[string(row.Key)] = schema.DecodeCount(row.Value)
+	r.stored[string(row.Key)] = schema.DecodeCount(row.Value)
+	r.actual[string(row.Key)] = schema.DecodeCount(row.Value)
 	return nil
 }
 
@@ -122,18 +122,18 @@ func (r *recount) cursor(row kv.KeyValue) error {
 	}
 	r.out.Rows++
 	k := string(r.s.keys.SinkChanges())
-	r.want[k] = max(r.want[k], int64(c.Moves)+1)
+	r.actual[k] = max(r.actual[k], int64(c.Moves)+1)
 	return nil
 }
 
 // correct overwrites the wrong counters.
 func (r *recount) correct(ctx context.Context) error {
-	wrong := slices.DeleteFunc(r.counters(), func(k string) bool { return r.have[k] == r.want[k] })
-	r.out.Counters = uint64(len(r.want))
+	wrong := slices.DeleteFunc(r.counters(), func(k string) bool { return r.stored[k] == r.actual[k] })
+	r.out.Counters = uint64(len(r.actual))
 	for part := range slices.Chunk(wrong, db.MaxClears) {
 		err := r.s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 			for _, k := range part {
-				tx.Set([]byte(k), schema.Plus(r.want[k]))
+				tx.Set([]byte(k), schema.Plus(r.actual[k]))
 			}
 			return nil
 		})

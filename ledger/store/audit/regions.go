@@ -72,7 +72,7 @@ func (a *audit) visitTransferTotal(ctx context.Context, k []byte) error {
 	}
 	a.count(1, checkRegions)
 	if counted != sum {
-		a.report(checkRegions, "budget %s of tenant %s counts %d minor units that went to region %s or came from it, and has receipts of %d", id, id.Tenant, counted, other, sum)
+		a.report(checkRegions, "budget %s of tenant %s counts %d minor units transferred to or from region %s, but its receipts total %d", id, id.Tenant, counted, other, sum)
 	}
 	return nil
 }

@@ -26,12 +26,12 @@ type trace struct {
 	delivered                         bool // the charged work was done
 }
 
-// retrace replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and describes
+// replayReceipts replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and describes
 // the first rule violation. Entry deltas come from the recorded outcomes, so one violation does not make all later
 // entries look wrong.
-func retrace(a *ledger.Attempt, steps []step) (_ []step, problem string) {
+func replayReceipts(a *ledger.Attempt, steps []step) (_ []step, problem string) {
 	var t trace
-	note := func(format string, args ...any) {
+	recordProblem := func(format string, args ...any) {
 		if problem == "" {
 			problem = fmt.Sprintf(format, args...)
 		}
@@ -40,28 +40,28 @@ func retrace(a *ledger.Attempt, steps []step) (_ []step, problem string) {
 		rc := &a.Receipts[i]
 		o := &rc.Outcome
 		if err := rc.CheckRequest(a); err != nil {
-			note("its receipt of %s%s %v", rc.Op, views.WithID(rc), err)
+			recordProblem("its receipt of %s%s %v", rc.Op, views.WithID(rc), err)
 		}
 		if o.Seq == 0 {
 			if violation := t.applyWithoutEntry(rc); violation != "" {
-				note("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
+				recordProblem("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
 			}
 			continue
 		}
 		if o.Bucket != a.Leg.Bucket {
-			note("its receipt of %s%s names bucket %s, the reservation is in %s", rc.Op, views.WithID(rc), o.Bucket, a.Leg.Bucket)
+			recordProblem("its receipt of %s%s refers to bucket %s, but the reservation is in %s", rc.Op, views.WithID(rc), o.Bucket, a.Leg.Bucket)
 		}
 		if n := len(steps); n > 0 && o.Seq <= steps[n-1].entry.Seq {
-			note("its receipt of %s%s names entry %d, the one before it entry %d", rc.Op, views.WithID(rc), o.Seq, steps[n-1].entry.Seq)
+			recordProblem("its receipt of %s%s refers to entry %d, but the previous receipt refers to entry %d", rc.Op, views.WithID(rc), o.Seq, steps[n-1].entry.Seq)
 		}
 		st, violation := t.apply(a, rc)
 		if violation != "" {
-			note("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
+			recordProblem("its receipt of %s%s %s", rc.Op, views.WithID(rc), violation)
 		}
 		steps = append(steps, st)
 	}
 	if violation := t.compareFinal(a); violation != "" {
-		note("%s", violation)
+		recordProblem("%s", violation)
 	}
 	return steps, problem
 }
@@ -79,7 +79,7 @@ func (t *trace) applyWithoutEntry(rc *ledger.Receipt) string {
 	case rc.Op == ledger.OpRelease && t.state == ledger.StateNone:
 		t.state = ledger.StateCancelled
 	default:
-		return "names no entry"
+		return "refers to no entry"
 	}
 	return ""
 }
@@ -90,7 +90,7 @@ func (t *trace) apply(a *ledger.Attempt, rc *ledger.Receipt) (step, string) {
 	kind, violation := t.transition(a, rc)
 	o := &rc.Outcome
 	if violation == "" && (t.state != o.State || t.held != o.Held || t.committed != o.Committed || t.reversed != o.Reversed) {
-		violation = fmt.Sprintf("should leave %s with held %d, committed %d, reversed %d, but says %s with %d, %d, %d",
+		violation = fmt.Sprintf("should result in %s with held %d, committed %d, reversed %d, but records %s with %d, %d, %d",
 			t.state, t.held, t.committed, t.reversed, o.State, o.Held, o.Committed, o.Reversed)
 	}
 	t.state, t.held, t.committed, t.reversed, t.expires = o.State, o.Held, o.Committed, o.Reversed, o.Expires
@@ -126,19 +126,19 @@ func (t *trace) apply(a *ledger.Attempt, rc *ledger.Receipt) (step, string) {
 // transition applies the rule of one operation.
 func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.EntryType, violation string) {
 	amount := rc.Outcome.Amount
-	kind = entryOf(rc)
+	kind = entryTypeOf(rc)
 	if rc.Void || rc.Rejection != "" {
-		return kind, "names an entry although nothing was done"
+		return kind, "refers to an entry although it was voided or rejected"
 	}
 	switch kind {
 	case ledger.EntryReserve, ledger.EntryHold:
 		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount <= 0 {
-			violation = fmt.Sprintf("reserves %d of %d from %s", amount, a.Leg.Amount, t.state)
+			violation = fmt.Sprintf("reserves %d of %d in state %s", amount, a.Leg.Amount, t.state)
 		}
 		t.state, t.held = ledger.StateReserved, amount
 	case ledger.EntryCharge:
 		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount <= 0 {
-			violation = fmt.Sprintf("charges %d of %d from %s", amount, a.Leg.Amount, t.state)
+			violation = fmt.Sprintf("charges %d of %d in state %s", amount, a.Leg.Amount, t.state)
 		}
 		t.state, t.committed = ledger.StateCommitted, amount
 	case ledger.EntryCommit:
@@ -148,29 +148,29 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		t.delivered = true
 	case ledger.EntryRefund:
 		if t.state != ledger.StateCommitted || t.delivered || amount != t.committed || t.reversed != 0 {
-			violation = fmt.Sprintf("refunds %d of %d from %s, delivered: %v", amount, t.committed, t.state, t.delivered)
+			violation = fmt.Sprintf("refunds %d of %d in state %s, delivered: %v", amount, t.committed, t.state, t.delivered)
 		}
 		t.refund(amount)
 	case ledger.EntryExtend:
 		if t.state != ledger.StateReserved || rc.Outcome.Expires.Before(t.expires) {
-			violation = fmt.Sprintf("extends from %s to %s", t.state, views.Until(&rc.Outcome))
+			violation = fmt.Sprintf("extends a hold in state %s until %s", t.state, views.Until(&rc.Outcome))
 		}
 	case ledger.EntryRelease, ledger.EntryExpire:
 		if t.state != ledger.StateReserved || amount != t.held {
-			violation = fmt.Sprintf("gives back %d of %d from %s", amount, t.held, t.state)
+			violation = fmt.Sprintf("releases %d of %d in state %s", amount, t.held, t.state)
 		}
-		t.lapse(kind)
+		t.endHold(kind)
 	case ledger.EntryReclaim:
 		violation = t.reclaim(rc)
 	case ledger.EntryReverse:
 		if (t.state != ledger.StateCommitted && t.state != ledger.StatePartlyReversed) || amount < 0 || (amount == 0 && !rc.ByLines()) || amount > t.committed-t.reversed {
-			violation = fmt.Sprintf("refunds %d of %d from %s", amount, t.committed-t.reversed, t.state)
+			violation = fmt.Sprintf("refunds %d of %d in state %s", amount, t.committed-t.reversed, t.state)
 		}
 		t.refund(amount)
 	case ledger.EntryReinstate:
 		r := schema.ReceiptOf(a, ledger.OpReverse, rc.ID)
 		if r == nil || r.Void || r.Outcome.Amount != amount || t.reversed < amount || !sameSink(r.Sink, rc.Sink) {
-			violation = fmt.Sprintf("undoes a refund of %d that is not there", amount)
+			violation = fmt.Sprintf("undoes a refund of %d that does not exist", amount)
 		}
 		t.refund(-amount)
 	default:
@@ -183,7 +183,7 @@ func (t *trace) commit(rc *ledger.Receipt) (violation string) {
 	o := &rc.Outcome
 	rest := t.held - min(o.Amount, t.held)
 	if t.state != ledger.StateReserved || o.Amount <= 0 || (o.Held != 0 && o.Held != rest) {
-		violation = fmt.Sprintf("commits %d of %d from %s and still holds %d", o.Amount, t.held, t.state, o.Held)
+		violation = fmt.Sprintf("commits %d of %d in state %s and still holds %d", o.Amount, t.held, t.state, o.Held)
 	}
 	t.committed += o.Amount
 	t.held = o.Held
@@ -193,7 +193,7 @@ func (t *trace) commit(rc *ledger.Receipt) (violation string) {
 	return violation
 }
 
-func (t *trace) lapse(kind ledger.EntryType) {
+func (t *trace) endHold(kind ledger.EntryType) {
 	if kind == ledger.EntryExpire {
 		t.lapsed, t.state = t.held, ledger.StateExpired
 	} else {
@@ -227,7 +227,7 @@ func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 	}
 	if rc.Outcome.Late {
 		if !t.mayCommitAgain() || amount <= 0 || amount > t.lapsed {
-			violation = fmt.Sprintf("commits %d late, of %d that lapsed, from %s", amount, t.lapsed, t.state)
+			violation = fmt.Sprintf("commits %d late, with %d expired, in state %s", amount, t.lapsed, t.state)
 		}
 		t.lapsed -= amount
 		if !rc.Partial() {
@@ -236,7 +236,7 @@ func (t *trace) reclaim(rc *ledger.Receipt) (violation string) {
 	} else {
 		returned := t.lapsed + t.released // at most one is nonzero
 		if amount <= 0 || amount > returned || (rc.ReclaimsAll() && amount != returned) {
-			violation = fmt.Sprintf("reclaims %d of %d from %s", amount, returned, t.state)
+			violation = fmt.Sprintf("reclaims %d of %d in state %s", amount, returned, t.state)
 		}
 		t.lapsed, t.released = max(0, t.lapsed-amount), max(0, t.released-amount)
 	}
@@ -262,20 +262,20 @@ func (t *trace) compareFinal(a *ledger.Attempt) string {
 	l := &a.Leg
 	switch {
 	case t.state != a.State:
-		return fmt.Sprintf("its receipts lead to %s, it is %s", t.state, a.State)
+		return fmt.Sprintf("its receipts lead to %s, but its state is %s", t.state, a.State)
 	case t.held != l.Held || t.lapsed != l.Lapsed || t.committed != l.Committed || t.reversed != l.Reversed:
-		return fmt.Sprintf("its receipts lead to held %d, lapsed %d, committed %d, reversed %d, it has %d, %d, %d, %d",
+		return fmt.Sprintf("its receipts lead to held %d, lapsed %d, committed %d, reversed %d, but its row has %d, %d, %d, %d",
 			t.held, t.lapsed, t.committed, t.reversed, l.Held, l.Lapsed, l.Committed, l.Reversed)
 	case t.commitSeq != a.CommitSeq:
-		return fmt.Sprintf("its last commit is entry %d, it says %d", t.commitSeq, a.CommitSeq)
+		return fmt.Sprintf("its last commit is entry %d, but its row has %d", t.commitSeq, a.CommitSeq)
 	case !t.expires.Equal(a.Expires):
-		return fmt.Sprintf("its receipts lead to an expiry at %s, it says %s", formatMillis(schema.UnixMilli(t.expires)), formatMillis(schema.UnixMilli(a.Expires)))
+		return fmt.Sprintf("its receipts lead to an expiry at %s, but its row has %s", formatMillis(schema.UnixMilli(t.expires)), formatMillis(schema.UnixMilli(a.Expires)))
 	}
 	return ""
 }
 
-// entryOf returns the type of entry that an accepted command writes.
-func entryOf(rc *ledger.Receipt) ledger.EntryType {
+// entryTypeOf returns the type of entry that an accepted command writes.
+func entryTypeOf(rc *ledger.Receipt) ledger.EntryType {
 	switch rc.Op {
 	case ledger.OpReserve:
 		return ledger.EntryReserve

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// readReservations validates every reservation and matches its receipts up to the cut with the entries.
+// readReservations validates every reservation and matches its receipts with the entries in the snapshot.
 func (a *audit) readReservations(ctx context.Context) error {
 	var n uint64
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReservation).All(), func(rows []kv.KeyValue) error {
@@ -54,19 +54,19 @@ func (a *audit) compareLegs() {
 	for _, k := range a.order {
 		a.count(1, checkLegSums)
 		if k.legs.Reserved != k.Reserved || k.legs.Committed != k.Committed || k.legs.Reversed != k.Reversed {
-			a.report(checkLegSums, "the reservations of bucket %s hold %d, committed %d, reversed %d; its row says %d, %d, %d",
+			a.report(checkLegSums, "the reservations of bucket %s hold %d, committed %d, reversed %d, but its row has %d, %d, %d",
 				k.ID, k.legs.Reserved, k.legs.Committed, k.legs.Reversed, k.Reserved, k.Committed, k.Reversed)
 		}
 	}
 }
 
-// rowCut describes a reservation's entries relative to the cut.
+// rowCut classifies a reservation's entries as older or newer than the audit's snapshot.
 type rowCut struct {
 	events, newer   uint32
 	page            int        // snapshot page of its budgets; -1 if created later, -2 if unset
-	spread, damaged bool       // its budgets span several pages; it has damaged entries
+	spread, damaged bool       // spread: its budgets span several snapshot pages; damaged: it has damaged entries
 	archived        uint32     // number of archived entries
-	old             []oldEntry // unarchived entries at or below the cut
+	old             []oldEntry // unarchived entries in the snapshot
 }
 
 type oldEntry struct {
@@ -80,7 +80,7 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 	defer func() { a.old = cut.old }()
 	for i := range res.Attempts {
 		at := &res.Attempts[i]
-		steps, problem := retrace(at, a.steps[:0])
+		steps, problem := replayReceipts(at, a.steps[:0])
 		a.steps = steps
 		if problem != "" {
 			a.report(checkState, "reservation %s of tenant %s, attempt %d: %s", res.Key, res.Key.Tenant, at.Number, problem)
@@ -106,8 +106,8 @@ func (a *audit) visitReservation(ctx context.Context, res *ledger.Reservation) e
 	return a.visitEvents(ctx, res, &cut)
 }
 
-// visitSteps matches an attempt's receipts up to the cut with the entries, and adds the last outcome to the bucket's
-// sums.
+// visitSteps matches an attempt's receipts with the entries in the snapshot, and adds the last outcome to the
+// bucket's sums.
 func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step, cut *rowCut) {
 	head, page := uint64(0), -1
 	if k != nil {
@@ -151,7 +151,7 @@ func (a *audit) visitSteps(res *ledger.Reservation, k *bucketAudit, steps []step
 	}
 }
 
-// visitStepsAbove records an attempt's receipts above the cut.
+// visitStepsAbove records an attempt's receipts that are newer than the snapshot.
 func (a *audit) visitStepsAbove(order ledger.OrderKey, id ledger.BucketID, k *bucketAudit, steps []step) {
 	for i := range steps {
 		if en := &steps[i].entry; k == nil || en.Seq > k.Seq {
@@ -166,11 +166,11 @@ func (a *audit) visitStep(res *ledger.Reservation, k *bucketAudit, st *step) {
 		peer = a.bucketHash(*st.entry.Peer)
 	}
 	en := &st.entry
-	fp := a.fp.start('T').u(k.hash).u(en.Seq).u(uint64(en.Type)).str(res.Key.Order).str(res.Key.Benefit).u(uint64(en.Attempt)).
-		balances(&en.Delta).u(en.RefersTo).str(en.Cause).u(peer).sum()
+	fp := a.fp.start('T').num(k.hash).num(en.Seq).num(uint64(en.Type)).str(res.Key.Order).str(res.Key.Benefit).num(uint64(en.Attempt)).
+		balances(&en.Delta).num(en.RefersTo).str(en.Cause).num(peer).sum()
 	a.count(1, checkTransition)
 	if a.transitions.add(right, fp) {
-		a.transitions.keep(right, fp, matchItem{text: fmt.Sprintf("the receipt of %s%s of reservation %s of tenant %s, attempt %d, names entry %d of bucket %s (change %s), which is not what is there",
+		a.transitions.keep(right, fp, matchItem{text: fmt.Sprintf("the receipt of %s%s of reservation %s of tenant %s, attempt %d, refers to entry %d of bucket %s (change %s), which is missing or different",
 			st.receipt.Op, views.WithID(st.receipt), res.Key, res.Key.Tenant, en.Attempt, en.Seq, k.ID, formatBalances(en.Delta))})
 	}
 }
@@ -190,7 +190,7 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 			res.Key, res.Key.Tenant, at.Number, l.Held, l.Lapsed, l.Committed, l.Reversed)
 	}
 	if l.Currency != k.budget.Currency {
-		a.report(checkState, "reservation %s of tenant %s, attempt %d is in %s, its budget in %s", res.Key, res.Key.Tenant, at.Number, l.Currency, k.budget.Currency)
+		a.report(checkState, "reservation %s of tenant %s, attempt %d is in %s, but its budget is in %s", res.Key, res.Key.Tenant, at.Number, l.Currency, k.budget.Currency)
 	}
 }
 
@@ -222,13 +222,13 @@ func (a *audit) checkRow(res *ledger.Reservation, cut *rowCut) {
 		}
 	}
 	if cut.events != res.EventSeq {
-		a.report(checkEventSeq, "reservation %s of tenant %s counts %d entries, its receipts name %d", res.Key, res.Key.Tenant, res.EventSeq, cut.events)
+		a.report(checkEventSeq, "reservation %s of tenant %s counts %d entries, but its receipts refer to %d", res.Key, res.Key.Tenant, res.EventSeq, cut.events)
 	}
 }
 
-// visitEvents matches a reservation's event numbers up to the cut with those in the entries. They are 1 to n if one
-// transaction took the cuts of all its budgets. Otherwise, or if entries are archived or damaged, there may be gaps,
-// so the numbers are read from the entries.
+// visitEvents matches a reservation's event numbers with those in the snapshot's entries. They are 1 to n if one
+// transaction read all its budgets. Otherwise, or if entries are archived or damaged, there may be gaps, so the
+// numbers are read from the entries.
 func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *rowCut) error {
 	if cut.archived == 0 && !cut.damaged && (!cut.spread || cut.newer == 0) {
 		for n := uint32(1); n <= cut.events-cut.newer; n++ {
@@ -259,7 +259,7 @@ func (a *audit) visitEvents(ctx context.Context, res *ledger.Reservation, cut *r
 }
 
 func (a *audit) visitEventNumber(res *ledger.Reservation, n uint32) {
-	fp := a.fp.start('E').str(res.Key.Tenant).str(res.Key.Order).str(res.Key.Benefit).u(uint64(n)).sum()
+	fp := a.fp.start('E').str(res.Key.Tenant).str(res.Key.Order).str(res.Key.Benefit).num(uint64(n)).sum()
 	if a.events.add(right, fp) {
 		a.events.keep(right, fp, matchItem{text: fmt.Sprintf("reservation %s of tenant %s counts an event %d that has no entry", res.Key, res.Key.Tenant, n)})
 	}

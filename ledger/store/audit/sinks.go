@@ -32,7 +32,7 @@ func (a *audit) readTrimmed(ctx context.Context) error {
 				return err
 			}
 			if !ok {
-				a.report(checkBelongs, "a trim mark names bucket %s of tenant %s, which does not exist", id, id.Budget.Tenant)
+				a.report(checkBelongs, "a trim marker refers to bucket %s of tenant %s, which does not exist", id, id.Budget.Tenant)
 			}
 		}
 	}
@@ -42,11 +42,11 @@ func (a *audit) readTrimmed(ctx context.Context) error {
 // resolveTrimmed drops the unmatched blocks whose pointers were trimmed during the audit. Markers only advance, so a
 // fresh read covers every trim that the outbox scan could have observed.
 func (a *audit) resolveTrimmed(ctx context.Context) error {
-	lost := false
+	hasUnmatched := false
 	for _, it := range a.pointers.items {
-		lost = lost || it.n > 0
+		hasUnmatched = hasUnmatched || it.n > 0
 	}
-	if !lost {
+	if !hasUnmatched {
 		return nil
 	}
 	marks, err := a.s.outbox.TrimmedBlocks(ctx)
@@ -94,7 +94,7 @@ func (a *audit) readSinks(ctx context.Context) error {
 			}
 			// A cursor in incarnation 0 starts at the oldest retained event.
 			if c.At.Incarnation > 0 && outbox.SameOrder(c.At).Before(marks[partition]) {
-				a.report(checkSinks, "sink %s is at %s of partition %d, but what was before %s is trimmed", id, c.At, partition, marks[partition])
+				a.report(checkSinks, "sink %s is at %s of partition %d, but the events before %s were trimmed", id, c.At, partition, marks[partition])
 			}
 		}
 		return nil

@@ -26,7 +26,7 @@ type snapshotPage struct {
 	last     []byte
 }
 
-// readSnapshot takes the cuts. It reads each budget and its bucket rows in a single transaction.
+// readSnapshot records each bucket's last entry (its cut), reading a budget and its buckets in one transaction.
 func (a *audit) readSnapshot(ctx context.Context) error {
 	rng := a.s.keys.Table(schema.TableBudget).All()
 	for page := 0; ; page++ {
@@ -139,7 +139,7 @@ func (a *audit) addBudget(b *ledger.Budget, buckets []ledger.Bucket, tails []uin
 		if int(k.ID.Index) < b.Made() {
 			allocated++
 		} else if k.ID.Index != ledger.Unallocated {
-			a.report(checkBelongs, "bucket %s is none of the budget's %d buckets", k.ID, b.Made())
+			a.report(checkBelongs, "bucket %s is not one of the budget's %d buckets", k.ID, b.Made())
 		}
 		a.checkBalances(k)
 		w := walker{bucket: k.ID, report: a.report}

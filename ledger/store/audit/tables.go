@@ -12,7 +12,7 @@ import (
 )
 
 // readReceipts matches the receipts of budget commands with their entries. These receipts have no sequence numbers,
-// so those newer than the cut also cause a mismatch; matchBudget resolves it.
+// so those newer than the snapshot also cause a mismatch; matchBudget resolves it.
 func (a *audit) readReceipts(ctx context.Context) error {
 	var n uint64
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).All(), func(rows []kv.KeyValue) error {
@@ -30,7 +30,7 @@ func (a *audit) readReceipts(ctx context.Context) error {
 		return err
 	}
 	for id, b := range a.budgets {
-		if b.control != b.commands && !b.damaged {
+		if b.commandEntries != b.commandReceipts && !b.damaged {
 			if err := a.matchBudget(ctx, id); err != nil {
 				return err
 			}
@@ -40,7 +40,7 @@ func (a *audit) readReceipts(ctx context.Context) error {
 }
 
 func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
-	tenant, id, ok := a.s.receiptOfKey(row.Key)
+	tenant, id, ok := a.s.parseReceiptKey(row.Key)
 	if !ok {
 		a.report(checkReadable, "receipt key %x cannot be read", row.Key)
 		return nil
@@ -54,30 +54,30 @@ func (a *audit) visitReceipt(ctx context.Context, row kv.KeyValue) error {
 	if b == nil {
 		ok, err := a.exists(ctx, a.s.keys.Budget(rc.Budget))
 		if err == nil && !ok {
-			a.report(checkBelongs, "receipt %s of tenant %s is of budget %s, which does not exist", id, tenant, rc.Budget)
+			a.report(checkBelongs, "receipt %s of tenant %s belongs to budget %s, which does not exist", id, tenant, rc.Budget)
 		}
 		return err
 	}
-	kind, weight, err := controlOf(rc)
+	kind, weight, err := commandOfReceipt(rc)
 	if err != nil {
 		a.report(checkReadable, "receipt %s of tenant %s: %v", id, tenant, err)
 		return nil
 	}
 	if !rc.At.Before(b.until) { // older entries are archived, or left to matchBudget
-		b.commands.addTimes(a.controlFingerprint(kind, id), weight)
+		b.commandReceipts.addTimes(a.commandFingerprint(kind, id), weight)
 	}
 	return nil
 }
 
-func (s *Auditor) receiptOfKey(k []byte) (tenant, id string, ok bool) {
+func (s *Auditor) parseReceiptKey(k []byte) (tenant, id string, ok bool) {
 	r := s.keys.Read(k, schema.TableReceipt)
 	tenant, id = r.Str(), r.Str()
 	return tenant, id, r.End() == nil
 }
 
-// controlOf returns the type and total weight of the entries that a budget command wrote. The weight is the amount,
-// the bucket count for a RESHARD, and otherwise 1.
-func controlOf(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight int64, err error) {
+// commandOfReceipt returns the type and total weight of the entries that a budget command wrote. The weight is the
+// amount, the bucket count for a RESHARD, and otherwise 1.
+func commandOfReceipt(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight int64, err error) {
 	weight = 1
 	switch rc.Op {
 	case ledger.OpFund, ledger.OpDefund, ledger.OpMove:
@@ -86,13 +86,13 @@ func controlOf(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight int64, e
 		}[rc.Op]
 		var ok bool
 		if weight, ok = rc.Amount(); !ok {
-			return 0, 0, errors.New("its request names no amount")
+			return 0, 0, errors.New("its request has no amount")
 		}
 	case ledger.OpReshard:
 		kind = ledger.EntryReshard
 		n, ok := rc.Buckets()
 		if !ok || n != int64(rc.Epoch.Buckets) {
-			return 0, 0, fmt.Errorf("its request asks for %d buckets, it has %d", n, rc.Epoch.Buckets)
+			return 0, 0, fmt.Errorf("its request is for %d buckets, but its result has %d", n, rc.Epoch.Buckets)
 		}
 		weight = n
 	case ledger.OpUpdate:
@@ -110,22 +110,22 @@ func controlOf(rc *ledger.BudgetReceipt) (kind ledger.EntryType, weight int64, e
 	case ledger.OpClose:
 		kind = ledger.EntryClose
 	default:
-		return 0, 0, fmt.Errorf("%s is no command on a budget that has a receipt", rc.Op)
+		return 0, 0, fmt.Errorf("%s is not a budget command that writes a receipt", rc.Op)
 	}
 	return kind, weight, nil
 }
 
-// control summarizes a budget command, from either its entries or its receipt.
-type control struct {
+// commandSummary summarizes a budget command, from either its entries or its receipt.
+type commandSummary struct {
 	kind   ledger.EntryType
 	weight int64
 }
 
 // matchBudget compares a budget's receipts and entries individually, in a race-free order. It reads the receipts,
-// then the entries up to a fresh cut, which includes the entries of all those receipts, and finally the receipts of
-// any remaining entries.
+// then the entries up to each bucket's current head, which include the entries of all those receipts, and finally the
+// receipts of any remaining entries.
 func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
-	receipts := map[string]control{}
+	receipts := map[string]commandSummary{}
 	err := a.s.db.Scan(ctx, a.s.keys.Table(schema.TableReceipt).Str(id.Tenant).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
 			if name, c, at, ok := a.receiptFor(id, row); ok && !at.Before(a.budgets[id].until) {
@@ -137,13 +137,13 @@ func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 	if err != nil {
 		return err
 	}
-	entries, err := a.controlEntries(ctx, id)
+	entries, err := a.sumCommandEntries(ctx, id)
 	if err != nil {
 		return err
 	}
 	for name, c := range receipts {
 		if got := entries[name]; got != c {
-			a.report(checkBudgetReceipts, "receipt %s of budget %s is of a %s of %d, its entries are %s of %d in sum", name, id, c.kind, c.weight, got.kind, got.weight)
+			a.report(checkBudgetReceipts, "receipt %s of budget %s records a %s of %d, but its entries are a %s totaling %d", name, id, c.kind, c.weight, got.kind, got.weight)
 		}
 	}
 	for name, c := range entries {
@@ -155,14 +155,14 @@ func (a *audit) matchBudget(ctx context.Context, id ledger.BudgetID) error {
 			return err
 		}
 		if got != c {
-			a.report(checkBudgetReceipts, "the %s entries of budget %s with key %s add up to %d, there is no such receipt", c.kind, id, name, c.weight)
+			a.report(checkBudgetReceipts, "the %s entries of budget %s with key %s add up to %d, but have no matching receipt", c.kind, id, name, c.weight)
 		}
 	}
 	return nil
 }
 
-func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (name string, c control, at time.Time, ok bool) {
-	tenant, name, ok := a.s.receiptOfKey(row.Key)
+func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (name string, c commandSummary, at time.Time, ok bool) {
+	tenant, name, ok := a.s.parseReceiptKey(row.Key)
 	if !ok {
 		return "", c, at, false
 	}
@@ -170,12 +170,12 @@ func (a *audit) receiptFor(id ledger.BudgetID, row kv.KeyValue) (name string, c 
 	if err != nil || rc.Budget != id {
 		return "", c, at, false
 	}
-	c.kind, c.weight, err = controlOf(rc)
+	c.kind, c.weight, err = commandOfReceipt(rc)
 	return name, c, rc.At, err == nil
 }
 
 // readReceipt reads the receipt of a budget command.
-func (a *audit) readReceipt(ctx context.Context, id ledger.BudgetID, name string) (c control, err error) {
+func (a *audit) readReceipt(ctx context.Context, id ledger.BudgetID, name string) (c commandSummary, err error) {
 	k := a.s.keys.Receipt(id.Tenant, name)
 	err = a.s.db.Read(ctx, func(r kv.Reader) error {
 		v, ok, err := r.Get(k).Wait()
@@ -187,9 +187,9 @@ func (a *audit) readReceipt(ctx context.Context, id ledger.BudgetID, name string
 	return c, err
 }
 
-// controlEntries sums the entries of a budget's commands by key, up to a fresh cut.
-func (a *audit) controlEntries(ctx context.Context, id ledger.BudgetID) (map[string]control, error) {
-	out := map[string]control{}
+// sumCommandEntries sums the entries of a budget's commands by key, up to each bucket's current head.
+func (a *audit) sumCommandEntries(ctx context.Context, id ledger.BudgetID) (map[string]commandSummary, error) {
+	out := map[string]commandSummary{}
 	view, _, err := a.s.snapshot(ctx, id)
 	if schema.IsCorrupt(err) {
 		return out, nil // reported by readSnapshot
@@ -201,12 +201,12 @@ func (a *audit) controlEntries(ctx context.Context, id ledger.BudgetID) (map[str
 		k := &view.Buckets[i]
 		w := a.s.newWalker(k.ID, func(checkID, string, ...any) {})
 		w.onEntry = func(e *schema.RawEntry) {
-			if kind, key, weight, ok := controlOfEntry(e); ok {
+			if kind, key, weight, ok := commandOfEntry(e); ok {
 				c := out[key]
 				if c.kind != 0 && c.kind != kind {
 					c.weight = 0
 				}
-				out[key] = control{kind, c.weight + weight}
+				out[key] = commandSummary{kind, c.weight + weight}
 			}
 		}
 		if err := w.walk(ctx, k.Seq); err != nil {
@@ -216,7 +216,7 @@ func (a *audit) controlEntries(ctx context.Context, id ledger.BudgetID) (map[str
 	return out, nil
 }
 
-// readOutbox matches outbox pointers with the blocks at or below the cut.
+// readOutbox matches outbox pointers with the blocks in the snapshot.
 func (a *audit) readOutbox(ctx context.Context) error {
 	var n uint64
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableOutbox).All(), func(rows []kv.KeyValue) error {
@@ -233,7 +233,7 @@ func (a *audit) readOutbox(ctx context.Context) error {
 }
 
 func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
-	partition, ok := a.s.partitionOfKey(row.Key)
+	partition, ok := a.s.parsePointerPartition(row.Key)
 	if !ok {
 		a.report(checkReadable, "outbox key %x cannot be read", row.Key)
 		return nil
@@ -248,9 +248,9 @@ func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
 		return err
 	}
 	if !ok {
-		a.report(checkBelongs, "outbox pointer %x names bucket %s of tenant %s, which does not exist", row.Key, id, id.Budget.Tenant)
+		a.report(checkBelongs, "outbox pointer %x refers to bucket %s of tenant %s, which does not exist", row.Key, id, id.Budget.Tenant)
 	}
-	if k == nil || first > k.Seq { // newer than the cut
+	if k == nil || first > k.Seq { // newer than the snapshot
 		if ok {
 			a.pointerAbove(id, k, first)
 		}
@@ -258,22 +258,22 @@ func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
 	}
 	if first <= k.trimmed {
 		if !a.exact {
-			a.report(checkOutbox, "the pointer to block %d of bucket %s is there, although those up to block %d were trimmed", first, id, k.trimmed)
+			a.report(checkOutbox, "the pointer to block %d of bucket %s still exists, although pointers up to block %d were trimmed", first, id, k.trimmed)
 		}
 		return nil
 	}
 	if k.isDamaged(first) {
 		return nil
 	}
-	fp := a.fp.start('B').u(k.hash).u(first).sum()
+	fp := a.fp.start('B').num(k.hash).num(first).sum()
 	if a.pointers.add(right, fp) {
-		a.pointers.keep(right, fp, matchItem{text: fmt.Sprintf("an outbox pointer names block %d of bucket %s, which is not there, or named before", first, id)})
+		a.pointers.keep(right, fp, matchItem{text: fmt.Sprintf("an outbox pointer refers to block %d of bucket %s, which is missing or already has a pointer", first, id)})
 	}
 	if a.exact {
 		return nil
 	}
 	if want := schema.PartitionOf(id); partition != want {
-		a.report(checkOutboxOrder, "a pointer to block %d of bucket %s stands in partition %d, not %d", first, id, partition, want)
+		a.report(checkOutboxOrder, "a pointer to block %d of bucket %s is in partition %d, not %d", first, id, partition, want)
 	}
 	if first <= k.lastPointer {
 		a.report(checkOutboxOrder, "the pointer to block %d of bucket %s comes after the pointer to block %d", first, id, k.lastPointer)
@@ -282,8 +282,8 @@ func (a *audit) visitPointer(ctx context.Context, row kv.KeyValue) error {
 	return nil
 }
 
-// partitionOfKey returns the partition in an outbox pointer's key.
-func (s *Auditor) partitionOfKey(k []byte) (partition uint64, ok bool) {
+// parsePointerPartition returns the partition in an outbox pointer's key.
+func (s *Auditor) parsePointerPartition(k []byte) (partition uint64, ok bool) {
 	r := s.keys.Read(k, schema.TableOutbox)
 	r.Uint() // incarnation
 	partition = r.Uint()

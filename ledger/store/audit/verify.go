@@ -37,7 +37,7 @@ type Verification struct {
 // The checkpoint write is fenced if ctx carries a term. Concurrent calls for one bucket are safe but duplicate work.
 func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, every time.Duration) (Verification, error) {
 	var out Verification
-	var prev, now schema.Verified
+	var prev, current schema.Verified
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		out = Verification{Bucket: id}
 		pending := r.Get(s.keys.Bucket(id))
@@ -45,17 +45,17 @@ func (s *Auditor) VerifyNext(ctx context.Context, id ledger.BucketID, floor int6
 		if prev, err = s.verifiedUpTo(r, round, id); err != nil {
 			return err
 		}
-		if now = beginStep(prev, round, s.db.Now(), every); now.Through {
+		if current = beginStep(prev, round, s.db.Now(), every); current.Through {
 			return nil
 		}
-		return s.verifyStep(r, pending, floor, &now, &out)
+		return s.verifyStep(r, pending, floor, &current, &out)
 	})
-	if err != nil || out.Problem != "" || now == prev {
+	if err != nil || out.Problem != "" || current == prev {
 		return out, err
 	}
-	now.Through = round == schema.RoundAll && !out.More
+	current.Through = round == schema.RoundAll && !out.More
 	return out, s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		tx.Set(s.keys.VerifiedKey(round, id), schema.EncodeVerified(&now))
+		tx.Set(s.keys.VerifiedKey(round, id), schema.EncodeVerified(&current))
 		return nil
 	})
 }
@@ -76,7 +76,8 @@ func (s *Auditor) VerifyUpTo(ctx context.Context, id ledger.BucketID, entry uint
 }
 
 // beginStep returns the checkpoint that a step starts from, with Through set if there is nothing to do. The first
-// RoundAll starts one interval after a bucket is first seen, since RoundNew initially covers the whole ledger.
+// full pass (RoundAll) starts one interval after a bucket is first seen, since the incremental pass initially covers
+// everything.
 func beginStep(v schema.Verified, round schema.Round, now time.Time, every time.Duration) schema.Verified {
 	switch {
 	case round == schema.RoundNew:

@@ -78,8 +78,8 @@ func FuzzReadKeys(f *testing.F) {
 	f.Add([]byte(keys.Receipt("t1", "f")))
 	a := &Auditor{keys: keys}
 	f.Fuzz(func(_ *testing.T, k []byte) {
-		_, _ = a.partitionOfKey(k)
-		_, _, _ = a.receiptOfKey(k)
+		_, _ = a.parsePointerPartition(k)
+		_, _, _ = a.parseReceiptKey(k)
 	})
 }
 

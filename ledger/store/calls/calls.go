@@ -14,8 +14,7 @@ import (
 const (
 	// MaxAdded is the maximum number of rows per Add call.
 	MaxAdded = 256
-	// generationBytes is the size at which a generation is full. All schema.CallGenerations generations total 512
-	// MiB.
+	// generationBytes is the size at which a generation (log segment) is full. All generations total 512 MiB.
 	generationBytes = 64 << 20
 	// maxRead limits the rows read per generation.
 	maxRead = 256
@@ -54,8 +53,8 @@ func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 	})
 }
 
-// ring returns the generation to write to, starting a new one if the current one is full. Every writer reads the ring
-// row, so each generation is started only once.
+// ring returns the generation (log segment) to write to, starting a new one if the current one is full. Every writer
+// reads the ring row, so each generation is started only once.
 func (c *Calls) ring(tx kv.Tx) (ring schema.CallRing, err error) {
 	v, ok, err := tx.Get(c.keys.CallRing()).Wait()
 	if err != nil || !ok {

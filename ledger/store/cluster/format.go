@@ -84,15 +84,15 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 	return st, nil
 }
 
-// advertise stores this process's supported formats alongside heartbeat m.
-func (s *Cluster) advertise(tx kv.Tx, m *schema.Member) {
+// advertiseFormats stores this process's supported formats alongside heartbeat m.
+func (s *Cluster) advertiseFormats(tx kv.Tx, m *schema.Member) {
 	f := schema.NodeFormat{Run: m.Run, Reads: schema.MaxFormat, Allows: s.db.AllowedFormat()}
 	tx.Set(s.keys.Member(schema.MemberFormat, m.Node), schema.EncodeNodeFormat(f))
 }
 
 // EvictOutdated overwrites the heartbeat of every node that cannot read the store's format, and returns their IDs.
-// Such a node was paused or starting during the raise, and its commands already fail. At its next heartbeat, it finds
-// another run under its ID and exits.
+// Such a node was paused or starting during the format upgrade, and its commands already fail. At its next heartbeat,
+// it finds that another process has its node ID, and exits.
 func (s *Cluster) EvictOutdated(ctx context.Context) (evicted []string, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		evicted = nil
@@ -100,7 +100,7 @@ func (s *Cluster) EvictOutdated(ctx context.Context) (evicted []string, err erro
 		for _, n := range st.Outdated() {
 			placeholder := schema.Member{Node: n.Node, Run: n.Run + 1, Address: evictedAddress}
 			tx.Set(s.keys.Member(schema.MemberRows, n.Node), schema.EncodeMember(&placeholder))
-			s.advertise(tx, &placeholder)
+			s.advertiseFormats(tx, &placeholder)
 			evicted = append(evicted, n.Node)
 		}
 		return err
@@ -108,7 +108,7 @@ func (s *Cluster) EvictOutdated(ctx context.Context) (evicted []string, err erro
 	return evicted, err
 }
 
-// evictedAddress replaces the address in the error with which an evicted node exits.
+// evictedAddress is stored as the heartbeat's address, so that it appears in the evicted node's exit error.
 const evictedAddress = "a newer version of coffer (the store's format was raised: upgrade this node)"
 
 // Outdated returns the nodes that cannot read the store's format.

@@ -10,10 +10,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Heartbeat writes heartbeat m and returns the heartbeat that is stored afterwards. It overwrites only a heartbeat of
-// the same run or one equal to dead, which the caller has observed to be stale. Any other heartbeat belongs to a live
-// process with the same ID and is returned unchanged. A new node is rejected if the cluster already has MaxMembers
-// nodes.
+// Heartbeat writes heartbeat m and returns the heartbeat that is stored afterwards. It overwrites only a heartbeat
+// from the same process (Member.Run) or one equal to dead, which the caller has observed to be stale. Any other
+// heartbeat belongs to a live process with the same node ID and is returned unchanged. A new node is rejected if the
+// cluster is full.
 func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored schema.Member, err error) {
 	if m.Node == "" || len(m.Node) > ledger.MaxIDBytes || len(m.Address) > schema.MaxAddress || len(m.Sees) > schema.MaxMembers {
 		return schema.Member{}, &ledger.Rejection{
@@ -23,7 +23,7 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored 
 		}
 	}
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		cur, known, err := s.member(tx, m.Node)
+		cur, known, err := s.readMember(tx, m.Node)
 		if err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored 
 		}
 		stored = m
 		tx.Set(s.keys.Member(schema.MemberRows, m.Node), schema.EncodeMember(&m))
-		s.advertise(tx, &m)
+		s.advertiseFormats(tx, &m)
 		return nil
 	})
 	if err != nil {
@@ -54,8 +54,8 @@ func (s *Cluster) Heartbeat(ctx context.Context, m, dead schema.Member) (stored 
 	return stored, nil
 }
 
-// member reads the heartbeat of one node.
-func (s *Cluster) member(tx kv.Tx, node string) (m schema.Member, known bool, err error) {
+// readMember reads the heartbeat of one node.
+func (s *Cluster) readMember(tx kv.Tx, node string) (m schema.Member, known bool, err error) {
 	raw, known, err := tx.Get(s.keys.Member(schema.MemberRows, node)).Wait()
 	if err != nil || !known {
 		return schema.Member{}, false, err
@@ -66,10 +66,10 @@ func (s *Cluster) member(tx kv.Tx, node string) (m schema.Member, known bool, er
 	return m, true, nil
 }
 
-// Leave removes a node's heartbeat if it belongs to the given run.
+// Leave removes a node's heartbeat if it was written by the process identified by run.
 func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if cur, known, err := s.member(tx, node); err != nil || !known || cur.Run != run {
+		if cur, known, err := s.readMember(tx, node); err != nil || !known || cur.Run != run {
 			return err
 		}
 		tx.Clear(s.keys.Member(schema.MemberRows, node))
@@ -81,7 +81,7 @@ func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
 // Forget removes a node's heartbeat and drain request, unless the heartbeat has changed since m.
 func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		cur, known, err := s.member(tx, m.Node)
+		cur, known, err := s.readMember(tx, m.Node)
 		if err != nil || !known {
 			return err
 		}

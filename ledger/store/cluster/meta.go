@@ -22,14 +22,14 @@ type Info struct {
 // Prepare validates and returns the store's metadata, initializing it for a new ledger.
 func (s *Cluster) Prepare(tx kv.Tx) (Info, error) {
 	var info Info
-	raw, err := s.meta(tx, schema.MetaFormat, schema.EncodeFormat(s.db.AllowedFormat()))
+	raw, err := s.readOrInitMeta(tx, schema.MetaFormat, schema.EncodeFormat(s.db.AllowedFormat()))
 	if err != nil {
 		return info, err
 	}
 	if info.Format, err = schema.DecodeFormat(raw); err != nil {
 		return info, err
 	}
-	if raw, err = s.meta(tx, schema.MetaIncarnation, schema.EncodeIncarnation(1, info.Format)); err != nil {
+	if raw, err = s.readOrInitMeta(tx, schema.MetaIncarnation, schema.EncodeIncarnation(1, info.Format)); err != nil {
 		return info, err
 	}
 	if info.Incarnation, _, err = schema.DecodeIncarnation(raw); err != nil {
@@ -39,8 +39,8 @@ func (s *Cluster) Prepare(tx kv.Tx) (Info, error) {
 	return info, err
 }
 
-// meta reads a metadata row, writing def if the row is absent.
-func (s *Cluster) meta(tx kv.Tx, name string, def []byte) ([]byte, error) {
+// readOrInitMeta reads a metadata row, writing def if the row is absent.
+func (s *Cluster) readOrInitMeta(tx kv.Tx, name string, def []byte) ([]byte, error) {
 	k := s.keys.Meta(name)
 	v, ok, err := tx.Get(k).Wait()
 	if err != nil || ok {
@@ -103,17 +103,17 @@ func (s *Cluster) SetIncarnation(ctx context.Context, n uint64) (prev uint64, er
 	if n < 1 || n > schema.MaxIncarnation {
 		return 0, fmt.Errorf("incarnation is %d (allowed: 1 to %d)", n, uint64(schema.MaxIncarnation))
 	}
-	prev, _, err = s.raise(ctx, func(uint64) uint64 { return n })
+	prev, _, err = s.raiseIncarnation(ctx, func(uint64) uint64 { return n })
 	return prev, err
 }
 
 // NextIncarnation is like SetIncarnation but picks an unused value. An old copy cannot know which values were used
 // later, so the value is based on the current Unix time in seconds.
 func (s *Cluster) NextIncarnation(ctx context.Context) (prev, cur uint64, err error) {
-	return s.raise(ctx, func(prev uint64) uint64 { return max(prev+1, uint64(max(0, s.db.Now().Unix()))) })
+	return s.raiseIncarnation(ctx, func(prev uint64) uint64 { return max(prev+1, uint64(max(0, s.db.Now().Unix()))) })
 }
 
-func (s *Cluster) raise(ctx context.Context, to func(prev uint64) uint64) (prev, cur uint64, err error) {
+func (s *Cluster) raiseIncarnation(ctx context.Context, to func(prev uint64) uint64) (prev, cur uint64, err error) {
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		info, err := s.Prepare(tx)
 		if err != nil {
@@ -122,7 +122,7 @@ func (s *Cluster) raise(ctx context.Context, to func(prev uint64) uint64) (prev,
 		if prev, cur = info.Incarnation, to(info.Incarnation); cur < prev {
 			return fmt.Errorf("incarnation is %d (allowed: more than %d, which the store has; it never goes back)", cur, prev)
 		}
-		if _, err := s.meta(tx, schema.MetaLive, binary.BigEndian.AppendUint64(nil, prev)); err != nil {
+		if _, err := s.readOrInitMeta(tx, schema.MetaLive, binary.BigEndian.AppendUint64(nil, prev)); err != nil {
 			return err
 		}
 		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(cur, info.Format))

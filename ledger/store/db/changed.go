@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// MarkChanged schedules the reconciliation of an order whose payments or facts changed at the given time. It needs
-// no read of the format, because both forms of the marker are valid in format 3.
+// MarkChanged schedules the reconciliation of an order whose payments or facts changed at the given time. The cached
+// store format is enough to choose the key, because a format 3 store accepts both key layouts.
 func (s *DB) MarkChanged(tx kv.Tx, at time.Time, tenant, order string) {
 	if s.KnownFormat3() {
 		tx.Set(s.Keys.SpreadChangedOrder(at, tenant, order), nil)

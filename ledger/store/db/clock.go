@@ -10,13 +10,14 @@ const (
 	// ClockTolerance is the largest wall clock step that is accepted immediately. Normal time synchronization makes
 	// smaller steps.
 	ClockTolerance = time.Second
-	// ClockPatience is how long a larger step must persist before it is accepted.
+	// ClockPatience is how long a step larger than ClockTolerance must persist before it is accepted.
 	ClockPatience = time.Minute
 	// MaxClockLead is how far a bucket's last block may be ahead of the local clock and still be a lower bound for
 	// the next timestamp. A block further ahead is assumed to come from a wrong clock.
 	MaxClockLead = time.Minute
-	// MaxFinalLead is how far a budget's Final may be ahead of the local clock and still be honored. A cutoff further
-	// ahead is assumed to come from a wrong clock and must not push entries into the future.
+	// MaxFinalLead is how far a budget's finalized cutoff (Budget.Final) may be ahead of the local clock and still be
+	// honored. A cutoff further ahead is assumed to come from a wrong clock and must not push entries into the
+	// future.
 	MaxFinalLead = 24 * time.Hour
 )
 
@@ -27,13 +28,13 @@ const (
 // A Clock is safe for concurrent use. All code in a process that writes or compares stored times must share one.
 type Clock struct {
 	read func() (wall time.Time, mono time.Duration)
-	// slept returns the total time that the machine has been suspended since boot. During a suspend, the monotonic
-	// clock stops but the wall clock stays correct.
-	slept func() time.Duration
+	// suspendTime returns the total time that the machine has been suspended since boot. During a suspend, the
+	// monotonic clock stops but the wall clock stays correct.
+	suspendTime func() time.Duration
 
 	mu sync.Mutex
-	// lastSlept is the suspend time already included in the ledger time.
-	lastSlept time.Duration
+	// lastSuspendTime is the suspend time already included in the ledger time.
+	lastSuspendTime time.Duration
 	// epoch is the ledger time at monotonic time 0. candidate is the epoch implied by an unconfirmed wall clock jump,
 	// first seen at monotonic time since.
 	epoch, candidate time.Time
@@ -78,7 +79,7 @@ func NewClockOf(read func() (wall time.Time, mono time.Duration)) *Clock {
 
 // ClockOver is like NewClockOf but also takes a function that returns the total suspend time since boot.
 func ClockOver(read func() (time.Time, time.Duration), slept func() time.Duration) *Clock {
-	return &Clock{read: read, slept: slept, lastSlept: slept()}
+	return &Clock{read: read, suspendTime: slept, lastSuspendTime: slept()}
 }
 
 // Now returns the ledger time.
@@ -99,8 +100,8 @@ func (c *Clock) update() (time.Time, ClockStatus) {
 	wall, mono := c.read()
 	epoch := wall.Add(-mono)
 	if !c.epoch.IsZero() && epoch.Sub(c.epoch) > ClockTolerance {
-		if d := c.slept() - c.lastSlept; d > ClockTolerance {
-			c.epoch, c.lastSlept = c.epoch.Add(d), c.lastSlept+d
+		if d := c.suspendTime() - c.lastSuspendTime; d > ClockTolerance {
+			c.epoch, c.lastSuspendTime = c.epoch.Add(d), c.lastSuspendTime+d
 		}
 	}
 	switch off := epoch.Sub(c.epoch); {

@@ -78,7 +78,7 @@ func (s *DB) RequireFormat3(r kv.Reader, feature string) error {
 		return err
 	}
 	if tx, ok := r.(kv.Tx); ok {
-		r = tx.Snapshot() // heartbeats change every second
+		r = tx.Snapshot() // avoid conflicts with heartbeats, which change every second
 	}
 	nodes, err := s.NodeFormats(r)
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *DB) RequireFormat3(r kv.Reader, feature string) error {
 }
 
 // UpgradeSteps describes what an operator must do before the store can be raised to schema.MaxFormat. It returns ""
-// if nothing blocks the raise.
+// if nothing blocks the upgrade.
 func (s *DB) UpgradeSteps(nodes []schema.NodeFormat) string {
 	var old, capped, steps []string
 	for _, n := range nodes {

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Counts reads the counters of the states from first on.
+// Counts reads one counter per state, from first through the last valid state.
 func Counts[S interface {
 	~uint8
 	Valid() bool
@@ -32,32 +32,33 @@ func Counts[S interface {
 // maxTenants limits the result of Tenants.
 const maxTenants = 256
 
-// Tenants returns the first tenants that have keys under a prefix that is followed by the tenant.
-func (s *DB) Tenants(ctx context.Context, prefix schema.Key) (names []string, err error) {
+// Tenants returns up to maxTenants tenants that have keys under prefix. The tenant must be the key element that
+// follows prefix.
+func (s *DB) Tenants(ctx context.Context, prefix schema.Key) (tenants []string, err error) {
 	err = s.SkipScan(ctx, func(key []byte) ([]byte, error) {
 		k := schema.KeyReader{B: key[len(prefix):]}
 		name := k.Str()
 		if k.Err != nil {
 			return nil, schema.Corrupt("key", k.Err)
 		}
-		if names = append(names, name); len(names) == maxTenants {
+		if tenants = append(tenants, name); len(tenants) == maxTenants {
 			return nil, nil
 		}
 		return slices.Clone(prefix).Str(name).All().End, nil
 	}, prefix.All())
-	return names, err
+	return tenants, err
 }
 
-// Oldest returns the earliest time that some tenants have in an index by tenant, state and time, or zero if they have
-// no entry with the state. timeOf returns the time in an entry.
-func Oldest[R any](ctx context.Context, s *DB, names []string, x *schema.Index[R], state uint64, timeOf func(*R) time.Time) (oldest time.Time, err error) {
-	if len(names) == 0 {
+// Oldest returns the earliest time among the named tenants' entries with the given state, or zero if there is none. x
+// must be keyed by tenant, state and time. timeOf extracts the time from an entry.
+func Oldest[R any](ctx context.Context, s *DB, tenants []string, x *schema.Index[R], state uint64, timeOf func(*R) time.Time) (oldest time.Time, err error) {
+	if len(tenants) == 0 {
 		return oldest, nil
 	}
 	err = s.Read(ctx, func(r kv.Reader) error {
 		oldest = time.Time{}
-		return Interleave(r, len(names), func(r kv.Reader, i int) error {
-			rows, _, err := r.Range(x.Prefix(&s.Keys, names[i], state).All(), kv.RangeOptions{Limit: 1}).Wait()
+		return Interleave(r, len(tenants), func(r kv.Reader, i int) error {
+			rows, _, err := r.Range(x.Prefix(&s.Keys, tenants[i], state).All(), kv.RangeOptions{Limit: 1}).Wait()
 			if err != nil || len(rows) == 0 {
 				return err
 			}

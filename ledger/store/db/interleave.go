@@ -9,7 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// MaxParallel is the number of transactions that one call may run concurrently. A cluster's client allows 128 in all.
+// MaxParallel is the number of transactions that one call may run concurrently. The FoundationDB client allows 128 in
+// total.
 const MaxParallel = 8
 
 // Interleave calls read for each i below n and overlaps the reads of all calls, so that together they take as many

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Limits on the work for one page. A page that reaches one is short and has a token.
+// Limits on the work for one page. If a limit is reached, the page is returned short, with a token for the next page.
 const (
 	maxPageBytes   = 1 << 20
 	maxPageScan    = 4 * MaxPageSize
@@ -88,7 +88,7 @@ func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte
 	var scanned, scannedBytes, pageBytes int
 	for range maxPageBatches {
 		n := size - len(items)
-		if scanned > len(items) { // Read omits rows
+		if scanned > len(items) { // Read filters out rows, so fetch more than needed
 			n = min(max(n, 8*scanned, 256), maxPageScan-scanned)
 		}
 		if l.Weight != nil {
@@ -127,11 +127,11 @@ func (l List[T]) read(r kv.Reader, last []byte, size int) (items []T, end []byte
 	return items, last, nil
 }
 
-// rowsAfter reads, in one round, the first n rows that follow the key last, or all if last is nil.
+// rowsAfter reads, in one round trip, the first n rows after the key last, or from the start if last is nil.
 func (l List[T]) rowsAfter(r kv.Reader, last []byte, n int) (rows []kv.KeyValue, err error) {
 	parts := slices.Clone(l.Parts)
 	if last != nil {
-		// A single part that depends on the time may have moved past last.
+		// If the only part's bounds depend on the current time, it may no longer contain last.
 		if parts = parts[max(l.partOf(last), 0):]; l.Reverse {
 			parts[0].End = slices.MinFunc([][]byte{parts[0].End, last}, bytes.Compare)
 		} else {

@@ -10,8 +10,8 @@ import (
 // delivers no events, queries no payment channels and runs no saga steps. Everything else works normally.
 func (s *DB) Quiet(r kv.Reader) (bool, error) {
 	incarnation, live := r.Get(s.Keys.Meta(schema.MetaIncarnation)), r.Get(s.Keys.Meta(schema.MetaLive))
-	raw, copied, err := live.Wait()
-	if err != nil || !copied {
+	raw, restored, err := live.Wait()
+	if err != nil || !restored {
 		return false, err
 	}
 	liveIncarnation, err := schema.MetaNumber(schema.MetaLive, raw)

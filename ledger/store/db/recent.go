@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// maxRecentAge is how long the version of a commit serves as a read version. It exceeds the interval of a node's
-// heartbeats, so an idle node always has one, and it leaves most of kv.MaxTxAge to the transaction.
+// maxRecentAge is how long a commit's version may be reused as a read version. It exceeds the heartbeat interval, so
+// even an idle node has a usable version, and it leaves most of kv.MaxTxAge to the transaction.
 const maxRecentAge = 2 * time.Second
 
 // lastCommit is the latest commit of this process.
@@ -48,8 +48,9 @@ func (s *DB) RunRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) er
 	return err
 }
 
-// Peek is like Read but may miss what other processes committed in the last few seconds. It saves a round trip for
-// results that are only hints. stale reports whether it did.
+// Peek is like Read but may reuse the version of this process's latest commit, which saves a round trip but can miss
+// other processes' commits of the last few seconds. Use it only for hints. stale reports whether it reused the
+// version.
 func (s *DB) Peek(ctx context.Context, fn func(kv.Reader) error) (stale bool, err error) {
 	if stale, err = kv.ReadAt(ctx, s.KV, s.Tx, s.last.recent(), fn); err != nil {
 		return false, Rejection(err)
@@ -61,7 +62,7 @@ func (s *DB) Peek(ctx context.Context, fn func(kv.Reader) error) (stale bool, er
 // there.
 func (s *DB) TransactRecent(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
 	committed, err := s.run(ctx, s.last.recent(), s.fence(ctx, fn))
-	followUpOf(ctx).Store(uint64(committed))
+	followUpVersion(ctx).Store(uint64(committed))
 	if err != nil {
 		return Rejection(err)
 	}
@@ -76,8 +77,8 @@ func WithFollowUp(ctx context.Context) context.Context {
 	return context.WithValue(ctx, followUpKey{}, new(atomic.Uint64))
 }
 
-// followUpOf returns the commit version that ctx carries, or an unshared zero.
-func followUpOf(ctx context.Context) *atomic.Uint64 {
+// followUpVersion returns the commit version stored in ctx, or a new zero value if ctx has none.
+func followUpVersion(ctx context.Context) *atomic.Uint64 {
 	if v, ok := ctx.Value(followUpKey{}).(*atomic.Uint64); ok {
 		return v
 	}
@@ -88,7 +89,7 @@ func followUpOf(ctx context.Context) *atomic.Uint64 {
 // [WithFollowUp] context, it may read at that commit's version. This saves a round trip, and is equivalent to reading
 // at the instant of the commit.
 func (s *DB) ReadFollowUp(ctx context.Context, fn func(kv.Reader) error) error {
-	if _, err := kv.ReadAt(ctx, s.KV, s.Tx, kv.Version(followUpOf(ctx).Swap(0)), fn); err != nil {
+	if _, err := kv.ReadAt(ctx, s.KV, s.Tx, kv.Version(followUpVersion(ctx).Swap(0)), fn); err != nil {
 		return Rejection(err)
 	}
 	return nil

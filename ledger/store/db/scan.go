@@ -98,7 +98,7 @@ func Ranges[K any](r kv.Reader, keys []K, opt kv.RangeOptions, rangeOf func(K) k
 	return out
 }
 
-// Limits on SkipScan: the rows of its first and largest read, and the reads of one transaction.
+// Limits on SkipScan: the row counts of its first and largest reads, and the number of reads per transaction.
 const (
 	skipFirstRows = 8
 	skipMaxRows   = 1024

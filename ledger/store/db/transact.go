@@ -24,7 +24,7 @@ func Rejection(err error) *ledger.Rejection {
 		return r
 	}
 	if errors.Is(err, kv.ErrTxTooLarge) || errors.Is(err, kv.ErrValueTooLarge) || errors.Is(err, kv.ErrKeyTooLarge) {
-		return &ledger.Rejection{Code: ledger.OperationLimit, Message: "the command does not fit one transaction of the store", Cause: err}
+		return &ledger.Rejection{Code: ledger.OperationLimit, Message: "the command is too large for one transaction", Cause: err}
 	}
 	if errors.Is(err, kv.ErrDamaged) {
 		return &ledger.Rejection{Code: ledger.Corrupt, Message: "the store is damaged, and nothing was done", Cause: err}
@@ -32,7 +32,8 @@ func Rejection(err error) *ledger.Rejection {
 	return transient(ledger.Unavailable, "the store did not accept the command", err)
 }
 
-// transient returns a retryable rejection that names the engine's error. Callers of an overloaded engine wait longer.
+// transient returns a retryable rejection that includes the engine's error. RetryAfter is longer if the engine is
+// overloaded.
 func transient(code ledger.Code, message string, err error) *ledger.Rejection {
 	r := &ledger.Rejection{Code: code, Message: message, Cause: err, RetryAfter: 50 * time.Millisecond}
 	if summary := kv.Summary(err); summary != "" {
@@ -59,7 +60,7 @@ func Wanted(v kv.Value, what string) ([]byte, error) {
 		return nil, err
 	}
 	if !ok {
-		return nil, schema.Corrupt(what, errors.New("it has no row"))
+		return nil, schema.Corrupt(what, errors.New("row is missing"))
 	}
 	return raw, nil
 }

@@ -39,7 +39,7 @@ type Submitted struct {
 
 // SubmitFacts stores facts in one transaction without applying them. Each is accepted or rejected individually. The
 // facts must be normalized and valid, belong to one tenant, and number at most fact.MaxBatch.
-func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]Submitted, error) {
+func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fact.Schedule) ([]Submitted, error) {
 	now := s.db.Now()
 	var out []Submitted
 	written := map[fact.ID]bool{}
@@ -52,7 +52,7 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Sch
 		seen := map[fact.ID]*fact.Row{}
 		for i := range facts {
 			cur := cmp.Or(seen[facts[i].ID], stored[i])
-			if err := s.submit(tx, now, cur, facts[i], sch, counts, &out[i]); err != nil {
+			if err := s.submit(tx, now, cur, facts[i], schedule, counts, &out[i]); err != nil {
 				return err
 			}
 			o := &out[i]
@@ -78,7 +78,7 @@ func (s *Store) readSubmitted(tx kv.Tx, facts []fact.Fact) (stored []*fact.Row, 
 			pending[f.Order] = tx.Snapshot().Range(s.keys.FactsOf(f.Tenant, f.Order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder})
 		}
 	}
-	if stored, err = db.Gather(tx, facts, func(r kv.Reader, f fact.Fact) (*fact.Row, error) { return s.find(r, f.ID) }); err != nil {
+	if stored, err = db.Gather(tx, facts, func(r kv.Reader, f fact.Fact) (*fact.Row, error) { return s.findFact(r, f.ID) }); err != nil {
 		return nil, nil, err
 	}
 	counts = map[string]int{}
@@ -93,8 +93,8 @@ func (s *Store) readSubmitted(tx kv.Tx, facts []fact.Fact) (stored []*fact.Row, 
 }
 
 // submit stores one fact. counts holds the number of facts per order.
-func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch fact.Schedule, counts map[string]int, out *Submitted) error {
-	row, replayed, rej := fact.Submit(now, cur, f, sch)
+func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, schedule fact.Schedule, counts map[string]int, out *Submitted) error {
+	row, replayed, rej := fact.Submit(now, cur, f, schedule)
 	if rej != nil {
 		out.Err = rej
 		return nil //nolint:nilerr // the rejection is returned per fact
@@ -115,8 +115,8 @@ func (s *Store) submit(tx kv.Tx, now time.Time, cur *fact.Row, f fact.Fact, sch 
 	return s.putFact(tx, nil, &row)
 }
 
-// find reads the fact with the given ID, or nil.
-func (s *Store) find(r kv.Reader, id fact.ID) (*fact.Row, error) {
+// findFact reads the fact with the given ID, or nil.
+func (s *Store) findFact(r kv.Reader, id fact.ID) (*fact.Row, error) {
 	return schema.Facts.Lookup(s.keys, r, s.keys.Inbox(id))
 }
 
@@ -134,16 +134,16 @@ func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 // rejected.
 func (s *Store) ForgetFact(tx kv.Tx, row *fact.Row) { schema.Facts.Put(s.keys, tx, row, nil) }
 
-// markBatchSize is the number of facts marked per transaction. It keeps the transaction small even with the largest
+// markBatchSize is the number of facts updated per transaction. It keeps the transaction small even with the largest
 // facts.
 const markBatchSize = 32
 
-// MarkFacts applies a plan's verdicts to the facts of one order. It skips facts that changed after the plan was made,
-// because their writer plans again. It returns the number of rows that changed or may have changed; zero means that
-// the plan was up to date.
-func (s *Store) MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (changed int, err error) {
+// MarkFacts stores the verdicts of fact.Plan on the facts of one order. It skips facts that changed after planning,
+// because whoever changed them plans again. It returns the number of rows that changed or may have changed; zero
+// means that the facts were up to date.
+func (s *Store) MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, schedule fact.Schedule) (changed int, err error) {
 	for batch := range slices.Chunk(verdicts, markBatchSize) {
-		n, err := s.markFacts(ctx, order, batch, sch)
+		n, err := s.markFacts(ctx, order, batch, schedule)
 		if changed += n; err != nil {
 			return changed, err
 		}
@@ -151,8 +151,8 @@ func (s *Store) MarkFacts(ctx context.Context, order string, verdicts []fact.Ver
 	return changed, nil
 }
 
-// markFacts marks facts in one transaction.
-func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (changed int, err error) {
+// markFacts stores one batch of verdicts in one transaction.
+func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Verdict, schedule fact.Schedule) (changed int, err error) {
 	now := s.db.Now()
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		changed = 0
@@ -171,7 +171,7 @@ func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Ver
 			if old == nil {
 				return fact.Missing(verdicts[i].ID)
 			}
-			if next, ok := fact.Mark(now, *old, &verdicts[i], sch); ok {
+			if next, ok := fact.Mark(now, *old, &verdicts[i], schedule); ok {
 				marked = append(marked, [2]*fact.Row{old, &next})
 				before, after = append(before, old.Cases()...), append(after, next.Cases()...)
 			}
@@ -190,12 +190,12 @@ func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Ver
 	return changed, err
 }
 
-// ResolveFact resolves a fact that is in the exception state. It is idempotent.
+// ResolveFact records an operator's resolution of a fact in state EXCEPTION. It is idempotent.
 func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row fact.Row, replayed bool, err error) {
 	now := s.db.Now()
 	wrote := false
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		cur, err := s.find(tx, id)
+		cur, err := s.findFact(tx, id)
 		if err != nil {
 			return err
 		}
@@ -225,7 +225,7 @@ func (s *Store) SubmitInternal(tx kv.Tx, now time.Time, f fact.Fact) error {
 	return s.putFact(tx, nil, &row)
 }
 
-// RecallFacts makes the facts that are due after until due immediately.
+// RecallFacts makes facts due immediately if their due time is later than until, as after a clock error.
 func (s *Store) RecallFacts(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneFact).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {

@@ -9,12 +9,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// MarkOrder reads an order, plans it and marks its facts in one transaction, which takes two round trips. It is the
-// usual last step after an order's commands have run; refused holds their rejections.
+// MarkOrder reads an order, runs fact.Plan and stores the new states of its facts in one transaction (two round
+// trips). It is the usual last step after an order's commands have run; refused holds their rejections.
 //
 // If the order is then settled, MarkOrder returns its final view. It returns nil if more work remains, such as
 // further commands; the caller must then continue with OrderFacts and MarkFacts.
-func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, sch fact.Schedule) (settled *fact.View, err error) {
+func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, schedule fact.Schedule) (settled *fact.View, err error) {
 	err = s.db.TransactRecent(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		settled = nil
 		v, err := s.orderFactsIn(tx, tenant, order)
@@ -22,7 +22,7 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map
 			return err // archived rows cannot be read in a transaction
 		}
 		v.Refused = refused
-		marked, ok := planMarks(v, sch)
+		marked, ok := planMarks(v, schedule)
 		if !ok || len(marked) > markBatchSize {
 			return nil
 		}
@@ -32,7 +32,7 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map
 			}
 			v.Facts[i] = next
 		}
-		if marked, ok = planMarks(v, sch); ok && len(marked) == 0 { // a new state may let another fact proceed
+		if marked, ok = planMarks(v, schedule); ok && len(marked) == 0 { // a new state may let another fact proceed
 			settled = v
 		}
 		return nil
@@ -43,16 +43,16 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map
 	return settled, nil
 }
 
-// planMarks plans an order and returns the facts that change, keyed by their index in v.Facts. ok is false if the
+// planMarks runs fact.Plan and returns the facts that change, keyed by their index in v.Facts. ok is false if the
 // plan has commands, which must run first.
-func planMarks(v *fact.View, sch fact.Schedule) (marked map[int]fact.Row, ok bool) {
+func planMarks(v *fact.View, schedule fact.Schedule) (marked map[int]fact.Row, ok bool) {
 	marked = map[int]fact.Row{}
 	for _, verdict := range fact.Plan(v) {
 		if len(verdict.Send) > 0 {
 			return nil, false
 		}
 		i := slices.IndexFunc(v.Facts, func(f fact.Row) bool { return f.ID == verdict.ID })
-		if next, changed := fact.Mark(v.Now, v.Facts[i], &verdict, sch); changed {
+		if next, changed := fact.Mark(v.Now, v.Facts[i], &verdict, schedule); changed {
 			marked[i] = next
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// OrderFacts reads the input of an order's plan in one transaction: its facts, reservations and
-// payments, and the budgets that the plan needs.
+// OrderFacts reads the input of fact.Plan for an order in one transaction: its facts, reservations and payments, and
+// the budgets that planning needs.
 func (s *Store) OrderFacts(ctx context.Context, tenant, order string) (v *fact.View, err error) {
 	err = s.db.ReadFollowUp(ctx, func(r kv.Reader) (err error) {
 		v, err = s.orderFactsIn(r, tenant, order)
@@ -40,7 +40,7 @@ func (s *Store) orderFactsIn(r kv.Reader, tenant, order string) (*fact.View, err
 		return nil, err
 	}
 	v.Payments = payment.Summaries(payments, carts)
-	// A plan needs a budget only for its late_commit policy, so the usual order takes no further round of reads.
+	// Planning needs a budget only for its late_commit policy, so most orders need no further reads.
 	return v, s.loadBudgets(r, v, func(a *ledger.Attempt) bool { return a.State == ledger.StateReleased || a.Returned() > 0 })
 }
 
@@ -49,11 +49,11 @@ type Archive interface {
 	Reservation(ctx context.Context, k ledger.OrderKey) (*ledger.Reservation, error)
 }
 
-// UseArchive makes archived orders visible to plans. Call it before any other method.
+// UseArchive makes OrderFacts include archived reservations. Call it before any other method.
 func (s *Store) UseArchive(a Archive) { s.archive = a }
 
 // readArchived adds the archived reservations of an order that has an open fact. It skips unreadable rows: the fact
-// becomes an exception either way and only lacks the amount.
+// moves to state EXCEPTION either way, and only the amount at stake is then missing.
 func (s *Store) readArchived(ctx context.Context, v *fact.View) {
 	if s.archive == nil || !s.db.KnownFormat3() || !slices.ContainsFunc(v.Facts, func(f fact.Row) bool { return f.State.Open() }) {
 		return

@@ -14,7 +14,7 @@ import (
 func (s *Store) Fact(ctx context.Context, id fact.ID) (*fact.Row, error) {
 	var row *fact.Row
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		if row, err = s.find(r, id); err == nil && row == nil {
+		if row, err = s.findFact(r, id); err == nil && row == nil {
 			return fact.Missing(id)
 		}
 		return err

@@ -18,7 +18,7 @@ type Owner struct {
 // Lane identifies a section of the due index.
 type Lane uint64
 
-// Lanes that the scanner processes. Workers poll for ready tasks themselves.
+// Lanes that the periodic work scanner processes. Workers poll for ready tasks themselves.
 const (
 	LaneLeased Lane = schema.LaneLeased // leased tasks, by lease expiry
 	LaneKept   Lane = schema.LaneKept   // finished tasks, by end of retention
@@ -29,21 +29,22 @@ const (
 	LaneSagas Lane = schema.LaneSaga
 )
 
-// resumption records that a DueOwners call that started past after found nothing due up to last.
-type resumption struct{ after, last work.Place }
+// resumePoint records that a DueOwners call that started at after found no due work up to last.
+type resumePoint struct{ after, last work.Place }
 
 // DueOwners returns up to limit queues (or tenants, in lanes without queues) that have due work in a lane. It starts
-// past after and wraps around. It examines one row of each of at most 4*limit owners, whatever their backlog. If none
-// is due, the next call with the same after continues from there. In a standby store, payments and sagas are never due.
+// at the owner following after, wraps around, and examines one row each of at most 4*limit owners. If none is due,
+// the next call with the same after resumes where this one stopped. In a standby store, payments and sagas are never
+// due.
 func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit int) ([]Owner, error) {
 	now, start, scanned := s.db.Now(), after, 0
 	if r, ok := s.resume.LoadAndDelete(l); ok {
-		if r, _ := r.(resumption); r.after == after {
+		if r, _ := r.(resumePoint); r.after == after {
 			start = r.last
 		}
 	}
 	var out []Owner
-	whole := s.keys.LaneOf(uint64(l)).All()
+	laneRange := s.keys.LaneOf(uint64(l)).All()
 	pivot := s.keys.LanePlace(uint64(l), start).All().End
 	err := s.db.SkipScan(ctx, func(key []byte) ([]byte, error) {
 		p, due, k := s.keys.ReadDue(uint64(l), key)
@@ -54,13 +55,13 @@ func (s *Jobs) DueOwners(ctx context.Context, l Lane, after work.Place, limit in
 			out = append(out, Owner{Place: p, Due: due})
 		}
 		if scanned++; scanned >= 4*limit && len(out) == 0 {
-			s.resume.Store(l, resumption{after, p})
+			s.resume.Store(l, resumePoint{after, p})
 		}
 		if len(out) >= limit || scanned >= 4*limit {
 			return nil, nil
 		}
 		return s.keys.LanePlace(uint64(l), p).All().End, nil
-	}, kv.Range{Begin: pivot, End: whole.End}, kv.Range{Begin: whole.Begin, End: pivot})
+	}, kv.Range{Begin: pivot, End: laneRange.End}, kv.Range{Begin: laneRange.Begin, End: pivot})
 	if err != nil || len(out) == 0 || l != LanePayments && l != LaneSagas {
 		return out, err
 	}

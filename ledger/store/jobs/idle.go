@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// OccupiedLanes returns the lanes that have any row, due or not. It uses one transaction, so an empty lane needs none
-// of its own.
+// OccupiedLanes returns the lanes that have any row, due or not. It checks them all in one transaction, so that
+// callers can skip empty lanes cheaply.
 func (s *Jobs) OccupiedLanes(ctx context.Context, lanes []Lane) (occupied []Lane, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		occupied = nil

@@ -28,7 +28,7 @@ type Jobs struct {
 
 	db     *db.DB
 	keys   *schema.Keys
-	resume *sync.Map // of a Lane to its resumption
+	resume *sync.Map // maps a Lane to its resumePoint
 }
 
 // These aliases give the embedded stores distinct field names.
@@ -84,13 +84,13 @@ func (s *Jobs) Recall(ctx context.Context) error {
 	return nil
 }
 
-// DefaultWorkLimits calls [queues.DefaultLimits].
+// DefaultWorkLimits returns the queue limits used when none are configured.
 func DefaultWorkLimits() WorkLimits { return queues.DefaultLimits() }
 
-// LaneFor calls [schema.LaneFor].
+// LaneFor returns the due index lane for tasks in state st; see [schema.LaneFor].
 func LaneFor(st work.State) (uint64, bool) { return schema.LaneFor(st) }
 
-// Drive calls [sagas.Drive].
+// Drive returns a SagaChange that applies change to an existing saga; see [sagas.Drive].
 func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) SagaChange {
 	return sagas.Drive(k, change)
 }

@@ -32,7 +32,7 @@ func New(d *db.DB, a *approvals.Approvals) *Limits {
 // next is nil for a deletion.
 func changeRequest(tenant, name string, by ledger.Caller, old, next *ledger.Limit) *approval.Request {
 	subject, change := uint64(0), []byte(nil)
-	if old != nil { // the subject increases with every change, even if the limit is recreated
+	if old != nil { // subject is the version being approved; it grows even if the limit is recreated
 		subject = uint64(old.Created.UnixMilli()) + old.Version //nolint:gosec // after 1970
 	}
 	if next != nil {
@@ -72,23 +72,23 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	k := s.keys.Limit(l.Tenant, l.Name)
 	wrote := false
 	err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
-		old, deleted := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
-		raw, ok, err := old.Wait()
+		existing, deleted := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
+		raw, ok, err := existing.Wait()
 		if err != nil {
 			return nil, nil, err
 		}
-		last, _, err := deleted.Wait()
+		lastDeleted, _, err := deleted.Wait()
 		if err != nil {
 			return nil, nil, err
 		}
-		n := *l // Created must follow that of any deleted limit with this name, so that old counters are not inherited
-		n.Created, n.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(last)+1)), 1
-		if created, replayed = &n, ok && (!wrote || !a.MayHaveCommitted); !ok {
-			if r := checkPortable(l.Zone); r != nil {
+		next := *l // Created must follow that of any deleted limit with this name, so that old counters are not inherited
+		next.Created, next.Version = ledger.Later(s.db.Now(), time.UnixMilli(schema.DecodeCount(lastDeleted)+1)), 1
+		if created, replayed = &next, ok && (!wrote || !a.MayHaveCommitted); !ok {
+			if r := checkPortableZone(l.Zone); r != nil {
 				return nil, nil, r
 			}
-			return changeRequest(l.Tenant, l.Name, by, nil, &n), func() error {
-				tx.Set(k, schema.EncodeLimit(&n))
+			return changeRequest(l.Tenant, l.Name, by, nil, &next), func() error {
+				tx.Set(k, schema.EncodeLimit(&next))
 				wrote = true
 				return nil
 			}, nil
@@ -96,8 +96,8 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		if created, err = schema.DecodeLimit(l.Tenant, l.Name, raw); err != nil {
 			return nil, nil, err
 		}
-		n.Created, n.Version = created.Created, created.Version
-		if string(schema.EncodeLimit(&n)) != string(raw) {
+		next.Created, next.Version = created.Created, created.Version
+		if string(schema.EncodeLimit(&next)) != string(raw) {
 			return nil, nil, &ledger.Rejection{
 				Code: ledger.IdempotencyConflict, Field: "limit", Value: l.Name, Message: "exists with other values",
 				Instead: "change it (coffer limit update), or use another name",
@@ -134,7 +134,7 @@ func (s *Limits) update(ctx context.Context, tenant, name string, by ledger.Call
 		if l, err = Find(tx.Get(k), tenant, name); err != nil {
 			return nil, nil, err
 		}
-		split, err := s.combine(tx, shared, l)
+		split, err := s.combineRegions(tx, shared, l)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -156,7 +156,7 @@ func (s *Limits) update(ctx context.Context, tenant, name string, by ledger.Call
 	return l, err
 }
 
-// Redo applies the change in an approved request.
+// Redo applies the limit change stored in an approved request.
 func (s *Limits) Redo(ctx context.Context, r *approval.Request) error {
 	name, by := r.Command.ID, r.Command.By
 	if r.Change == nil {
@@ -283,7 +283,7 @@ func (s *Limits) List(ctx context.Context, tenant string, p db.Page) (all []*led
 // Usage is a subject's usage of a limit in one period.
 type Usage struct {
 	Limit *ledger.Limit
-	// Taken is the usage and Max is the allowed maximum, both in uses or in minor units.
+	// Taken is the amount used and Max is the allowed maximum, both as a number of uses or in minor units.
 	Taken, Max int64
 	// Start and End delimit the period. They are zero if the limit never resets.
 	Start, End time.Time
@@ -322,7 +322,7 @@ func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attribut
 	u = &Usage{Limit: l, Max: l.MaxOf(subject)}
 	u.Start, u.End = l.Window(use.Window)
 	if use.Of == 0 {
-		u.Taken, err = s.takenByAll(r, l.Tenant, use)
+		u.Taken, err = s.globalUsage(r, l.Tenant, use)
 		return u, err
 	}
 	raw, _, err := r.Get(s.keys.Count(l.Tenant, use, subject)).Wait()
@@ -333,11 +333,11 @@ func (s *Limits) UsageIn(r kv.Reader, l *ledger.Limit, use *ledger.Use, attribut
 // TakenByAll returns the usage of a global limit in the period that contains at.
 func (s *Limits) TakenByAll(r kv.Reader, l *ledger.Limit, at time.Time) (int64, error) {
 	start, _ := l.Window(at)
-	return s.takenByAll(r, l.Tenant, &ledger.Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != ""})
+	return s.globalUsage(r, l.Tenant, &ledger.Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != ""})
 }
 
-// takenByAll sums the usage of all shares of a global limit.
-func (s *Limits) takenByAll(r kv.Reader, tenant string, u *ledger.Use) (taken int64, err error) {
+// globalUsage sums the usage of all shares of a global limit.
+func (s *Limits) globalUsage(r kv.Reader, tenant string, u *ledger.Use) (taken int64, err error) {
 	rows, _, err := r.Range(s.keys.Shares(tenant, u).All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return 0, err

@@ -30,8 +30,8 @@ func (s *Limits) sharedBudget(ctx context.Context, tenant, name string) (ledger.
 	return s.sharing.SharedBudget(ctx, tenant, name)
 }
 
-// combine is like Sharing.Whole but also accepts unshared limits, and never returns a nil split.
-func (s *Limits) combine(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limit) (split func(ledger.Limit) *ledger.Limit, err error) {
+// combineRegions is like Sharing.Whole but also accepts unshared limits, and never returns a nil split.
+func (s *Limits) combineRegions(tx kv.Tx, shared ledger.BudgetID, l *ledger.Limit) (split func(ledger.Limit) *ledger.Limit, err error) {
 	if !shared.IsZero() {
 		split, err = s.sharing.Whole(tx, shared, l)
 	}

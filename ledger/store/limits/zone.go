@@ -6,9 +6,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// checkPortable rejects time zones whose meaning depends on the host: the local zone, and names that only some hosts
+// checkPortableZone rejects time zones whose meaning depends on the host: the local zone, and names that only some hosts
 // have. Only new limits are checked, so existing ones can still be updated.
-func checkPortable(zone string) *ledger.Rejection {
+func checkPortableZone(zone string) *ledger.Rejection {
 	first, _, _ := strings.Cut(zone, "/")
 	switch first {
 	case "Local", "localtime", "posixrules", "posix", "right", ".":

@@ -19,7 +19,7 @@ const (
 	// longest names and attributes, 485 entries fill a transaction. The limit also keeps concurrent commits from
 	// waiting long.
 	pageEntries = 400
-	// pagesPerTurn is the number of consecutive transactions that one partition may use.
+	// pagesPerTurn is the maximum number of transactions per partition in one Follow call.
 	pagesPerTurn = 16
 	// backfillBlocks is the number of blocks, of up to 64 KiB each, per backfill transaction.
 	backfillBlocks = 8
@@ -87,7 +87,7 @@ type backlog struct {
 	cursors []event.Position
 }
 
-// backlog finds the pending work in one transaction, which is all that an idle index costs.
+// backlog finds the pending work. It uses one transaction, so polling an idle index is cheap.
 func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b = backlog{}
@@ -204,7 +204,8 @@ func (x *Lists) backfill(ctx context.Context, limit int) (entries int, more bool
 		} else {
 			tx.Clear(x.keys.IndexBackfill())
 		}
-		// No block is known to be plain here. A concurrent change to a reservation retries the transaction.
+		// The blocks' outbox flags are unknown here, so every reservation is read. A concurrent change to one causes
+		// a retry.
 		entries, err = x.indexBlocks(tx, tx, blocks, make([]bool, len(blocks)))
 		return err
 	})

@@ -72,7 +72,7 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 			begins = x.keys.BeginsOf(q.Budget)
 		}
 		archived := r.Range(begins, kv.RangeOptions{Limit: 1})
-		if page.Incomplete, err = x.incomplete(r); err != nil {
+		if page.Incomplete, err = x.isIncomplete(r); err != nil {
 			return err
 		}
 		if !q.Budget.IsZero() {
@@ -98,8 +98,8 @@ func (x *Lists) List(ctx context.Context, q Query, p db.Page) (page Page, err er
 	return page, err
 }
 
-// incomplete reports whether the index is missing or still being backfilled.
-func (x *Lists) incomplete(r kv.Reader) (bool, error) {
+// isIncomplete reports whether the index is missing or still being backfilled.
+func (x *Lists) isIncomplete(r kv.Reader) (bool, error) {
 	cursor, backfill := r.Get(x.keys.IndexCursor(0)), r.Get(x.keys.IndexBackfill())
 	_, exists, err := cursor.Wait()
 	if err != nil {
@@ -226,7 +226,7 @@ type Finding struct {
 	Refused []string
 	// Next is the token of the next page, or empty on the last page.
 	Next string
-	// ArchiveOmitted reports that the tenant has archived orders. Those are found only by their own id or a payment's.
+	// ArchiveOmitted reports that the tenant has archived orders, which can be found only by order ID or payment ID.
 	ArchiveOmitted bool
 }
 

@@ -12,12 +12,14 @@ import (
 type entryGroup struct {
 	key     ledger.OrderKey
 	entries []*ledger.Entry
-	// opened is set if the group's only entry opens an attempt in this plain block. The reservation is then not read.
+	// opened is the group's block if that block is plain (see the package comment) and the group's only entry opens
+	// an attempt. The reservation then need not be read.
 	opened *ledger.Block
 	stored kv.Value
 }
 
-// groupEntries groups the entries of blocks by reservation. plain[i] reports whether blocks[i] is plain.
+// groupEntries groups the entries of blocks by reservation. plain[i] reports whether the new attempts of blocks[i]
+// can be indexed from their entries alone.
 func groupEntries(blocks []*ledger.Block, plain []bool, entries int) []entryGroup {
 	all, backing := make([]entryGroup, 0, entries), make([]*ledger.Entry, 0, entries) // never reallocated, so pointers stay valid
 	byKey := make(map[ledger.OrderKey]*entryGroup, entries)
@@ -28,16 +30,16 @@ func groupEntries(blocks []*ledger.Block, plain []bool, entries int) []entryGrou
 				continue
 			}
 			key := ledger.OrderKey{Tenant: b.Bucket.Budget.Tenant, Order: en.Order, Benefit: en.Benefit}
-			if t := byKey[key]; t != nil {
-				t.entries, t.opened = append(t.entries, en), nil
+			if group := byKey[key]; group != nil {
+				group.entries, group.opened = append(group.entries, en), nil
 				continue
 			}
 			backing = append(backing, en)
-			t := entryGroup{key: key, entries: slices.Clip(backing[len(backing)-1:])}
+			group := entryGroup{key: key, entries: slices.Clip(backing[len(backing)-1:])}
 			if plain[n] && en.Type.Opens() {
-				t.opened = b
+				group.opened = b
 			}
-			all = append(all, t)
+			all = append(all, group)
 			byKey[key] = &all[len(all)-1]
 		}
 	}
@@ -51,30 +53,30 @@ func (x *Lists) indexBlocks(tx kv.Tx, r kv.Reader, blocks []*ledger.Block, plain
 	}
 	all := groupEntries(blocks, plain, entries)
 	for i := range all {
-		if t := &all[i]; t.opened == nil {
-			t.stored = r.Get(x.keys.Reservation(t.key))
+		if group := &all[i]; group.opened == nil {
+			group.stored = r.Get(x.keys.Reservation(group.key))
 		}
 	}
 	var res ledger.Reservation // reused across rows to save allocations
 	names := schema.Names{}
-	for _, t := range all {
-		if t.opened != nil {
-			x.put(tx, &ledger.Reservation{Key: t.key, Attempts: []ledger.Attempt{openedBy(t.opened, t.entries[0])}}, t.entries)
+	for _, group := range all {
+		if group.opened != nil {
+			x.put(tx, &ledger.Reservation{Key: group.key, Attempts: []ledger.Attempt{attemptFromEntry(group.opened, group.entries[0])}}, group.entries)
 			continue
 		}
-		raw, ok, err := t.stored.Wait()
+		raw, ok, err := group.stored.Wait()
 		if err != nil {
 			return 0, err
 		}
-		if res.Key = t.key; ok && schema.ReadReservationValue(raw, names, &res) == nil {
-			x.put(tx, &res, t.entries)
+		if res.Key = group.key; ok && schema.ReadReservationValue(raw, names, &res) == nil {
+			x.put(tx, &res, group.entries)
 		}
 	}
 	return entries, nil
 }
 
-// openedBy derives the indexed fields of an attempt from its opening entry in a plain block.
-func openedBy(b *ledger.Block, en *ledger.Entry) ledger.Attempt {
+// attemptFromEntry derives the indexed fields of an attempt from its opening entry in a plain block.
+func attemptFromEntry(b *ledger.Block, en *ledger.Entry) ledger.Attempt {
 	a := ledger.Attempt{Number: en.Attempt, State: ledger.StateReserved, Created: b.Time, Leg: ledger.Leg{Bucket: b.Bucket}}
 	if en.Type == ledger.EntryCharge {
 		a.State = ledger.StateCommitted

@@ -15,7 +15,8 @@ type BlockPage struct {
 	Blocks []*ledger.Block
 	// Ends holds the cursor after each block, for callers that stop early.
 	Ends []event.Position
-	// Plain reports, per block, whether it is flagged as plain (schema.EncodePlainPointer).
+	// Plain reports, per block, whether it can be indexed without reading reservations (see
+	// schema.EncodePlainPointer).
 	Plain []bool
 	// Next is the cursor of the next page. More reports whether that page is already available.
 	Next event.Position
@@ -62,7 +63,7 @@ func (s *Outbox) blocksAt(r kv.Reader, pointers []pointer, limit int) (blocks []
 	var rows []kv.Value
 	for i, entries := 0, 0; i < len(pointers) && entries < limit; i++ {
 		if i == len(rows) {
-			// Read about as many blocks as will fit, judging by those so far, so that few large ones are fetched needlessly.
+			// Estimate from the blocks read so far how many more will fit, to avoid fetching large blocks needlessly.
 			ahead := 1 + min(BlocksAtOnce*i, (limit-entries)*i/max(1, entries))
 			for _, p := range pointers[i:min(len(pointers), i+ahead)] {
 				rows = append(rows, r.Get(s.keys.Block(p.bucket, p.first)))

@@ -79,7 +79,7 @@ func (s *Outbox) ReadEvents(ctx context.Context, after event.Position, f *event.
 		if err != nil {
 			return err
 		}
-		return s.resolve(r, pointers, after, f, &page)
+		return s.appendEvents(r, pointers, after, f, &page)
 	})
 	return page, err
 }
@@ -123,7 +123,8 @@ func (s *Outbox) checkCursor(tx kv.Tx, r kv.Reader, p event.Position) (current u
 	return current, p, nil
 }
 
-// SameOrder returns the position that covers p's whole block. As a cursor, it points after the block's last event.
+// SameOrder returns p with its index set to the end of the block. As a cursor, it points after the block's last
+// event.
 func SameOrder(p event.Position) event.Position {
 	p.Index = schema.WholeBlock
 	return p
@@ -212,9 +213,9 @@ func (s *Outbox) decodePointerRow(row kv.KeyValue) (p pointer, err error) {
 	return p, nil
 }
 
-// resolve reads the blocks that may match f, in batches, and appends their events to page. It stops early after
+// appendEvents reads the blocks that may match f, in batches, and appends their events to page. It stops early after
 // EnoughEvents.
-func (s *Outbox) resolve(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
+func (s *Outbox) appendEvents(r kv.Reader, pointers []pointer, after event.Position, f *event.Filter, page *EventPage) error {
 	for read, entries := 0, 0; len(pointers) > 0; {
 		n := min(len(pointers), max(BlocksAtOnce, (EnoughEvents-len(page.Events))*read/max(1, entries)))
 		read += n
@@ -305,7 +306,7 @@ func (s *Outbox) currencyOf(r kv.Reader, id ledger.BudgetID) (string, error) {
 		return "", err
 	}
 	if !ok {
-		return "", schema.Corrupt("budget "+id.String(), fmt.Errorf("it has blocks but no row"))
+		return "", schema.Corrupt("budget "+id.String(), fmt.Errorf("blocks exist but the budget row is missing"))
 	}
 	b, err := schema.DecodeBudget(id, raw)
 	if err != nil {
@@ -326,14 +327,14 @@ func StartOfEvents(partition uint64) event.Position { return event.Position{Part
 // EndOfEvents returns the cursor after the newest event of a partition.
 func (s *Outbox) EndOfEvents(ctx context.Context, partition uint64) (end event.Position, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		end, err = s.endOf(r, partition)
+		end, err = s.partitionEnd(r, partition)
 		return err
 	})
 	return end, err
 }
 
-// endOf returns the end of a partition in the current incarnation.
-func (s *Outbox) endOf(r kv.Reader, partition uint64) (event.Position, error) {
+// partitionEnd returns the end of a partition in the current incarnation.
+func (s *Outbox) partitionEnd(r kv.Reader, partition uint64) (event.Position, error) {
 	trimmed := r.Get(s.keys.Trimmed(partition))
 	inc, err := s.db.Incarnation(r)
 	if err != nil {

@@ -38,7 +38,7 @@ func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (e
 		if err != nil || !ok {
 			return best, err
 		}
-		p, found, err := s.lastBefore(ctx, event.Position{Incarnation: inc, Partition: partition}, t)
+		p, found, err := s.lastPointerBeforeTime(ctx, event.Position{Incarnation: inc, Partition: partition}, t)
 		if err != nil || !found {
 			return best, err
 		}
@@ -46,16 +46,16 @@ func (s *Outbox) EventsAt(ctx context.Context, partition uint64, t time.Time) (e
 	}
 }
 
-// probe is the first readable pointer at or after a version.
+// probe is the first readable outbox pointer at or after a commit version, with its block's time.
 type probe struct {
 	at    event.Position
 	time  time.Time
 	found bool
 }
 
-// lastBefore returns the last pointer of one incarnation whose block was written before t.
-func (s *Outbox) lastBefore(ctx context.Context, start event.Position, t time.Time) (best event.Position, found bool, err error) {
-	last, ok, err := s.lastBelow(ctx, start, math.MaxUint64)
+// lastPointerBeforeTime returns the last pointer of one incarnation whose block was written before t.
+func (s *Outbox) lastPointerBeforeTime(ctx context.Context, start event.Position, t time.Time) (best event.Position, found bool, err error) {
+	last, ok, err := s.lastPointerBelowVersion(ctx, start, math.MaxUint64)
 	if err != nil || !ok {
 		return best, false, err
 	}
@@ -66,7 +66,7 @@ func (s *Outbox) lastBefore(ctx context.Context, start event.Position, t time.Ti
 			versions[i] = low + (high-low)/uint64(len(versions))*uint64(i)
 		}
 		probes, err := db.ReadEach(ctx, s.db, versions, len(versions), func(r kv.Reader, version uint64) (p probe, err error) {
-			p.at, p.time, p.found, err = s.firstFrom(r, start, version)
+			p.at, p.time, p.found, err = s.firstPointerFrom(r, start, version)
 			return p, err
 		})
 		if err != nil {
@@ -83,14 +83,14 @@ func (s *Outbox) lastBefore(ctx context.Context, start event.Position, t time.Ti
 	if !found {
 		return best, false, nil
 	}
-	if last, ok, err = s.lastBelow(ctx, start, low); ok { // several pointers may share a version
+	if last, ok, err = s.lastPointerBelowVersion(ctx, start, low); ok { // several pointers may share a version
 		best = SameOrder(last)
 	}
 	return best, err == nil, err
 }
 
-// lastBelow returns the last pointer of one incarnation with a lower version than the given one.
-func (s *Outbox) lastBelow(ctx context.Context, start event.Position, version uint64) (at event.Position, ok bool, err error) {
+// lastPointerBelowVersion returns the last pointer of one incarnation with a lower version than the given one.
+func (s *Outbox) lastPointerBelowVersion(ctx context.Context, start event.Position, version uint64) (at event.Position, ok bool, err error) {
 	start.Stamp = stampFrom(version)
 	rng := kv.Range{Begin: s.keys.PointersOf(start.Incarnation, start.Partition), End: s.keys.PointersFrom(start).Begin}
 	err = s.db.Read(ctx, func(r kv.Reader) error {
@@ -113,9 +113,9 @@ func stampFrom(version uint64) (st [event.StampSize]byte) {
 	return st
 }
 
-// firstFrom returns the first pointer at or after version, and its block's time. It skips pointers whose block is
+// firstPointerFrom returns the first pointer at or after version, and its block's time. It skips pointers whose block is
 // missing or corrupt.
-func (s *Outbox) firstFrom(r kv.Reader, start event.Position, version uint64) (p event.Position, at time.Time, ok bool, err error) {
+func (s *Outbox) firstPointerFrom(r kv.Reader, start event.Position, version uint64) (p event.Position, at time.Time, ok bool, err error) {
 	start.Stamp = stampFrom(version)
 	for from := s.keys.PointersFrom(start); ; {
 		rows, _, err := r.Range(from, kv.RangeOptions{Limit: 1}).Wait()

@@ -146,8 +146,8 @@ func (s *Outbox) RetryParked(ctx context.Context, id schema.SinkID, partition ui
 	})
 }
 
-// Retry is a parked key that is due for redelivery. Asked counts retry requests, so that a request made during an
-// attempt triggers another attempt.
+// Retry is a parked key that is due for redelivery. Asked is the number of retry requests so far, which lets a
+// request made during a delivery attempt trigger another attempt.
 type Retry struct {
 	Key   string
 	Asked uint64
@@ -195,13 +195,13 @@ func (s *Outbox) skipParked(
 ) (skipped []event.Position, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if a.MayHaveCommitted {
-			if done, err := s.haveSkipped(tx, id, name, skipped); err != nil || done {
+			if done, err := s.skipCommitted(tx, id, name, skipped); err != nil || done {
 				return err
 			}
 		}
 		skipped = nil
 		if want != nil {
-			if done, err := s.skippedBefore(tx, id, name, *want); err != nil || done {
+			if done, err := s.alreadySkipped(tx, id, name, *want); err != nil || done {
 				return err
 			}
 		}
@@ -248,8 +248,8 @@ func (s *Outbox) skipParked(
 	return skipped, err
 }
 
-// skippedBefore reports whether the event was already skipped.
-func (s *Outbox) skippedBefore(tx kv.Tx, id schema.SinkID, name string, at event.Position) (bool, error) {
+// alreadySkipped reports whether the event was already skipped.
+func (s *Outbox) alreadySkipped(tx kv.Tx, id schema.SinkID, name string, at event.Position) (bool, error) {
 	v, ok, err := tx.Get(s.keys.Skip(id, at)).Wait()
 	if err != nil || !ok {
 		return false, err
@@ -261,9 +261,9 @@ func (s *Outbox) skippedBefore(tx kv.Tx, id schema.SinkID, name string, at event
 	return sk.Key == name, nil
 }
 
-// haveSkipped reports whether an earlier attempt of the transaction committed. Skipping is atomic, so it checks only
+// skipCommitted reports whether an earlier attempt of the transaction committed. Skipping is atomic, so it checks only
 // the first event.
-func (s *Outbox) haveSkipped(tx kv.Tx, id schema.SinkID, name string, events []event.Position) (bool, error) {
+func (s *Outbox) skipCommitted(tx kv.Tx, id schema.SinkID, name string, events []event.Position) (bool, error) {
 	if len(events) == 0 {
 		return false, nil
 	}

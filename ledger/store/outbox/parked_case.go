@@ -10,19 +10,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// caseOf returns the case for a sink with parked events that are no longer retried.
-func caseOf(id schema.SinkID) casefile.Case {
+// parkedEventsCase returns the case for a sink with parked events that are no longer retried.
+func parkedEventsCase(id schema.SinkID) casefile.Case {
 	return casefile.Case{Tenant: id.Tenant, Kind: casefile.EventsParked, Subject: id.Name, Evidence: "its receiver rejects events, which blocks later events with the same key"}
 }
 
 // openParkedCase opens the sink's case after automatic retries of a parked key have stopped.
 func (s *Outbox) openParkedCase(tx kv.Tx, id schema.SinkID) error {
-	return s.cases.Change(tx, s.db.Now(), nil, []casefile.Case{caseOf(id)}, "")
+	return s.cases.Change(tx, s.db.Now(), nil, []casefile.Case{parkedEventsCase(id)}, "")
 }
 
 // closeParkedCase closes the sink's case if no parked key remains. Call it after deleting a key's row.
 func (s *Outbox) closeParkedCase(tx kv.Tx, id schema.SinkID, reason string) error {
-	c := caseOf(id)
+	c := parkedEventsCase(id)
 	cur, err := s.cases.Named(tx, id.Tenant, c.ID())
 	if err != nil || cur == nil || cur.State == casefile.Closed {
 		return err

@@ -55,7 +55,7 @@ type Advance struct {
 // AdvanceSink moves a cursor, parks events and records the sink's error in one transaction that also verifies the
 // relay's lease. It returns ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull or a store error.
 func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a Advance) (c schema.Cursor, err error) {
-	err = s.advanceTx(ctx, func(tx kv.Tx, at kv.Attempt) error {
+	err = s.relayTx(ctx, func(tx kv.Tx, at kv.Attempt) error {
 		cursor := tx.Get(s.keys.Cursor(id, f.Partition))
 		s.prefetchParked(tx, id, a.Park)
 		if err := s.checkLease(tx, f); err != nil {
@@ -79,26 +79,26 @@ func (s *Outbox) AdvanceSink(ctx context.Context, f Fence, id schema.SinkID, a A
 		}
 		c.At = a.To
 		c.Delivered += uint64(a.Delivered)
-		s.recordTrouble(&c, a.Trouble)
+		s.recordError(&c, a.Trouble)
 		tx.Set(s.keys.Cursor(id, f.Partition), schema.EncodeCursor(&c))
 		return nil
 	})
 	return c, err
 }
 
-// recordTrouble stores the sink's current error and the time at which it began failing.
-func (s *Outbox) recordTrouble(c *schema.Cursor, trouble string) {
+// recordError stores the sink's current error and the time at which it began failing.
+func (s *Outbox) recordError(c *schema.Cursor, errText string) {
 	switch {
-	case trouble == "":
+	case errText == "":
 		c.Since = time.Time{}
 	case c.Trouble == "":
 		c.Since = s.db.Now()
 	}
-	c.Trouble = ledger.Cut(trouble, maxReason)
+	c.Trouble = ledger.Cut(errText, maxReason)
 }
 
-// advanceTx runs a transaction and returns this package's sentinel errors unwrapped.
-func (s *Outbox) advanceTx(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
+// relayTx runs a transaction and returns this package's sentinel errors unwrapped.
+func (s *Outbox) relayTx(ctx context.Context, fn func(kv.Tx, kv.Attempt) error) error {
 	err := s.db.Run(ctx, fn)
 	for _, sentinel := range []error{ErrLeaseLost, ErrCursorMoved, ErrParkedChanged, ErrParkedFull} {
 		if errors.Is(err, sentinel) {
@@ -195,7 +195,7 @@ type Released struct {
 
 // ReleaseParked removes delivered events from a parked key, and unparks the key once it is empty.
 func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, rel Released) error {
-	return s.advanceTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	return s.relayTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
@@ -217,11 +217,11 @@ func (s *Outbox) ReleaseParked(ctx context.Context, f Fence, id schema.SinkID, r
 		}
 		if rel.GiveUp && k.Events > 0 {
 			mark := s.keys.Retry(id, f.Partition, rel.Key)
-			asked, _, err := tx.Get(mark).Wait()
+			requests, _, err := tx.Get(mark).Wait()
 			if err != nil {
 				return err
 			}
-			if uint64(schema.DecodeCount(asked)) == rel.Asked {
+			if uint64(schema.DecodeCount(requests)) == rel.Asked {
 				tx.Clear(mark)
 				if err := s.openParkedCase(tx, id); err != nil {
 					return err

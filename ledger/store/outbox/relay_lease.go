@@ -76,7 +76,7 @@ func (s *Outbox) relayLeaseIn(partition uint64, v kv.Value) (schema.RelayLease, 
 	return l, nil
 }
 
-// RelayBeat is one heartbeat of a relay.
+// RelayBeat is a relay's heartbeat, with the lease changes that it requests.
 type RelayBeat struct {
 	Token, Node string
 	// Keep lists the partitions whose leases to renew.
@@ -95,7 +95,7 @@ func (s *Outbox) BeatRelay(ctx context.Context, b RelayBeat) (held []schema.Rela
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		held = nil
 		s.prefetchBeat(tx, &b)
-		if err := s.beatMember(tx, &b); err != nil {
+		if err := s.writeHeartbeat(tx, &b); err != nil {
 			return err
 		}
 		for _, p := range b.Drop {
@@ -153,8 +153,8 @@ func (s *Outbox) prefetchBeat(tx kv.Tx, b *RelayBeat) {
 	}
 }
 
-// beatMember increments the relay's heartbeat counter and deregisters dead relays.
-func (s *Outbox) beatMember(tx kv.Tx, b *RelayBeat) error {
+// writeHeartbeat increments the relay's heartbeat counter and deregisters dead relays.
+func (s *Outbox) writeHeartbeat(tx kv.Tx, b *RelayBeat) error {
 	k := s.keys.RelayMember(b.Token)
 	if b.Gone {
 		tx.Clear(k)

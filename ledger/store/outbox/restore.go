@@ -15,9 +15,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Restore recreates the missing events of a bucket, from entry from up to the next entry that has one, and returns
-// their number. They are inserted in order. For sinks that have passed that position they are parked for immediate
-// retry, ahead of the key's later parked events. Restore is idempotent and safe to call concurrently.
+// Restore recreates a bucket's missing events, starting at sequence number from and stopping at the next entry that
+// has an event, and returns their number. They are inserted in order. For sinks that have passed that position they
+// are parked for immediate retry, ahead of the key's later parked events. Restore is idempotent and safe to call
+// concurrently.
 func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (events int, err error) {
 	for {
 		before, b, err := s.adjacentBlocks(ctx, id, from)
@@ -29,15 +30,15 @@ func (s *Outbox) Restore(ctx context.Context, id ledger.BucketID, from uint64) (
 		}
 		after, exists, err := s.findPointer(ctx, before)
 		if err == nil && !exists {
-			err = schema.Corrupt("outbox", fmt.Errorf("block %d of bucket %s has no event either", before.First, id))
+			err = schema.Corrupt("outbox", fmt.Errorf("the preceding block %d of bucket %s has no outbox pointer either", before.First, id))
 		}
-		if err == nil && s.indexer != nil { // first, so that a restore that is interrupted here is repeated
+		if err == nil && s.indexer != nil { // index first, so that a retry after an interruption here repeats both steps
 			err = s.indexer.Reindex(ctx, b)
 		}
 		if err != nil {
 			return events, err
 		}
-		created, err := s.restore(ctx, b, after)
+		created, err := s.restorePointer(ctx, b, after)
 		if err != nil {
 			return events, err
 		}
@@ -103,7 +104,7 @@ func (s *Outbox) findPointer(ctx context.Context, b *ledger.Block) (at event.Pos
 				}
 			}
 			page = EventPage{Next: from}
-			end, err := s.endOf(r, partition)
+			end, err := s.partitionEnd(r, partition)
 			if err != nil {
 				return err
 			}
@@ -134,9 +135,9 @@ func pointerTo(b *ledger.Block, pointers []pointer) int {
 	return slices.IndexFunc(pointers, func(p pointer) bool { return p.bucket == b.Bucket && p.first == b.First })
 }
 
-// restore writes a pointer to b at the first free position that follows after. The lost pointer was in that range, so
-// a position is free before the next block's. created is false if another process restored it first.
-func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Position) (created bool, err error) {
+// restorePointer writes an outbox pointer to b at the first free position following after. The lost pointer was in
+// that range, so a position is free before the next block's. created is false if another process restored it first.
+func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, after event.Position) (created bool, err error) {
 	tenant := b.Bucket.Budget.Tenant
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		page := EventPage{Next: SameOrder(after)}
@@ -156,11 +157,11 @@ func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Posit
 			free = nextPosition(free)
 		}
 		k := s.keys.PointersFrom(free).Begin
-		_, taken, err := tx.Get(k).Wait() // makes concurrent restores conflict
+		_, occupied, err := tx.Get(k).Wait() // makes concurrent restores conflict
 		if err != nil {
 			return err
 		}
-		if taken {
+		if occupied {
 			return schema.Corrupt("outbox", fmt.Errorf("no position is free for the events of block %d of bucket %s", b.First, b.Bucket))
 		}
 		created = true
@@ -175,9 +176,9 @@ func (s *Outbox) restore(ctx context.Context, b *ledger.Block, after event.Posit
 	return created, err
 }
 
-// Indexer follows the outbox. *lists.Lists implements it.
+// Indexer maintains an index from the outbox's events. *lists.Lists implements it.
 type Indexer interface {
-	// Reindex indexes a block whose position the follower may have passed. It must be idempotent.
+	// Reindex indexes a block that the indexer's cursor may already have passed. It must be idempotent.
 	Reindex(ctx context.Context, b *ledger.Block) error
 }
 
@@ -229,7 +230,7 @@ func (s *Outbox) parkForPassedSinks(tx kv.Tx, tenant string, p *pointer) error {
 		}
 		late := Advance{Park: parks[i]}
 		if err := s.park(tx, id, &late, &c); errors.Is(err, ErrParkedFull) {
-			return &ledger.Rejection{Code: ledger.SinkLimit, Field: "sink", Value: id.Name, Limit: fmt.Sprintf("%d parked events", MaxParked), Message: "has no room for the events", Instead: "deliver or skip some of them first (coffer events parked)"}
+			return &ledger.Rejection{Code: ledger.SinkLimit, Field: "sink", Value: id.Name, Limit: fmt.Sprintf("%d parked events", MaxParked), Message: "has too many parked events", Instead: "deliver or skip some of them first (coffer events parked)"}
 		} else if err != nil {
 			return err
 		}

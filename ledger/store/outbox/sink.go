@@ -70,7 +70,7 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 		out, replayed = in, false
 		out.State, out.Version, out.Reason = schema.SinkRunning, 1, ""
 		out.Created, out.Changed = s.db.Now(), s.db.Now()
-		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait() // counts all earlier rewinds and deletions, so stale relays see a new Moves
+		changes, _, err := tx.Snapshot().Get(s.keys.SinkChanges()).Wait() // exceeds any earlier cursor's Moves, so relays of a deleted sink with this name are fenced
 		if err != nil {
 			return err
 		}

@@ -23,12 +23,12 @@ const TrimPage = 256
 // The trim point is recorded per partition and per bucket, so that lagging readers get an error and the audit knows
 // which blocks have no pointer.
 func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (trimmed int, err error) {
-	err = s.advanceTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	err = s.relayTx(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
 		if err := s.checkLease(tx, f); err != nil {
 			return err
 		}
-		slowest, ok, err := s.slowest(tx, f.Partition)
+		slowest, ok, err := s.slowestCursor(tx, f.Partition)
 		if err != nil || !ok {
 			return err
 		}
@@ -52,9 +52,9 @@ func (s *Outbox) TrimOutbox(ctx context.Context, f Fence, before time.Time) (tri
 	return trimmed, err
 }
 
-// slowest returns the partition's earliest sink cursor. Relays only move cursors forward, so a snapshot read
+// slowestCursor returns the partition's earliest sink cursor. Relays only move cursors forward, so a snapshot read
 // suffices. Operator changes to sinks conflict with the transaction through the change counter.
-func (s *Outbox) slowest(tx kv.Tx, partition uint64) (slowest event.Position, ok bool, err error) {
+func (s *Outbox) slowestCursor(tx kv.Tx, partition uint64) (slowest event.Position, ok bool, err error) {
 	tx.AddReadConflict(kv.KeyRange(s.keys.SinkChanges()))
 	rows, _, err := tx.Snapshot().Range(s.keys.CursorsOf(partition).All(), kv.RangeOptions{}).Wait()
 	if err != nil {
@@ -75,7 +75,7 @@ func (s *Outbox) slowest(tx kv.Tx, partition uint64) (slowest event.Position, ok
 // trim deletes pointers, which must be the oldest of their incarnation, and records the trim point.
 func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	last := SameOrder(pointers[len(pointers)-1].at)
-	tx.AddReadConflict(kv.KeyRange(s.keys.Trimmed(last.Partition))) // a relay and the archive may both trim
+	tx.AddReadConflict(kv.KeyRange(s.keys.Trimmed(last.Partition))) // a relay and the archiver may trim concurrently
 	prefix := s.keys.PointersOf(last.Incarnation, last.Partition)
 	end := s.keys.PointersFrom(last).Begin
 	tx.ClearRange(kv.Range{Begin: prefix.All().Begin, End: append(end, 0)})
@@ -89,8 +89,9 @@ func (s *Outbox) trim(tx kv.Tx, pointers []pointer) {
 	}
 }
 
-// TrimRead is like TrimOutbox for the archiver, but also trims partial pages and partitions without sinks. followers
-// are the keys of additional cursors that it must not pass.
+// TrimRead deletes a page of outbox pointers that all consumers have read. It is the archiver's variant of
+// TrimOutbox, and also trims partial pages and partitions without sinks. followers are the keys of additional cursors
+// that it must not pass.
 func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Time, followers ...schema.Key) (trimmed int, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		trimmed = 0
@@ -98,7 +99,7 @@ func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Tim
 			db.Prefetch(tx, k)
 		}
 		db.Prefetch(tx.Snapshot(), s.keys.Meta(schema.MetaIncarnation))
-		slowest, ok, err := s.slowest(tx, partition)
+		slowest, ok, err := s.slowestCursor(tx, partition)
 		if err != nil {
 			return err
 		}
@@ -111,7 +112,7 @@ func (s *Outbox) TrimRead(ctx context.Context, partition uint64, before time.Tim
 				slowest, ok = at, true
 			}
 		}
-		end, err := s.endOf(tx.Snapshot(), partition)
+		end, err := s.partitionEnd(tx.Snapshot(), partition)
 		if err != nil {
 			return err
 		}

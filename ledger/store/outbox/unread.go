@@ -6,8 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Unread reports, for each cursor, whether ReadBlocks has blocks, a new position or a rejection to return. It uses
-// one round of reads, so an idle partition needs no transaction of its own.
+// Unread reports, for each cursor, whether ReadBlocks would return blocks, a new position or an error. It checks all
+// cursors in one round of reads, so that callers can skip idle partitions cheaply.
 func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 	r := tx.Snapshot()
 	marks, pointers := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
@@ -32,7 +32,7 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 		if err != nil {
 			return nil, err
 		}
-		trimmed, err := s.keys.PositionIn(marks[i], at.Partition) // ReadBlocks reports a corrupt mark for its partition alone
+		trimmed, err := s.keys.PositionIn(marks[i], at.Partition) // a corrupt trim marker counts as unread, so that ReadBlocks reports it
 		unread[i] = err != nil || len(rows) > 0 || at.Incarnation != current || kv.Stamp(at.Stamp).Version() > version || SameOrder(at).Before(trimmed)
 	}
 	return unread, nil

@@ -9,14 +9,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// notifyPayment applies a notice, or stores it in the payment's backlog if it arrived too early.
+// notifyPayment applies a notice (a status report or refund), or stores it in the payment's backlog if it arrived too
+// early.
 func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, decide paymentDecision) (payment.Change, error) {
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), notice: n, decide: decide}
 	remote := false
 	err := s.db.TransactRecent(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if remote = remote || a.Stale; remote {
-			for _, name := range s.channels.of(k.Tenant) {
-				tx.Get(s.keys.Channel(k.Tenant, name)) // a remote engine serves the second read of a key from memory
+			for _, name := range s.channels.get(k.Tenant) {
+				tx.Get(s.keys.Channel(k.Tenant, name)) // prefetch the likely channels; the transaction caches the reads
 			}
 		}
 		return d.apply(tx, a)
@@ -70,8 +71,8 @@ func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger
 	return p, func() error { return d.putBacklog(tx, &old, &next) }, nil
 }
 
-// drain applies the deferred notices that have become applicable and updates the backlog.
-func (d *paymentTxn) drain(tx kv.Tx, b *payment.Book) error {
+// applyBacklog applies the deferred notices that have become applicable and updates the backlog.
+func (d *paymentTxn) applyBacklog(tx kv.Tx, b *payment.Book) error {
 	old, err := d.backlog()
 	if err != nil || old.Empty() {
 		return err
@@ -87,5 +88,5 @@ func (d *paymentTxn) putBacklog(tx kv.Tx, old, next *payment.Backlog) error {
 	} else {
 		tx.Set(key, schema.EncodeBacklog(next))
 	}
-	return d.store.cases.Change(tx, d.now, old.Cases(), next.Cases(), "everything that waited was applied")
+	return d.store.cases.Change(tx, d.now, old.Cases(), next.Cases(), "all deferred reports and refunds were applied")
 }

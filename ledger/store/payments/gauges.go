@@ -30,7 +30,7 @@ type Gauges struct {
 
 // PaymentGauges returns store-wide payment statistics.
 func (s *Store) PaymentGauges(ctx context.Context) (g Gauges, err error) {
-	var tenants []string // that have a payment with an unknown outcome
+	var tenants []string // tenants that have a payment with an unknown outcome
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		g, tenants = Gauges{}, nil
 		rows, _, err := r.Range(s.keys.PaymentGauges().All(), kv.RangeOptions{Limit: maxGauges}).Wait()

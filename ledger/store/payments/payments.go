@@ -71,7 +71,7 @@ func (s *Store) PostponePayment(ctx context.Context, k Key, d time.Duration) (pa
 	})
 }
 
-// paymentDecision computes a change to p. The book b holds all payments of p's order.
+// paymentDecision computes a change to p. b holds all payments of p's order.
 type paymentDecision func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection)
 
 // changePayment applies a decision to an existing payment.
@@ -89,7 +89,7 @@ func (s *Store) decidePayment(ctx context.Context, k Key, start *payment.Request
 
 // apply runs the decision in one transaction attempt and writes the change.
 func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
-	_, write, err := d.try(tx, a)
+	_, write, err := d.runDecision(tx, a)
 	if err != nil || write == nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (d *paymentTxn) apply(tx kv.Tx, a kv.Attempt) error {
 func (s *Store) SettlePayment(ctx context.Context, k Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
 	d := paymentTxn{store: s, key: k, now: s.db.Now(), decide: func(b *payment.Book, p *payment.Payment) (payment.Change, *ledger.Rejection) { return b.Report(p, r) }}
 	err := s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
-		p, write, err := d.try(tx, a)
+		p, write, err := d.runDecision(tx, a)
 		if err != nil || write == nil {
 			return nil, nil, err
 		}
@@ -142,13 +142,13 @@ type paymentTxn struct {
 	notice  payment.Notice
 	backlog func() (payment.Backlog, error)
 
-	result payment.Change
-	wrote  []byte
+	result  payment.Change
+	written []byte
 }
 
-// try runs the decision in one transaction attempt. It returns the previous payment (nil if new) and a function that
+// runDecision runs the decision in one transaction attempt. It returns the previous payment (nil if new) and a function that
 // writes the change (nil if nothing changed).
-func (d *paymentTxn) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func() error, err error) {
+func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func() error, err error) {
 	s, k := d.store, d.key
 	d.backlog = s.readBacklog(tx, k)
 	recordCart := func() error { return nil }
@@ -175,7 +175,7 @@ func (d *paymentTxn) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func
 	case known:
 		return nil, nil, schema.Corrupt("payment "+k.ID, errors.New("row is missing"))
 	}
-	if a.MayHaveCommitted && p != nil && bytes.Equal(schema.EncodePayment(p), d.wrote) {
+	if a.MayHaveCommitted && p != nil && bytes.Equal(schema.EncodePayment(p), d.written) {
 		return p, nil, nil // the previous attempt committed; keep its result
 	}
 	if b.Channel, err = s.readChannel(tx, k.Tenant, r.Channel); err != nil {
@@ -192,11 +192,11 @@ func (d *paymentTxn) try(tx kv.Tx, a kv.Attempt) (p *payment.Payment, write func
 		if err := recordCart(); err != nil {
 			return err
 		}
-		if err := d.drain(tx, b); err != nil {
+		if err := d.applyBacklog(tx, b); err != nil {
 			return err
 		}
-		d.wrote = schema.EncodePayment(&d.result.Payment)
-		return s.writePayment(tx, b, &d.result, d.wrote)
+		d.written = schema.EncodePayment(&d.result.Payment)
+		return s.writePayment(tx, b, &d.result, d.written)
 	}, nil
 }
 
@@ -284,7 +284,7 @@ func (s *Store) recordCart(tx kv.Tx, r *payment.Request) func() error {
 	}
 }
 
-// RecallPayments reschedules payments that are due after until.
+// RecallPayments reschedules payments whose due time is later than until, as after a clock error.
 func (s *Store) RecallPayments(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LanePayment).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxHistory limits advice to a channel's most recent outcomes.
+// maxHistory is the number of a channel's most recent outcomes from which advice is computed.
 const maxHistory = 1000
 
 // View is a payment with its channel and advice.
@@ -21,7 +21,8 @@ type View struct {
 	payment.Payment
 	Now     time.Time
 	Channel payment.Channel
-	// Advice is set only while the payment's outcome is unknown.
+	// Advice estimates, from the channel's history, how the payment will end. It is set only while the outcome is
+	// unknown.
 	Advice *payment.Advice
 }
 
@@ -40,14 +41,14 @@ func (s *Store) Payment(ctx context.Context, k Key) (*View, error) {
 		if v.Channel, err = s.readChannel(r, k.Tenant, v.Payment.Channel); err != nil || v.State != payment.Unknown {
 			return err
 		}
-		past, err := s.readHistory(r, k.Tenant, v.Payment.Channel)
+		history, err := s.readHistory(r, k.Tenant, v.Payment.Channel)
 		if err != nil {
 			return err
 		}
 		hypothetical := v.Payment // pretend that the payment settled now
 		hypothetical.Settled = v.Now
 		now, _ := hypothetical.Past()
-		a := payment.Advise(past, now)
+		a := payment.Advise(history, now)
 		v.Advice = &a
 		return nil
 	})
@@ -60,16 +61,16 @@ func (s *Store) readHistory(r kv.Reader, tenant, channel string) ([]payment.Past
 	if err != nil {
 		return nil, err
 	}
-	past := make([]payment.Past, 0, len(rows))
+	history := make([]payment.Past, 0, len(rows))
 	for _, row := range rows {
 		p, err := schema.DecodePast(row.Value)
 		if err != nil {
 			return nil, schema.Corrupt("payment history", err)
 		}
-		past = append(past, p)
+		history = append(history, p)
 	}
-	slices.Reverse(past)
-	return past, nil
+	slices.Reverse(history)
+	return history, nil
 }
 
 // Query filters payments by order, status or both. Results are sorted by start time if only Status is set, and
@@ -145,8 +146,8 @@ func (s *Store) Channel(ctx context.Context, tenant, name string) (*ChannelView,
 		if c.Version == 0 {
 			return channelNotFound(name)
 		}
-		past, err := s.readHistory(r, tenant, name)
-		v = &ChannelView{Channel: c, Calibration: payment.Calibrate(past)}
+		history, err := s.readHistory(r, tenant, name)
+		v = &ChannelView{Channel: c, Calibration: payment.Calibrate(history)}
 		return err
 	})
 	return v, err

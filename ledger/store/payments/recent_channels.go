@@ -5,21 +5,21 @@ import (
 	"sync"
 )
 
-// Bounds of recentChannels. The table is cleared when it is full.
+// Size limits of recentChannels. The cache is cleared when it is full.
 const (
 	maxRecentTenants  = 4096
 	maxRecentChannels = 8 // per tenant
 )
 
-// recentChannels remembers the channels of each tenant's latest notices. A notice names only its payment, so its
-// channel would otherwise take a round of reads of its own.
+// recentChannels caches the channels of each tenant's latest reports and refunds, so that they can be prefetched.
+// Such a request identifies only its payment, so reading the channel would otherwise take an extra round trip.
 type recentChannels struct {
 	mu       sync.Mutex
 	byTenant map[string][]string
 }
 
-// of returns a tenant's channels. Callers must not modify the result.
-func (c *recentChannels) of(tenant string) []string {
+// get returns a tenant's channels. Callers must not modify the result.
+func (c *recentChannels) get(tenant string) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.byTenant[tenant]

@@ -57,8 +57,8 @@ func (s *Store) MissPayment(ctx context.Context, k Key) (payment.Change, error) 
 // with the same ID, even one with a different date range.
 func (s *Store) PutStatement(ctx context.Context, st payment.Statement) error {
 	st.Taken = s.db.Now()
-	const why = "the statement was taken again, and all of its bookings are known"
-	_, err := s.changeStatement(ctx, st.Tenant, st.Channel, st.ID, why, func(old *payment.Statement) (payment.Statement, *ledger.Rejection) {
+	const resolution = "the statement was imported again, and all of its bookings are known"
+	_, err := s.changeStatement(ctx, st.Tenant, st.Channel, st.ID, resolution, func(old *payment.Statement) (payment.Statement, *ledger.Rejection) {
 		if old != nil && st.Unknown <= old.Unknown { // keep the operator's resolution
 			st.Resolution = old.Resolution
 		}
@@ -145,12 +145,12 @@ func (s *Store) MissingPayments(ctx context.Context, st *payment.Statement, toke
 	if err != nil {
 		return nil, "", err
 	}
-	near, next, err := db.List[payment.Payment]{
+	candidates, next, err := db.List[payment.Payment]{
 		Name: "missing/" + st.Tenant + "\x00" + st.Channel + "\x00" + st.ID, Read: db.Rows(s.db, schema.Payments, nil),
 		Range: s.keys.PaymentsVia(st.Tenant, st.Channel, st.From.Add(-ch.Within), st.To.Add(48*time.Hour)),
 	}.Page(ctx, s.db, db.Page{Size: missingPageSize, Token: token})
-	for i := range near {
-		if p := &near[i]; len(p.Booked) == 0 && !p.Absent && payment.Covered(all, p.Started, ch.Within) {
+	for i := range candidates {
+		if p := &candidates[i]; len(p.Booked) == 0 && !p.Absent && payment.Covered(all, p.Started, ch.Within) {
 			missing = append(missing, Key{p.Tenant, p.ID})
 		}
 	}

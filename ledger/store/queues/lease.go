@@ -27,7 +27,7 @@ func (s *Store) Lease(ctx context.Context, p work.Place, n int, d time.Duration,
 	case <-ctx.Done():
 		return nil, db.Rejection(ctx.Err())
 	}
-	l := lease{s: s, place: p, n: min(n, work.MaxBatch), d: d, worker: worker, token: rand.Text(), now: s.db.Now()}
+	l := leaseCall{s: s, place: p, n: min(n, work.MaxBatch), d: d, worker: worker, token: rand.Text(), now: s.db.Now()}
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if a.MayHaveCommitted {
 			if committed, err := l.committed(tx); committed || err != nil {
@@ -61,8 +61,8 @@ func (g *leaseGates) forQueue(p work.Place) chan struct{} {
 	return g[ledger.Hash64(0, p.Tenant, p.Queue)%uint64(len(g))]
 }
 
-// lease holds the state of one Lease call.
-type lease struct {
+// leaseCall holds the state of one Lease call.
+type leaseCall struct {
 	s       *Store
 	place   work.Place
 	n       int
@@ -72,15 +72,15 @@ type lease struct {
 	now     time.Time
 	jobs    []work.Job
 	changes []change
-	tried   []work.Key // leased by an earlier attempt
+	tried   []work.Key // tasks leased by an earlier attempt
 }
 
 // committed reports whether an earlier attempt committed and, if so, stores its tasks in l.jobs.
-func (l *lease) committed(tx kv.Tx) (bool, error) {
+func (l *leaseCall) committed(tx kv.Tx) (bool, error) {
 	jobs, err := db.Gather(tx, l.tried, l.s.Job)
 	var found []work.Job
 	for _, j := range jobs {
-		if is(j, work.Leased) && j.Token == l.token {
+		if inState(j, work.Leased) && j.Token == l.token {
 			found = append(found, *j)
 		}
 	}
@@ -90,20 +90,20 @@ func (l *lease) committed(tx kv.Tx) (bool, error) {
 	return len(found) > 0, err
 }
 
-func (l *lease) run(tx kv.Tx) error {
+func (l *leaseCall) run(tx kv.Tx) error {
 	l.jobs, l.changes = nil, nil
 	leased, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, work.Leased))
 	if err != nil {
 		return err
 	}
-	lapsed, err := l.s.dueJobs(tx, schema.LaneLeased, l.place, l.now, l.n)
+	expired, err := l.s.dueJobs(tx, schema.LaneLeased, l.place, l.now, l.n)
 	if err != nil {
 		return err
 	}
-	for i := range lapsed {
-		if next, ok := work.Lapse(l.now, lapsed[i]); ok {
+	for i := range expired {
+		if next, ok := work.Lapse(l.now, expired[i]); ok {
 			leased--
-			l.grant(&lapsed[i], next)
+			l.grant(&expired[i], next)
 		}
 	}
 	if len(l.jobs) == l.n {
@@ -129,7 +129,7 @@ func (l *lease) run(tx kv.Tx) error {
 }
 
 // grant leases j and records the change. If its expired lease made j a dead letter, j is recorded without a lease.
-func (l *lease) grant(old *work.Job, j work.Job) {
+func (l *leaseCall) grant(old *work.Job, j work.Job) {
 	next, ok := work.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
 		l.jobs = append(l.jobs, next)

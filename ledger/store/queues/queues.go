@@ -55,7 +55,7 @@ type Enqueued struct {
 func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, error) {
 	now := s.db.Now()
 	var out []Enqueued
-	written := map[work.Key]bool{} // by an attempt that may have committed
+	written := map[work.Key]bool{} // keys written by an attempt that may have committed
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		out = make([]Enqueued, len(reqs))
 		rows := make([]kv.Value, len(reqs))
@@ -207,7 +207,7 @@ func (s *Store) PutJob(tx kv.Tx, old, next *work.Job) error { return s.put(tx, c
 // change holds the arguments of PutJob.
 type change struct{ old, next *work.Job }
 
-// put is PutJob for several tasks of one queue. Its reads do not grow with their number.
+// put is PutJob for several tasks of one queue. The number of round trips does not depend on the number of tasks.
 func (s *Store) put(tx kv.Tx, changes ...change) error {
 	if err := s.submitChargeFacts(tx, changes); err != nil {
 		return err
@@ -216,10 +216,10 @@ func (s *Store) put(tx kv.Tx, changes ...change) error {
 	for _, c := range changes {
 		schema.Jobs.Put(s.keys, tx, c.old, c.next)
 		s.scheduleSaga(tx, c)
-		if is(c.next, work.Ready) {
+		if inState(c.next, work.Ready) {
 			tx.Add(s.keys.WorkSignal(c.next.Key.Place()), schema.One)
 		}
-		if is(c.old, work.Dead) != is(c.next, work.Dead) {
+		if inState(c.old, work.Dead) != inState(c.next, work.Dead) {
 			dead = cmp.Or(c.old, c.next)
 		}
 	}
@@ -229,7 +229,7 @@ func (s *Store) put(tx kv.Tx, changes ...change) error {
 	return s.SeeDead(tx, dead.Key.Place())
 }
 
-func is(j *work.Job, st work.State) bool { return j != nil && j.State == st }
+func inState(j *work.Job, st work.State) bool { return j != nil && j.State == st }
 
 // changesState reports whether c moves an existing task to another state.
 func (c change) changesState() bool {
@@ -239,7 +239,7 @@ func (c change) changesState() bool {
 // SeeDead opens a queue's case if the queue has dead letters and closes the case otherwise. Call it after changing
 // the dead-letter index.
 func (s *Store) SeeDead(tx kv.Tx, p work.Place) error {
-	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed for good"}}
+	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed permanently"}}
 	rows, _, err := tx.Range(s.keys.DeadOf(p).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {
 		return err

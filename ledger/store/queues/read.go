@@ -49,7 +49,7 @@ func (s *Store) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs 
 
 func payloadSize(j *work.Job) int { return len(j.Payload) }
 
-// maxCounters is at least the number of counters of one queue.
+// maxCounters is an upper bound on the number of counters per queue.
 const maxCounters = 8
 
 // Queues lists a tenant's queues by name, with their statistics. A queue exists once it has had a task.

@@ -44,7 +44,8 @@ func (s *Store) sweep(ctx context.Context, lane uint64, p work.Place, n int, dec
 	return len(changes), err
 }
 
-// RecallJobs reschedules, according to their policy, the tasks that are due after until.
+// RecallJobs reschedules tasks whose due time is later than until, as after a clock error. It follows each task's
+// policy.
 func (s *Store) RecallJobs(ctx context.Context, until time.Time) error {
 	for _, lane := range []uint64{schema.LaneReady, schema.LaneLeased} {
 		err := s.db.Scan(ctx, s.keys.LaneOf(lane).All(), func(rows []kv.KeyValue) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// slotGrowth is the factor by which each round of All reads more slots than the one before.
+// slotGrowth is the factor by which each round of All increases the number of reservation table shards that it reads.
 const slotGrowth = 16
 
 // All lists, in no particular order, a tenant's orders that have a reservation, including archived ones.
@@ -27,10 +27,10 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 		orders, next = nil, ""
 		var pending []kv.Rows
 		for i, ahead := 0, 1; i < len(slots); i++ {
-			room := size - len(orders)
-			if i == len(pending) { // one slot fills the page of a large tenant, and a small tenant needs them all
+			remaining := size - len(orders)
+			if i == len(pending) { // read ahead gradually: a large tenant fills the page from one shard, a small one needs all
 				for _, rng := range slots[i:min(i+ahead, len(slots))] {
-					pending = append(pending, tx.Range(rng, kv.RangeOptions{Limit: room}))
+					pending = append(pending, tx.Range(rng, kv.RangeOptions{Limit: remaining}))
 				}
 				ahead *= slotGrowth
 			}
@@ -38,17 +38,17 @@ func (r *Reconciler) All(ctx context.Context, tenant string, page db.Page) (orde
 			if err != nil {
 				return err
 			}
-			rows = rows[:min(len(rows), room)]
+			rows = rows[:min(len(rows), remaining)]
 			for _, row := range rows {
 				k, err := r.keys.ReservationOf(row.Key, nil)
 				if err != nil {
-					return schema.Corrupt("reservation's key", err)
+					return schema.Corrupt("reservation key", err)
 				}
 				if n := len(orders); n == 0 || orders[n-1].Order != k.Order {
 					orders = append(orders, Key{tenant, k.Order})
 				}
 			}
-			if len(rows) == room {
+			if len(rows) == remaining {
 				next = r.db.PageToken(list, r.keys.OrderPrefix(tenant, orders[len(orders)-1].Order).All().End)
 				return nil
 			}

@@ -46,7 +46,7 @@ func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, inFile bool) (*or
 		return nil, nil
 	}
 	k := r.keys.ArchiveFile(slices.Max(files))
-	raw, err := db.Wanted(tx.Get(k), "file of the archive")
+	raw, err := db.Wanted(tx.Get(k), "archive file record")
 	if err != nil {
 		return nil, err
 	}
@@ -59,14 +59,14 @@ func (r *Reconciler) archivedToCompare(tx kv.Reader, o *order, inFile bool) (*or
 // compareArchived reads an order's archived rows, compares the whole order and updates its cases. An unreadable file is
 // reported in res.Err.
 func (r *Reconciler) compareArchived(ctx context.Context, o *order, opts Look, res *Result) (err error) {
-	old, err := r.readArchived(ctx, o)
+	archived, err := r.readArchived(ctx, o)
 	if err != nil {
 		res.Err = err
 		return ctx.Err()
 	}
-	opts.archived = old
-	v := o.judge(r.db.Now(), opts, opts.Files[res.Key])
-	if res.Differences, res.Moving = v.found, v.moving; v.changes(o.open) {
+	opts.archived = archived
+	v := o.compare(r.db.Now(), opts, opts.Files[res.Key])
+	if res.Differences, res.Moving = v.found, v.moving; v.differsFrom(o.open) {
 		res.Opened, err = r.changeCases(ctx, res.Key, opts)
 	}
 	return err
@@ -76,7 +76,7 @@ func (r *Reconciler) readArchived(ctx context.Context, o *order) (*archivedRows,
 	reader := r.views.ReadArchive()
 	defer reader.Close()
 	var unprefixed schema.Keys
-	old := &archivedRows{}
+	archived := &archivedRows{}
 	for _, number := range o.archiveFiles() {
 		file, err := reader.File(ctx, number)
 		if err != nil {
@@ -92,7 +92,7 @@ func (r *Reconciler) readArchived(ctx context.Context, o *order) (*archivedRows,
 				return nil, err
 			}
 			res.Archive = number
-			old.reservations = append(old.reservations, *res)
+			archived.reservations = append(archived.reservations, *res)
 			for _, more := range row.More {
 				if unprefixed.IsAllocation(more.Key) {
 					continue
@@ -101,11 +101,11 @@ func (r *Reconciler) readArchived(ctx context.Context, o *order) (*archivedRows,
 				if err != nil {
 					return nil, err
 				}
-				old.facts = append(old.facts, f)
+				archived.facts = append(archived.facts, f)
 			}
 		}
 	}
-	return old, nil
+	return archived, nil
 }
 
 // restore replaces the order's stubs with their archived rows. old may be nil.
@@ -131,16 +131,16 @@ func (o *order) lacksArchivedRows() bool {
 	return slices.ContainsFunc(o.Reservations, func(r ledger.Reservation) bool { return r.Archive != 0 && len(r.Attempts) == 0 })
 }
 
-// inStore reports whether c concerns a benefit that is not archived.
-func (o *order) inStore(c *casefile.Case) bool {
+// isUnarchived reports whether c concerns a benefit that is not archived.
+func (o *order) isUnarchived(c *casefile.Case) bool {
 	return slices.ContainsFunc(o.Reservations, func(res ledger.Reservation) bool {
 		return res.Archive == 0 && slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool { return casefile.SubjectOf(res.Key, a.Number) == c.Subject })
 	})
 }
 
-// forArchive adjusts the differences of archived benefits, which no command can repair. If the order's latest change
-// is a rejected fact, that fact's case covers them, and a second case would invite a second correction.
-func (o *order) forArchive(found []casefile.Case) []casefile.Case {
+// adjustForArchive adjusts the differences of archived benefits, which no command can repair. If the order's latest
+// change is a rejected fact, that fact's case covers them, and a second case could lead to correcting them twice.
+func (o *order) adjustForArchive(found []casefile.Case) []casefile.Case {
 	if len(o.archiveFiles()) == 0 {
 		return found
 	}
@@ -148,10 +148,10 @@ func (o *order) forArchive(found []casefile.Case) []casefile.Case {
 	if slices.ContainsFunc(o.Facts, func(f fact.Row) bool {
 		return (f.State == fact.Exception || f.State == fact.Resolved) && f.Received.Equal(latest)
 	}) {
-		return slices.DeleteFunc(found, func(c casefile.Case) bool { return !containsCase(o.open, &c) && !o.inStore(&c) })
+		return slices.DeleteFunc(found, func(c casefile.Case) bool { return !containsCase(o.open, &c) && !o.isUnarchived(&c) })
 	}
 	for i := range found {
-		if !o.inStore(&found[i]) {
+		if !o.isUnarchived(&found[i]) {
 			found[i].Evidence += "; the order is archived, so correct the budget by hand (coffer budget fund) and close this case"
 		}
 	}

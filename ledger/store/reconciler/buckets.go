@@ -17,12 +17,12 @@ import (
 
 // OpenCase opens c unless it is already open or an operator has dismissed it.
 func (r *Reconciler) OpenCase(ctx context.Context, c casefile.Case) error {
-	return r.change(ctx, nil, []casefile.Case{c}, "")
+	return r.updateCases(ctx, nil, []casefile.Case{c}, "")
 }
 
 // CloseCase closes c with the given resolution.
 func (r *Reconciler) CloseCase(ctx context.Context, c casefile.Case, resolution string) error {
-	return r.change(ctx, []casefile.Case{c}, nil, resolution)
+	return r.updateCases(ctx, []casefile.Case{c}, nil, resolution)
 }
 
 // RestoreEvents recreates the missing events of an EVENT_GAP case, closes the case and returns the number of events.
@@ -49,7 +49,7 @@ func (r *Reconciler) Settled(ctx context.Context, c casefile.Case) (settled bool
 	return settled, err
 }
 
-func (r *Reconciler) change(ctx context.Context, before, after []casefile.Case, resolution string) error {
+func (r *Reconciler) updateCases(ctx context.Context, before, after []casefile.Case, resolution string) error {
 	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		return r.cases.Change(tx, r.db.Now(), before, after, resolution)
 	})

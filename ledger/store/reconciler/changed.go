@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// changedRanges returns the ranges of the markers written before a time. The last one holds those of format 2, which
-// a node may still write until it learns of the raise.
+// changedRanges returns the ranges of the changed-order markers written before the given time. The last range holds
+// format 2 markers, which a node may still write until it learns of the format upgrade.
 func (r *Reconciler) changedRanges(before time.Time) []kv.Range {
 	return append(r.keys.SpreadChangedOrders(before), r.keys.ChangedOrders(before))
 }

@@ -20,7 +20,7 @@ import (
 const (
 	// pageEntries is the maximum number of entries per Entries call, unless a single block has more.
 	pageEntries = 1024
-	// pageOrders is the maximum number of orders per Open call, and per Changed call and marker format.
+	// pageOrders is the maximum number of orders per Open call. Changed reads up to this many markers of each format.
 	pageOrders = 1024
 )
 
@@ -97,8 +97,8 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	}
 	blocks, lost := page.Blocks, p.Lost
 	p.done = func(tx kv.Tx) error {
-		now, err := r.keys.PositionIn(tx.Get(r.keys.ReconcileCursor(partition)), partition)
-		if err != nil || now != at {
+		stored, err := r.keys.PositionIn(tx.Get(r.keys.ReconcileCursor(partition)), partition)
+		if err != nil || stored != at {
 			return err // another process advanced the cursor
 		}
 		tx.Set(r.keys.ReconcileCursor(partition), schema.EncodePosition(next))
@@ -107,8 +107,8 @@ func (r *Reconciler) Entries(ctx context.Context, partition uint64, before time.
 	return p, nil
 }
 
-// checkSequence records each bucket's last seen entry and opens a case for every gap. If lost is true, it ignores the
-// earlier records.
+// checkSequence records each bucket's last seen entry and opens a case for every gap. If lost is true, events were
+// trimmed unread, so it ignores the previously recorded entries.
 func (r *Reconciler) checkSequence(tx kv.Tx, blocks []*ledger.Block, lost bool) error {
 	last, marks := map[ledger.BucketID]uint64{}, map[ledger.BucketID]kv.Value{}
 	for _, b := range blocks {
@@ -151,7 +151,7 @@ func lastSeen(mark kv.Value) (uint64, error) {
 	}
 	n, err := schema.DecodeSeen(raw)
 	if err != nil {
-		return 0, schema.Corrupt("mark of seen events", err)
+		return 0, schema.Corrupt("last seen event marker", err)
 	}
 	return n, nil
 }
@@ -162,7 +162,8 @@ type gap struct {
 	from, to uint64
 }
 
-// gapCase returns the case for a gap, unless its budget is unreadable. The case's amount is the total that they moved.
+// gapCase returns the case for a gap, unless its budget is unreadable. The case's amount is the total that the gap's
+// entries moved.
 func (r *Reconciler) gapCase(tx kv.Reader, g gap) ([]casefile.Case, error) {
 	id, from, to := g.bucket, g.from, g.to
 	def, ok, err := tx.Get(r.keys.Budget(id.Budget)).Wait()

@@ -14,17 +14,17 @@ const refundedInFull = "the payment was refunded in full"
 // lateCommits returns the LATE_COMMIT cases to close because the order was refunded, and those to reopen because that
 // refund failed. The ledger opens such a case when it rejects a commit, without knowledge of payments.
 func (o *order) lateCommits() (closing, reopening []casefile.Case) {
-	if len(o.late) == 0 {
+	if len(o.lateCommitCases) == 0 {
 		return nil, nil
 	}
 	if o.RefundedInFull() {
-		return slices.DeleteFunc(slices.Clone(o.late), func(c casefile.Case) bool { return c.State != casefile.Open }), nil
+		return slices.DeleteFunc(slices.Clone(o.lateCommitCases), func(c casefile.Case) bool { return c.State != casefile.Open }), nil
 	}
 	for i := range o.Reservations {
 		res := &o.Reservations[i]
 		for j := range res.Attempts {
 			for _, c := range casefile.OfAttempt(res.Key, &res.Attempts[j]) {
-				if slices.ContainsFunc(o.late, func(prev casefile.Case) bool { return prev.ID() == c.ID() && prev.Resolution == refundedInFull }) {
+				if slices.ContainsFunc(o.lateCommitCases, func(prev casefile.Case) bool { return prev.ID() == c.ID() && prev.Resolution == refundedInFull }) {
 					reopening = append(reopening, c)
 				}
 			}

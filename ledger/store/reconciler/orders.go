@@ -38,7 +38,8 @@ func (r *Reconciler) Now() time.Time { return r.db.Now() }
 const (
 	// MaxOrders is the maximum number of orders per Orders call.
 	MaxOrders = 64
-	// maxBenefits is the maximum number of benefits in a compared order. Larger orders are reported as Moving.
+	// maxBenefits is the maximum number of benefits in a compared order. Larger orders are skipped, with
+	// Result.Moving set.
 	maxBenefits = 1024
 )
 
@@ -51,7 +52,7 @@ type Look struct {
 	Cutoff time.Time
 	// Grace is how long an order must be unchanged before a difference is reported.
 	Grace time.Duration
-	// Files holds each order's line from an order file. It is nil when comparing without a file.
+	// Files holds each order's line from an imported order file. It is nil when comparing without a file.
 	Files map[Key]*difference.Line
 	// archived holds the archived rows when a single order is compared.
 	archived *archivedRows
@@ -91,10 +92,10 @@ func (r *Reconciler) Orders(ctx context.Context, orders []Key, opts Look) (resul
 			if o == nil {
 				continue
 			}
-			v := o.judge(cutoff, opts, opts.Files[k])
+			v := o.compare(cutoff, opts, opts.Files[k])
 			results[i].Differences, results[i].Moving = v.found, v.moving
 			closing, reopening := o.lateCommits()
-			changed[i] = v.changes(o.open) || len(closing)+len(reopening) > 0
+			changed[i] = v.differsFrom(o.open) || len(closing)+len(reopening) > 0
 		}
 		return nil
 	})
@@ -137,14 +138,14 @@ func (r *Reconciler) changeCases(ctx context.Context, k Key, opts Look) (opened 
 			return err
 		}
 		file, now := opts.Files[k], r.db.Now()
-		v := stored.judge(now, opts, file)
+		v := stored.compare(now, opts, file)
 		switch {
 		case len(v.cases) == 0:
 			tx.Clear(r.keys.OrderFile(k.Tenant, k.Order))
 		case file != nil:
 			tx.Set(r.keys.OrderFile(k.Tenant, k.Order), schema.EncodeOrderFile(file))
 		}
-		current, err := r.storedCases(tx, slices.Concat(v.cases, stored.open, stored.late))
+		current, err := r.storedCases(tx, slices.Concat(v.cases, stored.open, stored.lateCommitCases))
 		if err != nil {
 			return err
 		}
@@ -182,8 +183,8 @@ type order struct {
 	// open lists the cases opened by reconciliation. file is the order file line on which they are based, if any.
 	open []casefile.Case
 	file *difference.Line
-	// late lists the order's LATE_COMMIT cases, open or closed.
-	late []casefile.Case
+	// lateCommitCases lists the order's LATE_COMMIT cases, open or closed.
+	lateCommitCases []casefile.Case
 	// caseIndex holds the index rows of the order's cases.
 	caseIndex []kv.KeyValue
 }
@@ -196,29 +197,29 @@ func (o *order) resolution(c *casefile.Case) string {
 	return c.Ending(o.Reservations)
 }
 
-// judgement is the result of evaluating an order.
-type judgement struct {
+// comparison is the result of comparing an order's records.
+type comparison struct {
 	// found lists the differences at the cutoff, and cases those that should be open.
 	found, cases []casefile.Case
 	moving       bool
 }
 
-// judge compares an order at the cutoff. A new difference gets a case if it exists both at the cutoff and now. An
-// existing case stays open while its difference persists.
-func (o *order) judge(now time.Time, opts Look, file *difference.Line) (v judgement) {
+// compare compares an order's records at the cutoff. A new difference gets a case if it exists both at the cutoff and
+// now. An existing case stays open while its difference persists.
+func (o *order) compare(now time.Time, opts Look, file *difference.Line) (v comparison) {
 	if o.restore(opts.archived); o.lacksArchivedRows() { // compareArchived loads them if necessary
-		return judgement{cases: o.open}
+		return comparison{cases: o.open}
 	}
 	if len(o.Reservations) > maxBenefits {
-		return judgement{cases: o.open, moving: true}
+		return comparison{cases: o.open, moving: true}
 	}
 	o.File = file
-	current := o.forArchive(difference.Of(&o.Order))
+	current := o.adjustForArchive(difference.Of(&o.Order))
 	atCutoff, cutoff, found := &o.Order, now, current
 	if !opts.Cutoff.IsZero() {
 		cutoff = opts.Cutoff
 		atCutoff = o.At(cutoff)
-		found = o.forArchive(difference.Of(atCutoff))
+		found = o.adjustForArchive(difference.Of(atCutoff))
 	}
 	if v.moving = atCutoff.Changed().After(cutoff.Add(-opts.Grace)); !v.moving {
 		v.found = found
@@ -239,8 +240,8 @@ func (o *order) judge(now time.Time, opts Look, file *difference.Line) (v judgem
 	return v
 }
 
-// changes reports whether v.cases differs from open.
-func (v *judgement) changes(open []casefile.Case) bool {
+// differsFrom reports whether v.cases differs from open.
+func (v *comparison) differsFrom(open []casefile.Case) bool {
 	return len(open) != len(v.cases) || slices.ContainsFunc(v.cases, func(c casefile.Case) bool {
 		return !slices.ContainsFunc(open, func(o casefile.Case) bool { return o.ID() == c.ID() && o.Amount == c.Amount })
 	})

@@ -17,12 +17,13 @@ import (
 type pendingOrder struct {
 	schema.OrderRows
 	cases kv.Rows
-	// registers reports whether the order file is also compared with the tenant's payments. It is nil without a file.
-	registers func() (bool, error)
+	// tenantHasPayments reports whether the tenant records payments, in which case the order file is compared with
+	// them too. It is nil without a file.
+	tenantHasPayments func() (bool, error)
 }
 
-// readOrders reads orders, and resets their results and archived, which gets those to compare with their archived
-// rows. An unreadable order is nil, and its result has the error.
+// readOrders reads orders and resets their results. It sets archived[i] if order i must be compared with its archived
+// rows. An unreadable order is returned as nil, with the error in its result.
 func (r *Reconciler) readOrders(tx kv.Reader, opts Look, keys []Key, results []Result, archived []*order) ([]*order, error) {
 	read, err := r.startReads(tx, opts, keys...)
 	if err != nil {
@@ -65,21 +66,21 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	if err != nil {
 		return nil, err
 	}
-	payments, carts, facts, opened := tables[0], tables[1], tables[2], tables[3]
-	read, registers := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
+	payments, carts, facts, caseRows := tables[0], tables[1], tables[2], tables[3]
+	read, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
 	for i, k := range orders {
 		reservations := tx.Range(r.keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: maxBenefits + 1})
-		if opts.Files[k] != nil && registers[k.Tenant] == nil {
-			registers[k.Tenant] = r.registersPayments(tx, k.Tenant)
+		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
+			hasPayments[k.Tenant] = r.checkHasPayments(tx, k.Tenant)
 		}
-		read[i] = pendingOrder{schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i]}, opened[i], registers[k.Tenant]}
+		read[i] = pendingOrder{schema.OrderRows{Reservations: reservations, Payments: payments[i], Facts: facts[i], Carts: carts[i]}, caseRows[i], hasPayments[k.Tenant]}
 	}
 	return read, nil
 }
 
-// registersPayments starts the reads that determine whether a tenant has any payment. The result is false below
+// checkHasPayments starts the reads that determine whether a tenant has any payment. The result is false below
 // format 3, which cannot store the resulting kind of case.
-func (r *Reconciler) registersPayments(tx kv.Reader, tenant string) func() (bool, error) {
+func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool, error) {
 	gate, first := r.db.Format3(tx), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
 	return sync.OnceValues(func() (bool, error) {
 		rows, _, err := first.Wait()
@@ -98,8 +99,8 @@ func (r *Reconciler) awaitOrder(k Key, from pendingOrder) (*order, error) {
 	if err != nil {
 		return nil, err
 	}
-	if from.registers != nil {
-		if o.RegistersPayments, err = from.registers(); err != nil {
+	if from.tenantHasPayments != nil {
+		if o.RegistersPayments, err = from.tenantHasPayments(); err != nil {
 			return nil, err
 		}
 	}
@@ -115,7 +116,7 @@ func (r *Reconciler) loadCases(tx kv.Reader, o *order) error {
 	for _, c := range all {
 		switch {
 		case c.Kind == casefile.LateCommit:
-			o.late = append(o.late, c)
+			o.lateCommitCases = append(o.lateCommitCases, c)
 		case c.State == casefile.Open && slices.Contains(difference.Kinds, c.Kind):
 			o.open = append(o.open, c)
 			o.RegistersPayments = o.RegistersPayments || c.Kind == casefile.PaymentDiffers

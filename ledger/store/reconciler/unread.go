@@ -8,7 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Unread reports, for each partition, whether Entries may have something to return. It uses one transaction.
+// Unread reports, for each partition, whether it may have entries that the reconciler has not read. It uses one
+// transaction.
 func (r *Reconciler) Unread(ctx context.Context) (unread []bool, err error) {
 	err = r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		var rows [schema.Partitions]kv.Value

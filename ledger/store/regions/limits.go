@@ -15,8 +15,8 @@ import (
 // and can give parts of it to others. A region reports the cumulative amount given with the budget's share, and the
 // receiver adds the increase to its maximum. No messages are needed, and nothing is counted twice.
 
-// limitsOf returns this region's share of each global limit of b.
-func (s *Regions) limitsOf(r kv.Reader, b *ledger.Budget) (map[string]region.Share, error) {
+// limitShares returns this region's share of each global limit of b.
+func (s *Regions) limitShares(r kv.Reader, b *ledger.Budget) (map[string]region.Share, error) {
 	all := map[string]region.Share{}
 	return all, db.Interleave(r, len(b.Limits), func(r kv.Reader, i int) error {
 		name := b.Limits[i]
@@ -25,11 +25,11 @@ func (s *Regions) limitsOf(r kv.Reader, b *ledger.Budget) (map[string]region.Sha
 			return err
 		}
 		moved := r.Range(s.keys.LimitMoved(b.ID.Tenant, name).All(), kv.RangeOptions{})
-		taken, err := s.limits.TakenByAll(r, l, s.db.Now())
+		used, err := s.limits.TakenByAll(r, l, s.db.Now())
 		if err != nil {
 			return err
 		}
-		v := region.Share{Balances: ledger.Balances{Funded: l.Max, Available: l.Max - taken}, Sent: map[string]int64{}, Received: map[string]int64{}}
+		v := region.Share{Balances: ledger.Balances{Funded: l.Max, Available: l.Max - used}, Sent: map[string]int64{}, Received: map[string]int64{}}
 		rows, _, err := moved.Wait()
 		if err != nil {
 			return err
@@ -37,10 +37,10 @@ func (s *Regions) limitsOf(r kv.Reader, b *ledger.Budget) (map[string]region.Sha
 		for _, row := range rows {
 			other, m, err := s.keys.DecodeLimitMoved(row)
 			if err != nil {
-				return schema.Corrupt("limit's part of a region", err)
+				return schema.Corrupt("limit transfer totals", err)
 			}
 			v.Sent[other], v.Received[other] = m.Given, m.Taken
-			v.Balances.Funded += m.Held // withheld, but not yet given
+			v.Balances.Funded += m.Held // deducted from the local maximum but not yet transferred
 		}
 		all[name] = v
 		return nil
@@ -59,8 +59,8 @@ func (s *Regions) GiveLimit(ctx context.Context, tenant, name, to string, amount
 	}); err != nil {
 		return err
 	}
-	return s.changeLimit(ctx, tenant, name, to, func(l *ledger.Limit, m *schema.LimitMoved, taken int64) {
-		retained := min(m.Held, max(0, taken-l.Max))
+	return s.changeLimit(ctx, tenant, name, to, func(l *ledger.Limit, m *schema.LimitMoved, used int64) {
+		retained := min(m.Held, max(0, used-l.Max))
 		l.Max += retained
 		m.Given += m.Held - retained
 		m.Held = 0
@@ -79,7 +79,7 @@ func (s *Regions) TakeLimit(ctx context.Context, tenant, name, from string, give
 }
 
 // changeLimit atomically updates a limit and its record of exchanges with another region.
-func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, change func(l *ledger.Limit, m *schema.LimitMoved, taken int64)) error {
+func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, change func(l *ledger.Limit, m *schema.LimitMoved, used int64)) error {
 	k, at := s.keys.Limit(tenant, name), s.keys.LimitMoved(tenant, name).Str(other)
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		l, err := limits.Find(tx.Get(k), tenant, name)
@@ -90,12 +90,12 @@ func (s *Regions) changeLimit(ctx context.Context, tenant, name, other string, c
 		if err != nil {
 			return err
 		}
-		taken, err := s.limits.TakenByAll(tx.Snapshot(), l, s.db.Now())
+		used, err := s.limits.TakenByAll(tx.Snapshot(), l, s.db.Now())
 		if err != nil {
 			return err
 		}
 		prev, before := l.Max, m
-		change(l, &m, taken)
+		change(l, &m, used)
 		if l.Max != prev {
 			l.Version++
 			tx.Set(k, schema.EncodeLimit(l))

@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// followKey is the idempotency key prefix of state changes replicated from another region.
-const followKey = ledger.KeyGate + "region:"
+// replicatedKeyPrefix is the idempotency key prefix of state changes replicated from another region.
+const replicatedKeyPrefix = ledger.KeyGate + "region:"
 
 // maxFreezeSearch limits the changes of a budget that are read to find its latest freeze.
 const maxFreezeSearch = 16
@@ -58,9 +58,9 @@ func (s *Regions) Switched(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger
 	return nil
 }
 
-// Adopt stores the settings that other regions have changed and applies those of limits. reported holds the shares
-// just polled, and complete reports whether every region that is not drained responded. Adopt does nothing below
-// format 3.
+// Adopt stores the settings that other regions have changed, and applies the limit settings locally. reported holds
+// the shares just polled, and complete reports whether every region that is not drained responded. Adopt does nothing
+// below store format 3.
 func (s *Regions) Adopt(ctx context.Context, id ledger.BudgetID, reported []region.Share, complete bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		gate, def := s.db.Format3(tx), tx.Snapshot().Get(s.keys.Budget(id))
@@ -95,7 +95,7 @@ func (s *Regions) Adopt(ctx context.Context, id ledger.BudgetID, reported []regi
 	})
 }
 
-// putSettings replaces a row that was read from the transaction's snapshot.
+// putSettings replaces a settings row that was read at snapshot isolation, and adds a read conflict on it.
 func (s *Regions) putSettings(tx kv.Tx, key schema.Key, all region.Settings) {
 	tx.AddReadConflict(kv.KeyRange(key))
 	tx.Set(key, schema.EncodeSettings(all))
@@ -103,8 +103,9 @@ func (s *Regions) putSettings(tx kv.Tx, key schema.Key, all region.Settings) {
 
 // adoptLimit merges the settings of a limit, reading the limit only if it changes.
 //
-// Only the region that set the total raises its own part, and only after all others have reported the same setting.
-// By then no other region is raising its part for a different total, so concurrent increases do not add up.
+// When the combined maximum is increased, only the region that set it raises its local maximum, and only after all
+// others have reported the same setting. By then no other region is applying a different increase, so concurrent
+// increases do not add up.
 func (s *Regions) adoptLimit(tx kv.Tx, tenant, name string, shares, reported []region.Share, complete bool) error {
 	local := &shares[0]
 	own := local.Settings.Of(name)
@@ -163,10 +164,10 @@ func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger
 		}
 		op, ok := stateOps[ledger.BudgetState(want.Value)]
 		if op == ledger.OpUnfreeze {
-			ok, err = s.frozenByCaller(r, b)
+			ok, err = s.frozenByClient(r, b)
 		}
 		if ok {
-			key := fmt.Sprintf("%s%s:%016x-%d", followKey, want.Region, ledger.Hash64(0, id.Tenant, id.Funder, id.Key), b.Version)
+			key := fmt.Sprintf("%s%s:%016x-%d", replicatedKeyPrefix, want.Region, ledger.Hash64(0, id.Tenant, id.Funder, id.Key), b.Version)
 			cmds = []ledger.Command{{Op: op, Budget: id, ID: key}}
 		}
 		return err
@@ -174,9 +175,9 @@ func (s *Regions) Follow(ctx context.Context, id ledger.BudgetID) (cmds []ledger
 	return cmds, err
 }
 
-// frozenByCaller reports whether the latest freeze came from a client in any region. Other regions must not lift an
+// frozenByClient reports whether the latest freeze came from a client in any region. Other regions must not lift an
 // automatic freeze.
-func (s *Regions) frozenByCaller(r kv.Reader, b *ledger.Budget) (bool, error) {
+func (s *Regions) frozenByClient(r kv.Reader, b *ledger.Budget) (bool, error) {
 	key := b.Changed
 	for range maxFreezeSearch { // receipts link to their predecessors; the first is usually the freeze
 		last, err := s.views.ChangedBy(r, b.ID.Tenant, key, 1)
@@ -184,14 +185,14 @@ func (s *Regions) frozenByCaller(r kv.Reader, b *ledger.Budget) (bool, error) {
 			return false, err
 		}
 		if last[0].Op == ledger.OpFreeze {
-			return ledger.CheckCallersKey(key) == nil || strings.HasPrefix(key, followKey), nil
+			return ledger.CheckCallersKey(key) == nil || strings.HasPrefix(key, replicatedKeyPrefix), nil
 		}
 		key = last[0].Previous
 	}
 	return false, nil
 }
 
-// SharedBudget implements limits.Sharing.
+// SharedBudget returns a shared budget that lists the limit, or the zero ID. It implements limits.Sharing.
 func (s *Regions) SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error) {
 	known, err := s.All(ctx)
 	if err != nil || len(known) == 0 {
@@ -204,7 +205,7 @@ func (s *Regions) SharedBudget(ctx context.Context, tenant, limit string) (ledge
 	return b.ID, nil
 }
 
-// Whole implements limits.Sharing.
+// Whole converts l, in place, to the combined limit of all regions. It implements limits.Sharing.
 func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error) {
 	if supported, err := s.db.Format3(tx).Wait(); err != nil || !supported {
 		return nil, err
@@ -218,7 +219,7 @@ func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split fu
 	if err != nil {
 		return nil, err
 	}
-	part, parts := l.Max, region.Limit(shares, l.Name)
+	localMax, parts := l.Max, region.Limit(shares, l.Name)
 	_, divided := shares[0].Limits[l.Name]
 	if total := own.Find(region.SettingMax); divided && total != nil {
 		l.Max = total.Value
@@ -230,7 +231,7 @@ func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split fu
 	return func(next ledger.Limit) *ledger.Limit {
 		tx.Set(key, schema.EncodeSettings(own.Set(s.db.Now(), shares[0].Region, region.LimitChanges(&old, &next)...)))
 		if divided {
-			next.Max = max(0, part+region.Resize(parts, next.Max, false))
+			next.Max = max(0, localMax+region.Resize(parts, next.Max, false))
 		}
 		return &next
 	}, nil

@@ -57,7 +57,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 			return err
 		},
 		func(r kv.Reader) error { last, err := s.lastReported(r, id, v.Region); v.Rate = last.Rate; return err },
-		func(r kv.Reader) (err error) { v.Limits, err = s.limitsOf(r, b); return err },
+		func(r kv.Reader) (err error) { v.Limits, err = s.limitShares(r, b); return err },
 		func(r kv.Reader) (err error) { v.Settings, err = s.settingsOf(r, b); return err },
 	)
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	for _, row := range rows {
 		_, name, direction, err := s.keys.ReadMoved(row.Key)
 		if err != nil {
-			return v, schema.Corrupt("region's key", err)
+			return v, schema.Corrupt("region transfer key", err)
 		}
 		if direction == schema.WaySent {
 			v.Sent[name] = schema.DecodeCount(row.Value)
@@ -90,8 +90,8 @@ func (s *Regions) lastReported(r kv.Reader, id ledger.BudgetID, name string) (v 
 	return v, nil
 }
 
-// Heard stores a region's reported share of a budget, and rejects a share in another currency. For this region
-// itself, only the rate is used.
+// Heard stores the share of a budget that a region has reported, and rejects a share in another currency. Of the
+// local region's stored share, only the spend rate is used.
 func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		b, err := views.BudgetIn(tx.Snapshot().Get(s.keys.Budget(id)), id)

@@ -18,11 +18,12 @@ func (s *Regions) ReportOverspending(ctx context.Context, id ledger.BudgetID, sh
 		if supported, err := s.db.Format3(tx).Wait(); err != nil || !supported {
 			return err
 		}
-		return s.cases.Change(tx, s.db.Now(), before, after, "the region has given up all that was taken over")
+		return s.cases.Change(tx, s.db.Now(), before, after, "the region has surrendered all funds that were taken over")
 	})
 }
 
-// TakenOver completes a transfer to a lost region whose share, including these funds, was taken over.
+// TakenOver completes a pending transfer to a failed region after this region has taken over its share, which
+// includes the transferred funds.
 func (s *Regions) TakenOver(ctx context.Context, m region.Pending) error {
 	return s.finishAttempt(ctx, m, "", "the money was taken over with the share of region "+m.To)
 }

@@ -36,8 +36,9 @@ func (s *Regions) Moved(tx kv.Tx, now time.Time, c *ledger.Command, replayed boo
 	}
 }
 
-// Sent rejects incoming funds beyond what the sending region has reported as sent and not yet received. A stolen
-// token alone thus cannot create funds, and funds taken over from a region presumed lost are not credited twice.
+// Sent verifies an incoming transfer: it rejects an amount above what the sending region reports as in transit. A
+// stolen token alone thus cannot create funds, and funds taken over from a region presumed lost are not credited
+// twice.
 func (s *Regions) Sent(tx kv.Tx, c *ledger.Command) error {
 	t, ok := ledger.TransferOf(c.ID)
 	if !ok || c.Op != ledger.OpFund || t.Recovered() {

@@ -62,15 +62,15 @@ func (s *Store) WakeSaga(ctx context.Context, d DueSaga) ([]saga.Call, error) {
 
 // changeSaga implements ChangeSaga and WakeSaga. If d.Due is set, it also clears that due index row.
 func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next *saga.Saga, calls []saga.Call, err error) {
-	now, k, found := s.db.Now(), d.Key, !d.Due.IsZero()
-	var wrote []byte
+	now, k, fromDueIndex := s.db.Now(), d.Key, !d.Due.IsZero()
+	var written []byte
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		key := s.keys.Saga(k)
 		raw, exists, err := tx.Get(key).Wait()
 		if err != nil {
 			return err
 		}
-		if exists && a.MayHaveCommitted && bytes.Equal(raw, wrote) {
+		if exists && a.MayHaveCommitted && bytes.Equal(raw, written) {
 			return nil // the previous attempt committed; keep its calls
 		}
 		var cur *saga.Saga
@@ -81,8 +81,8 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 			}
 			before = cur.Cases()
 		}
-		old := schema.Sagas.Footprint(s.keys, cur) // change modifies cur
-		if found && (cur == nil || cur.Over() && !cur.Due.After(now)) {
+		old := schema.Sagas.Footprint(s.keys, cur) // record the keys first, because change modifies cur
+		if fromDueIndex && (cur == nil || cur.Over() && !cur.Due.After(now)) {
 			next, calls = nil, nil
 			tx.Clear(s.keys.SagaDue(k, d.Due))
 			schema.Sagas.Replace(s.keys, tx, old, nil, nil)
@@ -95,13 +95,13 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 		if calls, err = s.advance(tx, now, next); err != nil {
 			return err
 		}
-		if wrote = schema.EncodeSaga(next); bytes.Equal(wrote, raw) && !found {
+		if written = schema.EncodeSaga(next); bytes.Equal(written, raw) && !fromDueIndex {
 			return nil
 		}
-		if found && d.Due.UnixMilli() != next.Due.UnixMilli() {
+		if fromDueIndex && d.Due.UnixMilli() != next.Due.UnixMilli() {
 			tx.Clear(s.keys.SagaDue(k, d.Due))
 		}
-		schema.Sagas.Replace(s.keys, tx, old, next, wrote)
+		schema.Sagas.Replace(s.keys, tx, old, next, written)
 		return s.cases.Change(tx, now, before, next.Cases(), next.LastStep())
 	})
 	if err != nil { // calls must not be made unless they are known to be recorded
@@ -197,7 +197,7 @@ func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others
 	return others, done, nil
 }
 
-// RecallSagas reschedules sagas that are due after until.
+// RecallSagas reschedules sagas whose due time is later than until, as after a clock error.
 func (s *Store) RecallSagas(ctx context.Context, until time.Time) error {
 	return s.db.Scan(ctx, s.keys.LaneOf(schema.LaneSaga).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {

@@ -26,7 +26,7 @@ func (s *Keys) Cart(tenant, order, id string) Key { return s.CartsOf(tenant, ord
 // EncodeCart encodes a cart.
 func EncodeCart(c fact.Cart) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.lines(c)
 	return e
 }

@@ -21,38 +21,38 @@ var (
 	ErrValue     = errors.New("value is out of its range")
 )
 
-// enc builds an encoded value. Its methods u and i append unsigned and signed varints.
+// enc builds an encoded value. Its methods uvarint and svarint append unsigned and signed varints.
 type enc []byte
 
-func (e *enc) u(v uint64)   { *e = binary.AppendUvarint(*e, v) }
-func (e *enc) i(v int64)    { *e = binary.AppendVarint(*e, v) }
-func (e *enc) str(s string) { e.u(uint64(len(s))); *e = append(*e, s...) }
-func (e *enc) raw(b []byte) { e.u(uint64(len(b))); *e = append(*e, b...) }
+func (e *enc) uvarint(v uint64) { *e = binary.AppendUvarint(*e, v) }
+func (e *enc) svarint(v int64)  { *e = binary.AppendVarint(*e, v) }
+func (e *enc) str(s string)     { e.uvarint(uint64(len(s))); *e = append(*e, s...) }
+func (e *enc) raw(b []byte)     { e.uvarint(uint64(len(b))); *e = append(*e, b...) }
 func (e *enc) time(t time.Time) {
 	if t.IsZero() {
-		e.i(0)
+		e.svarint(0)
 		return
 	}
-	e.i(t.UnixMilli())
+	e.svarint(t.UnixMilli())
 }
 
 // timeFrom writes t as an offset from base.
 func (e *enc) timeFrom(base, t time.Time) {
 	if t.IsZero() {
-		e.u(0)
+		e.uvarint(0)
 		return
 	}
 	offset := UnixMilli(t) - UnixMilli(base)
-	e.u(uint64(offset<<1^offset>>63) + 1)
+	e.uvarint(uint64(offset<<1^offset>>63) + 1)
 }
 
 // strOrRepeat writes s, or a single zero byte if s equals prev.
 func (e *enc) strOrRepeat(s, prev string) {
 	if s == prev {
-		e.u(0)
+		e.uvarint(0)
 		return
 	}
-	e.u(uint64(len(s)) + 1)
+	e.uvarint(uint64(len(s)) + 1)
 	*e = append(*e, s...)
 }
 
@@ -65,18 +65,18 @@ func (e *enc) flag(b bool) {
 }
 
 func (e *enc) balances(b *ledger.Balances) {
-	e.i(b.Funded)
-	e.i(b.Available)
-	e.i(b.Reserved)
-	e.i(b.Committed)
-	e.i(b.Reversed)
+	e.svarint(b.Funded)
+	e.svarint(b.Available)
+	e.svarint(b.Reserved)
+	e.svarint(b.Committed)
+	e.svarint(b.Reversed)
 }
 
 // bucketID writes a bucket ID without its tenant, which is in the key.
 func (e *enc) bucketID(b ledger.BucketID) {
 	e.str(b.Budget.Funder)
 	e.str(b.Budget.Key)
-	e.u(uint64(b.Index))
+	e.uvarint(uint64(b.Index))
 }
 
 // dec decodes a value; its methods mirror those of enc. It keeps the first error.
@@ -86,8 +86,8 @@ type dec struct {
 	// interned, if not nil, interns common strings and makes byte slices alias the input. It is for callers that do
 	// not retain the decoded row.
 	interned Names
-	// longForm is set if the value uses version 1, which predates the compact encoding.
-	longForm bool
+	// legacyEncoding is set if the value uses version 1, which predates the compact encoding.
+	legacyEncoding bool
 }
 
 // Names interns frequently repeated strings. It is not safe for concurrent use.
@@ -119,7 +119,7 @@ func newInterningDec(b []byte, interned Names) dec {
 // newDecUpTo returns a decoder for a value with any version up to newest, and that version.
 func newDecUpTo(b []byte, newest uint64) (d dec, version uint64) {
 	d = dec{b: b}
-	if version = d.u(); d.err == nil && (version < CodecVersion || version > newest) {
+	if version = d.uvarint(); d.err == nil && (version < CodecVersion || version > newest) {
 		d.err = fmt.Errorf("value has form %d, this version reads %d", version, newest)
 	}
 	return d, version
@@ -132,7 +132,7 @@ func (d *dec) fail(err error) {
 	d.b = nil
 }
 
-func (d *dec) u() uint64 {
+func (d *dec) uvarint() uint64 {
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 {
 		d.fail(ErrTruncated)
@@ -142,7 +142,7 @@ func (d *dec) u() uint64 {
 	return v
 }
 
-func (d *dec) i() int64 {
+func (d *dec) svarint() int64 {
 	v, n := binary.Varint(d.b)
 	if n <= 0 {
 		d.fail(ErrTruncated)
@@ -154,7 +154,7 @@ func (d *dec) i() int64 {
 
 // bounded reads an unsigned varint and fails if it exceeds limit.
 func (d *dec) bounded(limit uint64) uint64 {
-	v := d.u()
+	v := d.uvarint()
 	if v > limit {
 		d.fail(ErrValue)
 		return 0
@@ -172,12 +172,12 @@ func (d *dec) take(n uint64) []byte {
 	return out
 }
 
-func (d *dec) str() string         { return string(d.take(d.u())) }
-func (d *dec) internedStr() string { return d.interned.intern(d.take(d.u())) }
+func (d *dec) str() string         { return string(d.take(d.uvarint())) }
+func (d *dec) internedStr() string { return d.interned.intern(d.take(d.uvarint())) }
 func (d *dec) flag() bool          { return d.bounded(1) == 1 }
 
 func (d *dec) raw() []byte {
-	b := d.take(d.u())
+	b := d.take(d.uvarint())
 	if d.interned != nil {
 		return b[:len(b):len(b)]
 	}
@@ -190,7 +190,7 @@ func (d *dec) hash() (h [32]byte) {
 }
 
 func (d *dec) time() time.Time {
-	v := d.i()
+	v := d.svarint()
 	if v == 0 {
 		return time.Time{}
 	}
@@ -202,10 +202,10 @@ func unzigzag(v uint64) int64 { return int64(v>>1) ^ -int64(v&1) }
 
 // timeFrom reverses enc.timeFrom. Version 1 stores the absolute time.
 func (d *dec) timeFrom(base time.Time) time.Time {
-	if d.longForm {
+	if d.legacyEncoding {
 		return d.time()
 	}
-	v := d.u()
+	v := d.uvarint()
 	if v == 0 {
 		return time.Time{}
 	}
@@ -215,10 +215,10 @@ func (d *dec) timeFrom(base time.Time) time.Time {
 
 // strOrRepeat reverses enc.strOrRepeat. Version 1 always stores the string.
 func (d *dec) strOrRepeat(prev string) string {
-	if d.longForm {
+	if d.legacyEncoding {
 		return d.internedStr()
 	}
-	n := d.u()
+	n := d.uvarint()
 	if n == 0 {
 		return prev
 	}
@@ -226,7 +226,7 @@ func (d *dec) strOrRepeat(prev string) string {
 }
 
 func (d *dec) balances() (b ledger.Balances) {
-	b.Funded, b.Available, b.Reserved, b.Committed, b.Reversed = d.i(), d.i(), d.i(), d.i(), d.i()
+	b.Funded, b.Available, b.Reserved, b.Committed, b.Reversed = d.svarint(), d.svarint(), d.svarint(), d.svarint(), d.svarint()
 	return b
 }
 
@@ -305,7 +305,7 @@ const (
 // MaxIncarnation limits the incarnation number, which is part of keys.
 const MaxIncarnation = 1 << 32
 
-// FormatVersion is the label of stores of formats 1 and 2. MaxFormat is the current format.
+// FormatVersion is the value in the format row of stores of formats 1 and 2. See MaxFormat for the current format.
 const FormatVersion = 1
 
 // Errors returned when opening a store.

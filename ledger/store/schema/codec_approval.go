@@ -7,29 +7,29 @@ import (
 
 // command writes a command of any type for an approval request.
 func (e *enc) command(c *ledger.Command) {
-	e.u(uint64(c.Op))
+	e.uvarint(uint64(c.Op))
 	e.str(c.Key.Order)
 	e.str(c.Key.Benefit)
-	e.u(uint64(c.Attempt))
+	e.uvarint(uint64(c.Attempt))
 	e.str(c.ID)
 	e.str(c.Budget.Funder)
 	e.str(c.Budget.Key)
-	e.i(c.Amount)
+	e.svarint(c.Amount)
 	e.str(c.Currency)
-	e.u(uint64(len(c.Lines)))
+	e.uvarint(uint64(len(c.Lines)))
 	for _, l := range c.Lines {
 		e.str(l.ID)
-		e.i(l.Quantity)
+		e.svarint(l.Quantity)
 	}
-	e.dur(c.TTL)
-	e.u(uint64(c.Priority))
+	e.duration(c.TTL)
+	e.uvarint(uint64(c.Priority))
 	e.strs(c.Kinds)
-	e.u(uint64(c.Buckets)) //nolint:gosec // validated by the caller
+	e.uvarint(uint64(c.Buckets)) //nolint:gosec // validated by the caller
 	e.policy(&c.Policy)
-	e.terms(&c.Policy)
+	e.extendedPolicy(&c.Policy)
 	e.strs(c.Limits)
-	e.u(uint64(c.Changes))
-	e.u(c.Version)
+	e.uvarint(uint64(c.Changes))
+	e.uvarint(c.Version)
 	e.str(c.Correlation)
 	e.str(c.By.Person)
 	e.flag(c.By.Proposes)
@@ -47,47 +47,47 @@ func (d *dec) command(tenant string) ledger.Command {
 	if !c.Op.OnBudget() {
 		c.Key.Tenant = tenant
 	}
-	c.Amount, c.Currency = d.i(), d.str()
+	c.Amount, c.Currency = d.svarint(), d.str()
 	for range d.bounded(ledger.MaxRefundLines) {
-		if c.Lines = append(c.Lines, ledger.RefundLine{ID: d.str(), Quantity: d.i()}); d.err != nil {
+		if c.Lines = append(c.Lines, ledger.RefundLine{ID: d.str(), Quantity: d.svarint()}); d.err != nil {
 			return c
 		}
 	}
-	c.TTL, c.Priority, c.Kinds = d.dur(), uint16(d.bounded(1<<16-1)), d.strs(ledger.MaxKinds)
+	c.TTL, c.Priority, c.Kinds = d.duration(), uint16(d.bounded(1<<16-1)), d.strs(ledger.MaxKinds)
 	c.Buckets = int(d.bounded(ledger.MaxBuckets)) //nolint:gosec // up to 256
 	d.policy(tenant, &c.Policy)
-	d.terms(&c.Policy)
-	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.bounded(1<<16-1)), d.u()
+	d.extendedPolicy(&c.Policy)
+	c.Limits, c.Changes, c.Version = d.strs(ledger.MaxLimits), ledger.Changes(d.bounded(1<<16-1)), d.uvarint()
 	c.Correlation, c.By = d.str(), ledger.Caller{Person: d.str(), Proposes: d.flag()}
 	return c
 }
 
 func (e *enc) rule(r *approval.Rule) {
-	e.u(uint64(r.Op))
-	e.i(r.Above)
+	e.uvarint(uint64(r.Op))
+	e.svarint(r.Above)
 	e.str(r.Currency)
-	e.u(uint64(r.People)) //nolint:gosec // validated by the caller
-	e.dur(r.Valid)
+	e.uvarint(uint64(r.People)) //nolint:gosec // validated by the caller
+	e.duration(r.Valid)
 	e.strs(r.Roles)
 }
 
 func (d *dec) rule() approval.Rule {
 	return approval.Rule{
-		Op: ledger.Op(d.bounded(255)), Above: d.i(), Currency: d.str(), People: int(d.bounded(approval.MaxPeople)), //nolint:gosec // a small number
-		Valid: d.dur(), Roles: d.strs(approval.MaxPeople),
+		Op: ledger.Op(d.bounded(255)), Above: d.svarint(), Currency: d.str(), People: int(d.bounded(approval.MaxPeople)), //nolint:gosec // a small number
+		Valid: d.duration(), Roles: d.strs(approval.MaxPeople),
 	}
 }
 
 func (e *enc) rules(p *approval.Policy) {
-	e.u(p.Version)
-	e.u(uint64(len(p.Rules)))
+	e.uvarint(p.Version)
+	e.uvarint(uint64(len(p.Rules)))
 	for i := range p.Rules {
 		e.rule(&p.Rules[i])
 	}
 }
 
 func (d *dec) rules(tenant string) *approval.Policy {
-	p := &approval.Policy{Tenant: tenant, Version: d.u()}
+	p := &approval.Policy{Tenant: tenant, Version: d.uvarint()}
 	for range d.bounded(approval.MaxRules) {
 		if p.Rules = append(p.Rules, d.rule()); d.err != nil {
 			break
@@ -99,7 +99,7 @@ func (d *dec) rules(tenant string) *approval.Policy {
 // EncodeApprovalPolicy encodes a policy.
 func EncodeApprovalPolicy(p *approval.Policy) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.rules(p)
 	return e
 }
@@ -114,11 +114,11 @@ func DecodeApprovalPolicy(tenant string, v []byte) (*approval.Policy, error) {
 // EncodeRecent encodes the amounts that a user has moved recently.
 func EncodeRecent(r approval.Recent) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(uint64(len(r)))
+	e.uvarint(CodecVersion)
+	e.uvarint(uint64(len(r)))
 	for _, m := range r {
 		e.time(m.At)
-		e.i(m.Amount)
+		e.svarint(m.Amount)
 	}
 	return e
 }
@@ -127,7 +127,7 @@ func EncodeRecent(r approval.Recent) []byte {
 func DecodeRecent(v []byte) (r approval.Recent, err error) {
 	d := newDec(v)
 	for range d.bounded(approval.MaxRecent) {
-		if r = append(r, approval.Movement{At: d.time(), Amount: d.i()}); d.err != nil {
+		if r = append(r, approval.Movement{At: d.time(), Amount: d.svarint()}); d.err != nil {
 			break
 		}
 	}
@@ -151,7 +151,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	} else if r.Command.Partial {
 		version = approvalPartialCommit
 	}
-	e.u(version)
+	e.uvarint(version)
 	e.flag(r.Policy != nil)
 	if r.Policy != nil {
 		e.rules(r.Policy)
@@ -163,29 +163,29 @@ func EncodeApproval(r *approval.Request) []byte {
 			e.str(string(r.Change))
 		}
 	}
-	e.u(r.Subject)
+	e.uvarint(r.Subject)
 	e.str(r.Budget.Funder)
 	e.str(r.Budget.Key)
-	e.i(r.Amount)
-	e.i(r.Total)
+	e.svarint(r.Amount)
+	e.svarint(r.Total)
 	e.str(r.Currency)
 	e.rule(&r.Rule)
 	e = append(e, r.Digest[:]...)
-	e.u(r.Version)
+	e.uvarint(r.Version)
 	e.strs(r.Proposers)
-	e.u(uint64(r.State))
+	e.uvarint(uint64(r.State))
 	e.time(r.Expires)
-	e.u(uint64(len(r.Story)))
+	e.uvarint(uint64(len(r.Story)))
 	for i := range r.Story {
 		l := &r.Story[i]
 		e.time(l.At)
-		e.u(uint64(l.Act))
+		e.uvarint(uint64(l.Act))
 		e.str(l.Person)
-		e.i(l.Amount)
+		e.svarint(l.Amount)
 		e.str(l.Text)
 	}
 	if version == approvalWithRegion {
-		e.dur(p.Retention)
+		e.duration(p.Retention)
 		e.str(p.Region)
 	}
 	return e
@@ -208,20 +208,20 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 			}
 		}
 	}
-	r.Subject = d.u()
+	r.Subject = d.uvarint()
 	if r.Budget = (ledger.BudgetID{Funder: d.str(), Key: d.str()}); !r.Budget.IsZero() {
 		r.Budget.Tenant = tenant
 	}
-	r.Amount, r.Total, r.Currency, r.Rule, r.Digest, r.Version = d.i(), d.i(), d.str(), d.rule(), d.hash(), d.u()
+	r.Amount, r.Total, r.Currency, r.Rule, r.Digest, r.Version = d.svarint(), d.svarint(), d.str(), d.rule(), d.hash(), d.uvarint()
 	r.Proposers, r.State, r.Expires = d.strs(approval.MaxProposers), approval.State(d.bounded(uint64(approval.Done))), d.time()
 	for range d.bounded(approval.MaxStory) {
-		l := approval.Line{At: d.time(), Act: approval.Act(d.bounded(uint64(approval.Performed))), Person: d.str(), Amount: d.i(), Text: d.str()}
+		l := approval.Line{At: d.time(), Act: approval.Act(d.bounded(uint64(approval.Performed))), Person: d.str(), Amount: d.svarint(), Text: d.str()}
 		if r.Story = append(r.Story, l); d.err != nil {
 			break
 		}
 	}
 	if version == approvalWithRegion {
-		r.Command.Policy.Retention, r.Command.Policy.Region = d.dur(), d.str()
+		r.Command.Policy.Retention, r.Command.Policy.Region = d.duration(), d.str()
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

@@ -54,8 +54,8 @@ func (d *dec) point() archive.Point {
 // EncodeBegin encodes a Begin.
 func EncodeBegin(b *Begin) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(b.Seq)
+	e.uvarint(CodecVersion)
+	e.uvarint(b.Seq)
 	e.point(&b.Point)
 	e.time(b.Until)
 	e.balances(&b.Gone)
@@ -68,30 +68,30 @@ func DecodeBegin(v []byte) (b Begin, err error) {
 		return b, nil
 	}
 	d := newDec(v)
-	b = Begin{Seq: d.u(), Point: d.point(), Until: d.time(), Gone: d.balances()}
+	b = Begin{Seq: d.uvarint(), Point: d.point(), Until: d.time(), Gone: d.balances()}
 	return b, d.end()
 }
 
 // EncodeArchiveFile encodes an ArchiveFile.
 func EncodeArchiveFile(f *ArchiveFile) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(uint64(f.Step))
+	e.uvarint(CodecVersion)
+	e.uvarint(uint64(f.Step))
 	e.str(f.Budget.Tenant)
 	e.str(f.Budget.Funder)
 	e.str(f.Budget.Key)
-	e.u(f.Incarnation)
+	e.uvarint(f.Incarnation)
 	e.str(f.Currency)
 	e.time(f.Planned)
 	e.time(f.Until)
 	e = append(e, f.Digest[:]...)
-	e.u(uint64(f.Size))
-	e.u(uint64(len(f.Cuts)))
+	e.uvarint(uint64(f.Size))
+	e.uvarint(uint64(len(f.Cuts)))
 	for i := range f.Cuts {
 		c := &f.Cuts[i]
-		e.u(uint64(c.Bucket))
-		e.u(c.From)
-		e.u(c.To)
+		e.uvarint(uint64(c.Bucket))
+		e.uvarint(c.From)
+		e.uvarint(c.To)
 		e.point(&c.Before)
 		e.point(&c.After)
 	}
@@ -104,11 +104,11 @@ func DecodeArchiveFile(number uint64, v []byte) (*ArchiveFile, error) {
 	f := &ArchiveFile{Step: ArchiveStep(d.bounded(uint64(ArchiveDone)))}
 	f.Number = number
 	f.Budget = ledger.BudgetID{Tenant: d.str(), Funder: d.str(), Key: d.str()}
-	f.Incarnation, f.Currency, f.Planned, f.Until = d.u(), d.str(), d.time(), d.time()
-	f.Digest, f.Size = d.hash(), int64(d.u()) //nolint:gosec // written by this package
+	f.Incarnation, f.Currency, f.Planned, f.Until = d.uvarint(), d.str(), d.time(), d.time()
+	f.Digest, f.Size = d.hash(), int64(d.uvarint()) //nolint:gosec // written by this package
 	f.Cuts = make([]archive.Cut, d.bounded(ledger.MaxBuckets+1))
 	for i := range f.Cuts {
-		f.Cuts[i] = archive.Cut{Bucket: uint16(d.bounded(ledger.Unallocated)), From: d.u(), To: d.u(), Before: d.point(), After: d.point()}
+		f.Cuts[i] = archive.Cut{Bucket: uint16(d.bounded(ledger.Unallocated)), From: d.uvarint(), To: d.uvarint(), Before: d.point(), After: d.point()}
 	}
 	return f, d.end()
 }
@@ -131,7 +131,7 @@ func (s *Keys) ReadArchiveFile(k, v []byte) (*ArchiveFile, error) {
 // EncodePause encodes the time until which the archiver must not delete rows.
 func EncodePause(until time.Time) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.time(until)
 	return e
 }
@@ -153,7 +153,7 @@ type Steady struct{ Since, Last time.Time }
 // EncodeSteady encodes a Steady.
 func EncodeSteady(s *Steady) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.time(s.Since)
 	e.time(s.Last)
 	return e

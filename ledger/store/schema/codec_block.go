@@ -21,9 +21,9 @@ const (
 	MaxDueItems = 256
 )
 
-// blockShort is the compact block encoding. An entry omits its balances if they equal the previous entry's plus its
+// blockCompact is the compact block encoding. An entry omits its balances if they equal the previous entry's plus its
 // delta, and its benefit if it is unchanged.
-const blockShort = 2
+const blockCompact = 2
 
 // BlockWriter encodes the entries that one batch writes to one bucket.
 //
@@ -50,12 +50,12 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	}
 	w.Count++
 	e := &w.Entries
-	e.u(uint64(en.Type))
+	e.uvarint(uint64(en.Type))
 	e.str(en.Order)
 	if en.Order != "" {
 		e.strOrRepeat(en.Benefit, w.prev.benefit)
-		e.u(uint64(en.Attempt))
-		e.u(uint64(en.EventSeq))
+		e.uvarint(uint64(en.Attempt))
+		e.uvarint(uint64(en.EventSeq))
 		w.prev.benefit = en.Benefit
 	}
 	e.balances(&en.Delta)
@@ -66,7 +66,7 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 		e.balances(&en.After)
 	}
 	w.prev.after = en.After
-	e.u(en.RefersTo)
+	e.uvarint(en.RefersTo)
 	e.str(en.Cause)
 	e.str(en.Correlation)
 	e.flag(en.Peer != nil)
@@ -83,9 +83,9 @@ func (w *BlockWriter) Full() bool {
 // Seal returns the block's value and resets the writer.
 func (w *BlockWriter) Seal(prev [32]byte, at time.Time, writer string) []byte {
 	e := enc(make([]byte, 0, len(w.Entries)+64+len(writer)))
-	e.u(blockShort)
-	e.u(w.Count)
-	e.u(w.First)
+	e.uvarint(blockCompact)
+	e.uvarint(w.Count)
+	e.uvarint(w.First)
 	e = append(e, prev[:]...)
 	e.time(at)
 	e.str(writer)
@@ -162,10 +162,10 @@ func EncodePlainPointer(b ledger.BucketID, first uint64) []byte {
 
 func encodePointer(version uint64, b ledger.BucketID, first uint64) []byte {
 	var e enc
-	e.u(version)
+	e.uvarint(version)
 	e.str(b.Budget.Tenant)
 	e.bucketID(b)
-	e.u(first)
+	e.uvarint(first)
 	return e
 }
 
@@ -180,7 +180,7 @@ func DecodePointer(v []byte) (b ledger.BucketID, first uint64, err error) {
 	d, _ := newDecUpTo(v, pointerPlain)
 	tenant := d.str()
 	b = d.bucketID(tenant)
-	first = d.u()
+	first = d.uvarint()
 	return b, first, d.end()
 }
 
@@ -208,10 +208,10 @@ type Verified struct {
 // EncodeVerified encodes a verification checkpoint.
 func EncodeVerified(v *Verified) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(v.Seq)
+	e.uvarint(CodecVersion)
+	e.uvarint(v.Seq)
 	e = append(e, v.Hash[:]...)
-	e.i(v.Time)
+	e.svarint(v.Time)
 	e.balances(&v.Sum)
 	e.time(v.Began)
 	e.flag(v.Through)
@@ -221,9 +221,9 @@ func EncodeVerified(v *Verified) []byte {
 // DecodeVerified decodes a verification checkpoint.
 func DecodeVerified(b []byte) (v Verified, err error) {
 	d := newDec(b)
-	v.Seq = d.u()
+	v.Seq = d.uvarint()
 	v.Hash = d.hash()
-	v.Time = d.i()
+	v.Time = d.svarint()
 	v.Sum = d.balances()
 	v.Began = d.time()
 	v.Through = d.flag()

@@ -22,9 +22,9 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 	case b.Grants != nil:
 		version = bucketWithGrants
 	}
-	e.u(version)
+	e.uvarint(version)
 	e.balances(&b.Balances)
-	e.u(b.Seq)
+	e.uvarint(b.Seq)
 	e = append(e, b.Hash[:]...)
 	e.time(b.Time)
 	if version >= bucketWithGrants {
@@ -39,7 +39,7 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 // DecodeBucket decodes a bucket's balances.
 func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 	d, version := newDecUpTo(v, bucketWithLapsed)
-	b := ledger.Bucket{ID: id, Balances: d.balances(), Seq: d.u(), Hash: d.hash(), Time: d.time()}
+	b := ledger.Bucket{ID: id, Balances: d.balances(), Seq: d.uvarint(), Hash: d.hash(), Time: d.time()}
 	if version >= bucketWithGrants {
 		b.Grants = d.grants()
 	}
@@ -62,24 +62,24 @@ const (
 	budgetWithRegion  = 9
 )
 
-// policy writes the original policy fields; terms writes those added later.
+// policy writes the original policy fields; extendedPolicy writes those added later.
 func (e *enc) policy(p *ledger.Policy) {
-	e.u(uint64(p.LateCommit))
-	e.u(uint64(p.Exhaustion))
-	e.u(uint64(p.OnUnavailable) | uint64(p.Risk)<<1) // packed, because early releases had no risk class
-	e.i(int64(p.OverCommit.Percent))
-	e.i(p.OverCommit.Amount)
+	e.uvarint(uint64(p.LateCommit))
+	e.uvarint(uint64(p.Exhaustion))
+	e.uvarint(uint64(p.OnUnavailable) | uint64(p.Risk)<<1) // packed, because early releases had no risk class
+	e.svarint(int64(p.OverCommit.Percent))
+	e.svarint(p.OverCommit.Amount)
 	e.str(p.ReversalSink.Funder)
 	e.str(p.ReversalSink.Key)
-	e.i(p.MaxLifetime.Milliseconds())
+	e.svarint(p.MaxLifetime.Milliseconds())
 }
 
-func (e *enc) terms(p *ledger.Policy) {
+func (e *enc) extendedPolicy(p *ledger.Policy) {
 	e.str(p.DisplayName)
 	e.time(p.Starts)
 	e.time(p.Ends)
-	e.i(int64(p.AlertSpent))
-	e.dur(p.AlertDry)
+	e.svarint(int64(p.AlertSpent))
+	e.duration(p.AlertDry)
 }
 
 func (d *dec) policy(tenant string, p *ledger.Policy) {
@@ -87,17 +87,17 @@ func (d *dec) policy(tenant string, p *ledger.Policy) {
 	p.Exhaustion = ledger.Exhaustion(d.bounded(uint64(ledger.Strict)))
 	packed := d.bounded(uint64(ledger.SkipBenefit) | uint64(ledger.RiskStrict)<<1)
 	p.OnUnavailable, p.Risk = ledger.OnUnavailable(packed&1), ledger.Risk(packed>>1)
-	p.OverCommit.Percent = int32(d.i())
-	p.OverCommit.Amount = d.i()
+	p.OverCommit.Percent = int32(d.svarint())
+	p.OverCommit.Amount = d.svarint()
 	if sink := (ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}); !sink.IsZero() {
 		p.ReversalSink = sink
 	}
-	p.MaxLifetime = time.Duration(d.i()) * time.Millisecond
+	p.MaxLifetime = time.Duration(d.svarint()) * time.Millisecond
 }
 
-func (d *dec) terms(p *ledger.Policy) {
+func (d *dec) extendedPolicy(p *ledger.Policy) {
 	p.DisplayName, p.Starts, p.Ends = d.str(), d.time(), d.time()
-	p.AlertSpent, p.AlertDry = int32(d.i()), d.dur()
+	p.AlertSpent, p.AlertDry = int32(d.svarint()), d.duration()
 }
 
 // EncodeBudget encodes a budget's definition.
@@ -123,21 +123,21 @@ func EncodeBudget(b *ledger.Budget) []byte {
 	case b.Epoch.Retired != 0:
 		version = budgetWithRetired
 	}
-	e.u(version)
+	e.uvarint(version)
 	e.str(b.Currency)
-	e.u(uint64(b.State))
+	e.uvarint(uint64(b.State))
 	e.policy(p)
-	e.u(uint64(b.Epoch.Number))
-	e.u(uint64(b.Epoch.Buckets))
+	e.uvarint(uint64(b.Epoch.Number))
+	e.uvarint(uint64(b.Epoch.Buckets))
 	e.time(b.Created)
 	e.raw(b.Definition)
 	if version == budgetWithKind || version >= budgetWithFinal {
-		e.u(uint64(b.Kind))
-		e.i(p.Overdraft)
-		e.i(p.DebtCap)
+		e.uvarint(uint64(b.Kind))
+		e.svarint(p.Overdraft)
+		e.svarint(p.DebtCap)
 	}
 	if version >= budgetWithRetired {
-		e.u(uint64(b.Epoch.Retired))
+		e.uvarint(uint64(b.Epoch.Retired))
 	}
 	if version >= budgetWithFinal {
 		e.time(b.Final)
@@ -146,15 +146,15 @@ func EncodeBudget(b *ledger.Budget) []byte {
 		e.strs(b.Limits)
 	}
 	if version >= budgetWithGrace {
-		e.dur(p.RefundGrace)
+		e.duration(p.RefundGrace)
 	}
 	if version >= budgetWithVersion {
-		e.u(b.Version)
+		e.uvarint(b.Version)
 		e.str(b.Changed)
-		e.terms(p)
+		e.extendedPolicy(p)
 	}
 	if version >= budgetWithArchive {
-		e.dur(p.Retention)
+		e.duration(p.Retention)
 	}
 	if version == budgetWithRegion {
 		e.str(p.Region)
@@ -183,7 +183,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 		if b.Kind = ledger.BudgetKind(d.bounded(uint64(ledger.KindWallet))); b.Kind == ledger.KindPromotion && version == budgetWithKind {
 			d.fail(ErrValue) // would have been encoded as version 1
 		}
-		p.Overdraft, p.DebtCap = d.i(), d.i()
+		p.Overdraft, p.DebtCap = d.svarint(), d.svarint()
 	}
 	if version >= budgetWithRetired {
 		if b.Epoch.Retired = uint16(d.bounded(ledger.MaxBuckets - uint64(b.Epoch.Buckets))); b.Epoch.Retired == 0 && version == budgetWithRetired {
@@ -197,16 +197,16 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 		b.Limits = d.strs(ledger.MaxLimits)
 	}
 	if version >= budgetWithGrace {
-		if p.RefundGrace = d.dur(); p.RefundGrace == 0 && version == budgetWithGrace {
+		if p.RefundGrace = d.duration(); p.RefundGrace == 0 && version == budgetWithGrace {
 			d.fail(ErrValue) // would have used an earlier version
 		}
 	}
 	if version >= budgetWithVersion {
-		b.Version, b.Changed = d.u(), d.str()
-		d.terms(p)
+		b.Version, b.Changed = d.uvarint(), d.str()
+		d.extendedPolicy(p)
 	}
 	if version >= budgetWithArchive {
-		p.Retention = d.dur()
+		p.Retention = d.duration()
 	}
 	if version == budgetWithRegion {
 		if p.Region = d.str(); p.Region == "" {
@@ -238,27 +238,27 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	case r.Grants != nil:
 		version = receiptWithGrants
 	}
-	e.u(version)
-	e.u(uint64(r.Op))
+	e.uvarint(version)
+	e.uvarint(uint64(r.Op))
 	e.str(r.Budget.Funder)
 	e.str(r.Budget.Key)
 	e.raw(r.Request)
-	e.u(uint64(r.State))
+	e.uvarint(uint64(r.State))
 	e.balances(&r.Totals)
 	e.time(r.At)
-	e.u(uint64(r.Epoch.Number))
-	e.u(uint64(r.Epoch.Buckets))
-	e.u(uint64(r.Epoch.Retired))
+	e.uvarint(uint64(r.Epoch.Number))
+	e.uvarint(uint64(r.Epoch.Buckets))
+	e.uvarint(uint64(r.Epoch.Retired))
 	e.policy(&r.Policy)
-	e.i(r.Policy.Overdraft)
-	e.i(r.Policy.DebtCap)
-	e.dur(r.Policy.RefundGrace)
-	e.terms(&r.Policy)
+	e.svarint(r.Policy.Overdraft)
+	e.svarint(r.Policy.DebtCap)
+	e.duration(r.Policy.RefundGrace)
+	e.extendedPolicy(&r.Policy)
 	e.strs(r.Limits)
-	e.u(r.Version)
+	e.uvarint(r.Version)
 	e.str(r.Previous)
 	if version >= receiptWithArchive {
-		e.dur(r.Policy.Retention)
+		e.duration(r.Policy.Retention)
 		e.flag(r.Grants != nil)
 	}
 	if r.Grants != nil {
@@ -286,14 +286,14 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	}
 	if version >= receiptWithPolicy {
 		d.policy(tenant, &r.Policy)
-		r.Policy.Overdraft, r.Policy.DebtCap, r.Policy.RefundGrace = d.i(), d.i(), d.dur()
-		d.terms(&r.Policy)
+		r.Policy.Overdraft, r.Policy.DebtCap, r.Policy.RefundGrace = d.svarint(), d.svarint(), d.duration()
+		d.extendedPolicy(&r.Policy)
 		r.Limits = d.strs(ledger.MaxLimits)
-		r.Version, r.Previous = d.u(), d.str()
+		r.Version, r.Previous = d.uvarint(), d.str()
 	}
 	hasGrants := version == receiptWithGrants
 	if version >= receiptWithArchive {
-		r.Policy.Retention, hasGrants = d.dur(), d.flag()
+		r.Policy.Retention, hasGrants = d.duration(), d.flag()
 	}
 	if hasGrants {
 		r.Grants = d.grants()

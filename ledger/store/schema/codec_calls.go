@@ -55,8 +55,8 @@ func (c *Calls) Join(o *Calls) {
 // EncodeCalls encodes a Calls record.
 func EncodeCalls(c *Calls) []byte {
 	e := enc(make([]byte, 0, 64+len(c.Detail)))
-	e.u(CodecVersion)
-	e.u(c.Count)
+	e.uvarint(CodecVersion)
+	e.uvarint(c.Count)
 	e.time(c.First)
 	e.timeFrom(c.First, c.Last)
 	e.str(c.Detail)
@@ -67,7 +67,7 @@ func EncodeCalls(c *Calls) []byte {
 // DecodeCalls decodes a Calls record.
 func DecodeCalls(k CallKey, v []byte) (Calls, error) {
 	d := newDec(v)
-	c := Calls{CallKey: k, Count: d.u(), First: d.time()}
+	c := Calls{CallKey: k, Count: d.uvarint(), First: d.time()}
 	c.Last, c.Detail, c.Correlations = d.timeFrom(c.First), d.str(), d.strs(maxCallIDs)
 	return c, d.end()
 }
@@ -78,15 +78,15 @@ type CallRing struct{ Generation, Bytes uint64 }
 // EncodeCallRing encodes a CallRing.
 func EncodeCallRing(r CallRing) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(r.Generation)
-	e.u(r.Bytes)
+	e.uvarint(CodecVersion)
+	e.uvarint(r.Generation)
+	e.uvarint(r.Bytes)
 	return e
 }
 
 // DecodeCallRing decodes a CallRing.
 func DecodeCallRing(v []byte) (CallRing, error) {
 	d := newDec(v)
-	r := CallRing{Generation: d.bounded(CallGenerations - 1), Bytes: d.u()}
+	r := CallRing{Generation: d.bounded(CallGenerations - 1), Bytes: d.uvarint()}
 	return r, d.end()
 }

@@ -14,14 +14,14 @@ const caseWithBudget = CodecVersion + 1
 // EncodeCaseFile encodes a case.
 func EncodeCaseFile(c *casefile.Case) []byte {
 	var e enc
-	e.u(caseWithBudget)
-	e.u(uint64(c.Kind))
+	e.uvarint(caseWithBudget)
+	e.uvarint(uint64(c.Kind))
 	e.str(c.Subject)
 	e.str(c.Order)
-	e.i(c.Amount)
+	e.svarint(c.Amount)
 	e.str(c.Currency)
 	e.str(c.Evidence)
-	e.u(uint64(c.State))
+	e.uvarint(uint64(c.State))
 	e.time(c.Closed)
 	e.str(c.Resolution)
 	e.str(c.Budget.Funder)
@@ -41,7 +41,7 @@ func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 	}
 	d, version := newDecUpTo(row.Value, caseWithBudget)
 	c.Kind = casefile.Kind(d.bounded(255))
-	c.Subject, c.Order, c.Amount, c.Currency, c.Evidence = d.str(), d.str(), d.i(), d.str(), d.str()
+	c.Subject, c.Order, c.Amount, c.Currency, c.Evidence = d.str(), d.str(), d.svarint(), d.str(), d.str()
 	c.State, c.Closed, c.Resolution = casefile.State(d.bounded(255)), d.time(), d.str()
 	if version == caseWithBudget {
 		c.Budget = ledger.BudgetID{Funder: d.str(), Key: d.str()}
@@ -59,7 +59,7 @@ func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 // EncodeOpened encodes the time at which a case was opened.
 func EncodeOpened(t time.Time) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.time(t)
 	return e
 }

@@ -18,7 +18,7 @@ type Leader struct {
 	Beats uint64
 }
 
-// FenceOff returns the rejection for work that was started in a term other than l's.
+// FenceOff returns the FENCED rejection for work that was started in a term other than the leader's.
 func (l Leader) FenceOff(term uint64) *ledger.Rejection {
 	return l.Refuse(term, "is not the current one", fmt.Sprint(l.Term))
 }
@@ -39,8 +39,8 @@ func (l Leader) Refuse(term uint64, reason, allowed string) *ledger.Rejection {
 // EncodeLeader encodes the leader's row.
 func EncodeLeader(l Leader) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(l.Term)
+	e.uvarint(CodecVersion)
+	e.uvarint(l.Term)
 	e.str(l.Node)
 	e.time(l.Since)
 	return e
@@ -49,7 +49,7 @@ func EncodeLeader(l Leader) []byte {
 // DecodeLeader decodes the leader's row.
 func DecodeLeader(v []byte) (Leader, error) {
 	d := newDec(v)
-	l := Leader{Term: d.u(), Node: d.str(), Since: d.time()}
+	l := Leader{Term: d.uvarint(), Node: d.str(), Since: d.time()}
 	return l, d.end()
 }
 
@@ -82,14 +82,14 @@ type Member struct {
 // EncodeMember encodes a node's heartbeat.
 func EncodeMember(m *Member) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(m.Address)
-	e.u(m.Run)
-	e.u(m.Beat)
+	e.uvarint(m.Run)
+	e.uvarint(m.Beat)
 	e.flag(m.Draining)
-	e.u(m.Buckets)
-	e.u(m.Term)
-	e.u(uint64(len(m.Sees)))
+	e.uvarint(m.Buckets)
+	e.uvarint(m.Term)
+	e.uvarint(uint64(len(m.Sees)))
 	for _, n := range m.Sees {
 		e.str(n)
 	}
@@ -99,7 +99,7 @@ func EncodeMember(m *Member) []byte {
 // DecodeMember decodes a node's heartbeat.
 func DecodeMember(node string, v []byte) (Member, error) {
 	d := newDec(v)
-	m := Member{Node: node, Address: d.str(), Run: d.u(), Beat: d.u(), Draining: d.flag(), Buckets: d.u(), Term: d.u()}
+	m := Member{Node: node, Address: d.str(), Run: d.uvarint(), Beat: d.uvarint(), Draining: d.flag(), Buckets: d.uvarint(), Term: d.uvarint()}
 	for range d.bounded(MaxMembers) {
 		m.Sees = append(m.Sees, d.str())
 	}
@@ -117,7 +117,7 @@ type Session struct {
 // EncodeSession encodes a session.
 func EncodeSession(s *Session) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(s.Token)
 	e = append(e, s.Sum[:]...)
 	e.time(s.Ends)

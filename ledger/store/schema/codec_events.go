@@ -12,13 +12,13 @@ import (
 
 // position writes a position without its partition, which is in the key.
 func (e *enc) position(p event.Position) {
-	e.u(p.Incarnation)
+	e.uvarint(p.Incarnation)
 	*e = append(*e, p.Stamp[:]...)
-	e.u(uint64(p.Index))
+	e.uvarint(uint64(p.Index))
 }
 
 func (d *dec) position(partition uint64) event.Position {
-	p := event.Position{Incarnation: d.u(), Partition: partition}
+	p := event.Position{Incarnation: d.uvarint(), Partition: partition}
 	copy(p.Stamp[:], d.take(event.StampSize))
 	p.Index = uint32(d.bounded(WholeBlock))
 	return p
@@ -27,19 +27,19 @@ func (d *dec) position(partition uint64) event.Position {
 // EncodeSink encodes a sink.
 func EncodeSink(s *Sink) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(uint64(s.State))
-	e.u(s.Version)
+	e.uvarint(CodecVersion)
+	e.uvarint(uint64(s.State))
+	e.uvarint(s.Version)
 	e.time(s.Created)
 	e.time(s.Changed)
 	e.str(s.Reason)
 	e.raw(s.Config)
-	e.u(uint64(len(s.Filter.Budgets)))
+	e.uvarint(uint64(len(s.Filter.Budgets)))
 	for _, b := range s.Filter.Budgets {
 		e.str(b.Funder)
 		e.str(b.Key)
 	}
-	e.u(uint64(len(s.Filter.Types)))
+	e.uvarint(uint64(len(s.Filter.Types)))
 	for _, t := range s.Filter.Types {
 		e.str(t)
 	}
@@ -54,7 +54,7 @@ func DecodeSink(id SinkID, v []byte) (*Sink, error) {
 	if s.State == 0 {
 		d.fail(ErrValue)
 	}
-	s.Version = d.u()
+	s.Version = d.uvarint()
 	s.Created, s.Changed = d.time(), d.time()
 	s.Reason, s.Config = d.str(), d.raw()
 	s.Filter.Tenant = id.Tenant
@@ -71,11 +71,11 @@ func DecodeSink(id SinkID, v []byte) (*Sink, error) {
 // EncodeCursor encodes a sink's cursor.
 func EncodeCursor(c *Cursor) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.position(c.At)
-	e.u(c.Moves)
-	e.u(c.Delivered)
-	e.u(c.Parked)
+	e.uvarint(c.Moves)
+	e.uvarint(c.Delivered)
+	e.uvarint(c.Parked)
 	e.str(c.Trouble)
 	e.time(c.Since)
 	return e
@@ -85,7 +85,7 @@ func EncodeCursor(c *Cursor) []byte {
 func DecodeCursor(partition uint64, v []byte) (c Cursor, err error) {
 	d := newDec(v)
 	c.At = d.position(partition)
-	c.Moves, c.Delivered, c.Parked = d.u(), d.u(), d.u()
+	c.Moves, c.Delivered, c.Parked = d.uvarint(), d.uvarint(), d.uvarint()
 	c.Trouble, c.Since = d.str(), d.time()
 	return c, d.end()
 }
@@ -93,45 +93,45 @@ func DecodeCursor(partition uint64, v []byte) (c Cursor, err error) {
 // EncodeRelayLease encodes a relay's lease.
 func EncodeRelayLease(l *RelayLease) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(l.Token)
 	e.str(l.Node)
-	e.u(l.Epoch)
-	e.u(l.Beat)
+	e.uvarint(l.Epoch)
+	e.uvarint(l.Beat)
 	return e
 }
 
 // DecodeRelayLease decodes a relay's lease.
 func DecodeRelayLease(partition uint64, v []byte) (RelayLease, error) {
 	d := newDec(v)
-	l := RelayLease{Partition: partition, Token: d.str(), Node: d.str(), Epoch: d.u(), Beat: d.u()}
+	l := RelayLease{Partition: partition, Token: d.str(), Node: d.str(), Epoch: d.uvarint(), Beat: d.uvarint()}
 	return l, d.end()
 }
 
 // EncodeRelayMember encodes a relay's heartbeat.
 func EncodeRelayMember(m *RelayMember) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(m.Node)
-	e.u(m.Beat)
+	e.uvarint(m.Beat)
 	return e
 }
 
 // DecodeRelayMember decodes a relay's heartbeat.
 func DecodeRelayMember(token string, v []byte) (RelayMember, error) {
 	d := newDec(v)
-	m := RelayMember{Token: token, Node: d.str(), Beat: d.u()}
+	m := RelayMember{Token: token, Node: d.str(), Beat: d.uvarint()}
 	return m, d.end()
 }
 
 // EncodeParkedKey encodes a parked key.
 func EncodeParkedKey(k *ParkedKey) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.time(k.Since)
 	e.str(k.Reason)
-	e.u(uint64(k.Tries))
-	e.u(k.Events)
+	e.uvarint(uint64(k.Tries))
+	e.uvarint(k.Events)
 	return e
 }
 
@@ -140,7 +140,7 @@ func DecodeParkedKey(partition uint64, name string, v []byte) (k ParkedKey, err 
 	d := newDec(v)
 	k = ParkedKey{Partition: partition, Key: name, Since: d.time(), Reason: d.str()}
 	k.Tries = uint32(d.bounded(1<<32 - 1))
-	k.Events = d.u()
+	k.Events = d.uvarint()
 	return k, d.end()
 }
 
@@ -161,7 +161,7 @@ func EncodeSkip(s *SkippedEvent) []byte {
 func DecodeSkip(at event.Position, v []byte) (s SkippedEvent, err error) {
 	d := newDec(v)
 	tenant := d.str()
-	s = SkippedEvent{At: at, Bucket: d.bucketID(tenant), First: d.u()}
+	s = SkippedEvent{At: at, Bucket: d.bucketID(tenant), First: d.uvarint()}
 	s.Key, s.Reason, s.Time = d.str(), d.str(), d.time()
 	return s, d.end()
 }
@@ -169,7 +169,7 @@ func DecodeSkip(at event.Position, v []byte) (s SkippedEvent, err error) {
 // EncodePosition encodes a position without its partition, which is in the row's key.
 func EncodePosition(p event.Position) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.position(p)
 	return e
 }
@@ -191,15 +191,15 @@ func (s *Keys) PositionIn(v kv.Value, partition uint64) (event.Position, error) 
 // EncodeTrimmedBlock encodes the block up to which a bucket's pointers were trimmed.
 func EncodeTrimmedBlock(first uint64) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(first)
+	e.uvarint(CodecVersion)
+	e.uvarint(first)
 	return e
 }
 
 // DecodeTrimmedBlock decodes the block up to which a bucket's pointers were trimmed.
 func DecodeTrimmedBlock(v []byte) (uint64, error) {
 	d := newDec(v)
-	first := d.u()
+	first := d.uvarint()
 	return first, d.end()
 }
 

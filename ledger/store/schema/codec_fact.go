@@ -9,7 +9,8 @@ import (
 // Encoding versions of a fact.
 const (
 	factWithUser = CodecVersion + 1 // adds the submitting user
-	// factWithStake adds the amount at stake. Its sources, recorded carts and View.Archived, exist only in format 3.
+	// factWithStake adds the amount at stake. It is written only in store format 3, since the amount comes from
+	// format 3 data.
 	factWithStake = CodecVersion + 2
 )
 
@@ -23,12 +24,12 @@ func EncodeFact(r *fact.Row) []byte {
 	case r.By != "":
 		version = factWithUser
 	}
-	e.u(version)
-	e.u(uint64(r.State))
-	e.u(uint64(r.Version))
-	e.u(uint64(r.Kind))
+	e.uvarint(version)
+	e.uvarint(uint64(r.State))
+	e.uvarint(uint64(r.Version))
+	e.uvarint(uint64(r.Kind))
 	e.str(r.Ref)
-	e.u(uint64(r.Attempt))
+	e.uvarint(uint64(r.Attempt))
 	e.str(r.Currency)
 	e.str(r.Correlation)
 	e.lines(r.Lines)
@@ -38,9 +39,9 @@ func EncodeFact(r *fact.Row) []byte {
 	e.time(r.Settled)
 	e.time(r.Deadline)
 	e.time(r.Due)
-	e.u(uint64(r.Tries))
+	e.uvarint(uint64(r.Tries))
 	e.str(r.Resolution)
-	e.u(uint64(len(r.Effects)))
+	e.uvarint(uint64(len(r.Effects)))
 	for i := range r.Effects {
 		e.effect(&r.Effects[i])
 	}
@@ -48,24 +49,24 @@ func EncodeFact(r *fact.Row) []byte {
 		e.str(r.By)
 	}
 	if version >= factWithStake {
-		e.i(r.Stake.Amount)
+		e.svarint(r.Stake.Amount)
 		e.str(r.Stake.Currency)
 	}
 	return e
 }
 
 func (e *enc) lines(lines []fact.Line) {
-	e.u(uint64(len(lines)))
+	e.uvarint(uint64(len(lines)))
 	for _, l := range lines {
 		e.str(l.Benefit)
-		e.u(uint64(l.Attempt))
-		e.i(l.Amount)
+		e.uvarint(uint64(l.Attempt))
+		e.svarint(l.Amount)
 	}
 }
 
 func (d *dec) lines(limit uint64) (lines []fact.Line) {
 	for range d.bounded(limit) {
-		if lines = append(lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.i()}); d.err != nil {
+		if lines = append(lines, fact.Line{Benefit: d.str(), Attempt: d.u32(), Amount: d.svarint()}); d.err != nil {
 			break
 		}
 	}
@@ -73,22 +74,22 @@ func (d *dec) lines(limit uint64) (lines []fact.Line) {
 }
 
 func (e *enc) effect(f *fact.Effect) {
-	e.u(uint64(f.Op))
+	e.uvarint(uint64(f.Op))
 	e.str(f.Benefit)
-	e.u(uint64(f.Attempt))
+	e.uvarint(uint64(f.Attempt))
 	o := &f.Outcome
-	e.u(uint64(o.State))
-	e.i(o.Amount)
-	e.i(o.Held)
-	e.i(o.Committed)
-	e.i(o.Reversed)
+	e.uvarint(uint64(o.State))
+	e.svarint(o.Amount)
+	e.svarint(o.Held)
+	e.svarint(o.Committed)
+	e.svarint(o.Reversed)
 	e.time(o.Expires)
 	e.time(o.At)
 	e.flag(!o.Bucket.Budget.IsZero())
 	if !o.Bucket.Budget.IsZero() {
 		e.bucketID(o.Bucket)
 	}
-	e.u(o.Seq)
+	e.uvarint(o.Seq)
 	e.flag(o.Late)
 }
 
@@ -120,7 +121,7 @@ func DecodeFact(order string, id fact.ID, v []byte) (fact.Row, error) {
 		r.By = d.str()
 	}
 	if version >= factWithStake {
-		r.Stake = fact.Stake{Amount: d.i(), Currency: d.str()}
+		r.Stake = fact.Stake{Amount: d.svarint(), Currency: d.str()}
 	}
 	return r, d.end()
 }
@@ -129,12 +130,12 @@ func (d *dec) effect(tenant string) fact.Effect {
 	f := fact.Effect{Op: d.op(), Benefit: d.str(), Attempt: uint32(d.bounded(1<<32 - 1))}
 	o := &f.Outcome
 	o.State = d.state()
-	o.Amount, o.Held, o.Committed, o.Reversed = d.i(), d.i(), d.i(), d.i()
+	o.Amount, o.Held, o.Committed, o.Reversed = d.svarint(), d.svarint(), d.svarint(), d.svarint()
 	o.Expires, o.At = d.time(), d.time()
 	if d.flag() {
 		o.Bucket = d.bucketID(tenant)
 	}
-	o.Seq = d.u()
+	o.Seq = d.uvarint()
 	o.Late = d.flag()
 	return f
 }
@@ -154,7 +155,7 @@ func DecodeInbox(v []byte) (order string, err error) {
 // EncodeInbox encodes an inbox row, which holds a fact's order ID.
 func EncodeInbox(order string) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(order)
 	return e
 }

@@ -4,15 +4,15 @@ import "github.com/coffer-ledger/coffer/ledger"
 
 // grants writes the grants of a wallet or receipt.
 func (e *enc) grants(grants []ledger.Grant) {
-	e.u(uint64(len(grants)))
+	e.uvarint(uint64(len(grants)))
 	for i := range grants {
 		g := &grants[i]
-		e.u(g.Seq)
+		e.uvarint(g.Seq)
 		e.str(g.Key)
-		e.u(uint64(g.Priority))
+		e.uvarint(uint64(g.Priority))
 		e.time(g.Expires)
 		e.strs(g.Kinds)
-		e.i(g.Amount)
+		e.svarint(g.Amount)
 	}
 }
 
@@ -21,7 +21,7 @@ func (d *dec) grants() []ledger.Grant {
 	n := d.bounded(2 * ledger.MaxGrants) // a late commit draws on both expired and current grants
 	grants := make([]ledger.Grant, 0, n)
 	for range n {
-		g := ledger.Grant{Seq: d.u(), Key: d.internedStr(), Priority: uint16(d.bounded(ledger.MaxPriority)), Expires: d.time(), Kinds: d.strs(ledger.MaxKinds), Amount: d.i()}
+		g := ledger.Grant{Seq: d.uvarint(), Key: d.internedStr(), Priority: uint16(d.bounded(ledger.MaxPriority)), Expires: d.time(), Kinds: d.strs(ledger.MaxKinds), Amount: d.svarint()}
 		if d.err != nil {
 			break
 		}

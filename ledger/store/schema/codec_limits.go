@@ -5,7 +5,7 @@ import (
 )
 
 func (e *enc) strs(all []string) {
-	e.u(uint64(len(all)))
+	e.uvarint(uint64(len(all)))
 	for _, s := range all {
 		e.str(s)
 	}
@@ -21,18 +21,18 @@ func (d *dec) strs(limit uint64) []string {
 
 // uses writes an attempt's attributes and limit usage.
 func (e *enc) uses(a *ledger.Attempt) {
-	e.u(uint64(len(a.Attributes)))
+	e.uvarint(uint64(len(a.Attributes)))
 	for _, at := range a.Attributes {
 		e.str(at.Name)
 		e.str(at.Value)
 	}
-	e.u(uint64(len(a.Uses)))
+	e.uvarint(uint64(len(a.Uses)))
 	for i := range a.Uses {
 		u := &a.Uses[i]
 		e.str(u.Limit)
 		e.timeFrom(a.Created, u.Created)
 		e.timeFrom(a.Created, u.Window)
-		e.u(uint64(u.Of))
+		e.uvarint(uint64(u.Of))
 		e.flag(u.Money)
 	}
 }
@@ -50,17 +50,17 @@ func (d *dec) uses(a *ledger.Attempt) {
 
 // limitsReached writes the limits that a rejection reported.
 func (e *enc) limitsReached(all []ledger.LimitReached) {
-	e.u(uint64(len(all)))
+	e.uvarint(uint64(len(all)))
 	for i := range all {
 		r := &all[i]
 		e.str(r.Limit)
-		e.u(uint64(len(r.Subject)))
+		e.uvarint(uint64(len(r.Subject)))
 		for _, a := range r.Subject {
 			e.str(a.Name)
 			e.str(a.Value)
 		}
-		e.i(r.Left)
-		e.i(r.Max)
+		e.svarint(r.Left)
+		e.svarint(r.Max)
 		e.str(r.Currency)
 		e.time(r.Renews)
 	}
@@ -74,7 +74,7 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 		for range d.bounded(ledger.MaxAttributes) {
 			r.Subject = append(r.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}
-		r.Left, r.Max, r.Currency, r.Renews = d.i(), d.i(), d.str(), d.time()
+		r.Left, r.Max, r.Currency, r.Renews = d.svarint(), d.svarint(), d.str(), d.time()
 	}
 	return all
 }
@@ -82,21 +82,21 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 // EncodeLimit encodes a limit.
 func EncodeLimit(l *ledger.Limit) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.time(l.Created)
-	e.u(l.Version)
+	e.uvarint(l.Version)
 	e.str(l.Currency)
 	e.strs(l.By)
-	e.i(l.Max)
-	e.u(uint64(len(l.Exceptions)))
+	e.svarint(l.Max)
+	e.uvarint(uint64(len(l.Exceptions)))
 	for _, x := range l.Exceptions {
-		e.u(uint64(len(x.Subject)))
+		e.uvarint(uint64(len(x.Subject)))
 		for _, a := range x.Subject { // the names are in l.By
 			e.str(a.Value)
 		}
-		e.i(x.Max)
+		e.svarint(x.Max)
 	}
-	e.u(uint64(l.Per))
+	e.uvarint(uint64(l.Per))
 	e.str(l.Zone)
 	e.time(l.Starts)
 	e.time(l.Ends)
@@ -107,14 +107,14 @@ func EncodeLimit(l *ledger.Limit) []byte {
 // DecodeLimit decodes a limit.
 func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
 	d := newDec(v)
-	l := &ledger.Limit{Tenant: tenant, Name: name, Created: d.time(), Version: d.u(), Currency: d.str(), By: d.strs(ledger.MaxAttributes), Max: d.i()}
+	l := &ledger.Limit{Tenant: tenant, Name: name, Created: d.time(), Version: d.uvarint(), Currency: d.str(), By: d.strs(ledger.MaxAttributes), Max: d.svarint()}
 	l.Exceptions = make([]ledger.Exception, d.bounded(ledger.MaxExceptions))
 	for i := range l.Exceptions {
 		x := &l.Exceptions[i]
 		for j := range d.bounded(uint64(len(l.By))) {
 			x.Subject = append(x.Subject, ledger.Attribute{Name: l.By[j], Value: d.str()})
 		}
-		x.Max = d.i()
+		x.Max = d.svarint()
 	}
 	l.Per = ledger.Period(d.bounded(uint64(ledger.PerYear)))
 	l.Zone, l.Starts, l.Ends, l.Paused = d.str(), d.time(), d.time(), d.flag()

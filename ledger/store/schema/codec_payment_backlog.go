@@ -19,25 +19,25 @@ func (s *Keys) PaymentBacklogOf(tenant, id string) kv.Range {
 // EncodeBacklog encodes a backlog.
 func EncodeBacklog(l *payment.Backlog) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(l.Order)
 	e.str(l.Currency)
 	e.flag(l.Overflow)
-	e.u(uint64(len(l.Notices)))
+	e.uvarint(uint64(len(l.Notices)))
 	for _, n := range l.Notices {
 		e.flag(n.Report != nil)
 		if r := n.Report; r != nil {
 			e.str(r.Refund)
-			e.u(uint64(r.Result))
-			e.u(uint64(r.Source))
+			e.uvarint(uint64(r.Result))
+			e.uvarint(uint64(r.Source))
 			e.str(r.Ref)
 			e.str(r.Code)
 			e.str(r.Text)
-			e.i(r.Amount)
+			e.svarint(r.Amount)
 			continue
 		}
 		e.str(n.Return.ID)
-		e.i(n.Return.Amount)
+		e.svarint(n.Return.Amount)
 		e.flag(n.Return.Taken)
 		e.lines(n.Return.Lines)
 	}
@@ -58,7 +58,7 @@ func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 	for range d.bounded(payment.MaxNotices) {
 		if d.flag() {
 			r := payment.Report{
-				Refund: d.str(), Result: payment.Result(d.bounded(255)), Source: payment.Source(d.bounded(255)), Ref: d.str(), Code: d.str(), Text: d.str(), Amount: d.i(),
+				Refund: d.str(), Result: payment.Result(d.bounded(255)), Source: payment.Source(d.bounded(255)), Ref: d.str(), Code: d.str(), Text: d.str(), Amount: d.svarint(),
 			}
 			if !r.Result.Valid() || !r.Source.Valid() {
 				d.fail(ErrValue)
@@ -66,7 +66,7 @@ func (s *Keys) DecodeBacklogRow(row kv.KeyValue) (payment.Backlog, error) {
 			l.Notices = append(l.Notices, payment.Notice{Report: &r})
 			continue
 		}
-		r := payment.Return{ID: d.str(), Amount: d.i(), Taken: d.flag()}
+		r := payment.Return{ID: d.str(), Amount: d.svarint(), Taken: d.flag()}
 		r.Lines = d.lines(payment.MaxRefundLines)
 		l.Notices = append(l.Notices, payment.Notice{Return: &r})
 	}

@@ -27,9 +27,9 @@ type Reader struct {
 	B   []byte
 	Bad bool
 
-	longForm bool // the block uses encoding version 1
-	after    ledger.Balances
-	benefit  []byte
+	legacyEncoding bool // the block uses encoding version 1
+	after          ledger.Balances
+	benefit        []byte
 }
 
 // End returns an error if decoding failed or bytes remain.
@@ -43,7 +43,7 @@ func (c *Reader) End() error {
 	return nil
 }
 
-func (c *Reader) u() uint64 {
+func (c *Reader) uvarint() uint64 {
 	if len(c.B) > 0 && c.B[0] < 0x80 { // fast path for one-byte values
 		v := c.B[0]
 		c.B = c.B[1:]
@@ -62,10 +62,10 @@ func (c *Reader) varint() uint64 {
 	return v
 }
 
-func (c *Reader) i() int64 { return unzigzag(c.u()) }
+func (c *Reader) svarint() int64 { return unzigzag(c.uvarint()) }
 
 func (c *Reader) bounded(limit uint64) uint64 {
-	v := c.u()
+	v := c.uvarint()
 	if v > limit {
 		c.Bad, c.B = true, nil
 		return 0
@@ -84,16 +84,16 @@ func (c *Reader) take(n uint64) []byte {
 }
 
 func (c *Reader) balances(b *ledger.Balances) {
-	b.Funded, b.Available, b.Reserved, b.Committed, b.Reversed = c.i(), c.i(), c.i(), c.i(), c.i()
+	b.Funded, b.Available, b.Reserved, b.Committed, b.Reversed = c.svarint(), c.svarint(), c.svarint(), c.svarint(), c.svarint()
 }
 
 // Entry decodes the next entry, as written by BlockWriter.Add, into e.
 func (c *Reader) Entry(e *RawEntry) {
 	e.Kind = ledger.EntryType(c.bounded(255))
-	e.Order = c.take(c.u())
+	e.Order = c.take(c.uvarint())
 	e.Benefit, e.Attempt, e.EventSeq = nil, 0, 0
 	if len(e.Order) > 0 {
-		if n := c.u(); c.longForm {
+		if n := c.uvarint(); c.legacyEncoding {
 			c.benefit = c.take(n)
 		} else if n > 0 {
 			c.benefit = c.take(n - 1)
@@ -103,7 +103,7 @@ func (c *Reader) Entry(e *RawEntry) {
 		e.EventSeq = uint32(c.bounded(1<<32 - 1))
 	}
 	c.balances(&e.Delta)
-	if derivable := !c.longForm && c.bounded(1) == 1; derivable {
+	if derivable := !c.legacyEncoding && c.bounded(1) == 1; derivable {
 		var ok bool
 		e.After, ok = c.after.Add(e.Delta)
 		c.Bad = c.Bad || !ok
@@ -111,14 +111,14 @@ func (c *Reader) Entry(e *RawEntry) {
 		c.balances(&e.After)
 	}
 	c.after = e.After
-	e.RefersTo = c.u()
-	e.Cause = c.take(c.u())
-	e.Correlation = c.take(c.u())
+	e.RefersTo = c.uvarint()
+	e.Cause = c.take(c.uvarint())
+	e.Correlation = c.take(c.uvarint())
 	e.Place = nil
 	if c.bounded(1) == 1 {
 		from := c.B
-		e.PeerFunder = c.take(c.u())
-		e.PeerKey = c.take(c.u())
+		e.PeerFunder = c.take(c.uvarint())
+		e.PeerKey = c.take(c.uvarint())
 		e.PeerIndex = uint16(c.bounded(ledger.Unallocated))
 		if !c.Bad {
 			e.Place = from[:len(from)-len(c.B)]
@@ -166,12 +166,12 @@ func (h *BlockHeader) At() time.Time {
 
 // ReadHeader decodes the header of a block's value.
 func ReadHeader(v []byte) (h BlockHeader, err error) {
-	d, version := newDecUpTo(v, blockShort)
-	h.Count, h.First, h.Prev, h.Time, h.Writer = d.bounded(maxBlockEntries), d.u(), d.hash(), d.i(), d.take(d.u())
+	d, version := newDecUpTo(v, blockCompact)
+	h.Count, h.First, h.Prev, h.Time, h.Writer = d.bounded(maxBlockEntries), d.uvarint(), d.hash(), d.svarint(), d.take(d.uvarint())
 	if h.Count == 0 {
 		d.fail(ErrValue)
 	}
-	h.Entries = Reader{B: d.b, longForm: version < blockShort}
+	h.Entries = Reader{B: d.b, legacyEncoding: version < blockCompact}
 	return h, d.err
 }
 

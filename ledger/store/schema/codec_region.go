@@ -12,7 +12,7 @@ import (
 // EncodeRegion encodes a peer region.
 func EncodeRegion(r *region.Region) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(r.Address)
 	e.flag(r.Drained)
 	e.time(r.Seen)
@@ -36,13 +36,13 @@ func (s *Keys) DecodeRegion(row kv.KeyValue) (region.Region, error) {
 // EncodeTransfer encodes a pending transfer to another region.
 func EncodeTransfer(m *region.Pending) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(m.Budget.Funder)
 	e.str(m.Budget.Key)
-	e.i(m.Amount)
+	e.svarint(m.Amount)
 	e.str(m.Currency)
 	e.time(m.Sent)
-	e.u(uint64(m.Tries))
+	e.uvarint(uint64(m.Tries))
 	e.str(m.Error)
 	return e
 }
@@ -56,7 +56,7 @@ func (s *Keys) DecodeTransfer(row kv.KeyValue) (region.Pending, error) {
 	}
 	d := newDec(row.Value)
 	m.Budget = ledger.BudgetID{Tenant: tenant, Funder: d.str(), Key: d.str()}
-	m.Amount, m.Currency, m.Sent, m.Due = d.i(), d.str(), d.time(), due
+	m.Amount, m.Currency, m.Sent, m.Due = d.svarint(), d.str(), d.time(), due
 	m.Tries, m.Error = uint32(d.bounded(1<<32-1)), d.str()
 	var ok bool
 	if m.Transfer, ok = ledger.TransferOf(key); !ok {
@@ -68,14 +68,14 @@ func (s *Keys) DecodeTransfer(row kv.KeyValue) (region.Pending, error) {
 // EncodeRegionShare encodes a region's share of a budget.
 func EncodeRegionShare(v *region.Share) []byte {
 	var e enc
-	e.u(CodecVersion)
+	e.uvarint(CodecVersion)
 	e.str(v.Currency)
-	e.u(uint64(v.State))
+	e.uvarint(uint64(v.State))
 	e.time(v.At)
-	e.i(v.Rate)
+	e.svarint(v.Rate)
 	e.strs(v.Drained)
 	e.share(v)
-	e.u(uint64(len(v.Limits)))
+	e.uvarint(uint64(len(v.Limits)))
 	for _, name := range slices.Sorted(maps.Keys(v.Limits)) {
 		e.str(name)
 		l := v.Limits[name]
@@ -88,10 +88,10 @@ func EncodeRegionShare(v *region.Share) []byte {
 func (e *enc) share(v *region.Share) {
 	e.balances(&v.Balances)
 	for _, moved := range []map[string]int64{v.Sent, v.Received} {
-		e.u(uint64(len(moved)))
+		e.uvarint(uint64(len(moved)))
 		for _, name := range slices.Sorted(maps.Keys(moved)) {
 			e.str(name)
-			e.i(moved[name])
+			e.svarint(moved[name])
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (d *dec) share(v *region.Share) {
 	for _, moved := range []*map[string]int64{&v.Sent, &v.Received} {
 		*moved = map[string]int64{}
 		for range d.bounded(region.MaxMoved) {
-			(*moved)[d.str()] = d.i()
+			(*moved)[d.str()] = d.svarint()
 			if d.err != nil {
 				return
 			}
@@ -119,7 +119,7 @@ func (s *Keys) DecodeRegionShare(row kv.KeyValue) (region.Share, error) {
 		return v, err
 	}
 	d := newDec(row.Value)
-	v.Currency, v.State, v.At, v.Rate, v.Drained = d.str(), ledger.BudgetState(d.bounded(uint64(ledger.BudgetClosed))), d.time(), d.i(), d.strs(region.MaxRegions)
+	v.Currency, v.State, v.At, v.Rate, v.Drained = d.str(), ledger.BudgetState(d.bounded(uint64(ledger.BudgetClosed))), d.time(), d.svarint(), d.strs(region.MaxRegions)
 	d.share(&v)
 	v.Limits = map[string]region.Share{}
 	for range d.bounded(ledger.MaxLimits) {
@@ -141,10 +141,10 @@ type LimitMoved struct {
 // EncodeLimitMoved encodes a LimitMoved.
 func EncodeLimitMoved(m *LimitMoved) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.i(m.Held)
-	e.i(m.Given)
-	e.i(m.Taken)
+	e.uvarint(CodecVersion)
+	e.svarint(m.Held)
+	e.svarint(m.Given)
+	e.svarint(m.Taken)
 	return e
 }
 
@@ -162,7 +162,7 @@ func LimitMovedIn(v kv.Value) (m LimitMoved, err error) {
 
 func decodeLimitMoved(v []byte) (m LimitMoved, err error) {
 	d := newDec(v)
-	m.Held, m.Given, m.Taken = d.i(), d.i(), d.i()
+	m.Held, m.Given, m.Taken = d.svarint(), d.svarint(), d.svarint()
 	return m, d.end()
 }
 

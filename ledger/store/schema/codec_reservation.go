@@ -15,19 +15,19 @@ const (
 	bucketOther
 )
 
-// Tags for the fields that follow an encoded attempt's correlation ID.
+// Tags for the fields that follow an encoded attempt's correlation ID. A leg is the attempt's bucket and amounts.
 const (
 	legNone    = iota // nothing: a tombstone or void attempt
 	legPlain          // the leg
 	legLimited        // attributes and limit usage, then the leg
 )
 
-// reservationShort is the compact reservation encoding. Times are relative to the attempt's, and a request that can
+// reservationCompact is the compact reservation encoding. Times are relative to the attempt's, and a request that can
 // be derived from its outcome is omitted.
-const reservationShort = 2
+const reservationCompact = 2
 
-// reservationPaid is the version for wallet charges. It appends the grants that paid.
-const reservationPaid = 3
+// reservationWithGrants is the version for wallet charges. It appends the grants that paid.
+const reservationWithGrants = 3
 
 // reservationArchived is the version for an archived reservation's stub, which holds only the archive file number.
 const reservationArchived = 4
@@ -35,64 +35,64 @@ const reservationArchived = 4
 // EncodeArchived encodes the stub of a reservation that is in the given archive file.
 func EncodeArchived(number uint64) []byte {
 	var e enc
-	e.u(reservationArchived)
-	e.u(number)
+	e.uvarint(reservationArchived)
+	e.uvarint(number)
 	return e
 }
 
 // AppendReservation appends the encoding of a reservation and its receipts.
 func AppendReservation(to []byte, r *ledger.Reservation) []byte {
 	e := enc(slices.Grow(to, 128+96*len(r.Attempts)))
-	version := uint64(reservationShort)
+	version := uint64(reservationCompact)
 	if paidByGrants(r) {
-		version = reservationPaid
+		version = reservationWithGrants
 	}
-	e.u(version)
-	e.u(uint64(r.EventSeq))
-	e.u(uint64(len(r.Attempts)))
+	e.uvarint(version)
+	e.uvarint(uint64(r.EventSeq))
+	e.uvarint(uint64(len(r.Attempts)))
 	for i := range r.Attempts {
 		e.attempt(&r.Attempts[i])
 	}
-	if version == reservationPaid {
+	if version == reservationWithGrants {
 		e.receiptGrants(r)
 	}
 	return e
 }
 
 func (e *enc) attempt(a *ledger.Attempt) {
-	e.u(uint64(a.Number))
-	e.u(uint64(a.State))
+	e.uvarint(uint64(a.Number))
+	e.uvarint(uint64(a.State))
 	e.time(a.Created)
 	e.timeFrom(a.Created, a.Expires)
-	e.u(a.CommitSeq)
+	e.uvarint(a.CommitSeq)
 	e.flag(a.CaseOpened)
 	e.str(a.Correlation)
 	if a.Leg.Bucket.Budget.IsZero() {
-		e.u(legNone)
+		e.uvarint(legNone)
 	} else {
 		if len(a.Attributes)+len(a.Uses) == 0 {
-			e.u(legPlain)
+			e.uvarint(legPlain)
 		} else {
-			e.u(legLimited)
+			e.uvarint(legLimited)
 			e.uses(a)
 		}
 		l := &a.Leg
 		e.bucketID(l.Bucket)
 		e.str(l.Currency)
-		e.i(l.Amount)
-		e.i(l.Held)
-		e.i(l.Lapsed)
-		e.i(l.Committed)
-		e.i(l.Reversed)
+		e.svarint(l.Amount)
+		e.svarint(l.Held)
+		e.svarint(l.Lapsed)
+		e.svarint(l.Committed)
+		e.svarint(l.Reversed)
 	}
-	e.u(uint64(len(a.Receipts)))
+	e.uvarint(uint64(len(a.Receipts)))
 	for i := range a.Receipts {
 		e.receipt(&a.Receipts[i], a)
 	}
 }
 
 func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
-	e.u(uint64(r.Op))
+	e.uvarint(uint64(r.Op))
 	e.str(r.ID)
 	derivable := bytes.Equal(r.Request, r.UsualRequest(a))
 	e.flag(derivable)
@@ -102,30 +102,30 @@ func (e *enc) receipt(r *ledger.Receipt, a *ledger.Attempt) {
 	e.flag(r.Void)
 	e.str(string(r.Rejection))
 	if r.Rejection != "" {
-		e.i(r.Requested)
-		e.i(r.Available)
+		e.svarint(r.Requested)
+		e.svarint(r.Available)
 	}
 	if r.Rejection == ledger.LimitReachedCode {
 		e.limitsReached(r.Limits)
 	}
 	o := &r.Outcome
-	e.u(uint64(o.State))
-	e.i(o.Amount)
-	e.i(o.Held)
-	e.i(o.Committed)
-	e.i(o.Reversed)
+	e.uvarint(uint64(o.State))
+	e.svarint(o.Amount)
+	e.svarint(o.Held)
+	e.svarint(o.Committed)
+	e.svarint(o.Reversed)
 	e.timeFrom(a.Expires, o.Expires)
 	e.timeFrom(a.Created, o.At)
 	switch {
 	case o.Bucket.Budget.IsZero():
-		e.u(bucketNone)
+		e.uvarint(bucketNone)
 	case o.Bucket == a.Leg.Bucket:
-		e.u(bucketOfLeg)
+		e.uvarint(bucketOfLeg)
 	default:
-		e.u(bucketOther)
+		e.uvarint(bucketOther)
 		e.bucketID(o.Bucket)
 	}
-	e.u(o.Seq)
+	e.uvarint(o.Seq)
 	e.flag(o.Late)
 	e.flag(r.Sink != nil)
 	if r.Sink != nil {
@@ -143,9 +143,9 @@ func DecodeReservation(k ledger.OrderKey, v []byte) (*ledger.Reservation, error)
 // aliases v.
 func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error {
 	d, version := newDecUpTo(v, reservationArchived)
-	d.interned, d.longForm = interned, version < reservationShort
+	d.interned, d.legacyEncoding = interned, version < reservationCompact
 	if r.Archive = 0; version == reservationArchived {
-		r.Archive, r.EventSeq, r.Attempts = d.u(), 0, r.Attempts[:0]
+		r.Archive, r.EventSeq, r.Attempts = d.uvarint(), 0, r.Attempts[:0]
 		return d.end()
 	}
 	r.EventSeq = uint32(d.bounded(1<<32 - 1))
@@ -155,7 +155,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 		r.Attempts = r.Attempts[:i+1]
 		d.attempt(r.Key.Tenant, &r.Attempts[i])
 	}
-	if version == reservationPaid {
+	if version == reservationWithGrants {
 		d.receiptGrants(r)
 	}
 	return d.end()
@@ -175,7 +175,7 @@ func (d *dec) attempt(tenant string, a *ledger.Attempt) {
 		Number: uint32(d.bounded(1<<32 - 1)), State: d.state(), Created: d.time(),
 	}
 	a.Expires = d.timeFrom(a.Created)
-	a.CommitSeq, a.CaseOpened, a.Correlation = d.u(), d.flag(), d.str()
+	a.CommitSeq, a.CaseOpened, a.Correlation = d.uvarint(), d.flag(), d.str()
 	if leg := d.bounded(legLimited); leg != legNone {
 		if leg == legLimited {
 			d.uses(a)
@@ -183,7 +183,7 @@ func (d *dec) attempt(tenant string, a *ledger.Attempt) {
 		l := &a.Leg
 		l.Bucket = d.bucketID(tenant)
 		l.Currency = d.internedStr()
-		l.Amount, l.Held, l.Lapsed, l.Committed, l.Reversed = d.i(), d.i(), d.i(), d.i(), d.i()
+		l.Amount, l.Held, l.Lapsed, l.Committed, l.Reversed = d.svarint(), d.svarint(), d.svarint(), d.svarint(), d.svarint()
 	}
 	n := d.bounded(ledger.MaxRowReceipts)
 	a.Receipts = slices.Grow(receipts, int(n))
@@ -195,20 +195,20 @@ func (d *dec) attempt(tenant string, a *ledger.Attempt) {
 
 func (d *dec) receipt(tenant string, a *ledger.Attempt, r *ledger.Receipt) {
 	*r = ledger.Receipt{Op: d.op(), ID: d.str()}
-	derivable := !d.longForm && d.flag()
+	derivable := !d.legacyEncoding && d.flag()
 	if !derivable {
 		r.Request = d.raw()
 	}
 	r.Void, r.Rejection = d.flag(), ledger.Code(d.internedStr())
 	if r.Rejection != "" {
-		r.Requested, r.Available = d.i(), d.i()
+		r.Requested, r.Available = d.svarint(), d.svarint()
 	}
 	if r.Rejection == ledger.LimitReachedCode {
 		r.Limits = d.limitsReached()
 	}
 	o := &r.Outcome
 	o.State = d.state()
-	o.Amount, o.Held, o.Committed, o.Reversed = d.i(), d.i(), d.i(), d.i()
+	o.Amount, o.Held, o.Committed, o.Reversed = d.svarint(), d.svarint(), d.svarint(), d.svarint()
 	o.Expires, o.At = d.timeFrom(a.Expires), d.timeFrom(a.Created)
 	switch d.bounded(bucketOther) {
 	case bucketOfLeg:
@@ -216,7 +216,7 @@ func (d *dec) receipt(tenant string, a *ledger.Attempt, r *ledger.Receipt) {
 	case bucketOther:
 		o.Bucket = d.bucketID(tenant)
 	}
-	o.Seq = d.u()
+	o.Seq = d.uvarint()
 	o.Late = d.flag()
 	if d.flag() {
 		sink := d.bucketID(tenant)
@@ -236,19 +236,19 @@ type DueItem struct {
 // DueGrants is the item that represents the grants of the row's wallet.
 var DueGrants DueItem
 
-// expiryShort is the compact expiry row encoding. An item omits its benefit if the previous item has the same one.
-const expiryShort = 2
+// expiryCompact is the compact expiry row encoding. An item omits its benefit if the previous item has the same one.
+const expiryCompact = 2
 
 // EncodeExpiry encodes an expiry row, which lists items that are due at the same time.
 func EncodeExpiry(items []DueItem) []byte {
 	e := enc(make([]byte, 0, 8+24*len(items)))
-	e.u(expiryShort)
-	e.u(uint64(len(items)))
+	e.uvarint(expiryCompact)
+	e.uvarint(uint64(len(items)))
 	benefit := ""
 	for _, it := range items {
 		e.str(it.Order)
 		e.strOrRepeat(it.Benefit, benefit)
-		e.u(uint64(it.Attempt))
+		e.uvarint(uint64(it.Attempt))
 		benefit = it.Benefit
 	}
 	return e
@@ -263,8 +263,8 @@ func DecodeExpiry(v []byte) ([]DueItem, error) {
 
 // EachDue calls visit for each item of an expiry row. Items that precede a decoding error are still visited.
 func EachDue(v []byte, interned Names, visit func(DueItem)) error {
-	d, version := newDecUpTo(v, expiryShort)
-	d.interned, d.longForm = interned, version < expiryShort
+	d, version := newDecUpTo(v, expiryCompact)
+	d.interned, d.legacyEncoding = interned, version < expiryCompact
 	benefit := ""
 	for n := d.bounded(MaxDueItems); n > 0; n-- {
 		it := DueItem{Order: d.str(), Benefit: d.strOrRepeat(benefit), Attempt: uint32(d.bounded(1<<32 - 1))}
@@ -311,7 +311,7 @@ func (s *Keys) ReadReservation(row kv.KeyValue, interned Names, res *ledger.Rese
 func (s *Keys) ReservationOf(k []byte, interned Names) (ledger.OrderKey, error) {
 	r := s.Read(k, TableReservation)
 	r.interned = interned
-	r.Uint() // h(order)
+	r.Uint() // order hash
 	key := ledger.OrderKey{Tenant: r.internedStr(), Order: r.Str(), Benefit: r.internedStr()}
 	return key, r.End()
 }

@@ -17,16 +17,16 @@ func EncodeSaga(s *saga.Saga) []byte {
 	if s.By != "" {
 		version = sagaWithUser
 	}
-	e.u(version)
+	e.uvarint(version)
 	e.str(s.Definition.Text())
-	e.u(uint64(len(s.Input)))
+	e.uvarint(uint64(len(s.Input)))
 	for _, name := range slices.Sorted(maps.Keys(s.Input)) {
 		e.str(name)
 		e.str(s.Input[name])
 	}
 	e.str(s.Signer.ID)
 	e.str(s.Signer.Secret)
-	e.u(uint64(s.Phase))
+	e.uvarint(uint64(s.Phase))
 	e.str(s.Reason)
 	e.flag(s.Stopped)
 	e.time(s.Created)
@@ -34,21 +34,21 @@ func EncodeSaga(s *saga.Saga) []byte {
 	e.timeFrom(s.Created, s.Due)
 	for i := range s.Steps {
 		p := &s.Steps[i]
-		e.u(uint64(p.State))
+		e.uvarint(uint64(p.State))
 		e.flag(p.Sent)
 		e.timeFrom(s.Created, p.Due)
-		e.u(uint64(p.Tries))
+		e.uvarint(uint64(p.Tries))
 		e.flag(p.Doubt)
 		e.str(p.Error)
 		e.raw(p.Result)
 	}
-	e.u(uint64(len(s.Story)))
+	e.uvarint(uint64(len(s.Story)))
 	for i := range s.Story {
 		l := &s.Story[i]
 		e.timeFrom(s.Created, l.At)
-		e.u(uint64(s.Definition.Index(l.Step) + 1))
-		e.u(uint64(l.State))
-		e.u(uint64(l.Status))
+		e.uvarint(uint64(s.Definition.Index(l.Step) + 1))
+		e.uvarint(uint64(l.State))
+		e.uvarint(uint64(l.Status))
 		e.str(l.Text)
 	}
 	if version == sagaWithUser {

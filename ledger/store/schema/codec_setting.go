@@ -9,16 +9,16 @@ import (
 // EncodeSettings encodes the shared settings of one budget or one limit. It is part of format 3.
 func EncodeSettings(all region.Settings) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(uint64(len(all)))
+	e.uvarint(CodecVersion)
+	e.uvarint(uint64(len(all)))
 	for _, s := range all {
 		e.str(string(s.Name))
-		e.u(uint64(len(s.Subject)))
+		e.uvarint(uint64(len(s.Subject)))
 		for _, a := range s.Subject {
 			e.str(a.Name)
 			e.str(a.Value)
 		}
-		e.i(s.Value)
+		e.svarint(s.Value)
 		e.time(s.At)
 		e.str(s.Region)
 	}
@@ -38,7 +38,7 @@ func SettingsIn(v kv.Value, limit string) (all region.Settings, err error) {
 		for range d.bounded(ledger.MaxAttributes) {
 			s.Subject = append(s.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}
-		s.Value, s.At, s.Region = d.i(), d.time(), d.str()
+		s.Value, s.At, s.Region = d.svarint(), d.time(), d.str()
 		all = append(all, s)
 	}
 	if err := d.end(); err != nil {

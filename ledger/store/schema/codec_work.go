@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-func (e *enc) dur(d time.Duration) { e.i(d.Milliseconds()) }
-func (d *dec) dur() time.Duration  { return time.Duration(d.i()) * time.Millisecond }
+func (e *enc) duration(d time.Duration) { e.svarint(d.Milliseconds()) }
+func (d *dec) duration() time.Duration  { return time.Duration(d.svarint()) * time.Millisecond }
 
 // jobWithCharge is the encoding version for a task that a wallet paid for.
 const jobWithCharge = 2
@@ -21,31 +21,31 @@ func EncodeJob(j *work.Job) []byte {
 	if j.Charge.Job != "" {
 		version = jobWithCharge
 	}
-	e.u(version)
-	e.u(uint64(j.State))
-	e.u(uint64(j.Attempt))
+	e.uvarint(version)
+	e.uvarint(uint64(j.State))
+	e.uvarint(uint64(j.Attempt))
 	e.time(j.Due)
 	e.time(j.Created)
 	e.time(j.Ended)
-	e.u(uint64(j.Policy.MaxAttempts))
-	e.dur(j.Policy.Base)
-	e.dur(j.Policy.Max)
-	e.dur(j.Policy.Keep)
-	e.dur(j.Delay)
+	e.uvarint(uint64(j.Policy.MaxAttempts))
+	e.duration(j.Policy.Base)
+	e.duration(j.Policy.Max)
+	e.duration(j.Policy.Keep)
+	e.duration(j.Delay)
 	e.str(j.Correlation)
 	e.str(j.Token)
 	e.str(j.Worker)
 	e.str(j.LastToken)
-	e.u(uint64(j.LastEnd))
+	e.uvarint(uint64(j.LastEnd))
 	e.str(j.LastError)
 	e.str(j.Reason)
-	e.u(uint64(j.Leases))
-	e.u(uint64(j.Deaths))
-	e.u(uint64(j.Replays))
+	e.uvarint(uint64(j.Leases))
+	e.uvarint(uint64(j.Deaths))
+	e.uvarint(uint64(j.Replays))
 	e.raw(j.Payload)
 	if version == jobWithCharge {
 		e.str(j.Charge.Job)
-		e.u(uint64(j.Charge.Attempt))
+		e.uvarint(uint64(j.Charge.Attempt))
 	}
 	return e
 }
@@ -61,7 +61,7 @@ func DecodeJob(k work.Key, v []byte) (work.Job, error) {
 	j.Attempt = uint32(d.bounded(1<<32 - 1))
 	j.Due, j.Created, j.Ended = d.time(), d.time(), d.time()
 	j.Policy.MaxAttempts = uint32(d.bounded(1<<32 - 1))
-	j.Policy.Base, j.Policy.Max, j.Policy.Keep, j.Delay = d.dur(), d.dur(), d.dur(), d.dur()
+	j.Policy.Base, j.Policy.Max, j.Policy.Keep, j.Delay = d.duration(), d.duration(), d.duration(), d.duration()
 	j.Correlation, j.Token, j.Worker, j.LastToken = d.str(), d.str(), d.str(), d.str()
 	j.LastEnd = work.End(d.bounded(255))
 	if !j.LastEnd.Valid() {

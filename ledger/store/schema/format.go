@@ -15,8 +15,7 @@ const (
 	MaxFormat = Format3
 )
 
-// EncodeFormat returns the format row. Format 2 is labelled 1, the only label that
-// release 0.2.0 opens.
+// EncodeFormat encodes the format row. Format 2 is stored as 1, the only value that release 0.2.0 accepts.
 func EncodeFormat(format uint64) []byte {
 	if format <= Format2 {
 		format = FormatVersion
@@ -77,16 +76,16 @@ type NodeFormat struct {
 // EncodeNodeFormat encodes a node's advertisement.
 func EncodeNodeFormat(f NodeFormat) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(f.Run)
-	e.u(f.Reads)
-	e.u(f.Allows)
+	e.uvarint(CodecVersion)
+	e.uvarint(f.Run)
+	e.uvarint(f.Reads)
+	e.uvarint(f.Allows)
 	return e
 }
 
 // DecodeNodeFormat decodes a node's advertisement.
 func DecodeNodeFormat(node string, v []byte) (NodeFormat, error) {
 	d := newDec(v)
-	f := NodeFormat{Node: node, Run: d.u(), Reads: d.u(), Allows: d.u()}
+	f := NodeFormat{Node: node, Run: d.uvarint(), Reads: d.uvarint(), Allows: d.uvarint()}
 	return f, d.end()
 }

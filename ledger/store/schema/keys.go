@@ -180,7 +180,7 @@ func (s *Keys) Leader() Key { return s.Table(tableLeader) }
 // LeaderBeat returns the key of the leader's heartbeats.
 func (s *Keys) LeaderBeat() Key { return s.Table(tableLeader).Uint(1) }
 
-// Sub-tables of H.
+// Sub-tables of the node table.
 const (
 	MemberRows   = 0
 	MemberDrain  = 1
@@ -212,8 +212,8 @@ func (s *Keys) SessionsFrom(hash [32]byte) kv.Range {
 // Signal returns the key of a value that changes with each new event of a partition.
 func (s *Keys) Signal(partition uint64) Key { return s.Table(tableSignal).Uint(partition) }
 
-// Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. The user
-// version orders the pointers of one transaction.
+// Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. user is the
+// versionstamp's user version, which orders the pointers of one transaction.
 func (s *Keys) Outbox(incarnation, partition uint64, user uint16) (k Key, offset int) {
 	k = append(s.Table(TableOutbox).Uint(incarnation).Uint(partition), 0x33)
 	offset = len(k)
@@ -287,7 +287,7 @@ func (s *Keys) IsAllocation(b []byte) bool { return s.Read(b, TableAllocation).E
 // AllocationOf parses a key built by Allocation.
 func (s *Keys) AllocationOf(b []byte) (k ledger.OrderKey, attempt uint32, refund string, err error) {
 	r := s.Read(b, TableAllocation)
-	r.Uint() // h(order)
+	r.Uint() // order hash
 	k = ledger.OrderKey{Tenant: r.Str(), Order: r.Str(), Benefit: r.Str()}
 	attempt, refund = uint32(r.Uint()), r.Str()
 	return k, attempt, refund, r.End()
@@ -311,7 +311,7 @@ func (s *Keys) DueOf(k []byte, interned Names) (due int64, b ledger.BucketID, er
 	due = int64(r.Uint())
 	b = r.Bucket()
 	r.Uint() // seq
-	r.Uint() // n
+	r.Uint() // rebuild number
 	return due, b, r.End()
 }
 

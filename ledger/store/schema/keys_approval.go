@@ -14,7 +14,7 @@ import (
 //	v, tenant, 4, op, funder, key, person    amounts that a user recently moved into or out of a budget
 const TableApproval = "v"
 
-// Sub-tables of v.
+// Sub-tables of TableApproval.
 const (
 	ApprovalRows    = 0
 	approvalByState = 1
@@ -42,7 +42,7 @@ var (
 		Name: "order index", Layout: layout[approval.Request](TableApproval, requestTenant, approvalByOrder, requestOrder, requestID),
 		When: func(r *approval.Request) bool { return r.Command.Key.Order != "" },
 	})
-	// An expired request loses its entry but stays open.
+	// An expired request is removed from the due index, although its stored state remains open.
 	approvalsDue = Approvals.index(Index[approval.Request]{
 		Name: dueIndex, MayLack: true, MayLinger: true,
 		Layout: lane[approval.Request](LaneAsked, requestTenant, "", requestExpires, requestID),
@@ -81,7 +81,7 @@ func (s *Keys) ApprovalsOf(tenant, order string) Key {
 
 // ApprovalPlaces returns a request's keys in the indexes by state and order.
 func (s *Keys) ApprovalPlaces(r *approval.Request) []Key {
-	return entries(s, r, approvalsByState, approvalsByOrder)
+	return indexKeys(s, r, approvalsByState, approvalsByOrder)
 }
 
 // ApprovalDue returns the key of an open request in the due index.
@@ -96,7 +96,7 @@ func (s *Keys) ReadApprovalDue(k []byte) (id string, err error) {
 // OpenApprovals returns the range of open requests that expire after now or, if expired is set, at or before now.
 func (s *Keys) OpenApprovals(tenant string, now time.Time, expired bool) kv.Range {
 	open := s.ApprovalsIn(tenant, approval.Open)
-	all, at := open.All(), open.Uint(ms(now)+1)
+	all, at := open.All(), open.Uint(keyMillis(now)+1)
 	if expired {
 		return kv.Range{Begin: all.Begin, End: at}
 	}

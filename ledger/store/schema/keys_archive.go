@@ -17,15 +17,15 @@ import (
 //	f, 6, tenant, funder, key                         number of the budget's parked file (format 3)
 const TableArchive = "f"
 
-// Sub-tables of f.
+// Sub-tables of TableArchive.
 const (
-	archiveFiles  = 0
-	archiveBegins = 1
-	archiveRanges = 2
-	archiveLate   = 3
-	archivePause  = 4
-	archiveSteady = 5
-	archiveParked = 6
+	archiveFiles    = 0
+	archiveBegins   = 1
+	archiveRanges   = 2
+	archiveDeferred = 3
+	archivePause    = 4
+	archiveSteady   = 5
+	archiveParked   = 6
 )
 
 // ArchiveFiles returns the key prefix of all archive file records.
@@ -82,7 +82,7 @@ func (s *Keys) ReadArchivedUpTo(row kv.KeyValue) (last, number uint64, err error
 // LateOrders returns the key prefix of a budget's orders that remained in the store after their last entries were
 // archived.
 func (s *Keys) LateOrders(b ledger.BudgetID) Key {
-	return s.Table(TableArchive).Uint(archiveLate).Budget(b)
+	return s.Table(TableArchive).Uint(archiveDeferred).Budget(b)
 }
 
 // LateOrder returns the key of one order under LateOrders.
@@ -93,7 +93,7 @@ func (s *Keys) LateOrder(b ledger.BudgetID, k ledger.OrderKey) Key {
 // ReadLateOrder parses a key built by LateOrder.
 func (s *Keys) ReadLateOrder(k []byte) (ledger.OrderKey, error) {
 	r := s.Read(k, TableArchive)
-	r.expect(archiveLate)
+	r.expect(archiveDeferred)
 	b := r.Budget()
 	key := ledger.OrderKey{Tenant: b.Tenant, Order: r.Str(), Benefit: r.Str()}
 	return key, r.End()

@@ -34,10 +34,10 @@ var Cases = &Table[casefile.Case]{
 	},
 }
 
-// unadoptedCase explains a missing entry of a case.
-const unadoptedCase = "it is not listed (the leader indexes the cases of earlier versions)"
+// unindexedCaseEffect is the audit's explanation for a case that is missing from an index.
+const unindexedCaseEffect = "it is not listed (the leader indexes the cases of earlier versions)"
 
-// Indexes of cases. The audit reads them only from the side of the cases.
+// Indexes of cases. The audit checks that each case has its entries, but does not look for stale entries.
 var (
 	casesByID = Cases.index(Index[casefile.Case]{
 		Name: "id index", MayLinger: true, Layout: layout[casefile.Case](tableCaseList, caseTenant, caseID),
@@ -45,16 +45,16 @@ var (
 		parseValue: func(v []byte, c *casefile.Case) (err error) { c.Opened, err = DecodeOpened(v); return err },
 	})
 	casesByKind = Cases.index(Index[casefile.Case]{
-		Name: "kind index", Effect: unadoptedCase, MayLinger: true,
+		Name: "kind index", Effect: unindexedCaseEffect, MayLinger: true,
 		Layout: layout[casefile.Case](tableCaseList, caseTenant, caseByKind, caseState, caseKind, caseOpened, caseID),
 	})
 	casesByOrder = Cases.index(Index[casefile.Case]{
-		Name: "order index", Effect: unadoptedCase, MayLinger: true,
+		Name: "order index", Effect: unindexedCaseEffect, MayLinger: true,
 		Layout: layout[casefile.Case](tableCaseList, caseTenant, caseByOrder, caseOrder, caseOpened, caseID),
 		When:   func(c *casefile.Case) bool { return c.Order != "" },
 	})
 	openCases = Cases.index(Index[casefile.Case]{
-		Name: "index of open cases", Effect: unadoptedCase, MayLinger: true,
+		Name: "index of open cases", Effect: unindexedCaseEffect, MayLinger: true,
 		Layout: layout[casefile.Case](tableCaseList, "", caseKind, caseOpened, caseTenant, caseID),
 		When:   func(c *casefile.Case) bool { return c.State == casefile.Open },
 	})
@@ -116,7 +116,7 @@ func (s *Keys) OpenCases(k casefile.Kind) kv.Range { return openCases.Prefix(s, 
 
 // CasePlaces returns a case's keys in the indexes that list cases.
 func (s *Keys) CasePlaces(c *casefile.Case) []Key {
-	return entries(s, c, casesByKind, casesByOrder, openCases)
+	return indexKeys(s, c, casesByKind, casesByOrder, openCases)
 }
 
 // ReadCasePlace returns the key of the case that a key under CaseLists points to.

@@ -26,7 +26,7 @@ const (
 	tableParked = "Z"
 )
 
-// Sub-tables of Y, T and Z.
+// Sub-tables of TableSink, tableRelay and tableParked.
 const (
 	sinkChanges  = 0
 	SinkRows     = 1

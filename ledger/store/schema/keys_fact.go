@@ -22,7 +22,7 @@ var Facts = &Table[fact.Row]{
 // Indexes and counters of facts.
 var (
 	inbox = Facts.index(Index[fact.Row]{
-		Name: "inbox", Effect: "it may come again as a new one",
+		Name: "inbox", Effect: "a duplicate would be accepted as new",
 		Layout:     layout[fact.Row](TableInbox, factTenant, factConsumer, factEvent),
 		Value:      func(f *fact.Row) []byte { return EncodeInbox(f.Order) },
 		parseValue: func(v []byte, f *fact.Row) (err error) { f.Order, err = DecodeInbox(v); return err },
@@ -122,7 +122,7 @@ func (s *Keys) ListState(k []byte) (st fact.State, ok bool) {
 // FactGauge returns the key that counts facts in a state.
 func (s *Keys) FactGauge(st fact.State) Key { return factCounts.Prefix(s, uint64(st)) }
 
-// FactPlace returns the due index owner of a tenant's pending facts.
+// FactPlace returns the tenant's section of the due index for pending facts. It has no queue name.
 func FactPlace(tenant string) work.Place { return work.Place{Tenant: tenant} }
 
 // FactDue returns the key of a pending fact in the due index.

@@ -87,13 +87,13 @@ func (s *Keys) Share(tenant string, u *ledger.Use, share int) Key {
 }
 
 func (k Key) window(u *ledger.Use) Key {
-	return k.Str(u.Limit).Uint(ms(u.Created)).Uint(ms(u.Window))
+	return k.Str(u.Limit).Uint(keyMillis(u.Created)).Uint(keyMillis(u.Window))
 }
 
 // CountOf parses a key built by Count.
 func (s *Keys) CountOf(k []byte) (tenant string, u ledger.Use, subject string, err error) {
 	r := s.Read(k, TableCount)
-	r.Uint() // h
+	r.Uint() // hash
 	tenant = r.Str()
 	u = r.use()
 	subject = r.Str()
@@ -136,9 +136,9 @@ type Share struct {
 // EncodeShare encodes a share.
 func EncodeShare(s *Share) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.i(s.Given)
-	e.u(s.Version)
+	e.uvarint(CodecVersion)
+	e.svarint(s.Given)
+	e.uvarint(s.Version)
 	return e
 }
 
@@ -154,7 +154,7 @@ func ShareIn(v kv.Value) (Share, error) {
 // DecodeShare decodes a share.
 func DecodeShare(v []byte) (Share, error) {
 	d := newDec(v)
-	s := Share{Given: d.i(), Version: d.u()}
+	s := Share{Given: d.svarint(), Version: d.uvarint()}
 	if err := d.end(); err != nil {
 		return s, Corrupt("share of a limit", err)
 	}

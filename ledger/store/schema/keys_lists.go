@@ -17,7 +17,7 @@ import (
 //	G, 3, tenant, name, value, created, order, benefit, attempt    an attempt, by an attribute that its command carried
 const TableIndex = "G"
 
-// Sub-tables of G.
+// Sub-tables of TableIndex.
 const (
 	indexCursors    = 0
 	indexStates     = 1
@@ -48,7 +48,7 @@ func (s *Keys) With(tenant string, a ledger.Attribute) Key {
 }
 
 // Since appends an attempt's creation time, in milliseconds.
-func (k Key) Since(created time.Time) Key { return k.Uint(ms(created)) }
+func (k Key) Since(created time.Time) Key { return k.Uint(keyMillis(created)) }
 
 // Attempt appends an attempt's creation time, order, benefit and number.
 func (k Key) Attempt(key ledger.OrderKey, a *ledger.Attempt) Key {

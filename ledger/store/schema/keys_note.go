@@ -11,7 +11,7 @@ import (
 //
 //	W, 7, tenant, "", at, funder, key, what, about
 func (s *Keys) Note(n *ledger.Noted) Key {
-	return s.LanePlace(LaneNote, work.Place{Tenant: n.Budget.Tenant}).Uint(ms(n.At)).Str(n.Budget.Funder).Str(n.Budget.Key).Str(n.What).Str(n.About)
+	return s.LanePlace(LaneNote, work.Place{Tenant: n.Budget.Tenant}).Uint(keyMillis(n.At)).Str(n.Budget.Funder).Str(n.Budget.Key).Str(n.What).Str(n.About)
 }
 
 // ReadNote parses a key built by Note.

@@ -15,7 +15,8 @@ import (
 //	m, tenant, 9, payment                                deferred notices (format 3)
 const TablePayment = "m"
 
-// Sub-tables of m.
+// Sub-tables of TablePayment. PaymentNames indexes payments by ID and PaymentByWay by channel; PaymentPasts holds
+// each channel's outcome history.
 const (
 	PaymentRows     = 0
 	PaymentNames    = 1
@@ -41,7 +42,7 @@ var Payments = &Table[payment.Payment]{
 // Indexes and counters of payments.
 var (
 	paymentsByID = Payments.index(Index[payment.Payment]{
-		Name: "id index", Effect: "it may be started again as a new one",
+		Name: "id index", Effect: "a duplicate would be accepted as new",
 		Layout:     layout[payment.Payment](TablePayment, paymentTenant, PaymentNames, paymentID),
 		Value:      func(p *payment.Payment) []byte { return EncodeInbox(p.Order) },
 		parseValue: func(v []byte, p *payment.Payment) (err error) { p.Order, err = DecodeInbox(v); return err },
@@ -180,10 +181,10 @@ func (s *Keys) StatementsOf(tenant, channel string) Key {
 
 // Statement returns the key of a statement.
 func (s *Keys) Statement(st *payment.Statement) Key {
-	return s.StatementsOf(st.Tenant, st.Channel).Uint(ms(st.From)).Str(st.ID)
+	return s.StatementsOf(st.Tenant, st.Channel).Uint(keyMillis(st.From)).Str(st.ID)
 }
 
-// PaymentPlace returns the due index owner of a tenant's open payments.
+// PaymentPlace returns the tenant's section of the due index for open payments. It has no queue name.
 func PaymentPlace(tenant string) work.Place { return work.Place{Tenant: tenant} }
 
 // PaymentDue returns the key of an open payment in the due index.

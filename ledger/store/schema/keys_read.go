@@ -10,7 +10,7 @@ import (
 type KeyReader struct {
 	B        []byte
 	Err      error
-	interned Names // see dec
+	interned Names // optional string cache; see dec.interned
 }
 
 // Read returns a reader for the elements of k that follow the store prefix and table name.

@@ -18,7 +18,7 @@ import (
 //	r, 4, h(order), at, tenant, order     like r, 1, but spread over ChangedSlots ranges (format 3)
 const tableReconcile = "r"
 
-// Sub-tables of r.
+// Sub-tables of tableReconcile.
 const (
 	reconcileCursors = 0
 	reconcileChanged = 1
@@ -27,8 +27,8 @@ const (
 	reconcileSpread  = 4
 )
 
-// ChangedSlots is the number of ranges that hold the markers of changed orders. The keys of one range only grow, so a
-// single storage team would take all of its writes.
+// ChangedSlots is the number of key ranges over which changed-order markers are spread. Marker keys increase with
+// time, so with one range all writes would go to the same storage servers.
 const ChangedSlots = 32
 
 // OrderSlots is the number of shards of the reservation table. An order's reservations share a slot.
@@ -46,18 +46,18 @@ func (s *Keys) ReconcileCursor(partition uint64) Key {
 
 // ChangedOrder returns the format 2 key that records a change to an order's payments or facts.
 func (s *Keys) ChangedOrder(at time.Time, tenant, order string) Key {
-	return s.Table(tableReconcile).Uint(reconcileChanged).Uint(ms(at)).Str(tenant).Str(order)
+	return s.Table(tableReconcile).Uint(reconcileChanged).Uint(keyMillis(at)).Str(tenant).Str(order)
 }
 
 // ChangedOrders returns the range of the format 2 markers that were written before a time.
 func (s *Keys) ChangedOrders(before time.Time) kv.Range {
 	k := s.Table(tableReconcile).Uint(reconcileChanged)
-	return kv.Range{Begin: k.All().Begin, End: k.Uint(ms(before))}
+	return kv.Range{Begin: k.All().Begin, End: k.Uint(keyMillis(before))}
 }
 
 // SpreadChangedOrder is the format 3 form of ChangedOrder.
 func (s *Keys) SpreadChangedOrder(at time.Time, tenant, order string) Key {
-	return s.changedSlot(changedSlotOf(tenant, order)).Uint(ms(at)).Str(tenant).Str(order)
+	return s.changedSlot(changedSlotOf(tenant, order)).Uint(keyMillis(at)).Str(tenant).Str(order)
 }
 
 func (s *Keys) changedSlot(slot uint64) Key {
@@ -73,7 +73,7 @@ func (s *Keys) SpreadChangedOrders(before time.Time) []kv.Range {
 	out := make([]kv.Range, ChangedSlots)
 	for slot := range uint64(ChangedSlots) {
 		k := s.changedSlot(slot)
-		out[slot] = kv.Range{Begin: k.All().Begin, End: k.Uint(ms(before))}
+		out[slot] = kv.Range{Begin: k.All().Begin, End: k.Uint(keyMillis(before))}
 	}
 	return out
 }
@@ -120,16 +120,16 @@ func (s *Keys) OpenCaseFile(k []byte) (Key, error) {
 // EncodeOrderFile encodes an order's line from an imported order file.
 func EncodeOrderFile(l *difference.Line) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(uint64(l.State))
+	e.uvarint(CodecVersion)
+	e.uvarint(uint64(l.State))
 	e.flag(l.Money)
-	e.i(l.Paid)
-	e.i(l.Refunded)
+	e.svarint(l.Paid)
+	e.svarint(l.Refunded)
 	e.str(l.Currency)
-	e.u(uint64(len(l.Benefits)))
+	e.uvarint(uint64(len(l.Benefits)))
 	for _, b := range l.Benefits {
 		e.str(b.Benefit)
-		e.i(b.Amount)
+		e.svarint(b.Amount)
 	}
 	return e
 }
@@ -137,9 +137,9 @@ func EncodeOrderFile(l *difference.Line) []byte {
 // DecodeOrderFile decodes a value written by EncodeOrderFile.
 func DecodeOrderFile(v []byte) (*difference.Line, error) {
 	d := newDec(v)
-	l := &difference.Line{State: difference.State(d.bounded(255)), Money: d.flag(), Paid: d.i(), Refunded: d.i(), Currency: d.str()}
+	l := &difference.Line{State: difference.State(d.bounded(255)), Money: d.flag(), Paid: d.svarint(), Refunded: d.svarint(), Currency: d.str()}
 	for range d.bounded(fact.MaxLines) {
-		l.Benefits = append(l.Benefits, fact.Line{Benefit: d.str(), Amount: d.i()})
+		l.Benefits = append(l.Benefits, fact.Line{Benefit: d.str(), Amount: d.svarint()})
 	}
 	if !l.State.Valid() {
 		d.fail(ErrValue)
@@ -150,8 +150,8 @@ func DecodeOrderFile(v []byte) (*difference.Line, error) {
 // EncodeSeen encodes a single number, such as the last entry seen or a progress timestamp.
 func EncodeSeen(n uint64) []byte {
 	var e enc
-	e.u(CodecVersion)
-	e.u(n)
+	e.uvarint(CodecVersion)
+	e.uvarint(n)
 	return e
 }
 
@@ -161,6 +161,6 @@ func DecodeSeen(v []byte) (uint64, error) {
 		return 0, nil
 	}
 	d := newDec(v)
-	n := d.u()
+	n := d.uvarint()
 	return n, d.end()
 }

@@ -20,7 +20,7 @@ import (
 //	W, 9, tenant, "", due, idempotency key    pending transfer to another region
 const TableRegion = "e"
 
-// Sub-tables of e.
+// Sub-tables of TableRegion.
 const (
 	RegionRows  = 0
 	RegionShare = 1
@@ -85,7 +85,7 @@ func (s *Keys) Transfers(tenant string) Key {
 
 // Transfer returns the key of a pending transfer.
 func (s *Keys) Transfer(m *region.Pending) Key {
-	return s.Transfers(m.Budget.Tenant).Uint(ms(m.Due)).Str(m.Key())
+	return s.Transfers(m.Budget.Tenant).Uint(keyMillis(m.Due)).Str(m.Key())
 }
 
 // readTransfer parses a key built by Transfer.

@@ -10,7 +10,7 @@ import (
 // TableSaga holds the table [Sagas].
 const TableSaga = "g"
 
-// Sub-tables of g.
+// Sub-tables of TableSaga.
 const (
 	SagaRows     = 0
 	SagaByStatus = 1

@@ -27,7 +27,7 @@ const (
 	LaneTransfer // pending transfers to other regions, by next retry
 )
 
-// Sub-tables of Q and F.
+// Sub-tables of TableJob and TableFact.
 const (
 	JobRows     = 0
 	jobCounts   = 1
@@ -98,7 +98,7 @@ func LaneFor(st work.State) (uint64, bool) {
 	return 0, false
 }
 
-func ms(t time.Time) uint64 { return uint64(max(0, t.UnixMilli())) }
+func keyMillis(t time.Time) uint64 { return uint64(max(0, t.UnixMilli())) }
 
 // LaneOf returns the key prefix of a lane, a section of the due index.
 func (s *Keys) LaneOf(lane uint64) Key { return s.Table(TableDue).Uint(lane) }
@@ -113,13 +113,13 @@ func (s *Keys) WorkSignal(p work.Place) Key { return s.LanePlace(LaneSignal, p) 
 
 // Due returns the key of a task in the due index.
 func (s *Keys) Due(lane uint64, due time.Time, k work.Key) Key {
-	return s.LanePlace(lane, k.Place()).Uint(ms(due)).Str(k.ID)
+	return s.LanePlace(lane, k.Place()).Uint(keyMillis(due)).Str(k.ID)
 }
 
 // DueBy returns the range of a queue's rows in a lane that are due by now.
 func (s *Keys) DueBy(lane uint64, p work.Place, now time.Time) kv.Range {
 	k := s.LanePlace(lane, p)
-	end := append(append(Key(nil), k...), Key(nil).Uint(ms(now))...)
+	end := append(append(Key(nil), k...), Key(nil).Uint(keyMillis(now))...)
 	return kv.Range{Begin: k.All().Begin, End: end.All().End}
 }
 

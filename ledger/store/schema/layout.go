@@ -43,7 +43,7 @@ func layout[R any](table string, elements ...any) Layout[R] {
 			to.put = func(k Key, r *R) Key { return k.Str(*e(r)) }
 			to.get = func(k *KeyReader, r *R) { *e(r) = k.Str() }
 		case func(*R) *time.Time:
-			to.put = func(k Key, r *R) Key { return k.Uint(ms(*e(r))) }
+			to.put = func(k Key, r *R) Key { return k.Uint(keyMillis(*e(r))) }
 			to.get = func(k *KeyReader, r *R) { *e(r) = time.UnixMilli(int64(k.Uint())).UTC() }
 		case func(*R) uint64:
 			to.put = func(k Key, r *R) Key { return k.Uint(e(r)) }
@@ -66,8 +66,7 @@ func (l Layout[R]) Key(s *Keys, r *R) Key {
 	return k
 }
 
-// Prefix returns the beginning of a key. values are its first elements other than constants: strings, numbers of type
-// uint64 and times.
+// Prefix returns a key prefix. values are the leading non-constant elements, each a string, uint64 or time.Time.
 func (l Layout[R]) Prefix(s *Keys, values ...any) Key {
 	k := s.Table(l.table)
 	for _, e := range l.elements {
@@ -84,7 +83,7 @@ func (l Layout[R]) Prefix(s *Keys, values ...any) Key {
 		case uint64:
 			k = k.Uint(v)
 		case time.Time:
-			k = k.Uint(ms(v))
+			k = k.Uint(keyMillis(v))
 		default:
 			panic("schema: a key element is not a string, a uint64 or a time")
 		}
@@ -93,8 +92,8 @@ func (l Layout[R]) Prefix(s *Keys, values ...any) Key {
 	return k
 }
 
-// Parse returns a row in which only the fields of key are set. The row is never nil. The error is ErrKey if key has
-// another layout.
+// Parse returns a row with only the key's fields set. The row is never nil. The error is ErrKey if key does not match
+// the layout.
 func (l Layout[R]) Parse(s *Keys, key []byte) (*R, error) {
 	k, r := s.Read(key, l.table), new(R)
 	for i := 0; i < len(l.elements) && k.Err == nil; i++ {

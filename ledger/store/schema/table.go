@@ -22,18 +22,18 @@ type Table[R any] struct {
 	Counters []*Index[R]
 }
 
-// An Index has an entry for each row of a table. As a counter, it counts the rows that have the same key.
+// An Index has an entry for each row of a table. When used as a counter, it counts the rows that map to the same key.
 type Index[R any] struct {
 	Layout[R]
-	// Name is the index's name in messages, and Effect, if set, says what a missing entry causes.
+	// Name is the index's name in messages. Effect, if set, describes the consequence of a missing entry.
 	Name, Effect string
 	// When selects the rows that have an entry. If it is nil, all do.
 	When func(*R) bool
 	// Value returns an entry's value. If it is nil, the value is empty.
 	Value func(*R) []byte
-	// parseValue, if set, stores in a row the fields of its key that an entry has in its value.
+	// parseValue, if set, copies into r the primary key fields that an entry stores in its value.
 	parseValue func(v []byte, r *R) error
-	// MayLack and MayLinger tell the audit to accept a missing entry, and an entry that no row calls for.
+	// MayLack makes the audit accept a missing entry, and MayLinger a stale one.
 	MayLack, MayLinger bool
 }
 
@@ -66,7 +66,7 @@ func (x *Index[R]) Target(s *Keys, entry kv.KeyValue) (*R, error) {
 	return id, err
 }
 
-// Match returns the index among all that key belongs to, or nil.
+// Match returns the index in all whose layout matches key, or nil.
 func Match[R any](s *Keys, all []*Index[R], key []byte) *Index[R] {
 	for _, x := range all {
 		if _, err := x.Parse(s, key); err == nil {
@@ -76,7 +76,7 @@ func Match[R any](s *Keys, all []*Index[R], key []byte) *Index[R] {
 	return nil
 }
 
-// Footprint holds the keys of a row, of its index entries and of its counters, and the entries' values.
+// Footprint records what a row occupies in the store: its key, its index entries and its counter keys.
 type Footprint struct {
 	row      Key
 	entries  []kv.KeyValue
@@ -112,31 +112,31 @@ func (t *Table[R]) Put(s *Keys, tx kv.Tx, old, next *R) {
 
 // Replace is Put for a caller that changes a row in place or has already encoded next as value.
 func (t *Table[R]) Replace(s *Keys, tx kv.Tx, old Footprint, next *R, value []byte) {
-	now := t.Footprint(s, next)
-	// move clears a key that has changed and reports whether it has.
-	move := func(from, to []byte) bool {
+	current := t.Footprint(s, next)
+	// clearIfChanged deletes the old key if it differs from the new one, and reports whether it differs.
+	clearIfChanged := func(from, to []byte) bool {
 		moved := !bytes.Equal(from, to)
 		if moved && from != nil {
 			tx.Clear(from)
 		}
 		return moved
 	}
-	if move(old.row, now.row); next != nil {
-		tx.Set(now.row, value)
+	if clearIfChanged(old.row, current.row); next != nil {
+		tx.Set(current.row, value)
 	}
-	for i, e := range now.entries {
-		was := old.entries[i]
-		if changed := move(was.Key, e.Key) || !bytes.Equal(was.Value, e.Value); e.Key != nil && (changed || t.Indexes[i].MayLack) {
+	for i, e := range current.entries {
+		prev := old.entries[i]
+		if changed := clearIfChanged(prev.Key, e.Key) || !bytes.Equal(prev.Value, e.Value); e.Key != nil && (changed || t.Indexes[i].MayLack) {
 			tx.Set(e.Key, e.Value)
 		}
 	}
-	for i, k := range now.counters {
-		was := old.counters[i]
-		if bytes.Equal(was, k) {
+	for i, k := range current.counters {
+		prev := old.counters[i]
+		if bytes.Equal(prev, k) {
 			continue
 		}
-		if was != nil {
-			tx.Add(was, Plus(-1))
+		if prev != nil {
+			tx.Add(prev, Plus(-1))
 		}
 		if k != nil {
 			tx.Add(k, One)
@@ -202,7 +202,7 @@ func (t *Table[R]) Lookup(s *Keys, r kv.Reader, key []byte) (*R, error) {
 	return t.Resolve(s, r, kv.KeyValue{Key: key, Value: value})
 }
 
-// ErrDangling is the cause of the error for an index entry whose row is missing.
+// ErrDangling is wrapped by the error for an index entry whose row is missing.
 var ErrDangling = errors.New("it is indexed but has no row")
 
 // Resolve decodes a row, or reads the row that an entry of any index points to.
@@ -211,9 +211,9 @@ func (t *Table[R]) Resolve(s *Keys, r kv.Reader, row kv.KeyValue) (*R, error) {
 }
 
 // ResolveAll reads, in one round, the rows that index entries point to.
-func (t *Table[R]) ResolveAll(s *Keys, r kv.Reader, entries []kv.KeyValue) ([]R, error) {
-	waits, all := make([]func() (*R, error), len(entries)), make([]R, len(entries))
-	for i, e := range entries {
+func (t *Table[R]) ResolveAll(s *Keys, r kv.Reader, indexKeys []kv.KeyValue) ([]R, error) {
+	waits, all := make([]func() (*R, error), len(indexKeys)), make([]R, len(indexKeys))
+	for i, e := range indexKeys {
 		waits[i] = t.resolve(s, r, e)
 	}
 	for i, wait := range waits {
@@ -250,8 +250,8 @@ func (t *Table[R]) resolve(s *Keys, r kv.Reader, row kv.KeyValue) func() (*R, er
 	}
 }
 
-// entries returns the keys of r's entries in some indexes.
-func entries[R any](s *Keys, r *R, indexes ...*Index[R]) (keys []Key) {
+// indexKeys returns the keys of r's entries in the given indexes.
+func indexKeys[R any](s *Keys, r *R, indexes ...*Index[R]) (keys []Key) {
 	for _, x := range indexes {
 		if k := x.Entry(s, r); k != nil {
 			keys = append(keys, k)
@@ -260,7 +260,7 @@ func entries[R any](s *Keys, r *R, indexes ...*Index[R]) (keys []Key) {
 	return keys
 }
 
-// pointerTo and valueOf convert the result of a decoder.
+// pointerTo and valueOf convert a decoder's result between a value and a pointer.
 func pointerTo[R any](r R, err error) (*R, error) { return &r, err }
 
 func valueOf[R any](r *R, err error) (zero R, _ error) {

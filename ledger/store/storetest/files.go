@@ -40,7 +40,7 @@ func (s *Files) Names() (names []string) {
 	return names
 }
 
-// Lose removes a file and returns a function that restores it.
+// Lose simulates the loss of a file by removing it, and returns a function that restores it.
 func (s *Files) Lose(name string) (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,12 +117,12 @@ func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[
 	return func(yield func(*archive.Block, error) bool) {
 		for i, b := range f.Rows {
 			id, first := parseBlockKey(b.Key)
-			last := i == len(f.Rows)-1
-			if !last {
+			containsEntry := i == len(f.Rows)-1
+			if !containsEntry {
 				next, after := parseBlockKey(f.Rows[i+1].Key)
-				last = next != id || after > entry
+				containsEntry = next != id || after > entry
 			}
-			if id == bucket && (first >= entry || last) && !yield(&b, nil) {
+			if id == bucket && (first >= entry || containsEntry) && !yield(&b, nil) {
 				return
 			}
 		}

@@ -189,7 +189,7 @@ func (s *Store) Do(c ledger.Command) ledger.Reply {
 		}
 		at = got[0].Reroute
 	}
-	s.Fatalf("%s of %s finds no bucket", c.Op, c.Key)
+	s.Fatalf("%s of %s is rerouted too many times", c.Op, c.Key)
 	return ledger.Reply{}
 }
 
@@ -239,7 +239,7 @@ func (s *Store) Audit() *audit.Report {
 		s.Fatal(Causes(err))
 	}
 	if !rep.OK() {
-		s.Fatalf("the audit fails: %s", Failures(rep))
+		s.Fatalf("audit failed: %s", Failures(rep))
 	}
 	return rep
 }

@@ -84,7 +84,7 @@ func (a *Reading) File(ctx context.Context, number uint64) (archive.File, error)
 		k := a.s.keys.ArchiveFile(number)
 		raw, ok, err := r.Get(k).Wait()
 		if err == nil && !ok {
-			err = schema.Corrupt("archive", fmt.Errorf("it has no file %d, although another row refers to it", number))
+			err = schema.Corrupt("archive", fmt.Errorf("the record of file %d is missing, but another row refers to it", number))
 		}
 		if err == nil {
 			meta, err = a.s.keys.ReadArchiveFile(k, raw)
@@ -142,8 +142,8 @@ func archivedOrder(number uint64, o *archive.Order) (*ledger.Reservation, []Allo
 	return res, allocations, err
 }
 
-// TellArchived adds an archived reservation to an explanation without using a store. Entries get only their bucket
-// and sequence number.
+// TellArchived adds the timeline of an archived reservation to ex without using a store. Its entries have only their
+// bucket and sequence number set.
 func TellArchived(ex *Explanation, number uint64, o *archive.Order) error {
 	res, allocations, err := archivedOrder(number, o)
 	if err != nil {
@@ -224,9 +224,9 @@ func (s *Views) readArchived(ctx context.Context, number uint64, tenant, order, 
 	if all, allocations, err = reader.Order(ctx, number, tenant, order); err != nil {
 		return nil, nil, err
 	}
-	others := func(k ledger.OrderKey) bool { return benefit != "" && k.Benefit != benefit }
-	all = slices.DeleteFunc(all, func(r ledger.Reservation) bool { return others(r.Key) })
-	return all, slices.DeleteFunc(allocations, func(a Allocation) bool { return others(a.Key) }), nil
+	isOtherBenefit := func(k ledger.OrderKey) bool { return benefit != "" && k.Benefit != benefit }
+	all = slices.DeleteFunc(all, func(r ledger.Reservation) bool { return isOtherBenefit(r.Key) })
+	return all, slices.DeleteFunc(allocations, func(a Allocation) bool { return isOtherBenefit(a.Key) }), nil
 }
 
 // Found returns an order's reservations, including archived ones. A reservation whose file is unreadable is returned

@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// ChangesPerTx is the number of change receipts read per transaction. Each names its predecessor, so each costs a
+	// ChangesPerTx is the number of change receipts read per transaction. They form a linked list, so each takes a
 	// round trip.
 	ChangesPerTx = 8
-	// changesTime is the time after which Changes ends a page early.
-	changesTime = 2 * time.Second
+	// changesTimeout is the time after which Changes ends a page early.
+	changesTimeout = 2 * time.Second
 )
 
 // Changed is the receipt of a command that changed a budget, and its idempotency key.
@@ -24,8 +24,8 @@ type Changed struct {
 	*ledger.BudgetReceipt
 }
 
-// ChangedBy returns the receipts of up to limit commands that changed a budget, newest first, starting at key. The
-// budget's row or a later receipt supplies key.
+// ChangedBy returns the receipts of up to limit commands that changed a budget, newest first. key is the idempotency
+// key of the first, taken from Budget.Changed or a later receipt's Previous.
 func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed, error) {
 	var out []Changed
 	for key != "" && len(out) < limit {
@@ -43,8 +43,8 @@ func (s *Views) ChangedBy(r kv.Reader, tenant, key string, limit int) ([]Changed
 	return out, nil
 }
 
-// Changes lists the changes to a budget's definition or state, newest first. Changes made by versions that predate
-// this history are missing. A page from a distant store may be short.
+// Changes lists the changes to a budget's definition or state, newest first. Changes made by releases that did not
+// record them are missing. A page may be short if reads are slow.
 func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (changes []ledger.Change, next string, err error) {
 	list := "history/" + id.Tenant + "/" + id.String()
 	from, size, err := s.db.PageBefore(p, list, s.keys.Table(schema.TableReceipt).Str(id.Tenant).All())
@@ -60,9 +60,9 @@ func (s *Views) Changes(ctx context.Context, id ledger.BudgetID, p db.Page) (cha
 		k := s.keys.Read(from, schema.TableReceipt)
 		_, key = k.Str(), k.Str()
 	}
-	var receipts []Changed // they are immutable, so several transactions can read them
+	var receipts []Changed // receipts are immutable, so the reads can span several transactions
 	for start := time.Now(); key != "" && len(receipts) <= size; key = receipts[len(receipts)-1].Previous {
-		if len(receipts) > 1 && time.Since(start) > changesTime {
+		if len(receipts) > 1 && time.Since(start) > changesTimeout {
 			size = len(receipts) - 1
 			break
 		}

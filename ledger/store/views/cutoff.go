@@ -14,7 +14,7 @@ import (
 // cutoffGrain is the granularity of Budget.Final. It limits cutoffs to one write of the budget's row per interval.
 const cutoffGrain = time.Second
 
-// isFinal reports whether b's entries up to at are final.
+// isFinal reports whether no more entries of b can be written with a time at or before at.
 func isFinal(b *ledger.Budget, at, now time.Time) bool {
 	return !b.Final.Before(at) && b.Final.Sub(now) <= db.MaxFinalLead
 }

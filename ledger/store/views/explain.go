@@ -222,8 +222,8 @@ func describeReceipt(a *ledger.Attempt, rc *ledger.Receipt) string {
 	if rc.Void {
 		return fmt.Sprintf("%s%s voided after a caller lost the response", rc.Op, WithID(rc))
 	}
-	if words := describeCharge(a, rc); words != "" {
-		return words + describeGrants(rc, a.Leg.Currency)
+	if text := describeCharge(a, rc); text != "" {
+		return text + describeGrants(rc, a.Leg.Currency)
 	}
 	o, cur := &rc.Outcome, a.Leg.Currency
 	amount := formatMoney(o.Amount, cur)

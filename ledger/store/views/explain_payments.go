@@ -60,7 +60,7 @@ var (
 		payment.ByCaller: "reported by the caller", payment.ByQuery: "according to a channel query", payment.ByStatement: "according to the channel's statement",
 		payment.BySilence: "with no report since", payment.ByPerson: "settled manually",
 	}
-	standingText = map[payment.Standing]string{
+	notAppliedText = map[payment.Standing]string{
 		payment.Late: "not applied: out of date", payment.Contrary: "not applied: it contradicts the known state",
 	}
 )
@@ -84,7 +84,7 @@ func describeReport(p *payment.Payment, r *payment.Report) string {
 	if r.Count > 1 {
 		fmt.Fprintf(&b, ", %d times until %s", r.Count, Until(&ledger.Outcome{Expires: r.Last}))
 	}
-	if standing := standingText[r.Standing]; standing != "" {
+	if standing := notAppliedText[r.Standing]; standing != "" {
 		b.WriteString("; " + standing)
 	}
 	return b.String()

@@ -72,16 +72,16 @@ func (st *statementReader) loadGrants() error {
 // describeGrants returns text such as ": 30 CREDIT of grant gift, 40 CREDIT of grant bought", or "" if no grant was
 // involved.
 func describeGrants(rc *ledger.Receipt, currency string) string {
-	words := make([]string, len(rc.Grants))
+	parts := make([]string, len(rc.Grants))
 	for i := range rc.Grants {
 		g := &rc.Grants[i]
-		words[i] = fmt.Sprintf("%s of grant %s", formatMoney(g.Amount, currency), g.Key)
+		parts[i] = fmt.Sprintf("%s of grant %s", formatMoney(g.Amount, currency), g.Key)
 		if g.Amount < 0 {
-			words[i] = fmt.Sprintf("%s to grant %s", formatMoney(-g.Amount, currency), g.Key)
+			parts[i] = fmt.Sprintf("%s to grant %s", formatMoney(-g.Amount, currency), g.Key)
 		}
 	}
-	if len(words) == 0 {
+	if len(parts) == 0 {
 		return ""
 	}
-	return ": " + strings.Join(words, ", ")
+	return ": " + strings.Join(parts, ", ")
 }

@@ -120,7 +120,7 @@ func (s *Views) Locate(ctx context.Context, keys []ledger.OrderKey) (out []*ledg
 	return out, err
 }
 
-// ReservationsIn is Locate in a transaction.
+// ReservationsIn returns the reservation for each key, nil if absent, within a transaction.
 func (s *Views) ReservationsIn(r kv.Reader, keys []ledger.OrderKey) ([]*ledger.Reservation, error) {
 	out := make([]*ledger.Reservation, len(keys))
 	values := make([]kv.Value, len(keys))
@@ -234,9 +234,9 @@ func (s *Views) entriesFrom(r kv.Reader, from kv.Range, start uint64, size int, 
 	return entries, "", nil
 }
 
-// blockRows iterates over the rows of first, if it is not nil, and then over the blocks in rng, for a caller that
-// wants about the given number of entries. A block has between one and hundreds of entries, so each read is sized by
-// the blocks before it.
+// blockRows iterates over the rows of first, if it is not nil, and then over the blocks in rng. entries is roughly
+// how many entries the caller needs. Block sizes vary widely, so each read's limit is estimated from the blocks read
+// so far.
 func blockRows(r kv.Reader, first kv.Rows, rng kv.Range, entries int) iter.Seq2[kv.KeyValue, error] {
 	const firstLimit, growth, maxLimit = 16, 8, 1024
 	return func(yield func(kv.KeyValue, error) bool) {

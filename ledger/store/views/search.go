@@ -7,10 +7,11 @@ import (
 )
 
 const (
-	// searchParts is the number of parts into which each round of a search divides the remaining entries. Four takes
-	// half the round trips of a binary search for one and a half times its reads.
+	// searchParts is the number of parts into which each search round divides the remaining entries. Compared with a
+	// binary search, four parts need half the round trips and 1.5 times the reads.
 	searchParts = 4
-	// runsPerRound is the number of runs whose first blocks are read together.
+	// runsPerRound is the number of runs (stretches without a backward clock step) whose first blocks are read
+	// together.
 	runsPerRound = 16
 )
 
@@ -30,14 +31,15 @@ func (s *Views) FirstSince(r kv.Reader, bucket ledger.BucketID, head uint64, ms 
 	return search.firstSince(r, ms)
 }
 
-// timeSearch finds times in a bucket's ledger within one transaction. Its searches share their reads.
+// timeSearch looks up entries by time in a bucket's ledger, within one transaction. It caches the blocks that it
+// reads.
 type timeSearch struct {
 	views  *Views
 	bucket ledger.BucketID
 	head   uint64
 	begin  schema.Begin
 	runs   []uint64           // the first entry after each backward clock step, ascending
-	blocks map[uint64]kv.Rows // by the entry that they contain
+	blocks map[uint64]kv.Rows // block reads, keyed by the requested sequence number
 }
 
 func (s *Views) newSearch(r kv.Reader, bucket ledger.BucketID, head uint64) (t *timeSearch, err error) {
@@ -51,7 +53,7 @@ func (s *Views) newSearch(r kv.Reader, bucket ledger.BucketID, head uint64) (t *
 		k := s.keys.Read(row.Key, schema.TableRewind)
 		k.Bucket()
 		if t.runs = append(t.runs, k.Uint()); k.End() != nil {
-			return nil, schema.Corrupt("key of a bucket's time", schema.ErrKey)
+			return nil, schema.Corrupt("rewind marker key", schema.ErrKey)
 		}
 	}
 	return t, err

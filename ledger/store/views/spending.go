@@ -16,8 +16,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// spendingSearches is the number of searches up to which several buckets share a transaction.
-const spendingSearches = 100
+// searchesPerTx limits the time searches per transaction when several buckets share one.
+const searchesPerTx = 100
 
 // Spending returns a budget's total balances at each of the given times, which must be ascending. The buckets are read
 // in several transactions, and values for the last second or two may still change.
@@ -32,7 +32,7 @@ func (s *Views) Spending(ctx context.Context, id ledger.BudgetID, at []time.Time
 	parts := make([][]ledger.Balances, len(view.Buckets))
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(db.MaxParallel)
-	perTx := max(1, min(len(parts)/db.MaxParallel, spendingSearches/max(1, len(at))))
+	perTx := max(1, min(len(parts)/db.MaxParallel, searchesPerTx/max(1, len(at))))
 	for from := 0; from < len(parts); from += perTx {
 		to := min(from+perTx, len(parts))
 		g.Go(func() error { return s.bucketsSpending(ctx, view.Buckets[from:to], at, parts[from:to]) })
@@ -100,7 +100,7 @@ func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []t
 	for entry := uint64(1); len(at) > 0; {
 		var f *schema.ArchiveFile
 		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-			f, err = s.fileWith(r, id, entry)
+			f, err = s.fileContaining(r, id, entry)
 			return err
 		})
 		if err != nil {
@@ -109,7 +109,7 @@ func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []t
 		cut := f.CutOf(id.Index)
 		n, _ := slices.BinarySearchFunc(at, cut.After.Time, time.Time.Compare)
 		if n > 0 {
-			if err := s.cutSpending(ctx, f.Number, cut, at[:n], out); err != nil {
+			if err := s.spendingFromFile(ctx, f.Number, cut, at[:n], out); err != nil {
 				return err
 			}
 		}
@@ -118,8 +118,8 @@ func (s *Views) archivedSpending(ctx context.Context, id ledger.BucketID, at []t
 	return nil
 }
 
-// fileWith returns the archive file that contains an entry of a bucket.
-func (s *Views) fileWith(r kv.Reader, id ledger.BucketID, entry uint64) (*schema.ArchiveFile, error) {
+// fileContaining returns the archive file that contains an entry of a bucket.
+func (s *Views) fileContaining(r kv.Reader, id ledger.BucketID, entry uint64) (*schema.ArchiveFile, error) {
 	rows, _, err := r.Range(s.keys.ArchivedFrom(id, entry), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {
 		return nil, err
@@ -132,7 +132,7 @@ func (s *Views) fileWith(r kv.Reader, id ledger.BucketID, entry uint64) (*schema
 		return nil, err
 	}
 	k := s.keys.ArchiveFile(number)
-	raw, err := db.Wanted(r.Get(k), "file of the archive")
+	raw, err := db.Wanted(r.Get(k), "archive file record")
 	if err != nil {
 		return nil, err
 	}
@@ -143,8 +143,8 @@ func (s *Views) fileWith(r kv.Reader, id ledger.BucketID, entry uint64) (*schema
 	return f, err
 }
 
-// cutSpending fills in a bucket's balances at times before the end of one file.
-func (s *Views) cutSpending(ctx context.Context, number uint64, cut *archive.Cut, at []time.Time, out []ledger.Balances) error {
+// spendingFromFile fills in a bucket's balances at times before the end of one file.
+func (s *Views) spendingFromFile(ctx context.Context, number uint64, cut *archive.Cut, at []time.Time, out []ledger.Balances) error {
 	reader := s.ReadArchive()
 	defer reader.Close()
 	file, err := reader.File(ctx, number)

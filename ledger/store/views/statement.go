@@ -124,7 +124,7 @@ func (st *statementReader) run(bucket ledger.BucketID, from, cutoff time.Time) (
 	err = db.Steps(st.r,
 		func(r kv.Reader) (err error) { st.view.Opening, err = search.balancesAfter(r, first-1); return err },
 		func(r kv.Reader) (err error) { st.view.Closing, err = search.balancesAfter(r, st.last); return err },
-		func(r kv.Reader) (err error) { next, err = st.rows(r, bucket); return err },
+		func(r kv.Reader) (err error) { next, err = st.readRows(r, bucket); return err },
 	)
 	return next, err
 }
@@ -181,8 +181,8 @@ func checkNotArchived(b *schema.Begin, from, cutoff time.Time) error {
 	return nil
 }
 
-// rows reads the page's entries, omitting those that move no funds, such as extensions and freezes.
-func (st *statementReader) rows(r kv.Reader, bucket ledger.BucketID) (next string, err error) {
+// readRows reads the page's entries, omitting those that move no funds, such as extensions and freezes.
+func (st *statementReader) readRows(r kv.Reader, bucket ledger.BucketID) (next string, err error) {
 	if st.next > st.last {
 		return "", nil
 	}

@@ -33,8 +33,8 @@ func (s *Views) Now() time.Time { return s.db.Now() }
 // Budget is a budget with its buckets, read in one transaction.
 type Budget struct {
 	ledger.Budget
-	// Buckets are the routed buckets in order, then the retired ones, then the
-	// unallocated one if it was ever used.
+	// Buckets lists the active buckets in order, then those retired by resharding, then the bucket of unallocated
+	// funds if it was ever used.
 	Buckets []ledger.Bucket
 	// Total is the sum over Buckets.
 	Total ledger.Balances
@@ -63,7 +63,7 @@ type TimelineEvent struct {
 	// About and AboutID are the type, such as "payment", and the ID of the event's subject, if the event is not a
 	// command on a benefit.
 	About, AboutID string
-	id             string // of the command
+	id             string // the command's ID
 }
 
 // Explanation is the full history of an order.

@@ -44,7 +44,7 @@ type Deps struct {
 }
 
 // ErrPrivate is returned for a non-public address unless Deps.Private is set.
-var ErrPrivate = errors.New("the address is not public, and this node delivers to public addresses alone (relay.private_webhooks allows others)")
+var ErrPrivate = errors.New("the address is not public, and this node delivers only to public addresses (relay.private_webhooks allows others)")
 
 // Dialer returns the dial function for all drivers.
 func (d Deps) Dialer() func(ctx context.Context, network, address string) (net.Conn, error) {

@@ -113,7 +113,7 @@ func (c *Caller) Call(ctx context.Context, to string, key receiver.Key, id strin
 	var refused *Refused
 	switch {
 	case err == nil && a.readErr != nil:
-		return "", fmt.Errorf("the answer broke off: %w", a.readErr)
+		return "", fmt.Errorf("the response was truncated: %w", a.readErr)
 	case errors.As(err, &refused) && a.status != http.StatusConflict && a.status != http.StatusUnprocessableEntity:
 		return "", &Trouble{Err: errors.New("the service answered with " + refused.Reason), After: a.after}
 	}

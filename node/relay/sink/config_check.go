@@ -91,7 +91,7 @@ func (w *Webhook) check(f *fieldErrors) {
 			*f = append(*f, fmt.Errorf("webhook.keys: %w", err))
 		}
 		if seen[k.ID] {
-			f.add("webhook.keys", fmt.Sprintf("%q twice", k.ID), "each id once")
+			f.add("webhook.keys", fmt.Sprintf("%q twice", k.ID), "unique ids")
 		}
 		seen[k.ID] = true
 	}
@@ -110,7 +110,7 @@ func (n *NATS) check(f *fieldErrors) {
 	f.text("nats.subject", n.Subject, MaxText, false)
 	if s := strings.NewReplacer("{tenant}", "x", "{type}", "x").Replace(n.Subject); strings.ContainsAny(s, "{}*> ") || strings.HasPrefix(s, ".") ||
 		strings.HasSuffix(s, ".") || strings.Contains(s, "..") || strings.HasPrefix(s, "$") {
-		f.add("nats.subject", fmt.Sprintf("%q", n.Subject), "parts joined by dots, with {tenant} and {type} alone in braces")
+		f.add("nats.subject", fmt.Sprintf("%q", n.Subject), "dot-separated tokens; the only placeholders are {tenant} and {type}")
 	}
 	f.text("nats.user", n.User, MaxText, n.Password != "")
 	authMethods := 0

@@ -44,7 +44,7 @@ func (s Secret) GoString() string { return s.String() }
 // MarshalText redacts s like String.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// secrets returns pointers to all secrets, by names that are stable when keys are reordered.
+// secrets returns pointers to all secrets, keyed by names that do not depend on the order of the signing keys.
 func (c *Config) secrets() map[string]*Secret {
 	m := map[string]*Secret{}
 	if w := c.Webhook; w != nil {

@@ -28,7 +28,8 @@ const metadataMinAge = 500 * time.Millisecond
 type kafka struct {
 	topic  string
 	client *kgo.Client
-	// capacity has maxPending units. A record that acquires more units is sent in a smaller batch.
+	// capacity limits the records in flight to maxPending units. Giving a record more units leaves room for fewer
+	// others, which makes its batch smaller.
 	capacity *semaphore.Weighted
 }
 

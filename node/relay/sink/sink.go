@@ -25,8 +25,8 @@ type Sink interface {
 
 type scopeKey struct{}
 
-// WithScope names the series of deliveries that a context belongs to, such as one sink since its last
-// rewind. A receiver that deduplicates drops a repeated event only within one scope.
+// WithScope sets the deduplication scope of the deliveries that use ctx, such as one sink since its last rewind. A
+// receiver that deduplicates drops a repeated event only within the same scope.
 func WithScope(ctx context.Context, scope string) context.Context {
 	return context.WithValue(ctx, scopeKey{}, scope)
 }

@@ -43,7 +43,7 @@ func (s *Service) Take(b saga.Body) (status int, body string) {
 	for _, hook := range []func(saga.Body) int{s.Before, func(saga.Body) int { status = s.apply(b); return 0 }, s.After} {
 		if hook != nil {
 			if override := hook(b); override != 0 {
-				return override, "in place of an answer"
+				return override, "status set by a hook"
 			}
 		}
 	}

@@ -20,7 +20,7 @@ type command struct {
 	help        string
 }
 
-// commands returns the top-level commands in the order of the help, with empty flags.
+// commands returns the top-level commands in help order, each with a new, zeroed flag struct.
 func commands() []command {
 	return []command{
 		{"serve", "Server", new(nodecmd.Serve), "Run a node."},

@@ -25,7 +25,7 @@ are also written to stdout as "error". "coffer --version" prints the version.`
 // exitPanic is the panic value that carries an exit code out of kong, which would otherwise call os.Exit.
 type exitPanic int
 
-// Process is what a command line runs with.
+// Process holds the arguments, environment, streams and build information of one invocation.
 type Process struct {
 	// Args starts with the program name as invoked.
 	Args, Env       []string
@@ -90,8 +90,9 @@ func Reader() *commandline.Reader {
 	return r
 }
 
-// grammar returns the options that add the commands to a parser. Building all of them takes most of the time of a short
-// command, so if first names a command, the others are added by name only. Completion needs them all.
+// grammar returns the options that add the commands to a parser. Building every command dominates the run time of a
+// short command, so if first names a command, the others are added as empty stubs. Shell completion needs all of
+// them.
 func grammar(first string) (options []kong.Option) {
 	all := commands()
 	named := first != "completion" && slices.ContainsFunc(all, func(c command) bool { return c.name == first })

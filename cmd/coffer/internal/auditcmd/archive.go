@@ -59,7 +59,7 @@ func archiveSummary(res *cofferv1.PlanArchiveResponse) string {
 		text += "; archiving is off because archive.files is not set"
 	}
 	if d := res.GetOldestRepeat().AsDuration(); d > 0 {
-		text += fmt.Sprintf("\nthe latest observed retry arrived %s after the original command; choose a longer retention", terminal.Span(d))
+		text += fmt.Sprintf("\nthe slowest observed retry arrived %s after the original command; choose a longer retention", terminal.Span(d))
 	}
 	return text
 }

@@ -158,7 +158,7 @@ func (s *storeCheck) verify(c *cli.Context, loc storage.Location, rep *storeRepo
 
 func (s *StoreFlags) location() (storage.Location, error) { return cli.ParseStore(s.Store) }
 
-// HangGrace is how long a step may keep running after the timeout.
+// HangGrace is how long WithTimeout waits after the timeout before it abandons the work.
 const HangGrace = time.Second
 
 // WithTimeout runs work under --timeout. It abandons work that ignores cancellation, for example on a hung file

@@ -13,7 +13,7 @@ import (
 )
 
 // clusterBackup is the advice shown when a snapshot command is given a FoundationDB store.
-const clusterBackup = "an embedded store; a cluster has backups of its own: fdbbackup and fdbrestore"
+const clusterBackup = "an embedded store; for a cluster, use fdbbackup and fdbrestore"
 
 // embeddedStore parses a store location and requires it to be embedded.
 func embeddedStore(flag, name string) (storage.Location, error) {
@@ -64,7 +64,7 @@ Examples:
 
 // Run takes a snapshot. The run time grows with the store, so --timeout does not apply.
 func (s *storeSnapshot) Run(c *cli.Context) error {
-	path, n, err := s.take(c)
+	path, n, err := s.takeSnapshot(c)
 	if err != nil {
 		return err
 	}
@@ -72,11 +72,11 @@ func (s *storeSnapshot) Run(c *cli.Context) error {
 		return c.PrintJSON(map[string]any{"path": path, "bytes": n})
 	}
 	c.Printf("%s\n", path)
-	c.Sayf("it has %s and is complete; copy it to another machine, and restore it with \"coffer store restore\"\n", terminal.Bytes(n))
+	c.Sayf("the snapshot is %s and complete; copy it to another machine, and restore it with \"coffer store restore\"\n", terminal.Bytes(n))
 	return nil
 }
 
-func (s *storeSnapshot) take(c *cli.Context) (path string, n int64, err error) {
+func (s *storeSnapshot) takeSnapshot(c *cli.Context) (path string, n int64, err error) {
 	progress, end := checksumProgress(c)
 	defer end()
 	if s.Store != "" {
@@ -195,7 +195,7 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		}
 		if !report.Ok {
 			display.AuditTable(c, report, false)
-			return fmt.Errorf("%s was not restored: its ledger does not add up; restore an older snapshot", s.Snapshot)
+			return fmt.Errorf("%s was not restored: its ledger failed the audit; restore an older snapshot", s.Snapshot)
 		}
 	}
 	progress, end := checksumProgress(c)

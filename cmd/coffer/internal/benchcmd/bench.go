@@ -120,7 +120,7 @@ func (b *benchRun) Run(c *cli.Context) (err error) {
 		return err
 	}
 	res, err := bench.Run(c.Ctx, cfg, deps)
-	benchDone(c)
+	clearProgress(c)
 	if err := errors.Join(err, stop()); err != nil {
 		return BenchFailed(c, err)
 	}
@@ -266,8 +266,8 @@ func (benchList) Run(c *cli.Context) error {
 	return nil
 }
 
-// benchDone clears the progress line.
-func benchDone(c *cli.Context) {
+// clearProgress clears the progress line.
+func clearProgress(c *cli.Context) {
 	if !c.JSON && terminal.Is(c.Err) {
 		c.Notef("\r\x1b[K")
 	}

@@ -43,8 +43,8 @@ Examples:
   coffer bench compare node,distance=10ms node --against ./coffer-0.2.0`
 }
 
-// all returns the sides to run, including the --vs baselines.
-func (b *benchCompare) all() []string {
+// allSides returns the sides to run, including the --vs baselines.
+func (b *benchCompare) allSides() []string {
 	sides := b.Sides
 	if len(sides) == 0 {
 		sides = []string{"node"}
@@ -58,7 +58,7 @@ func (b *benchCompare) Run(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	cmp := bench.CompareConfig{Base: cfg, Sides: b.all(), Rounds: b.Rounds, Against: b.Against}
+	cmp := bench.CompareConfig{Base: cfg, Sides: b.allSides(), Rounds: b.Rounds, Against: b.Against}
 	if b.Against != "" {
 		if cmp.Base.Binary, err = b.ownBinary(); err != nil {
 			return err
@@ -73,7 +73,7 @@ func (b *benchCompare) Run(c *cli.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, stopStore()) }()
 	res, err := bench.Compare(c.Ctx, cmp, deps)
-	benchDone(c)
+	clearProgress(c)
 	if err != nil {
 		return BenchFailed(c, err)
 	}

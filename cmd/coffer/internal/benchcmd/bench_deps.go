@@ -29,7 +29,7 @@ const privateCluster = "fdb"
 func sharedStore(c *cli.Context, l *benchLoad, distant bool) (*storage.Location, *fdbserver.Server, error) {
 	switch {
 	case distant || l.Store == privateCluster:
-		// Report a binary without FoundationDB before starting a server for it.
+		// Fail before starting a server if this binary was built without FoundationDB.
 		if _, err := (storage.Location{Kind: "fdb"}).Open(c.Ctx, true); storage.Problem(err) == "NOT_BUILT" {
 			return nil, nil, errors.Unwrap(err)
 		}
@@ -48,8 +48,8 @@ func sharedStore(c *cli.Context, l *benchLoad, distant bool) (*storage.Location,
 	return &loc, nil, err
 }
 
-// benchDeps returns the engine and node constructors for a benchmark. distant reports whether a run has a distance.
-// stop ends the private cluster, if one was started.
+// benchDeps returns the engine and node constructors for a benchmark. distant is true if any run simulates network
+// latency (--distance). stop shuts down the private cluster, if one was started.
 func benchDeps(c *cli.Context, l *benchLoad, distant bool) (deps bench.Deps, stop func() error, err error) {
 	tlsConfig, err := l.CAFlag.TLSConfig(c, l.Server)
 	if err != nil {

@@ -21,13 +21,13 @@ var conditionalFlags = []struct {
 	{"protocol", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"unary", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"batch", "with the workload batch, or the target raw", func(cfg *bench.Config) bool { return cfg.Workload == "batch" || cfg.Target == "raw" }},
-	{"budgets", "with the workload zipf", ofWorkload("zipf")},
-	{"exponent", "with the workload zipf", ofWorkload("zipf")},
-	{"preload", "with the workloads grown, expiry-storm", ofWorkload("grown", "expiry-storm")},
-	{"orders", "with the workload exhaust", ofWorkload("exhaust")},
-	{"duplicates", "with the workload lifecycle", ofWorkload("lifecycle")},
-	{"lost", "with the workload lifecycle", ofWorkload("lifecycle")},
-	{"apart", "with the workloads spread, grown, file", ofWorkload("spread", "grown", "file")},
+	{"budgets", "with the workload zipf", onWorkload("zipf")},
+	{"exponent", "with the workload zipf", onWorkload("zipf")},
+	{"preload", "with the workloads grown, expiry-storm", onWorkload("grown", "expiry-storm")},
+	{"orders", "with the workload exhaust", onWorkload("exhaust")},
+	{"duplicates", "with the workload lifecycle", onWorkload("lifecycle")},
+	{"lost", "with the workload lifecycle", onWorkload("lifecycle")},
+	{"apart", "with the workloads spread, grown, file", onWorkload("spread", "grown", "file")},
 	{"arrivals", "with a --rate other than max", func(cfg *bench.Config) bool { return cfg.Rate > 0 || cfg.PeakShare > 0 }},
 }
 
@@ -35,7 +35,7 @@ func onTarget(names ...string) func(*bench.Config) bool {
 	return func(cfg *bench.Config) bool { return slices.Contains(names, cfg.Target) }
 }
 
-func ofWorkload(names ...string) func(*bench.Config) bool {
+func onWorkload(names ...string) func(*bench.Config) bool {
 	return func(cfg *bench.Config) bool { return slices.Contains(names, cfg.Workload) }
 }
 
@@ -71,5 +71,5 @@ func (b *benchRun) Check(given map[string]bool) error {
 
 // Check rejects flags that every side would ignore.
 func (b *benchCompare) Check(given map[string]bool) error {
-	return b.benchLoad.checkUnused(given, b.all()...)
+	return b.benchLoad.checkUnused(given, b.allSides()...)
 }

@@ -94,7 +94,7 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		if c.JSON {
 			return c.PrintMessage(res)
 		}
-		if res.Replayed { // the replayed response shows an empty budget
+		if res.Replayed { // the replayed response has the balances at creation, so omit them
 			c.Sayf("budget %s created\n%s\n", b.Budget, replayedBudget(b.Budget))
 			return nil
 		}

@@ -41,7 +41,7 @@ func (m limitMax) value(currency string) (*int64, error) {
 		return m.Uses, nil
 	}
 	if currency == "" {
-		return nil, cli.Usagef("--amount %s is money, and the limit counts uses (give --uses)", m.Amount)
+		return nil, cli.Usagef("--amount %s is an amount, but the limit counts uses; give --uses", m.Amount)
 	}
 	v, err := terminal.ParseMajor("--amount", m.Amount, currency)
 	if err != nil {
@@ -77,7 +77,7 @@ func (l *limitCreate) Check(given map[string]bool) error {
 	case !given["uses"] && !given["amount"]:
 		return errors.New("the limit has no maximum: give --uses or --amount")
 	case given["amount"] && !given["currency"]:
-		return errors.New("--amount is money, and the limit counts uses (give --uses, or --currency)")
+		return errors.New("--amount requires --currency; to limit the number of uses, give --uses")
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func changeLimit(c *cli.Context, name string, change func(*cofferv1.Limit) (*cof
 			return s.ExplainError(err)
 		}
 		err = showLimit(c, res, res.GetLimit())
-		limitConfirmations(c, res)
+		printLimitConfirmations(c, res)
 		return err
 	})
 }

@@ -144,10 +144,10 @@ func (r *regionStatus) Run(c *cli.Context) error {
 	})
 }
 
-// sharedBudgets returns only if it is not empty, and otherwise the names of all shared budgets.
-func sharedBudgets(ctx context.Context, s *cli.Server, only string) (names []string, err error) {
-	if only != "" {
-		return []string{only}, nil
+// sharedBudgets returns the selected budget or, if selected is empty, the names of all shared budgets.
+func sharedBudgets(ctx context.Context, s *cli.Server, selected string) (names []string, err error) {
+	if selected != "" {
+		return []string{selected}, nil
 	}
 	for req := (&cofferv1.ListBudgetsRequest{PageSize: 1000}); ; {
 		res, err := s.ListBudgets(ctx, req)

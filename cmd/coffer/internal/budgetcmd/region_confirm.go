@@ -6,8 +6,9 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// limitConfirmations prints the confirmations of a limit update, and explains how regions divide a global maximum.
-func limitConfirmations(c *cli.Context, res *cofferv1.UpdateLimitResponse) {
+// printLimitConfirmations prints which regions confirmed a limit update, and explains how regions divide a global
+// maximum.
+func printLimitConfirmations(c *cli.Context, res *cofferv1.UpdateLimitResponse) {
 	display.PrintConfirmations(c, res.GetRegions())
 	if res.GetRegions() == nil || c.JSON || len(res.GetLimit().GetBy()) > 0 {
 		return

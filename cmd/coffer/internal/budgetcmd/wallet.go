@@ -79,7 +79,7 @@ func (w *walletCreate) Run(c *cli.Context) error {
 	if c.JSON {
 		return c.PrintMessage(res)
 	}
-	if res.Replayed { // the replayed response shows an empty wallet
+	if res.Replayed { // the replayed response has the balances at creation, so omit them
 		c.Sayf("wallet %s created\nalready done; \"coffer wallet get %s\" shows what it has now\n", w.Wallet, w.Wallet)
 		return nil
 	}

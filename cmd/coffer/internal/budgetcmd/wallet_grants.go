@@ -60,7 +60,7 @@ func (w *walletGrants) Run(c *cli.Context) error {
 	return nil
 }
 
-// grantTable prints a wallet's grants and the balance outside them.
+// grantTable prints a wallet's grants and the part of its balance that belongs to no grant.
 func grantTable(c *cli.Context, w *cofferv1.Wallet) {
 	cur, own := w.GetCurrency(), w.GetBalanceMinor()
 	t := c.Table([]string{"grant", "left", "priority", "expires", "for jobs of kind", "entry"}, "left", "priority", "entry")

@@ -45,5 +45,5 @@ func (c *Context) NoColor() bool {
 }
 
 // FlagEnv maps flags to the environment variables that supply their defaults. A variable applies only if the flag's
-// help mentions it, which keeps COFFER_CONFIG away from a sink's --config.
+// help mentions it, so COFFER_CONFIG does not affect the --config flag of event sinks.
 var FlagEnv = map[string]string{"server": "COFFER_SERVER", "tenant": "COFFER_TENANT", "ca": "COFFER_CA", "files": "COFFER_ARCHIVE_FILES", "config": "COFFER_CONFIG"}

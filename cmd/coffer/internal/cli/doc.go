@@ -1,3 +1,3 @@
-// Package cli has what all commands share: the Context that they run with, common flags, the server connection,
-// input files, errors and exit codes.
+// Package cli provides the code that all commands share: the Context, common flags, the server connection, input
+// files, errors and exit codes.
 package cli

@@ -93,7 +93,7 @@ func JSONError(err error) map[string]any {
 	return out
 }
 
-// ItemError is the rejection of the only item in a batch request.
+// ItemError is the server's rejection of an item that was sent as a batch of one.
 type ItemError struct{ Detail *cofferv1.ErrorDetail }
 
 // Error returns the reason, the message and the next step.

@@ -36,7 +36,7 @@ type Server struct {
 // defaultTenant is used if neither a flag nor a token specifies a tenant.
 const defaultTenant = "default"
 
-// TenantName describes the tenant for messages. Call it after dial, which sets the default.
+// TenantName describes the tenant for messages. Call it after Dial, which sets the default.
 func (c *Context) TenantName() string {
 	if c.Tenant == "" {
 		return "the token's tenant (default, if it is for all)"
@@ -105,7 +105,7 @@ func (s *Server) ExplainError(err error) error {
 }
 
 // ExplainUnsent explains the failure of a lookup that precedes a command. If the failure is ambiguous, the error
-// states that the command was not sent, so the user knows that there is no outcome to resolve.
+// states that the command was not sent, so the user knows that it had no effect.
 func (s *Server) ExplainUnsent(what string, err error) error {
 	explained := s.ExplainError(err)
 	var e *client.Error
@@ -133,7 +133,7 @@ func (c *Context) WithServer(run func(context.Context, *Server) error) error {
 	return run(ctx, s)
 }
 
-// OnServer makes one call and passes its error through explain.
+// OnServer dials the server, makes one call and passes its error through ExplainError.
 func OnServer[T any](c *Context, call func(context.Context, *Server) (T, error)) (res T, err error) {
 	err = c.WithServer(func(ctx context.Context, s *Server) error {
 		res, err = call(ctx, s)

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// maxAuthorityBytes is the maximum size of a --ca file.
-const maxAuthorityBytes = 1 << 20
+// maxCAFileBytes is the maximum size of a --ca file.
+const maxCAFileBytes = 1 << 20
 
 // CAFlag holds the certificate authority that the client trusts.
 type CAFlag struct {
@@ -40,7 +40,7 @@ func (t *CAFlag) TLSConfig(c *Context, url string) (*tls.Config, error) {
 // loadCertPool reads a PEM file of certificates. It fails if the file is empty or contains a malformed certificate or
 // another kind of block.
 func loadCertPool(path string) (*x509.CertPool, error) {
-	rest, err := ReadBounded(path, maxAuthorityBytes)
+	rest, err := ReadBounded(path, maxCAFileBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (s *Server) explainCertError(err error) error {
 	}
 	var unknown x509.UnknownAuthorityError
 	var name x509.HostnameError
-	next := "see the server's certificate (tls.cert_file)"
+	next := "check the server's certificate (tls.cert_file)"
 	switch {
 	case errors.As(err, &unknown) && s.ca == "":
 		next = "name the file with its authority's certificate with --ca, or COFFER_CA"

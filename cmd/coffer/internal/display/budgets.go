@@ -33,9 +33,9 @@ func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
 	if v := p.GetOverCommit().GetAmountMinor(); v != 0 {
 		over = append(over, terminal.Money(v, currency))
 	}
-	more := ""
+	suffix := ""
 	if len(over) == 2 {
-		more = ", whichever is larger"
+		suffix = ", whichever is larger"
 	}
 	if len(over) == 0 {
 		over = []string{"none"}
@@ -44,9 +44,9 @@ func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
 	if p.GetReversalSink() != "" {
 		sink = "budget " + p.GetReversalSink()
 	}
-	keep := ""
+	retention := ""
 	if d := p.GetRetention(); d != nil {
-		keep = "\nentries and settled orders are archived after " + terminal.Span(d.AsDuration())
+		retention = "\nentries and settled orders are archived after " + terminal.Span(d.AsDuration())
 	}
 	share := ""
 	if p.GetRegion() != "" {
@@ -54,8 +54,8 @@ func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
 	}
 	return fmt.Sprintf("late commit %s, exhaustion %s, on unavailable %s\nover-commit %s, maximum hold lifetime %s\nrefunds once it is closed go to %s, risk class %s",
 		terminal.Enum(p.GetLateCommit(), "LATE_COMMIT_"), terminal.Enum(p.GetExhaustion(), "EXHAUSTION_"),
-		terminal.Enum(p.GetOnUnavailable(), "ON_UNAVAILABLE_"), strings.Join(over, " or ")+more, terminal.Span(p.GetMaxLifetime().AsDuration()), sink,
-		terminal.Enum(p.GetRisk(), "RISK_CLASS_")) + share + keep
+		terminal.Enum(p.GetOnUnavailable(), "ON_UNAVAILABLE_"), strings.Join(over, " or ")+suffix, terminal.Span(p.GetMaxLifetime().AsDuration()), sink,
+		terminal.Enum(p.GetRisk(), "RISK_CLASS_")) + share + retention
 }
 
 // SettingsText formats a budget's name, schedule, alerts and version on one line.

@@ -11,7 +11,7 @@ import (
 // collapseSpace replaces each run of white space in s with one space.
 func collapseSpace(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// AtStake formats the amount of a case, or returns "" if it has none.
+// AtStake formats the amount of money that a case concerns, or returns "" if it has none.
 func AtStake(k *cofferv1.Case) string {
 	if k.GetAmountMinor() == 0 {
 		return ""

@@ -93,7 +93,7 @@ func Outcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Out
 	return nil
 }
 
-// OutcomeTable prints the reservation that a command left behind.
+// OutcomeTable prints the state of a reservation after a command.
 func OutcomeTable(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome) {
 	t := c.Table([]string{"order", "benefit", "attempt", "budget", "state", "moved", "held", "committed", "reversed", "currency", "expires", "entry"},
 		"attempt", "moved", "held", "committed", "reversed", "entry")

@@ -227,8 +227,8 @@ func eventSubject(e *cofferv1.Event) string {
 	return fmt.Sprintf("%s %s (%d)", en.GetOrderId(), en.GetBenefitKey(), e.GetSequence())
 }
 
-// onSink makes a call that returns a sink and prints the sink.
-func onSink(c *cli.Context, call func(context.Context, *cli.Server) (*cofferv1.Sink, error)) error {
+// callAndPrintSink makes a call that returns a sink and prints the sink.
+func callAndPrintSink(c *cli.Context, call func(context.Context, *cli.Server) (*cofferv1.Sink, error)) error {
 	k, err := cli.OnServer(c, call)
 	if err != nil {
 		return err

@@ -21,7 +21,8 @@ type eventsParked struct {
 	Skipped parkedSkipped `cmd:"" help:"List the events that were skipped."`
 }
 
-// parkedName holds the arguments that identify a parked key.
+// parkedName holds the arguments that identify a parked key: an event key whose delivery is suspended because the
+// receiver rejected an event.
 type parkedName struct {
 	sinkName `embed:""`
 	Key      string `arg:"" help:"Key, as shown by coffer events parked list."`
@@ -124,15 +125,15 @@ func (p *parkedRetry) Check(map[string]bool) error {
 // Run executes "coffer events parked retry".
 func (p *parkedRetry) Run(c *cli.Context) error {
 	if p.All {
-		return p.all(c)
+		return p.retryAll(c)
 	}
 	return callAndConfirm(c, fmt.Sprintf("the events of %s will be redelivered", p.Key), func(ctx context.Context, s *cli.Server) error {
 		return s.RetryParked(ctx, p.Sink, p.Key)
 	})
 }
 
-// all retries every parked key. It skips keys that were unparked or removed concurrently.
-func (p *parkedRetry) all(c *cli.Context) error {
+// retryAll retries every parked key. It skips keys that were unparked or removed concurrently.
+func (p *parkedRetry) retryAll(c *cli.Context) error {
 	s, err := c.Dial()
 	if err != nil {
 		return err

@@ -274,7 +274,7 @@ func (sinkPause) Help() string {
 
 // Run executes "coffer events sinks pause".
 func (k *sinkPause) Run(c *cli.Context) error {
-	return onSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) {
+	return callAndPrintSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) {
 		return s.PauseSink(ctx, k.Sink, k.Reason)
 	})
 }
@@ -288,7 +288,7 @@ func (sinkResume) Help() string { return "Example:\n  coffer events sinks resume
 
 // Run executes "coffer events sinks resume".
 func (k *sinkResume) Run(c *cli.Context) error {
-	return onSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) { return s.ResumeSink(ctx, k.Sink) })
+	return callAndPrintSink(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) { return s.ResumeSink(ctx, k.Sink) })
 }
 
 type sinkRewind struct {

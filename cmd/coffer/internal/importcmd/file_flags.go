@@ -31,8 +31,8 @@ func (f *formatFlags) override(d *ingest.Dialect, currency *string, decimalComma
 	}
 }
 
-// readingFlags returns the flags required to reimport a rejects file. It omits --encoding because that file is UTF-8.
-func (f *formatFlags) readingFlags() (flags []string) {
+// reimportFlags returns the flags required to reimport a rejects file. It omits --encoding because that file is UTF-8.
+func (f *formatFlags) reimportFlags() (flags []string) {
 	for flag, set := range map[string]bool{"--currency=" + f.Currency: f.Currency != "", "--decimal-comma": f.DecimalComma, "--decimal-point": f.DecimalPoint, "--keep-ids": f.KeepIDs} {
 		if set {
 			flags = append(flags, flag)
@@ -50,10 +50,10 @@ func withColumns(layout, flags map[string]string) map[string]string {
 	return all
 }
 
-// without removes from values every element that is in named, comparing with table.Fold.
-func without(values, named []string) []string {
+// without returns values without the elements in exclude, comparing with table.Fold.
+func without(values, exclude []string) []string {
 	return slices.DeleteFunc(values, func(v string) bool {
-		return slices.ContainsFunc(named, func(n string) bool { return table.Fold(n) == table.Fold(v) })
+		return slices.ContainsFunc(exclude, func(n string) bool { return table.Fold(n) == table.Fold(v) })
 	})
 }
 

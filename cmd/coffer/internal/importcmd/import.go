@@ -251,7 +251,7 @@ func (m *Import) printRetryHint(c *cli.Context, sum *ingest.Summary) {
 	if file == "" {
 		file, how = "FILE", "write the rejects with --rejects FILE, fund the budget"
 	}
-	flags := append([]string{"--budget", m.Budget}, m.readingFlags()...)
+	flags := append([]string{"--budget", m.Budget}, m.reimportFlags()...)
 	if m.Commit {
 		flags = append(flags, "--commit")
 	}

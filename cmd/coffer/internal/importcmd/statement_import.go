@@ -58,7 +58,8 @@ type statementSum struct {
 	Channel   string `json:"channel"`
 	Statement string `json:"statement_id"`
 	Bookings  int    `json:"bookings"`
-	// Each booking is counted in exactly one of Agree to Refused.
+	// Each booking is counted in exactly one of the next six fields: it agrees with its payment, settles it, was
+	// imported before, contradicts it, matches no payment, or was rejected.
 	Agree   int `json:"agree"`
 	Settled int `json:"settled"`
 	Known   int `json:"taken_before"`
@@ -95,7 +96,8 @@ func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 		}
 	}
 	explicit := slices.Concat(p.Paid, p.Returned, p.Ignore)
-	// A row that is ignored for one import may still be a payment; only a layout file can rule that out.
+	// Types from --ignore go to Review, because such a row may still be a payment. Only a layout file can rule that
+	// out.
 	l.Review, l.Reversed = append(without(l.Review, explicit), p.Ignore...), without(l.Reversed, explicit)
 	l.Paid, l.Returned = append(without(l.Paid, explicit), p.Paid...), append(without(l.Returned, explicit), p.Returned...)
 	l.Columns, l.DateOrder = withColumns(l.Columns, p.Column), cmp.Or(p.DateOrder, l.DateOrder)
@@ -145,7 +147,7 @@ func (p *statementImport) Run(c *cli.Context) error {
 		return fmt.Errorf("the import stopped early: %w; run it again to continue; imported bookings are not applied twice", err)
 	}
 	if !p.DryRun && sum.complete() && !sum.Partial {
-		if err := p.close(c, s, fileSum, sum); err != nil {
+		if err := p.closeStatement(c, s, fileSum, sum); err != nil {
 			return err
 		}
 	}
@@ -195,8 +197,9 @@ func (s *statementSum) trimProblems() {
 	s.Problems = s.Problems[:min(len(s.Problems), ingest.MaxShown)]
 }
 
-// close records the days that the statement covers, and adds the missing payments and any coverage gap to sum.
-func (p *statementImport) close(c *cli.Context, s *cli.Server, fileSum *ingest.StatementSum, sum *statementSum) error {
+// closeStatement records the days that the statement covers, and adds the missing payments and any coverage gap to
+// sum.
+func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum *ingest.StatementSum, sum *statementSum) error {
 	st := &cofferv1.Statement{
 		Channel: p.Channel, StatementId: fileSum.ID, Name: ledger.Cut(filepath.Base(p.File), ledger.MaxIDBytes), FromDate: fileSum.From.Format(time.DateOnly), ToDate: fileSum.To.Format(time.DateOnly),
 		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown), //nolint:gosec // bounded by the line count
@@ -213,12 +216,12 @@ func (p *statementImport) close(c *cli.Context, s *cli.Server, fileSum *ingest.S
 		return s.ExplainError(err)
 	}
 	before, err := s.ListStatements(ctx, &cofferv1.ListStatementsRequest{Channel: p.Channel})
-	sum.Since = uncovered(before.GetStatements(), st.GetFromDate())
+	sum.Since = gapStart(before.GetStatements(), st.GetFromDate())
 	return s.ExplainError(err)
 }
 
-// uncovered returns the first day of the gap between day and the statements before it, or "" if there is no gap.
-func uncovered(all []*cofferv1.Statement, day string) string {
+// gapStart returns the first day of the gap between day and the statements before it, or "" if there is no gap.
+func gapStart(all []*cofferv1.Statement, day string) string {
 	last := ""
 	for _, st := range all {
 		if st.GetFromDate() < day {

@@ -20,8 +20,8 @@ const (
 )
 
 // send sends the bookings in concurrent calls. All bookings of a payment go in one call, which the server applies as
-// a unit, so a charge followed by its failure commits nothing. perPayment holds the number of bookings per payment
-// hash.
+// a unit, so that a charge that is later reversed commits no benefits. perPayment holds the number of bookings per
+// payment hash.
 func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.Statement, sum *statementSum, perPayment map[uint64]uint32) error {
 	bar := c.CountBar(sum.Bookings, "book")
 	defer bar.Finish() //nolint:errcheck // only a progress bar

@@ -60,7 +60,7 @@ func (clusterStatus) Run(c *cli.Context) error {
 	}
 	t := c.Table([]string{"node", "state", "leader", "buckets", "last seen", "address", "format"}, "buckets", "last seen")
 	for _, n := range res.GetNodes() {
-		t.Row(n.GetNodeId(), nodeState(n), leads(n), n.GetBuckets(), seconds(n.GetLastSeenSeconds()), n.GetAddress(), formatNumber(n.GetFormat()))
+		t.Row(n.GetNodeId(), nodeState(n), leaderLabel(n), n.GetBuckets(), seconds(n.GetLastSeenSeconds()), n.GetAddress(), formatNumber(n.GetFormat()))
 	}
 	t.Print()
 	return nil
@@ -91,7 +91,7 @@ func nodeState(n *cofferv1.ClusterNode) string {
 	return "live"
 }
 
-func leads(n *cofferv1.ClusterNode) string {
+func leaderLabel(n *cofferv1.ClusterNode) string {
 	if n.GetLeadsTerm() == 0 || !n.GetLive() {
 		return ""
 	}

@@ -82,7 +82,8 @@ func (d *Demo) print(c *cli.Context, r *demo.Report) error {
 	return nil
 }
 
-// printSummary prints a successful run. With the progress messages before it, it fits a terminal of 80 by 24.
+// printSummary prints the summary of a successful run. Together with the progress messages, it fits an 80x24
+// terminal.
 func printSummary(c *cli.Context, r *demo.Report) {
 	c.Printf("\n")
 	printCounts(c, r.Summary())

@@ -114,7 +114,7 @@ func (s *Serve) LoadConfig(c *cli.Context) (cfg node.Config, unknown []string, e
 	return cfg, unknown, nil
 }
 
-// serve fills in the common dependencies and runs a node until c.ctx is done.
+// serve fills in the common dependencies and runs a node until c.Ctx is done.
 func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) error {
 	loc, err := cli.ParseStore(cfg.Store)
 	if err != nil {
@@ -196,7 +196,7 @@ func (d *Dev) Check(given map[string]bool) error {
 	return nil
 }
 
-// Run starts a node with development settings. It is as durable as serve.
+// Run starts a node with development settings. Writes are as durable as with "coffer serve".
 func (d *Dev) Run(c *cli.Context) (err error) {
 	dir := d.Dir
 	if d.Temp {
@@ -228,7 +228,7 @@ func (d *Dev) Run(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	deps := node.Deps{OnReady: func(url string) { welcome(c, url, cfg.Store, d.Faults) }}
+	deps := node.Deps{OnReady: func(url string) { printWelcome(c, url, cfg.Store, d.Faults) }}
 	if d.Faults == nil {
 		return serve(c, cfg, log, deps)
 	}
@@ -256,8 +256,8 @@ func printFaults(c *cli.Context, seed uint64, counts []faults.Count) error {
 	return nil
 }
 
-// welcome prints the node's URL and some commands to try.
-func welcome(c *cli.Context, url, location string, seed *uint64) {
+// printWelcome prints the node's URL and some commands to try.
+func printWelcome(c *cli.Context, url, location string, seed *uint64) {
 	serverFlag := ""
 	if url != "http://"+node.DefaultListen {
 		serverFlag = " --server " + url

@@ -38,8 +38,8 @@ type benefitArgs struct {
 	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires that earlier ones hold no money." default:"1" range:"1 to 16"`
 }
 
-// reservation describes the benefit's reservation for error messages.
-func (b benefitArgs) reservation() string {
+// describeReservation describes the benefit's reservation for error messages.
+func (b benefitArgs) describeReservation() string {
 	return "the reservation of benefit " + b.Benefit + " of order " + b.Order
 }
 
@@ -174,7 +174,7 @@ func (o *orderCommit) Run(c *cli.Context) error {
 		return err
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := minorOf(ctx, s, o.benefitArgs, o.AmountFlags)
+		amount, err := amountInMinorUnits(ctx, s, o.benefitArgs, o.AmountFlags)
 		if err != nil {
 			return err
 		}
@@ -291,7 +291,7 @@ Examples:
 // Run executes "coffer order reclaim".
 func (o *orderReclaim) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := minorOf(ctx, s, o.benefitArgs, o.AmountFlags)
+		amount, err := amountInMinorUnits(ctx, s, o.benefitArgs, o.AmountFlags)
 		if err != nil {
 			return err
 		}

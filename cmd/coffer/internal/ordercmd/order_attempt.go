@@ -11,14 +11,14 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// minorOf converts an amount to minor units of the reservation's currency.
-func minorOf(ctx context.Context, s *cli.Server, b benefitArgs, in cli.AmountFlags) (int64, error) {
+// amountInMinorUnits converts an amount to minor units of the reservation's currency.
+func amountInMinorUnits(ctx context.Context, s *cli.Server, b benefitArgs, in cli.AmountFlags) (int64, error) {
 	if in.Amount == "" {
 		return in.MinorUnits("")
 	}
-	a, err := attempt(ctx, s, b)
+	a, err := getAttempt(ctx, s, b)
 	if err != nil {
-		return 0, s.ExplainUnsent(b.reservation(), err)
+		return 0, s.ExplainUnsent(b.describeReservation(), err)
 	}
 	switch {
 	case a == nil:
@@ -30,8 +30,8 @@ func minorOf(ctx context.Context, s *cli.Server, b benefitArgs, in cli.AmountFla
 	return in.MinorUnits(a.GetCurrency())
 }
 
-// attempt returns the reservation for b's attempt, or nil if there is none.
-func attempt(ctx context.Context, s *cli.Server, b benefitArgs) (*cofferv1.Reservation, error) {
+// getAttempt returns the reservation for b's attempt, or nil if there is none.
+func getAttempt(ctx context.Context, s *cli.Server, b benefitArgs) (*cofferv1.Reservation, error) {
 	res, err := s.GetReservation(ctx, b.Order, b.Benefit)
 	if err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func attempt(ctx context.Context, s *cli.Server, b benefitArgs) (*cofferv1.Reser
 func explainOrderError(ctx context.Context, s *cli.Server, b benefitArgs, err error) error {
 	var e *client.Error
 	if errors.As(err, &e) && s.KnownCurrency == "" && !s.KeepMinor && e.Detail.GetCurrency() == "" && cli.HasAmounts(e.Detail) {
-		_, _ = attempt(ctx, s, b) // on failure, amounts stay in minor units
+		_, _ = getAttempt(ctx, s, b) // on failure, amounts stay in minor units
 	}
 	return s.ExplainError(err)
 }

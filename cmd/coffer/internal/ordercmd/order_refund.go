@@ -88,11 +88,11 @@ func (o *orderReverse) lines() (out []*cofferv1.RefundLine) {
 // amount returns the amount to refund, in minor units.
 func (o *orderReverse) amount(ctx context.Context, s *cli.Server) (int64, error) {
 	if !o.All {
-		return minorOf(ctx, s, o.benefitArgs, o.AmountFlags)
+		return amountInMinorUnits(ctx, s, o.benefitArgs, o.AmountFlags)
 	}
-	a, err := attempt(ctx, s, o.benefitArgs)
+	a, err := getAttempt(ctx, s, o.benefitArgs)
 	if err != nil {
-		return 0, s.ExplainUnsent(o.reservation(), err)
+		return 0, s.ExplainUnsent(o.describeReservation(), err)
 	}
 	if a == nil {
 		return 0, o.errNoAttempt()

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// repeatableOp describes a command that can be applied to a reservation several times, each with its own ID from
-// flag. Without an ID all of them share one idempotency key, so the second is a replay or a conflict.
+// repeatableOp describes a command that can be applied to a reservation several times. The flag gives each
+// application its own ID. Without an ID, they share one idempotency key, so the second is a replay or a conflict.
 type repeatableOp struct{ what, flag, id string }
 
 // warnIfReplayed prints a hint if a command without an ID was replayed, because the user may have meant a new one.
@@ -20,7 +20,7 @@ func (m repeatableOp) warnIfReplayed(c *cli.Context, o *cofferv1.Outcome) {
 	}
 }
 
-// explainConflict adds the flag that distinguishes commands to an idempotency conflict.
+// explainConflict extends an idempotency conflict with a hint to give each command its own ID.
 func (m repeatableOp) explainConflict(err error) error {
 	if m.id == "" && client.ReasonOf(err) == ledger.IdempotencyConflict {
 		return fmt.Errorf("%w; for another %s, give each its own --%s", err, m.what, m.flag)

@@ -11,8 +11,8 @@ import (
 )
 
 // parseLines parses BENEFIT or BENEFIT=AMOUNT values, splitting at the last equals sign. An amount with a decimal
-// point is in major units. Unlike --amount, an integer is in minor units, so parseLines prints a note. currency may
-// be empty.
+// point is in major units. An integer is in minor units, unlike with --amount, so parseLines prints a note for it.
+// currency may be empty.
 func parseLines(c *cli.Context, in []string, currency string) ([]*cofferv1.FactLine, error) {
 	var lines []*cofferv1.FactLine
 	for _, s := range in {

@@ -127,7 +127,7 @@ func (p *paymentReport) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if msg := standingText[res.GetStanding()]; msg != "" && !c.JSON {
+	if msg := unappliedReportText[res.GetStanding()]; msg != "" && !c.JSON {
 		c.Printf("%s\n\n", msg)
 	}
 	return printPayment(c, res, res.GetPayment(), false)
@@ -137,13 +137,13 @@ func paymentResult(s string) cofferv1.PaymentResult {
 	return cofferv1.PaymentResult(cofferv1.PaymentResult_value["PAYMENT_RESULT_"+cli.EnumName(s)])
 }
 
-// standingText holds the message for each kind of report that changed nothing.
-var standingText = map[cofferv1.PaymentStanding]string{
+// unappliedReportText holds the message for each kind of report that did not change the payment.
+var unappliedReportText = map[cofferv1.PaymentStanding]string{
 	cofferv1.PaymentStanding_PAYMENT_STANDING_AGREES:   "already known",
 	cofferv1.PaymentStanding_PAYMENT_STANDING_IDLE:     "recorded; it does not affect the outcome",
 	cofferv1.PaymentStanding_PAYMENT_STANDING_LATE:     "recorded but not applied: it is out of date",
 	cofferv1.PaymentStanding_PAYMENT_STANDING_CONTRARY: "recorded but not applied: it contradicts the known state, so a case is open (coffer case list)",
-	cofferv1.PaymentStanding_PAYMENT_STANDING_DEFERRED: "stored: it is applied once its payment or refund is registered, and is a case until then (coffer case list)",
+	cofferv1.PaymentStanding_PAYMENT_STANDING_DEFERRED: "stored: it will be applied once its payment or refund is registered; a case is open until then (coffer case list)",
 }
 
 type paymentRefund struct {
@@ -213,7 +213,7 @@ func (p *paymentRefund) Run(c *cli.Context) error {
 			return s.ExplainError(err)
 		}
 		if res.GetDeferred() && !c.JSON {
-			c.Printf("stored: it is applied once the payment has succeeded, and is a case until then (coffer case list)\n\n")
+			c.Printf("stored: it will be applied once the payment has succeeded; a case is open until then (coffer case list)\n\n")
 		}
 		return printPayment(c, res, res.GetPayment(), res.GetReplayed() && !res.GetDeferred())
 	})

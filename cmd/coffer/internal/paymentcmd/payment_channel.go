@@ -96,9 +96,9 @@ func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, 
 	}
 	t := c.Table([]string{"channel", "queried via", "schedule", "not found is final after", "not paid after", "late success", "features", "state"})
 	for _, m := range all {
-		var ladder, features []string
+		var schedule, features []string
 		for _, d := range m.GetLadder() {
-			ladder = append(ladder, terminal.Span(d.AsDuration()))
+			schedule = append(schedule, terminal.Span(d.AsDuration()))
 		}
 		for name, enabled := range map[string]bool{"idempotent": m.GetIdempotent(), "statements": m.GetStatements()} {
 			if enabled {
@@ -118,7 +118,7 @@ func printChannels(c *cli.Context, resp proto.Message, all []*cofferv1.Channel, 
 		if m.GetPaused() {
 			state = "paused"
 		}
-		t.Row(m.GetChannel(), target, strings.Join(ladder, ", "), spanOf(m.GetNotFoundWindow()), spanOf(m.GetNotPaidAfter()), late, strings.Join(features, ", "), state)
+		t.Row(m.GetChannel(), target, strings.Join(schedule, ", "), spanOf(m.GetNotFoundWindow()), spanOf(m.GetNotPaidAfter()), late, strings.Join(features, ", "), state)
 	}
 	t.Print()
 	return nil

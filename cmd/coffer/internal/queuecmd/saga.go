@@ -179,11 +179,11 @@ func (s *sagaGet) AfterApply(c *cli.Context) error {
 
 // Run executes "coffer saga get".
 func (s *sagaGet) Run(c *cli.Context) error {
-	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.GetSaga(ctx, s.Saga) })
+	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.GetSaga(ctx, s.Saga) })
 }
 
-// changeSaga makes a call that returns a saga and prints the saga.
-func changeSaga(c *cli.Context, call func(context.Context, *cli.Server) (*cofferv1.Saga, error)) error {
+// callAndPrintSaga makes a call that returns a saga and prints the saga.
+func callAndPrintSaga(c *cli.Context, call func(context.Context, *cli.Server) (*cofferv1.Saga, error)) error {
 	s, err := cli.OnServer(c, call)
 	if err != nil {
 		return err

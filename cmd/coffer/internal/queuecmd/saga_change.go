@@ -25,7 +25,7 @@ Example:
 
 // Run executes "coffer saga retry".
 func (s *sagaRetry) Run(c *cli.Context) error {
-	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.RetrySaga(ctx, s.Saga) })
+	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.RetrySaga(ctx, s.Saga) })
 }
 
 // sagaReason holds the operator's reason for intervening in a saga.
@@ -48,7 +48,7 @@ Example:
 
 // Run executes "coffer saga compensate".
 func (s *sagaCompensate) Run(c *cli.Context) error {
-	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
+	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
 		return srv.CompensateSaga(ctx, s.Saga, s.Reason)
 	})
 }
@@ -65,7 +65,7 @@ func (sagaStop) Help() string {
 
 // Run executes "coffer saga stop".
 func (s *sagaStop) Run(c *cli.Context) error {
-	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
+	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
 		return srv.StopSaga(ctx, s.Saga, s.Reason)
 	})
 }
@@ -79,7 +79,7 @@ func (sagaResume) Help() string { return "Example:\n  coffer saga resume o-17" }
 
 // Run executes "coffer saga resume".
 func (s *sagaResume) Run(c *cli.Context) error {
-	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.ResumeSaga(ctx, s.Saga) })
+	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) { return srv.ResumeSaga(ctx, s.Saga) })
 }
 
 type sagaSettle struct {
@@ -100,7 +100,7 @@ Example:
 
 // Run executes "coffer saga settle".
 func (s *sagaSettle) Run(c *cli.Context) error {
-	return changeSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
+	return callAndPrintSaga(c, func(ctx context.Context, srv *cli.Server) (*cofferv1.Saga, error) {
 		return srv.SettleSagaStep(ctx, s.Saga, s.Step, s.Reason)
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// schema is the part of a JSON Schema that the page shows. Properties is a node, which keeps their order.
+// schema is the part of a JSON Schema that the page shows. Properties is a yaml.Node to preserve their order.
 type schema struct {
 	Ref                      string `yaml:"$ref"`
 	Type, Const, Description string

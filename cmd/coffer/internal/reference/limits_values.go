@@ -66,7 +66,7 @@ func size(n int64) string {
 	return count(n) + " " + units[0]
 }
 
-// duration formats d in the largest unit of which it is a multiple above one.
+// duration formats d in the largest unit that divides it and is smaller than d.
 func duration(d time.Duration) string {
 	for _, unit := range []struct {
 		length time.Duration
@@ -112,7 +112,7 @@ func writeFieldLimits(p *page) {
 	writeFieldTable(p, shorten(lengths), size)
 }
 
-// shorten drops the message from the names of fields that have the same limit in all messages, if there are several.
+// shorten removes the message name from each field that occurs in several messages with the same limit.
 func shorten(fields map[uint64][]string) map[uint64][]string {
 	limits := map[string][]uint64{}
 	for n, names := range fields {

@@ -2,7 +2,8 @@ package reference
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// meanings explains each error code, in Markdown. The advice is in package ledger, because errors carry it.
+// meanings explains each error code, in Markdown. The advice for each code is in package ledger, because error
+// responses include it.
 var meanings = map[ledger.Code]string{
 	ledger.InvalidArgument:        "A field is missing, malformed or out of range.",
 	ledger.CurrencyMismatch:       "The currency differs from the expected one, such as the budget's.",
@@ -82,7 +83,7 @@ var meanings = map[ledger.Code]string{
 	ledger.CaseIllegalState:       "The case is closed, has changed since it was read, or cannot be closed manually.",
 	ledger.Unauthenticated:        "The token is missing, unknown or expired.",
 	ledger.PermissionDenied:       "The token lacks the [role](roles.md) or the tenant that the call requires.",
-	ledger.Overloaded:             "The node or the tenant's share of it is at capacity.",
+	ledger.Overloaded:             "The node is at capacity, or the tenant has used its admission quota.",
 	ledger.Draining:               "The node is shutting down.",
 	ledger.Unavailable:            "The store or another dependency is unavailable.",
 	ledger.OutcomeUnknown:         "The server could not confirm whether the transaction committed.",

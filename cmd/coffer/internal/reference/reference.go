@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// Command regenerates the pages.
+// Command is the shell command that regenerates the pages.
 const Command = "COFFER_TEST_REFERENCE=write go test ./cmd/coffer -run TestReference"
 
 // Pages returns the pages by file name. root is the repository's directory, and scratch an empty directory for the

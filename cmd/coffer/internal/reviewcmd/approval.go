@@ -60,7 +60,7 @@ func (a *approvalList) Run(c *cli.Context) error {
 	return nil
 }
 
-// describeApproval returns a short description of the requested operation.
+// describeApproval returns a short description of the operation that awaits approval.
 func describeApproval(r *cofferv1.Approval) string {
 	op := strings.ToLower(strings.ReplaceAll(terminal.Enum(r.GetOperation(), "APPROVAL_OPERATION_"), "_", " "))
 	switch {

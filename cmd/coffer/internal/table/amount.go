@@ -68,8 +68,8 @@ func (n *Numbers) Amount(field, s, currency string) (minor int64, negative bool,
 }
 
 // Minor parses an amount in minor units, which may have thousands separators. It accepts 1250.0 but rejects 5.00 in a
-// currency with two decimals, because that is probably in major units. Error messages omit the subject, for the
-// caller to prepend.
+// currency with two decimals, because that is probably in major units. The caller must prefix errors with the field
+// name and value.
 func (n *Numbers) Minor(s, currency string) (int64, error) {
 	scratch := *n // a stray amount in major units must not set the file's decimal mark
 	whole, decimals, negative, err := scratch.parts(s, "", 0)

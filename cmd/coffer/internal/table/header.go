@@ -94,7 +94,7 @@ func (r *Reader) readHeader() error {
 	}
 	var best *candidate
 	for _, separator := range []byte(",;\t|") {
-		if c := r.closest(lines, syntax{separator, true}); c != nil && (best == nil || c.beats(best)) {
+		if c := r.bestCandidate(lines, syntax{separator, true}); c != nil && (best == nil || c.betterThan(best)) {
 			best = c
 		}
 	}
@@ -113,15 +113,15 @@ func (r *Reader) readHeader() error {
 	return &MissingError{Line: best.n, Found: best.cells, Missing: best.missing}
 }
 
-func (c *candidate) beats(other *candidate) bool {
+func (c *candidate) betterThan(other *candidate) bool {
 	if len(c.missing) != len(other.missing) {
 		return len(c.missing) < len(other.missing)
 	}
 	return len(c.missing) > 0 && len(c.cells) > len(other.cells)
 }
 
-// closest returns the line that lacks the fewest columns under one syntax, or nil if all lines are blank.
-func (r *Reader) closest(lines []line, s syntax) (best *candidate) {
+// bestCandidate returns the line with the fewest missing columns when split with s, or nil if all lines are blank.
+func (r *Reader) bestCandidate(lines []line, s syntax) (best *candidate) {
 	in := &lineReader{ahead: lines}
 	for titles := 0; best == nil || len(best.missing) > 0; {
 		rec, err := s.read(in)
@@ -137,7 +137,7 @@ func (r *Reader) closest(lines []line, s syntax) (best *candidate) {
 				c.missing = append(c.missing, col)
 			}
 		}
-		if titles++; best == nil || c.beats(best) {
+		if titles++; best == nil || c.betterThan(best) {
 			best = c
 		}
 	}

@@ -123,7 +123,8 @@ func (r *Reader) fits(cells []string) bool {
 var (
 	summaryLabel = regexp.MustCompile(`(?i)^(((grand |sub-?)?totals?|sum|summary|(opening|closing) balance|(gesamt)?summe|gesamt|(anfangs|end)?saldo|` +
 		`kontostand|totaal|totale|total général|soma|suma)\b[^\pL]*|(合计|总计|合計|總計|小计|总交易单数|итого).*)$`)
-	// A comment starts with #, except for order numbers such as #1001. A line without letters or digits is a ruler.
+	// A comment starts with #, except for order numbers such as #1001. A line without letters or digits, such as
+	// "-----", also counts.
 	commentLine = regexp.MustCompile(`^(#($|\D)|[^\pL\pN]+$)`)
 )
 
@@ -163,7 +164,7 @@ func (r *Row) EndsFile(key string) bool {
 	return ok && r.unterminated && i == len(r.starts)-1 && !strings.HasSuffix(r.Text, `"`)
 }
 
-// At adds the position of a column's cell to an error.
+// At prefixes err with the line and column of the cell for key.
 func (r *Row) At(key string, err error) error {
 	if i, ok := r.reader.index[key]; ok && r.Fault == nil && r.starts[i] <= len(r.Text) {
 		return fmt.Errorf("line %d, column %d: %w", r.Line, r.starts[i]+1, err)

@@ -24,7 +24,7 @@ var (
 type record struct {
 	line                  // first line
 	continuation []line   // continuation lines
-	cells        []string // after clean
+	cells        []string // trimmed and without spreadsheet guards
 	starts       []int    // byte offset of each cell
 	err          error
 }
@@ -163,7 +163,7 @@ func (r *lineReader) next() (line, error) {
 	more := r.in.Scan()
 	switch err := r.in.Err(); { // after a failed read, the scanner still returns the incomplete line
 	case errors.Is(err, bufio.ErrTooLong):
-		return line{}, fmt.Errorf("line %d is longer than %d bytes; the file is not CSV with one row a line", r.n+1, MaxLineBytes)
+		return line{}, fmt.Errorf("line %d is longer than %d bytes; expected CSV with one row per line", r.n+1, MaxLineBytes)
 	case err != nil:
 		return line{}, fmt.Errorf("read line %d: %w", r.n+1, err)
 	case !more:

@@ -58,12 +58,12 @@ func Spool(name string) (regular string, remove func(), err error) {
 	}
 	out, err := os.CreateTemp("", "coffer-input-")
 	if err != nil {
-		return "", nil, fmt.Errorf("a pipe is copied to a temporary file: %w; set TMPDIR, or name a regular file", err)
+		return "", nil, fmt.Errorf("copy piped input to a temporary file: %w; set TMPDIR, or name a regular file", err)
 	}
 	remove = func() { _ = os.Remove(out.Name()) }
 	n, err := io.Copy(out, io.LimitReader(in, maxSpoolBytes+1))
 	if err = errors.Join(err, out.Close()); err == nil && n > maxSpoolBytes {
-		err = fmt.Errorf("the pipe carries more than %d GiB; split the input", maxSpoolBytes>>30)
+		err = fmt.Errorf("piped input exceeds %d GiB; split the input", maxSpoolBytes>>30)
 	}
 	if err != nil {
 		remove()

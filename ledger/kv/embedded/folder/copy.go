@@ -9,7 +9,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// placeName is a file that stores its own file ID. In a copy of the directory, the stored and actual IDs differ.
+// placeName is the name of a file that contains its own file ID. In a copy of the directory, the stored and actual
+// IDs differ.
 const placeName = "PLACE"
 
 // Settle detects whether the store is a copy, such as a restored backup, and if so calls copied. Once copied returns

@@ -105,12 +105,12 @@ func (f *Folder) Close() error {
 // create starts creating a store. It checks the marker again under the lock, because another process may have created
 // a store in the meantime.
 func (f *Folder) create() error {
-	_, exists, begun, err := readMarker(f.fs, f.dir)
+	_, exists, dataCreated, err := readMarker(f.fs, f.dir)
 	if err != nil || exists {
 		return err
 	}
 	f.fresh = true
-	if !begun {
+	if !dataCreated {
 		return beginMarker(f.fs, f.dir)
 	}
 	// A power loss during creation can leave data that the engine cannot open. Nothing was acknowledged yet, so start

@@ -38,7 +38,7 @@ func markerText() string { return fmt.Sprintf("%s\nformat %d\n", markerMagic, fo
 // readMarker returns the format version of the store in dir. exists is false if a store can be created there: dir is
 // absent, empty, or contains only the remains of an interrupted creation. begun reports whether that creation reached
 // the engine's directory, in which case format comes from STORE.new.
-func readMarker(fs vfs.FS, dir string) (format int, exists, begun bool, err error) {
+func readMarker(fs vfs.FS, dir string) (format int, exists, dataCreated bool, err error) {
 	names, err := fs.List(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return 0, false, false, nil
@@ -46,39 +46,39 @@ func readMarker(fs vfs.FS, dir string) (format int, exists, begun bool, err erro
 	if err != nil {
 		return 0, false, false, err
 	}
-	foreign, creating := "", false
+	unexpected, creating := "", false
 	for _, n := range names {
 		switch n {
 		case markerName, snapshotName:
-			bad := ErrNotAStore
+			sentinel := ErrNotAStore
 			if slices.Contains(names, dataName) {
-				bad = kv.ErrDamaged
+				sentinel = kv.ErrDamaged
 			}
-			format, err := parseMarker(fs, fs.PathJoin(dir, n), bad)
+			format, err := parseMarker(fs, fs.PathJoin(dir, n), sentinel)
 			return format, true, false, err
 		case markerTemp:
 			creating = true
 		case lockName:
 		case dataName:
-			begun = true
+			dataCreated = true
 		default:
-			foreign = n
+			unexpected = n
 		}
 	}
-	if begun && !creating {
-		foreign = dataName
+	if dataCreated && !creating {
+		unexpected = dataName
 	}
-	if foreign != "" {
-		return 0, false, false, fmt.Errorf("%w: it holds %q and no %s file", ErrNotAStore, foreign, markerName)
+	if unexpected != "" {
+		return 0, false, false, fmt.Errorf("%w: it holds %q and no %s file", ErrNotAStore, unexpected, markerName)
 	}
-	if begun {
+	if dataCreated {
 		format, err = parseMarker(fs, fs.PathJoin(dir, markerTemp), ErrNotAStore)
 	}
-	return format, false, begun, err
+	return format, false, dataCreated, err
 }
 
 // parseMarker returns the format in a marker file. If the file is malformed, the error wraps bad.
-func parseMarker(fs vfs.FS, name string, bad error) (int, error) {
+func parseMarker(fs vfs.FS, name string, sentinel error) (int, error) {
 	b, err := readFile(fs, name, 256)
 	if err != nil {
 		return 0, err
@@ -88,7 +88,7 @@ func parseMarker(fs vfs.FS, name string, bad error) (int, error) {
 	number, isFormat := strings.CutPrefix(line, "format ")
 	format, err := strconv.Atoi(number)
 	if magic != markerMagic || !ok || !isFormat || err != nil || format < 1 {
-		return 0, fmt.Errorf("%w: its %s file reads %q", bad, fs.PathBase(name), b[:min(len(b), 64)])
+		return 0, fmt.Errorf("%w: its %s file reads %q", sentinel, fs.PathBase(name), b[:min(len(b), 64)])
 	}
 	return format, nil
 }

@@ -21,7 +21,7 @@ func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, 
 		return err
 	}
 	if len(names) > 0 {
-		return fmt.Errorf("restore to %s: %w: it holds %q; stop a node that uses it and move what is there away, or name another directory", dir, ErrOccupied, names[0])
+		return fmt.Errorf("restore to %s: %w: it contains %q; stop any node that uses it and move its contents away, or choose another directory", dir, ErrOccupied, names[0])
 	}
 	if err := s.Verify(ctx, progress); err != nil {
 		return err

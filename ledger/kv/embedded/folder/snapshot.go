@@ -44,7 +44,7 @@ var (
 	ErrIncomplete = errors.New("the snapshot is not complete")
 	ErrChanged    = errors.New("the snapshot was changed")
 	ErrOccupied   = errors.New("directory is not empty")
-	ErrSnapshots  = errors.New("the folder is full of snapshots")
+	ErrSnapshots  = errors.New("too many snapshots in the directory")
 )
 
 // Snapshot is a copy of a store.
@@ -111,7 +111,7 @@ func (s *Snapshot) Finish(ctx context.Context, progress func(done, total int64))
 	for _, n := range names {
 		s.files = append(s.files, fileSum{name: path.Join(dataName, n)})
 	}
-	if err := s.measure(); err != nil {
+	if err := s.computeSize(); err != nil {
 		return err
 	}
 	var text strings.Builder
@@ -146,7 +146,7 @@ func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 	}
 	sums, err := readFile(fsys, s.at(sumsName), maxSumsBytes)
 	if errors.Is(err, os.ErrNotExist) {
-		return s, fmt.Errorf("%s: %w: %s is missing, which is written last; remove the snapshot and take another one", dir, ErrIncomplete, sumsName)
+		return s, fmt.Errorf("%s: %w: %s, which is written last, is missing; remove the snapshot and take another one", dir, ErrIncomplete, sumsName)
 	}
 	if err != nil {
 		return s, err
@@ -158,11 +158,11 @@ func OpenSnapshot(fsys vfs.FS, dir string) (*Snapshot, error) {
 		}
 		s.files = append(s.files, fileSum{name, sum})
 	}
-	return s, s.measure()
+	return s, s.computeSize()
 }
 
-// measure computes the total size of the files. It returns an error for the first missing file.
-func (s *Snapshot) measure() error {
+// computeSize computes the total size of the files. It returns an error for the first missing file.
+func (s *Snapshot) computeSize() error {
 	s.Bytes = 0
 	for _, f := range s.files {
 		info, err := s.fs.Stat(s.at(f.name))
