@@ -160,12 +160,17 @@ func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *promethe
 	guarded("GET /metrics", metricsHandler(reg, n.log))
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, nil) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		err := n.ready(r.Context(), p)
+		ctx, cancel := context.WithTimeout(r.Context(), readyTimeout)
+		defer cancel()
+		if err := n.ready(ctx, p); err != nil {
+			writeHealth(w, err)
+			return
+		}
 		var standbyErr error
-		if standby, _ := p.ledger.Outbox.Quiet(r.Context()); standby {
+		if standby, _ := p.ledger.Outbox.Quiet(ctx); standby {
 			standbyErr = errStandby
 		}
-		writeHealth(w, err, p.clock.Status().Err(), standbyErr, p.scannerErr(0))
+		writeHealth(w, nil, p.clock.Status().Err(), standbyErr, p.scannerErr(0))
 	})
 	if n.cfg.Debug.Pprof {
 		guarded("/debug/pprof/", http.HandlerFunc(pprof.Index))

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,6 +14,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger/archive"
@@ -85,14 +89,39 @@ func TestFailingScannerShowsInReadinessAndMetrics(t *testing.T) {
 type slowStore struct {
 	kv.Store
 	// from is the first priority that times out.
-	from atomic.Int64
+	from     atomic.Int64
+	timeouts atomic.Int64
 }
 
 func (s *slowStore) Begin(ctx context.Context) (kv.Tx, error) {
 	if int64(kv.PriorityOf(ctx)) >= s.from.Load() {
+		s.timeouts.Add(1)
 		return nil, kv.ErrTimedOut
 	}
 	return s.Store.Begin(ctx)
+}
+
+// A probe must get the reason before its own timeout, so the readiness check waits for a dead store only once.
+func TestReadinessWaitsForTheStoreOnce(t *testing.T) {
+	t.Parallel()
+	engine := &slowStore{Store: testengine.Embedded(t, vfs.NewMem(), nil)}
+	engine.from.Store(math.MaxInt64)
+	n, err := New(DefaultConfig(), testDeps(t, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := n.assemble(t.Context(), engine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.exec.Drain(context.Background())
+	mux, res := http.NewServeMux(), httptest.NewRecorder()
+	n.mountDiagnostics(mux, p, prometheus.NewRegistry())
+	engine.from.Store(int64(kv.PriorityDefault))
+	mux.ServeHTTP(res, httptest.NewRequest(http.MethodGet, "/readyz", nil))
+	if got := engine.timeouts.Load(); got != 1 || res.Code != http.StatusServiceUnavailable || !strings.Contains(res.Body.String(), "(1031)") {
+		t.Errorf("%d transactions, status %d: %s", got, res.Code, res.Body)
+	}
 }
 
 // Only work that can wait has batch priority. Every scanner that keeps failing shrinks its batch and fails readiness.
