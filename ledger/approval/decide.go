@@ -153,7 +153,9 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 			Message: fmt.Sprintf("is not the current one of request %s: it was changed since", r.ID),
 		}
 	case isProposer && !v.Rejects:
-		return nil, denied(v, "another person than "+strings.Join(r.Proposers, ", "), "asked for it, or changed it, with this token or another one")
+		self := denied(v, "another person than "+strings.Join(r.Proposers, ", "), "asked for it, or changed it, with this token or another one")
+		self.Instead = "ask someone else to approve it"
+		return nil, self
 	case !isProposer && !r.Rule.May(v.Roles):
 		return nil, denied(v, "a token with role "+strings.Join(r.Rule.Approvers(), " or "), "has none of the roles that the policy requires")
 	case !v.Rejects && (status == Approved || slices.Contains(r.Approvers(), v.Person)):
