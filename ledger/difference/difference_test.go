@@ -203,7 +203,7 @@ func TestOf(t *testing.T) {
 		var got []string
 		for _, c := range Of(c.order) {
 			got = append(got, fmt.Sprint(c.ID(), " ", c.Amount))
-			if c.Order != "o" || c.Currency != "BRL" || c.Evidence == "" || !slices.Contains(Kinds, c.Kind) || c.Subject != "o" && c.Subject != "o/b" && c.Budget.Key != "SPRING" && !strings.Contains(c.Evidence, "nothing of it") {
+			if c.Order != "o" || c.Currency != "BRL" || c.Evidence == "" || !slices.Contains(Kinds, c.Kind) || c.Subject != "o" && c.Subject != "o/b" && c.Budget.Key != "SPRING" && !strings.Contains(c.Evidence, "no record of it") {
 				t.Errorf("%s: %+v", name, c)
 			}
 		}

@@ -88,7 +88,7 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 		{"payments", "a payment that statements would not miss", "payment paid of tenant t1 is REVOKED and missing from the channel index", func(b *bench) { b.Drop(b.Keys.PaymentVia(row(b, "paid"))) }},
 		{"cases_match", "a statement whose unknown bookings nobody hears of", "has no open case MISSING_HERE, though 2 of 3 bookings", func(b *bench) { b.Drop(b.Keys.CaseName("t1", "MISSING_HERE/acme/s-1")) }},
 		{"payments", "a refund that was not told", "payment paid of tenant t1 has reported REFUND_SUCCEEDED, and there is no such fact", func(b *bench) { b.Drop(b.Keys.Inbox(row(b, "paid").Facts()[0].ID)) }},
-		{"payments", "a payment that is gone", "the status index names payment open of tenant t1, which does not exist", func(b *bench) { b.Drop(b.Keys.Payment("t1", "o", "open")) }},
+		{"payments", "a payment that is gone", "the status index refers to payment open of tenant t1, which does not exist", func(b *bench) { b.Drop(b.Keys.Payment("t1", "o", "open")) }},
 		{"payments", "a payment that succeeded by itself", "payment open of tenant t1 is SUCCEEDED and has a stale row in the status index", func(b *bench) {
 			edit(b, "open", func(p *payment.Payment) { p.State = payment.Succeeded })
 		}},

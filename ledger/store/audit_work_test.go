@@ -119,7 +119,7 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"queue_jobs", "a ready job without a place", `job mail/ready of tenant t1 is READY and missing from the due-index`, func(b *bench) { b.Drop(due(b, schema.LaneReady)) }},
 		{"queue_jobs", "a lease without a place", `job mail/held of tenant t1 is LEASED and missing from the due-index`, func(b *bench) { b.Drop(due(b, schema.LaneLeased)) }},
 		{"queue_jobs", "a dead letter in no list", `job mail/dead of tenant t1 is DEAD and missing from the dead-letter index`, func(b *bench) { b.Drop(b.Rows(b.Keys.DeadOf(mail).All())[0].Key) }},
-		{"queue_jobs", "a job that is gone", `names job mail/ready of tenant t1, which does not exist`, func(b *bench) { b.Drop(b.Keys.Job(jobKey("ready"))) }},
+		{"queue_jobs", "a job that is gone", `refers to job mail/ready of tenant t1, which does not exist`, func(b *bench) { b.Drop(b.Keys.Job(jobKey("ready"))) }},
 		{"queue_jobs", "a second place", `job mail/held of tenant t1 is LEASED and has a stale row in the due-index`, func(b *bench) {
 			b.Set(b.Keys.Due(schema.LaneReady, storetest.Start, jobKey("held")), nil)
 		}},
@@ -150,7 +150,7 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"work_counters", "a gauge of facts", `2 facts are counted as PENDING, the lists have 1`, func(b *bench) {
 			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.FactGauge(fact.Pending), schema.One) })
 		}},
-		{"facts_kept", "a fact that was dropped", `the inbox names fact shop/wrong of tenant t1, which does not exist`, func(b *bench) {
+		{"facts_kept", "a fact that was dropped", `the inbox refers to fact shop/wrong of tenant t1, which does not exist`, func(b *bench) {
 			b.Drop(b.Keys.Fact("o", factID("wrong")))
 		}},
 		{"facts_kept", "a fact that would be new again", `fact shop/paid of tenant t1 is APPLIED and missing from the inbox`, func(b *bench) { b.Drop(b.Keys.Inbox(factID("paid"))) }},

@@ -140,7 +140,7 @@ func TestLostLogBeforeOthers(t *testing.T) {
 	if err := after.Remove(logs[0]); err != nil {
 		t.Fatal(err)
 	}
-	refusedAsLost(t, after, "/s/data lacks a log")
+	refusedAsLost(t, after, "/s/data is missing the *.log file")
 
 	if err := after.Remove("/s/" + syncedName); err != nil { // follow the error's advice
 		t.Fatal(err)

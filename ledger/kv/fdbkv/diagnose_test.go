@@ -49,7 +49,7 @@ func TestDiagnosis(t *testing.T) {
 		"recovery stuck": {
 			client: created, dials: []error{nil},
 			cluster: `{"client":{"coordinators":{"quorum_reachable":true}},"cluster":{"recovery_state":{"name":"recruiting_transaction_servers","description":"Recruiting new transaction servers."}}}`,
-			want:    ErrUnavailable, text: []string{"stands at recruiting_transaction_servers (Recruiting new transaction servers.)"},
+			want:    ErrUnavailable, text: []string{"is in state recruiting_transaction_servers (Recruiting new transaction servers.)"},
 		},
 		"other trouble": {
 			client: created, dials: []error{nil},
