@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
@@ -25,6 +26,13 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map
 		marked, ok := planMarks(v, schedule)
 		if !ok || len(marked) > markBatchSize {
 			return nil
+		}
+		var before, after []casefile.Case
+		for i, next := range marked {
+			before, after = append(before, v.Facts[i].Cases()...), append(after, next.Cases()...)
+		}
+		if err := s.cases.Prefetch(tx, before, after); err != nil {
+			return err
 		}
 		for i, next := range marked {
 			if err := s.putFact(tx, &v.Facts[i], &next); err != nil {
