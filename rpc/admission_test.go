@@ -200,7 +200,7 @@ coffer_rpc_open_calls{kind="event_stream"} 3
 coffer_rpc_open_calls{kind="other"} 3
 coffer_rpc_open_calls{kind="scan"} 3
 coffer_rpc_open_calls{kind="work_stream"} 3
-# HELP coffer_rpc_tenant_limited_total Calls refused because their tenant had its part of the node's slots, by kind.
+# HELP coffer_rpc_tenant_limited_total Calls rejected because their tenant had used its share of the node's slots, by kind.
 # TYPE coffer_rpc_tenant_limited_total counter
 coffer_rpc_tenant_limited_total{kind="command"} 1
 coffer_rpc_tenant_limited_total{kind="event_stream"} 1

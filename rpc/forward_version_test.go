@@ -56,6 +56,8 @@ func firstReplies() ([]ledger.Command, []ledger.Reply) {
 	refused := ledger.Result{Key: key, Attempt: 2, Replayed: true, Outcome: ledger.Outcome{State: ledger.StateRejected, At: epoch}, Refusal: &ledger.Rejection{
 		Code: ledger.InsufficientBudget, Field: "amount_minor", Value: "500", Limit: "120", Message: "exceeded it", State: "REJECTED", Attempt: 2,
 		Requested: 500, Available: 120, Replayed: true,
+		// The sender's advice is kept as it worded it.
+		Instead: "go on without it, ask for less, or fund it first; a reserve, charge or hold then needs the next attempt",
 	}}
 	resolve := ledger.Command{Op: ledger.OpResolve, Key: key}
 	return []ledger.Command{{Op: ledger.OpReserve, Key: key}, resolve, resolve, resolve, {Op: ledger.OpRelease, Key: key}}, []ledger.Reply{

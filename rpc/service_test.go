@@ -325,16 +325,16 @@ func TestMetrics(t *testing.T) {
 	_, _ = c.Execute(t.Context(), []*cofferv1.Command{reserveCommand(reserveRequest()), {}, {}})
 	_, _ = c.GetBudget(t.Context(), "none")
 	want := `
-# HELP coffer_rpc_rejections_total Refused calls and refused commands of batches, by reason.
+# HELP coffer_rpc_rejections_total Rejected calls and rejected commands in batches, by reason.
 # TYPE coffer_rpc_rejections_total counter
 coffer_rpc_rejections_total{reason="BUDGET_NOT_FOUND"} 1
 coffer_rpc_rejections_total{reason="INVALID_ARGUMENT"} 2
-# HELP coffer_rpc_requests_total Calls answered, by procedure and wire code.
+# HELP coffer_rpc_requests_total Completed calls, by procedure and status code.
 # TYPE coffer_rpc_requests_total counter
 coffer_rpc_requests_total{code="not_found",procedure="/coffer.v1.BudgetService/GetBudget"} 1
 coffer_rpc_requests_total{code="ok",procedure="/coffer.v1.ReservationService/Execute"} 1
 coffer_rpc_requests_total{code="ok",procedure="/coffer.v1.ReservationService/Reserve"} 1
-# HELP coffer_rpc_skipped_total Reserves answered without benefit because the store was unavailable.
+# HELP coffer_rpc_skipped_total Reserves that skipped the benefit because the store was unavailable.
 # TYPE coffer_rpc_skipped_total counter
 coffer_rpc_skipped_total 1
 `

@@ -91,7 +91,7 @@ func TestAnswers(t *testing.T) {
 		{"an event", good(), nil, 204, ""},
 		{"a gap", good(), fmt.Errorf("effect: %w", &inbox.Gap{Key: "k", Want: 1, Got: 3}), 425, "an earlier event of this key is missing\n"},
 		{"refused", good(), fmt.Errorf("%w: no such order", receiver.ErrRefused), 422, "refused: no such order\n"},
-		{"a failure", good(), errors.New("password of db is hunter2"), 500, "not taken\n"},
+		{"a failure", good(), errors.New("password of db is hunter2"), 500, "the event could not be processed\n"},
 		{"a type to come", signed(`{"specversion":"1.0","type":"coffer.sink.ping.v1"}`), errors.New("not called"), 204, ""},
 		{"no event", signed(`{}`), nil, 400, "malformed event: specversion is \"\" (allowed: 1.0)\n"},
 		{"another's id", func() *http.Request {
