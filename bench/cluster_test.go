@@ -135,7 +135,7 @@ func TestProxy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer echo.Close() //nolint:errcheck // a test's listener
+	defer echo.Close()
 	go func() {
 		if c, err := echo.Accept(); err == nil {
 			_, _ = io.Copy(c, c)
@@ -153,7 +153,7 @@ func TestProxy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close() //nolint:errcheck // a test's connection
+	defer c.Close()
 	var sent []byte
 	for i := range 50_000 {
 		sent = fmt.Appendln(sent, i)

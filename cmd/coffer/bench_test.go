@@ -92,7 +92,7 @@ func TestBenchFaults(t *testing.T) {
 		"rate is \"fast\"":                  "--rate fast",
 		"callers is -1":                     "--callers=-1",
 		"--store is \"here\"":               "--store here",
-		"only 1 side to compare":                   "compare node",
+		"only 1 side to compare":            "compare node",
 		"between is -1s":                    "model --between=-1s",
 		"target is \"nowhere\"":             "compare --vs nowhere",
 		"does not run on the raw engine":    "--target raw --workload lifecycle",

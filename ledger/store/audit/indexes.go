@@ -80,7 +80,7 @@ func (t tableAudit[R]) visitRow(r kv.Reader, id *R, stored kv.KeyValue, f *findi
 	row, err := t.Decode(t.keys, stored)
 	if err != nil {
 		f.unreadable("%s cannot be read: %v", describe(t.Table, id), schema.Unwrapped(err))
-		return nil //nolint:nilerr // reported as an audit problem
+		return nil
 	}
 	f.checked(checkReadable)
 	if t.valid != nil {
@@ -119,7 +119,7 @@ func (t tableAudit[R]) visitEntry(r kv.Reader, x *schema.Index[R], entry kv.KeyV
 	id, err := x.Target(t.keys, entry)
 	if err != nil {
 		f.unreadable("the %s row of %s cannot be read: %v", x.Name, describe(t.Table, id), err)
-		return nil //nolint:nilerr // reported as an audit problem
+		return nil
 	}
 	switch row, err := t.Get(t.keys, r, t.Key(t.keys, id)); {
 	case schema.IsCorrupt(err): // reported by visitRow

@@ -73,7 +73,7 @@ func (a *audit) visitOtherPaymentRow(t tableAudit[payment.Payment], r kv.Reader,
 	}
 	if err != nil {
 		f.unreadable("payment key %x cannot be read: %v", row.Key, err)
-		return true, nil //nolint:nilerr // reported as an audit problem
+		return true, nil
 	}
 	f.checked(checkReadable)
 	return true, a.expectOpenCases(r, open, f)

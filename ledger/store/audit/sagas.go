@@ -22,9 +22,10 @@ func (a *audit) readSagas(ctx context.Context) error {
 	}
 	return recountSmall(ctx, a, schema.Sagas, func(c *recount, f *findings) {
 		for st := saga.Running; st.Valid(); st++ {
-			k := string(a.s.keys.SagaGauge(st))
-			if f.checked(checkCounters); c.stored[k] != c.actual[k] {
-				f.add(checkCounters, "%d sagas are counted as %s, there are %d", c.stored[k], st, c.actual[k])
+			k := a.s.keys.SagaGauge(st)
+			stored, actual := c.stored[string(k)], c.actual[string(k)]
+			if f.checked(checkCounters); stored != actual {
+				f.add(checkCounters, "%d sagas are counted as %s, there are %d", stored, st, actual)
 			}
 		}
 	})
