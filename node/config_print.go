@@ -54,8 +54,8 @@ var settingDocs = map[string]string{
 	"relay.watch":            "Use store watches to detect new events immediately.",
 	"relay.batch":            "Maximum events in flight per partition and sink (events).",
 	"relay.deliver_timeout":  "Timeout for delivering one event (duration).",
-	"relay.tries":            "Rejections of an event before its key needs manual review (attempts).",
-	"relay.failing_tries":    "Other failures of an event, while the sink accepts other events, before its key needs manual review (attempts).",
+	"relay.tries":            "Rejections of an event before it and later events with its key are parked (attempts).",
+	"relay.failing_tries":    "Other failures of an event, while the sink accepts other events, before it and later events with its key are parked (attempts).",
 	"relay.max_parked":       "Maximum parked events per sink and partition; at the limit, delivery of that partition stops (events).",
 	"relay.max_backoff":      "Maximum backoff for a sink that accepts no events (duration).",
 	"relay.retention":        "How long events stay readable after delivery to every sink (duration).",
@@ -65,7 +65,7 @@ var settingDocs = map[string]string{
 
 	"work.interval":    "Time between passes over leases, facts and finished tasks (duration).",
 	"work.owners":      "Maximum tenants and queues scanned per pass (queues).",
-	"work.pass_limit":  "Maximum tasks, and orders with facts, handled per pass, divided equally among the owners (tasks).",
+	"work.pass_limit":  "Maximum tasks, and orders with facts, handled per pass, divided equally among the tenants and queues (tasks).",
 	"work.stall_after": "Time without a completed pass before the leader reports not ready (duration).",
 
 	"rebalance.enabled":    "Even out funds across a budget's buckets, and collect funds that return to retired buckets.",

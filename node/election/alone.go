@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	// heartbeatInterval is the time between the leader's heartbeats, and between a standby's polls.
+	// heartbeatInterval is the time between the leader's heartbeats, and between a follower's polls.
 	heartbeatInterval = 3 * time.Second
-	// takeoverAfter is how long a standby waits without a heartbeat before taking over.
+	// takeoverAfter is how long a follower waits without a heartbeat before taking over.
 	takeoverAfter = 15 * time.Second
 )
 
 // standbyMessage is logged when a node without peers loses leadership.
-const standbyMessage = "another process over this store leads, and this one stands by; cluster.peers is not set here: " +
+const standbyMessage = "another process using this store is the leader, and this node waits to take over; cluster.peers is not set here: " +
 	"if both are nodes of one cluster, set it to the same value on each"
 
 // Alone is the elector of a node without peers. It claims the store's next term at startup, which fences any earlier
-// process on the same store. If that process is still alive, it stands by and takes over when the leader's heartbeats
+// process on the same store. The fenced process, if alive, waits and takes over when the leader's heartbeats
 // stop. Processes that are unaware of each other thus also have one leader at a time.
 type Alone struct {
 	node  string

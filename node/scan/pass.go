@@ -55,8 +55,8 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 }
 
 // expireSlot expires about limit reservations from the slot's cursor. hasMore reports whether untried due rows
-// remain. Rows that are kept or that fail are retried only after the cursor wraps around, so they cannot block later
-// rows. Failed rows are retried in the same pass, which therefore succeeds only if they do.
+// remain. Rows of extended holds and failed rows are retried only after the cursor wraps around, so they cannot block later
+// rows. Failed rows are retried in the same pass, so the pass fails unless that retry succeeds.
 func (e *Expiry) expireSlot(ctx context.Context, slot uint64, limit int) (done int, hasMore bool, err error) {
 	pageRows := db.BatchSize(ctx, e.cfg.PageRows)
 	for {
@@ -112,7 +112,7 @@ func (e *Expiry) expire(ctx context.Context, blocks []schema.DueBlock) (done int
 	}
 	for chunk := range slices.Chunk(holds, db.BatchSize(ctx, maxCommands)) { // a single row may exceed the batch size
 		if err := e.beforeExpire(ctx, chunk); err != nil {
-			return 0, fmt.Errorf("keep holds: %w", err)
+			return 0, fmt.Errorf("extend holds before expiry: %w", err)
 		}
 	}
 	replies, err := e.send(ctx, blocks)

@@ -20,7 +20,7 @@ const (
 type ledgerStart struct {
 	closed []casefile.Case
 	blocks []kv.KeyValue
-	// rest holds the remaining blocks up to the cut. It is nil if there are none.
+	// rest holds the remaining blocks up to the last audited entry. It is nil if there are none.
 	rest *kv.Range
 }
 

@@ -210,7 +210,7 @@ func (caseClose) Help() string {
 case stays open if it has changed since you reviewed it.
 
 Example:
-  coffer case close HELD_TWICE/o-1001/coupon:SPRING --reason 'two vouchers, both meant'`
+  coffer case close HELD_TWICE/o-1001/coupon:SPRING --reason 'both vouchers are intentional'`
 }
 
 // Run executes "coffer case close".
