@@ -170,20 +170,13 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 		})
 	}
 	status := make(chan []byte, 1) // buffered, because the call cannot be canceled and may outlive ctx
-	go func() {
-		b, err := s.db.GetClientStatus()
-		if err != nil {
-			b = nil
-		}
-		status <- b
-	}()
+	go func() { status <- s.clientStatusJSON() }()
 	select {
 	case d.client = <-status:
 	case <-ctx.Done():
 	}
 	wg.Wait()
-	// The binding reads the client status as the wrong type and may return none. In that case, rely on the
-	// coordinator probes.
+	// Without a client status, rely on the coordinator probes.
 	var cl clientStatus
 	missing := json.Unmarshal(d.client, &cl) != nil
 	if cl.State == "created" || missing && !d.incompatible && 2*d.countReachable() > len(d.coordinators) {
@@ -215,7 +208,7 @@ func (s *Store) clusterStatus(ctx context.Context) []byte {
 // Version describes the releases of the client library and the cluster.
 func (s *Store) Version() string {
 	var cl clientStatus
-	if b, err := s.db.GetClientStatus(); err != nil || json.Unmarshal(b, &cl) != nil || len(cl.AvailableClients) == 0 {
+	if json.Unmarshal(s.clientStatusJSON(), &cl) != nil || len(cl.AvailableClients) == 0 {
 		return "FoundationDB"
 	}
 	return fmt.Sprintf("FoundationDB, client library %s, cluster of release %s", cl.AvailableClients[0].ReleaseVersion, releaseOf(cl.ProtocolVersion))
