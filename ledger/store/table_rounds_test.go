@@ -30,7 +30,7 @@ type roundsBench struct {
 func newRoundsBench(t *testing.T) roundsBench {
 	t.Parallel()
 	near := storetest.New(t)
-	engine := distant.New(near.Engine, distant.Options{Timeout: time.Minute})
+	engine := distant.New(near.Engine, distant.Options{Timeout: time.Minute, IgnoreRecent: true})
 	return roundsBench{&bench{Store: near.Beside(engine, store.Options{})}, engine}
 }
 

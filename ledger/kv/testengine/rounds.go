@@ -32,7 +32,8 @@ func Bounded(t TB, engine kv.Store) kv.Store {
 // Distant wraps an engine to simulate a cluster with the given round-trip time, and enforces [MaxRounds]. Use it in a
 // testing/synctest bubble.
 func Distant(t TB, engine kv.Store, roundTrip time.Duration) *distant.Store {
-	return distant.New(engine, distant.Options{RoundTrip: roundTrip, OnRound: boundRounds(t)})
+	// Simulating recent read versions keeps more transactions open than the FoundationDB client allows.
+	return distant.New(engine, distant.Options{RoundTrip: roundTrip, OnRound: boundRounds(t), IgnoreRecent: Cluster() != ""})
 }
 
 // boundRounds returns a distant.Options.OnRound hook. When the test ends, it reports each call site that exceeded the

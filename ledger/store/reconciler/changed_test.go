@@ -55,7 +55,7 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 	}
 	s.Audit()
 
-	far := distant.New(s.Engine, distant.Options{Timeout: time.Minute})
+	far := distant.New(s.Engine, distant.Options{Timeout: time.Minute, IgnoreRecent: true})
 	r := s.Beside(far, store.Options{}).Reconciler
 	before := far.Counts().Rounds
 	p, err := r.Changed(s.ctx, later)
