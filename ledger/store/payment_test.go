@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
@@ -150,5 +151,43 @@ func TestPaymentGauges(t *testing.T) {
 		t.Errorf("%+v, %v", n, storetest.Causes(err))
 	}
 	check()
+	b.Audit()
+}
+
+// A full refund without lines creates no fact. It must still make the order due, in case the node dies before it
+// settles the order.
+func TestFullRefundReopensThePaymentsException(t *testing.T) {
+	t.Parallel()
+	b, ctx := newBench(t), t.Context()
+	if _, err := b.Jobs.StartPayment(ctx, payment.Request{Tenant: "t1", ID: "p", Order: "o", Amount: 10000, Currency: "BRL", Channel: "acme"}.Normalize()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Result: payment.SaysSucceeded, Source: payment.ByCaller}); err != nil {
+		t.Fatal(err)
+	}
+	inState := func(state fact.State) []fact.Row {
+		t.Helper()
+		all, _, err := b.Jobs.Facts(ctx, "t1", state, db.Page{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return all
+	}
+	success := inState(fact.Pending)[0]
+	verdict := fact.Verdict{ID: success.ID, Version: success.Version, State: fact.Exception, Reason: "paid after the release"}
+	if _, err := b.Jobs.MarkFacts(ctx, success.Order, []fact.Verdict{verdict}, fact.DefaultSchedule()); err != nil {
+		t.Fatal(err)
+	}
+	for i, id := range []string{"first half", "second half"} {
+		if _, err := b.Jobs.RefundPayment(ctx, paymentKey("p"), payment.Return{ID: id, Amount: 5000}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Refund: id, Result: payment.SaysSucceeded, Source: payment.ByCaller}); err != nil {
+			t.Fatal(err)
+		}
+		if pending, exceptions := inState(fact.Pending), inState(fact.Exception); len(pending) != i || len(exceptions) != 1-i {
+			t.Errorf("after the %s: pending %+v, exceptions %+v", id, pending, exceptions)
+		}
+	}
 	b.Audit()
 }

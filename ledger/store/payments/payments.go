@@ -234,10 +234,21 @@ func (s *Store) writePayment(tx kv.Tx, b *payment.Book, c *payment.Change, value
 			}
 		}
 	}
+	all := b.With(next)
+	// A refund without lines creates no fact, so nothing else would make the order due.
+	if refundedInFull(all) && !refundedInFull(b.All) {
+		if err := s.facts.ReopenPaymentFacts(tx, b.Now, next.Tenant, next.Order); err != nil {
+			return err
+		}
+	}
 	if err := s.enqueueQueries(tx, b, c); err != nil {
 		return err
 	}
-	return s.cases.Change(tx, b.Now, payment.Cases(b.All), payment.Cases(b.With(next)), c.Why)
+	return s.cases.Change(tx, b.Now, payment.Cases(b.All), payment.Cases(all), c.Why)
+}
+
+func refundedInFull(all []payment.Payment) bool {
+	return (&fact.View{Payments: payment.Summaries(all, nil)}).RefundedInFull()
 }
 
 // enqueueQueries enqueues a task for each status query if the channel has a queue. If the tenant's queues are full,

@@ -1,0 +1,30 @@
+package facts
+
+import (
+	"slices"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// ReopenPaymentFacts returns the exceptions among the facts of an order's payments to PENDING, due at now, so that the
+// fact scanner plans them again. Call it when their cause has gone.
+func (s *Store) ReopenPaymentFacts(tx kv.Tx, now time.Time, tenant, order string) error {
+	rows, err := schema.Facts.DecodeAll(s.keys, tx.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder * 2}))
+	if err != nil {
+		return err
+	}
+	rows = slices.DeleteFunc(rows, func(r fact.Row) bool { return r.Source != fact.SourcePayment || r.State != fact.Exception })
+	var closed []casefile.Case
+	for i := range rows {
+		next := rows[i]
+		next.State, next.Due, next.Settled, next.Stake = fact.Pending, now, time.Time{}, fact.Stake{}
+		next.Version++
+		schema.Facts.Put(s.keys, tx, &rows[i], &next)
+		closed = append(closed, rows[i].Cases()...)
+	}
+	return s.cases.Change(tx, now, closed, nil, "the payment was refunded in full")
+}
