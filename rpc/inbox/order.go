@@ -131,9 +131,12 @@ func (in *Inbox) advance(ctx context.Context, tx *sql.Tx, m *Message) (Verdict, 
 		return 0, fmt.Errorf("inbox: read sequence number: %w", err)
 	case uint64(want) < m.Seq:
 		return 0, &Gap{Key: m.Key, Want: uint64(want), Got: m.Seq}
-	default:
-		return Late, nil
+	case uint64(want) == m.Seq: // the previous event committed between the update and the read
+		if moved, err = in.setNext(ctx, tx, statement, m.Key, next, low, m.Seq); moved || err != nil {
+			return InOrder, err
+		}
 	}
+	return Late, nil
 }
 
 func (in *Inbox) setNext(ctx context.Context, tx *sql.Tx, statement, key string, next, low, high uint64) (bool, error) {
