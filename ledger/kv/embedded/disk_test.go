@@ -206,7 +206,7 @@ func TestStatisticsCannotBeRead(t *testing.T) {
 		const fails = 3
 		reads, read := 0, make(chan struct{})
 		start := time.Now()
-		s := mustOpen(t, memOptions(failing(mem, syscall.EIO, func(op errorfs.Op) bool {
+		opt := memOptions(failing(mem, syscall.EIO, func(op errorfs.Op) bool {
 			if op.Kind != errorfs.OpFileReadAt || !onStack(statistics) || reads > fails {
 				return false
 			}
@@ -215,7 +215,17 @@ func TestStatisticsCannotBeRead(t *testing.T) {
 				return false
 			}
 			return true
-		})))
+		}))
+		// Open shares its table readers with the statistics, so it occasionally receives their error.
+		s, err := Open(opt)
+		for try := 0; errors.Is(err, syscall.EIO) && try < 20; try++ {
+			reads, read, start = 0, make(chan struct{}), time.Now()
+			s, err = Open(opt)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = s.Close() })
 		if err := put(t, s, "a"); err != nil {
 			t.Error(err)
 		}
