@@ -130,6 +130,23 @@ func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, "the message was applied after all"))
 }
 
+// putFacts replaces each fact of old by the one at the same index of next. It reads their cases together.
+func (s *Store) putFacts(tx kv.Tx, old, next []fact.Row) error {
+	var before, after []casefile.Case
+	for i := range old {
+		before, after = append(before, old[i].Cases()...), append(after, next[i].Cases()...)
+	}
+	if err := s.cases.Prefetch(tx, before, after); err != nil {
+		return err
+	}
+	for i := range old {
+		if err := s.putFact(tx, &old[i], &next[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // ForgetFact deletes a settled fact of an archived order. If the fact is submitted again, it is treated as new and
 // rejected.
 func (s *Store) ForgetFact(tx kv.Tx, row *fact.Row) { schema.Facts.Put(s.keys, tx, row, nil) }
@@ -165,27 +182,17 @@ func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Ver
 		if err != nil {
 			return err
 		}
-		var marked [][2]*fact.Row
-		var before, after []casefile.Case
-		for i, old := range rows {
-			if old == nil {
+		var old, next []fact.Row
+		for i, row := range rows {
+			if row == nil {
 				return fact.Missing(verdicts[i].ID)
 			}
-			if next, ok := fact.Mark(now, *old, &verdicts[i], schedule); ok {
-				marked = append(marked, [2]*fact.Row{old, &next})
-				before, after = append(before, old.Cases()...), append(after, next.Cases()...)
+			if marked, ok := fact.Mark(now, *row, &verdicts[i], schedule); ok {
+				old, next = append(old, *row), append(next, marked)
 			}
 		}
-		if err := s.cases.Prefetch(tx, before, after); err != nil {
-			return err
-		}
-		for _, m := range marked {
-			if err := s.putFact(tx, m[0], m[1]); err != nil {
-				return err
-			}
-			changed++
-		}
-		return nil
+		changed += len(next)
+		return s.putFacts(tx, old, next)
 	})
 	return changed, err
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
@@ -27,18 +26,13 @@ func (s *Store) MarkOrder(ctx context.Context, tenant, order string, refused map
 		if !ok || len(marked) > markBatchSize {
 			return nil
 		}
-		var before, after []casefile.Case
-		for i, next := range marked {
-			before, after = append(before, v.Facts[i].Cases()...), append(after, next.Cases()...)
+		var old, next []fact.Row
+		for i, row := range marked {
+			old, next = append(old, v.Facts[i]), append(next, row)
+			v.Facts[i] = row
 		}
-		if err := s.cases.Prefetch(tx, before, after); err != nil {
+		if err := s.putFacts(tx, old, next); err != nil {
 			return err
-		}
-		for i, next := range marked {
-			if err := s.putFact(tx, &v.Facts[i], &next); err != nil {
-				return err
-			}
-			v.Facts[i] = next
 		}
 		if marked, ok = planMarks(v, schedule); ok && len(marked) == 0 { // a new state may let another fact proceed
 			settled = v

@@ -13,7 +13,7 @@ import (
 // ReopenPaymentFacts returns the exceptions among the facts of an order's payments to PENDING, due at now, so that the
 // fact scanner plans them again. Call it when their cause has gone.
 func (s *Store) ReopenPaymentFacts(tx kv.Tx, now time.Time, tenant, order string) error {
-	rows, err := schema.Facts.DecodeAll(s.keys, tx.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder * 2}))
+	rows, err := schema.Facts.DecodeAll(s.keys, s.factRows(tx, tenant, order))
 	if err != nil {
 		return err
 	}
