@@ -161,6 +161,7 @@ func TestTripsOnAHotBudget(t *testing.T) {
 // A batch waits an eighth of a trip if a few callers stay away, and one trip if most do.
 func TestTripsWhenCallersStayAway(t *testing.T) {
 	farTest(t, func(t *testing.T, n, _ farNode) {
+		n.limiter.limit = 1
 		id, order := n.limited("hot", 1, 1<<30), 0
 		call := func(commands int) float64 {
 			cmds := make([]ledger.Command, commands)
@@ -168,7 +169,16 @@ func TestTripsWhenCallersStayAway(t *testing.T) {
 				order++
 				cmds[i] = reserve(id, order, 1)
 			}
-			return trips(func() { n.DoAll(t.Context(), cmds) })
+			// A call queues its commands one by one. Hold the only batch slot meanwhile, so that they form one batch.
+			synctest.Wait()
+			n.limiter.acquire(tenant)
+			return trips(func() {
+				var wg sync.WaitGroup
+				wg.Go(func() { n.DoAll(t.Context(), cmds) })
+				synctest.Wait()
+				n.limiter.release()
+				wg.Wait()
+			})
 		}
 		for range 10 {
 			call(16)
