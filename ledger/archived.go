@@ -28,16 +28,16 @@ func CheckpointOf(cause string) (file uint64, digest [32]byte, ok bool) {
 // archivedAdvice explains how to refund an archived order or charge.
 func archivedAdvice(job bool) string {
 	if job {
-		return "read it there (coffer archive read); give credits back with a key that names the job (coffer wallet grant)"
+		return "read it from the archive (coffer archive read); to refund it, grant credits with a key that names the job (coffer wallet grant)"
 	}
-	return "read it there (coffer archive read); to refund it, fund its budget with a key that names the order (coffer budget fund)"
+	return "read it from the archive (coffer archive read); to refund it, fund its budget with a key that names the order (coffer budget fund)"
 }
 
 // Archived returns the rejection for any command on an archived reservation, which is immutable.
 func (r *Reservation) Archived() *Rejection {
 	return &Rejection{
 		Code: Gone, Field: r.Key.field(), Value: Excerpt(r.Key.Order),
-		Message: fmt.Sprintf("was settled long ago, and is in file %d of the archive", r.Archive),
+		Message: fmt.Sprintf("was settled and moved to archive file %d", r.Archive),
 		Instead: archivedAdvice(r.Key.IsJob()),
 	}
 }

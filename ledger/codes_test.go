@@ -111,7 +111,7 @@ func TestRefusalsSayEachThingOnce(t *testing.T) {
 	for want, r := range map[string]*Rejection{
 		"LATE_COMMIT: the hold of attempt 1 expired at 2026-03-01T12:10:00.000Z; reclaim it if the order was paid": worldIn(t, StateExpired).refused(
 			LateCommitRejected, Command{Op: OpCommit, ID: "c"}),
-		"VOIDED: a resolve settled that RESERVE of attempt 1 never happens; use the next attempt or a new id": worldIn(t, StateVoid).refused(
+		"VOIDED: RESERVE of attempt 1 was voided by a resolve; use the next attempt or a new id": worldIn(t, StateVoid).refused(
 			Voided, Command{Op: OpReserve, Amount: 100}),
 		"LATE_COMMIT_CASE: expired; a case was opened for manual review (coffer case list)":                                      {Code: LateCommitCase, Message: "expired"},
 		"DEBT_CAP: too much; fund the wallet, then send the same command again; a case was opened for review (coffer case list)": {Code: DebtCapReached, Message: "too much"},

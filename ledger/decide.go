@@ -176,16 +176,16 @@ func reject(r *Rejection) Decision { return Decision{Rejection: r} }
 func illegalState(c *Command, a *Attempt, want string) Decision {
 	r := &Rejection{
 		Code: IllegalState, State: a.State.String(), Attempt: a.Number,
-		Message: fmt.Sprintf("%s is legal from %s; attempt %d is %s", c.Op, want, a.Number, a.State),
+		Message: fmt.Sprintf("%s requires state %s; attempt %d is %s", c.Op, want, a.Number, a.State),
 	}
 	refundable := a.State == StateCommitted || a.State == StatePartlyReversed
 	switch {
 	case c.Op == OpRelease && refundable && c.Key.IsJob() && !a.Delivered():
 		r.Instead = "refund the job instead (coffer job refund)"
 	case c.Op == OpRelease && refundable && !c.Key.IsJob():
-		r.Instead = "refund what is spent (coffer order refund)"
+		r.Instead = "refund the committed amount (coffer order refund)"
 	case c.Op == OpCommit && a.Returned() > 0:
-		r.Instead = "reclaim what was released if the order was paid after all (coffer order reclaim)"
+		r.Instead = "if the order was paid, reclaim the released amount (coffer order reclaim)"
 	}
 	if rc := a.lastSpending(); rc != nil && a.State.spent() {
 		res := resultOf(c, rc.Outcome, true)
@@ -200,13 +200,13 @@ func replay(c *Command, rc *Receipt) Decision {
 	if rc.Void {
 		return reject(&Rejection{
 			Code: Voided, Attempt: c.Attempt, Replayed: true,
-			Message: fmt.Sprintf("a resolve settled that %s of attempt %d never happens", rc.Op, c.Attempt),
+			Message: fmt.Sprintf("%s of attempt %d was voided by a resolve", rc.Op, c.Attempt),
 		})
 	}
 	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil {
 		return reject(&Rejection{
 			Code: IdempotencyConflict, Fields: fields, Attempt: c.Attempt, State: rc.Outcome.State.String(),
-			Message: fmt.Sprintf("%s with this key was first sent with other values of %s%s; %s",
+			Message: fmt.Sprintf("%s with this key was first sent with different values for %s%s; %s",
 				c.Op, strings.Join(fields, ", "), describeValues(c.Op, rc.Request, fields), rc.describeOutcome()),
 		})
 	}
@@ -219,9 +219,9 @@ func replay(c *Command, rc *Receipt) Decision {
 // describeOutcome describes the outcome of the receipt's command, for error messages.
 func (r *Receipt) describeOutcome() string {
 	if r.Rejection == "" {
-		return "that one took effect"
+		return "the original request took effect"
 	}
-	return fmt.Sprintf("that one was refused (%s), and stays refused", r.Rejection)
+	return fmt.Sprintf("the original request was permanently rejected (%s)", r.Rejection)
 }
 
 // Refusal rebuilds a recorded rejection with its original amounts.
@@ -233,11 +233,11 @@ func (r *Receipt) Refusal(attempt uint32) *Rejection {
 	}
 	if r.Rejection == InsufficientBudget {
 		rej.Field, rej.Value, rej.Limit = "amount_minor", itoa(r.Requested), itoa(max(0, r.Available))
-		rej.Message = fmt.Sprintf("exceeded what %s had available, and attempt %d stays refused", r.Outcome.Bucket.Budget, attempt)
+		rej.Message = fmt.Sprintf("exceeded what %s had available; attempt %d is permanently rejected", r.Outcome.Bucket.Budget, attempt)
 	}
 	if len(r.Limits) > 0 {
 		first := limitRejection(r.Limits)
-		rej.Limits, rej.Message = first.Limits, fmt.Sprintf("%s; attempt %d stays refused", first.Message, attempt)
+		rej.Limits, rej.Message = first.Limits, fmt.Sprintf("%s; attempt %d is permanently rejected", first.Message, attempt)
 	}
 	return rej
 }
@@ -280,7 +280,7 @@ func accept(v *View, c *Command, ch change) Decision {
 	if increased && !c.Op.Opens() && c.Op != OpReclaimCharge { // delivered work is charged even if a limit is exhausted
 		if r := checkUsage(v.Limits, counts, a.Attributes, v.Now); r != nil {
 			r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
-			r.Instead = "take less, or send the same command again once the limit has room"
+			r.Instead = "request less, or retry the command once the limit has room"
 			return reject(r)
 		}
 	}
@@ -342,7 +342,7 @@ func apply(b *Bucket, d Balances, floor int64) (Balances, *Rejection) {
 	if !ok || max(after.Funded, after.Available, after.Reserved, after.Committed, after.Reversed) > MaxSum {
 		return after, &Rejection{
 			Code: AmountOverflow, Field: "amount_minor", Value: itoa(max(d.Funded, d.Available, d.Reserved, d.Committed, d.Reversed)),
-			Limit: itoa(MaxSum) + " minor units in each sum of a bucket", Message: "makes a sum of bucket " + b.ID.String() + " overflow",
+			Limit: itoa(MaxSum) + " minor units per bucket balance", Message: "would make a balance of bucket " + b.ID.String() + " overflow",
 		}
 	}
 	if err := after.Check(floor); err != nil {
@@ -367,7 +367,7 @@ func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
 	return &Rejection{
 		Code: OperationLimit, Field: "operation", Value: c.Op.String(),
 		Limit: fmt.Sprintf("%d operations per attempt, %d per benefit", limit, rowLimit), State: a.State.String(), Attempt: a.Number,
-		Message: fmt.Sprintf("comes after %d operations on attempt %d", len(a.Receipts), a.Number),
+		Message: fmt.Sprintf("exceeds the limit of operations: %d are already recorded for attempt %d", len(a.Receipts), a.Number),
 	}
 }
 

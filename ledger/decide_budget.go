@@ -125,7 +125,7 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: IdempotencyConflict, Field: "idempotency_key", Value: Excerpt(c.ID), Fields: fields,
-			Message: fmt.Sprintf("was first used for %s of budget %s with other values of %s%s", rc.Op, rc.Budget,
+			Message: fmt.Sprintf("was first used for %s of budget %s with different values for %s%s", rc.Op, rc.Budget,
 				strings.Join(fields, ", "), describeValues(rc.Op, rc.Request, fields)),
 		}}
 	}
@@ -149,7 +149,7 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 		if fields := diffFields(OpCreate, b.Definition, def); fields != nil {
 			return BudgetDecision{Rejection: &Rejection{
 				Code: IdempotencyConflict, Field: "budget", Value: b.ID.String(), Fields: fields,
-				State: b.State.String(), Message: fmt.Sprintf("exists with other values of %s%s",
+				State: b.State.String(), Message: fmt.Sprintf("exists with different values for %s%s",
 					strings.Join(fields, ", "), describeValues(OpCreate, b.Definition, fields)),
 			}}
 		}
@@ -256,7 +256,7 @@ func applyShares(v *BudgetView, c *Command, t EntryType, shares []int64, sign in
 		if totals, ok = totals.Add(after); !ok {
 			return BudgetDecision{Rejection: &Rejection{
 				Code: AmountOverflow, Field: "amount_minor", Value: itoa(c.Amount),
-				Limit: "9223372036854775807 minor units in all", Message: "makes the total of " + v.Budget.label() + " overflow",
+				Limit: "9223372036854775807 minor units in total", Message: "makes the total of " + v.Budget.label() + " overflow",
 			}}
 		}
 	}
@@ -313,6 +313,6 @@ func appendMarker(v *BudgetView, c *Command, t EntryType, def *Budget) BudgetDec
 func illegalBudgetState(b *Budget, c *Command, want string) BudgetDecision {
 	return BudgetDecision{Rejection: &Rejection{
 		Code: BudgetIllegalState, State: b.State.String(),
-		Message: fmt.Sprintf("%s is legal from %s; %s is %s", c.Op, want, b.label(), b.State),
+		Message: fmt.Sprintf("%s requires state %s; %s is %s", c.Op, want, b.label(), b.State),
 	}}
 }

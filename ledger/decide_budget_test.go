@@ -131,12 +131,12 @@ func TestCreate(t *testing.T) {
 	c.Policy.OverCommit.Percent, c.Currency = 7, "USD"
 	d = DecideBudget(&BudgetView{Now: start, Budget: made}, &c)
 	wantFields(t, d.Rejection, "currency", "policy.over_commit.percent")
-	if want := "exists with other values of currency, policy.over_commit.percent (BRL, 0)"; d.Rejection.Message != want {
+	if want := "exists with different values for currency, policy.over_commit.percent (BRL, 0)"; d.Rejection.Message != want {
 		t.Errorf("the refusal says %s, want %s", d.Rejection.Message, want)
 	}
 	c.Policy.ReversalSink = BudgetID{Tenant: "t1", Key: "sink"}
 	d = DecideBudget(&BudgetView{Now: start, Budget: made}, &c)
-	if want := "exists with other values of currency, policy.over_commit.percent, policy.reversal_sink (BRL, 0, none)"; d.Rejection.Message != want {
+	if want := "exists with different values for currency, policy.over_commit.percent, policy.reversal_sink (BRL, 0, none)"; d.Rejection.Message != want {
 		t.Errorf("the refusal says %s, want %s", d.Rejection.Message, want)
 	}
 	if d := DecideBudget(&BudgetView{Now: start}, &c); d.Rejection == nil || d.Rejection.Code != BudgetNotFound || d.Rejection.Field != "policy.reversal_sink" {
@@ -160,7 +160,7 @@ func TestBudgetReplayAndRefusals(t *testing.T) {
 	other.Amount, other.Currency = 11, "USD"
 	r := DecideBudget(v, &other).Rejection
 	wantFields(t, r, "amount_minor", "currency")
-	if r.Field != "idempotency_key" || r.Value != `"id"` || r.Message != "was first used for FUND of budget spring with other values of amount_minor, currency (10, BRL)" {
+	if r.Field != "idempotency_key" || r.Value != `"id"` || r.Message != "was first used for FUND of budget spring with different values for amount_minor, currency (10, BRL)" {
 		t.Errorf("%+v", r)
 	}
 	other = validCommand(OpDefund)

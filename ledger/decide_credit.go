@@ -45,7 +45,7 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 	case a.State == StateCommitted && a.Delivered():
 		return reject(&Rejection{
 			Code: JobDelivered, State: a.State.String(), Attempt: a.Number,
-			Message: fmt.Sprintf("the work of attempt %d was delivered, and stays charged", a.Number),
+			Message: fmt.Sprintf("attempt %d was delivered, so its charge cannot be refunded", a.Number),
 		})
 	case a.State != StateCommitted:
 		return illegalState(c, a, "COMMITTED")

@@ -20,7 +20,7 @@ func (c *Command) checkTerms() *Rejection {
 		return Invalid("priority", fmt.Sprint(c.Priority), fmt.Sprintf("0 to %d", MaxPriority), "is out of range")
 	}
 	if len(c.Kinds) > MaxKinds {
-		return Invalid("kinds", fmt.Sprint(len(c.Kinds)), fmt.Sprintf("up to %d", MaxKinds), "are too many")
+		return Invalid("kinds", fmt.Sprint(len(c.Kinds)), fmt.Sprintf("up to %d", MaxKinds), "exceeds the maximum count")
 	}
 	for i, k := range c.Kinds {
 		if r := checkID("kinds", k); r != nil {

@@ -91,21 +91,21 @@ func TestConflictTellsOfTheFirst(t *testing.T) {
 	}
 	// The smaller amount is available, but the key is already used.
 	r := w.refused(IdempotencyConflict, Command{Op: OpReserve, Amount: 1})
-	want(r, "RESERVE with this key was first sent with other values of amount_minor (1001); that one was refused (INSUFFICIENT_BUDGET), and stays refused")
+	want(r, "RESERVE with this key was first sent with different values for amount_minor (1001); the original request was permanently rejected (INSUFFICIENT_BUDGET)")
 	if r.State != "REJECTED" {
 		t.Errorf("state %s", r.State)
 	}
 	r = w.refused(InsufficientBudget, Command{Op: OpReserve, Amount: 1001})
-	want(r, "exceeded what "+w.budget.ID.String()+" had available, and attempt 1 stays refused")
+	want(r, "exceeded what "+w.budget.ID.String()+" had available; attempt 1 is permanently rejected")
 	if !r.Replayed || r.Field != "amount_minor" || r.Value != "1001" || r.Limit != "1000" || r.Requested != 1001 || r.Available != 1000 {
 		t.Errorf("the refusal again is %+v", r)
 	}
 
 	w = worldIn(t, StateReserved)
 	r = w.refused(IdempotencyConflict, Command{Op: OpReserve, Amount: 7, TTL: time.Minute})
-	want(r, "RESERVE with this key was first sent with other values of amount_minor, ttl_ms (100, 600000); that one took effect")
+	want(r, "RESERVE with this key was first sent with different values for amount_minor, ttl_ms (100, 600000); the original request took effect")
 	r = w.refused(IdempotencyConflict, Command{Op: OpReserve, Amount: 100, TTL: 10 * time.Minute, Quote: &Quote{Lines: []QuoteLine{{ID: "A", Quantity: 1, Amount: 100}}}})
-	want(r, "RESERVE with this key was first sent with other values of quote.rounding, quote.funders, quote.lines; that one took effect")
+	want(r, "RESERVE with this key was first sent with different values for quote.rounding, quote.funders, quote.lines; the original request took effect")
 }
 
 func TestTombstoneKeepsReserveOut(t *testing.T) {
@@ -223,7 +223,7 @@ func TestLimits(t *testing.T) {
 		w.ok(Command{Op: OpRelease, Attempt: n + 1})
 	}
 	for _, c := range []Command{{Op: OpReserve, Amount: 1, Attempt: 4}, {Op: OpRelease, Attempt: 4}, {Op: OpResolve, Target: OpCommit, Attempt: 4}} {
-		if r := w.refused(OperationLimit, c); r.Field != "attempt" || r.Value != "4" || r.Limit != "64 operations before" {
+		if r := w.refused(OperationLimit, c); r.Field != "attempt" || r.Value != "4" || r.Limit != "64 earlier operations" {
 			t.Errorf("%s: %+v", c.Op, r)
 		}
 	}
@@ -311,7 +311,7 @@ func TestOverflow(t *testing.T) {
 	w := worldIn(t, StateCommitted)
 	w.bucket.Balances = Balances{Funded: math.MaxInt64, Available: math.MaxInt64, Committed: math.MaxInt64, Reversed: math.MaxInt64}
 	w.attempt().Leg.Committed = 100
-	if d := w.do(Command{Op: OpReverse, ID: "r", Amount: 1}); d.Rejection == nil || d.Rejection.Code != AmountOverflow || d.Rejection.Limit != "35888607147294847 minor units in each sum of a bucket" || d.Entry != nil {
+	if d := w.do(Command{Op: OpReverse, ID: "r", Amount: 1}); d.Rejection == nil || d.Rejection.Code != AmountOverflow || d.Rejection.Limit != "35888607147294847 minor units per bucket balance" || d.Entry != nil {
 		t.Errorf("%+v", d)
 	}
 	w = worldIn(t, StateCommitted)

@@ -12,7 +12,7 @@ func reverse(v *View, c *Command, a *Attempt) Decision {
 	if left := n.Leg.Committed - n.Leg.Reversed; c.Amount > left {
 		return reject(&Rejection{
 			Code: RefundExceedsCommit, Field: "amount_minor", Value: itoa(c.Amount), Limit: itoa(left),
-			State: a.State.String(), Attempt: a.Number, Requested: c.Amount, Available: left, Message: "is above what is committed and not yet refunded",
+			State: a.State.String(), Attempt: a.Number, Requested: c.Amount, Available: left, Message: "exceeds the committed amount not yet refunded",
 		})
 	}
 	if !a.Quoted() {

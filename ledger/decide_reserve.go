@@ -113,7 +113,7 @@ func BudgetMissing(id BudgetID) *Rejection {
 func ttlTooLong(field string, v, limit time.Duration, from string) *Rejection {
 	return &Rejection{
 		Code: TTLTooLong, Field: field, Value: v.String(), Limit: from + " to " + limit.String(),
-		Message: "is above the budget's maximum lifetime",
+		Message: "exceeds the budget's maximum lifetime",
 	}
 }
 
@@ -143,10 +143,10 @@ func checkRowSize(row *Reservation, n uint32) *Rejection {
 	}
 	r := &Rejection{Code: OperationLimit, Field: "attempt", Value: fmt.Sprint(n), Instead: "continue without the benefit"}
 	if receipts > MaxReceipts {
-		r.Limit, r.Message = fmt.Sprintf("%d operations before", MaxReceipts), fmt.Sprintf("comes after %d operations on this benefit", receipts)
+		r.Limit, r.Message = fmt.Sprintf("%d earlier operations", MaxReceipts), fmt.Sprintf("exceeds the limit of operations: %d are already recorded for this benefit", receipts)
 		return r
 	}
-	r.Limit = fmt.Sprintf("%d bytes before", MaxEarlierBytes)
+	r.Limit = fmt.Sprintf("%d bytes in earlier attempts", MaxEarlierBytes)
 	r.Message = fmt.Sprintf("exceeds the limit: the ids, attributes, limits and grants of earlier attempts take %d bytes", size)
 	return r
 }

@@ -26,7 +26,7 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 	case c.Buckets == b.Buckets():
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetIllegalState, State: b.State.String(), Field: "buckets", Value: itoa(int64(c.Buckets)),
-			Limit: "a different number of buckets", Message: fmt.Sprintf("is what budget %s has already", b.ID),
+			Limit: "a different number of buckets", Message: fmt.Sprintf("is already the bucket count of budget %s", b.ID),
 		}}
 	}
 	def := *b

@@ -27,7 +27,7 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 		if limit := v.Budget.Policy.OverCommit.Limit(n.Leg.Amount); over > limit {
 			return reject(&Rejection{
 				Code: OverCommitRefused, Field: "amount_minor", Value: itoa(amount), Limit: itoa(n.Leg.Held + limit),
-				State: a.State.String(), Attempt: a.Number, Message: "is above what is reserved",
+				State: a.State.String(), Attempt: a.Number, Message: "exceeds the reserved amount",
 			})
 		}
 		if over > v.spendable() {
@@ -100,7 +100,7 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 func reclaim(v *View, c *Command, a *Attempt) Decision {
 	returned := a.Returned()
 	if returned == 0 {
-		return illegalState(c, a, "RELEASED or EXPIRED, or while a released or expired rest is not paid")
+		return illegalState(c, a, "RELEASED or EXPIRED, or an unpaid remainder that was released or expired")
 	}
 	amount := cmp.Or(c.Amount, returned)
 	if amount > returned {

@@ -99,7 +99,7 @@ const EveryTenant = "*"
 // CheckTenant validates the name of a new tenant.
 func CheckTenant(field, s string) *Rejection {
 	if s == EveryTenant {
-		return Invalid(field, `"*"`, "the name of one tenant", "stands for every tenant")
+		return Invalid(field, `"*"`, "the name of one tenant", "is the wildcard for all tenants")
 	}
 	return checkID(field, s)
 }
@@ -122,7 +122,7 @@ func checkID(field, s string) *Rejection {
 	}
 	for _, r := range s {
 		if (r < ' ' || r > '~') && isControl(r) { // printable ASCII skips the table lookup
-			return Invalid(field, fmt.Sprintf("%q", s), "no control characters", "holds a control character")
+			return Invalid(field, fmt.Sprintf("%q", s), "no control characters", "contains a control character")
 		}
 	}
 	return nil

@@ -153,7 +153,7 @@ type LimitReached struct {
 
 // String returns a description for error messages.
 func (r *LimitReached) String() string {
-	unit, scope := "uses", "of everybody"
+	unit, scope := "uses", "(global)"
 	if r.Currency != "" {
 		unit = "minor units of " + r.Currency
 	}
@@ -162,7 +162,7 @@ func (r *LimitReached) String() string {
 		for i, a := range r.Subject {
 			labels[i] = a.Name + " " + a.Value
 		}
-		scope = "of " + strings.Join(labels, ", ")
+		scope = "for " + strings.Join(labels, ", ")
 	}
 	text := fmt.Sprintf("limit %s %s has %d of %d %s left", r.Limit, scope, max(0, r.Left), r.Max, unit)
 	if !r.Renews.IsZero() {
@@ -208,14 +208,14 @@ func limitRejection(reached []LimitReached) *Rejection {
 // CheckAttributes validates a command's attributes, which must be sorted by name.
 func CheckAttributes(attributes []Attribute) *Rejection {
 	if len(attributes) > MaxAttributes {
-		return Invalid("attributes", fmt.Sprint(len(attributes)), fmt.Sprint(MaxAttributes), "are too many")
+		return Invalid("attributes", fmt.Sprint(len(attributes)), fmt.Sprint(MaxAttributes), "exceeds the maximum count")
 	}
 	for i, a := range attributes {
 		if r := checkAttributeName("attributes", a.Name); r != nil {
 			return r
 		}
 		if i > 0 && attributes[i-1].Name >= a.Name {
-			return Invalid("attributes."+a.Name, Excerpt(a.Value), "one value per name", "comes twice")
+			return Invalid("attributes."+a.Name, Excerpt(a.Value), "one value per name", "is repeated")
 		}
 		if r := checkID(a.Name, a.Value); r != nil {
 			r.Field = "attributes." + r.Field
@@ -240,7 +240,7 @@ func (l *Limit) Check() *Rejection {
 		return r
 	}
 	if strings.Contains(l.Name, ",") { // commas separate the names in a budget's list of limits
-		return Invalid("limit", Excerpt(l.Name), "a name without commas", "holds a comma")
+		return Invalid("limit", Excerpt(l.Name), "a name without commas", "contains a comma")
 	}
 	if l.Currency != "" {
 		if r := CheckUnit("currency", l.Currency); r != nil {
@@ -248,7 +248,7 @@ func (l *Limit) Check() *Rejection {
 		}
 	}
 	if len(l.By) > MaxAttributes {
-		return Invalid("by", fmt.Sprint(len(l.By)), fmt.Sprint(MaxAttributes), "are too many")
+		return Invalid("by", fmt.Sprint(len(l.By)), fmt.Sprint(MaxAttributes), "exceeds the maximum count")
 	}
 	for i, name := range l.By {
 		if r := checkAttributeName("by", name); r != nil {
@@ -268,10 +268,10 @@ func (l *Limit) Check() *Rejection {
 		return Invalid("per", l.Per.String(), "HOUR, DAY, WEEK, MONTH, YEAR, or unset to never reset", "is not a valid period")
 	}
 	if _, err := zone(l.Zone); err != nil {
-		return Invalid("time_zone", Excerpt(l.Zone), "a name of the time zone database, such as America/Sao_Paulo", "is unknown")
+		return Invalid("time_zone", Excerpt(l.Zone), "an IANA time zone name, such as America/Sao_Paulo", "is unknown")
 	}
 	if !l.Ends.IsZero() && !l.Ends.After(l.Starts) {
-		return Invalid("ends", l.Ends.UTC().Format(time.RFC3339), "after it starts, "+l.Starts.UTC().Format(time.RFC3339), "is too early")
+		return Invalid("ends", l.Ends.UTC().Format(time.RFC3339), "after the start time, "+l.Starts.UTC().Format(time.RFC3339), "is too early")
 	}
 	return nil
 }
@@ -286,7 +286,7 @@ func (l *Limit) CheckSubject(subject []Attribute) *Rejection {
 
 func (l *Limit) checkExceptions() *Rejection {
 	if len(l.Exceptions) > MaxExceptions {
-		return Invalid("exceptions", fmt.Sprint(len(l.Exceptions)), fmt.Sprint(MaxExceptions), "are too many")
+		return Invalid("exceptions", fmt.Sprint(len(l.Exceptions)), fmt.Sprint(MaxExceptions), "exceeds the maximum count")
 	}
 	size, seen := 0, map[string]bool{}
 	for _, e := range l.Exceptions {
@@ -298,11 +298,11 @@ func (l *Limit) checkExceptions() *Rejection {
 		}
 		subject := canonicalAttributes(e.Subject)
 		if seen[subject] {
-			return Invalid("exceptions", Excerpt(subject), "one maximum for each subject", "comes twice")
+			return Invalid("exceptions", Excerpt(subject), "one maximum for each subject", "is repeated")
 		}
 		seen[subject] = true
 		if size += len(subject); size > MaxExceptionBytes {
-			return Invalid("exceptions", fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes of attributes in all", MaxExceptionBytes), "are too long")
+			return Invalid("exceptions", fmt.Sprintf("%d bytes", size), fmt.Sprintf("%d bytes of attributes in total", MaxExceptionBytes), "exceeds the maximum size")
 		}
 	}
 	return nil

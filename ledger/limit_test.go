@@ -21,10 +21,10 @@ func TestCheckLimit(t *testing.T) {
 		return l
 	}
 	for want, l := range map[string]Limit{
-		`limit "a,b" holds a comma (allowed: a name without commas)`:                                  {Name: "a,b"}, // would parse as two names in a budget's list
-		`exceptions "customer=c1" comes twice (allowed: one maximum for each subject)`:                by("customer", "customer"),
-		`exceptions "code=c1" is not a subject of limit once (allowed: a value for each of customer)`: by("code"),
-		"exceptions 65766 bytes are too long (allowed: 65536 bytes of attributes in all)":             most,
+		`limit "a,b" contains a comma (allowed: a name without commas)`:                                 {Name: "a,b"}, // would parse as two names in a budget's list
+		`exceptions "customer=c1" is repeated (allowed: one maximum for each subject)`:                  by("customer", "customer"),
+		`exceptions "code=c1" is not a subject of limit once (allowed: a value for each of customer)`:   by("code"),
+		"exceptions 65766 bytes exceeds the maximum size (allowed: 65536 bytes of attributes in total)": most,
 	} {
 		if r := l.Check(); r == nil || r.InWords() != want {
 			t.Errorf("limit %s: %v, want %s", l.Name, r, want)

@@ -56,7 +56,7 @@ func CheckCallersKey(key string) *Rejection {
 		return Invalid("idempotency_key", Excerpt(key), "a key that does not begin with "+strings.Join(reservedPrefixes, ", "),
 			"has a prefix reserved for internal commands")
 	case isInternalKey(key):
-		return Invalid("idempotency_key", Excerpt(key), "another key", "has the form of a key of the node's own commands")
+		return Invalid("idempotency_key", Excerpt(key), "another key", "has a format reserved for internal commands")
 	}
 	return nil
 }

@@ -158,7 +158,7 @@ func update(v *BudgetView, c *Command) BudgetDecision {
 	if c.Version != 0 && c.Version != b.Version {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: BudgetChanged, Field: "version", Value: itoa(int64(c.Version)), Limit: itoa(int64(b.Version)), State: b.State.String(),
-			Message: "is not the current one of " + b.label(),
+			Message: "is not the current version of " + b.label(),
 		}}
 	}
 	given := c.asBudget()
@@ -206,7 +206,7 @@ func checkSink(b, sink *Budget) *Rejection {
 	case sink.Currency != b.Currency:
 		return &Rejection{
 			Code: CurrencyMismatch, Field: "policy.reversal_sink", Value: sink.Currency,
-			Limit: b.Currency, Message: "has another currency",
+			Limit: b.Currency, Message: "has a different currency",
 		}
 	case sink.Kind != KindPromotion:
 		return &Rejection{

@@ -75,7 +75,7 @@ func (q *Quote) validate(amount int64) *Rejection {
 	case len(q.Lines) == 0 || len(q.Lines) > MaxQuoteLines:
 		return Invalid("quote.lines", fmt.Sprint(len(q.Lines)), fmt.Sprintf("1 to %d lines", MaxQuoteLines), "is not a valid number of lines")
 	case len(q.Funders) > MaxFunders:
-		return Invalid("quote.funders", fmt.Sprint(len(q.Funders)), fmt.Sprintf("up to %d funders", MaxFunders), "are too many")
+		return Invalid("quote.funders", fmt.Sprint(len(q.Funders)), fmt.Sprintf("up to %d funders", MaxFunders), "exceeds the maximum count")
 	}
 	sum := int64(0)
 	ids := map[string]bool{}
@@ -93,7 +93,7 @@ func (q *Quote) validate(amount int64) *Rejection {
 		}
 		var ok bool
 		if sum, ok = add(sum, l.Amount); !ok {
-			return Invalid(field+".amount_minor", itoa(l.Amount), itoa(amount)+" in all", "makes the sum of the lines overflow")
+			return Invalid(field+".amount_minor", itoa(l.Amount), itoa(amount)+" in total", "makes the sum of the lines overflow")
 		}
 	}
 	if sum != amount {
@@ -171,7 +171,7 @@ func (c *Command) validateReverse() *Rejection {
 		return Invalid("amount_minor", itoa(c.Amount), "0", "cannot be combined with lines, whose amounts come from the quote")
 	}
 	if len(c.Lines) > MaxRefundLines {
-		return Invalid("lines", fmt.Sprint(len(c.Lines)), fmt.Sprintf("up to %d lines", MaxRefundLines), "are too many")
+		return Invalid("lines", fmt.Sprint(len(c.Lines)), fmt.Sprintf("up to %d lines", MaxRefundLines), "exceeds the maximum count")
 	}
 	ids := map[string]bool{}
 	for i := range c.Lines {

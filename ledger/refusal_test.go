@@ -15,11 +15,11 @@ func TestRefusalNamesTheWayOn(t *testing.T) {
 		spent  int64 // amount of the last spending command, or 0
 		words  string
 	}{
-		"committed":           {paid, Command{Op: OpRelease}, 15, "RELEASE is legal from RESERVED; attempt 1 is COMMITTED: COMMIT took 15 minor units at 2026-03-01T12:00:00.000Z; refund what is spent (coffer order refund)"},
-		"refunded in part":    {append(paid[:2:2], Command{Op: OpReverse, ID: "r", Amount: 5}), Command{Op: OpRelease}, 15, "refund what is spent (coffer order refund)"},
-		"refunded":            {append(paid[:2:2], Command{Op: OpReverse, ID: "r", Amount: 15}), Command{Op: OpRelease}, 15, "look at the reservation"},
-		"released":            {[]Command{paid[0], {Op: OpRelease, ID: "l"}}, Command{Op: OpCommit}, 0, "reclaim what was released"},
-		"committed, released": {[]Command{paid[0], {Op: OpCommit, ID: "p1", Amount: 15, Partial: true}, {Op: OpRelease}}, Command{Op: OpCommit, ID: "p2"}, 15, "reclaim what was released"},
+		"committed":           {paid, Command{Op: OpRelease}, 15, "RELEASE requires state RESERVED; attempt 1 is COMMITTED: COMMIT took 15 minor units at 2026-03-01T12:00:00.000Z; refund the committed amount (coffer order refund)"},
+		"refunded in part":    {append(paid[:2:2], Command{Op: OpReverse, ID: "r", Amount: 5}), Command{Op: OpRelease}, 15, "refund the committed amount (coffer order refund)"},
+		"refunded":            {append(paid[:2:2], Command{Op: OpReverse, ID: "r", Amount: 15}), Command{Op: OpRelease}, 15, "check the state of the reservation"},
+		"released":            {[]Command{paid[0], {Op: OpRelease, ID: "l"}}, Command{Op: OpCommit}, 0, "reclaim the released amount"},
+		"committed, released": {[]Command{paid[0], {Op: OpCommit, ID: "p1", Amount: 15, Partial: true}, {Op: OpRelease}}, Command{Op: OpCommit, ID: "p2"}, 15, "reclaim the released amount"},
 	} {
 		w := newWorld(t)
 		w.ok(tc.before...)

@@ -126,9 +126,9 @@ func (b *Budget) checkTransfer(c *Command) *Rejection {
 	if region == b.Policy.Region {
 		return t.Check()
 	}
-	r := &Rejection{Code: WrongRegion, Field: field, Value: Excerpt(region), Limit: b.Policy.Region, Message: "is not this region's share of " + b.label()}
+	r := &Rejection{Code: WrongRegion, Field: field, Value: Excerpt(region), Limit: b.Policy.Region, Message: "is not the local region of " + b.label()}
 	if b.Policy.Region == "" {
-		r.Message = "has no part in " + b.label() + ", which is of one region"
+		r.Message = "is not a region of " + b.label() + ", which is a single-region budget"
 		r.Instead = "set the budget's region first (coffer budget update --region)"
 	}
 	return r
@@ -147,12 +147,12 @@ func (b *Budget) checkHomeRegion(attributes []Attribute) *Rejection {
 		default:
 			return &Rejection{
 				Code: WrongRegion, Field: "attributes." + HomeAttribute, Value: a.Value, Limit: b.Policy.Region,
-				Message: "is another region: this one has a share of its own of " + b.label(),
+				Message: "is not the local region, which has its own share of " + b.label(),
 			}
 		}
 	}
 	r := Invalid("attributes."+HomeAttribute, "", "the name of a region", "is missing: several regions share "+b.label())
-	r.Instead = "send the attribute home with the name of the customer's region, and the same one with each retry; this region is " + b.Policy.Region
+	r.Instead = "set the attribute home to the customer's region, and keep it the same on retries; this region is " + b.Policy.Region
 	return r
 }
 

@@ -76,7 +76,7 @@ func (c *Command) validateOrder() *Rejection {
 		return checkTTL(c.TTL)
 	case OpCommit:
 		if c.Amount < 0 {
-			return Invalid("amount_minor", itoa(c.Amount), "0 (all that is held) to 9223372036854775807 minor units", "is negative")
+			return Invalid("amount_minor", itoa(c.Amount), "0 (the full held amount) to 9223372036854775807 minor units", "is negative")
 		}
 		if c.Partial && c.Amount == 0 {
 			return Invalid("amount_minor", "0", "1 to 9223372036854775807 minor units", "must be positive for a partial commit")
@@ -84,7 +84,7 @@ func (c *Command) validateOrder() *Rejection {
 		return c.validateCommitQuote()
 	case OpReclaim:
 		if c.Amount < 0 {
-			return Invalid("amount_minor", itoa(c.Amount), "0 (all that was released or has expired) to 9223372036854775807 minor units", "is negative")
+			return Invalid("amount_minor", itoa(c.Amount), "0 (the full released or expired amount) to 9223372036854775807 minor units", "is negative")
 		}
 	case OpReverse:
 		return c.validateReverse()
@@ -121,7 +121,7 @@ func (c *Command) checkNoID(op Op) *Rejection {
 	if c.ID == "" {
 		return nil
 	}
-	return Invalid("id", Excerpt(c.ID), "empty for "+op.String(), "does not belong to a "+strings.ToLower(op.String()))
+	return Invalid("id", Excerpt(c.ID), "empty for "+op.String(), "is not valid for a "+strings.ToLower(op.String()))
 }
 
 func (c *Command) validateResolve() *Rejection {
@@ -180,7 +180,7 @@ func (c *Command) validateBudget() *Rejection {
 // checkLimitNames checks the names of limits that a budget lists.
 func checkLimitNames(names []string) *Rejection {
 	if len(names) > MaxLimits {
-		return Invalid("limits", fmt.Sprint(len(names)), fmt.Sprint(MaxLimits), "are too many")
+		return Invalid("limits", fmt.Sprint(len(names)), fmt.Sprint(MaxLimits), "exceeds the maximum count")
 	}
 	for i, name := range names {
 		if r := checkID("limits", name); r != nil {

@@ -92,7 +92,7 @@ func TestBadInput(t *testing.T) {
 		{"ttl 0", OpReserve, func(c *Command) { c.TTL = 0 }, "ttl", "0s", "1ms up to the budget's maximum lifetime"},
 		{"ttl below a millisecond", OpReserve, func(c *Command) { c.TTL = time.Microsecond }, "ttl", "0s", "1ms up to the budget's maximum lifetime"},
 		{"ttl -1s", OpExtend, func(c *Command) { c.TTL = -time.Second }, "ttl", "-1s", "1ms up to the budget's maximum lifetime"},
-		{"commit -1", OpCommit, func(c *Command) { c.Amount = -1 }, "amount_minor", "-1", "0 (all that is held) to 9223372036854775807 minor units"},
+		{"commit -1", OpCommit, func(c *Command) { c.Amount = -1 }, "amount_minor", "-1", "0 (the full held amount) to 9223372036854775807 minor units"},
 		{"partial commit of all", OpCommit, func(c *Command) { c.Amount, c.Partial = 0, true }, "amount_minor", "0", amounts},
 		{"payment id with NUL", OpCommit, func(c *Command) { c.ID = "\x00" }, "payment_id", `"\x00"`, "no control characters"},
 		{"long operation id", OpRelease, func(c *Command) { c.ID = long }, "operation_id", longValue, "128 bytes"},

@@ -170,7 +170,7 @@ func TestTenantOfToken(t *testing.T) {
 		t.Errorf("ran %+v, read %v", w.exec.commands()[n:], w.store.tenants)
 	}
 	_, err = w.client(t, client.WithToken(shop)).FundBudget(t.Context(), &cofferv1.FundBudgetRequest{Budget: "spring", AmountMinor: 1, Currency: "BRL", IdempotencyKey: "k"})
-	if e := refusal(t, err); e.Error() != "PERMISSION_DENIED: role service of token shop may not call /coffer.v1.BudgetService/FundBudget (allowed: operator, proposer); use a token with that role and tenant; coffer token new makes one" {
+	if e := refusal(t, err); e.Error() != "PERMISSION_DENIED: role service of token shop may not call /coffer.v1.BudgetService/FundBudget (allowed: operator, proposer); use a token with that role and tenant; coffer token new creates one" {
 		t.Errorf("another role: %v", e)
 	}
 	_, err = w.client(t, client.WithToken(r.add("boss", "shop", access.Operator, time.Time{}))).GetStatus(t.Context())

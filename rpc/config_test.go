@@ -17,7 +17,7 @@ func TestConfigNamesEveryFault(t *testing.T) {
 	}
 	cfg := DefaultConfig()
 	cfg.DefaultTenant = "*"
-	if err := cfg.Validate(); err == nil || err.Error() != `default_tenant "*" stands for every tenant (allowed: the name of one tenant)` {
+	if err := cfg.Validate(); err == nil || err.Error() != `default_tenant "*" is the wildcard for all tenants (allowed: the name of one tenant)` {
 		t.Errorf("every tenant as the default one: %v", err)
 	}
 	if _, err := NewServer(DefaultConfig(), Deps{}); err == nil || !strings.Contains(err.Error(), "no executor") {

@@ -229,7 +229,7 @@ func TestReachedLimitInMoney(t *testing.T) {
 	} {
 		s.cli(t, strings.Fields(args)...)
 	}
-	fails(t, exitFailed, "limit monthly of customer c-1 has 399.50 of 1,000.00 USD left until ",
+	fails(t, exitFailed, "limit monthly for customer c-1 has 399.50 of 1,000.00 USD left until ",
 		"order", "reserve", "o2", "b", "--budget", "PROMO", "--amount", "400", "--attribute", "customer=c-1", "--server", s.url)
 	const stays = "Existing usage is kept"
 	contains(t, s.cli(t, "limit", "update", "monthly", "--amount", "500"), stays, "500.00 USD")
@@ -313,7 +313,7 @@ func TestSeveralWithoutIDs(t *testing.T) {
 	}
 	contains(t, s.cli(t, part...), again, "4.00")
 	contains(t, s.cli(t, "order", "get", "o", "b"), "16.00", "4.00") // held, committed
-	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT: COMMIT with this key was first sent with other values of amount_minor (400); that one took effect; "+
+	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT: COMMIT with this key was first sent with different values for amount_minor (400); the original request took effect; "+
 		"send the same values, or use another key, name or attempt; for another commit, give each its own --payment",
 		"order", "commit", "o", "b", "--amount", "5.00", "--partial", "--server", s.url)
 	s.cli(t, append(part, "--payment", "p2")...)

@@ -64,7 +64,7 @@ func TestGrantsOfAWallet(t *testing.T) {
 	gift := []string{"wallet", "grant", "acme", "--amount", "100", "--key", "invoice-1", "--expires-in", "720h", "--priority", "10", "--for", "gpu"}
 	contains(t, s.cli(t, gift...), "wallet acme granted 100 CREDIT")
 	contains(t, s.cli(t, gift...), "already done")
-	fails(t, exitFailed, "other values of priority", "wallet", "grant", "acme", "--amount", "100", "--key", "invoice-1", "--expires-in", "720h", "--for", "gpu", "--server", s.url)
+	fails(t, exitFailed, "different values for priority", "wallet", "grant", "acme", "--amount", "100", "--key", "invoice-1", "--expires-in", "720h", "--for", "gpu", "--server", s.url)
 	fails(t, exitUsage, "--priority is 1001 (allowed: 0 to 1000)", "wallet", "grant", "acme", "--amount", "1", "--key", "k", "--priority", "1001", "--server", s.url)
 	fails(t, exitFailed, "correct --for", "wallet", "grant", "acme", "--amount", "1", "--key", "k", "--for", "a", "--for", "a", "--server", s.url)
 	s.cli(t, "wallet", "grant", "acme", "--amount", "50", "--key", "topup")

@@ -14,7 +14,7 @@ func TestPaymentsInPartsByCommand(t *testing.T) {
 	contains(t, s.cli(t, "order", "get", "o", "coupon"), "RESERVED", "25.00", "15.00")
 	contains(t, s.cli(t, "fact", "submit", "shop", "e-2", "order-completed", "o"), "APPLIED", "RELEASE", "25.00 BRL")
 	fails(t, exitFailed, "COMMIT took 15.00 BRL at ", "order", "release", "o", "coupon", "--operation", "again", "--server", s.url)
-	fails(t, exitFailed, "refund what is spent (coffer order refund)", "order", "release", "o", "coupon", "--operation", "again", "--server", s.url)
+	fails(t, exitFailed, "refund the committed amount (coffer order refund)", "order", "release", "o", "coupon", "--operation", "again", "--server", s.url)
 	late := []string{"fact", "submit", "shop", "e-3", "payment-succeeded", "o", "--reference", "p-2", "--line", "coupon=1000"}
 	contains(t, s.cli(t, late...), "EXCEPTION", "LATE_COMMIT", "--operation p-2")
 	contains(t, s.cli(t, "order", "reclaim", "o", "coupon", "--amount", "10.00", "--operation", "p-2"), "COMMITTED", "25.00")

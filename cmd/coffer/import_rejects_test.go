@@ -65,7 +65,7 @@ func TestImportNextAttempt(t *testing.T) {
 	s.cli(t, "budget", "fund", "B", "--amount", "10.00")
 	fails(t, exitFailed, "INSUFFICIENT_BUDGET", args...) // a rejection is final for its attempt
 	contains(t, s.cli(t, "order", "resolve", "o2", "b", "--op", "reserve"),
-		"refused: the reserve failed with INSUFFICIENT_BUDGET: amount_minor 600 exceeded what B had available, and attempt 1 stays refused (allowed: 400)")
+		"refused: the reserve failed with INSUFFICIENT_BUDGET: amount_minor 600 exceeded what B had available; attempt 1 is permanently rejected (allowed: 400)")
 	sum := decode[ingest.Summary](t, s.cli(t, "import", rejects, "--budget", "B", "--commit", "--attempt", "2", "--json"))
 	if sum.Rows != 1 || sum.Committed != 1 || sum.Rejected != 0 {
 		t.Errorf("second attempt: %+v", sum)

@@ -170,7 +170,7 @@ func TestImportBrokenRows(t *testing.T) {
 	contains(t, out,
 		"BROKEN_ROW", "row has 3 fields (allowed: 4, as the header)", "a quoted field does not end",
 		`order_id "" must not be empty (allowed: 1 to 128 bytes)`, "(129 bytes) is too long (allowed: 128 bytes)",
-		"holds a control character", "is not valid UTF-8", "amount_minor -5 must be positive", `amount_minor "5.00" is not a whole number of minor units`,
+		"contains a control character", "is not valid UTF-8", "amount_minor -5 must be positive", `amount_minor "5.00" is not a whole number of minor units`,
 		"currency", "XXQ", " 11         2          0         0        0         9  10.00 BRL")
 	raw, err := os.ReadFile(rejects)
 	if err != nil {

@@ -120,7 +120,7 @@ func TestReverseAll(t *testing.T) {
 	fails(t, exitUsage, "a refund needs an amount; give --amount 12.34 or --minor 1234, or --all", at("r-1")...)
 	fails(t, exitUsage, "can't be used together", at("r-1", "--all", "--amount", "1")...)
 	for _, amount := range [][]string{{"--amount", "20.00"}, {"--minor", "2000"}} {
-		fails(t, exitFailed, "amount 20.00 BRL is above what is committed and not yet refunded (allowed: 12.50 BRL)", at(append([]string{"r-1"}, amount...)...)...)
+		fails(t, exitFailed, "amount 20.00 BRL exceeds the committed amount not yet refunded (allowed: 12.50 BRL)", at(append([]string{"r-1"}, amount...)...)...)
 	}
 	fails(t, exitFailed, "amount_minor 2000 is above", at("r-1", "--minor", "2000", "--json")...)
 	must(t, at("r-1", "--amount", "2.50")...)

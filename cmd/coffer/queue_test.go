@@ -29,7 +29,7 @@ func TestQueueCommands(t *testing.T) {
 	contains(t, s.cli(t, "queue", "stats"), "no queues")
 	contains(t, s.cli(t, "queue", "enqueue", "mail", "a", "--payload", "hello", "--max-attempts", "1"), "READY", "mail")
 	contains(t, s.cli(t, "queue", "enqueue", "mail", "a", "--payload", "hello", "--max-attempts", "1"), "already done; showing the current task")
-	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT: job \"a\" was first enqueued with other values of payload; send the same values",
+	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT: job \"a\" was first enqueued with different values for payload; send the same values",
 		"queue", "enqueue", "mail", "a", "--payload", "bye", "--max-attempts", "1", "--server", s.url)
 	file := filepath.Join(t.TempDir(), "payload")
 	if err := os.WriteFile(file, []byte("from a file"), 0o600); err != nil {

@@ -9,7 +9,7 @@ func TestReword(t *testing.T) {
 		{"amount_minor 1500 is too much (allowed: up to 750)", "JPY", "amount 1,500 JPY is too much (allowed: up to 750 JPY)"},
 		{"amount_minor 1500 is too much (allowed: 750)", "", "amount_minor 1500 is too much (allowed: 750)"},
 		{"amount_minor 0 must be positive (allowed: 1 to 99 minor units)", "BRL", "amount 0.00 BRL must be positive (allowed: 1 to 99 minor units)"},
-		{"limit m of everybody has 50 of 1000 minor units of KWD left", "", "limit m of everybody has 0.050 of 1.000 KWD left"},
+		{"limit m (global) has 50 of 1000 minor units of KWD left", "", "limit m (global) has 0.050 of 1.000 KWD left"},
 		{`refund_id "r" gave 300 minor units to budget 7 (allowed: 20)`, "BRL", `refund_id "r" gave 3.00 BRL to budget 7 (allowed: 0.20 BRL)`},
 		{"version 3 is not the current one (allowed: 4)", "BRL", "version 3 is not the current one (allowed: 4)"},
 	} {

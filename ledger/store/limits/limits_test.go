@@ -100,7 +100,7 @@ func TestRefusalNamesEveryLimit(t *testing.T) {
 	}
 	for _, replayed := range []bool{false, true} { // the rejection is replayed with the same figures
 		r := w.Refused(ledger.LimitReachedCode, again)
-		if r.Replayed != replayed || fmt.Sprint(r.Limits) != fmt.Sprint(want) || !strings.Contains(r.Message, "limit monthly of customer c1 has 40 of 100 minor units of BRL left until 2026-04-01T00:00:00Z") {
+		if r.Replayed != replayed || fmt.Sprint(r.Limits) != fmt.Sprint(want) || !strings.Contains(r.Message, "limit monthly for customer c1 has 40 of 100 minor units of BRL left until 2026-04-01T00:00:00Z") {
 			t.Errorf("replayed %t: %+v", replayed, r)
 		}
 	}
@@ -142,7 +142,7 @@ func TestReturnsGoWhereTheyCameFrom(t *testing.T) {
 	w.Must(storetest.On(ledger.OpRelease, "o2", "", 0), reserve("spring", "o3", "c1", 10))
 	for _, renews := range []time.Time{time.Date(2026, 3, 3, 0, 0, 0, 0, time.UTC), {}} { // a past period has no reset time
 		r := w.Refused(ledger.LimitReachedCode, storetest.On(ledger.OpReclaim, "o2", "", 0))
-		if len(r.Limits) != 1 || r.Limits[0].Left != 0 || !r.Limits[0].Renews.Equal(renews) || !strings.HasPrefix(r.Next(), "take less, or ") {
+		if len(r.Limits) != 1 || r.Limits[0].Left != 0 || !r.Limits[0].Renews.Equal(renews) || !strings.HasPrefix(r.Next(), "request less, or ") {
 			t.Errorf("%+v", r)
 		}
 		w.Clock.Advance(24 * time.Hour)

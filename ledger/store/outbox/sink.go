@@ -59,7 +59,7 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 		}
 		if old != nil {
 			if diff := sinkDiff(old, &in); len(diff) > 0 {
-				return &ledger.Rejection{Code: ledger.IdempotencyConflict, Fields: diff, Message: fmt.Sprintf("sink %s exists with other values of %s", in.Name, strings.Join(diff, ", "))}
+				return &ledger.Rejection{Code: ledger.IdempotencyConflict, Fields: diff, Message: fmt.Sprintf("sink %s exists with different values for %s", in.Name, strings.Join(diff, ", "))}
 			}
 			out, replayed = *old, !a.MayHaveCommitted
 			return nil
