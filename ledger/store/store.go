@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/cluster"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
@@ -64,6 +65,7 @@ type Store struct {
 	Limits    *limits.Limits
 	Approvals *approvals.Approvals
 	Regions   *regions.Regions
+	Coupons   *coupons.Store
 	// Reconciler compares orders with external records.
 	Reconciler *reconciler.Reconciler
 
@@ -116,6 +118,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s.Jobs.UseArchive(s.Views)
 	s.Lists, s.Limits, s.Approvals = lists.New(database, s.Views, s.Outbox, s.Calls), limits.New(database, approvalStore), approvalStore
 	s.Regions = regions.New(database, caseStore, s.Views, s.Limits)
+	s.Coupons = coupons.New(database)
 	var in cluster.Info
 	err := database.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		in, err = s.Cluster.Prepare(tx)

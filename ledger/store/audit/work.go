@@ -19,7 +19,7 @@ func (a *audit) readJobs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	unknownLanes := kv.Range{Begin: a.s.keys.LaneOf(schema.LaneTransfer + 1), End: a.s.keys.Table(schema.TableDue).All().End}
+	unknownLanes := kv.Range{Begin: a.s.keys.LaneOf(schema.Lanes), End: a.s.keys.Table(schema.TableDue).All().End}
 	err = a.scanPages(ctx, "queues", unknownLanes, func(_ kv.Reader, rows []kv.KeyValue, f *findings) error {
 		for _, row := range rows {
 			f.unreadable("due-index key %x cannot be read", row.Key)

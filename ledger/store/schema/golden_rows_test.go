@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -77,6 +78,7 @@ var rowTypes = map[string]rowType{
 		},
 		func(c *casefile.Case, _ filler) { c.Kind, c.Subject = goldenCase.Kind, goldenCase.Subject }),
 	"EncodeChannel": row(EncodeChannel, func(v []byte) (*payment.Channel, error) { return ref(DecodeChannel("t", "c", v)) }),
+	"EncodeCode":    row(EncodeCode, func(v []byte) (*coupon.Code, error) { return DecodeCode("t", "c", v) }),
 	"EncodeCursor":  row(EncodeCursor, func(v []byte) (*Cursor, error) { return ref(DecodeCursor(0, v)) }),
 	"EncodeExpiry":  row(EncodeExpiry, DecodeExpiry),
 	"EncodeFact":    row(EncodeFact, func(v []byte) (*fact.Row, error) { return ref(DecodeFact("o", fact.ID{Tenant: "t"}, v)) }),

@@ -11,7 +11,7 @@ import (
 )
 
 // The whole key layout is defined here and in keys_work.go (queues and facts), keys_payment.go, keys_saga.go,
-// keys_case.go, keys_approval.go, keys_archive.go, keys_events.go (sinks and relays), keys_lists.go, keys_limits.go, keys_region.go and
+// keys_code.go, keys_case.go, keys_approval.go, keys_archive.go, keys_events.go (sinks and relays), keys_lists.go, keys_limits.go, keys_region.go and
 // keys_calls.go.
 // Keys are encoded as FoundationDB tuples (its tuple layer's type codes, so its tools can
 // read them) under the store's prefix:
@@ -67,6 +67,7 @@ var _ = map[string]struct{}{
 	TableExpiry: {}, TableOutbox: {}, TableReceipt: {}, tableSignal: {}, TableCase: {},
 	TableAllocation: {}, tableLeader: {}, tableMember: {}, tableSession: {}, TableVerified: {}, TableRewind: {},
 	TableDue: {}, TableJob: {}, TableDead: {}, TableInbox: {}, TableFact: {},
+	TableCode: {}, TableCodeBatch: {},
 	TableSink: {}, TableCursor: {}, tableRelay: {}, tableParked: {}, TableIndex: {},
 	TableLimit: {}, TableCount: {}, TableShare: {}, TableCalls: {}, TableSaga: {}, TablePayment: {}, tableCaseList: {}, tableReconcile: {}, TableApproval: {}, TableArchive: {}, TableRegion: {},
 }

@@ -15,16 +15,20 @@ import (
 // Each lane is scanned independently. The tenant precedes the due time, which
 // spreads the load and keeps one tenant's backlog from delaying another's work.
 const (
-	LaneSignal   = iota
-	LaneReady    // ready tasks, by due time
-	LaneLeased   // leased tasks, by lease expiry
-	LaneKept     // finished tasks, by end of retention
-	LaneFact     // pending facts, by next retry
-	LanePayment  // open payments, by next check
-	LaneSaga     // sagas, by next wake-up
-	LaneNote     // notes queued for a budget's ledger
-	LaneAsked    // approval requests, by expiry
-	LaneTransfer // pending transfers to other regions, by next retry
+	LaneSignal    = iota
+	LaneReady     // ready tasks, by due time
+	LaneLeased    // leased tasks, by lease expiry
+	LaneKept      // finished tasks, by end of retention
+	LaneFact      // pending facts, by next retry
+	LanePayment   // open payments, by next check
+	LaneSaga      // sagas, by next wake-up
+	LaneNote      // notes queued for a budget's ledger
+	LaneAsked     // approval requests, by expiry
+	LaneTransfer  // pending transfers to other regions, by next retry
+	LaneCode      // coupon codes, by notice or expiry
+	LaneCodeBatch // batches of coupon codes, by next step
+	// Lanes is the number of lanes.
+	Lanes
 )
 
 // Sub-tables of TableJob and TableFact.

@@ -1,0 +1,144 @@
+package coupon
+
+import (
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+// Kind says who may know a code.
+type Kind uint8
+
+// Kinds of codes.
+const (
+	Shared   Kind = iota + 1 // public, such as SAVE20
+	Unique                   // a bearer secret
+	GiftCard                 // a bearer secret whose budget is a wallet
+)
+
+func (k Kind) String() string { return name(k, "SHARED", "UNIQUE", "GIFT_CARD") }
+
+// State is the stored state of a code. It does not say whether uses are left; counters do.
+type State uint8
+
+// Code states; doc.go has the diagram.
+const (
+	Pending State = iota + 1 // uploaded to a batch that has not activated it; callers cannot see it
+	InStock                  // can be redeemed by anyone who knows it, and claimed while unused
+	Active                   // can be redeemed
+	Expired
+	Revoked
+)
+
+func (s State) String() string { return name(s, "PENDING", "IN_STOCK", "ACTIVE", "EXPIRED", "REVOKED") }
+
+// Live reports whether a code in this state can be redeemed within its validity period.
+func (s State) Live() bool { return s == InStock || s == Active }
+
+// name returns the name of an enum value that counts from 1.
+func name[T ~uint8](v T, names ...string) string {
+	if v == 0 || int(v) > len(names) {
+		return "UNKNOWN"
+	}
+	return names[v-1]
+}
+
+// Unlimited is the value of Terms.Uses for a code without a maximum.
+const Unlimited = -1
+
+// Terms are the conditions that a code is created with.
+type Terms struct {
+	// Uses is the maximum number of uses in total, or Unlimited.
+	Uses int64
+	// PerCustomer is the maximum number of uses by each customer. 0 means no maximum.
+	PerCustomer int64
+	// Starts and Ends bound the validity period; zero means unbounded.
+	Starts, Ends time.Time
+	// ValidFor, if positive, ends the code that long after it gets a holder, unless Ends is earlier.
+	ValidFor time.Duration
+	// Notice, if positive, is how long before the end the event code.expiring is published.
+	Notice time.Duration
+	// ClaimLimit is the number of claims from the budget's stock after which a customer cannot claim this code.
+	ClaimLimit int64
+	// Events publishes an event when the code is claimed, is issued or expires.
+	Events bool
+	// Payload is opaque data for the pricing engine.
+	Payload string
+}
+
+// Claim records how a customer got a code from the stock.
+type Claim struct {
+	// Key is the idempotency key, scoped to budget and customer. It is empty if the code was not claimed.
+	Key string
+	// RuleVersion and Inputs are the caller's snapshot of its eligibility decision.
+	RuleVersion, Inputs string
+}
+
+// Code is the stored state of a coupon code.
+type Code struct {
+	// Budget is the budget or wallet that pays. Its tenant is the code's tenant.
+	Budget ledger.BudgetID
+	ID     string
+	// Text is the code as created. Pass it only to callers who may see it; see [Code.Masked].
+	Text  string
+	Kind  Kind
+	State State
+	Terms
+	// Holder is the only customer who may redeem the code, or empty. Assigned is when it got its holder.
+	Holder   string
+	Assigned time.Time
+	Claim    Claim
+	// Batch is the ID of the batch that created the code, if any, and Line its line in the uploaded list.
+	Batch   string
+	Line    uint32
+	Created time.Time
+	// Noticed is set once the time for the expiry notice has been processed.
+	Noticed bool
+	// Reason is why the code was revoked.
+	Reason string
+	// Version starts at 1 and increases with each change of Uses.
+	Version uint64
+}
+
+// Masked returns the text of a shared code, and the last characters of any other.
+func (c *Code) Masked() string {
+	if c.Kind == Shared {
+		return c.Text
+	}
+	return Mask(c.Text)
+}
+
+// Expires returns when the code ends, or zero if it has no end yet.
+func (c *Code) Expires() time.Time {
+	if c.ValidFor <= 0 || c.Assigned.IsZero() {
+		return c.Ends
+	}
+	if end := c.Assigned.Add(c.ValidFor); c.Ends.IsZero() || end.Before(c.Ends) {
+		return end
+	}
+	return c.Ends
+}
+
+// StateAt returns the state at the given time, including an expiry that has not been recorded yet.
+func (c *Code) StateAt(now time.Time) State {
+	if end := c.Expires(); c.State.Live() && !end.IsZero() && !now.Before(end) {
+		return Expired
+	}
+	return c.State
+}
+
+// Spent reports whether the given number of uses leaves none.
+func (c *Code) Spent(used int64) bool { return c.Uses != Unlimited && used >= c.Uses }
+
+// Due returns when the code's notice or expiry must be processed, or zero if neither is ahead. A code in stock gets no
+// notice, because there is nobody to notify.
+func (c *Code) Due() time.Time {
+	end := c.Expires()
+	switch {
+	case !c.State.Live() || end.IsZero():
+		return time.Time{}
+	case c.State == Active && !c.Noticed:
+		return end.Add(-c.Notice)
+	}
+	return end
+}

@@ -1,0 +1,81 @@
+package coupon
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/coffer-ledger/coffer/ledger"
+)
+
+const (
+	// MaxTextBytes is the maximum length of a code as typed, and MaxCanonicalBytes of its canonical form.
+	MaxTextBytes      = 128
+	MaxCanonicalBytes = 64
+
+	idPrefix = "cd_"
+	idBytes  = 12
+	// visibleRunes is the number of trailing characters that Mask keeps.
+	visibleRunes = 4
+)
+
+// Canonical returns the form of a code that serves lookup, uniqueness and counting: Unicode NFKC in upper case,
+// without white space, dashes and invisible formatting characters. A rejection names field and never quotes the text.
+func Canonical(field, text string) (string, *ledger.Rejection) {
+	if len(text) > MaxTextBytes {
+		return "", ledger.Invalid(field, fmt.Sprintf("of %d bytes", len(text)), fmt.Sprintf("%d bytes", MaxTextBytes), "is too long")
+	}
+	if !utf8.ValidString(text) {
+		return "", &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Limit: "UTF-8", Message: "is not valid UTF-8"}
+	}
+	canonical := fold(text)
+	allowed := func() string { return fmt.Sprintf("1 to %d bytes besides spaces and dashes", MaxCanonicalBytes) }
+	switch {
+	case canonical == "":
+		return "", ledger.Invalid(field, "", allowed(), "must not be empty")
+	case len(canonical) > MaxCanonicalBytes:
+		return "", ledger.Invalid(field, fmt.Sprintf("of %d bytes", len(canonical)), allowed(), "is too long")
+	case strings.ContainsFunc(canonical, unicode.IsControl):
+		return "", &ledger.Rejection{Code: ledger.InvalidArgument, Field: field, Message: "contains a control character"}
+	}
+	return canonical, nil
+}
+
+func fold(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '-' || unicode.IsSpace(r) || r > unicode.MaxASCII && unicode.In(r, unicode.Dash, unicode.Cf) {
+			return -1
+		}
+		return unicode.ToUpper(unicode.ToLower(r)) // both directions, so that İ and ı match I
+	}, norm.NFKC.String(text))
+}
+
+// Mask returns the form of a bearer code for logs, events and read-only roles: an ellipsis and the last four
+// characters, but never more than half of the code.
+func Mask(text string) string {
+	runes := []rune(fold(text))
+	return "…" + string(runes[len(runes)-min(visibleRunes, len(runes)/2):])
+}
+
+// Secret is a store's key for deriving code IDs. Codes are short, so an unkeyed hash would let anyone who sees an ID
+// find the code by trying all candidates.
+type Secret [32]byte
+
+// ID returns the ID of a tenant's code, given its canonical form.
+func (s *Secret) ID(tenant, canonical string) string {
+	mac := hmac.New(sha256.New, s[:])
+	mac.Write([]byte(tenant + "\x00" + canonical))
+	return idPrefix + hex.EncodeToString(mac.Sum(nil)[:idBytes])
+}
+
+// IsID reports whether s has the form of a code ID.
+func IsID(s string) bool {
+	digits, ok := strings.CutPrefix(s, idPrefix)
+	return ok && len(digits) == 2*idBytes && strings.Trim(digits, "0123456789abcdef") == ""
+}

@@ -1,0 +1,75 @@
+package coupons
+
+import (
+	"context"
+	"crypto/rand"
+	"sync/atomic"
+
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// Store stores codes and batches. It is safe for concurrent use.
+type Store struct {
+	db     *db.DB
+	keys   *schema.Keys
+	secret atomic.Pointer[coupon.Secret] // nil until read; a stored secret never changes
+}
+
+// New returns a Store backed by d.
+func New(d *db.DB) *Store { return &Store{db: d, keys: &d.Keys} }
+
+// ID returns the ID that a tenant's code with this text has or would have. It returns "" if the store has never had a
+// code, and a rejection if text is not a valid code. It reads the store only until it has seen the secret.
+func (s *Store) ID(ctx context.Context, tenant, text string) (string, error) {
+	canonical, rej := coupon.Canonical("code", text)
+	if rej != nil {
+		return "", rej
+	}
+	secret := s.secret.Load()
+	if secret == nil {
+		err := s.db.Read(ctx, func(r kv.Reader) (err error) {
+			secret, err = s.SecretIn(r)
+			return err
+		})
+		if err != nil || secret == nil {
+			return "", err
+		}
+	}
+	return secret.ID(tenant, canonical), nil
+}
+
+// SecretIn returns the store's secret, or nil if the store has never had a code. It reads r only until it has seen
+// the secret.
+func (s *Store) SecretIn(r kv.Reader) (*coupon.Secret, error) {
+	if secret := s.secret.Load(); secret != nil {
+		return secret, nil
+	}
+	raw, ok, err := r.Get(s.keys.Meta(schema.MetaCodeSecret)).Wait()
+	if err != nil || !ok {
+		return nil, err
+	}
+	if len(raw) != len(coupon.Secret{}) {
+		return nil, schema.Corrupt("code secret", schema.ErrValue)
+	}
+	secret := coupon.Secret(raw)
+	s.secret.Store(&secret)
+	return &secret, nil
+}
+
+// secretForWriting returns the store's secret, and creates it in tx if there is none. A new secret is not cached,
+// because tx may not commit. Every transaction that creates codes calls it first, so it also checks the format.
+func (s *Store) secretForWriting(tx kv.Tx) (*coupon.Secret, error) {
+	if secret, err := s.SecretIn(tx); err != nil || secret != nil {
+		return secret, err
+	}
+	if err := s.db.RequireFormat3(tx, "a coupon code"); err != nil {
+		return nil, err
+	}
+	var secret coupon.Secret
+	rand.Read(secret[:])
+	tx.Set(s.keys.Meta(schema.MetaCodeSecret), secret[:])
+	return &secret, nil
+}

@@ -1,0 +1,113 @@
+package schema
+
+import (
+	"math"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+)
+
+// TableCode holds the table [Codes], and TableCodeBatch the batches that create codes.
+const (
+	TableCode      = "k"
+	TableCodeBatch = "q"
+)
+
+// Sub-tables of TableCode.
+const (
+	codeRows = iota
+	codesByBudget
+	codeStock
+	codesByHolder
+	codeStateCounts
+	codeClaimCounts
+	codeLengthCounts
+)
+
+// MetaCodeSecret names the metadata row that holds the coupon.Secret. It is written with the first code.
+const MetaCodeSecret = "code-secret" //nolint:gosec // the name of a row
+
+// Codes is the table of coupon codes.
+var Codes = &Table[coupon.Code]{
+	Name: "code", Layout: layout[coupon.Code](TableCode, codeTenant, codeRows, codeID),
+	Identify: func(c *coupon.Code) (string, string) { return c.Budget.Tenant, c.ID },
+	Encode:   EncodeCode,
+	decode: func(_ *Keys, c *coupon.Code, row kv.KeyValue) (*coupon.Code, error) {
+		return DecodeCode(c.Budget.Tenant, c.ID, row.Value)
+	},
+}
+
+// Indexes and counters of codes.
+var (
+	CodesByBudget = Codes.index(Index[coupon.Code]{
+		Name: "budget index", Layout: layout[coupon.Code](TableCode, codeTenant, codesByBudget, codeFunder, codeBudget, codeKind, codeBatch, codeID),
+	})
+	// CodeStock is ordered by the end of validity, so that a claim can start after the expired codes.
+	CodeStock = Codes.index(Index[coupon.Code]{
+		Name: "stock index", Effect: "it cannot be claimed",
+		Layout: layout[coupon.Code](TableCode, codeTenant, codeStock, codeFunder, codeBudget, StockEnd, codeID),
+		When:   func(c *coupon.Code) bool { return c.State == coupon.InStock },
+	})
+	CodesByHolder = Codes.index(Index[coupon.Code]{
+		Name:   "holder index",
+		Layout: layout[coupon.Code](TableCode, codeTenant, codesByHolder, codeHolder, codeFunder, codeBudget, codeClaimKey, codeBatch, codeID),
+		When:   func(c *coupon.Code) bool { return c.Holder != "" },
+	})
+	_ = Codes.index(Index[coupon.Code]{
+		Name: dueIndex, Effect: "its expiry will not be recorded",
+		Layout: lane[coupon.Code](LaneCode, codeTenant, "", func(c *coupon.Code) uint64 { return keyMillis(c.Due()) }, codeID),
+		When:   func(c *coupon.Code) bool { return !c.Due().IsZero() },
+	})
+	CodesInState = Codes.counter(Index[coupon.Code]{
+		Name: "state", Layout: layout[coupon.Code](TableCode, codeTenant, codeStateCounts, codeFunder, codeBudget, codeState),
+	})
+	CodesClaimed = Codes.counter(Index[coupon.Code]{
+		Name: "claim", Layout: layout[coupon.Code](TableCode, codeTenant, codeClaimCounts, codeFunder, codeBudget),
+		When: func(c *coupon.Code) bool { return c.Claim.Key != "" },
+	})
+	// CodesOfLength bounds the number of codes that can match a pattern.
+	CodesOfLength = Codes.counter(Index[coupon.Code]{
+		Name: "length", Layout: layout[coupon.Code](TableCode, codeTenant, codeLengthCounts, codeLength),
+	})
+)
+
+func codeTenant(c *coupon.Code) *string   { return &c.Budget.Tenant }
+func codeFunder(c *coupon.Code) *string   { return &c.Budget.Funder }
+func codeBudget(c *coupon.Code) *string   { return &c.Budget.Key }
+func codeID(c *coupon.Code) *string       { return &c.ID }
+func codeBatch(c *coupon.Code) *string    { return &c.Batch }
+func codeHolder(c *coupon.Code) *string   { return &c.Holder }
+func codeClaimKey(c *coupon.Code) *string { return &c.Claim.Key }
+func codeKind(c *coupon.Code) uint64      { return uint64(c.Kind) }
+func codeState(c *coupon.Code) uint64     { return uint64(c.State) }
+
+func codeLength(c *coupon.Code) uint64 {
+	canonical, _ := coupon.Canonical("", c.Text)
+	return uint64(len(canonical))
+}
+
+// StockEnd returns the element that orders a code in CodeStock. Codes without an end come last.
+func StockEnd(c *coupon.Code) uint64 {
+	if c.Ends.IsZero() {
+		return math.MaxUint64
+	}
+	return keyMillis(c.Ends)
+}
+
+// Code returns the key of a code.
+func (s *Keys) Code(tenant, id string) Key { return Codes.Prefix(s, tenant, id) }
+
+// CodesOf returns the key prefix of a budget's codes of one kind in CodesByBudget.
+func (s *Keys) CodesOf(b ledger.BudgetID, kind coupon.Kind) Key {
+	return CodesByBudget.Prefix(s, b.Tenant, b.Funder, b.Key, uint64(kind))
+}
+
+// StockAt returns the range of a budget's stock that is still valid at now.
+func (s *Keys) StockAt(b ledger.BudgetID, now time.Time) kv.Range {
+	return kv.Range{
+		Begin: CodeStock.Prefix(s, b.Tenant, b.Funder, b.Key, now).All().End,
+		End:   CodeStock.Prefix(s, b.Tenant, b.Funder, b.Key).All().End,
+	}
+}
