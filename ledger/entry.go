@@ -94,6 +94,9 @@ type Entry struct {
 	Correlation string
 	// Peer is the other bucket of a move. For RESHARD it is the last active bucket of the new epoch.
 	Peer *BucketID
+	// CodeID is the ID of the coupon code that the attempt redeems, if any. Digest omits it, because consumers of earlier
+	// releases recompute the digest.
+	CodeID string
 }
 
 // Digest returns the hex SHA-256 fingerprint of the entry in the given bucket. Events carry it so that consumers can

@@ -287,6 +287,9 @@ components:
         cause:
           description: The command's payment id, refund id or idempotency key, or the reason for an internal command.
           type: string
+        code_id:
+          description: The id of the coupon code that the reservation redeems.
+          type: string
         correlation_id:
           description: The command's correlation id.
           type: string

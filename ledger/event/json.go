@@ -57,6 +57,8 @@ type Data struct {
 	// Cause is the command's payment ID, refund ID or idempotency key, or the reason for an internal command.
 	Cause         string `json:"cause,omitempty"`
 	CorrelationID string `json:"correlation_id,omitempty"`
+	// CodeID is the ID of the coupon code that the reservation redeems.
+	CodeID string `json:"code_id,omitempty"`
 	// Peer is the other bucket of a move, or the last active bucket after a reshard.
 	Peer *Peer `json:"peer,omitempty"`
 	// Threshold is the alert threshold reached, derived from Cause. "spent:80" means 80% of the funds are spent, and
@@ -90,7 +92,7 @@ func (e *Event) Data() *Data {
 		Tenant: e.Bucket.Budget.Tenant, Budget: e.Bucket.Budget.String(), Bucket: e.Bucket.Index, Currency: e.Currency,
 		Attempt: en.Attempt, Sequence: e.Sequence(), NextSequence: e.Next(), EntrySeq: en.Seq, EventSeq: en.EventSeq,
 		Delta: Balances(en.Delta), After: Balances(en.After), RefersTo: en.RefersTo, Cause: en.Cause, CorrelationID: en.Correlation,
-		Digest: en.Digest(e.Bucket),
+		CodeID: en.CodeID, Digest: en.Digest(e.Bucket),
 	}
 	if e.order().IsJob() {
 		d.JobID = en.Order
@@ -238,6 +240,7 @@ func (d *Data) event(at Position, t ledger.EntryType, when time.Time) *Event {
 		Entry: ledger.Entry{
 			Seq: d.EntrySeq, Type: t, Order: d.OrderID, Benefit: d.BenefitKey, Attempt: d.Attempt, EventSeq: d.EventSeq,
 			Delta: ledger.Balances(d.Delta), After: ledger.Balances(d.After), RefersTo: d.RefersTo, Cause: d.Cause, Correlation: d.CorrelationID,
+			CodeID: d.CodeID,
 		},
 	}
 	if d.JobID != "" {

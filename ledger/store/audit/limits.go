@@ -106,7 +106,7 @@ func (a *audit) readLimits(ctx context.Context) error {
 			if err != nil {
 				return schema.Corrupt("counter key", err)
 			}
-			a.report(checkLimitCounts, "limit %s of tenant %s has counted %d for %q since %s, but the reservations use %d", u.Limit, tenant, c.stored, subject, u.Window, c.used)
+			a.report(checkLimitCounts, "%s of tenant %s has counted %d for %q since %s, but the reservations use %d", u.Label(), tenant, c.stored, subject, u.Window, c.used)
 		}
 	}
 	return a.readShares(ctx)
@@ -198,5 +198,5 @@ func validateShareTotal(r kv.Reader, p period) (string, error) {
 	if sum == in.Given {
 		return "", nil
 	}
-	return fmt.Sprintf("limit %s of tenant %s has allocated %d since %s, but its shares add up to %d", p.use.Limit, p.tenant, in.Given, p.use.Window, sum), nil
+	return fmt.Sprintf("%s of tenant %s has allocated %d since %s, but its shares add up to %d", p.use.Label(), p.tenant, in.Given, p.use.Window, sum), nil
 }

@@ -25,6 +25,12 @@ const (
 // delta, and its benefit if it is unchanged.
 const blockCompact = 2
 
+// Bits that announce an entry's optional fields. Codes exist only in format 3.
+const (
+	entryHasPeer = 1 << iota
+	entryHasCode
+)
+
 // BlockWriter encodes the entries that one batch writes to one bucket.
 //
 // A block's value is a header (version, count, first seq, previous hash, time, writer) followed by the entries. Its
@@ -69,9 +75,19 @@ func (w *BlockWriter) Add(en *ledger.Entry) {
 	e.uvarint(en.RefersTo)
 	e.str(en.Cause)
 	e.str(en.Correlation)
-	e.flag(en.Peer != nil)
+	var has uint64
+	if en.Peer != nil {
+		has |= entryHasPeer
+	}
+	if en.CodeID != "" {
+		has |= entryHasCode
+	}
+	e.uvarint(has)
 	if en.Peer != nil {
 		e.bucketID(*en.Peer)
+	}
+	if en.CodeID != "" {
+		e.str(en.CodeID)
 	}
 }
 

@@ -42,7 +42,7 @@ func (d *dec) uses(a *ledger.Attempt) {
 	for i := range a.Attributes {
 		a.Attributes[i] = ledger.Attribute{Name: d.internedStr(), Value: d.str()}
 	}
-	a.Uses = make([]ledger.Use, d.bounded(ledger.MaxLimits))
+	a.Uses = make([]ledger.Use, d.bounded(ledger.MaxUses))
 	for i := range a.Uses {
 		a.Uses[i] = ledger.Use{Limit: d.internedStr(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.bounded(255)), Money: d.flag()}
 	}

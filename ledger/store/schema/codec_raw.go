@@ -17,7 +17,7 @@ type RawEntry struct {
 	Attempt, EventSeq          uint32
 	Delta, After               ledger.Balances
 	RefersTo                   uint64
-	Cause, Correlation         []byte
+	Cause, Correlation, CodeID []byte
 	PeerFunder, PeerKey, Place []byte // Place is the peer's encoded bucket ID, or nil without a peer
 	PeerIndex                  uint16
 }
@@ -114,8 +114,9 @@ func (c *Reader) Entry(e *RawEntry) {
 	e.RefersTo = c.uvarint()
 	e.Cause = c.take(c.uvarint())
 	e.Correlation = c.take(c.uvarint())
-	e.Place = nil
-	if c.bounded(1) == 1 {
+	e.Place, e.CodeID = nil, nil
+	has := c.bounded(entryHasPeer | entryHasCode)
+	if has&entryHasPeer != 0 {
 		from := c.B
 		e.PeerFunder = c.take(c.uvarint())
 		e.PeerKey = c.take(c.uvarint())
@@ -123,6 +124,9 @@ func (c *Reader) Entry(e *RawEntry) {
 		if !c.Bad {
 			e.Place = from[:len(from)-len(c.B)]
 		}
+	}
+	if has&entryHasCode != 0 {
+		e.CodeID = c.take(c.uvarint())
 	}
 	if !e.Kind.Valid() {
 		c.Bad = true
@@ -139,6 +143,7 @@ func (e *RawEntry) entry(tenant string) ledger.Entry {
 	en := ledger.Entry{
 		Seq: e.Seq, Type: e.Kind, Order: string(e.Order), Benefit: string(e.Benefit), Attempt: e.Attempt, EventSeq: e.EventSeq,
 		Delta: e.Delta, After: e.After, RefersTo: e.RefersTo, Cause: string(e.Cause), Correlation: string(e.Correlation),
+		CodeID: string(e.CodeID),
 	}
 	if e.Place != nil {
 		peer := e.Peer(tenant)

@@ -81,6 +81,7 @@ var rowTypes = map[string]rowType{
 	"EncodeCode":    row(EncodeCode, func(v []byte) (*coupon.Code, error) { return DecodeCode("t", "c", v) }),
 	"EncodeCursor":  row(EncodeCursor, func(v []byte) (*Cursor, error) { return ref(DecodeCursor(0, v)) }),
 	"EncodeExpiry":  row(EncodeExpiry, DecodeExpiry),
+	"EncodeGuesses": row(EncodeGuesses, DecodeGuesses),
 	"EncodeFact":    row(EncodeFact, func(v []byte) (*fact.Row, error) { return ref(DecodeFact("o", fact.ID{Tenant: "t"}, v)) }),
 	"EncodeFormat": row(func(m *meta) []byte { return EncodeFormat(m.Format) }, func(v []byte) (*meta, error) {
 		format, err := DecodeFormat(v)

@@ -67,7 +67,7 @@ var _ = map[string]struct{}{
 	TableExpiry: {}, TableOutbox: {}, TableReceipt: {}, tableSignal: {}, TableCase: {},
 	TableAllocation: {}, tableLeader: {}, tableMember: {}, tableSession: {}, TableVerified: {}, TableRewind: {},
 	TableDue: {}, TableJob: {}, TableDead: {}, TableInbox: {}, TableFact: {},
-	TableCode: {}, TableCodeBatch: {},
+	TableCode: {}, TableCodeBatch: {}, TableGuess: {},
 	TableSink: {}, TableCursor: {}, tableRelay: {}, tableParked: {}, TableIndex: {},
 	TableLimit: {}, TableCount: {}, TableShare: {}, TableCalls: {}, TableSaga: {}, TablePayment: {}, tableCaseList: {}, tableReconcile: {}, TableApproval: {}, TableArchive: {}, TableRegion: {},
 }

@@ -60,10 +60,10 @@ func ShareOf(b ledger.BucketID) int {
 // control character.
 func ShareSubject(share int) string { return "\x1f" + strconv.Itoa(share) }
 
-// SubjectOf returns the subject under which a limit counts an attempt's usage: its attribute values or, for a global
-// limit, its bucket's share.
+// SubjectOf returns the subject under which a limit counts an attempt's usage: its attribute values or, for a pooled
+// counter, its bucket's share.
 func SubjectOf(u *ledger.Use, a *ledger.Attempt) string {
-	if u.Of == 0 {
+	if u.Pooled() {
 		return ShareSubject(ShareOf(a.Leg.Bucket))
 	}
 	return u.Subject(a.Attributes)

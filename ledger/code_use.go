@@ -1,0 +1,80 @@
+package ledger
+
+import (
+	"slices"
+	"strings"
+)
+
+// CustomerAttribute identifies the customer for a coupon code's holder and per-customer limit.
+const CustomerAttribute = "customer"
+
+// MaxUses is the maximum number of elements in Attempt.Uses: the budget's limits, and a code's total and per-customer
+// counters.
+const MaxUses = MaxLimits + 2
+
+// A code's counters are limit counters whose name is one of these prefixes followed by the code's ID. No limit's name
+// contains a control character.
+const (
+	codeUsePrefix     = subjectSeparator
+	uniqueUsePrefix   = codeUsePrefix + "u"
+	sharedUsePrefix   = codeUsePrefix + "s"
+	customerUsePrefix = codeUsePrefix + "c"
+)
+
+// CodeUse returns the use that counts all redemptions of a code.
+func CodeUse(id string, shared bool) Use {
+	if shared {
+		return Use{Limit: sharedUsePrefix + id}
+	}
+	return Use{Limit: uniqueUsePrefix + id}
+}
+
+// CustomerCodeUse returns the use that counts one customer's redemptions of a code. It returns false if the attributes
+// name no customer.
+func CustomerCodeUse(id string, attributes []Attribute) (Use, bool) {
+	at := slices.IndexFunc(attributes, func(a Attribute) bool { return a.Name == CustomerAttribute })
+	if at < 0 {
+		return Use{}, false
+	}
+	return Use{Limit: customerUsePrefix + id, Of: 1 << at}, true
+}
+
+// CodeID returns the ID of the code whose redemptions u counts, or "" if u belongs to a limit.
+func (u *Use) CodeID() string {
+	if len(u.Limit) <= len(uniqueUsePrefix) || !strings.HasPrefix(u.Limit, codeUsePrefix) {
+		return ""
+	}
+	return u.Limit[len(uniqueUsePrefix):]
+}
+
+// Pooled reports whether u's counter is divided into shares, so that buckets do not contend for it. That applies to
+// global limits and shared codes.
+func (u *Use) Pooled() bool { return u.Of == 0 && !strings.HasPrefix(u.Limit, uniqueUsePrefix) }
+
+// Label returns "limit NAME" or "code ID", for messages.
+func (u *Use) Label() string {
+	if id := u.CodeID(); id != "" {
+		return "code " + id
+	}
+	return "limit " + u.Limit
+}
+
+// CodeID returns the ID of the code that the attempt redeems, or "".
+func (a *Attempt) CodeID() string {
+	for i := range a.Uses {
+		if id := a.Uses[i].CodeID(); id != "" {
+			return id
+		}
+	}
+	return ""
+}
+
+// AttributeValue returns the value of the named attribute, or "".
+func AttributeValue(attributes []Attribute, name string) string {
+	for _, a := range attributes {
+		if a.Name == name {
+			return a.Value
+		}
+	}
+	return ""
+}

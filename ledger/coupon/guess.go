@@ -1,0 +1,99 @@
+package coupon
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/bounds"
+)
+
+// MaxGuesses is the maximum number of failed guesses in one row. Beyond it, the oldest are forgotten.
+const MaxGuesses = 256
+
+// GuessPolicy limits how many invalid codes a subject, such as a customer, may try.
+type GuessPolicy struct {
+	// Limit is the number of distinct refused codes within Window after which a subject must wait.
+	Limit  int           `yaml:"limit"`
+	Window time.Duration `yaml:"window"`
+	// Attributes holds the comma-separated names of the attributes that identify subjects. Each is counted separately.
+	Attributes string `yaml:"attributes"`
+}
+
+// DefaultGuessPolicy allows each customer and each address ten invalid codes in ten minutes.
+func DefaultGuessPolicy() GuessPolicy {
+	return GuessPolicy{Limit: 10, Window: 10 * time.Minute, Attributes: ledger.CustomerAttribute + ",address"}
+}
+
+// Validate reports every field that is out of range.
+func (p GuessPolicy) Validate() error {
+	errs := []error{bounds.Check("limit", p.Limit, 1, 100), bounds.Check("window", p.Window, time.Second, 30*24*time.Hour)}
+	for name := range strings.SplitSeq(p.Attributes, ",") {
+		if ledger.CheckAttributes([]ledger.Attribute{{Name: name, Value: "-"}}) != nil {
+			errs = append(errs, fmt.Errorf("attributes is %q (allowed: attribute names separated by commas, such as customer,address)", p.Attributes))
+			break
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// Subject is someone whose guesses are counted. Only its hash is stored.
+type Subject struct {
+	// Name is the attribute's name, or "order".
+	Name string
+	Hash uint64
+}
+
+// Subjects returns the subjects of a command: its attributes that the policy names or, if it has none, its order.
+func (p GuessPolicy) Subjects(c *ledger.Command) (subjects []Subject) {
+	for name := range strings.SplitSeq(p.Attributes, ",") {
+		if value := ledger.AttributeValue(c.Attributes, name); value != "" {
+			subjects = append(subjects, Subject{name, ledger.Hash64(0, c.Key.Tenant, name, value)})
+		}
+	}
+	if subjects == nil && c.Key.Order != "" {
+		return []Subject{{"order", ledger.Hash64(1, c.Key.Tenant, c.Key.Order)}}
+	}
+	return subjects
+}
+
+// Guess records that a subject presented a code that was refused. Subject and Code are hashes.
+type Guess struct {
+	Subject, Code uint64
+	At            time.Time
+}
+
+// Wait returns how long a subject must wait before it may present another code, or 0. guesses is ordered by time and
+// may include other subjects.
+func (p GuessPolicy) Wait(guesses []Guess, subject uint64, now time.Time) time.Duration {
+	n := 0
+	for _, g := range slices.Backward(guesses) {
+		if g.Subject != subject {
+			continue
+		}
+		if n++; n == p.Limit {
+			return max(0, g.At.Add(p.Window).Sub(now))
+		}
+	}
+	return 0
+}
+
+// Add returns guesses with a refused code added and expired guesses removed. A code counts once per subject, so a
+// retried request is not another guess.
+func (p GuessPolicy) Add(guesses []Guess, subject uint64, codeID string, now time.Time) (all []Guess, changed bool) {
+	guess := Guess{Subject: subject, Code: ledger.Hash64(0, codeID), At: now}
+	for _, g := range guesses {
+		if !g.At.Add(p.Window).After(now) {
+			continue
+		}
+		if g.Subject == guess.Subject && g.Code == guess.Code {
+			return guesses, false
+		}
+		all, guess.At = append(all, g), ledger.Later(guess.At, g.At) // node clocks may differ
+	}
+	all = append(all, guess)
+	return all[max(0, len(all)-MaxGuesses):], true
+}

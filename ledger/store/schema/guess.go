@@ -1,0 +1,40 @@
+package schema
+
+import "github.com/coffer-ledger/coffer/ledger/coupon"
+
+// TableGuess holds recently refused coupon codes by subject. Subjects are hashed into a fixed number of rows, and each
+// write drops the row's expired guesses, so the table is bounded and needs no sweep:
+//
+//	u, slot, tenant        the failed guesses of the slot's subjects
+const TableGuess = "u"
+
+// guessSlots is the number of rows per tenant.
+const guessSlots = 1 << 16
+
+// Guesses returns the key of the row that holds a subject's failed guesses.
+func (s *Keys) Guesses(tenant string, subject uint64) Key {
+	return s.Table(TableGuess).Uint(subject % guessSlots).Str(tenant)
+}
+
+// EncodeGuesses encodes a row of failed guesses.
+func EncodeGuesses(all []coupon.Guess) []byte {
+	var e enc
+	e.uvarint(CodecVersion)
+	e.uvarint(uint64(len(all)))
+	for _, g := range all {
+		e.uvarint(g.Subject)
+		e.uvarint(g.Code)
+		e.time(g.At)
+	}
+	return e
+}
+
+// DecodeGuesses decodes a row of failed guesses.
+func DecodeGuesses(v []byte) ([]coupon.Guess, error) {
+	d := newDec(v)
+	all := make([]coupon.Guess, d.bounded(coupon.MaxGuesses))
+	for i := range all {
+		all[i] = coupon.Guess{Subject: d.uvarint(), Code: d.uvarint(), At: d.time()}
+	}
+	return all, d.end()
+}
